@@ -96,48 +96,6 @@ test: export SOAK := -seed 1 -duration 2m
 build: ## bin/terraform-provider-lvs and bin/lvs-agent
 	@$(GO) build -ldflags '-s -w -X main.version=$(VERSION)' -o bin/ . ./agent/cmd/lvs-agent
 
-# Figures go to bin/bench, a file for each part: one part may be measured anew before the page is written.
-.PHONY: bench
-bench: ## every measurement beside its peer, in 40 minutes, and the guide "Benchmarks" with its pictures
-	@status=0; for b in bench-vrrp bench-ipvs bench-check bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
-	  $(MAKE) bench-page && exit $$status
-
-.PHONY: bench-page
-bench-page: ## the guide "Benchmarks" from what was measured last; then docs/
-	@$(GO) run ./internal/lab/cmd/bench-page && $(MAKE) generate
-
-.PHONY: bench-compare
-bench-compare: NEEDED += stress-ng:stress-ng
-bench-compare: needed ## whether the agent became slower since REV=origin/main, as root: ratios, and which of them are no noise
-	@$(GO) build -o bin/ ./internal/lab/cmd/bench-{compare,growth,api,vrrp,ipvs} && bin/bench-compare -with '$(REV)' $(BENCH)
-
-.PHONY: bench-vrrp
-bench-vrrp: NEEDED += stress-ng:stress-ng
-bench-vrrp: needed build $(TOOLS)/frr ## VRRP beside keepalived and FRR, as root: takeovers, cost, 250 routers under load; BENCH='-parts flood', '-parts load -load 5m'
-	@$(GO) build -o bin/bench-vrrp ./internal/lab/cmd/bench-vrrp && bin/bench-vrrp $(BENCH)
-
-.PHONY: bench-ipvs
-bench-ipvs: needed build ## the kernel's table beside ipvsadm and moby/ipvs, in a guest: first apply, comparison, after a start, memory; BENCH='-parts table'
-	@$(GO) build -o bin/bench-ipvs ./internal/lab/cmd/bench-ipvs && bin/bench-ipvs $(BENCH)
-
-.PHONY: bench-check
-bench-check: needed build ## health checks: how many a second on a core, how punctual, how soon death is noticed, and cost, beside keepalived; BENCH='-parts growth -duration 10m'
-	@$(GO) build -o bin/bench-check ./internal/lab/cmd/bench-check && bin/bench-check $(BENCH)
-
-.PHONY: bench-api
-bench-api: needed build ## the API of an active director, as root: writes and reads a second, and its adverts meanwhile; BENCH='-duration 1m'
-	@$(GO) build -tags grpcnotrace,memoryipvs -o bin/lvs-agent-memoryipvs ./agent/cmd/lvs-agent && \
-	  $(GO) build -o bin/bench-api ./internal/lab/cmd/bench-api && bin/bench-api $(BENCH)
-
-.PHONY: bench-provider
-bench-provider: terraform build ## the provider on two agents in memory: a plan of 500 real servers beside an empty provider, a group of 5,000; BENCH='-parts group'
-	@$(GO) build -o bin/ ./internal/lab/cmd/bench-provider ./internal/lab/cmd/bench-provider/terraform-provider-empty && \
-	  bin/bench-provider -terraform '$(TERRAFORM)' $(BENCH)
-
-.PHONY: bench-growth
-bench-growth: build ## how the agent's work grows with what it keeps, in memory: order 1 is with the work; BENCH='-parts services -larger 10'
-	@$(GO) build -o bin/bench-growth ./internal/lab/cmd/bench-growth && bin/bench-growth $(BENCH)
-
 ##### Tests, part by part
 
 # Tests in a browser that `make test-all` has, too.
@@ -243,96 +201,8 @@ generate-check: generate
 	@if ! git diff --exit-code --stat -- docs || [ -n "$$(git status --porcelain -- docs)" ]; then \
 	  echo 'docs/ is not what `make generate` makes: run it and commit docs/' >&2; exit 1; fi
 
-##### Release
-
-# After a release a package's version counts commits, so that a later one is an upgrade: 1.2.0+14.g0123abc.
-PACKAGE_VERSION ?= $(shell { git describe --tags --match 'v[0-9]*' 2>/dev/null || \
-  echo "v0.0.0-$$(git rev-list --count HEAD)-g$$(git rev-parse --short HEAD)"; } | sed -E 's/^v//; s/-([0-9]+)-(g[0-9a-f]+)$$/+\1.\2/')
-PACKAGE_ARCHS   ?= amd64 arm64
-PACKAGE_FORMATS ?= deb rpm
-PACKAGES        ?= bin/packages
-
-.PHONY: packages
-packages: $(TOOLS)/nfpm ## bin/packages/: the agent as deb and rpm, for amd64 and arm64
-	@rm -rf '$(PACKAGES)' bin/package-files && mkdir -p '$(PACKAGES)'
-	@export SOURCE_DATE_EPOCH="$$(git show -s --format=%ct)" VERSION='$(PACKAGE_VERSION)'; \
-	  said="$$(PACKAGE_FILES='$(CURDIR)/bin/package-files' $(GO) test -count=1 -run '^TestPackageFiles$$' ./agent/cmd/lvs-agent 2>&1)" || { echo "$$said" >&2; exit 1; }; \
-	  for ARCH in $(PACKAGE_ARCHS); do export ARCH; \
-	    GOOS=linux GOARCH=$$ARCH $(GO) build -ldflags "-s -w -X main.version=$$VERSION" -o bin/package-files/ ./agent/cmd/lvs-agent; \
-	    for format in $(PACKAGE_FORMATS); do \
-	      $(TOOLS)/nfpm package --config agent/packaging/nfpm.yml --packager $$format --target '$(PACKAGES)/' >/dev/null; done; done
-	@ls '$(PACKAGES)'/*
-
-.PHONY: release-check
-release-check: terraform $(TOOLS)/goreleaser $(TOOLS)/syft ## dist/ as a release would be, checked, without signing or publishing it; its tools take minutes to build
-	@$(TOOLS)/goreleaser check
-	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign
-	@$(GO) run ./internal/lab/cmd/check-release -terraform '$(TERRAFORM)' dist
-
-# What can go wrong with a release and costs little to find out: this machine's platform, and no lists of modules.
-.PHONY: release-sample
-release-sample: terraform ## the same for this platform alone, where its tool can be built
-	@$(MAKE) -s $(TOOLS)/goreleaser || { echo 'release-sample: skipped, for there is no goreleaser' >&2; exit 0; }; \
-	  mkdir -p bin && { echo 'dist: bin/release'; sed -E 's/(goos): \[.*\]/\1: ['"$$($(GO) env GOOS)"']/; s/(goarch): \[.*\]/\1: ['"$$($(GO) env GOARCH)"']/' .goreleaser.yml; } >bin/release.yml && \
-	  { { $(TOOLS)/goreleaser check && PACKAGE_ARCHS="$$($(GO) env GOARCH)" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign,sbom --config bin/release.yml; } >bin/release.log 2>&1 || { cat bin/release.log >&2; exit 1; }; } && \
-	  platform="$$($(GO) env GOOS)_$$($(GO) env GOARCH)" && \
-	  $(GO) run ./internal/lab/cmd/check-release -terraform '$(TERRAFORM)' -provider "$$platform" -agent "$$platform" -sbom=false bin/release
-
-.PHONY: release
-release: $(TOOLS)/goreleaser $(TOOLS)/syft ## a draft on GitHub of the tag that is checked out; wants GITHUB_TOKEN and GPG_FINGERPRINT
-	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --clean
-
-# By themselves, for they would triple what the other tools need.
-$(TOOLS)/goreleaser:
-	@echo 'building goreleaser'; cd / && GOBIN=$(TOOLS) $(GO) install github.com/goreleaser/goreleaser/v2@v2.14.3
-
-# The version that goreleaser has in it.
-$(TOOLS)/nfpm:
-	@echo 'building nfpm'; cd / && GOBIN=$(TOOLS) $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.0
-
-$(TOOLS)/syft:
-	@echo 'building syft'; cd / && GOBIN=$(TOOLS) $(GO) install github.com/anchore/syft/cmd/syft@v1.44.0
-
-##### What has to be there
-
-.PHONY: needed
-needed:
-	@missing=(); for p in $(NEEDED); do PATH="$$PATH:/usr/sbin:/sbin" command -v "$${p%%:*}" >/dev/null || missing+=("$${p##*:}"); done; \
-	if [ $${#missing[@]} -gt 0 ]; then \
-	  if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
-	    echo "installing $${missing[*]}"; \
-	    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$${missing[@]}"; } >/dev/null; \
-	  else echo "missing: $${missing[*]}; as root: apt-get install $${missing[*]}" >&2; exit 1; fi; fi
-
-.PHONY: terraform
-terraform:
-	@[ -n '$(TERRAFORM)' ] || { echo 'missing: Terraform 1.11 or later (https://developer.hashicorp.com/terraform/install) or OpenTofu, in PATH or as TERRAFORM=/path/of/it' >&2; exit 1; }
-
-.PHONY: golangci-lint tfplugindocs gotestsum
-golangci-lint tfplugindocs gotestsum: %: $(TOOLS)/%
-
-# Installing Prometheus would start it.
-$(TOOLS)/promtool $(TOOLS)/prometheus &:
-	@mkdir -p $(TOOLS) && if command -v promtool >/dev/null && command -v prometheus >/dev/null; then ln -sf "$$(command -v promtool)" "$$(command -v prometheus)" $(TOOLS); else \
-	  download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && apt-get download -qq -o APT::Sandbox::User="$$(id -un)" prometheus && \
-	  dpkg-deb --fsys-tarfile prometheus_*.deb | tar -xm ./usr/bin && mv usr/bin/* $(TOOLS) && rm -r "$$download"; fi
-
-# A ready one saves minutes of a processor.
-$(TOOLS)/golangci-lint:
-	@if ! { command -v micromamba && micromamba create -y -q -p $(TOOLS)/conda -c conda-forge golangci-lint=2.12.2 && \
-	  ln -sf conda/bin/golangci-lint $@; } >/dev/null 2>&1; then \
-	  echo 'building golangci-lint'; cd / && GOBIN=$(TOOLS) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.12.2; fi
-
-# Installing routing daemons would start them, too.
-$(TOOLS)/frr: UNPACKED := frr libyang2 libc-ares2 libprotobuf-c1
-$(TOOLS)/bird: UNPACKED := bird2 libssh-gcrypt-4
-$(TOOLS)/frr $(TOOLS)/bird:
-	@mkdir -p $(TOOLS) && download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && apt-get download -qq -o APT::Sandbox::User="$$(id -un)" $(UNPACKED) && \
-	  mkdir all && for package in *.deb; do dpkg-deb -x "$$package" all; done && mv all $@ && rm -r "$$download"
-
-$(TOOLS)/%: internal/tools/go.mod
-	@echo 'building $*'; cd internal/tools && $(GO) build -o $@ $$($(GO) list -f '{{.ImportPath}}' tool | grep '/$*$$')
-
 .PHONY: clean
 clean: ## remove what was built
 	@rm -rf bin
+
+include $(sort $(wildcard internal/tools/*.mk))

@@ -1,0 +1,43 @@
+# Benchmarks. Included by the GNUmakefile.
+
+# Figures go to bin/bench, a file for each part: one part may be measured anew before the page is written.
+.PHONY: bench
+bench: ## every measurement beside its peer, in 40 minutes, and the guide "Benchmarks" with its pictures
+	@status=0; for b in bench-vrrp bench-ipvs bench-check bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
+	  $(MAKE) bench-page && exit $$status
+
+.PHONY: bench-page
+bench-page: ## the guide "Benchmarks" from what was measured last; then docs/
+	@$(GO) run ./internal/lab/cmd/bench-page && $(MAKE) generate
+
+.PHONY: bench-compare
+bench-compare: NEEDED += stress-ng:stress-ng
+bench-compare: needed ## whether the agent became slower since REV=origin/main, as root: ratios, and which of them are no noise
+	@$(GO) build -o bin/ ./internal/lab/cmd/bench-{compare,growth,api,vrrp,ipvs} && bin/bench-compare -with '$(REV)' $(BENCH)
+
+.PHONY: bench-vrrp
+bench-vrrp: NEEDED += stress-ng:stress-ng
+bench-vrrp: needed build $(TOOLS)/frr ## VRRP beside keepalived and FRR, as root: takeovers, cost, 250 routers under load; BENCH='-parts flood', '-parts load -load 5m'
+	@$(GO) build -o bin/bench-vrrp ./internal/lab/cmd/bench-vrrp && bin/bench-vrrp $(BENCH)
+
+.PHONY: bench-ipvs
+bench-ipvs: needed build ## the kernel's table beside ipvsadm and moby/ipvs, in a guest: first apply, comparison, after a start, memory; BENCH='-parts table'
+	@$(GO) build -o bin/bench-ipvs ./internal/lab/cmd/bench-ipvs && bin/bench-ipvs $(BENCH)
+
+.PHONY: bench-check
+bench-check: needed build ## health checks: how many a second on a core, how punctual, how soon death is noticed, and cost, beside keepalived; BENCH='-parts growth -duration 10m'
+	@$(GO) build -o bin/bench-check ./internal/lab/cmd/bench-check && bin/bench-check $(BENCH)
+
+.PHONY: bench-api
+bench-api: needed build ## the API of an active director, as root: writes and reads a second, and its adverts meanwhile; BENCH='-duration 1m'
+	@$(GO) build -tags grpcnotrace,memoryipvs -o bin/lvs-agent-memoryipvs ./agent/cmd/lvs-agent && \
+	  $(GO) build -o bin/bench-api ./internal/lab/cmd/bench-api && bin/bench-api $(BENCH)
+
+.PHONY: bench-provider
+bench-provider: terraform build ## the provider on two agents in memory: a plan of 500 real servers beside an empty provider, a group of 5,000; BENCH='-parts group'
+	@$(GO) build -o bin/ ./internal/lab/cmd/bench-provider ./internal/lab/cmd/bench-provider/terraform-provider-empty && \
+	  bin/bench-provider -terraform '$(TERRAFORM)' $(BENCH)
+
+.PHONY: bench-growth
+bench-growth: build ## how the agent's work grows with what it keeps, in memory: order 1 is with the work; BENCH='-parts services -larger 10'
+	@$(GO) build -o bin/bench-growth ./internal/lab/cmd/bench-growth && bin/bench-growth $(BENCH)
