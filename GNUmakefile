@@ -6,7 +6,6 @@ MAKEFLAGS   += --no-print-directory
 
 VERSION   ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 GO        ?= go
-TERRAFORM ?= $(shell command -v terraform || command -v tofu)
 TOOLS     := $(CURDIR)/bin/tools
 REPORT    := $(CURDIR)/bin/test
 
@@ -26,21 +25,8 @@ endif
 
 export LVS_LAB_REQUIRED := 1
 
-# Tests on a guest kernel that take long and tell little beside the others. `make test-all` has them, too.
-LONG := \
-  TestExamples/(master-master|tunnel|fwmark|large-pool|sorry-server|udp-dns|ha-pair-nat|ipv6|directors-are-servers|database-writer) TestMigrationFromKeepalivedBreaksNothing \
-  TestClusterBreaksNoConnection TestMachine TestScriptsInTheService TestKeepalivedScriptRunsWithItsRights TestPolicyReport_ChangesWithIpvsadmAreNamedAndLeft/-[eE] \
-  TestNamesChangeBesideConnections TestAgentsDoWhatKeepalivedDoes TestWallClockStepChangesNoRole TestUpgradeChangesNothingInTheKernel \
-  TestKilledAgentLeavesNoProgramAndTheNextDeliversItsHooks TestADamagedStateLeavesTheKernelAloneUntilABackupIsRestored \
-  TestCompareNamesWhatDiffersFromARunningKeepalived \
-  TestSettingsFollowTheRoleAndArePutBack TestTrackedScriptMovesTheRole TestRestartAfterKillChangesNothing \
-  TestHeldBackupStaysOutHoweverLongTheRestTakes TestRepeatedPutWritesNothing TestWrongTokenIsRefused \
-  TestGettingStartedEndsWithAServiceThatSurvives TestChangeThatStopsAdvertsNeverMakesTwoActives TestForeignServicesAreLeftAlone \
-  TestStopHandsOverAtOnceAndLeavesTheTable TestSettings_AreWhatIpvsadmAndSysctlShow TestSlowStart_WeightGrowsInTheKernel \
-  TestPolicyRepair_ChangesWithIpvsadmAreUndone/-[eE] \
-  TestMonitoring/(healthy|two|no_director_is_active|a_|no_director_answers|drift|sync|adverts|the_role) \
-  TestTakeoverBetweenDirectorsThatAreRealServers TestDirectorsThatAreRealServersKeepTheirClients \
-  TestEveryCauseIsFoundAndNothingElse/(tunnel|forwarding|adverts_unheard|adverts_at|agent|.*_out|.*_backup|udp|send|rp_|arp_ignore|conntrack|certificate|clock|disk|two_agents|keepalived|partner|warning|scheduler|ipvs)
+# Omits the tests that call testmark.Long.
+SHORT = $(if $(LVS_ALL_CASES),,-short)
 
 # Programs, tests and linters share what the compiler makes: on a new machine that is half of the work. The race detector
 # wants another, and CGO. What debuggers read is left out, which compiles and links faster.
@@ -98,18 +84,13 @@ build: ## bin/terraform-provider-lvs and bin/lvs-agent
 
 ##### Tests, part by part
 
-# Tests in a browser that `make test-all` has, too.
-LONG_PAGES := TestPageOfThousandsOfServers
-
 .PHONY: unit
 unit: gotestsum $(TOOLS)/frr $(TOOLS)/bird ## tests that need no kernel of their own; RACE=-race for the race detector
-	@export CGO_ENABLED=$(if $(RACE),1,0); $(call run-tests,unit,-p 4 -parallel 4 $(RACE) $(if $(LVS_ALL_CASES),,-skip '$(LONG_PAGES)') $$($(GO) list ./... | grep -vxF -f <($(GO) list $(GUEST) ./provider/...)))
+	@export CGO_ENABLED=$(if $(RACE),1,0); $(call run-tests,unit,-p 4 -parallel 4 $(RACE) $(SHORT) $$($(GO) list ./... | grep -vxF -f <($(GO) list $(GUEST) ./provider/...)))
 
 .PHONY: lab
 lab: needed terraform gotestsum $(TOOLS)/prometheus $(TOOLS)/frr $(TOOLS)/bird build ## tests on real networks and a kernel with IPVS
-	@for t in $(foreach t,$(LONG),'$(firstword $(subst /, ,$(t)))'); do \
-	  grep -rq "^func $$t(" internal/lab agent || { echo "GNUmakefile: LONG: there is no test $$t" >&2; exit 1; }; done
-	@export TERRAFORM='$(TERRAFORM)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"; $(call run-tests,lab,-exec 'env -u GOGC' $(if $(LVS_ALL_CASES),,-skip "$$(tr ' ' '|' <<<'$(strip $(LONG))')") $(GUEST))
+	@export TERRAFORM='$(TERRAFORM)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"; $(call run-tests,lab,-exec 'env -u GOGC' $(SHORT) $(GUEST))
 
 FUZZTIME ?= 60s
 
@@ -128,12 +109,9 @@ crash: needed ## end the agent 200 times between the steps of a write, on a real
 soak: needed terraform build ## random faults on a pair of directors, and rules that hold meanwhile; SOAK='-seed 7', '-duration 1h', '-h' lists the faults
 	@$(GO) build -o bin/soak ./internal/lab/cmd/soak && bin/soak -terraform '$(TERRAFORM)' $(SOAK)
 
-# Acceptance tests of many objects, which `make test-all` has, too.
-LARGE := TestLargePoolIsOfThousands|TestLargeGroupIsOneRequest|TestManyObjectsAreChangedAtTheSameTime|TestPlanOfManyServersMakesOneRequestToEachDirector
-
 .PHONY: testacc
-testacc: terraform gotestsum build ## the provider with the real terraform binary; LVS_ALL_CASES=1 for every kind of resource in each test
-	@export TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)'; $(call run-tests,acc,-parallel 4 $(if $(LVS_ALL_CASES),,-skip '$(LARGE)') ./provider/...)
+testacc: terraform tofu gotestsum build ## the provider with the real terraform binary; LVS_ALL_CASES=1 for every kind of resource in each test
+	@export TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'; $(call run-tests,acc,-parallel 4 $(SHORT) ./provider/...)
 
 .PHONY: testacc-tofu
 testacc-tofu: gotestsum ## testacc with OpenTofu, where a `tofu` is in PATH beside Terraform
@@ -152,7 +130,7 @@ testacc-list: ## what the last `make testacc` proved of each resource, a case a 
 define run-tests
 mkdir -p $(REPORT) && \
 $(TOOLS)/gotestsum --format pkgname-and-test-fails --jsonfile $(REPORT)/$(1).json -- -vet=off -timeout 40m $(2) && \
-if grep '"Action":"skip"' $(REPORT)/$(1).json | grep '"Test":'; then echo '$(1): the tests above were skipped' >&2; exit 1; fi
+if [ "$$(grep -c '"Action":"skip".*"Test":' $(REPORT)/$(1).json)" != "$$(grep -c '"Action":"attr"' $(REPORT)/$(1).json)" ]; then echo '$(1): unmarked tests were skipped' >&2; exit 1; fi
 endef
 
 .PHONY: slowest

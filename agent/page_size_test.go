@@ -11,6 +11,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // heap returns the memory that is in use, in megabytes.
@@ -52,6 +53,7 @@ func received(t *testing.T, d *shown, during time.Duration) (first, later int) {
 
 // With -v it prints what the guide "Benchmarks" has.
 func TestPageOfThousandsOfServers(t *testing.T) {
+	testmark.Long(t)
 	const services, each = 50, 100
 	directors, servers := pair(t, "lb1", "lb2")
 	serveWeb(t, directors)

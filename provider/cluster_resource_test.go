@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/tfjsonpath"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const everything = `
@@ -74,6 +75,7 @@ func TestSecondPlanAfterCreateIsEmpty(t *testing.T) {
 
 // A plan reads the snapshot of each director and sends nothing else, however many servers there are.
 func TestPlanOfManyServersMakesOneRequestToEachDirector(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_check_script", providerBlock(directors))

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // workspace is a copy of an example with a provider that is built from this tree.
@@ -163,6 +165,7 @@ func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 // A large pool may have thousands of servers. `make bench-provider` measures what it costs, and the lab applies a
 // smaller one to a kernel.
 func TestLargePoolIsOfThousands(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	const ports, machines = "-var=ports=400", `-var=machines=["10.0.0.21","10.0.0.22","10.0.0.23","10.0.0.24","10.0.0.25"]`
@@ -185,32 +188,33 @@ func TestLargePoolIsOfThousands(t *testing.T) {
 	}
 }
 
-// With LVS_ALL_CASES it is every example, and otherwise those that no test applies.
 func TestExamplesAreValidForEachTool(t *testing.T) {
 	t.Parallel()
-	provider, folders := buildProvider(t), map[string]bool{}
-	for _, example := range validExamples() {
-		folders[example] = true
-	}
-	if allCases {
-		for path := range exampleFiles(t) {
-			if filepath.Ext(path) == ".tf" {
-				folders[filepath.ToSlash(filepath.Dir(path))] = true
-			}
+	notApplied, others := validExamples(), map[string]bool{}
+	for path := range exampleFiles(t) {
+		if dir := filepath.ToSlash(filepath.Dir(path)); filepath.Ext(path) == ".tf" && !slices.Contains(notApplied, dir) {
+			others[dir] = true
 		}
 	}
+	t.Run("applied by no test", func(t *testing.T) { validateWithEachTool(t, notApplied) })
+	t.Run("others", func(t *testing.T) {
+		testmark.Long(t)
+		validateWithEachTool(t, slices.Sorted(maps.Keys(others)))
+	})
+}
+
+func validateWithEachTool(t *testing.T, examples []string) {
 	for _, tool := range tools() {
 		t.Run(filepath.Base(tool), func(t *testing.T) {
 			t.Parallel()
-			all := newWorkspace(t, provider, "../examples", "")
-			for _, example := range slices.Sorted(maps.Keys(folders)) {
+			all := newWorkspace(t, buildProvider(t), "../examples", "")
+			for _, example := range examples {
 				w := workspace{dir: filepath.Join(all.dir, example), env: all.env}
-				w.override(t, "") // some pages leave out where the provider comes from
-				if output, exitCode := w.tool(t, tool, "get"); exitCode != 0 {
-					t.Errorf("%s: %s get ended with %d:\n%s", example, tool, exitCode, output)
-				}
-				if output, exitCode := w.tool(t, tool, "validate"); exitCode != 0 {
-					t.Errorf("%s: %s validate ended with %d:\n%s", example, tool, exitCode, output)
+				w.override(t, "") // some pages omit the provider's source
+				for _, command := range []string{"get", "validate"} {
+					if output, exitCode := w.tool(t, tool, command); exitCode != 0 {
+						t.Errorf("%s: %s %s exited with %d:\n%s", example, tool, command, exitCode, output)
+					}
 				}
 			}
 		})

@@ -12,11 +12,12 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestEachKindOfHealthCheckIsSetChangedAndImported(t *testing.T) {
 	t.Parallel()
-	for name, checks := range someCases(t, map[string][]string{
+	for name, checks := range map[string][]string{
 		"dns": {
 			`dns = { name = "www.example.com" }`,
 			`dns = { address = "192.0.2.99", port = 5353, protocol = "tcp", name = "example.com.", type = "MX", expected_answers = ["10 mail.example.com", "20 mx.example.com"] }`,
@@ -56,8 +57,11 @@ func TestEachKindOfHealthCheckIsSetChangedAndImported(t *testing.T) {
 			`ping = {}, tcp = {}, dns = { name = "." }`,
 			`ping = {}`,
 		},
-	}) {
+	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "http" && name != "dns" && name != "several" {
+				testmark.Long(t)
+			}
 			t.Parallel()
 			block := providerBlock(newDirectors(t, "d1", "d2"))
 			var steps []resource.TestStep

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // weightedServer is a real server with lines of its own.
@@ -24,8 +25,11 @@ resource "lvs_real_server" "test" {
 func TestIgnoredWeightStaysAsItIsOnEachDirector(t *testing.T) {
 	t.Parallel()
 	const ignore = "\n  lifecycle {\n    ignore_changes = [weight]\n  }"
-	for written := range someCases(t, map[string]bool{"": true, "weight = 100": true}) {
+	for _, written := range []string{"", "weight = 100"} {
 		t.Run(written, func(t *testing.T) {
+			if written == "" {
+				testmark.Long(t)
+			}
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			block := providerBlock(directors)

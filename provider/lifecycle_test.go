@@ -14,6 +14,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
 	"github.com/hashicorp/terraform-plugin-testing/statecheck"
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestObjectIsCreatedKeptAndDestroyed(t *testing.T) {
@@ -149,6 +151,7 @@ func TestDirectorThatAnswersAWriteWithGarbageIsFinishedByTheNext(t *testing.T) {
 
 // Many resources of all kinds at the same time, with Terraform's default parallelism.
 func TestManyObjectsAreChangedAtTheSameTime(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_ipvs_settings", providerBlock(directors))

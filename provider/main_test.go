@@ -12,9 +12,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 )
 
-// allCases is read before TestMain clears the environment.
-var allCases = os.Getenv("LVS_ALL_CASES") == "1"
-
 // programs is the folder of the programs that the tests build.
 var programs string
 

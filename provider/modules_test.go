@@ -12,14 +12,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// modules returns the names of the modules in examples/. Without all is one of them enough.
-func modules(t *testing.T, all bool) (names []string) {
+// modules returns the names of the modules in examples/.
+func modules(t *testing.T) (names []string) {
 	t.Helper()
-	if !all {
-		return []string{"ha-service"}
-	}
 	files, err := filepath.Glob("../examples/modules/*/main.tf")
 	if err != nil || len(files) < 5 {
 		t.Fatalf("%d modules: %v", len(files), err)
@@ -30,11 +29,13 @@ func modules(t *testing.T, all bool) (names []string) {
 	return names
 }
 
-// tools returns the programs that tests for each tool run with: the tests' Terraform, and OpenTofu if it is in PATH.
+// tools returns the tests' Terraform and, if TOFU names it or it is in PATH, OpenTofu.
 func tools() []string {
 	all := []string{os.Getenv("TF_ACC_TERRAFORM_PATH")}
-	if tofu, err := exec.LookPath("tofu"); err == nil && !isOpenTofu {
-		all = append(all, tofu)
+	for _, name := range []string{os.Getenv("TOFU"), "tofu"} {
+		if tofu, err := exec.LookPath(name); err == nil && !isOpenTofu {
+			return append(all, tofu)
+		}
 	}
 	return all
 }
@@ -43,8 +44,11 @@ func tools() []string {
 func TestModulesPassTheirOwnTests(t *testing.T) {
 	t.Parallel()
 	provider := buildProvider(t)
-	for _, name := range modules(t, allCases) {
+	for _, name := range modules(t) {
 		t.Run(name, func(t *testing.T) {
+			if name != "ha-service" {
+				testmark.Long(t)
+			}
 			t.Parallel()
 			for _, tool := range tools() {
 				var directors []string
@@ -108,7 +112,7 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 		t.Parallel()
 		w := newWorkspace(t, provider, "", "")
 		var calls strings.Builder
-		for _, name := range modules(t, true) {
+		for _, name := range modules(t) {
 			if err := os.Mkdir(filepath.Join(w.dir, name), 0o700); err != nil {
 				t.Fatal(err)
 			}
@@ -119,11 +123,9 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 		w.must(t, "get")
 		w.must(t, "validate")
 	})
-	if !allCases {
-		return // the modules' own tests apply one of them
-	}
-	for _, name := range modules(t, true) {
+	for _, name := range modules(t) {
 		t.Run(name, func(t *testing.T) {
+			testmark.Long(t)
 			t.Parallel()
 			w := newWorkspace(t, provider, "", providerBlock(newDirectors(t, "d1", "d2"), "ca_cert_file = null"))
 			w.write(t, "main.tf", copied(t, git, name))
@@ -141,7 +143,7 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 func TestReadmesOfModulesHaveTheirVariables(t *testing.T) {
 	t.Parallel()
 	const begin = "\n## Inputs\n"
-	for _, name := range modules(t, true) {
+	for _, name := range modules(t) {
 		folder := filepath.Join("../examples/modules", name)
 		file := filepath.Join(folder, "README.md")
 		written, err := os.ReadFile(file)

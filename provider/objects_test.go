@@ -20,6 +20,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/tfjsonpath"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // objectCase is a resource of one kind, and changes of it by Terraform and by somebody else.
@@ -205,10 +206,18 @@ func lookup[K comparable, V any](m map[K]V, key K) (any, bool) {
 	return v, ok
 }
 
-// eachKind runs a test for each kind of resource, on two directors of its own.
+// eachKind runs a test for each kind of resource, on two directors of its own. Two thirds of the kinds, which differ
+// from test to test, are long tests.
 func eachKind(t *testing.T, test func(t *testing.T, o objectCase, d1, d2 *testDirector, block string)) {
-	for name, o := range someCases(t, objectCases()) {
+	cases := objectCases()
+	order := func(name string) uint32 { return crc32.ChecksumIEEE([]byte(t.Name() + name)) }
+	names := slices.SortedFunc(maps.Keys(cases), func(a, b string) int { return cmp.Compare(order(a), order(b)) })
+	for i, name := range names {
+		o := cases[name]
 		t.Run(name, func(t *testing.T) {
+			if i >= (len(names)+2)/3 {
+				testmark.Long(t)
+			}
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			for _, d := range directors {
@@ -219,21 +228,6 @@ func eachKind(t *testing.T, test func(t *testing.T, o objectCase, d1, d2 *testDi
 			test(t, o, directors["d1"], directors["d2"], providerBlock(directors))
 		})
 	}
-}
-
-// someCases returns a third of the cases, which differ from test to test. With LVS_ALL_CASES=1 it returns all. Each
-// case takes seconds of Terraform.
-func someCases[V any](t *testing.T, cases map[string]V) map[string]V {
-	if allCases {
-		return cases
-	}
-	order := func(name string) uint32 { return crc32.ChecksumIEEE([]byte(t.Name() + name)) }
-	names := slices.SortedFunc(maps.Keys(cases), func(a, b string) int { return cmp.Compare(order(a), order(b)) })
-	some := map[string]V{}
-	for _, name := range names[:(len(names)+2)/3] {
-		some[name] = cases[name]
-	}
-	return some
 }
 
 func runSteps(t *testing.T, steps ...resource.TestStep) {

@@ -27,7 +27,7 @@ func appliedInTheLab() []string {
 func TestNoExampleIsLeftOut(t *testing.T) {
 	t.Parallel()
 	tested := slices.Concat(appliedExamples(), validExamples(), appliedInTheLab())
-	for _, module := range modules(t, true) {
+	for _, module := range modules(t) {
 		tested = append(tested, "modules/"+module)
 	}
 	for path := range exampleFiles(t) {

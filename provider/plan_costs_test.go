@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // wantCost fails the test unless a plan warns of this, once, and of no other cost. "" is none.
@@ -25,8 +26,11 @@ func wantCost(t *testing.T, w workspace, want string, arguments ...string) {
 
 func TestPlanSaysHowManyConnectionsItDrains(t *testing.T) {
 	t.Parallel()
-	for form := range someCases(t, map[string]bool{"for_each": true, "group": true}) {
+	for _, form := range []string{"for_each", "group"} {
 		t.Run(form, func(t *testing.T) {
+			if form != "for_each" {
+				testmark.Long(t)
+			}
 			t.Parallel()
 			is := layout{service: "web", form: form, servers: []int{21, 22, 23}}
 			directors, w := startServing(t, is)

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const groupService = `
@@ -415,6 +416,7 @@ func TestServerOfAGroupHasTheAttributesOfARealServer(t *testing.T) {
 // A change of a group is one request to each director, however large it is. `make bench-provider` measures how long it
 // takes.
 func TestLargeGroupIsOneRequest(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	var servers strings.Builder

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // testdata/released has configurations of earlier versions, by commit: with the state that the provider of that version
@@ -79,12 +80,11 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 	if err != nil || len(folders) == 0 {
 		t.Fatalf("there are none: %v", err)
 	}
-	cases := map[string]string{}
-	for _, folder := range folders {
-		cases[folder] = folder
-	}
-	for _, folder := range someCases(t, cases) {
+	for i, folder := range folders {
 		t.Run(strings.TrimPrefix(folder, "testdata/released/"), func(t *testing.T) {
+			if i%3 != 0 {
+				testmark.Long(t)
+			}
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			block := providerBlock(directors, "token = null", "ca_cert_file = null")

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // namedConfig is an instance and two services that refer to one another, under these names.
@@ -126,9 +127,11 @@ func (d *testDirector) rename(service, name string) {
 
 func TestRenameThatReachedOneDirectorIsFinishedByTheNextApply(t *testing.T) {
 	t.Parallel()
-	for then := range someCases(t, map[string]bool{"repeated": true, "taken back": true, "destroyed": true,
-		"repeated without the state": true}) {
+	for _, then := range []string{"repeated", "taken back", "destroyed", "repeated without the state"} {
 		t.Run(then, func(t *testing.T) {
+			if then != "repeated" && then != "destroyed" {
+				testmark.Long(t)
+			}
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", providerBlock(directors))
@@ -188,8 +191,8 @@ func TestNameThatIsTextIsRefusedWhenTheObjectGetsAnother(t *testing.T) {
 	} {
 		t.Run(reference, func(t *testing.T) {
 			t.Parallel()
-			if !allCases && !strings.HasPrefix(reference, "virtual_server = lvs_virtual_server.test") {
-				return
+			if !strings.HasPrefix(reference, "virtual_server = lvs_virtual_server.test") {
+				testmark.Long(t)
 			}
 			directors := newDirectors(t, "d1", "d2")
 			block := providerBlock(directors)

@@ -9,8 +9,30 @@ needed:
 	    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$${missing[@]}"; } >/dev/null; \
 	  else echo "missing: $${missing[*]}; as root: apt-get install $${missing[*]}" >&2; exit 1; fi; fi
 
-.PHONY: terraform
-terraform:
+# Terraform and OpenTofu come from conda-forge if micromamba is installed, and otherwise from PATH. TERRAFORM and TOFU
+# are evaluated on each use, so a recipe that depends on the target `terraform` or `tofu` sees what that installed.
+TERRAFORM_VERSION := 1.15.5
+TOFU_VERSION      := 1.11.5
+TOFU      ?= $(shell command -v '$(TOOLS)/opentofu-$(TOFU_VERSION)/bin/tofu' || command -v tofu)
+TERRAFORM ?= $(shell command -v '$(TOOLS)/terraform-$(TERRAFORM_VERSION)/bin/terraform' || command -v terraform || command -v tofu)
+
+# conda-install VARIABLE,PACKAGE,PROGRAM does nothing if the caller has set the variable.
+define conda-install
+prefix='$(TOOLS)/$(2)-$($(1)_VERSION)'; \
+if [ '$(origin $(1))' = file ] && [ ! -x "$$prefix/bin/$(3)" ] && command -v micromamba >/dev/null; then \
+  echo 'installing $(2) $($(1)_VERSION) from conda-forge'; \
+  micromamba create -y -q -p "$$prefix" --override-channels -c conda-forge '$(2)=$($(1)_VERSION)' >/dev/null || \
+    { rm -rf "$$prefix"; echo 'warning: could not install $(2); looking for $(3) in PATH' >&2; }; fi
+endef
+
+.PHONY: conda-terraform terraform tofu
+tofu:
+	@$(call conda-install,TOFU,opentofu,tofu)
+
+conda-terraform:
+	@$(call conda-install,TERRAFORM,terraform,terraform)
+
+terraform: conda-terraform
 	@[ -n '$(TERRAFORM)' ] || { echo 'missing: Terraform 1.11 or later (https://developer.hashicorp.com/terraform/install) or OpenTofu, in PATH or as TERRAFORM=/path/of/it' >&2; exit 1; }
 
 .PHONY: golangci-lint tfplugindocs gotestsum
@@ -24,7 +46,7 @@ $(TOOLS)/promtool $(TOOLS)/prometheus &:
 
 # A ready one saves minutes of a processor.
 $(TOOLS)/golangci-lint:
-	@if ! { command -v micromamba && micromamba create -y -q -p $(TOOLS)/conda -c conda-forge golangci-lint=2.12.2 && \
+	@if ! { command -v micromamba && micromamba create -y -q -p $(TOOLS)/conda --override-channels -c conda-forge golangci-lint=2.12.2 && \
 	  ln -sf conda/bin/golangci-lint $@; } >/dev/null 2>&1; then \
 	  echo 'building golangci-lint'; cd / && GOBIN=$(TOOLS) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.12.2; fi
 

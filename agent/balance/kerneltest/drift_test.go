@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // everySort is a service of every sort, with what an operator may change behind the agent's back.
@@ -125,6 +127,9 @@ func TestPolicyReport_ChangesWithIpvsadmAreNamedAndLeft(t *testing.T) {
 	whole := d.ipvsadm("-Sn")
 	for command, want := range behind {
 		t.Run(command, func(t *testing.T) {
+			if strings.EqualFold(command[:2], "-e") {
+				testmark.Long(t)
+			}
 			d.t = t
 			d.ipvsadm(command)
 			changed := d.ipvsadm("-Sn")
@@ -153,6 +158,9 @@ func TestPolicyRepair_ChangesWithIpvsadmAreUndone(t *testing.T) {
 	whole := d.ipvsadm("-Sn")
 	for command, want := range behind {
 		t.Run(command, func(t *testing.T) {
+			if strings.EqualFold(command[:2], "-e") {
+				testmark.Long(t)
+			}
 			d.t = t
 			counted := func() (n uint64) {
 				for _, of := range d.Metrics().Drift {

@@ -8,10 +8,12 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // The kernel's table is read all the while: what is asserted is which weights were there, and not when.
 func TestSlowStart_WeightGrowsInTheKernel(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	const growth, full = 5 * time.Second, 101
 	d := newDirector(t)

@@ -22,6 +22,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestMain(m *testing.M) { lab.Main(m, lab.NeedIPVS, lab.NeedIPVSAdm) }
@@ -139,6 +140,7 @@ const all = `{
 	"sysctls":{"conn_reuse_mode":0,"conntrack":true,"expire_nodest_conn":true,"sloppy_tcp":true,"schedule_icmp":true,"ip_forward":true,"ipv6_forward":true}}`
 
 func TestSettings_AreWhatIpvsadmAndSysctlShow(t *testing.T) {
+	testmark.Long(t)
 	d := newDirector(t, lab.Start(t), "director", "192.0.2.11/24")
 	before := d.state()
 	d.put(all)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // round is longer than the interval between two adverts of any sample, so each picture has the adverts of who is active.
@@ -20,6 +21,7 @@ const round = 1500 * time.Millisecond
 const quick = "balancing"
 
 func TestAgentsDoWhatKeepalivedDoes(t *testing.T) {
+	testmark.Long(t)
 	for _, s := range samples(t) {
 		name := s.name
 		if name != quick {

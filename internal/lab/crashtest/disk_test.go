@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // smallDisk installs a director whose state is on a file system of 1 MiB, and returns the folder of that.
@@ -189,6 +190,7 @@ func wantAddresses(t *testing.T, d *lab.Director, when string) {
 
 // The kernel keeps forwarding while the state is damaged. The agent recovers as soon as a backup is restored.
 func TestADamagedStateLeavesTheKernelAloneUntilABackupIsRestored(t *testing.T) {
+	testmark.Long(t)
 	dir := t.TempDir()
 	d := install(t, dir)
 	d.MustStart(t)

@@ -11,11 +11,13 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // Programs of an agent that was killed end with it, daemons included. The next agent delivers the notifications that
 // were still pending, in order.
 func TestKilledAgentLeavesNoProgramAndTheNextDeliversItsHooks(t *testing.T) {
+	testmark.Long(t)
 	scripts := t.TempDir()
 	for _, dir := range []string{scripts, filepath.Dir(scripts)} {
 		if err := os.Chmod(dir, 0o755); err != nil { // scripts run as another user

@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // cause is something wrong with a pair.
@@ -47,8 +48,12 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 			}
 		})
 	}
+	sample := []string{"server_lacks_address: active director", "server_answers_arp", "adverts_dropped: in"}
 	for _, c := range causes() {
 		t.Run(c.name, func(t *testing.T) {
+			if !slices.Contains(sample, c.name) {
+				testmark.Long(t)
+			}
 			undo := c.make(t, p)
 			defer func() {
 				undo()

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // keepalivedWithServices is a director's keepalived.conf. Nobody listens on 192.0.2.22.
@@ -76,6 +77,7 @@ func compareWith(t *testing.T, h *lab.Host, config string) (status int, output s
 }
 
 func TestCompareNamesWhatDiffersFromARunningKeepalived(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	network := lab.Start(t)
 	d1, d2 := network.Host(t, "d1", "192.0.2.11/24"), network.Host(t, "d2", "192.0.2.12/24")

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const writesMetric = "lvs_ipvs_writes_total"
@@ -58,6 +59,7 @@ func TestBackupTakesOverAfterKillAndCut(t *testing.T) {
 }
 
 func TestRestartAfterKillChangesNothing(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
 	_, specs := call(t, p.d1, http.MethodGet, "/v1/virtual-servers/web/real-servers/192.0.2.22:80", "")
@@ -81,6 +83,7 @@ func TestRestartAfterKillChangesNothing(t *testing.T) {
 }
 
 func TestStopHandsOverAtOnceAndLeavesTheTable(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
 	if err := p.d1.Stop(); err != nil {
@@ -104,6 +107,7 @@ func TestUnhealthyServerGetsWeightZeroAndComesBack(t *testing.T) {
 }
 
 func TestRepeatedPutWritesNothing(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
 	before := metric(t, p.d1, writesMetric)
@@ -119,6 +123,7 @@ func TestRepeatedPutWritesNothing(t *testing.T) {
 }
 
 func TestForeignServicesAreLeftAlone(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	foreign := "-A -u 192.0.2.11:53 -s rr\n"
 	if _, err := p.d1.Host.Output(t.Context(), "ipvsadm", "-A", "-u", "192.0.2.11:53", "-s", "rr"); err != nil {
@@ -148,6 +153,7 @@ func TestDriftIsRepaired(t *testing.T) {
 }
 
 func TestTrackedScriptMovesTheRole(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	dir := t.TempDir()
 	flag := filepath.Join(dir, "gateway-is-down")
@@ -228,6 +234,7 @@ func TestFeaturesThatTheMachineLacksAreRefused(t *testing.T) {
 }
 
 func TestWrongTokenIsRefused(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	status, answer, err := p.d1.CallAs(t.Context(), "wrong", http.MethodGet, "/v1/status", "")
 	if err != nil || status != http.StatusUnauthorized {

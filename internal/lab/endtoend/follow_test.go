@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // Two machines are directors, and the real servers of each other. The role moves there and back. Open connections
@@ -15,6 +16,7 @@ import (
 // director of them yet. The client has few ports, so that a port soon belongs to another connection than the kernels
 // remember.
 func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
+	testmark.Long(t)
 	for name, settings := range map[string]string{
 		"both sync daemons":     `{"connection_sync":{"interface":"eth0"}}`,
 		"sync follows the role": `{"connection_sync":{"interface":"eth0","follow":"web"}}`,

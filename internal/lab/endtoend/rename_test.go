@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // Another name is no change to the kernel, to other routers or to clients.
 func TestNamesChangeBesideConnections(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	for _, rs := range p.rs {
 		serveEcho(t, rs.Host)

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // settings returns the IPVS settings of a director as ipvsadm and sysctl print them.
@@ -45,6 +46,7 @@ func syncDaemon(t *testing.T, d *lab.Director) string {
 // The master sync daemon runs where the instance is active, and moves in a failover. A restart of the agent changes no
 // setting. "lvs-agent release" restores what a dead agent has changed.
 func TestSettingsFollowTheRoleAndArePutBack(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
 	before := settings(t, p.d1)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // terraform installs Terraform on the client with the example ha-pair-dr, and runs init.
@@ -45,6 +46,7 @@ func apply(t *testing.T, tf *lab.Terraform, variables ...string) {
 }
 
 func TestChangeThatStopsAdvertsNeverMakesTwoActives(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	tf := p.terraform(t)
 	apply(t, tf)
@@ -66,6 +68,7 @@ func TestChangeThatStopsAdvertsNeverMakesTwoActives(t *testing.T) {
 // A hold keeps a backup from taking over during a change that takes long, as when Terraform dies in the middle. There
 // must not be two active directors until the hold ends.
 func TestHeldBackupStaysOutHoweverLongTheRestTakes(t *testing.T) {
+	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
 	instance := func(vrid, priority int) string {

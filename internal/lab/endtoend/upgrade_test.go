@@ -9,11 +9,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // An agent that takes over in an upgrade writes nothing to the kernel. The table keeps a server that is down and one
 // that drains, and connections and sync daemons go on.
 func TestUpgradeChangesNothingInTheKernel(t *testing.T) {
+	testmark.Long(t)
 	const connections, upgrades = 50, 3
 	p := newPair(t)
 	serveEcho(t, p.rs[0].Host)

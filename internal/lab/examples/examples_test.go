@@ -14,6 +14,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // Each example is applied to two directors. After that a plan finds no change, lvs-agent doctor finds nothing wrong,
@@ -39,6 +40,9 @@ func TestExamples(t *testing.T) {
 		"directors-are-servers": {webServersOnDirectors, checkOnlyTheActiveOneBalances, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "ha-pair-dr" {
+				testmark.Long(t)
+			}
 			t.Parallel()
 			s := newSite(t, name, map[string]string{"ports": fmt.Sprint(ports)})
 			tt.build(t, s)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 var vip = netip.MustParsePrefix("192.0.2.100/24")
@@ -20,6 +21,7 @@ var vip = netip.MustParsePrefix("192.0.2.100/24")
 // Timers must use the monotonic clock. With the wall clock, adverts would be late after a step forward, and stop for an
 // hour after a step back.
 func TestWallClockStepChangesNoRole(t *testing.T) {
+	testmark.Long(t)
 	network := lab.Start(t)
 	agent := newAgent(t)
 	directors := map[int]*lab.Director{} // by priority

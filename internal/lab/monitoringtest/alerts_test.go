@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // cause is something wrong with a pair.
@@ -50,12 +51,16 @@ func rs2(p *pair) *lab.Host    { return p.rs2 }
 // The dashboard has data. Each alert fires for its cause, is over after it, and does not fire in a healthy hour.
 func TestMonitoring(t *testing.T) {
 	p := newPair(t)
-	t.Run("healthy hour", func(t *testing.T) { healthyHour(t, p) })
+	t.Run("healthy hour", func(t *testing.T) {
+		testmark.Long(t)
+		healthyHour(t, p)
+	})
 	p.watch(t)
 	t.Run("dashboard", func(t *testing.T) { dashboardHasData(t, p) })
 	fires := func(alert string) bool { return slices.Contains(p.firing(t), alert) }
 	for _, c := range causes() {
 		t.Run(c.name, func(t *testing.T) {
+			testmark.Long(t)
 			undo := c.make(t, p)
 			defer func() {
 				undo()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const bothRolesExample = "../../../examples/directors-are-servers"
@@ -72,6 +73,7 @@ END`
 
 // The test runs the commands of the example's page on two machines, and moves the role in all ways there are.
 func TestDirectorsThatAreRealServersKeepTheirClients(t *testing.T) {
+	testmark.Long(t)
 	b := newBothRoles(t)
 	defer b.logJournals(t)
 	for _, event := range []struct {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const gettingStarted = "../../../templates/guides/getting-started.md.tmpl"
@@ -21,6 +22,7 @@ const gettingStarted = "../../../templates/guides/getting-started.md.tmpl"
 // The test runs the commands of the guide, line by line, on two machines that have nothing but the package. The guide ends
 // with the loss of the active one.
 func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	network := lab.Start(t)
 	p := &pair{}

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestMachine(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	n := lab.Start(t)
 	n.Host(t, "h", "192.0.2.1/24")

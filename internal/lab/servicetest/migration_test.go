@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const (
@@ -32,6 +33,7 @@ type migration struct {
 // The test runs the commands of the guide, line by line, while clients ask all the time and hold connections open: from
 // keepalived to agents, and back.
 func TestMigrationFromKeepalivedBreaksNothing(t *testing.T) {
+	testmark.Long(t)
 	steps := guideSteps(t, migrationGuide)
 	back := len(steps) - 1
 	if steps[back].title != "Go back" {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const (
@@ -21,6 +22,7 @@ const (
 // A notify script that keepalived ran as root runs unchanged when agent.hcl grants it that. Without a grant, each error
 // says what to write there.
 func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	network := lab.Start(t)
 	var directors []*lab.Machine

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // scriptsSetup installs the service with scripts enabled, and what the scripts check: files, and a haproxy run by root.
@@ -49,6 +50,7 @@ systemctl start lvs-agent
 // Common check scripts work in the systemd service if its user for scripts may do what they do. Otherwise the reason of
 // the failure says what is missing. See the table "What a script may do" of the guide "Security".
 func TestScriptsInTheService(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	m := lab.Start(t).Machine(t, "d1", "192.0.2.11/24")
 	installFile(t, m, lab.Program("lvs-agent"), "/usr/bin/lvs-agent", 0o755)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestMain(m *testing.M) {
@@ -17,6 +18,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestClusterBreaksNoConnection(t *testing.T) {
+	testmark.Long(t)
 	if err := show(t.Context()); err != nil {
 		t.Fatal(err)
 	}
