@@ -66,15 +66,6 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // isHealthProbe reports whether a request needs no authentication and is never refused for overload.
 func isHealthProbe(r *http.Request) bool { return r.URL.Path == "/livez" || r.URL.Path == "/readyz" }
 
-// isReadOnly reports whether the scope read is enough. That includes the transfers that a Terraform plan announces:
-// they change nothing on the director.
-func isReadOnly(r *http.Request) bool {
-	if r.Method == http.MethodPost && r.URL.Path == transfersPath {
-		return true
-	}
-	return (r.Method == http.MethodGet || r.Method == http.MethodHead) && r.URL.Path != backupPath
-}
-
 // authenticate returns who sends a request. A valid token counts whatever else came from its source, so nobody can lock
 // others out.
 func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {

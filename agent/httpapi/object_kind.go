@@ -81,6 +81,9 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	r request,
 ) (*objectOutput[Spec, State], error) {
 	// Validate the request, and ask the machine whether it can do this.
+	if err := requireWriteScope(ctx, r.dryRun); err != nil {
+		return nil, err
+	}
 	if errs := k.validateKey(key); errs != nil {
 		return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 	}
@@ -170,7 +173,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 		return changes, a.checkCapacity(d, changes)
 	})
 	if err != nil {
-		if r.hold != "" {
+		if r.hold != "" && !r.dryRun {
 			a.endHold(k.specKind, key)
 		}
 		return nil, a.errorBeforeStore(err, fmt.Sprintf("store %s %q", k.specKind, key))
@@ -311,6 +314,9 @@ func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
 
 // delete deletes an object. A missing one is a success. It returns 202 for an object that drains.
 func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string, r request) (status int, err error) {
+	if err := requireWriteScope(ctx, r.dryRun); err != nil {
+		return 0, err
+	}
 	for _, id := range []string{r.owner, strings.TrimSuffix(r.plan, spec.AnyPlan)} {
 		if err := spec.ValidateID(id); err != nil {
 			return 0, newProblem(http.StatusBadRequest, err.Error(), nil)

@@ -44,6 +44,9 @@ func registerRename[Spec, State any](h huma.API, a *api, id, path string, k obje
 func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameInput,
 	changes func(d spec.Desired, before, after string) []spec.Change,
 ) (*objectOutput[Spec, State], error) {
+	if err := requireWriteScope(ctx, in.DryRun); err != nil {
+		return nil, err
+	}
 	if errs := k.validateKey(in.To); errs != nil {
 		return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 	}
