@@ -21,19 +21,27 @@ type Machine struct {
 	Kernel    string
 	// Guest: the programs ran in a guest, because this machine's kernel has no IPVS.
 	Guest bool
-	// Load is the load average of a minute at the end. It tells of other work.
+	// Virtual reports whether the CPU runs under a hypervisor.
+	Virtual bool
+	// IPVS reports whether the kernel has IPVS.
+	IPVS bool
+	// Load is the one-minute load average at the end, including the benchmark's own load.
 	Load float64
-	// Versions are those of the programs beside the agent.
+	// Note is the value of BENCH_NOTE: conditions that cannot be detected, such as other work on the host.
+	Note string `json:",omitempty"`
+	// Versions are those of the measured programs.
 	Versions map[string]string
 }
 
 // ThisMachine describes the machine that this process runs on.
 func ThisMachine() Machine {
-	m := Machine{Cores: runtime.NumCPU(), Guest: lab.IsGuest(), Versions: map[string]string{}}
+	m := Machine{Cores: runtime.NumCPU(), Guest: lab.IsGuest(), IPVS: lab.HasIPVS(), Note: os.Getenv("BENCH_NOTE"),
+		Versions: map[string]string{}}
 	processors, _ := os.ReadFile("/proc/cpuinfo")
 	if found := regexp.MustCompile(`model name\s*: (.*)`).FindSubmatch(processors); found != nil {
 		m.Processor = strings.Join(strings.Fields(string(found[1])), " ")
 	}
+	m.Virtual = strings.Contains(string(processors), " hypervisor")
 	var info unix.Sysinfo_t
 	if unix.Sysinfo(&info) == nil {
 		m.Memory = float64(info.Totalram) * float64(info.Unit)

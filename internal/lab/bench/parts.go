@@ -2,9 +2,12 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
+	"slices"
 	"strings"
 	"time"
 )
@@ -27,25 +30,46 @@ func PartsFlag(command string, known, usual []string) *Parts {
 // Wanted returns the parts to measure. The error names an unknown one.
 func (p *Parts) Wanted() ([]string, error) { return ParseParts(p.list, p.known) }
 
-// Measure measures parts one after another, and prints and keeps what each has found.
+// Measure runs the parts in order, and prints and saves each report. A part that fails does not stop the others.
 func (p *Parts) Measure(ctx context.Context, parts []string,
 	measure func(ctx context.Context, part string, r *Report) error,
 ) (status int, err error) {
 	for _, part := range parts {
-		r := &Report{Part: p.command + "-" + part, At: time.Now().UTC().Truncate(time.Second)}
-		if err := measure(ctx, part, r); err != nil {
-			return 0, fmt.Errorf("%s: %w", part, err)
+		if ctx.Err() != nil {
+			return status, errors.Join(err, context.Cause(ctx))
 		}
-		r.Machine = ThisMachine()
-		if err := r.Print(os.Stdout); err != nil {
-			return 0, err
+		r := &Report{Part: p.command + "-" + part, Flags: workloadFlags(), At: time.Now().UTC().Truncate(time.Second)}
+		failure := measure(ctx, part, r)
+		if failure == nil {
+			failure = p.save(ctx, r)
 		}
-		if err := r.Write(p.reports); err != nil {
-			return 0, fmt.Errorf("keep the figures of %s: %w", part, err)
-		}
-		if r.missed() {
+		if failure != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", part, failure))
+		} else if r.missed() {
 			status = StatusMissed
 		}
 	}
-	return status, nil
+	return status, err
+}
+
+// save adds the environment to a report, prints it and writes its file.
+func (p *Parts) save(ctx context.Context, r *Report) error {
+	r.Machine = ThisMachine()
+	if agent := flag.Lookup("agent"); agent != nil {
+		output, err := exec.CommandContext(ctx, agent.Value.String(), "--version").Output()
+		if words := strings.Fields(string(output)); err == nil && len(words) > 0 {
+			r.Machine.Versions[Agent] = words[len(words)-1]
+		}
+	}
+	return errors.Join(r.Print(os.Stdout), r.Write(p.reports))
+}
+
+// workloadFlags returns the flags on the command line, except for those that only select parts and paths.
+func workloadFlags() (set []string) {
+	flag.Visit(func(f *flag.Flag) {
+		if !slices.Contains([]string{"parts", "reports", "inside", "agent", "bin", "terraform"}, f.Name) {
+			set = append(set, "-"+f.Name+"="+f.Value.String())
+		}
+	})
+	return set
 }

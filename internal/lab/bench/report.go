@@ -20,7 +20,9 @@ const Agent = "lvs-agent"
 // in a file, from which the guide is written.
 type Report struct {
 	// Part is the command and its part, which is also the name of the file.
-	Part  string
+	Part string
+	// Flags are the flags that changed the workload from its defaults.
+	Flags []string `json:",omitempty"`
 	Lines []Line
 	// Machine is where it was measured, and At when.
 	Machine Machine
@@ -29,6 +31,7 @@ type Report struct {
 
 // Line is one thing that was measured, for the agent and for its peers.
 type Line struct {
+	// What is "scenario: metric", or an indented metric that belongs to the previous line's scenario.
 	What string
 	Unit Unit
 	// Of has the values of each program, the agent's first.
@@ -123,7 +126,7 @@ func (l Line) Cell(program string) string {
 		}
 		text := l.Unit.Format(v.Median())
 		if from, to := l.Unit.Format(v.least()), l.Unit.Format(v.greatest()); from != to {
-			text += " (" + from + " to " + to + ")"
+			text += strings.ReplaceAll(" ("+from+" to "+to+")", " of a core", "")
 		}
 		return text
 	}
@@ -169,7 +172,7 @@ func (r *Report) Write(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, r.Part+".json"), text, 0o644)
+	return os.WriteFile(filepath.Join(dir, r.Part+".json"), append(text, '\n'), 0o644)
 }
 
 // ReadReports reads all reports of a folder, by part.

@@ -19,11 +19,7 @@ func measureCost(ctx context.Context, s settings, r *bench.Report) (err error) {
 	}
 	defer stop()
 	for _, n := range []int{max(1, s.servers/25), max(1, s.servers/5), s.servers} {
-		servers := make([]netip.AddrPort, n)
-		for i := range servers {
-			servers[i] = netip.AddrPortFrom(serverAddress(i), portTCP)
-		}
-		if err := measureCostOf(ctx, s, servers, r); err != nil {
+		if err := measureCostOf(ctx, s, serversOn(portTCP, n), r); err != nil {
 			return err
 		}
 	}
@@ -51,7 +47,7 @@ func measureCostOf(ctx context.Context, s settings, servers []netip.AddrPort, r 
 	if err != nil {
 		return err
 	}
-	r.Add(fmt.Sprintf("%d TCP checks a second: processor time", len(servers)), bench.Core, bench.Bound{Times: 1.5},
+	r.Add(fmt.Sprintf("%d TCP checks per second: CPU", len(servers)), bench.Core, bench.Bound{Times: 1.5},
 		bench.Ours(ours...), bench.Peer("keepalived", theirs...))
 	r.Add("  memory", bench.Bytes, bench.Bound{}, bench.Ours(memory), bench.Peer("keepalived", theirMemory))
 	r.Add("  memory grew by", bench.Bytes, bench.Bound{Below: 20e6}, bench.Ours(max(0, memory-before)))

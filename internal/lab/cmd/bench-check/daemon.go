@@ -43,6 +43,14 @@ func keepalived(dir string, servers []netip.AddrPort) (argv []string, err error)
 func (s settings) lvsAgent(dir string, servers []netip.AddrPort) (argv []string, err error) {
 	v := everySecond()
 	v.Fall, v.TCP = 3, &spec.TCPCheck{}
+	return s.agentWithCheck(dir, servers, v)
+}
+
+// agentSocket is where the agent that is configured in dir listens.
+func agentSocket(dir string) string { return filepath.Join(dir, "socket") }
+
+// agentWithCheck is like lvsAgent, for any health check.
+func (s settings) agentWithCheck(dir string, servers []netip.AddrPort, v spec.HealthCheck) (argv []string, err error) {
 	service := spec.DefaultVirtualServer()
 	service.Address, service.Port = netip.MustParseAddr("192.0.2.100"), 80
 	service.Scheduler, service.ForwardingMethod, service.HealthCheck = "rr", spec.NAT, &v
@@ -56,7 +64,7 @@ func (s settings) lvsAgent(dir string, servers []netip.AddrPort) (argv []string,
 	}
 	file := filepath.Join(dir, "agent.hcl")
 	text := fmt.Sprintf("listen = %q\nstate_dir = %q\nname = \"bench\"\non_stop = \"release\"\n", "unix://"+
-		filepath.Join(dir, "socket"), dir)
+		agentSocket(dir), dir)
 	return []string{s.agent, "run", "--config", file}, os.WriteFile(file, []byte(text), 0o600)
 }
 
@@ -67,8 +75,8 @@ type daemon struct {
 	log    *os.File
 }
 
-// start runs a daemon, and returns when that many servers are in the table.
-func start(ctx context.Context, dir string, servers int, argv []string) (d *daemon, err error) {
+// launch runs a daemon without waiting for it.
+func launch(ctx context.Context, dir string, argv []string) (*daemon, error) {
 	log, err := os.Create(filepath.Join(dir, filepath.Base(argv[0])+".log"))
 	if err != nil {
 		return nil, err
@@ -79,15 +87,28 @@ func start(ctx context.Context, dir string, servers int, argv []string) (d *daem
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
-	d = &daemon{cmd: cmd, kernel: ipvs.NewKernel(ipvs.KernelConfig{}), log: log}
+	return &daemon{cmd: cmd, kernel: ipvs.NewKernel(ipvs.KernelConfig{}), log: log}, nil
+}
+
+// withLog adds the end of the daemon's log to an error.
+func (d *daemon) withLog(err error) error {
+	log, _ := os.ReadFile(d.log.Name())
+	return fmt.Errorf("%w; log:\n%s", err, log[max(0, len(log)-2000):])
+}
+
+// start runs a daemon, and returns when that many servers are in the table.
+func start(ctx context.Context, dir string, servers int, argv []string) (*daemon, error) {
+	d, err := launch(ctx, dir, argv)
+	if err != nil {
+		return nil, err
+	}
 	for {
 		served, err := d.served(ctx)
-		if err == nil && unix.Kill(cmd.Process.Pid, 0) != nil {
+		if err == nil && unix.Kill(d.cmd.Process.Pid, 0) != nil {
 			err = errors.New("it ended")
 		}
 		if err != nil {
-			said, _ := os.ReadFile(log.Name())
-			return nil, fmt.Errorf("%w; it said:\n%s", errors.Join(err, d.stop()), said[max(0, len(said)-2000):])
+			return nil, d.withLog(errors.Join(err, d.stop()))
 		}
 		if len(served) == servers {
 			return d, nil

@@ -34,7 +34,7 @@ func measureDeaths(ctx context.Context, s settings, r *bench.Report) (err error)
 		{"refused", 0, (*testServer).refuse},
 		{"silent", v.Timeout.Std(), (*testServer).vanish},
 	} {
-		what := fmt.Sprintf("out of the table, a dead server, %s, by 3 checks 1s apart", way.name)
+		what := fmt.Sprintf("dead backend (%s), 3 checks 1s apart: time to removal", way.name)
 		theirs, err := measureRemovals(ctx, network, way.kill, keepalived)
 		if err != nil {
 			return fmt.Errorf("keepalived: %w", err)

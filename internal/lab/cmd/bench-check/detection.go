@@ -22,7 +22,6 @@ const (
 // server dies somewhere between two rounds, so it takes fall - 1 to fall intervals until the last round that
 // is needed begins, and silence takes the timeout besides.
 func measureDetection(ctx context.Context, _ settings, r *bench.Report) error {
-	useRealtimePriority()
 	v := everySecond()
 	v.Interval, v.Timeout, v.Fall, v.TCP = spec.Duration(
 		500*time.Millisecond), spec.Duration(200*time.Millisecond), 3, &spec.TCPCheck{}

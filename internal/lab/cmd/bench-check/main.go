@@ -1,4 +1,4 @@
-// Command bench-check measures health checks: how many a second one core does, how late they start, which goroutines,
+// Command bench-check measures health checks: how much CPU the agent needs for them, how late they start, which goroutines,
 // descriptors and memory they leave behind, and how soon they find a dead server. In a guest with IPVS it also compares
 // their cost with keepalived's, and measures how soon a dead server is out of the table.
 //
@@ -61,14 +61,13 @@ func run(ctx context.Context) (status int, err error) {
 		return 0, serve(ctx)
 	}
 	withoutIPVS := slices.DeleteFunc(slices.Clone(wanted), needsIPVS)
+	var failure error
 	if len(withoutIPVS) > 0 {
-		if status, err = runInNamespace(ctx, withoutIPVS); err != nil {
-			return 0, err
-		}
+		status, failure = runInNamespace(ctx, withoutIPVS)
 	}
 	withIPVS := slices.DeleteFunc(slices.Clone(wanted), func(part string) bool { return !needsIPVS(part) })
 	if len(withIPVS) == 0 {
-		return status, nil
+		return status, failure
 	}
 	var missed int
 	if lab.HasRoot() && lab.HasIPVS() {
@@ -77,7 +76,7 @@ func run(ctx context.Context) (status int, err error) {
 		useRealtimePriority() // the guest's processor time is the machine's
 		missed, err = bench.InGuest(ctx, "-parts", strings.Join(withIPVS, ","), "-inside", insideNamespace)
 	}
-	return max(status, missed), err
+	return max(status, missed), errors.Join(failure, err)
 }
 
 // needsIPVS reports whether a part compares with keepalived, which ends on a kernel without IPVS.

@@ -26,6 +26,15 @@ func serverAddress(i int) netip.Addr {
 	return netip.AddrFrom4([4]byte{127, 1, byte(i >> 8), byte(i)})
 }
 
+// serversOn returns n servers that listen on the same port.
+func serversOn(port uint16, n int) []netip.AddrPort {
+	servers := make([]netip.AddrPort, n)
+	for i := range servers {
+		servers[i] = netip.AddrPortFrom(serverAddress(i), port)
+	}
+	return servers
+}
+
 // startServer starts the process that is checked, whose cost is not counted.
 func startServer(ctx context.Context) (stop func(), err error) {
 	self, err := os.Executable()
@@ -106,17 +115,6 @@ func threads() (ids []int, err error) {
 		}
 	}
 	return ids, err
-}
-
-// onOneCore restricts this process to a core.
-func onOneCore(core int) error {
-	ids, err := threads()
-	var set unix.CPUSet
-	set.Set(core)
-	for _, id := range ids {
-		err = errors.Join(err, unix.SchedSetaffinity(id, &set))
-	}
-	return err
 }
 
 // useRealtimePriority lets this process run before other work of the machine, if it may, so that other work changes the

@@ -2,11 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"net/netip"
 	"time"
 
@@ -135,20 +131,6 @@ func getServer(ctx context.Context, d *client.Client, _ *bench.MemoryAgent, _ in
 }
 
 func scrape(ctx context.Context, _ *client.Client, a *bench.MemoryAgent, _ int) (err error) {
-	var dialer net.Dialer
-	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return dialer.DialContext(ctx, "unix", a.Socket)
-	}}
-	defer transport.CloseIdleConnections()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://agent/metrics", nil)
-	if err != nil {
-		return err
-	}
-	answer, err := transport.RoundTrip(r)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, answer.Body.Close()) }()
-	_, err = io.Copy(io.Discard, answer.Body)
+	_, err = bench.Scrape(ctx, a.Socket)
 	return err
 }

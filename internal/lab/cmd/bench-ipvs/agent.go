@@ -159,10 +159,10 @@ func measureMemory(ctx context.Context, s settings, dir string, r *bench.Report)
 	if err != nil {
 		return err
 	}
-	what := fmt.Sprintf("the agent with %d servers, each checked by TCP", s.pool)
-	r.Add(what+": all joined after", bench.Seconds, bench.Bound{}, bench.Ours(joined.Seconds()))
+	what := fmt.Sprintf("%d servers with TCP checks", s.pool)
+	r.Add(what+": all backends in service", bench.Seconds, bench.Bound{}, bench.Ours(joined.Seconds()))
 	r.Add("  memory", bench.Bytes, bench.Bound{Below: 150e6}, bench.Ours(float64(memory)))
-	r.Add("  of which the program's file", bench.Bytes, bench.Bound{}, bench.Ours(float64(files)))
+	r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, bench.Ours(float64(files)))
 	return nil
 }
 

@@ -138,8 +138,8 @@ func measureTableOf(ctx context.Context, s settings, wanted ipvs.Table, r *bench
 	}
 	size := fmt.Sprintf("%d services of %d servers", len(wanted), s.servers)
 	// A small table costs what starting ipvsadm does.
-	r.Add(size+": write all", bench.Seconds, bench.Bound{Times: 0.10}, first, restored, single)
-	r.Add("  find no difference", bench.Seconds, bench.Bound{}, compared)
+	r.Add(size+": full write", bench.Seconds, bench.Bound{Times: 0.10}, first, restored, single)
+	r.Add("  resync without changes", bench.Seconds, bench.Bound{}, compared)
 	return nil
 }
 
@@ -186,6 +186,6 @@ func measurePool(ctx context.Context, s settings, _ string, r *bench.Report) err
 	if err != nil {
 		return err
 	}
-	r.Add("one service of "+strconv.Itoa(s.pool)+" servers: write all", bench.Seconds, bench.Bound{Below: 3}, bench.Ours(took.Seconds()))
+	r.Add("one service of "+strconv.Itoa(s.pool)+" servers: full write", bench.Seconds, bench.Bound{Below: 3}, bench.Ours(took.Seconds()))
 	return nil
 }

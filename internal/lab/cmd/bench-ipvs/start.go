@@ -36,8 +36,8 @@ func measureStart(ctx context.Context, s settings, dir string, r *bench.Report) 
 		}
 		ours.Values = append(ours.Values, took.Seconds())
 	}
-	r.Add(size+", after a start: the table stands", bench.Seconds, bench.Bound{Times: 0.15}, ours, restored)
-	r.Add("  its program alone, which prints its version", bench.Seconds, bench.Bound{}, program)
+	r.Add(size+", cold start: table programmed", bench.Seconds, bench.Bound{Times: 0.15}, ours, restored)
+	r.Add("  process startup only", bench.Seconds, bench.Bound{}, program)
 	first, all := bench.Ours(), bench.Ours()
 	for range s.runs {
 		one, every, err := startWithChecks(ctx, s, dir)
@@ -46,8 +46,8 @@ func measureStart(ctx context.Context, s settings, dir string, r *bench.Report) 
 		}
 		first.Values, all.Values = append(first.Values, one.Seconds()), append(all.Values, every.Seconds())
 	}
-	r.Add("  with a TCP check each: every service has a server", bench.Seconds, bench.Bound{Below: 5}, first)
-	r.Add("  all healthy servers serve", bench.Seconds, bench.Bound{}, all)
+	r.Add("  with TCP checks, every service has a backend", bench.Seconds, bench.Bound{Below: 5}, first)
+	r.Add("  with TCP checks, all backends in service", bench.Seconds, bench.Bound{}, all)
 	return nil
 }
 

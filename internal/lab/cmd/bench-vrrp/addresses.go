@@ -48,7 +48,7 @@ func measureAddresses(ctx context.Context, s settings, dir string, r *bench.Repo
 		if virtualMAC {
 			what, bound.Below = "with virtual_mac", addressBound.Seconds()
 		}
-		r.Add(fmt.Sprintf("%d addresses answer after a takeover, %s", addressRouters*addressesEach, what), bench.Seconds, bound,
+		r.Add(fmt.Sprintf("%d instances of %d VIPs, %s: all VIPs respond", addressRouters, addressesEach, what), bench.Seconds, bound,
 			bench.Ours(bench.In(took...)...))
 	}
 	return nil

@@ -25,10 +25,10 @@ func flooded(s settings) []virtualRouters {
 func floods(v virtualRouters) []flood {
 	vrid := func(i int) byte { return byte(1 + i%v.count) }
 	return []flood{
-		{"nothing", nil},
-		{"malformed", func(i int) []byte { return corruptChecksum(lowestPriorityAdvert(v, vrid(i))) }},
-		{"unknown", func(int) []byte { return lowestPriorityAdvert(v, 0) }},
-		{"losing", func(i int) []byte { return lowestPriorityAdvert(v, vrid(i)) }},
+		{"no flood", nil},
+		{"bad checksums", func(i int) []byte { return corruptChecksum(lowestPriorityAdvert(v, vrid(i))) }},
+		{"unknown VRID", func(int) []byte { return lowestPriorityAdvert(v, 0) }},
+		{"low priority", func(i int) []byte { return lowestPriorityAdvert(v, vrid(i)) }},
 	}
 }
 
@@ -98,15 +98,15 @@ type floodResult struct {
 	// virtual router.
 	changes int
 	silence time.Duration
-	late    histogram
+	late    bench.Histogram
 }
 
 func addFloodResult(r *bench.Report, ours, theirs floodResult) {
-	r.Add(ours.what+": datagrams", bench.PerSecond, bench.Bound{}, bench.Ours(ours.rate), bench.Peer("keepalived", theirs.rate))
-	r.Add("  99 % of adverts are late by at most", bench.Seconds, bench.Bound{}, bench.Ours(ours.late.quantile(0.99)))
-	r.Add("  longest silence of an instance", bench.Seconds, bench.Bound{}, bench.Ours(bench.In(ours.silence)...),
+	r.Add(ours.what+": flood rate", bench.PerSecond, bench.Bound{}, bench.Ours(ours.rate), bench.Peer("keepalived", theirs.rate))
+	r.AddP99("advert delay", bench.Bound{}, ours.late)
+	r.Add("  longest advert gap", bench.Seconds, bench.Bound{}, bench.Ours(bench.In(ours.silence)...),
 		bench.Peer("keepalived", bench.In(theirs.silence)...))
-	r.Add("  changes of the active director", bench.Number, bench.Bound{}, bench.Ours(float64(ours.changes)),
+	r.Add("  unwanted transitions", bench.Number, bench.Bound{}, bench.Ours(float64(ours.changes)),
 		bench.Peer("keepalived", float64(theirs.changes)))
 }
 
@@ -128,7 +128,7 @@ func (p *pair) runFloods(ctx context.Context, s settings, v virtualRouters) (all
 			if err != nil {
 				return nil, errors.Join(err, stop())
 			}
-			r.what = fmt.Sprintf("%d at %s, %s cores, %s", v.count, v.interval, cores, f.name)
+			r.what = fmt.Sprintf("%s, %s CPUs, %s for %s", v, cores, f.name, s.flood)
 			all = append(all, r)
 			p.waitForRecovery(ctx, v)
 		}
@@ -161,7 +161,7 @@ func (p *pair) runFlood(ctx context.Context, s settings, from *lab.Host, f flood
 	r.rate, r.silence = float64(sent)/s.flood.Seconds(), p.wire.longestSilence()
 	r.changes = p.wire.transitionCount() - changes
 	after, err := p.lateness(ctx)
-	r.late = after.since(before)
+	r.late = after.Since(before)
 	return r, err
 }
 

@@ -73,10 +73,10 @@ func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters
 			}
 		}
 		for role, name := range []string{"active", "backup"} {
-			what := fmt.Sprintf("%d routers at %s, %s", v.count, v.interval, name)
-			r.Add(what+": processor time", bench.Core, bench.Bound{Times: costBound}, processor[role][:]...)
+			what := fmt.Sprintf("%s, %s", v, name)
+			r.Add(what+": CPU", bench.Core, bench.Bound{Times: costBound}, processor[role][:]...)
 			r.Add(what+": memory", bench.Bytes, bench.Bound{Below: memoryBound}, memory[role][:]...)
-			r.Add("  of which the program's file", bench.Bytes, bench.Bound{}, files[role][:]...)
+			r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files[role][:]...)
 		}
 		if a, ok := ours.d1.(*agent); ok && len(a.puts) >= 2*medianPuts {
 			r.Add("  a PUT of one of the first of them", bench.Seconds, bench.Bound{}, bench.Ours(bench.In(a.puts[:medianPuts]...)...))
@@ -129,7 +129,7 @@ func measureUnderLoad(ctx context.Context, s settings, dir string, v virtualRout
 		}
 		defer func() { err = errors.Join(err, end()) }()
 		var changes, silence, machine []bench.Values
-		var late histogram
+		var late bench.Histogram
 		for _, p := range s.measured(ours, theirs) {
 			if err := p.startTogether(ctx); err != nil {
 				return err
@@ -160,32 +160,32 @@ func measureUnderLoad(ctx context.Context, s settings, dir string, v virtualRout
 				if err != nil {
 					return err
 				}
-				late = after.since(before)
+				late = after.Since(before)
 			}
 			if err := errors.Join(p.d1.stop(), p.d2.stop()); err != nil {
 				return err
 			}
 		}
-		what := fmt.Sprintf("%d at %s, all cores busy for %s", v.count, v.interval, s.load)
-		r.Add(what+": changes of the active director", bench.Number, bench.Bound{Below: 1}, changes...)
-		r.Add("  longest time between two adverts", bench.Seconds, bench.Bound{}, silence...)
-		r.Add("  between two wake-ups of a thread that only sleeps", bench.Seconds, bench.Bound{}, machine...)
-		r.Add("  99 % of adverts are late by at most", bench.Seconds, bench.Bound{}, bench.Ours(late.quantile(0.99)))
+		what := fmt.Sprintf("%s, busy CPUs for %s", v, s.load)
+		r.Add(what+": unwanted transitions", bench.Number, bench.Bound{Below: 1}, changes...)
+		r.Add("  longest advert gap", bench.Seconds, bench.Bound{}, silence...)
+		r.Add("  longest gap of the reference thread", bench.Seconds, bench.Bound{}, machine...)
+		r.AddP99("advert delay", bench.Bound{}, late)
 		return nil
 	})
 }
 
 // lateness returns how late the adverts of the preferred program have been so far. Only an agent measures it.
-func (p *pair) lateness(ctx context.Context) (histogram, error) {
+func (p *pair) lateness(ctx context.Context) (bench.Histogram, error) {
 	a, ok := p.d1.(*agent)
 	if !ok {
-		return histogram{}, nil
+		return bench.Histogram{}, nil
 	}
 	_, metrics, err := a.Call(ctx, http.MethodGet, "/metrics", "")
 	if err != nil {
-		return histogram{}, err
+		return bench.Histogram{}, err
 	}
-	return readHistogram(metrics, "lvs_vrrp_advert_lateness_seconds")
+	return bench.ReadHistogram(metrics, "lvs_vrrp_advert_lateness_seconds")
 }
 
 // loadAllCores keeps every core busy until stop. It is an error of stop if the load ended before.

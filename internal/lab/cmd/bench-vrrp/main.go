@@ -33,12 +33,8 @@ type settings struct {
 
 // parts are the parts that can be measured, in that order.
 func parts() []string {
-	return append(usualParts(), "flood")
-}
-
-// usualParts are the parts that take no more than three minutes each.
-func usualParts() []string {
-	return []string{"cut-1s", "cut-100ms", "cut-10ms", "busy-100ms", "stop-1s", "failover-1s", "addresses", "cpu", "load", "load-10ms"}
+	return []string{"cut-1s", "cut-100ms", "cut-10ms", "busy-100ms", "stop-1s", "failover-1s", "addresses", "cpu", "load", "load-10ms",
+		"upgrade", "flood"}
 }
 
 func main() { bench.Main("bench-vrrp", run) }
@@ -70,6 +66,8 @@ func measure(ctx context.Context, s settings, dir, part string, r *bench.Report)
 		return measureAddresses(ctx, s, dir, r)
 	case "cpu":
 		return measureCost(ctx, s, dir, r)
+	case "upgrade":
+		return measureUpgrade(ctx, s, dir, r)
 	case "flood":
 		return measureFlood(ctx, s, dir, r)
 	case "load":
@@ -87,14 +85,14 @@ func measure(ctx context.Context, s settings, dir, part string, r *bench.Report)
 
 func readFlags() (s settings, wanted []string, err error) {
 	flag.StringVar(&s.agent, "agent", filepath.Join("bin", "lvs-agent"), "the agent's program")
-	s.parts = bench.PartsFlag("vrrp", parts(), usualParts())
-	flag.IntVar(&s.runs, "runs", 7, "takeovers of each kind, of which the median counts")
+	s.parts = bench.PartsFlag("vrrp", parts(), parts())
+	flag.IntVar(&s.runs, "runs", 7, "failovers of each kind, and upgrades; the median is reported")
 	flag.IntVar(&s.instances, "instances", 250, "virtual routers of the parts cpu, flood and load; a part of them in cpu, too")
 	flag.DurationVar(&s.interval, "interval", 100*time.Millisecond, "how often those advertise")
 	flag.DurationVar(&s.load, "load", time.Minute, "how long the parts load and load-10ms count transitions")
 	flag.DurationVar(&s.cpu, "cpu", 12*time.Second, "how long the part cpu counts processor time")
 	flag.BoolVar(&s.peers, "peers", true, "measure keepalived, too, in the parts cpu, load and load-10ms, and smaller numbers of routers in cpu")
-	flag.DurationVar(&s.flood, "flood", 5*time.Second, "how long each flood of the part flood lasts")
+	flag.DurationVar(&s.flood, "flood", 3*time.Second, "how long each flood of the part flood lasts")
 	flag.Parse()
 	if wanted, err = s.parts.Wanted(); err != nil {
 		return s, nil, err

@@ -53,6 +53,14 @@ type virtualRouters struct {
 	virtualMAC bool
 }
 
+// String describes the workload in reports.
+func (v virtualRouters) String() string {
+	if v.count == 1 {
+		return fmt.Sprintf("1 VRRP instance at %s", v.interval)
+	}
+	return fmt.Sprintf("%d VRRP instances at %s", v.count, v.interval)
+}
+
 // newPair makes the network with a client that watches adverts. The caller adds the programs.
 func newPair(ctx context.Context, name string) (_ *pair, err error) {
 	p := &pair{name: name}

@@ -42,8 +42,8 @@ func measureTakeover(ctx context.Context, s settings, dir, how string, interval 
 		return err
 	}
 	what := map[string]string{
-		cut: "the active director is cut off", busy: "it is cut off and all cores are busy",
-		stop: "it is stopped", failover: "it is asked to hand over",
+		cut: "active director disconnected", busy: "active director disconnected, busy CPUs",
+		stop: "daemon stopped", failover: "manual failover",
 	}[how]
 	if how == busy {
 		end, err := loadAllCores(ctx)
@@ -72,7 +72,7 @@ func measureTakeover(ctx context.Context, s settings, dir, how string, interval 
 	if how == cut || how == busy {
 		bound = bench.Bound{Times: hardCutBound}
 	}
-	r.Add(fmt.Sprintf("no answer to clients when %s, adverts every %s", what, interval), bench.Seconds, bound, gaps...)
+	r.Add(fmt.Sprintf("%s, adverts every %s: outage", what, interval), bench.Seconds, bound, gaps...)
 	return nil
 }
 

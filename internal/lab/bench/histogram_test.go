@@ -1,4 +1,4 @@
-package main
+package bench
 
 import "testing"
 
@@ -17,20 +17,33 @@ late_seconds_bucket{le="+Inf"} 201
 
 func TestQuantileIsOfWhatWasAdded(t *testing.T) {
 	t.Parallel()
-	before, err := readHistogram(earlier, "late_seconds")
+	before, err := ReadHistogram(earlier, "late_seconds")
 	if err != nil {
 		t.Fatal(err)
 	}
-	after, err := readHistogram(later, "late_seconds")
+	after, err := ReadHistogram(later, "late_seconds")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for share, want := range map[float64]float64{0.5: 0.001, 0.98: 0.001, 0.99: 0.01, 1: 0.01} {
-		if got := after.since(before).quantile(share); got != want {
+		if got := after.Since(before).quantile(share); got != want {
 			t.Errorf("%v of what was added are at most %v, want %v", share, got, want)
 		}
 	}
-	if _, err := readHistogram(later, "other_seconds"); err == nil {
+	if _, err := ReadHistogram(later, "other_seconds"); err == nil {
 		t.Error("a histogram was found that is not there")
+	}
+}
+
+func TestAddP99_BeyondTheLastBucketIsALowerBound(t *testing.T) {
+	t.Parallel()
+	h, err := ReadHistogram("late_bucket{le=\"2\"} 1\nlate_bucket{le=\"+Inf\"} 9\n", "late")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var r Report
+	r.AddP99("delay", Bound{}, h)
+	if got, want := r.Lines[0].What+" "+r.Lines[0].Cell(Agent), "  p99 delay, more than 2 s"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
