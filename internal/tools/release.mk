@@ -1,8 +1,6 @@
 # Packages and releases. Included by the GNUmakefile.
 
-# After a release a package's version counts commits, so that a later one is an upgrade: 1.2.0+14.g0123abc.
-PACKAGE_VERSION ?= $(shell { git describe --tags --match 'v[0-9]*' 2>/dev/null || \
-  echo "v0.0.0-$$(git rev-list --count HEAD)-g$$(git rev-parse --short HEAD)"; } | sed -E 's/^v//; s/-([0-9]+)-(g[0-9a-f]+)$$/+\1.\2/')
+PACKAGE_VERSION ?= $(shell internal/tools/source-version package)
 PACKAGE_ARCHS   ?= amd64 arm64
 PACKAGE_FORMATS ?= deb rpm
 PACKAGES        ?= bin/packages
@@ -10,7 +8,7 @@ PACKAGES        ?= bin/packages
 .PHONY: packages
 packages: $(TOOLS)/nfpm ## bin/packages/: the agent as deb and rpm, for amd64 and arm64
 	@rm -rf '$(PACKAGES)' bin/package-files && mkdir -p '$(PACKAGES)'
-	@export SOURCE_DATE_EPOCH="$$(git show -s --format=%ct)" VERSION='$(PACKAGE_VERSION)'; \
+	@export SOURCE_DATE_EPOCH="$${SOURCE_DATE_EPOCH:-$$(internal/tools/source-version epoch)}" VERSION='$(PACKAGE_VERSION)'; \
 	  said="$$(PACKAGE_FILES='$(CURDIR)/bin/package-files' $(GO) test -count=1 -run '^TestPackageFiles$$' ./agent/cmd/lvs-agent 2>&1)" || { echo "$$said" >&2; exit 1; }; \
 	  for ARCH in $(PACKAGE_ARCHS); do export ARCH; \
 	    GOOS=linux GOARCH=$$ARCH $(GO) build -ldflags "-s -w -X main.version=$$VERSION" -o bin/package-files/ ./agent/cmd/lvs-agent; \
@@ -19,31 +17,37 @@ packages: $(TOOLS)/nfpm ## bin/packages/: the agent as deb and rpm, for amd64 an
 	@ls '$(PACKAGES)'/*
 
 .PHONY: release-check
-release-check: terraform $(TOOLS)/goreleaser $(TOOLS)/syft ## dist/ as a release would be, checked, without signing or publishing it; its tools take minutes to build
+release-check: terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## dist/ as a release would be, checked, without signing or publishing it
 	@$(TOOLS)/goreleaser check
 	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign
-	@$(GO) run ./internal/lab/cmd/check-release -terraform '$(TERRAFORM)' dist
+	@$(GO) run ./internal/lab/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' dist
 
 # What can go wrong with a release and costs little to find out: this machine's platform, and no lists of modules.
 .PHONY: release-sample
-release-sample: terraform ## the same for this platform alone, where its tool can be built
-	@$(MAKE) -s $(TOOLS)/goreleaser || { echo 'release-sample: skipped, for there is no goreleaser' >&2; exit 0; }; \
-	  mkdir -p bin && { echo 'dist: bin/release'; sed -E 's/(goos): \[.*\]/\1: ['"$$($(GO) env GOOS)"']/; s/(goarch): \[.*\]/\1: ['"$$($(GO) env GOARCH)"']/' .goreleaser.yml; } >bin/release.yml && \
+release-sample: terraform tofu $(TOOLS)/goreleaser ## the same for only this platform
+	@mkdir -p bin && { echo 'dist: bin/release'; sed -E 's/(goos): \[.*\]/\1: ['"$$($(GO) env GOOS)"']/; s/(goarch): \[.*\]/\1: ['"$$($(GO) env GOARCH)"']/' .goreleaser.yml; } >bin/release.yml && \
 	  { { $(TOOLS)/goreleaser check && PACKAGE_ARCHS="$$($(GO) env GOARCH)" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign,sbom --config bin/release.yml; } >bin/release.log 2>&1 || { cat bin/release.log >&2; exit 1; }; } && \
 	  platform="$$($(GO) env GOOS)_$$($(GO) env GOARCH)" && \
-	  $(GO) run ./internal/lab/cmd/check-release -terraform '$(TERRAFORM)' -provider "$$platform" -agent "$$platform" -sbom=false bin/release
+	  $(GO) run ./internal/lab/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' -provider "$$platform" -agent "$$platform" -sbom=false bin/release
 
 .PHONY: release
 release: $(TOOLS)/goreleaser $(TOOLS)/syft ## a draft on GitHub of the tag that is checked out; wants GITHUB_TOKEN and GPG_FINGERPRINT
 	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --clean
 
-# By themselves, for they would triple what the other tools need.
-$(TOOLS)/goreleaser:
-	@echo 'building goreleaser'; cd / && GOBIN=$(TOOLS) $(GO) install github.com/goreleaser/goreleaser/v2@v2.14.3
+# release-tool PACKAGE,VERSION takes a binary from conda-forge if possible, because compiling one takes minutes. These tools
+# are not in internal/tools/go.mod, whose dependencies they would triple.
+define release-tool
+if command -v micromamba >/dev/null && \
+  micromamba create -y -q -p '$@-$(2)' --override-channels -c conda-forge '$(@F)=$(2)' >/dev/null 2>&1; then \
+  ln -sf '$(@F)-$(2)/bin/$(@F)' '$@'; \
+else rm -rf '$@-$(2)'; echo 'building $(@F)'; cd / && GOBIN='$(TOOLS)' $(GO) install $(1)@v$(2); fi
+endef
 
-# The version that goreleaser has in it.
+$(TOOLS)/goreleaser:
+	@$(call release-tool,github.com/goreleaser/goreleaser/v2,2.11.2)
+
 $(TOOLS)/nfpm:
-	@echo 'building nfpm'; cd / && GOBIN=$(TOOLS) $(GO) install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.0
+	@$(call release-tool,github.com/goreleaser/nfpm/v2/cmd/nfpm,2.45.0)
 
 $(TOOLS)/syft:
-	@echo 'building syft'; cd / && GOBIN=$(TOOLS) $(GO) install github.com/anchore/syft/cmd/syft@v1.44.0
+	@$(call release-tool,github.com/anchore/syft/cmd/syft,1.44.0)

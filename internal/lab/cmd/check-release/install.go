@@ -10,8 +10,28 @@ import (
 	"strings"
 )
 
-// checkInstall has Terraform install this platform's archive as from a registry, verify it, and ask the provider for
-// its schema.
+// installRoot pins a version, as a prerelease requires, and calls installModule.
+const installRoot = `
+terraform {
+  required_providers {
+    lvs = { source = "lvs-director/lvs", version = %q }
+  }
+}
+module "service" { source = "./service" }
+`
+
+// installModule has no version constraint, like the modules in examples.
+const installModule = `
+terraform {
+  required_providers {
+    lvs = { source = "lvs-director/lvs" }
+  }
+}
+output "timeout" { value = provider::lvs::active_down_interval(100, "1s", 3) }
+`
+
+// checkInstall puts this platform's archive into an empty home directory, as the installation guide describes. Without a
+// CLI configuration, Terraform must then initialize and apply a module, and get the provider's schema.
 func checkInstall(ctx context.Context, terraform, dist, version string) error {
 	dir, err := os.MkdirTemp("", "release")
 	if err != nil {
@@ -24,13 +44,11 @@ func checkInstall(ctx context.Context, terraform, dist, version string) error {
 		return err
 	}
 	files := map[string][]byte{
-		"main.tf": fmt.Appendf(nil, "terraform {\n  required_providers {\n    lvs = {\n      source  = "+
-			"\"lvs-director/lvs\"\n      version = %q\n    }\n  }\n}\n", version),
-		"cli.rc": fmt.Appendf(nil, "provider_installation {\n  filesystem_mirror {\n    path = %q\n  }\n}\n",
-			filepath.Join(dir, "mirror")),
+		"work/main.tf":         fmt.Appendf(nil, installRoot, version),
+		"work/service/main.tf": []byte(installModule),
 	}
 	for _, registry := range []string{"registry.terraform.io", "registry.opentofu.org"} {
-		files[filepath.Join("mirror", registry, "lvs-director", "lvs", name)] = archive
+		files[filepath.Join(".terraform.d", "plugins", registry, "lvs-director", "lvs", name)] = archive
 	}
 	for name, content := range files {
 		file := filepath.Join(dir, name)
@@ -41,11 +59,10 @@ func checkInstall(ctx context.Context, terraform, dist, version string) error {
 			return err
 		}
 	}
-	for _, arguments := range [][]string{{"init", "-no-color"}, {"providers", "schema", "-json"}} {
+	for _, arguments := range [][]string{{"init", "-no-color"}, {"apply", "-no-color", "-auto-approve"}, {"providers", "schema", "-json"}} {
 		command := exec.CommandContext(ctx, terraform, arguments...)
-		command.Dir = dir
-		command.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TF_CLI_CONFIG_FILE=" +
-			filepath.Join(dir, "cli.rc"), "CHECKPOINT_DISABLE=1"}
+		command.Dir = filepath.Join(dir, "work")
+		command.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "CHECKPOINT_DISABLE=1"}
 		output, err := command.CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("%s %s: %w\n%s", terraform, strings.Join(arguments, " "), err, output)

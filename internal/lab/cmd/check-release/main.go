@@ -29,8 +29,8 @@ func run(ctx context.Context, args []string) error {
 		"the manifest")
 	packages := flags.String("packages", "bin/packages", "the `folder` with the agent's packages")
 	sboms := flags.Bool("sbom", true, "whether there are lists of what each archive is made of")
-	terraform := flags.String("terraform", "", "also install the provider with this `binary` from the folder as "+
-		"from a registry")
+	terraform := flags.String("terraform", "", "also install the provider with this `binary`, in an empty home directory")
+	tofu := flags.String("tofu", "", "the same with OpenTofu's `binary`")
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}
@@ -52,8 +52,11 @@ func run(ctx context.Context, args []string) error {
 	if err := errors.Join(r.errs...); err != nil {
 		return err
 	}
-	if *terraform != "" {
-		if err := checkInstall(ctx, *terraform, flags.Arg(0), r.version); err != nil {
+	for _, tool := range []string{*terraform, *tofu} {
+		if tool == "" {
+			continue
+		}
+		if err := checkInstall(ctx, tool, flags.Arg(0), r.version); err != nil {
 			return err
 		}
 	}
