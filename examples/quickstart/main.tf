@@ -1,9 +1,5 @@
-# One director on this machine, without privileges and without a kernel that balances:
-#
-#   lvs-agent run --dev
-#
-# keeps what it is asked for in memory. Apply this, look with `lvs-agent status`, change a weight, plan,
-# destroy.
+# A VIP and a service with two backends, for the in-memory director that `lvs-agent run --dev` starts.
+# Run `make install` first, so that `terraform init` finds the provider.
 
 terraform {
   required_version = ">= 1.11"
