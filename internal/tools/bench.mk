@@ -1,13 +1,13 @@
 # Benchmarks. Included by the GNUmakefile.
 
-# Figures go to bin/bench, a file for each part: one part may be measured anew before the page is written.
+# Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 .PHONY: bench
-bench: ## every measurement beside its peer, in 40 minutes, and the guide "Benchmarks" with its pictures
+bench: ## run all benchmarks, as root (about 40 minutes), then bench-page
 	@status=0; for b in bench-vrrp bench-ipvs bench-check bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
 	  $(MAKE) bench-page && exit $$status
 
 .PHONY: bench-page
-bench-page: ## the guide "Benchmarks" from what was measured last; then docs/
+bench-page: ## publish the newest reports: the committed results, the benchmark guide and the README's figures
 	@$(GO) run ./internal/lab/cmd/bench-page && $(MAKE) generate
 
 .PHONY: bench-compare
@@ -25,7 +25,7 @@ bench-ipvs: needed build ## the kernel's table beside ipvsadm and moby/ipvs, in 
 	@$(GO) build -o bin/bench-ipvs ./internal/lab/cmd/bench-ipvs && bin/bench-ipvs $(BENCH)
 
 .PHONY: bench-check
-bench-check: needed build ## health checks: how many a second on a core, how punctual, how soon death is noticed, and cost, beside keepalived; BENCH='-parts growth -duration 10m'
+bench-check: needed build ## health checks: CPU, memory, delay and failure detection, compared with keepalived; BENCH='-parts growth -duration 10m'
 	@$(GO) build -o bin/bench-check ./internal/lab/cmd/bench-check && bin/bench-check $(BENCH)
 
 .PHONY: bench-api

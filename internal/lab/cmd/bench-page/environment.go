@@ -1,0 +1,56 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// hardware describes the hosts of the reports used so far.
+func (r *results) hardware() string {
+	var hosts []string
+	for _, report := range r.used {
+		m, cpus := report.Machine, "CPUs"
+		if m.Virtual {
+			cpus = "vCPUs"
+		}
+		if !m.Guest {
+			hosts = append(hosts, fmt.Sprintf("%s, %d %s, %.0f GB, Linux %s", m.Processor, m.Cores, cpus, m.Memory/1e9, m.Kernel))
+		}
+	}
+	return strings.Join(distinct(hosts), "; ")
+}
+
+// environment describes the conditions of the reports used so far. Where reports differ, it lists every value.
+func (r *results) environment() string {
+	var guests, programs, notes, times []string
+	var loads []float64
+	for _, report := range r.used {
+		m := report.Machine
+		times = append(times, report.At.UTC().Format("2006-01-02 15:04"))
+		if m.Guest {
+			guests = append(guests, fmt.Sprintf("User-Mode Linux %s, %d CPU", m.Kernel, m.Cores))
+		} else {
+			loads = append(loads, m.Load)
+		}
+		if m.Note != "" {
+			notes = append(notes, m.Note)
+		}
+		for program, version := range m.Versions {
+			programs = append(programs, program+" "+version)
+		}
+	}
+	if len(loads) == 0 {
+		return ""
+	}
+	rows := [][]string{
+		{"Host", r.hardware()},
+		{"Guest", strings.Join(distinct(guests), "; ")},
+		{"Versions", strings.Join(distinct(programs), ", ")},
+		{"Benchmarks started", slices.Min(times) + " to " + slices.Max(times) + " UTC"},
+		{"Load average", fmt.Sprintf("%.1f to %.1f at the end of each benchmark on the host, including its own load",
+			slices.Min(loads), slices.Max(loads))},
+		{"Conditions", strings.Join(distinct(notes), " ")},
+	}
+	return markdown([]string{"Item", "Value"}, slices.DeleteFunc(rows, func(cells []string) bool { return cells[1] == "" }))
+}
