@@ -1,6 +1,6 @@
 # What /etc/lvs-agent/agent.hcl can say. `lvs-agent init` writes that file, `lvs-agent validate` checks it, and
 # `lvs-agent upgrade` puts it into effect without a break. What stands here without a "such as" is the default. All settings:
-# https://registry.terraform.io/providers/lvs-director/lvs/latest/docs/guides/agent-file
+# https://github.com/lvs-director/terraform-provider-lvs/blob/main/docs/guides/agent-file.md
 
 # Where Terraform reaches this director. Beyond loopback, such as "192.0.2.11:8443", it takes the blocks tls and auth.
 #listen = "127.0.0.1:8443"
