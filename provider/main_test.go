@@ -64,7 +64,8 @@ func TestMain(m *testing.M) {
 				fmt.Fprintln(os.Stderr, terraform, "version:", err)
 				return 1
 			}
-			if isOpenTofu = strings.HasPrefix(string(said), "OpenTofu"); isOpenTofu {
+			terraformVersion = string(said)
+			if isOpenTofu = strings.HasPrefix(terraformVersion, "OpenTofu"); isOpenTofu {
 				registry = "registry.opentofu.org"
 			}
 			variables["TF_ACC"], variables["TF_ACC_TERRAFORM_PATH"] = "1", terraform
