@@ -10,23 +10,7 @@ TOOLS     := $(CURDIR)/bin/tools
 REPORT    := $(CURDIR)/bin/test
 
 # What the lab needs from Debian or Ubuntu, as program:package.
-NEEDED := linux.uml:user-mode-linux modprobe:kmod ipvsadm:ipvsadm ip:iproute2 busybox:busybox-static killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light gcc:gcc curl:curl mmdebstrap:mmdebstrap mke2fs:e2fsprogs chromium:chromium
-
-# Packages whose tests need a kernel with IPVS. They find one themselves: this machine's, or the
-# guest's, in which a binary built with the race detector does not start. The one that takes longest comes first.
-GUEST := ./internal/lab/servicetest ./internal/lab/... ./agent/ipvs/... ./agent/balance/... ./agent/ipvssettings/kerneltest/... ./agent/cmd/...
-
-# Packages whose tests need root, to make network namespaces of their own. An ordinary user is root in
-# the guest.
-WIRE := ./agent/vrrp/wiretest/... ./agent/handover/wiretest/... ./agent/link/wiretest/... ./agent/check/wiretest/... ./agent/bgp/wiretest/...
-ifneq ($(shell id -u),0)
-GUEST += $(WIRE)
-endif
-
-export LVS_LAB_REQUIRED := 1
-
-# Omits the tests that call testmark.Long.
-SHORT = $(if $(LVS_ALL_CASES),,-short)
+NEEDED := linux.uml:user-mode-linux modprobe:kmod ipvsadm:ipvsadm ip:iproute2 busybox:busybox-static killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light gcc:gcc curl:curl mmdebstrap:mmdebstrap mke2fs:e2fsprogs chromium:chromium git:git
 
 # Programs, tests and linters share what the compiler makes: on a new machine that is half of the work. The race detector
 # wants another, and CGO. What debuggers read is left out, which compiles and links faster.
@@ -34,7 +18,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false -ldflags=-w
 
 # Compilers, linters and Terraform need a fifth less of a processor when they collect garbage less often.
-build lint generate unit lab testacc $(TOOLS)/%: export GOGC := 400
+build lint generate unit generate-check lab testacc race-build $(TOOLS)/%: export GOGC := 400
 
 .DEFAULT_GOAL := help
 .PHONY: help
@@ -49,31 +33,43 @@ demo: needed terraform build ## show the main job on a real kernel, from nothing
 
 .PHONY: demo-cluster
 demo-cluster: needed terraform build $(TOOLS)/frr ## as root: three directors that serve one address behind a router, beside a VRRP pair, in three minutes
-	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/lab/cmd/demo-cluster
+	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/lab/cmd/demo-cluster $(if $(UPGRADES),-upgrades $(UPGRADES))
 
 .PHONY: test
-test: needed terraform build side-by-side slowest ## what CI runs, in minutes
-	@echo 'make test: all passed, none skipped'
+test: lab-tools acc-tools ## linters, docs, a short soak, and all tests but the long ones, in about 12 minutes
+	@rm -f '$(REPORT)'/*.{json,report}
+	@status=0; $(MAKE) -k side-by-side slowest || status=$$?; $(SUMMARY) $(SHORT_SUITES); exit $$status
+	@echo 'make test: passed. CI also runs `make test-long` and `make test-race`.'
 
-# The lab and the soak mostly wait for networks. What only computes gets the time that is left.
-.PHONY: side-by-side
-side-by-side: gotestsum $(TOOLS)/prometheus $(TOOLS)/frr $(TOOLS)/bird
+# The lab and the soak mostly wait for networks. CPU-bound jobs get the time that is left.
+.PHONY: side-by-side waiting computing
+side-by-side: lab-tools acc-tools
 	@$(MAKE) -j2 --output-sync=target waiting computing
 
-.PHONY: waiting
 waiting:
 	@$(MAKE) lab soak
 
-.PHONY: computing
 computing:
-	@nice -n 10 $(MAKE) lint alerts generate-check testacc
-	@$(MAKE) unit
+	@status=0; $(SHARING) nice -n 10 $(MAKE) lint alerts generate-check || status=$$?; \
+	  nice -n 10 $(MAKE) testacc || status=$$?; $(MAKE) unit; exit $$status
 
-.PHONY: test-all
-test-all: export LVS_ALL_CASES := 1
-test-all: export RACE := -race
-test-all: test testacc-tofu release-sample crash moves ## every test there is, those without a kernel of their own with the race detector: before a change of weight is called done
-	@echo 'make test-all: all passed, none skipped'
+.PHONY: test-long computing-long
+test-long: lab-tools acc-tools ## the long tests that the last `make test` omitted
+	@rm -f $(foreach suite,$(LONG_SUITES),'$(REPORT)/$(suite).report')
+	@status=0; $(MAKE) -k -j2 lab-long computing-long || status=$$?; \
+	  $(MAKE) -k unit-long lab-cluster || status=$$?; \
+	  $(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES); exit $$status
+
+computing-long:
+	@nice -n 10 $(MAKE) testacc-long
+
+.PHONY: test-all test-extras
+test-all: ## everything: what CI runs (test, test-long, test-race), then test-extras
+	@.ci/run
+	@$(MAKE) test-extras
+
+test-extras: ## what CI does not run: testacc-tofu with its long tests, release-sample, crash and moves
+	@$(MAKE) -k testacc-tofu release-sample crash moves LVS_ALL_CASES=1
 
 # Two minutes of random faults, the same each time. By itself `make soak` takes others each time.
 test: export SOAK := -seed 1 -duration 2m
@@ -82,15 +78,7 @@ test: export SOAK := -seed 1 -duration 2m
 build: ## bin/terraform-provider-lvs and bin/lvs-agent
 	@$(GO) build -ldflags '-s -w -X main.version=$(VERSION)' -o bin/ . ./agent/cmd/lvs-agent
 
-##### Tests, part by part
-
-.PHONY: unit
-unit: gotestsum $(TOOLS)/frr $(TOOLS)/bird ## tests that need no kernel of their own; RACE=-race for the race detector
-	@export CGO_ENABLED=$(if $(RACE),1,0); $(call run-tests,unit,-p 4 -parallel 4 $(RACE) $(SHORT) $$($(GO) list ./... | grep -vxF -f <($(GO) list $(GUEST) ./provider/...)))
-
-.PHONY: lab
-lab: needed terraform gotestsum $(TOOLS)/prometheus $(TOOLS)/frr $(TOOLS)/bird build ## tests on real networks and a kernel with IPVS
-	@export TERRAFORM='$(TERRAFORM)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"; $(call run-tests,lab,-exec 'env -u GOGC' $(SHORT) $(GUEST))
+##### Tests other than the suites of internal/tools/suites.mk
 
 FUZZTIME ?= 60s
 
@@ -107,16 +95,7 @@ crash: needed ## end the agent 200 times between the steps of a write, on a real
 
 .PHONY: soak
 soak: needed terraform build ## random faults on a pair of directors, and rules that hold meanwhile; SOAK='-seed 7', '-duration 1h', '-h' lists the faults
-	@$(GO) build -o bin/soak ./internal/lab/cmd/soak && bin/soak -terraform '$(TERRAFORM)' $(SOAK)
-
-.PHONY: testacc
-testacc: terraform tofu gotestsum build ## the provider with the real terraform binary; LVS_ALL_CASES=1 for every kind of resource in each test
-	@export TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'; $(call run-tests,acc,-parallel 4 $(SHORT) ./provider/...)
-
-.PHONY: testacc-tofu
-testacc-tofu: gotestsum ## testacc with OpenTofu, where a `tofu` is in PATH beside Terraform
-	@tofu="$$(command -v tofu)" || { echo 'testacc-tofu: left out, for there is no tofu in PATH'; exit 0; }; \
-	  [ "$$tofu" = '$(TERRAFORM)' ] || $(MAKE) testacc TERRAFORM="$$tofu" REPORT='$(REPORT)/tofu'
+	@$(GO) build -o bin/soak ./internal/lab/cmd/soak && $(SHARING) bin/soak -terraform '$(TERRAFORM)' $(SOAK)
 
 .PHONY: moves
 moves: terraform ## 300 random renames, insertions and moves in configurations, beside which every server has to go on serving; MOVES=1000
@@ -124,18 +103,11 @@ moves: terraform ## 300 random renames, insertions and moves in configurations, 
 
 .PHONY: testacc-list
 testacc-list: ## what the last `make testacc` proved of each resource, a case a line
-	@sed -nE 's#.*"Action":"(pass|fail)".*"Test":"Test([^/"]+)/((virtual|real)_server|real_server_group|check_script|vrrp_instance|IPVS_settings)".*#\3\t\2\t\1#p' $(REPORT)/acc.json | sort -u | expand -t 20,100
-
-# run-tests NAME,ARGUMENTS: a skipped test on a machine that has everything hides a failure. `make lint` vets tests, too.
-define run-tests
-mkdir -p $(REPORT) && \
-$(TOOLS)/gotestsum --format pkgname-and-test-fails --jsonfile $(REPORT)/$(1).json -- -vet=off -timeout 40m $(2) && \
-if [ "$$(grep -c '"Action":"skip".*"Test":' $(REPORT)/$(1).json)" != "$$(grep -c '"Action":"attr"' $(REPORT)/$(1).json)" ]; then echo '$(1): unmarked tests were skipped' >&2; exit 1; fi
-endef
+	@sed -nE 's#.*"Action":"(pass|fail)".*"Test":"Test([^/"]+)/((virtual|real)_server|real_server_group|check_script|vrrp_instance|IPVS_settings)".*#\3\t\2\t\1#p' $(REPORT)/acc*.json | sort -u | expand -t 20,100
 
 .PHONY: slowest
 slowest: ## the five packages whose last tests took longest, in seconds
-	@sed -nE 's/.*"Action":"(pass|fail)","Package":"([^"]*)","Elapsed":([0-9.]+).*/\3\t\2/p' $(REPORT)/*.json | sort -rn | head -5
+	@sed -nE 's/.*"Action":"(pass|fail)","Package":"([^"]*)","Elapsed":([0-9.]+).*/\3\t\2/p' $(REPORT)/*.json | sort -rn | sed -n 1,5p
 
 ##### Code and documents
 
@@ -175,9 +147,8 @@ module-readmes: terraform ## inputs and outputs in examples/modules/*/README.md,
 	@WRITE_MODULE_READMES=1 $(GO) test -count=1 -run TestReadmesOfModules ./provider
 
 .PHONY: generate-check
-generate-check: generate
-	@if ! git diff --exit-code --stat -- docs || [ -n "$$(git status --porcelain -- docs)" ]; then \
-	  echo 'docs/ is not what `make generate` makes: run it and commit docs/' >&2; exit 1; fi
+generate-check: tfplugindocs terraform build
+	@TERRAFORM='$(TERRAFORM)' TFPLUGINDOCS=$(TOOLS)/tfplugindocs templates/generate --check
 
 .PHONY: clean
 clean: ## remove what was built

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // releasedCommit is the released version, from which users upgrade.
@@ -28,7 +29,9 @@ func releasedTree(t *testing.T) (program, tree string) {
 	}
 	if err := exec.CommandContext(t.Context(), "git", "-C", root, "cat-file", "-e", releasedCommit+
 		"^{commit}").Run(); err != nil {
-		t.Logf("the released version %s is not in this clone's history", releasedCommit)
+		t.Run("released version", func(t *testing.T) {
+			testmark.Unavailable(t, "commit "+releasedCommit+" in the Git history; upgrading from the current version instead")
+		})
 		return lab.Program("lvs-agent"), root
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+)
+
+// event is a line of `go test -json` output.
+type event struct {
+	Action, Package, Test, Output, Key, Value string
+}
+
+// readEvents returns the result of each test in a file of events, and one for each test binary that failed as a whole.
+func readEvents(file string) ([]result, error) {
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	var results []result
+	index := map[testID]int{}
+	completed := map[string]bool{} // packages that ran all their tests before they failed
+	for line := range bytes.Lines(data) {
+		var e event
+		if err := json.Unmarshal(line, &e); err != nil {
+			return nil, fmt.Errorf("read %s: %w", file, err)
+		}
+		id := testID{e.Package, e.Test}
+		switch {
+		case e.Test != "":
+			if _, ok := index[id]; !ok {
+				index[id] = len(results)
+				results = append(results, result{ID: id, Status: failed}) // until it reports otherwise
+			}
+			results[index[id]].record(e)
+		case e.Output == "FAIL\n":
+			completed[e.Package] = true
+		case e.Action == "fail":
+			failedTest := func(r result) bool { return r.ID.Package == e.Package && r.Status == failed }
+			if !completed[e.Package] || !slices.ContainsFunc(results, failedTest) {
+				results = append(results, result{id, failed, "build error, crash, timeout or failure outside a test"})
+			}
+		}
+	}
+	return results, nil
+}
+
+func (r *result) record(e event) {
+	switch {
+	case e.Action == "pass":
+		r.Status = passed
+	case e.Action == "fail":
+		r.Status = failed
+	case e.Action == "skip" && r.Status == failed:
+		r.Reason = "skipped without testmark"
+	case e.Key == testmark.LongKey:
+		r.Status = omitted
+	case e.Key == testmark.UnavailableKey:
+		r.Status, r.Reason = unavailable, "requires "+e.Value
+	case strings.Contains(e.Output, "WARNING: DATA RACE"), strings.Contains(e.Output, "race detected during"):
+		r.Reason = "data race"
+	}
+}

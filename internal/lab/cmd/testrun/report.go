@@ -1,0 +1,70 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// testID identifies a test or subtest. With an empty Test it stands for the package's test binary.
+type testID struct{ Package, Test string }
+
+func (id testID) String() string { return strings.TrimSpace(id.Package + " " + id.Test) }
+
+// root returns the top-level test.
+func (id testID) root() testID {
+	id.Test, _, _ = strings.Cut(id.Test, "/")
+	return id
+}
+
+type status string
+
+const (
+	passed      status = "passed"
+	failed      status = "failed"
+	flaky       status = "flaky"       // failed, then passed alone
+	omitted     status = "omitted"     // by testmark.Long
+	unavailable status = "unavailable" // by testmark.Unavailable
+)
+
+type result struct {
+	ID     testID
+	Status status
+	// Reason explains an unavailable test, or a failure that a rerun must not excuse.
+	Reason string `json:",omitempty"`
+}
+
+// report is the outcome of a suite.
+type report struct {
+	Elapsed time.Duration
+	Results []result
+}
+
+func (r report) with(s status) (ids []testID) {
+	for _, test := range r.Results {
+		if test.Status == s {
+			ids = append(ids, test.ID)
+		}
+	}
+	return ids
+}
+
+func reportFile(dir, suite string) string { return filepath.Join(dir, suite+".report") }
+
+func (r report) save(file string) error {
+	data, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, data, 0o644)
+}
+
+func loadReport(file string) (r report, err error) {
+	data, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(data, &r)
+	}
+	return r, err
+}

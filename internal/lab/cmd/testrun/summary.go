@@ -1,0 +1,74 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+)
+
+// summarize prints the counts of the suites. It returns an error if a suite failed or did not run and, if complete is
+// set, for each test that one suite omitted and no other ran.
+func summarize(w io.Writer, dir string, suites []string, complete bool) error {
+	var errs []error
+	var all report
+	var exceptions strings.Builder
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "\nsuite\tpassed\tflaky\tfailed\tunavailable\tomitted as long\ttime")
+	for _, name := range suites {
+		r, err := loadReport(reportFile(dir, name))
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s did not run: %w", name, err))
+			continue
+		}
+		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%d\t%s\n", name, len(r.with(passed)), len(r.with(flaky)),
+			len(r.with(failed)), len(r.with(unavailable)), len(r.with(omitted)), r.Elapsed.Round(time.Second))
+		printExceptions(&exceptions, name, r)
+		all.Results = append(all.Results, r.Results...)
+	}
+	errs = append(errs, table.Flush())
+
+	total := distinct(all)
+	fmt.Fprintf(w, "%s%d tests and subtests: %d passed, %d flaky, %d failed, %d unavailable, %d left to `make test-long`\n",
+		&exceptions, len(total.Results), len(total.with(passed)), len(total.with(flaky)), len(total.with(failed)),
+		len(total.with(unavailable)), len(total.with(omitted)))
+	if n := len(total.with(failed)); n > 0 {
+		errs = append(errs, fmt.Errorf("%d failed", n))
+	}
+	if complete {
+		for _, id := range total.with(omitted) {
+			errs = append(errs, fmt.Errorf("%s never ran", id))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// distinct keeps one result for a test that is part of several suites: the worst, among those in which it ran.
+func distinct(all report) (total report) {
+	rank := func(r result) int {
+		return slices.Index([]status{omitted, unavailable, passed, flaky, failed}, r.Status)
+	}
+	index := map[testID]int{}
+	for _, test := range all.Results {
+		if i, ok := index[test.ID]; !ok {
+			index[test.ID] = len(total.Results)
+			total.Results = append(total.Results, test)
+		} else if rank(test) > rank(total.Results[i]) {
+			total.Results[i] = test
+		}
+	}
+	return total
+}
+
+// printExceptions names the tests that need attention.
+func printExceptions(w io.Writer, suite string, r report) {
+	for _, test := range r.Results {
+		if test.Status != passed && test.Status != omitted {
+			line := fmt.Sprintf("%s in %s: %s: %s", strings.ToUpper(string(test.Status)), suite, test.ID, test.Reason)
+			fmt.Fprintln(w, strings.TrimSuffix(line, ": "))
+		}
+	}
+}

@@ -1,0 +1,66 @@
+// Package sample is the suite that testrun's tests run. SAMPLE_FAULT selects how it misbehaves.
+package sample
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+)
+
+// trace records that a test ran, and whether other suites were locked out. It reports whether this is the first attempt.
+func trace(t *testing.T) (first bool) {
+	dir, line := os.Getenv("SAMPLE_DIR"), t.Name()
+	lock, err := os.Open(filepath.Join(dir, "lock"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	if syscall.Flock(int(lock.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != nil {
+		line += ":alone"
+	}
+	before, _ := os.ReadFile(filepath.Join(dir, "trace"))
+	if err := os.WriteFile(filepath.Join(dir, "trace"), fmt.Appendln(before, line), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return !strings.Contains(string(before), t.Name()+"\n")
+}
+
+func TestFault(t *testing.T) {
+	if first := trace(t); !first && os.Getenv("SAMPLE_FAULT") != "always" {
+		return
+	}
+	switch os.Getenv("SAMPLE_FAULT") {
+	case "once", "always":
+		t.Error("broken")
+	case "panic":
+		panic("broken")
+	case "race":
+		t.Error("race detected during execution of test")
+	case "skip":
+		t.Skip()
+	case "unavailable":
+		testmark.Unavailable(t, "Terraform 9")
+	}
+}
+
+func TestLong(t *testing.T) {
+	testmark.Long(t)
+	trace(t)
+}
+
+func TestLongCases(t *testing.T) {
+	t.Run("ab", func(t *testing.T) { trace(t) })
+	for _, name := range []string{"a", "", "[x (y|z/1"} {
+		t.Run(name, func(t *testing.T) {
+			testmark.Long(t)
+			if trace(t) && name == "a" && os.Getenv("SAMPLE_FAULT") == "long" {
+				t.Error("broken")
+			}
+		})
+	}
+}

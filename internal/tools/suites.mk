@@ -1,0 +1,98 @@
+# The Go test suites: their packages, and how each runs. Included by the GNUmakefile.
+
+# Packages whose tests need a kernel with IPVS. They use the host's or boot a guest. The slowest comes first.
+GUEST := ./internal/lab/servicetest ./internal/lab/... ./agent/.../kerneltest
+
+# Packages whose tests need root to create network namespaces. For other users they run in a guest.
+WIRE := ./agent/.../wiretest
+ifneq ($(shell id -u),0)
+GUEST += $(WIRE)
+endif
+
+# Its long test runs at real-time priority, which would starve any other test.
+CLUSTER := ./internal/lab/cmd/demo-cluster
+
+# Restricts every suite to some packages: make lab ONLY=./internal/lab/endtoend
+ONLY ?= ./...
+
+# Omits the tests that call testmark.Long.
+SHORT = $(if $(LVS_ALL_CASES),,-short)
+
+SHORT_SUITES := unit acc lab
+LONG_SUITES  := unit-long acc-long lab-long cluster
+
+export LVS_LAB_REQUIRED := 1
+
+# select-packages PATTERNS,EXCLUDED prints import paths.
+define select-packages
+only="$$($(GO) list $(ONLY))" && excluded="$(if $(2),$$($(GO) list $(2)))" && \
+$(GO) list $(1) | { grep -xF "$$only" | grep -vxF "$$excluded" || true; }
+endef
+
+# run-suite NAME,PATTERNS,EXCLUDED,ARGUMENTS. `make lint` vets the tests.
+define run-suite
+packages="$$($(call select-packages,$(2),$(3)))"; \
+bin/testrun run -dir '$(REPORT)' -gotestsum '$(TOOLS)/gotestsum' -name $(1) -packages "$$packages" \
+  -rerun "$$($(GO) list $(GUEST) $(WIRE))" $(4) -vet=off -timeout 40m
+endef
+
+SUMMARY = bin/testrun summary -dir '$(REPORT)'
+
+# Prefix for jobs other than suites: a test that has to run alone waits for them.
+SHARING = mkdir -p '$(REPORT)' && flock --shared --close '$(REPORT)/lock'
+
+NOT_UNIT = $(GUEST) ./provider/...
+CGO_ENV  = export CGO_ENABLED=$(if $(RACE),1,0)
+ACC_ENV  = $(CGO_ENV) TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'
+LAB_ENV  = export TERRAFORM='$(TERRAFORM)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"
+
+.PHONY: testrun unit-tools acc-tools lab-tools
+testrun: gotestsum
+	@$(GO) build -o bin/ ./internal/lab/cmd/testrun
+unit-tools: testrun $(TOOLS)/frr $(TOOLS)/bird
+acc-tools: testrun terraform tofu build
+lab-tools: needed unit-tools terraform $(TOOLS)/prometheus build
+
+.PHONY: unit unit-long
+unit: unit-tools ## tests that need no guest kernel; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
+	@$(CGO_ENV); $(call run-suite,unit,./...,$(NOT_UNIT),-- -p 4 -parallel 4 $(RACE) $(SHORT))
+
+unit-long: unit-tools
+	@$(CGO_ENV); $(call run-suite,unit-long,./...,$(NOT_UNIT),-omitted-by unit -- $(RACE))
+
+.PHONY: testacc testacc-long
+testacc: acc-tools ## the provider with the real terraform binary; RACE=-race, LVS_ALL_CASES=1
+	@$(ACC_ENV); $(call run-suite,acc,./provider/...,,-- -parallel 4 $(RACE) $(SHORT))
+
+testacc-long: acc-tools
+	@$(ACC_ENV); $(call run-suite,acc-long,./provider/...,,-omitted-by acc -- -parallel 4 $(RACE))
+
+.PHONY: testacc-tofu
+testacc-tofu: terraform tofu ## testacc with OpenTofu
+	@[ -n '$(TOFU)' ] || { echo 'testacc-tofu: skipped: OpenTofu is not installed'; exit 0; }; \
+	  $(MAKE) testacc TERRAFORM='$(TOFU)' REPORT='$(REPORT)/tofu'
+
+.PHONY: lab lab-long lab-cluster
+lab: lab-tools ## tests on real networks and a kernel with IPVS; ONLY=./internal/lab/endtoend, LVS_ALL_CASES=1
+	@$(LAB_ENV); $(call run-suite,lab,$(GUEST),,-- -exec 'env -u GOGC' $(SHORT))
+
+lab-long: lab-tools
+	@$(LAB_ENV); $(call run-suite,lab-long,$(GUEST),$(CLUSTER),-omitted-by lab --)
+
+lab-cluster: lab-tools
+	@$(LAB_ENV); $(call run-suite,cluster,$(CLUSTER),,-omitted-by lab -alone --)
+
+# A binary built with the race detector does not start in a guest.
+.PHONY: test-race race-build
+test-race: RACE := -race
+test-race: needed unit-tools ## the tests of `make unit` with the race detector
+	@$(CGO_ENV); $(call run-suite,race,./...,$(NOT_UNIT),-- -p 3 -parallel 4 -race $(SHORT))
+
+# Fills the build cache for test-race.
+race-build:
+	@packages="$$($(call select-packages,./...,$(NOT_UNIT)))"; \
+	  $(SHARING) env CGO_ENABLED=1 $(GO) list -race -export -test -deps $$packages >/dev/null
+
+.PHONY: test-summary
+test-summary: testrun ## counts and times of the last test, test-long and test-race; fails if a test failed or never ran
+	@$(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES) race
