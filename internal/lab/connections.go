@@ -116,7 +116,8 @@ func (h *Host) Connect(ctx context.Context, to netip.AddrPort, n int) (*Connecti
 		}
 		c.talking.Go(func() {
 			defer func() { _ = conn.Close() }()
-			if err := c.talk(talk, conn, i); err != nil {
+			defer context.AfterFunc(talk, func() { _ = conn.Close() })() // Close must not wait for a response
+			if err := c.talk(talk, conn, i); err != nil && talk.Err() == nil {
 				c.mu.Lock()
 				defer c.mu.Unlock()
 				c.failed[addressOf(conn.LocalAddr())] = fmt.Errorf("connection %d: %w", i, err)

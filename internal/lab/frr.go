@@ -48,12 +48,11 @@ func (h *Host) StartFRR(ctx context.Context, config string, daemons ...string) (
 	if f.dir, err = os.MkdirTemp(h.network.Dir(), h.name+"-frr-"); err != nil {
 		return nil, fmt.Errorf("start FRR on %s: %w", h.name, err)
 	}
-	// FRR wants a group of its own, which its package would make.
 	groups, err := os.ReadFile("/etc/group")
 	if err != nil {
 		return nil, fmt.Errorf("start FRR on %s: %w", h.name, err)
 	}
-	for name, text := range map[string]string{"frr.conf": config, "group": string(groups) + "frrvty:x:65000:root\n",
+	for name, text := range map[string]string{"frr.conf": config, "group": withVTYGroup(string(groups)),
 		"vtysh.conf": "username root nopassword\n"} {
 		if err := os.WriteFile(filepath.Join(f.dir, name), []byte(text), 0o600); err != nil {
 			return nil, fmt.Errorf("start FRR on %s: %w", h.name, err)
@@ -66,6 +65,22 @@ func (h *Host) StartFRR(ctx context.Context, config string, daemons ...string) (
 	}
 	return f, nil
 }
+
+// withVTYGroup returns the contents of /etc/group with root as a member of frrvty, which FRR's daemons require. It
+// replaces the entry that an installed FRR package has added, because lookups stop at the first match.
+func withVTYGroup(groups string) string {
+	var result strings.Builder
+	result.WriteString("frrvty:x:65000:root\n")
+	for line := range strings.Lines(groups) {
+		if !strings.HasPrefix(line, "frrvty:") {
+			result.WriteString(line)
+		}
+	}
+	return result.String()
+}
+
+// frrStartTimeout bounds the wait for a daemon's command socket.
+const frrStartTimeout = time.Minute
 
 // start starts a daemon, and returns when it takes commands.
 func (f *FRR) start(ctx context.Context, daemon string) error {
@@ -85,6 +100,8 @@ func (f *FRR) start(ctx context.Context, daemon string) error {
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
+	ctx, cancel := context.WithTimeout(ctx, frrStartTimeout)
+	defer cancel()
 	for {
 		if _, err := os.Stat(filepath.Join(f.dir, daemon+".vty")); err == nil {
 			return nil

@@ -18,6 +18,11 @@ import (
 // Probe is a client that asks a web server who it is, again and again, each time on a new connection
 // and without waiting for the answers before. It measures how long a service was away.
 type Probe struct {
+	// MaxInterval, if set before Run, lets the probe slow down to this interval while responses are slow. On a host that is
+	// short of CPU, a fixed rate leaves guests no time for anything but forwarding. Failed requests do not slow it down,
+	// so outages are still measured at the full rate.
+	MaxInterval time.Duration
+
 	host   *Host
 	target netip.AddrPort
 	every  time.Duration
@@ -27,6 +32,7 @@ type Probe struct {
 	gap      time.Duration
 	answers  map[string]int
 	failures int
+	latency  time.Duration // moving average over successful requests
 	changed  chan struct{} // closed at the next answer
 }
 
@@ -47,7 +53,8 @@ func (p *Probe) Run(ctx context.Context) error {
 	defer requests.Wait()
 	// A socket belongs to the namespace of the thread that opens it; whoever uses it may be anywhere.
 	return p.host.Do(func() error {
-		tick := time.NewTicker(p.every)
+		interval := p.every
+		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
 			socket, err := startConnecting(p.target)
@@ -61,11 +68,28 @@ func (p *Probe) Run(ctx context.Context) error {
 			}
 			select {
 			case <-tick.C:
+				if next := p.interval(); next != interval {
+					interval = next
+					tick.Reset(interval)
+				}
 			case <-ctx.Done():
 				return nil
 			}
 		}
 	})
+}
+
+// interval returns the time between requests at which one is in flight for at most a third of the time.
+func (p *Probe) interval() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return max(p.every, min(3*p.latency, p.MaxInterval))
+}
+
+func (p *Probe) recordLatency(latency time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.latency += (latency - p.latency) / 8
 }
 
 // Gap returns the longest time between two answers, one after the other. An outage that has not ended
@@ -135,11 +159,13 @@ func (p *Probe) failed() {
 }
 
 func (p *Probe) request(socket int) {
+	start := time.Now()
 	by, err := ask(socket, p.target)
 	if err != nil {
 		p.failed()
 		return
 	}
+	p.recordLatency(time.Since(start))
 	p.answered(by, time.Now())
 }
 

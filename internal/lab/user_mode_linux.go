@@ -11,6 +11,7 @@ import (
 // userModeLinux is a running Linux kernel that is an ordinary process. Each process on it is one of this machine,
 // too, and all end together.
 type userModeLinux struct {
+	pid     int
 	console tailBuffer    // the end of what its kernel says
 	ended   chan struct{} // closed when it has halted or was ended
 }
@@ -36,6 +37,9 @@ func startUserModeLinux(ctx context.Context, on func(func() error) error, librar
 		defer close(uml.ended)
 		err := on(func() error {
 			err := cmd.Start()
+			if err == nil {
+				uml.pid = cmd.Process.Pid
+			}
 			started <- err
 			if err == nil {
 				// How the process ends says nothing. The thread has to last as long: the kernel takes the end of the

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -52,8 +51,6 @@ func (d *director) start(ctx context.Context) error {
 	if _, err := d.Output(ctx, "sh", "-c", background, d.agent.Binary, d.config, d.logFile()); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
 	for {
 		status, err := d.get(ctx, "/readyz", nil)
 		if err == nil && status == http.StatusOK {
@@ -61,8 +58,7 @@ func (d *director) start(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			log, _ := os.ReadFile(d.logFile())
-			return fmt.Errorf("the agent of %s is not ready: %w\n%s", d.Name(), errors.Join(context.Cause(ctx), err), log)
+			return fmt.Errorf("the agent of %s is not ready: %w", d.Name(), errors.Join(context.Cause(ctx), err))
 		case <-time.After(50 * time.Millisecond):
 		}
 	}

@@ -8,6 +8,12 @@ type event struct {
 	mayFail bool
 }
 
+func upgradeInPlace() event {
+	return event{title: "an agent is upgraded in place",
+		cluster: []step{isUpgraded("d2"), hops("d1", "d2", "d3")},
+		pair:    []step{isUpgraded("p1"), leads("p1")}}
+}
+
 func events() []event {
 	const (
 		fourServers   = `["192.0.2.21","192.0.2.22","192.0.2.23","192.0.2.24"]`
@@ -15,31 +21,29 @@ func events() []event {
 	)
 	return []event{
 		{title: "an agent is stopped, and started again",
-			cluster: []step{on("d1", (*director).stop), hops("d2", "d3"), starts("d1"), hops("d1", "d2", "d3")},
-			pair:    []step{on("p1", (*director).stop), leads("p2"), starts("p1"), leads("p1")}},
-		{title: "an agent is upgraded in place",
-			cluster: []step{isUpgraded("d2"), hops("d1", "d2", "d3")},
-			pair:    []step{isUpgraded("p1"), leads("p1")}},
+			cluster: []step{stops("d1"), hops("d2", "d3"), starts("d1"), hops("d1", "d2", "d3")},
+			pair:    []step{stops("p1"), leads("p2"), starts("p1"), leads("p1")}},
+		upgradeInPlace(),
 		{title: "an agent is killed, and started again",
-			cluster: []step{on("d3", (*director).kill), starts("d3"), hops("d1", "d2", "d3")},
-			pair:    []step{on("p1", (*director).kill), starts("p1"), leads("p1")}},
+			cluster: []step{isKilled("d3"), starts("d3"), hops("d1", "d2", "d3")},
+			pair:    []step{isKilled("p1"), starts("p1"), leads("p1")}},
 		{title: "a director is cut off", mayFail: true,
-			cluster: []step{on("d3", (*director).isCutOff), hops("d1", "d2")},
-			pair:    []step{on("p1", (*director).isCutOff), leads("p2")}},
+			cluster: []step{isCutOff("d3"), hops("d1", "d2")},
+			pair:    []step{isCutOff("p1"), leads("p2")}},
 		{title: "it comes back",
-			cluster: []step{on("d3", (*director).comesBack), hops("d1", "d2", "d3")},
-			pair:    []step{on("p1", (*director).comesBack), leads("p1")}},
+			cluster: []step{comesBack("d3"), hops("d1", "d2", "d3")},
+			pair:    []step{comesBack("p1"), leads("p1")}},
 		{title: "a fourth director joins",
 			cluster: []step{starts("d4"), apply("directors", fourDirectors), hops("d1", "d2", "d3", "d4")}},
 		{title: "a real server is added, then a director cut off", mayFail: true,
-			cluster: []step{apply("real_servers", fourServers), on("d1", (*director).isCutOff), hops("d2", "d3", "d4")},
-			pair:    []step{apply("real_servers", fourServers), on("p1", (*director).isCutOff), leads("p2")}},
+			cluster: []step{apply("real_servers", fourServers), isCutOff("d1"), hops("d2", "d3", "d4")},
+			pair:    []step{apply("real_servers", fourServers), isCutOff("p1"), leads("p2")}},
 		{title: "it comes back",
-			cluster: []step{on("d1", (*director).comesBack), hops("d1", "d2", "d3", "d4")},
-			pair:    []step{on("p1", (*director).comesBack), leads("p1")}},
+			cluster: []step{comesBack("d1"), hops("d1", "d2", "d3", "d4")},
+			pair:    []step{comesBack("p1"), leads("p1")}},
 		{title: "one director takes rs2 for dead, another one leaves",
-			cluster: []step{distrusts("d2", "rs2"), on("d1", (*director).stop), hops("d2", "d3", "d4")},
-			pair:    []step{distrusts("p2", "rs2"), on("p1", (*director).stop), leads("p2")}},
+			cluster: []step{distrusts("d2", "rs2"), stops("d1"), hops("d2", "d3", "d4")},
+			pair:    []step{distrusts("p2", "rs2"), stops("p1"), leads("p2")}},
 		{title: "rs2 dies", mayFail: true, cluster: []step{dies("rs2")}, pair: []step{dies("rs2")}},
 	}
 }

@@ -2,11 +2,9 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +18,8 @@ import (
 const (
 	held          = 300
 	probeInterval = 5 * time.Millisecond
+	// maxProbeInterval applies while the host is overloaded.
+	maxProbeInterval = 50 * time.Millisecond
 )
 
 // group is directors that serve an address together, and what a client sees of it.
@@ -35,9 +35,6 @@ type group struct {
 	// doomed are the connections that a dead real server had.
 	doomed []netip.AddrPort
 }
-
-// step is something that happens to a group.
-type step func(context.Context, *group) error
 
 // result is what a client saw of it.
 type result struct {
@@ -57,13 +54,13 @@ func (r result) String() string {
 
 // apply applies the configuration with another value of a variable.
 func apply(name, value string) step {
-	return func(ctx context.Context, g *group) error {
+	return step{"terraform apply with new " + name, func(ctx context.Context, g *group) error {
 		g.variables[name] = value
-		return g.apply(ctx)
-	}
+		return terraformApply(ctx, g)
+	}}
 }
 
-func (g *group) apply(ctx context.Context) error {
+func terraformApply(ctx context.Context, g *group) error {
 	arguments := []string{"apply", "-auto-approve"}
 	for _, name := range slices.Sorted(maps.Keys(g.variables)) {
 		arguments = append(arguments, "-var", name+"="+g.variables[name])
@@ -76,26 +73,30 @@ func (g *group) apply(ctx context.Context) error {
 }
 
 // on is a step of one director.
-func on(name string, do func(*director, context.Context) error) step {
-	return func(ctx context.Context, g *group) error { return do(g.directors[name], ctx) }
+func on(action, name string, do func(*director, context.Context) error) step {
+	return step{action + " " + name, func(ctx context.Context, g *group) error { return do(g.directors[name], ctx) }}
 }
 
-func starts(name string) step     { return alone(on(name, (*director).start)) }
-func isUpgraded(name string) step { return alone(on(name, (*director).upgrade)) }
+func starts(name string) step     { return alone(on("start", name, (*director).start)) }
+func isUpgraded(name string) step { return alone(on("upgrade", name, (*director).upgrade)) }
+func stops(name string) step      { return on("stop", name, (*director).stop) }
+func isKilled(name string) step   { return on("kill", name, (*director).kill) }
+func isCutOff(name string) step   { return on("disconnect", name, (*director).isCutOff) }
+func comesBack(name string) step  { return on("reconnect", name, (*director).comesBack) }
 
 // alone is a step that no other agent starts beside.
-func alone(do step) step {
-	return func(ctx context.Context, g *group) error {
+func alone(s step) step {
+	return step{s.name, func(ctx context.Context, g *group) error {
 		g.site.starting.Lock()
 		defer g.site.starting.Unlock()
-		return do(ctx, g)
-	}
+		return s.do(ctx, g)
+	}}
 }
 
 // hops waits until the router sends to these directors, and to no others, and hears each by BFD. It keeps the route of an
 // agent that was killed, and notices nothing before the next one is there.
 func hops(names ...string) step {
-	return func(ctx context.Context, g *group) error {
+	return step{"wait for routes via " + strings.Join(names, ", "), func(ctx context.Context, g *group) error {
 		err := g.await(ctx, func() (bool, string) {
 			routes, err := g.site.router.Output(ctx, "ip", "route", "show", g.address.String())
 			if err != nil {
@@ -121,23 +122,23 @@ func hops(names ...string) step {
 			}
 			return true, ""
 		})
-	}
+	}}
 }
 
 // leads waits until a director is the active one.
 func leads(name string) step {
-	return func(ctx context.Context, g *group) error {
+	return step{"wait until " + name + " is active", func(ctx context.Context, g *group) error {
 		return g.await(ctx, func() (bool, string) {
 			is, err := g.directors[name].status(ctx)
 			return err == nil && is.VRRPInstances["web"].State == spec.InstanceActive, fmt.Sprintf("%s is %s, and should be active: %v",
 				name, is.VRRPInstances["web"].State, err)
 		})
-	}
+	}}
 }
 
 // distrusts has a director alone take a real server for dead: its answers to the director's checks get lost.
 func distrusts(name, server string) step {
-	return func(ctx context.Context, g *group) error {
+	return step{"fail the checks of " + server + " on " + name, func(ctx context.Context, g *group) error {
 		s, d := g.site.servers[server], g.directors[name]
 		if _, err := s.Output(ctx, "ip", "route", "add", "blackhole", d.address.String()); err != nil {
 			return err
@@ -154,21 +155,19 @@ func distrusts(name, server string) step {
 			}
 			return true, ""
 		})
-	}
+	}}
 }
 
 // dies ends what a real server runs, and with it the connections that it has.
 func dies(server string) step {
-	return func(_ context.Context, g *group) error {
+	return step{"kill " + server, func(_ context.Context, g *group) error {
 		g.doomed = g.site.servers[server].die()[g.address]
 		return nil
-	}
+	}}
 }
 
 // await returns when a condition holds. Its text says what is missing.
 func (g *group) await(ctx context.Context, condition func() (holds bool, missing string)) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
 	for {
 		holds, missing := condition()
 		if holds {
@@ -185,16 +184,13 @@ func (g *group) await(ctx context.Context, condition func() (holds bool, missing
 // watch begins to ask for the address until the context ends.
 func (g *group) watch(ctx context.Context) error {
 	g.probe = g.site.client.NewProbe(netip.AddrPortFrom(g.address, webPort), probeInterval)
+	g.probe.MaxInterval = maxProbeInterval
 	g.site.running.Go(func() { _ = g.probe.Run(ctx) })
-	err := g.connect(ctx)
-	if err != nil {
-		err = errors.Join(err, errors.New(g.states()))
-	}
-	return err
+	return g.run(ctx, step{"open connections", connect})
 }
 
 // connect holds connections, and returns when all have had an answer.
-func (g *group) connect(ctx context.Context) (err error) {
+func connect(ctx context.Context, g *group) (err error) {
 	if g.connections != nil {
 		g.connections.Close()
 	}
@@ -207,20 +203,16 @@ func (g *group) connect(ctx context.Context) (err error) {
 // measure takes the steps, and returns what the client saw meanwhile.
 func (g *group) measure(ctx context.Context, steps []step) (r result, err error) {
 	if len(g.connections.Broken()) > 0 {
-		if err := g.connect(ctx); err != nil {
+		if err := g.run(ctx, step{"replace broken connections", connect}); err != nil {
 			return r, err
 		}
 	}
 	g.doomed = nil
 	g.probe.Reset()
-	for _, next := range steps {
-		if err := next(ctx, g); err != nil {
-			return r, errors.Join(err, errors.New(g.states()))
-		}
+	if err := g.run(ctx, steps...); err != nil {
+		return r, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	err = g.connections.Settle(ctx)
+	err = g.run(ctx, step{"wait for responses", func(ctx context.Context, g *group) error { return g.connections.Settle(ctx) }})
 	broken := g.connections.Broken()
 	r = result{broken: len(broken), doomed: len(g.doomed), failed: g.probe.Failures(), gap: g.probe.Gap()}
 	for client, reason := range broken {
@@ -229,22 +221,4 @@ func (g *group) measure(ctx context.Context, steps []step) (r result, err error)
 		}
 	}
 	return r, err
-}
-
-// states says how the address is on each director and at the router, and the end of each log.
-func (g *group) states() string {
-	var all strings.Builder
-	if g == g.site.cluster {
-		says, err := g.site.frr.Run(context.Background(), "bgpd", "show bgp summary", "show bgp ipv4 unicast")
-		fmt.Fprintln(&all, says, err)
-	}
-	for _, name := range slices.Sorted(maps.Keys(g.directors)) {
-		d := g.directors[name]
-		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-		is, err := d.status(ctx)
-		cancel()
-		log, _ := os.ReadFile(d.logFile())
-		fmt.Fprintf(&all, "%s: %+v %+v %+v %v\n%s\n", name, is.AnycastAddresses, is.BGPPeers, is.VRRPInstances, err, log[max(0, len(log)-4000):])
-	}
-	return all.String()
 }

@@ -7,17 +7,25 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 func main() {
+	upgrades := flag.Int("upgrades", 0, "run only the in-place upgrade, this many times")
+	flag.Parse()
+	scenario := events()
+	if *upgrades > 0 {
+		scenario = slices.Repeat([]event{upgradeInPlace()}, *upgrades)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx)
+	err := run(ctx, scenario)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "\ndemo-cluster:", err)
@@ -25,7 +33,7 @@ func main() {
 	}
 }
 
-func run(ctx context.Context) error {
+func run(ctx context.Context, scenario []event) error {
 	if !lab.HasRoot() {
 		return errors.New("it connects machines to networks of its own, which takes root: run it with sudo")
 	}
@@ -35,5 +43,5 @@ func run(ctx context.Context) error {
 	if err := lab.FindFRR(); err != nil {
 		return err
 	}
-	return show(ctx)
+	return show(ctx, scenario)
 }

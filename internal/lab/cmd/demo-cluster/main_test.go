@@ -19,7 +19,7 @@ func TestMain(m *testing.M) {
 
 func TestClusterBreaksNoConnection(t *testing.T) {
 	testmark.Long(t)
-	if err := show(t.Context()); err != nil {
+	if err := show(t.Context(), events()); err != nil {
 		t.Fatal(err)
 	}
 }

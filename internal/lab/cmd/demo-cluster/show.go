@@ -13,7 +13,7 @@ import (
 )
 
 // show builds the site, and lets the events happen one after another.
-func show(ctx context.Context) (err error) {
+func show(ctx context.Context, events []event) (err error) {
 	dir, err := os.MkdirTemp("", "lvs-demo-")
 	if err != nil {
 		return err
@@ -26,6 +26,12 @@ func show(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
+	defer func() {
+		if err != nil && ctx.Err() == nil {
+			fmt.Fprintf(os.Stderr, "\n%v\n\nDiagnosis:\n", err)
+			fmt.Fprint(os.Stderr, s.diagnose(ctx))
+		}
+	}()
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
@@ -36,28 +42,26 @@ func show(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("The router has:\n%s\nThe client holds %d connections to %s (cluster) and as many to %s (pair), and makes a new one every %s to each\n\n",
-		routes, held, s.cluster.address, s.pair.address, probeInterval)
+	fmt.Printf("The router has:\n%s\nThe client holds %d connections to %s (cluster) and as many to %s (pair), and makes a new one every %s to each\n"+
+		"(up to %s apart while this host is overloaded)\n\n",
+		routes, held, s.cluster.address, s.pair.address, probeInterval, maxProbeInterval)
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	if err := both(s, func(g *group) error { return g.watch(watching) }); err != nil {
 		return err
 	}
-	defer s.cluster.connections.Close()
-	defer s.pair.connections.Close()
 
 	fmt.Printf("%-52s   %-27s   %s\n", "", "three directors by BGP", "a pair by VRRP")
 	fmt.Printf("%-52s   %9s %7s %9s   %9s %7s %9s\n", "", "broken", "failed", "gap", "broken", "failed", "gap")
-	var failures []error
-	for _, e := range events() {
-		failures = append(failures, s.happens(ctx, e))
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
+	for _, e := range events {
+		// Each event starts from the state that the previous one left, so the first failure ends the run.
+		if err := s.happens(ctx, e); err != nil {
+			return err
 		}
 	}
 	fmt.Printf("\nbroken: connections that the client held. failed: new ones. gap: the longest time between two answers to new ones.\n"+
 		"All of it took %s.\n", time.Since(began).Round(time.Second))
-	return errors.Join(failures...)
+	return nil
 }
 
 // happens lets an event happen to cluster and pair, and says what the client saw. The error is what the cluster should not
@@ -101,40 +105,33 @@ func both(s *site, do func(*group) error) error {
 
 // begin boots the machines, starts the agents, and applies both configurations.
 func (s *site) begin(ctx context.Context) error {
-	var machines []*lab.Machine
-	for _, g := range []*group{s.cluster, s.pair} {
-		for _, d := range g.directors {
-			machines = append(machines, d.Machine)
-		}
-	}
-	if err := lab.PowerOn(ctx, machines...); err != nil {
-		return err
-	}
-	err := both(s, func(g *group) error {
-		var starting errgroup.Group
-		for name, d := range g.directors {
-			starting.Go(func() error {
-				err := d.prepare(ctx, gateway)
-				if err == nil && name != "d4" { // which joins later
-					err = d.start(ctx)
-				}
-				return err
-			})
-		}
-		return starting.Wait()
-	})
-	if err != nil {
+	if err := both(s, func(g *group) error { return g.run(ctx, step{"boot the directors", boot}) }); err != nil {
 		return err
 	}
 	fmt.Println("terraform apply of examples/anycast, and of a VRRP pair")
 	return both(s, func(g *group) error {
-		if err := g.apply(ctx); err != nil {
-			return err
-		}
 		ready := hops("d1", "d2", "d3")
 		if g == s.pair {
 			ready = leads("p1")
 		}
-		return ready(ctx, g)
+		return g.run(ctx, step{"terraform apply", terraformApply}, ready)
 	})
+}
+
+// boot powers on the VMs of a group and starts their agents.
+func boot(ctx context.Context, g *group) error {
+	var booting errgroup.Group
+	for name, d := range g.directors {
+		booting.Go(func() error {
+			if err := d.PowerOn(ctx); err != nil {
+				return err
+			}
+			err := d.prepare(ctx, gateway)
+			if err == nil && name != "d4" { // which joins later
+				err = d.start(ctx)
+			}
+			return err
+		})
+	}
+	return booting.Wait()
 }

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
@@ -26,7 +25,6 @@ func inside(host byte) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, ho
 const (
 	webPort  = 80
 	echoPort = 7
-	patience = 90 * time.Second
 )
 
 const routerConfig = `
@@ -195,6 +193,11 @@ func (s *site) close() error {
 	}
 	for _, r := range s.servers {
 		r.stop()
+	}
+	for _, g := range []*group{s.cluster, s.pair} {
+		if g != nil && g.connections != nil {
+			g.connections.Close()
+		}
 	}
 	s.running.Wait()
 	for _, n := range s.networks {
