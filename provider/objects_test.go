@@ -206,7 +206,7 @@ func lookup[K comparable, V any](m map[K]V, key K) (any, bool) {
 	return v, ok
 }
 
-// eachKind runs a test for each kind of resource, on two directors of its own. Two thirds of the kinds, which differ
+// eachKind runs a test for each kind of resource, on two directors of its own. All kinds but one, which differs
 // from test to test, are long tests.
 func eachKind(t *testing.T, test func(t *testing.T, o objectCase, d1, d2 *testDirector, block string)) {
 	cases := objectCases()
@@ -215,7 +215,7 @@ func eachKind(t *testing.T, test func(t *testing.T, o objectCase, d1, d2 *testDi
 	for i, name := range names {
 		o := cases[name]
 		t.Run(name, func(t *testing.T) {
-			if i >= (len(names)+2)/3 {
+			if i > 0 {
 				testmark.Long(t)
 			}
 			t.Parallel()

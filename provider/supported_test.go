@@ -32,6 +32,16 @@ func TestGuideToSupportedVersionsIsTrue(t *testing.T) {
 			lines["| Terraform | "+version[1]+" or later |"] = true
 		}
 	}
+	makefile, err := os.ReadFile("../internal/tools/tools.mk")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for variable, tool := range map[string]string{"TERRAFORM": "Terraform", "TOFU": "OpenTofu"} {
+		pinned := regexp.MustCompile(variable + `_VERSION +:= (.+)`).FindStringSubmatch(string(makefile))
+		if pinned == nil || !strings.Contains(string(page), tool+" "+pinned[1]) {
+			t.Errorf("the guide does not name the version of %s that CI uses: %q", tool, pinned)
+		}
+	}
 	for line := range lines {
 		if !strings.Contains(string(page), "\n"+line+"\n") {
 			t.Errorf("the guide has no line %s", line)
