@@ -25,6 +25,7 @@ type cluster struct {
 	directors     map[string]*director
 	onUnreachable unreachablePolicy
 	adoptExisting bool
+	origin        client.Origin
 	// announcePatience is how long a director may take to announce an address again.
 	announcePatience time.Duration
 	plannedTransfers *plannedTransfers

@@ -37,20 +37,17 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	key := m.key()
 
 	// Ask all directors before any is written to.
-	o := r.cluster.ownerOf(ctx, &resp.Diagnostics, resp.Private)
-	options := o.putOptions(client.PutOptions{CreateOnly: !r.cluster.adoptExisting, IdempotencyKey: rand.Text()})
+	o := ensureOwner(ctx, &resp.Diagnostics, resp.Private)
+	options := client.PutOptions{CreateOnly: !r.cluster.adoptExisting, IdempotencyKey: rand.Text(),
+		Creates: fingerprintOf(ctx, req.Config)}
 	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, "Create", targets,
-		func(*director) client.PutOptions {
-			return options
-		})
+		func(d *director) client.PutOptions { return r.putOptions(ctx, d, key, o, options) })
 	if resp.Diagnostics.HasError() {
 		return
 	}
 
 	// Write to all of them, and undo it if one fails.
-	written := inParallel(ctx, ready, func(ctx context.Context, d *director) (Spec, error) {
-		return r.kind.put(ctx, d, key, m.toSpec(d.name), options)
-	})
+	written := inParallel(ctx, ready, r.putTo(m, o, options))
 	if failed := written.errs(); len(failed) > 0 || len(ready) == 0 {
 		r.addErrors(&resp.Diagnostics, schemaType, m, "Create", failed)
 		if !r.cluster.adoptExisting {
@@ -73,8 +70,8 @@ func (r *clusterResource[Spec, State, M]) rollBack(ctx context.Context, diags *d
 	mine := slices.DeleteFunc(slices.Clone(tried), func(d *director) bool {
 		return client.IsStatus(failed[d.name], http.StatusPreconditionFailed)
 	})
-	undone := inParallel(context.WithoutCancel(ctx), mine, func(ctx context.Context, d *director) (struct{}, error) {
-		return struct{}{}, r.kind.delete(ctx, d, m.key(),
+	undone := inParallel(context.WithoutCancel(ctx), mine, func(ctx context.Context, d *director) (spec.KeptReason, error) {
+		return r.kind.delete(ctx, d, m.key(),
 			client.DeleteOptions{IfMatch: spec.ETag(m.toSpec(d.name)), Owner: o.id, Undo: true})
 	})
 	for _, name := range slices.Sorted(maps.Keys(undone.errs())) {
@@ -103,11 +100,11 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	schemaType := req.Plan.Schema.Type()
 	names, before := m.placement().directorNames(), prior.placement().directorNames()
 	targets, _ := r.cluster.find(names)
-	o := r.cluster.ownerOf(ctx, &resp.Diagnostics, resp.Private)
-	for _, d := range r.renamedDirectors(ctx, prior, o.id) {
+	o := ensureOwner(ctx, &resp.Diagnostics, resp.Private)
+	for _, d := range r.renamedDirectors(ctx, prior, o) {
 		before = append(before, d.name)
 	}
-	r.followNames(ctx, targets, m, prior.key(), o.id)
+	r.followNames(ctx, targets, m, prior.key(), o)
 	planned := weightOf(m)
 	ignores := r.keepIgnoredWeight(ctx, m, targets)
 
@@ -116,9 +113,9 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 		func(d *director) client.PutOptions {
 			// The object is new to this director, so one of that name belongs to somebody else.
 			if !slices.Contains(before, d.name) && !r.cluster.adoptExisting {
-				return o.putOptions(client.PutOptions{CreateOnly: true})
+				return r.putOptions(ctx, d, m.key(), o, client.PutOptions{CreateOnly: true})
 			}
-			return o.putOptions(r.kind.updateOptions)
+			return r.putOptions(ctx, d, m.key(), o, r.kind.updateOptions)
 		})
 	if resp.Diagnostics.HasError() {
 		return
@@ -126,6 +123,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 
 	// Write to the directors in their order, and delete the object where it is no longer wanted.
 	former, _ := r.cluster.find(without(before, names))
+	r.followNames(ctx, former, m, prior.key(), o)
 	r.warnOfSplitBrain(&resp.Diagnostics, m, prior, ready, skipped)
 	written, removed := r.rollout(ctx, &resp.Diagnostics, m, o, ready, former)
 	failed := written.errs()
@@ -133,6 +131,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	if len(failed) > 0 && len(written.values()) == 0 {
 		return // the state stays as it was
 	}
+	r.warnOfKept(&resp.Diagnostics, m.key(), "Was Not Deleted", removed.values())
 	remain := r.warnOfUnreachable(&resp.Diagnostics, removed.errs(), "it stays there")
 	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", remain)
 
@@ -149,6 +148,12 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 			names = append(names, d.name)
 		}
 	}
+	if len(written.values()) == len(names) {
+		o = owner{id: o.id} // every director knows the resource by its own ID and key
+	} else if prior.key() != m.key() {
+		o.formerKey = prior.key()
+	}
+	o.save(ctx, &resp.Diagnostics, resp.Private)
 	m.placement().setDirectors(names)
 	m.placement().setStatuses(statuses)
 	if server, is := any(m).(*realServerModel); is && ignores {
@@ -172,25 +177,26 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 	defer end()
 
 	// Find the directors that have the object.
-	o := owner{id: readPrivate(ctx, req.Private, privateOwner), planID: readPrivate(ctx, req.Private, privatePlan)}
+	o, plan := readOwner(ctx, req.Private), readPrivate(ctx, req.Private, privatePlan)
+	recreated := readPrivate(ctx, req.Private, privateCreates) == m.key()
 	targets, _ := r.cluster.find(m.placement().directorNames())
-	targets = append(targets, r.renamedDirectors(ctx, m, o.id)...)
-	r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, m, nil, o.id)
+	targets = append(targets, r.renamedDirectors(ctx, m, o)...)
+	r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, m, nil, o)
 
 	// Delete it on all that answer.
 	down := r.unreachableDirectors(ctx, targets)
-	r.followNames(ctx, targets, m, m.key(), o.id)
-	removed := inParallel(ctx, targets, func(ctx context.Context, d *director) (struct{}, error) {
-		if err := down[d.name]; err != nil {
-			return struct{}{}, err
+	r.followNames(ctx, targets, m, m.key(), o)
+	removed := inParallel(ctx, targets, func(ctx context.Context, d *director) (spec.KeptReason, error) {
+		o, err := o, down[d.name]
+		if err == nil && o.id == "" && plan != "" {
+			o, err = r.taintedOwner(ctx, d, m.key(), plan, recreated)
 		}
-		o := o
-		if o.id == "" && o.planID != "" {
-			o.id = r.keepTaintedInService(ctx, d, m.key(), o.planID)
+		if err != nil {
+			return "", err
 		}
-		return struct{}{}, r.kind.delete(ctx, d, d.keyOf(objectID{r.kind.specKind, m.key()}),
-			o.deleteOptions(client.DeleteOptions{}))
+		return r.destroy(ctx, d, m.key(), o, client.DeleteOptions{Plan: plan})
 	})
+	r.warnOfKept(&resp.Diagnostics, m.key(), "Was Not Deleted", removed.values())
 	failed := r.warnOfUnreachable(&resp.Diagnostics, removed.errs(), "it stays there")
 
 	// Wait for connections that drain.
@@ -227,7 +233,7 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 		}
 		o := options(d)
 		o.DryRun = true
-		if err := r.kind.checkRename(ctx, d, key, o.Owner); err != nil {
+		if err := r.kind.checkRename(ctx, d, key, o); err != nil {
 			return struct{}{}, err
 		}
 		object, err := r.kind.collection(d.client).Put(ctx, d.keyOf(objectID{r.kind.specKind, key}), m.toSpec(d.name), o)

@@ -1,10 +1,10 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"maps"
-	"net/http"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -25,14 +25,10 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 	if resp.Diagnostics.HasError() {
 		return
 	}
-	o := r.cluster.ownerOf(ctx, &resp.Diagnostics, resp.Private)
+	o := ensureOwner(ctx, &resp.Diagnostics, resp.Private)
 	if r.cluster.hasWritten() {
-		// During an apply Terraform plans the destroy of a resource that it has replaced already. The id of the plan is
-		// not at hand there.
-		writePrivate(ctx, &resp.Diagnostics, resp.Private, privatePlan, spec.AnyPlan)
-		return
+		return // during the apply, Terraform plans the destroy of a resource that it has replaced
 	}
-	writePrivate(ctx, &resp.Diagnostics, resp.Private, privatePlan, r.cluster.plannedTransfers.planID)
 	r.planRelease(ctx, resp, m, o, m.placement().directorNames())
 	if r.kind.drains {
 		r.cluster.warnOfDrains(ctx, &resp.Diagnostics)
@@ -47,30 +43,95 @@ func (r *clusterResource[Spec, State, M]) planOwnership(ctx context.Context, req
 	if !identityKnown(resp.Plan) || r.cluster.hasWritten() {
 		return
 	}
-	former := readPrivate(ctx, resp.Private, privateOwner)
-	writePrivate(ctx, &resp.Diagnostics, resp.Private, privatePlan, r.cluster.plannedTransfers.planID)
-	var id string
-	if !req.State.Raw.IsNull() {
-		o := r.cluster.ownerOf(ctx, &resp.Diagnostics, resp.Private)
+	object, former := objectID{r.kind.specKind, plan.key()}, readOwner(ctx, resp.Private)
+	var next heir
+	if req.State.Raw.IsNull() {
+		next.creates = fingerprintOf(ctx, req.Config)
+		writePrivate(ctx, &resp.Diagnostics, resp.Private, privateCreates, object.key)
+	} else {
+		o := ensureOwner(ctx, &resp.Diagnostics, resp.Private)
 		if prior.key() != plan.key() && !renames {
 			r.planRelease(ctx, resp, prior, o, prior.placement().directorNames())
 			return // a replacement: Terraform plans it again, as a create
 		}
 		r.planRelease(ctx, resp, prior, o, without(prior.placement().directorNames(), names))
-		id, former = o.id, ""
+		next.id = o.id
 	}
-	object := objectID{r.kind.specKind, plan.key()}
 	directors, _ := r.cluster.find(names)
 	for _, d := range directors {
-		if s, err := d.snapshot(ctx); err == nil && id != "" && s.Ownerships.Get(object.kind, object.key).Released {
-			r.claim(ctx, []*director{d}, object.key, owner{id: id}) // an interrupted apply was to give it away
+		if next.id == "" && r.cluster.plannedTransfers.wantedBy(d.name, object, former.id) {
+			r.planSelfReplacement(ctx, resp, plan, d, former, next)
+			continue
 		}
-		r.sendTransfers(ctx, resp, plan, d,
-			r.cluster.plannedTransfers.addWanted(d.name, object, id, former, endpointOf(plan)))
+		transfers := r.cluster.plannedTransfers.addWanted(d.name, object, next, endpointOf(plan))
+		r.sendNotes(ctx, resp, plan, d, transfers...)
+		if next.id == "" {
+			r.planCollisions(ctx, resp, plan, d, next, transfers)
+		}
 	}
-	if id == "" && !r.cluster.adoptExisting {
+	if next.id == "" && !r.cluster.adoptExisting {
 		r.warnOfExisting(ctx, resp, plan, directors)
 	}
+}
+
+// planSelfReplacement keeps an object in service whose resource is replaced under the same key, as with -replace.
+func (r *clusterResource[Spec, State, M]) planSelfReplacement(ctx context.Context, resp *resource.ModifyPlanResponse, m M,
+	d *director, former owner, next heir,
+) {
+	id := objectID{r.kind.specKind, m.key()}
+	r.sendNotes(ctx, resp, m, d, r.cluster.plannedTransfers.addWanted(d.name, id, next, "")...)
+	if s, err := d.snapshot(ctx); err == nil {
+		// The same plan may rename the object, so the director has it under its old key.
+		if _, exists := r.kind.find(s, d.keyOf(id)); exists {
+			r.cluster.plannedTransfers.addTransferred(d.name, id)
+			r.sendNotes(ctx, resp, m, d, newNote(objectID{id.kind, d.keyOf(id)}, spec.PlanIntent{
+				Destroys: true, Owner: r.actingID(ctx, d, id.key, former), Keeps: true, Creates: next.creates}))
+		}
+	}
+}
+
+// planCollisions leaves a note on each existing object that a create would take over, unless it has one of the
+// transfers. The note keeps the apply from using the transfer of another plan. It also keeps the object of a tainted
+// resource in service, whose destroy the provider never gets to plan.
+func (r *clusterResource[Spec, State, M]) planCollisions(ctx context.Context, resp *resource.ModifyPlanResponse, m M,
+	d *director, next heir, transfers []spec.PlanNoteRequest,
+) {
+	s, err := d.snapshot(ctx)
+	if err != nil {
+		return // another step reports it, or the director may be skipped
+	}
+	for _, id := range r.collisions(s, m) {
+		if !slices.ContainsFunc(transfers, func(n spec.PlanNoteRequest) bool { return id == objectID{n.Kind, n.Key} }) {
+			r.sendNotes(ctx, resp, m, d, newNote(id, spec.PlanIntent{Keeps: true, Creates: next.creates,
+				Ungroup: id.kind == spec.KindRealServerGroup && id.kind != r.kind.specKind}))
+		}
+	}
+}
+
+// collisions returns the objects of a director that a create would take over.
+func (r *clusterResource[Spec, State, M]) collisions(s *spec.Snapshot, m M) (ids []objectID) {
+	id := objectID{r.kind.specKind, m.key()}
+	_, exists := r.kind.find(s, id.key)
+	switch service := s.VirtualServers[nameIn(id.key)]; {
+	case id.kind == spec.KindRealServer && service.RealServerGroup:
+		ids = append(ids, objectID{spec.KindRealServerGroup, nameIn(id.key)})
+	case id.kind == spec.KindRealServerGroup && !service.RealServerGroup:
+		for address := range service.RealServers {
+			ids = append(ids, objectID{spec.KindRealServer, joinKey(id.key, address)})
+		}
+		return ids
+	case id.kind == spec.KindVirtualServer && !exists:
+		endpoint := endpointOf(m)
+		for name, other := range s.VirtualServers {
+			if other.Spec.Endpoint() == endpoint {
+				ids = append(ids, objectID{id.kind, name})
+			}
+		}
+	}
+	if exists {
+		ids = append(ids, id)
+	}
+	return ids
 }
 
 // identityKnown reports whether the attributes that identify the object are known; for a virtual server, also those
@@ -93,7 +154,7 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 	o owner, names []string,
 ) {
 	directors, _ := r.cluster.find(names)
-	id := objectID{r.kind.specKind, m.key()}
+	id, kept := objectID{r.kind.specKind, m.key()}, map[string]spec.KeptReason{}
 	for _, d := range directors {
 		s, err := d.snapshot(ctx)
 		if err != nil {
@@ -103,51 +164,49 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 		if !exists {
 			continue
 		}
-		if is := s.Ownerships.Get(id.kind, id.key); is.Owner == "" && !is.OwnedBy(o.id) {
-			// An earlier version made the object, or an apply was interrupted. The director has to know the owner that
-			// gives it up.
-			r.claim(ctx, []*director{d}, id.key, o)
+		is, acting := s.OwnershipOf(id.kind, id.key), r.actingID(ctx, d, id.key, o)
+		if is.Owner == "" || !resp.Plan.Raw.IsNull() {
+			// A virtual server has to know that its unowned servers follow it. And the delete of an update or a
+			// replacement may arrive without a plan ID, and must not use the transfer of another plan.
+			r.sendNotes(ctx, resp, m, d, newNote(id, spec.PlanIntent{Destroys: true, Owner: acting}))
 		}
-		r.sendTransfers(ctx, resp, m, d,
-			r.cluster.plannedTransfers.addLeaving(d.name, id, o.id, endpointOf(&v), serversOf(&v)))
-		r.cluster.planDrains(d.name, id, &v)
+		r.sendNotes(ctx, resp, m, d, r.cluster.plannedTransfers.addLeaving(d.name, id, acting, endpointOf(&v), serversOf(&v))...)
+		if is.Owner == "" || o.owns(is) {
+			r.cluster.planDrains(d.name, id, &v)
+		} else if !r.cluster.plannedTransfers.awaitTransfer(d.name, id) {
+			kept[d.name] = spec.KeptOtherOwner
+		}
 	}
+	r.warnOfKept(&resp.Diagnostics, id.key, "Will Not Be Deleted", kept)
 	r.planInstanceRemoval(resp, m.key(), names)
 }
 
-// sendTransfers tells a director which objects pass from one resource to another.
-func (r *clusterResource[Spec, State, M]) sendTransfers(ctx context.Context, resp *resource.ModifyPlanResponse, m M,
-	d *director, found []spec.PlannedTransfer,
-) {
-	for _, t := range found {
-		err := d.client.PlanTransfer(ctx, t)
-		if err == nil || client.IsStatus(err, http.StatusConflict) || client.IsUnreachable(err) &&
-			r.cluster.onUnreachable == unreachableIsWarning {
-			continue // somebody else owns it by now, or nothing is written there
-		}
-		r.addErrors(&resp.Diagnostics, resp.Plan.Schema.Type(), m, "Keep In Service What Another Resource Takes "+
-			"Over, And So To Plan", map[string]error{d.name: err})
+// destroy deletes the object of a resource from a director, and returns why the director kept it.
+func (r *clusterResource[Spec, State, M]) destroy(ctx context.Context, d *director, key string, o owner,
+	options client.DeleteOptions,
+) (spec.KeptReason, error) {
+	options.Owner, options.Origin = r.actingID(ctx, d, key, o), r.cluster.origin
+	if options.Plan == r.cluster.planID() {
+		options.Plan = spec.AnyPlan // Terraform planned this again during the apply, and dropped the original ID
 	}
+	return r.kind.delete(ctx, d, d.keyOf(objectID{r.kind.specKind, key}), options)
 }
 
-// keepTaintedInService keeps the object of a tainted resource in service, and returns its owner. Terraform replaces
-// such a resource. It tells the provider neither at plan that the object exists nor at apply who owned it.
-func (r *clusterResource[Spec, State, M]) keepTaintedInService(ctx context.Context, d *director,
-	key, plan string,
-) (id string) {
+// taintedOwner returns the owner to destroy a tainted resource with, since Terraform drops its private state.
+// recreated says that the replacement has the same key.
+func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *director, key, plan string,
+	recreated bool,
+) (owner, error) {
 	s, err := d.freshSnapshot(ctx)
 	if err != nil {
-		return "" // the delete that follows reports it
+		return owner{}, err
 	}
-	if id = s.Ownerships.Get(r.kind.specKind, key).Owner; id == "" {
-		id = rand.Text()
-		r.claim(ctx, []*director{d}, key, owner{id: id})
+	o := owner{id: cmp.Or(s.Ownerships.Get(r.kind.specKind, key).Owner, rand.Text())}
+	if recreated && !s.PlanNotes {
+		// If this fails, the object is deleted and created again.
+		_ = d.client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: plan, Kind: r.kind.specKind, Key: key, Owner: o.id})
 	}
-	if err := d.client.PlanTransfer(ctx,
-		spec.PlannedTransfer{Plan: plan, Kind: r.kind.specKind, Key: key, Owner: id}); err != nil {
-		return "" // the object is deleted and created again
-	}
-	return id
+	return o, nil
 }
 
 // endpointOf returns the address and port, or the firewall mark, that identifies a virtual server in the kernel; "" for

@@ -27,6 +27,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		r.requireReplacement(ctx, req, resp)
 		return
 	}
+	writePrivate(ctx, &resp.Diagnostics, resp.Private, privatePlan, r.cluster.planID())
 	if req.Plan.Raw.IsNull() {
 		r.planDestroy(ctx, req, resp)
 		return
@@ -62,7 +63,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	targets, _ := r.cluster.find(names)
 	plan.placement().setDirectors(names)
 	if existed {
-		r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, prior, names, readPrivate(ctx, req.Private, privateOwner))
+		r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, prior, names, readOwner(ctx, req.Private))
 	}
 
 	// Plan the object as in sync everywhere. A director that does not answer keeps its status, so that it alone makes
@@ -127,7 +128,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		if existed && !renames && prior.key() != plan.key() {
 			return // a replacement: Terraform plans it again, as a create
 		}
-		r.dryRun(ctx, resp, schemaType, plan, existed, slices.DeleteFunc(targets, func(d *director) bool {
+		r.dryRun(ctx, resp, req.Config, plan, existed, slices.DeleteFunc(targets, func(d *director) bool {
 			_, isDown := down[d.name]
 			return isDown
 		}))
@@ -163,9 +164,9 @@ func (r *clusterResource[Spec, State, M]) unreachableDirectors(ctx context.Conte
 
 // dryRun reports at plan what a director would refuse at apply.
 func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *resource.ModifyPlanResponse,
-	schemaType attr.Type,
-	plan M, existed bool, targets []*director,
+	config tfsdk.Config, plan M, existed bool, targets []*director,
 ) {
+	schemaType := config.Schema.Type()
 	if !specKnown(resp.Plan) {
 		return
 	}
@@ -173,17 +174,17 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 		return
 	}
 	key := plan.key()
-	owner := readPrivate(ctx, resp.Private, privateOwner)
-	options := client.PutOptions{Owner: r.cluster.plannedTransfers.planID} // any id of a new owner will do
-	if existed {
-		options = r.kind.updateOptions
+	owner, options := readOwner(ctx, resp.Private), r.kind.updateOptions
+	if !existed { // any ID will do for a new owner, and the notes of this plan count
+		options = client.PutOptions{Owner: r.cluster.planID(), Creates: fingerprintOf(ctx, config),
+			Origin: client.Origin{Workspace: r.cluster.origin.Workspace}}
 	}
 	results := inParallel(ctx, targets, func(ctx context.Context, d *director) (dryRunResult, error) {
 		o := options
 		if s, err := d.snapshot(ctx); err == nil && !existed {
 			o.Ungroup = r.cluster.mayUngroup(d, s, objectID{r.kind.specKind, key})
 		}
-		if err := r.kind.checkRename(ctx, d, key, owner); err != nil {
+		if err := r.kind.checkRename(ctx, d, key, r.putOptions(ctx, d, key, owner, o)); err != nil {
 			return dryRunResult{}, err
 		}
 		result, err := r.kind.dryRun(ctx, d, key, plan.toSpec(d.name), o)
@@ -258,10 +259,10 @@ func specKnown(plan tfsdk.Plan) bool {
 // warnOfRemovedDirectors warns of directors that have the object and are no longer in the provider's configuration. The
 // object stays on them.
 func (r *clusterResource[Spec, State, M]) warnOfRemovedDirectors(ctx context.Context, diags *diag.Diagnostics, prior M,
-	names []string, owner string,
+	names []string, o owner,
 ) {
 	_, gone := r.cluster.find(without(prior.placement().directorNames(), names))
-	if len(gone) > len(r.renamedDirectors(ctx, prior, owner)) {
+	if len(gone) > len(r.renamedDirectors(ctx, prior, o)) {
 		diags.AddWarning(r.kind.title+" Stays On A Director",
 			fmt.Sprintf("The provider has no director %s any more, so %s %q stays as it is there, in service. To "+
 				"have it removed, put the director back, apply with directors that leave it out, and take it out then.",
@@ -272,7 +273,7 @@ func (r *clusterResource[Spec, State, M]) warnOfRemovedDirectors(ctx context.Con
 // renamedDirectors returns the directors that have the object under a name that the provider did not have at the last
 // apply.
 func (r *clusterResource[Spec, State, M]) renamedDirectors(ctx context.Context, prior M,
-	owner string,
+	o owner,
 ) (directors []*director) {
 	before := prior.placement().directorNames()
 	if _, gone := r.cluster.find(before); len(gone) == 0 {
@@ -285,7 +286,7 @@ func (r *clusterResource[Spec, State, M]) renamedDirectors(ctx context.Context, 
 			continue
 		}
 		is := s.Ownerships.Get(r.kind.specKind, prior.key())
-		if _, exists := r.kind.find(s, prior.key()); exists && (is.OwnedBy(owner) || is.Owner == "") {
+		if _, exists := r.kind.find(s, prior.key()); exists && (o.owns(is) || is.Owner == "") {
 			directors = append(directors, d)
 		}
 	}

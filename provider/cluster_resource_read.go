@@ -39,12 +39,15 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		names = r.cluster.directorNames()
 	}
 	targets, gone := r.cluster.find(names)
-	key, id := m.key(), ""
+	key, o := m.key(), owner{}
 	if req.Private != nil { // a list result has no private state
-		id = readPrivate(ctx, req.Private, privateOwner)
+		o = readOwner(ctx, req.Private)
 	}
 	seen := inParallel(ctx, targets, func(ctx context.Context, d *director) (observation[Spec], error) {
-		return r.readNamed(ctx, d, key, id)
+		if imported {
+			return r.kind.read(ctx, d, key)
+		}
+		return r.readNamed(ctx, d, key, o)
 	})
 
 	// Separate failures from directors that on_unreachable allows to be absent.
@@ -130,12 +133,12 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		statuses[name] = m.placement().statusOn(name)
 	}
 
-	// Make sure that the resource has an owner id, and that the directors know the owner of an imported object.
+	// Make sure that the resource has an owner id. An import takes ownership at its first write.
 	if resp.Private != nil { // a list result has no private state
-		o := r.cluster.ownerOf(ctx, &resp.Diagnostics, resp.Private)
+		o := ensureOwner(ctx, &resp.Diagnostics, resp.Private)
 		if imported {
-			there, _ := r.cluster.find(slices.Sorted(maps.Keys(actual)))
-			r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Import", r.claim(ctx, there, m.key(), o).errs())
+			o.importedFrom = currentOwners(ctx, targets, objectID{r.kind.specKind, m.key()})
+			o.save(ctx, &resp.Diagnostics, resp.Private)
 		}
 	}
 	if imported {

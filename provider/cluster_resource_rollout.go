@@ -37,7 +37,7 @@ const (
 // first failure: a director that was not asked has no outcome.
 func (r *clusterResource[Spec, State, M]) rollout(ctx context.Context, diags *diag.Diagnostics, m M, o owner,
 	ready, former []*director,
-) (written outcomes[Spec], removed outcomes[struct{}]) {
+) (written outcomes[Spec], removed outcomes[spec.KeptReason]) {
 	order := r.kind.batches(ctx, m.key(), ready)
 	if e := r.kind.election; e != nil && len(ready)+len(former) > 1 {
 		before, after := r.specsBeforeAndAfter(ctx, m, ready, former)
@@ -45,7 +45,7 @@ func (r *clusterResource[Spec, State, M]) rollout(ctx context.Context, diags *di
 			return r.rolloutWithHold(context.WithoutCancel(ctx), diags, m, o, order, former)
 		}
 	}
-	write := r.putTo(m, o.putOptions(r.kind.updateOptions))
+	write := r.putTo(m, o, r.kind.updateOptions)
 	if r.kind.interrupts != nil {
 		order, write = r.inTurn(ctx, order, m.key(), write)
 	}
@@ -64,18 +64,18 @@ func (r *clusterResource[Spec, State, M]) rollout(ctx context.Context, diags *di
 // is worse than either end. If the provider dies, the directors end the hold themselves.
 func (r *clusterResource[Spec, State, M]) rolloutWithHold(ctx context.Context, diags *diag.Diagnostics, m M, o owner,
 	order batches, former []*director,
-) (written outcomes[Spec], removed outcomes[struct{}]) {
+) (written outcomes[Spec], removed outcomes[spec.KeptReason]) {
 	backups, last := slices.Concat(order[:len(order)-1]...), order[len(order)-1]
 	lasts := r.kind.election.maxDuration(m.toSpec(last[0].name))
 	hold := 2*lasts + holdMargin
 	active := r.kind.carryingTraffic(ctx, m.key(), last)
-	written = inParallel(ctx, backups, r.putTo(m, o.putOptions(client.PutOptions{Hold: hold})))
+	written = inParallel(ctx, backups, r.putTo(m, o, client.PutOptions{Hold: hold}))
 	held := slices.Sorted(maps.Keys(written.values()))
 	if len(written.errs()) == 0 {
 		removed = inParallel(ctx, former, r.deleteFrom(m, o))
 	}
 	if len(written.errs())+len(removed.errs()) == 0 {
-		maps.Copy(written, inParallel(ctx, last, r.putTo(m, o.putOptions(client.PutOptions{}))))
+		maps.Copy(written, inParallel(ctx, last, r.putTo(m, o, client.PutOptions{})))
 	}
 	if len(written.errs())+len(removed.errs()) > 0 {
 		if len(held) > 0 {
@@ -88,7 +88,7 @@ func (r *clusterResource[Spec, State, M]) rolloutWithHold(ctx context.Context, d
 	}
 	r.awaitActive(ctx, m.key(),
 		slices.DeleteFunc(slices.Clone(last), func(d *director) bool { return !active[d.name] }), lasts+electionMargin)
-	maps.Copy(written, inParallel(ctx, backups, r.putTo(m, o.putOptions(client.PutOptions{}))))
+	maps.Copy(written, inParallel(ctx, backups, r.putTo(m, o, client.PutOptions{})))
 	return written, removed
 }
 
@@ -155,17 +155,17 @@ func (r *clusterResource[Spec, State, M]) specsBeforeAndAfter(ctx context.Contex
 	return before, after
 }
 
-func (r *clusterResource[Spec, State, M]) putTo(m M,
-	o client.PutOptions,
+func (r *clusterResource[Spec, State, M]) putTo(m M, o owner,
+	options client.PutOptions,
 ) func(context.Context, *director) (Spec, error) {
 	return func(ctx context.Context, d *director) (Spec, error) {
-		return r.kind.put(ctx, d, m.key(), m.toSpec(d.name), o)
+		return r.kind.put(ctx, d, m.key(), m.toSpec(d.name), r.putOptions(ctx, d, m.key(), o, options))
 	}
 }
 
-func (r *clusterResource[Spec, State, M]) deleteFrom(m M, o owner) func(context.Context, *director) (struct{}, error) {
-	return func(ctx context.Context, d *director) (struct{}, error) {
-		return struct{}{}, r.kind.delete(ctx, d, m.key(), o.deleteOptions(client.DeleteOptions{Cascade: true}))
+func (r *clusterResource[Spec, State, M]) deleteFrom(m M, o owner) func(context.Context, *director) (spec.KeptReason, error) {
+	return func(ctx context.Context, d *director) (spec.KeptReason, error) {
+		return r.destroy(ctx, d, m.key(), o, client.DeleteOptions{Cascade: true, Plan: spec.AnyPlan})
 	}
 }
 

@@ -86,7 +86,7 @@ func TestReadReturnsWhatWasWritten(t *testing.T) {
 	if o, err := k.read(ctx, d, key); err != nil || !o.exists || o.spec.Weight != 7 {
 		t.Errorf("after the put: %+v, %v", o, err)
 	}
-	if err := k.delete(ctx, d, key, client.DeleteOptions{}); err != nil {
+	if _, err := k.delete(ctx, d, key, client.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	if o, err := k.read(ctx, d, key); err != nil || o.exists {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -51,7 +50,7 @@ func (c *cluster) mayCreate(d *director, s *spec.Snapshot, id objectID) bool {
 		}
 		return true
 	}
-	return s.Ownerships.Get(id.kind, id.key).MayTakeOver("", time.Now()) || c.mayUngroup(d, s, id) ||
+	return s.Ownerships.Get(id.kind, id.key).Released || c.mayUngroup(d, s, id) ||
 		c.plannedTransfers.awaitTransfer(d.name, id)
 }
 
@@ -63,7 +62,8 @@ func (c *cluster) mayUngroup(d *director, s *spec.Snapshot, id objectID) bool {
 		return false
 	}
 	group := objectID{spec.KindRealServerGroup, service}
-	return s.Ownerships.Get(group.kind, group.key).MayUngroup(time.Now()) ||
+	// Once the apply is under way, the director decides.
+	return c.hasWritten() || s.Ownerships.Get(group.kind, group.key).Released ||
 		c.plannedTransfers.awaitTransfer(d.name, group)
 }
 

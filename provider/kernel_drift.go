@@ -16,6 +16,9 @@ func kernelDrift(s *spec.Snapshot, k spec.Kind, key string) []spec.Drift {
 	case spec.KindRealServer:
 		found = serverOwnerDrift(s, key)
 	}
+	if s.Ownerships.Get(k, key).Released { // an apply was interrupted while it moved the object
+		found = append(found, spec.Drift{Kind: k, Name: key, Field: "managed", Actual: "false", Want: "true"})
+	}
 	for _, d := range s.Drift {
 		of, name := d.Kind, d.Name
 		if d.Kind == spec.KindRealServer {

@@ -152,7 +152,7 @@ func (k objectKind[Spec, State]) dryRun(ctx context.Context, d *director, key st
 func (k objectKind[Spec, State]) put(ctx context.Context, d *director, key string, v Spec,
 	o client.PutOptions,
 ) (Spec, error) {
-	if err := k.rename(ctx, d, key, o.Owner); err != nil {
+	if err := k.rename(ctx, d, key, o); err != nil {
 		return v, err
 	}
 	object, err := k.collection(d.client).Put(ctx, key, v, o)
@@ -164,13 +164,13 @@ func (k objectKind[Spec, State]) put(ctx context.Context, d *director, key strin
 	return object.Spec, nil
 }
 
-// delete deletes an object. A missing one is a success.
-func (k objectKind[Spec, State]) delete(ctx context.Context, d *director, key string, o client.DeleteOptions) error {
-	if err := k.collection(d.client).Delete(ctx, key, o); err != nil {
-		return err
+// delete deletes an object, or returns why the director kept it. A missing one is a success.
+func (k objectKind[Spec, State]) delete(ctx context.Context, d *director, key string, o client.DeleteOptions) (spec.KeptReason, error) {
+	kept, err := k.collection(d.client).Destroy(ctx, key, o)
+	if err == nil {
+		d.recordWrite(objectID{k.specKind, key}, nil)
 	}
-	d.recordWrite(objectID{k.specKind, key}, nil)
-	return nil
+	return kept, err
 }
 
 // drainPoll is how often a director is asked whether an object is gone.

@@ -4,7 +4,8 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
@@ -12,27 +13,22 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// owner identifies a resource to the directors. While an object passes from one resource to another, both stand for it,
-// and a director deletes it only for its owner.
+// owner identifies a resource to the directors. It lives in the resource's private state. While an object moves from
+// one resource to another, both refer to it, and a director deletes it only for its owner.
 type owner struct {
 	id string
-	// planID is the id of the plan that is applied. Objects that this plan passes on stay in service.
-	planID string
-	// adopts says that the resource may take objects from other owners.
-	adopts bool
+	// importedFrom has the owners that an import found. The resource acts for them until its first write.
+	importedFrom []string
+	// formerKey is the key before a rename that has not reached every director.
+	formerKey string
 }
 
-func (o owner) putOptions(options client.PutOptions) client.PutOptions {
-	options.Owner, options.Adopt = o.id, o.adopts
-	return options
+// owns reports whether the resource may act as the owner of an object.
+func (o owner) owns(is spec.OwnershipReport) bool {
+	return is.OwnedBy(o.id) || slices.Contains(o.importedFrom, is.Owner)
 }
 
-func (o owner) deleteOptions(options client.DeleteOptions) client.DeleteOptions {
-	options.Owner, options.Plan = o.id, o.planID
-	return options
-}
-
-// privateState is the private state of a resource: data that Terraform stores beside its attributes.
+// privateState is the private state of a resource: data that Terraform stores alongside its attributes.
 type privateState interface {
 	GetKey(ctx context.Context, key string) ([]byte, diag.Diagnostics)
 	SetKey(ctx context.Context, key string, value []byte) diag.Diagnostics
@@ -40,8 +36,12 @@ type privateState interface {
 
 // Keys of the private state.
 const (
-	privateOwner = "owner"
-	privatePlan  = "plan"
+	privateOwner        = "owner"
+	privateImportedFrom = "imported_from"
+	privateFormerKey    = "former_key"
+	// These two reach only the destroy of a plan: its ID, and the key that a replacement creates.
+	privatePlan    = "plan"
+	privateCreates = "creates"
 )
 
 func readPrivate(ctx context.Context, p privateState, key string) (value string) {
@@ -51,36 +51,72 @@ func readPrivate(ctx context.Context, p privateState, key string) (value string)
 	return value
 }
 
+// writePrivate sets a key. An empty value removes it.
 func writePrivate(ctx context.Context, diags *diag.Diagnostics, p privateState, key, value string) {
-	data, err := json.Marshal(value)
-	if err != nil {
-		panic("provider: a text is not JSON: " + err.Error())
+	var data []byte
+	if value != "" {
+		data, _ = json.Marshal(value) // a string always encodes
 	}
 	diags.Append(p.SetKey(ctx, key, data)...)
 }
 
-// ownerOf returns the owner in a private state. It makes an id if there is none, as after an import and for a resource
-// of a version without owners.
-func (c *cluster) ownerOf(ctx context.Context, diags *diag.Diagnostics, p privateState) owner {
-	o := owner{id: readPrivate(ctx, p, privateOwner), planID: readPrivate(ctx, p, privatePlan), adopts: c.adoptExisting}
+// readOwner returns the owner in a private state. Its ID may be empty.
+func readOwner(ctx context.Context, p privateState) owner {
+	return owner{
+		id:           readPrivate(ctx, p, privateOwner),
+		importedFrom: strings.Fields(readPrivate(ctx, p, privateImportedFrom)),
+		formerKey:    readPrivate(ctx, p, privateFormerKey),
+	}
+}
+
+// ensureOwner is readOwner, but generates an ID for a resource that is new, imported, or older than owners.
+func ensureOwner(ctx context.Context, diags *diag.Diagnostics, p privateState) owner {
+	o := readOwner(ctx, p)
 	if o.id == "" {
 		o.id = rand.Text()
-		writePrivate(ctx, diags, p, privateOwner, o.id)
+		o.save(ctx, diags, p)
 	}
 	return o
 }
 
-// claim tells directors that a resource owns an object. While the real servers of a group are still single ones, there
-// is no group to own; the first update makes it, with its owner.
-func (r *clusterResource[Spec, State, M]) claim(ctx context.Context, directors []*director, key string,
-	o owner,
-) outcomes[struct{}] {
-	return inParallel(ctx, directors, func(ctx context.Context, d *director) (struct{}, error) {
-		err := d.client.PlanTransfer(ctx,
-			spec.PlannedTransfer{Plan: r.cluster.plannedTransfers.planID, Kind: r.kind.specKind, Key: key, To: o.id})
-		if r.kind.specKind == spec.KindRealServerGroup && client.IsStatus(err, http.StatusNotFound) {
-			err = nil
+func (o owner) save(ctx context.Context, diags *diag.Diagnostics, p privateState) {
+	writePrivate(ctx, diags, p, privateOwner, o.id)
+	writePrivate(ctx, diags, p, privateImportedFrom, strings.Join(o.importedFrom, " "))
+	writePrivate(ctx, diags, p, privateFormerKey, o.formerKey)
+}
+
+// currentOwners returns the owners that an object has on these directors.
+func currentOwners(ctx context.Context, directors []*director, id objectID) (owners []string) {
+	for _, d := range directors {
+		if s, err := d.snapshot(ctx); err == nil {
+			if is := s.OwnershipOf(id.kind, id.key); is.Owner != "" && !slices.Contains(owners, is.Owner) {
+				owners = append(owners, is.Owner)
+			}
 		}
-		return struct{}{}, err
-	})
+	}
+	return owners
+}
+
+// actingID returns the ID under which a director knows the resource: its own, or the one that it was imported from.
+func (r *clusterResource[Spec, State, M]) actingID(ctx context.Context, d *director, key string, o owner) string {
+	if len(o.importedFrom) == 0 {
+		return o.id
+	}
+	if s, err := d.snapshot(ctx); err == nil {
+		for _, key := range []string{key, r.ownedKey(s, key, o)} {
+			if is := s.OwnershipOf(r.kind.specKind, key); slices.Contains(o.importedFrom, is.Owner) {
+				return is.Owner
+			}
+		}
+	}
+	return o.id
+}
+
+// putOptions adds the identity of the resource to the options of a write.
+func (r *clusterResource[Spec, State, M]) putOptions(ctx context.Context, d *director, key string, o owner,
+	options client.PutOptions,
+) client.PutOptions {
+	options.Owner, options.Origin = o.id, r.cluster.origin
+	options.Adopt = r.cluster.adoptExisting || r.actingID(ctx, d, key, o) != o.id
+	return options
 }

@@ -1,7 +1,6 @@
 package provider
 
 import (
-	"crypto/rand"
 	"slices"
 	"strings"
 	"sync"
@@ -14,8 +13,6 @@ import (
 // is renamed, a list grows at its front, a virtual server gets another name. For clients it is the same object, so it
 // has to stay in service. Terraform may plan either resource first.
 type plannedTransfers struct {
-	planID string // id by which the directors know the plan
-
 	mu         sync.Mutex
 	byDirector map[string]*directorTransfers
 	// changed is closed and replaced whenever another transfer is found.
@@ -28,13 +25,26 @@ type plannedTransfers struct {
 type directorTransfers struct {
 	// leaving has the objects whose resources the plan destroys, with their owners.
 	leaving map[objectID]formerOwner
-	// wanted has the objects that exist after the plan, with their owners; "" for an object that the apply creates. A
-	// real server without an address stands for any server of its virtual server.
-	wanted      map[objectID]string
+	// wanted has the objects that exist after the plan. singles lists the real servers among them by virtual server.
+	wanted  map[objectID]heir
+	singles map[string][]objectID
+	// matched has the transfers that were found, and transferred the objects at both of their ends.
+	matched     map[transfer]bool
 	transferred map[objectID]bool
 	// formerNames and newNames have the names of virtual servers before and after the plan, by endpoint. renamedTo
 	// leads from the former name to the new one.
 	formerNames, newNames, renamedTo map[string]string
+}
+
+// heir is the resource that has an object after the plan: one in the state, or one that the apply creates.
+type heir struct {
+	id      string
+	creates spec.Fingerprint
+}
+
+type transfer struct {
+	from objectID
+	to   heir
 }
 
 // formerOwner is the owner that gives an object away.
@@ -48,7 +58,7 @@ type formerOwner struct {
 const maxTransferWait = time.Second
 
 func newPlannedTransfers() *plannedTransfers {
-	return &plannedTransfers{planID: rand.Text(), byDirector: map[string]*directorTransfers{},
+	return &plannedTransfers{byDirector: map[string]*directorTransfers{},
 		changed: make(chan struct{})}
 }
 
@@ -56,7 +66,7 @@ func newPlannedTransfers() *plannedTransfers {
 // returns the transfers that this completes.
 func (p *plannedTransfers) addLeaving(director string, id objectID, owner, endpoint string,
 	servers []string,
-) []spec.PlannedTransfer {
+) []spec.PlanNoteRequest {
 	return p.update(director, func(e *directorTransfers) []objectID {
 		e.leaving[id] = formerOwner{id: owner}
 		ids := []objectID{id}
@@ -73,22 +83,14 @@ func (p *plannedTransfers) addLeaving(director string, id objectID, owner, endpo
 	})
 }
 
-// addWanted records that an object exists on a director after the plan. owner is "" for one that the apply creates;
-// former is then the owner that it replaces, which may have had the same object. It returns the transfers that this
-// completes.
-func (p *plannedTransfers) addWanted(director string, id objectID,
-	owner, former, endpoint string,
-) []spec.PlannedTransfer {
+// addWanted records that an object exists on a director after the plan. It returns the transfers that this completes.
+func (p *plannedTransfers) addWanted(director string, id objectID, by heir, endpoint string) []spec.PlanNoteRequest {
 	return p.update(director, func(e *directorTransfers) []objectID {
-		if owner == "" && former != "" && e.wanted[id] == former {
-			e.leaving[id] = formerOwner{id: former}
-		}
-		e.wanted[id] = owner
+		e.wanted[id] = by
 		if id.kind == spec.KindRealServer {
-			service, _, _ := strings.Cut(id.key, "/")
-			e.wanted[objectID{id.kind, service}] = ""
+			e.singles[nameIn(id.key)] = append(e.singles[nameIn(id.key)], id)
 		}
-		if endpoint != "" && owner == "" {
+		if endpoint != "" && by.id == "" {
 			e.newNames[endpoint] = id.key
 			return append(e.detectRename(endpoint), id)
 		}
@@ -96,24 +98,38 @@ func (p *plannedTransfers) addWanted(director string, id objectID,
 	})
 }
 
+// wantedBy reports whether the resource with this ID was planned to keep an object.
+func (p *plannedTransfers) wantedBy(director string, id objectID, resource string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	e := p.byDirector[director]
+	return e != nil && resource != "" && e.wanted[id].id == resource
+}
+
+// addTransferred records a transfer that needs no matching.
+func (p *plannedTransfers) addTransferred(director string, id objectID) {
+	p.update(director, func(e *directorTransfers) []objectID {
+		e.transferred[id] = true
+		return nil
+	})
+}
+
 func (p *plannedTransfers) update(director string,
 	change func(*directorTransfers) []objectID,
-) (found []spec.PlannedTransfer) {
+) (found []spec.PlanNoteRequest) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	e, ok := p.byDirector[director]
 	if !ok {
 		e = &directorTransfers{
-			leaving: map[objectID]formerOwner{}, wanted: map[objectID]string{}, transferred: map[objectID]bool{},
+			leaving: map[objectID]formerOwner{}, wanted: map[objectID]heir{}, singles: map[string][]objectID{},
+			matched: map[transfer]bool{}, transferred: map[objectID]bool{},
 			formerNames: map[string]string{}, newNames: map[string]string{}, renamedTo: map[string]string{},
 		}
 		p.byDirector[director] = e
 	}
 	for _, id := range change(e) {
-		if t, passes := e.match(id); passes {
-			t.Plan = p.planID
-			found = append(found, t)
-		}
+		found = append(found, e.match(id)...)
 	}
 	if found != nil {
 		close(p.changed)
@@ -124,7 +140,7 @@ func (p *plannedTransfers) update(director string,
 
 // addRename records that a virtual server gets another name in place. Its real servers may pass from one resource to another
 // meanwhile. It returns the transfers that this completes.
-func (p *plannedTransfers) addRename(director, former, name string) []spec.PlannedTransfer {
+func (p *plannedTransfers) addRename(director, former, name string) []spec.PlanNoteRequest {
 	return p.update(director, func(e *directorTransfers) []objectID {
 		e.renamedTo[former] = name
 		return e.leavingWith(former)
@@ -191,7 +207,7 @@ func (e *directorTransfers) successors(id objectID) []objectID {
 	for _, name := range names {
 		switch {
 		case id.kind == spec.KindRealServerGroup:
-			heirs = append(heirs, objectID{spec.KindRealServer, name})
+			heirs = append(heirs, e.singles[name]...)
 		case id.kind == spec.KindRealServer && !e.leaving[id].grouped:
 			heirs = append(heirs, objectID{spec.KindRealServerGroup, name})
 		}
@@ -199,28 +215,27 @@ func (e *directorTransfers) successors(id objectID) []objectID {
 	return heirs
 }
 
-// match returns the transfer of a leaving object, if another resource wants it.
-func (e *directorTransfers) match(id objectID) (spec.PlannedTransfer, bool) {
+// match returns the new transfers of a leaving object. A group has one for each single server that replaces it, since
+// any of them may be created first.
+func (e *directorTransfers) match(id objectID) (found []spec.PlanNoteRequest) {
 	from, leaves := e.leaving[id]
 	if !leaves {
-		return spec.PlannedTransfer{}, false
+		return nil
 	}
-	for _, heir := range e.successors(id) {
-		to, wanted := e.wanted[heir]
-		if !wanted {
+	for _, next := range e.successors(id) {
+		to, wanted := e.wanted[next]
+		if !wanted || e.matched[transfer{id, to}] {
 			continue
 		}
-		delete(e.leaving, id)
-		e.transferred[id], e.transferred[heir] = true, true
-		t := spec.PlannedTransfer{Kind: id.kind, Key: id.key, Owner: from.id,
-			Ungroup: id.kind == spec.KindRealServerGroup && heir.kind != id.kind}
-		if heir.kind == id.kind && !from.grouped {
-			// a resource of another kind always writes the object, also after an import
-			t.To = to
+		e.matched[transfer{id, to}], e.transferred[id], e.transferred[next] = true, true, true
+		intent := spec.PlanIntent{Destroys: true, Owner: from.id, Keeps: true, Creates: to.creates,
+			Ungroup: id.kind == spec.KindRealServerGroup && next.kind != id.kind}
+		if next.kind == id.kind && !from.grouped {
+			intent.To = to.id // a resource of another kind always writes the object, even after an import
 		}
-		return t, true
+		found = append(found, newNote(id, intent))
 	}
-	return spec.PlannedTransfer{}, false
+	return found
 }
 
 func joinKey(service, rest string) string {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
-	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
@@ -58,7 +57,7 @@ func realServerKind() objectKind[spec.RealServer, spec.RealServerStatus] {
 			}
 			beside := desiredOf(s)
 			if o.Ungroup {
-				beside, _ = beside.DissolveGroup(k.VirtualServer, time.Now())
+				beside, _ = beside.DissolveGroup(k.VirtualServer, false)
 			}
 			return beside.FitRealServer(k, v)
 		},

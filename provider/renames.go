@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -37,7 +38,7 @@ func nameIn(key string) string {
 
 // renamesInPlace reports whether a planned object is the prior one under another name.
 func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, prior, plan M, directors []*director,
-	owner string,
+	o owner,
 ) bool {
 	if r.kind.specKind == spec.KindRealServer || r.kind.specKind == spec.KindRealServerGroup {
 		before, after := nameIn(prior.key()), nameIn(plan.key())
@@ -49,7 +50,7 @@ func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, pr
 		}
 		for _, d := range directors { // its virtual server got the name before
 			s, err := d.snapshot(ctx)
-			if err != nil || r.ownedKey(s, owner) != plan.key() {
+			if err != nil || r.ownedKey(s, prior.key(), o) != plan.key() {
 				return false
 			}
 		}
@@ -60,8 +61,8 @@ func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, pr
 
 // checkNameIsFree reports another object that has the planned name. It may be about to lose it, but Terraform knows no order
 // for the two.
-func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, resp *resource.ModifyPlanResponse, plan M,
-	directors []*director, owner string,
+func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, resp *resource.ModifyPlanResponse, prior, plan M,
+	directors []*director, o owner,
 ) {
 	var on []string
 	for _, d := range directors {
@@ -69,7 +70,7 @@ func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, r
 		if err != nil {
 			continue // another step reports it, or the director may be skipped
 		}
-		if _, taken := r.kind.find(s, plan.key()); taken && r.ownedKey(s, owner) != plan.key() {
+		if _, taken := r.kind.find(s, plan.key()); taken && r.ownedKey(s, prior.key(), o) != plan.key() {
 			on = append(on, d.name)
 		}
 	}
@@ -81,33 +82,30 @@ func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, r
 }
 
 // planRename reports whether the plan changes an object in place, under any name. It remembers another name for the objects
-// that refer to this one, and tells the directors whose it is.
+// that refer to this one.
 func (r *clusterResource[Spec, State, M]) planRename(ctx context.Context, resp *resource.ModifyPlanResponse, prior, plan M,
 	directors []*director,
 ) bool {
 	if r.kind.nameAttribute == "" {
 		return prior.key() == plan.key()
 	}
-	o := r.cluster.ownerOf(ctx, &resp.Diagnostics, resp.Private)
-	if prior.key() != plan.key() && !r.renamesInPlace(ctx, prior, plan, directors, o.id) {
+	o := ensureOwner(ctx, &resp.Diagnostics, resp.Private)
+	if prior.key() != plan.key() && !r.renamesInPlace(ctx, prior, plan, directors, o) {
 		return false
 	}
-	r.followNames(ctx, directors, plan, prior.key(), o.id)
+	r.followNames(ctx, directors, plan, prior.key(), o)
 	if r.kind.nameAttribute != "name" {
 		return true
 	}
 	if prior.key() != plan.key() {
-		r.checkNameIsFree(ctx, resp, plan, directors, o.id)
+		r.checkNameIsFree(ctx, resp, prior, plan, directors, o)
 	}
 	r.cluster.plannedRenames.add(objectID{r.kind.specKind, prior.key()}, plan.key())
 	for _, d := range directors {
 		former := objectID{r.kind.specKind, d.keyOf(objectID{r.kind.specKind, plan.key()})}
 		r.cluster.plannedRenames.add(former, plan.key())
 		if former.kind == spec.KindVirtualServer && former.key != plan.key() {
-			r.sendTransfers(ctx, resp, plan, d, r.cluster.plannedTransfers.addRename(d.name, former.key, plan.key()))
-		}
-		if s, err := d.snapshot(ctx); err == nil && former.key != plan.key() && s.Ownerships.Get(former.kind, former.key).Owner == "" {
-			r.claim(ctx, []*director{d}, former.key, o) // an earlier version made it; the next plan has to find it
+			r.sendNotes(ctx, resp, plan, d, r.cluster.plannedTransfers.addRename(d.name, former.key, plan.key())...)
 		}
 	}
 	return true
@@ -154,30 +152,37 @@ func (r *clusterResource[Spec, State, M]) requireReplacement(ctx context.Context
 	}
 }
 
-// ownedKey returns the key of the object that a resource owns on a director, or "".
-func (r *clusterResource[Spec, State, M]) ownedKey(s *spec.Snapshot, owner string) string {
-	if owner == "" {
-		return ""
+// ownedKey returns the key that the object of a resource has on a director, or "". key is the one in the state. An
+// object without an owner is recognized by its former name.
+func (r *clusterResource[Spec, State, M]) ownedKey(s *spec.Snapshot, key string, o owner) string {
+	name, address, _ := strings.Cut(key, "/")
+	named := r.kind.specKind
+	if r.kind.nameAttribute == "virtual_server" {
+		named = spec.KindVirtualServer
 	}
+	unowned := []string{o.formerKey}
 	for scope, all := range s.Ownerships {
-		name, ofKind := strings.CutPrefix(scope, string(r.kind.specKind)+" ")
-		if !ofKind {
-			continue
+		kind, other, _ := strings.Cut(scope, " ")
+		if spec.Kind(kind) == named && all[""].Formerly == name {
+			unowned = append(unowned, joinKey(other, address))
 		}
-		for rest, is := range all {
-			if key := joinKey(name, rest); is.OwnedBy(owner) {
-				if _, exists := r.kind.find(s, key); exists {
-					return key
-				}
+		if spec.Kind(kind) == r.kind.specKind && o.owns(all[address]) {
+			if _, exists := r.kind.find(s, joinKey(other, address)); exists {
+				return joinKey(other, address)
 			}
+		}
+	}
+	for _, key := range unowned {
+		if _, exists := r.kind.find(s, key); exists && s.OwnershipOf(r.kind.specKind, key).Owner == "" {
+			return key
 		}
 	}
 	return ""
 }
 
 // followNames notes under which keys directors have an object that is to get the key of m. former is the one in the state.
-func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, directors []*director, m M, former,
-	owner string,
+func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, directors []*director, m M, former string,
+	o owner,
 ) {
 	if r.kind.nameAttribute == "" {
 		return
@@ -190,7 +195,7 @@ func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, direc
 		}
 		key := id.key
 		if _, there := r.kind.find(s, key); !there {
-			if owned := r.ownedKey(s, owner); owned != "" {
+			if owned := r.ownedKey(s, key, o); owned != "" {
 				key = owned
 			} else if _, there := r.kind.find(s, former); there && s.Ownerships.Get(id.kind, former).Owner == "" {
 				key = former
@@ -233,29 +238,37 @@ func (d *director) renamed(id objectID) {
 }
 
 // rename gives an object its name on a director that has it under another one.
-func (k objectKind[Spec, State]) rename(ctx context.Context, d *director, key, owner string) error {
+func (k objectKind[Spec, State]) rename(ctx context.Context, d *director, key string, o client.PutOptions) error {
 	id := objectID{k.specKind, key}
 	if k.nameAttribute != "name" || d.keyOf(id) == key {
 		return nil
 	}
-	if err := k.collection(d.client).Rename(ctx, d.keyOf(id), key, owner, false); err != nil {
+	if err := k.collection(d.client).Rename(ctx, d.keyOf(id), key, renamingOwner(o), false); err != nil {
 		return err
 	}
 	d.renamed(id)
 	return nil
 }
 
+// renamingOwner returns the owner that an object must have to be renamed; "" is any.
+func renamingOwner(o client.PutOptions) string {
+	if o.Adopt {
+		return ""
+	}
+	return o.Owner
+}
+
 // checkRename asks a director whether an object can get its name.
-func (k objectKind[Spec, State]) checkRename(ctx context.Context, d *director, key, owner string) error {
+func (k objectKind[Spec, State]) checkRename(ctx context.Context, d *director, key string, o client.PutOptions) error {
 	if former := d.keyOf(objectID{k.specKind, key}); k.nameAttribute == "name" && former != key {
-		return k.collection(d.client).Rename(ctx, former, key, owner, true)
+		return k.collection(d.client).Rename(ctx, former, key, renamingOwner(o), true)
 	}
 	return nil
 }
 
 // readNamed returns the object of a resource from a director, also if it has another name there.
-func (r *clusterResource[Spec, State, M]) readNamed(ctx context.Context, d *director, key,
-	owner string,
+func (r *clusterResource[Spec, State, M]) readNamed(ctx context.Context, d *director, key string,
+	o owner,
 ) (observation[Spec], error) {
 	seen, err := r.kind.read(ctx, d, key)
 	if err != nil || seen.exists || r.kind.nameAttribute == "" {
@@ -265,7 +278,7 @@ func (r *clusterResource[Spec, State, M]) readNamed(ctx context.Context, d *dire
 	if err != nil {
 		return seen, err
 	}
-	another := r.ownedKey(s, owner)
+	another := r.ownedKey(s, key, o)
 	if another == "" {
 		return seen, nil
 	}

@@ -19,13 +19,13 @@ func (j *requestLog) add(request string) {
 }
 
 // takeWrites returns the requests since the last call that change something, such as "d1 PUT /v1/virtual-servers/web".
-// Transfers that a plan announces do not count.
+// Plan notes do not count.
 func (j *requestLog) takeWrites() []string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	requests := slices.DeleteFunc(j.requests, func(r string) bool {
 		return strings.Contains(r, " GET ") || strings.Contains(r, "dry_run=true") ||
-			strings.HasSuffix(r, " POST /v1/transfers")
+			strings.HasSuffix(r, " POST /v1/plan-notes")
 	})
 	j.requests = nil
 	return requests

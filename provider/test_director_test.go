@@ -289,7 +289,7 @@ func hangUp(w http.ResponseWriter, _ *http.Request) bool {
 
 // hangUpOnWrites closes the connection of requests that change something.
 func hangUpOnWrites(w http.ResponseWriter, r *http.Request) bool {
-	if r.Method == http.MethodGet || r.URL.Query().Get("dry_run") == "true" {
+	if r.Method == http.MethodGet || r.URL.Query().Get("dry_run") == "true" || r.URL.Path == "/v1/plan-notes" {
 		return false
 	}
 	return hangUp(w, r)
@@ -329,7 +329,7 @@ func wantNoWrites(t *testing.T, directors map[string]*testDirector) {
 			t.Errorf("%s was not even asked", name)
 		}
 		for _, r := range requests {
-			if !strings.HasPrefix(r, "GET ") && !strings.HasSuffix(r, "dry_run=true") {
+			if !strings.HasPrefix(r, "GET ") && !strings.HasSuffix(r, "dry_run=true") && r != "POST /v1/plan-notes" {
 				t.Errorf("%s was told to change something: %s", name, r)
 			}
 		}

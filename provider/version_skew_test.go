@@ -1,11 +1,15 @@
 package provider
 
 import (
+	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 )
 
 // failRequests returns a fault that answers requests of a method with a problem.
@@ -66,4 +70,32 @@ func (a *newerAnswer) Write(b []byte) (int, error) {
 		return len(b), err
 	}
 	return a.ResponseWriter.Write(b)
+}
+
+func TestOlderAgentWithoutPlanNotesGetsTransfers(t *testing.T) {
+	t.Parallel()
+	is := layout{service: "web", form: "count", early: true, servers: []int{21, 22}}
+	directors, w := startServing(t, is)
+	keepServing(t, directors, 21, 22)
+	d := directors["d2"]
+	api := httpapi.Handler(httpapi.Config{Store: d.store, Director: d, Log: slog.New(slog.DiscardHandler)})
+	d.setFault(func(w http.ResponseWriter, r *http.Request) bool {
+		for _, name := range []string{"Run", "Workspace", "Replan", "Creates"} {
+			r.Header.Del("Terraform-" + name)
+		}
+		if r.URL.Path != "/v1/snapshot" {
+			return false
+		}
+		r.Header.Del("If-None-Match")
+		snapshot := httptest.NewRecorder()
+		api.ServeHTTP(snapshot, r)
+		_, _ = w.Write([]byte(strings.Replace(snapshot.Body.String(), `"plan_notes"`, `"unknown"`, 1))) // the client may be gone
+		return true
+	})
+	is.servers = []int{20, 21, 22}
+	w.run(t, is.hcl(), "apply", "-auto-approve")
+	wantServing(t, directors, 20, 21, 22)
+	if sent := d.takeRequests("POST /v1/plan-notes"); len(sent) > 0 {
+		t.Errorf("the older agent received %v", sent)
+	}
 }

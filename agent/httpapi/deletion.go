@@ -1,14 +1,102 @@
 package httpapi
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/internal/failpoint"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
+
+// delete deletes an object. A missing one is a success. It returns 202 for an object that drains.
+func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string, r request) (*deleteOutput, error) {
+	if err := requireWriteScope(ctx, r.dryRun); err != nil {
+		return nil, err
+	}
+	for _, id := range []string{r.resource.ID, strings.TrimSuffix(r.resource.Plan, spec.AnyPlan)} {
+		if err := spec.ValidateID(id); err != nil {
+			return nil, newProblem(http.StatusBadRequest, err.Error(), nil)
+		}
+	}
+
+	// Store the change, unless the object belongs to another resource or passes on to one.
+	failpoint.Reach(failpoint.Validated)
+	var former string
+	changed := false
+	out := &deleteOutput{Status: http.StatusNoContent}
+	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		if r.resource.ID != "" {
+			key = d.CurrentKey(k.specKind, key)
+		}
+		before, exists := k.find(d, key)
+		if exists {
+			if err := cmp.Or(checkIfNoneMatch(k.specKind, key, r, before),
+				checkIfMatch(k.specKind, key, r, exists, before)); err != nil {
+				return nil, err
+			}
+		}
+		outcome, err := k.outcomeOfDelete(d, key, r, exists)
+		changes := outcome.Changes
+		out.Kept = string(outcome.Kept)
+		changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes),
+			d.DeleteEmptied(changes))
+		if r.dryRun {
+			changes = nil
+		}
+		if changed = len(changes) > 0; changed && exists {
+			former = spec.ETag(before)
+		}
+		return changes, err
+	})
+	if err != nil {
+		return nil, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.specKind, key))
+	}
+
+	// Apply it, and find out whether the object still drains.
+	if changed {
+		a.audit(ctx, "delete", k.specKind, key, former, "")
+	}
+	if r.dryRun {
+		return out, nil
+	}
+	if err := a.apply(ctx, k.specKind, key); err != nil {
+		return nil, a.errorAfterStore(err,
+			fmt.Sprintf("%s %q is deleted, but the kernel could not be brought up to date and will be tried again",
+				k.specKind, key))
+	}
+	failpoint.Reach(failpoint.ReadBack)
+	if k.draining != nil {
+		if _, still := k.draining(a.store.Desired(), key); still {
+			out.Status = http.StatusAccepted
+		}
+	}
+	return out, nil
+}
+
+// outcomeOfDelete returns the changes of a delete, and why they keep the object or a part of it.
+func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r request, exists bool) (o ownership.Outcome, err error) {
+	if exists {
+		if o = r.resource.Destroy(d, k.specKind, key, time.Now()); o.Kept != "" {
+			return o, nil
+		}
+	}
+	if k.remains != nil {
+		o.Kept = k.remains(d, key, r)
+	}
+	switch {
+	case k.deleteChanges != nil:
+		o.Changes, err = k.deleteChanges(d, key, r)
+	case exists || r.drain != nil:
+		o.Changes, err = deleteAlone(k.specKind, key, r)
+	}
+	return o, err
+}
 
 // deleteAlone returns the change that deletes an object which nothing else goes with.
 func deleteAlone(kind spec.Kind, key string, r request) ([]spec.Change, error) {
@@ -26,7 +114,7 @@ func deleteInstance(d spec.Desired, key string, r request) ([]spec.Change, error
 	if _, exists := d.VRRPInstances[key]; !exists && r.drain == nil {
 		return nil, nil
 	}
-	if followers := d.Followers(key); len(followers) > 0 && r.owner == "" {
+	if followers := d.Followers(key); len(followers) > 0 && r.resource.ID == "" {
 		return nil, newProblem(http.StatusConflict, fmt.Sprintf(
 			"virtual server %s follows VRRP instance %q, and would be out of the kernel's table for good: have it follow "+
 				"another instance, or none, first", strings.Join(followers, ", "), key), nil)
@@ -36,7 +124,7 @@ func deleteInstance(d spec.Desired, key string, r request) ([]spec.Change, error
 
 // deletePeer returns the changes that delete a BGP peer. Terraform renames a peer by deleting it first.
 func deletePeer(d spec.Desired, key string, r request) ([]spec.Change, error) {
-	if users := d.Advertisers(key); len(users) > 0 && r.owner == "" {
+	if users := d.Advertisers(key); len(users) > 0 && r.resource.ID == "" {
 		return nil, newProblem(http.StatusConflict, fmt.Sprintf(
 			"anycast address %s is announced to BGP peer %q: take the peer out there first", strings.Join(users, ", "), key), nil)
 	}
@@ -78,7 +166,7 @@ func deleteService(d spec.Desired, key string, r request) ([]spec.Change, error)
 	changes := []spec.Change{{Kind: spec.KindVirtualServer, Key: key}}
 	servers, removing := d.ServersOf(key), d.Removing(key)
 	switch last := len(servers)+len(removing) == 0; {
-	case !last && !r.cascade && r.owner != "" && d.HasOwners(key):
+	case !last && !r.cascade && r.resource.ID != "" && r.resource.ServersAreManaged(d, key):
 		// Terraform destroys the servers, too, and the service goes with the last one
 		return deleteWithLastServer(d, key)
 	case !last && !r.cascade:
@@ -119,14 +207,15 @@ func hasServersProblem(service string, servers, removing []spec.ServerKey) *prob
 // deleteGroup returns the changes that delete a group. A server that another resource takes over stays.
 func deleteGroup(d spec.Desired, key string, r request) ([]spec.Change, error) {
 	now := time.Now()
-	if r.owner == "" {
+	if r.resource.ID == "" || r.resource.Undo {
 		return d.RemoveGroup(key, r.drain, now), nil
 	}
-	d, changes := d.DissolveGroup(key, now)
+	d, changes := d.DissolveGroup(key, false)
 	for _, server := range slices.Concat(d.ServersOf(key), d.Removing(key)) {
 		_, exists := d.RealServers.Get(server)
-		one, stays := staysInService(d, spec.KindRealServer, server.String(), r, exists)
-		if !stays {
+		outcome := r.resource.Destroy(d, spec.KindRealServer, server.String(), now)
+		one := outcome.Changes
+		if !exists || outcome.Kept == "" {
 			var err error
 			if one, err = deleteServer(d, server.String(), r); err != nil {
 				return nil, err
@@ -141,7 +230,7 @@ func deleteGroup(d spec.Desired, key string, r request) ([]spec.Change, error) {
 // Servers that were released for another resource have nobody to delete them any more, so they are deleted at once.
 func deleteWithLastServer(d spec.Desired, service string) (changes []spec.Change, err error) {
 	if d.Ownerships.Get(spec.KindRealServerGroup, service).Released {
-		d, changes = d.DissolveGroup(service, time.Now())
+		d, changes = d.DissolveGroup(service, true)
 	}
 	for _, server := range d.ServersOf(service) {
 		if !d.Ownerships.Get(spec.KindRealServer, server.String()).Released {
@@ -158,4 +247,29 @@ func deleteWithLastServer(d spec.Desired, service string) (changes []spec.Change
 		return nil, err
 	}
 	return slices.Concat(changes, release, d.DeleteEmptied(changes)), nil
+}
+
+// remainsOfGroup returns why a server outlasts its group, unless the plan intends that.
+func remainsOfGroup(d spec.Desired, key string, r request) spec.KeptReason {
+	now := time.Now()
+	if r.resource.Undo || r.resource.Transfers(d, spec.KindRealServerGroup, key, now) {
+		return ""
+	}
+	d, _ = d.DissolveGroup(key, false)
+	for _, server := range d.ServersOf(key) {
+		if kept := r.resource.Destroy(d, spec.KindRealServer, server.String(), now).Kept; kept != "" && kept != spec.KeptTransferred {
+			return kept
+		}
+	}
+	return ""
+}
+
+// remainsOfService reports a virtual server that stays for real servers of other resources.
+func remainsOfService(d spec.Desired, key string, r request) spec.KeptReason {
+	if !r.cascade && slices.ContainsFunc(d.ServersOf(key), func(server spec.ServerKey) bool {
+		return !d.OwnershipOf(spec.KindRealServer, server.String()).Released
+	}) {
+		return spec.KeptHasServers
+	}
+	return ""
 }

@@ -127,7 +127,7 @@ func Routes(c Config) http.Handler {
 	registerObjects(h, a)
 	registerRenames(h, a)
 	registerDrain(h, a)
-	registerTransfers(h, a)
+	registerPlanNotes(h, a)
 	registerStatus(h, a, c)
 	registerBackup(h, a)
 	if c.Table != nil {

@@ -1,14 +1,13 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/failpoint"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -32,6 +31,8 @@ type objectKind[Spec, State any] struct {
 	// alone.
 	putChanges    func(d spec.Desired, key string, v Spec) []spec.Change
 	deleteChanges func(d spec.Desired, key string, r request) ([]spec.Change, error)
+	// remains returns why a part of the object outlasts deleteChanges. It may be nil.
+	remains func(d spec.Desired, key string, r request) spec.KeptReason
 	// isComplete reports whether an object with an equal spec is stored completely, so that a PUT changes nothing. nil
 	// means that it always is.
 	isComplete func(d spec.Desired, key string) bool
@@ -50,10 +51,8 @@ type request struct {
 	ifMatch         entityTags
 	ifNoneMatch     entityTags
 	idempotencyKey  string
-	owner           string // id of the Terraform resource that asks; see ownership.go
-	adopt, undo     bool
 	keepSecrets     bool // keep omitted secrets also without a version; a missing one is an error
-	plan            string
+	resource        ownership.Resource
 }
 
 func (k objectKind[Spec, State]) get(ctx context.Context, a *api, key string) (*objectOutput[Spec, State], error) {
@@ -98,7 +97,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	if err := spec.ValidateIdempotencyKey(r.idempotencyKey); err != nil {
 		return nil, newProblem(http.StatusBadRequest, "Idempotency-Key: "+err.Error(), nil)
 	}
-	if err := spec.ValidateID(r.owner); err != nil {
+	if err := spec.ValidateID(r.resource.ID); err != nil {
 		return nil, newProblem(http.StatusBadRequest, "owner: "+err.Error(), nil)
 	}
 	if errs := a.director.Check(ctx, v); errs != nil {
@@ -157,7 +156,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 		}
 
 		// Return the changes: of the ownership alone if the object is stored already.
-		owned := ownershipChanges(d, k.specKind, key, r, exists)
+		owned := r.resource.Put(d, k.specKind, key, exists, r.ifNoneMatch != "")
 		if exists {
 			former = spec.ETag(before)
 		}
@@ -244,7 +243,7 @@ func (k objectKind[Spec, State]) completeSecrets(d spec.Desired, key string, v *
 // checkPreconditions checks If-Match and If-None-Match (RFC 9110 §13). A retry must not fail because the first request
 // succeeded. So an equal spec matches, and so does an object that was created with the same idempotency key.
 func checkPreconditions(d spec.Desired, of spec.Kind, key string, r request, exists, equal bool, before any) *problem {
-	if exists && !d.CreatedBy(of, key, r.idempotencyKey, time.Now()) && !mayTakeOver(d, of, key, r) {
+	if exists && !d.CreatedBy(of, key, r.idempotencyKey, time.Now()) && !r.resource.MayTakeOver(d, of, key, equal, time.Now()) {
 		if err := checkIfNoneMatch(of, key, r, before); err != nil {
 			return err
 		}
@@ -310,83 +309,6 @@ func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
 			"this director keeps %d objects and may keep %d: raise limits.objects in the agent's file", n, most), nil)
 	}
 	return nil
-}
-
-// delete deletes an object. A missing one is a success. It returns 202 for an object that drains.
-func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string, r request) (status int, err error) {
-	if err := requireWriteScope(ctx, r.dryRun); err != nil {
-		return 0, err
-	}
-	for _, id := range []string{r.owner, strings.TrimSuffix(r.plan, spec.AnyPlan)} {
-		if err := spec.ValidateID(id); err != nil {
-			return 0, newProblem(http.StatusBadRequest, err.Error(), nil)
-		}
-	}
-
-	// Store the change, unless the object belongs to another resource or passes on to one.
-	failpoint.Reach(failpoint.Validated)
-	var former string
-	changed := false
-	_, err = a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
-		if r.owner != "" {
-			key = d.CurrentKey(k.specKind, key)
-		}
-		before, exists := k.find(d, key)
-		if exists {
-			if err := cmp.Or(checkIfNoneMatch(k.specKind, key, r, before),
-				checkIfMatch(k.specKind, key, r, exists, before)); err != nil {
-				return nil, err
-			}
-		}
-		changes, stays := staysInService(d, k.specKind, key, r, exists)
-		var err error
-		if !stays {
-			changes, err = k.changesOfDelete(d, key, r)
-		}
-		changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes),
-			d.DeleteEmptied(changes))
-		if r.dryRun {
-			changes = nil
-		}
-		if changed = len(changes) > 0; changed && exists {
-			former = spec.ETag(before)
-		}
-		return changes, err
-	})
-	if err != nil {
-		return 0, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.specKind, key))
-	}
-
-	// Apply it, and find out whether the object still drains.
-	if changed {
-		a.audit(ctx, "delete", k.specKind, key, former, "")
-	}
-	if r.dryRun {
-		return http.StatusNoContent, nil
-	}
-	if err := a.apply(ctx, k.specKind, key); err != nil {
-		return 0, a.errorAfterStore(err,
-			fmt.Sprintf("%s %q is deleted, but the kernel could not be brought up to date and will be tried again",
-				k.specKind, key))
-	}
-	failpoint.Reach(failpoint.ReadBack)
-	if k.draining != nil {
-		if _, still := k.draining(a.store.Desired(), key); still {
-			return http.StatusAccepted, nil
-		}
-	}
-	return http.StatusNoContent, nil
-}
-
-// changesOfDelete returns the changes that delete an object.
-func (k objectKind[Spec, State]) changesOfDelete(d spec.Desired, key string, r request) ([]spec.Change, error) {
-	if k.deleteChanges != nil {
-		return k.deleteChanges(d, key, r)
-	}
-	if _, exists := k.find(d, key); !exists && r.drain == nil {
-		return nil, nil
-	}
-	return deleteAlone(k.specKind, key, r)
 }
 
 func (k objectKind[Spec, State]) answer(now spec.Status, status int, key string, v Spec) *objectOutput[Spec, State] {

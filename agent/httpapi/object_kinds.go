@@ -37,7 +37,7 @@ func vrrpInstanceKind() objectKind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 func virtualServerKind() objectKind[spec.VirtualServer, spec.VirtualServerStatus] {
 	k := namedKind(spec.KindVirtualServer, func(d spec.Desired) map[string]spec.VirtualServer { return d.VirtualServers },
 		(*spec.VirtualServer).Validate, spec.Desired.FitVirtualServer, func(s spec.Status) map[string]spec.VirtualServerStatus { return s.VirtualServers })
-	k.prepare, k.deleteChanges = renameService, deleteService
+	k.prepare, k.deleteChanges, k.remains = renameService, deleteService, remainsOfService
 	return k
 }
 
@@ -66,12 +66,11 @@ func realServerKind() objectKind[spec.RealServer, spec.RealServerStatus] {
 		},
 		prepare: func(d spec.Desired, key string, _ spec.RealServer, r request) (spec.Desired, []spec.Change) {
 			parsed, _ := spec.ParseServerKey(key) // validateKey has accepted it
-			now := time.Now()
-			if !r.ungroup &&
-				(r.owner == "" || !d.Ownerships.Get(spec.KindRealServerGroup, parsed.VirtualServer).MayUngroup(now)) {
+			planned := hasGroup(d, parsed.VirtualServer) && r.resource.MayUngroup(d, parsed.VirtualServer, time.Now())
+			if !r.ungroup && !planned {
 				return d, nil
 			}
-			return d.DissolveGroup(parsed.VirtualServer, now)
+			return d.DissolveGroup(parsed.VirtualServer, planned)
 		},
 		putChanges: func(d spec.Desired, key string, v spec.RealServer) []spec.Change {
 			parsed, _ := spec.ParseServerKey(key) // validateKey has accepted it
@@ -114,6 +113,7 @@ func realServerGroupKind() objectKind[spec.RealServerGroup, spec.RealServerGroup
 			return d.PutGroup(key, v, time.Now())
 		},
 		deleteChanges: deleteGroup,
+		remains:       remainsOfGroup,
 		draining: func(d spec.Desired, key string) (spec.RealServerGroup, bool) {
 			return spec.RealServerGroup{Servers: map[string]spec.RealServer{}}, len(d.Removing(key)) > 0
 		},

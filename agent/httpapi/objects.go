@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -40,6 +41,13 @@ func (SettingsPath) key() string { return spec.IPVSSettingsKey }
 
 func (p ServerPath) key() string { return p.Name + "/" + p.Server }
 
+// ApplyOrigin has the headers by which the agent finds the plan notes of a request without a plan ID.
+type ApplyOrigin struct {
+	Run       string `header:"Terraform-Run" doc:"as run in a plan note"`
+	Workspace string `header:"Terraform-Workspace" doc:"as workspace in a plan note"`
+	Replan    string `header:"Terraform-Replan" doc:"ID under which this apply plans again: those notes are ignored"`
+}
+
 // PutOptions are the parameters, the headers and the body of a PUT.
 type PutOptions struct {
 	DryRun         bool   `query:"dry_run" doc:"do everything but change; unresolved references are listed apart"`
@@ -49,7 +57,9 @@ type PutOptions struct {
 	Owner          string `header:"Terraform-Owner" doc:"id of the Terraform resource that the object belongs to from now on, unless it has another owner. With If-None-Match an object that its owner passes on is taken over"`
 	Adopt          bool   `header:"Terraform-Adopt" doc:"with an owner: also if the object has another owner"`
 	KeepSecrets    bool   `header:"Keep-Secrets" doc:"a secret that is left out is kept while its version is the same, also without a version. 422 where a version is given and there is no secret to keep. Without this header one without a version is removed"`
-	RawBody        []byte `contentType:"application/json"`
+	Creates        string `header:"Terraform-Creates" doc:"as creates in a plan note, with all attributes"`
+	ApplyOrigin
+	RawBody []byte `contentType:"application/json"`
 }
 
 // DeleteOptions are the parameters and headers of a DELETE.
@@ -59,9 +69,10 @@ type DeleteOptions struct {
 	IfNoneMatch string `header:"If-None-Match" doc:"ETags: refused with 412 while the object has one of them; * is any"`
 	Cascade     bool   `query:"cascade" doc:"of a virtual server: its real servers, too, without waiting for their connections"`
 	Owner       string `header:"Terraform-Owner" doc:"id of the Terraform resource that the object belongs to: an object of another one stays, which is a success. A virtual server that still has real servers goes with the last one"`
-	Plan        string `header:"Terraform-Plan" doc:"with an owner: the plan that this is part of. An object that the plan transfers to another resource stays in service; * is any plan"`
+	Plan        string `header:"Terraform-Plan" doc:"with an owner: the plan that this is part of. An object that the plan transfers to another resource stays in service; * if the ID is not known"`
 	Undo        bool   `header:"Terraform-Undo" doc:"with an owner: undo its PUT. What that took over stays in service"`
 	Drain       string `query:"drain" doc:"of a real server: how long its connections are waited for, instead of its drain_timeout; 0s cuts them"`
+	ApplyOrigin
 }
 
 type (
@@ -94,7 +105,8 @@ type (
 
 func (o PutOptions) request() (request, []byte) {
 	return request{dryRun: o.DryRun, ifMatch: entityTags(o.IfMatch), ifNoneMatch: entityTags(o.IfNoneMatch), idempotencyKey: o.IdempotencyKey,
-		owner: o.Owner, adopt: o.Adopt, keepSecrets: o.KeepSecrets}, o.RawBody
+		keepSecrets: o.KeepSecrets, resource: ownership.Resource{ID: o.Owner, Adopt: o.Adopt, Creates: spec.Fingerprint(o.Creates),
+			Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, o.RawBody
 }
 
 func (in serverPut) request() (request, []byte) {
@@ -106,11 +118,15 @@ func (in serverPut) request() (request, []byte) {
 func (o DeleteOptions) request() (request, error) {
 	drain, err := parseDrainTimeout(o.Drain)
 	return request{dryRun: o.DryRun, ifMatch: entityTags(o.IfMatch), ifNoneMatch: entityTags(o.IfNoneMatch),
-		cascade: o.Cascade, drain: drain, owner: o.Owner, plan: o.Plan, undo: o.Undo}, err
+		cascade: o.Cascade, drain: drain, resource: ownership.Resource{ID: o.Owner, Plan: o.Plan, Undo: o.Undo,
+			Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, err
 }
 
 // deleteOutput is the output of DELETE: 204, or 202 for an object that drains.
-type deleteOutput struct{ Status int }
+type deleteOutput struct {
+	Status int
+	Kept   string `header:"Terraform-Kept" doc:"with an owner: why the object was not deleted: transferred, unknown_plan, other_owner or has_servers"`
+}
 
 func registerObjects(h huma.API, a *api) {
 	instances, services, servers, scripts := vrrpInstanceKind(), virtualServerKind(), realServerKind(), checkScriptKind()
@@ -188,11 +204,7 @@ func registerKind[Path hasKey, Put interface {
 		if err != nil {
 			return nil, err
 		}
-		status, err := k.delete(ctx, a, (*in).key(), r)
-		if err != nil {
-			return nil, err
-		}
-		return &deleteOutput{Status: status}, nil
+		return k.delete(ctx, a, (*in).key(), r)
 	})
 }
 

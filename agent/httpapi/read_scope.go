@@ -16,7 +16,7 @@ func isReadOnly(r *http.Request) bool {
 	switch {
 	case r.Method == http.MethodGet || r.Method == http.MethodHead:
 		return r.URL.Path != backupPath
-	case r.Method == http.MethodPost && r.URL.Path == transfersPath:
+	case r.Method == http.MethodPost && (r.URL.Path == planNotesPath || r.URL.Path == transfersPath):
 		return true
 	case r.Header.Get("If-Match") != "" || r.Header.Get("If-None-Match") != "":
 		return false // preconditions compare secrets too, so they would confirm a guessed password

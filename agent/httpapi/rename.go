@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -55,7 +57,6 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 	}
 	key, renamed := in.Name, false
 	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
-		is := d.Ownerships.Get(k.specKind, in.Name)
 		if _, exists := k.find(d, in.Name); !exists {
 			if _, done := k.find(d, in.To); !done || d.RenamedFrom(k.specKind, in.To) != in.Name {
 				return nil, newProblem(http.StatusNotFound,
@@ -64,7 +65,7 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 			key = in.To
 			return nil, nil
 		}
-		if in.Owner != "" && is.Owner != "" && !is.OwnedBy(in.Owner) {
+		if resource := (ownership.Resource{ID: in.Owner}); in.Owner != "" && resource.Foreign(d, k.specKind, in.Name) {
 			return nil, newProblem(http.StatusConflict,
 				fmt.Sprintf("%s %q belongs to another resource, whose name it has", k.specKind, in.Name), nil)
 		}
@@ -93,4 +94,21 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 		}
 	}
 	return k.get(ctx, a, key)
+}
+
+// renameService renames the virtual server that a resource takes over under another name, so that it stays in service.
+func renameService(d spec.Desired, key string, v spec.VirtualServer, r request) (spec.Desired, []spec.Change) {
+	if r.resource.ID == "" {
+		return d, nil
+	}
+	service, found := d.Replaced(key, v)
+	if !found || !r.resource.MayTakeOver(d, spec.KindVirtualServer, service, false, time.Now()) {
+		return d, nil
+	}
+	changes := d.Rename(service, key)
+	after, err := d.With(changes...)
+	if err != nil {
+		return d, nil // the put can still succeed without it
+	}
+	return after, changes
 }

@@ -68,7 +68,8 @@ func Snapshot(d spec.Desired, s spec.Status) spec.Snapshot {
 		VRRPInstances:  map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{},
 		VirtualServers: map[string]spec.VirtualServerSnapshot{},
 		CheckScripts:   map[string]spec.Object[spec.CheckScript, spec.CheckScriptState]{},
-		Ownerships:     d.Ownerships,
+		Ownerships:     d.OwnershipReports(),
+		PlanNotes:      true,
 		Addresses:      s.Addresses,
 	}
 	for name, v := range d.VRRPInstances {

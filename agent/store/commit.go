@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"syscall"
 
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -41,7 +42,7 @@ type update struct {
 }
 
 // Update calls decide with the state, stores all of the changes that it returns or none, and returns the state after
-// them. Nobody else changes the state meanwhile. Without changes the revision stays as it is.
+// them. Nobody else changes the state meanwhile. The revision counts every update that changes more than plan notes.
 //
 // The state that decide sees may itself be waiting for the disk. Update returns when both are stored. If the earlier
 // state cannot be stored, the update fails, too.
@@ -83,7 +84,9 @@ func (s *Store) join(decide func(spec.Desired) ([]spec.Change, error)) (*batch, 
 		if after, err = s.pending.With(changes...); err != nil {
 			return nil, s.desired, err
 		}
-		after.Revision++
+		if slices.ContainsFunc(changes, func(c spec.Change) bool { return c.Kind != spec.KindPlanNote }) {
+			after.Revision++
+		}
 	}
 	if s.next == nil {
 		s.next = &batch{}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // SchemaVersion is the version of the file's layout that this code writes.
@@ -11,9 +13,10 @@ import (
 //	1  a bucket for each kind of object, ledgers, meta
 //	2  a checksum over all entries, in meta
 //	3  fields and kinds of objects that agents of layout 2 refuse
+//	4  plan notes replace the transfers and claims in ownerships
 //
 // A release that adds a field adds a layout, too: a package of an older agent refuses to be installed over a newer layout.
-const SchemaVersion = 3
+const SchemaVersion = 4
 
 // Buckets and keys of the file, beside a bucket for each kind of object.
 var (
@@ -32,12 +35,40 @@ func migrations() []migration {
 	return []migration{
 		addChecksum,
 		func(*writer) error { return nil },
+		extractPlanNotes,
 	}
 }
 
 func addChecksum(w *writer) (err error) {
 	w.sum, err = sum(w.tx)
 	return err
+}
+
+// extractPlanNotes turns transfers and claims into notes, so that saved plans and imports keep working.
+func extractPlanNotes(w *writer) error {
+	if err := makeBuckets(w.tx); err != nil {
+		return err
+	}
+	var changes []spec.Change
+	if err := w.tx.Bucket([]byte(spec.KindOwnership)).ForEach(func(key, data []byte) error {
+		var stored spec.OwnershipReport
+		if err := spec.Decode(data, &stored); err != nil {
+			return fmt.Errorf("ownership %q: %w", key, err)
+		}
+		changes = append(changes, spec.Change{Kind: spec.KindOwnership, Key: string(key), Value: stored.Ownership})
+		for _, n := range stored.Notes() {
+			changes = append(changes, n.Put(string(key)))
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	for _, c := range changes {
+		if err := w.change(c); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // migrate runs the migrations that a file needs, all in one transaction, and adds buckets for new kinds of object. A

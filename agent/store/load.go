@@ -22,6 +22,7 @@ func decoders() map[spec.Kind]func([]byte) (any, error) {
 		spec.KindRealServerGroup: decode[spec.Owned],
 		spec.KindCreation:        decode[spec.Creation],
 		spec.KindOwnership:       decode[spec.Ownership],
+		spec.KindPlanNote:        decode[spec.PlanNote],
 		spec.KindCheckScript:     decode[spec.CheckScript],
 		spec.KindIPVSSettings:    decode[spec.IPVSSettings],
 		spec.KindBGPPeer:         decode[spec.BGPPeer],

@@ -147,7 +147,7 @@ func (c *Client) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
 func (c *Client) SnapshotIfChanged(ctx context.Context, known string) (_ *spec.Snapshot, etag string, err error) {
 	var s spec.Snapshot
 	const op = "read the snapshot"
-	r := request{method: http.MethodGet, path: []string{"v1", "snapshot"}, header: http.Header{}, etag: &etag}
+	r := request{method: http.MethodGet, path: []string{"v1", "snapshot"}, header: http.Header{}, received: &http.Header{}}
 	if known != "" {
 		r.header.Set("If-None-Match", known)
 	}
@@ -160,7 +160,7 @@ func (c *Client) SnapshotIfChanged(ctx context.Context, known string) (_ *spec.S
 	if s.Version == "" {
 		return nil, "", c.unexpectedAnswer(op, http.StatusOK, errors.New("no version"))
 	}
-	return &s, etag, nil
+	return &s, r.received.Get("ETag"), nil
 }
 
 // Status reads the present status of the director.
@@ -219,7 +219,19 @@ func (c *Client) IPVSTable(ctx context.Context) (*spec.IPVSTable, error) {
 	return &t, nil
 }
 
-// PlanTransfer announces that a Terraform plan destroys the resource of an object and creates another one for it. It
+// AddPlanNote records what a Terraform plan intends for an object. The error has status 404 if the object does not
+// exist, and 409 if the plan destroys a resource that does not own it.
+func (c *Client) AddPlanNote(ctx context.Context, n spec.PlanNoteRequest) (response spec.PlanNoteResponse, err error) {
+	body, err := spec.Encode(n)
+	if err != nil {
+		return response, fmt.Errorf("encode the plan note for %s %s: %w", n.Kind, n.Key, err)
+	}
+	err = c.call(ctx, fmt.Sprintf("store a plan note for %s %s", n.Kind, n.Key),
+		request{method: http.MethodPost, path: []string{"v1", "plan-notes"}, body: body}, &response)
+	return response, err
+}
+
+// PlanTransfer is AddPlanNote for older agents. It
 // returns an error of status 404 if there is no such object or the agent is too old to know owners, and of status 409
 // if the object belongs to another resource.
 func (c *Client) PlanTransfer(ctx context.Context, t spec.PlannedTransfer) error {
@@ -288,8 +300,8 @@ type request struct {
 	query  url.Values
 	header http.Header
 	body   []byte
-	// etag receives the ETag of the answer, unless it is nil.
-	etag *string
+	// received is set to the header of the response, unless it is nil.
+	received *http.Header
 	// patience is the least timeout of a request that takes its time.
 	patience time.Duration
 }
@@ -348,8 +360,8 @@ func (c *Client) call(ctx context.Context, op string, r request, out any) error 
 	if resp.StatusCode >= 300 {
 		return c.answeredError(op, resp, answer)
 	}
-	if r.etag != nil {
-		*r.etag = resp.Header.Get("ETag")
+	if r.received != nil {
+		*r.received = resp.Header
 	}
 	if out == nil {
 		return nil

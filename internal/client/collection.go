@@ -92,6 +92,9 @@ type PutOptions struct {
 	Owner string
 	// Adopt takes the object from another owner.
 	Adopt bool
+	// Creates and Origin identify the plan note that lets a create take an object over.
+	Creates spec.Fingerprint
+	Origin  Origin
 }
 
 // DeleteOptions are the options of a Delete.
@@ -110,6 +113,21 @@ type DeleteOptions struct {
 	Plan string
 	// Undo reverts a Put of the owner. An object that the Put has taken over stays in service.
 	Undo bool
+	// Origin identifies the plan if Plan is spec.AnyPlan.
+	Origin Origin
+}
+
+// Origin says where an apply runs, as spec.PlanIntent does for a plan. Replan is the plan ID of the applying provider.
+type Origin struct{ Run, Workspace, Replan string }
+
+func (o Origin) header() http.Header {
+	header := http.Header{}
+	for name, value := range map[string]string{"Terraform-Run": o.Run, "Terraform-Workspace": o.Workspace, "Terraform-Replan": o.Replan} {
+		if value != "" {
+			header.Set(name, value)
+		}
+	}
+	return header
 }
 
 // Get reads an object. The error has status 404 if there is none.
@@ -126,7 +144,7 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	if err != nil {
 		return nil, fmt.Errorf("encode %s %s: %w", c.kind, key, err)
 	}
-	r := request{method: http.MethodPut, path: c.path(key), query: url.Values{}, header: http.Header{}, body: body}
+	r := request{method: http.MethodPut, path: c.path(key), query: url.Values{}, header: o.Origin.header(), body: body}
 	op := "put"
 	if o.DryRun {
 		op = "check"
@@ -143,6 +161,9 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	}
 	if o.Owner != "" {
 		r.header.Set("Terraform-Owner", o.Owner)
+	}
+	if o.Creates != "" {
+		r.header.Set("Terraform-Creates", string(o.Creates))
 	}
 	if o.Adopt {
 		r.header.Set("Terraform-Adopt", "true")
@@ -167,7 +188,13 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 // Delete deletes an object. It succeeds also if there is none. A real server with connections drains first, and Get
 // finds it until then.
 func (c Collection[Spec, State]) Delete(ctx context.Context, key string, o DeleteOptions) error {
-	r := request{method: http.MethodDelete, path: c.path(key), query: url.Values{}, header: http.Header{}}
+	_, err := c.Destroy(ctx, key, o)
+	return err
+}
+
+// Destroy is Delete for a Terraform resource. It also returns why the director kept the object, or "".
+func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o DeleteOptions) (spec.KeptReason, error) {
+	r := request{method: http.MethodDelete, path: c.path(key), query: url.Values{}, header: o.Origin.header()}
 	if o.Cascade {
 		r.query.Set("cascade", "true")
 	}
@@ -186,7 +213,10 @@ func (c Collection[Spec, State]) Delete(ctx context.Context, key string, o Delet
 	if o.IfMatch != "" {
 		r.header.Set("If-Match", o.IfMatch)
 	}
-	return c.client.call(ctx, c.op("delete", key), r, nil)
+	var received http.Header
+	r.received = &received
+	err := c.client.call(ctx, c.op("delete", key), r, nil)
+	return spec.KeptReason(received.Get("Terraform-Kept")), err
 }
 
 // Rename gives an object another name, which takes nothing out of service. It succeeds also if that was done before. The

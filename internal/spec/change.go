@@ -55,7 +55,9 @@ func (v *version) change(c Change) (err error) {
 	case KindCreation:
 		v.Creations, err = put(v, v.Creations, c)
 	case KindOwnership:
-		v.Ownerships, err = putOwnership(v, v.Ownerships, c)
+		v.Ownerships, err = putNested(v, v.Ownerships, c, splitOwnershipKey)
+	case KindPlanNote:
+		v.PlanNotes, err = putNested(v, v.PlanNotes, c, splitPlanNoteKey)
 	case KindRealServerGroup:
 		v.Groups, err = put(v, v.Groups, c)
 	case KindRealServer:
@@ -122,8 +124,8 @@ func putServer[V any](v *version, servers Servers[V], c Change) (Servers[V], err
 	return servers, err
 }
 
-func putOwnership(v *version, all Ownerships, c Change) (Ownerships, error) {
-	scope, rest := splitOwnershipKey(c.Key)
+func putNested[M ~map[string]map[string]V, V any](v *version, all M, c Change, split func(string) (string, string)) (M, error) {
+	scope, rest := split(c.Key)
 	all = writable(v, all, part{kind: c.Kind})
 	all[scope] = writable(v, all[scope], part{c.Kind, scope})
 	if c.Value == nil {
@@ -134,7 +136,7 @@ func putOwnership(v *version, all Ownerships, c Change) (Ownerships, error) {
 		}
 		return all, nil
 	}
-	value, err := valueOf[Ownership](c)
+	value, err := valueOf[V](c)
 	if err == nil {
 		all[scope][rest] = value
 	}

@@ -25,6 +25,8 @@ type Desired struct {
 	Creations map[string]Creation
 	// Ownerships say which Terraform resources own the objects.
 	Ownerships Ownerships
+	// PlanNotes record what Terraform plans intend for the objects.
+	PlanNotes PlanNotes
 	// IPVSSettings is nil when nothing is asked of them.
 	IPVSSettings *IPVSSettings
 	// AnycastAddresses are announced to BGPPeers.
@@ -42,12 +44,16 @@ func (d Desired) Clone() Desired {
 	d.CheckScripts = cloneMap(d.CheckScripts)
 	d.BGPPeers, d.AnycastAddresses = cloneMap(d.BGPPeers), cloneMap(d.AnycastAddresses)
 	d.Creations = cloneMap(d.Creations)
-	ownerships := make(Ownerships, len(d.Ownerships))
-	for scope, all := range d.Ownerships {
-		ownerships[scope] = maps.Clone(all)
-	}
-	d.Ownerships = ownerships
+	d.Ownerships, d.PlanNotes = cloneNested(d.Ownerships), cloneNested(d.PlanNotes)
 	return d
+}
+
+func cloneNested[M ~map[string]map[string]V, V any](m M) M {
+	clone := make(M, len(m))
+	for key, inner := range m {
+		clone[key] = maps.Clone(inner)
+	}
+	return clone
 }
 
 // Of returns the part that is about these virtual servers, together with all objects that belong to no virtual server.

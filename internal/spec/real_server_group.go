@@ -84,19 +84,18 @@ func (d Desired) ownedByGroup(service string) FieldErrors {
 }
 
 // DissolveGroup returns the changes that make single real servers of a group, and the desired state after them. The
-// servers themselves stay as they are. If a plan has announced this, the group's resource owns each server until
+// servers themselves stay as they are. With inherit, the group's resource owns each server until
 // another resource creates it. Otherwise the servers have no owner.
-func (d Desired) DissolveGroup(service string, now time.Time) (Desired, []Change) {
+func (d Desired) DissolveGroup(service string, inherit bool) (Desired, []Change) {
 	if _, owned := d.Groups[service]; !owned {
 		return d, nil
 	}
 	changes := append([]Change{{Kind: KindRealServerGroup, Key: service}}, d.disownServers(service)...)
 	changes = append(changes, d.ForgetOwnerships(changes)...)
-	if group := d.Ownerships.Get(KindRealServerGroup, service); group.MayUngroup(now) {
+	if group := d.Ownerships.Get(KindRealServerGroup, service); inherit {
 		for _, key := range d.ServersOf(service) {
-			own := d.Ownerships.Get(KindRealServer, key.String())
 			changes = append(changes, Change{Kind: KindOwnership, Key: OwnershipKey(KindRealServer, key.String()), Value: Ownership{
-				Owner: group.Owner, Released: group.Released, Transfers: slices.Concat(group.Transfers, own.Transfers),
+				Owner: group.Owner, Released: group.Released,
 			}})
 		}
 	}

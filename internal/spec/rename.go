@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 )
 
 // Rename returns the changes that give a virtual server another name. It stays the same service for the kernel and for
@@ -20,12 +19,14 @@ func (d Desired) Rename(service, name string) []Change {
 	}
 	for address, server := range d.RealServers[service] {
 		move(KindRealServer, ServerKey{service, address}.String(), ServerKey{name, address}.String(), server)
+		changes = append(changes, d.renamePlanNotes(KindRealServer, ServerKey{service, address}.String(), ServerKey{name, address}.String())...)
 	}
 	for address, drain := range d.Drains[service] {
 		move(KindDrain, ServerKey{service, address}.String(), ServerKey{name, address}.String(), drain)
 	}
 	changes = append(changes, d.ForgetCreations(changes)...)
 	changes = append(changes, d.renameOwned(KindVirtualServer, service, name)...)
+	changes = append(changes, d.renamePlanNotes(KindRealServerGroup, service, name)...)
 	for _, kind := range []Kind{KindRealServerGroup, KindRealServer} {
 		scope := OwnershipKey(kind, service)
 		for rest, is := range d.Ownerships[scope] {
@@ -81,7 +82,7 @@ func (d Desired) RenameBGPPeer(peer, name string) []Change {
 	return append(changes, d.renameOwned(KindBGPPeer, peer, name)...)
 }
 
-// renameOwned returns the changes that move the ownership of an object, and record its former name.
+// renameOwned returns the changes that move the ownership and plan notes of an object, and record its former name.
 func (d Desired) renameOwned(kind Kind, before, after string) []Change {
 	is := d.Ownerships.Get(kind, before)
 	is.Formerly = before
@@ -89,7 +90,7 @@ func (d Desired) renameOwned(kind Kind, before, after string) []Change {
 	if _, owned := d.Ownerships[OwnershipKey(kind, before)][""]; owned {
 		changes = append(changes, Change{Kind: KindOwnership, Key: OwnershipKey(kind, before)})
 	}
-	return changes
+	return append(changes, d.renamePlanNotes(kind, before, after)...)
 }
 
 // renameTracked returns the changes of VRRP instances and anycast addresses that track a virtual server which gets another name.
@@ -152,15 +153,14 @@ func takenByOthers[V any](errs *FieldErrors, kind Kind, all map[string]V, before
 	taken(errs, kind.String(), others, after)
 }
 
-// Replaced returns the virtual server that a new one of a resource replaces: it is the same service under another name,
-// and the resource may take it over.
-func (d Desired) Replaced(name string, v VirtualServer, owner string, now time.Time) (service string, ok bool) {
-	if _, exists := d.VirtualServers[name]; exists || owner == "" {
+// Replaced returns the virtual server that a new one would replace: the same IPVS service under another name.
+func (d Desired) Replaced(name string, v VirtualServer) (service string, ok bool) {
+	if _, exists := d.VirtualServers[name]; exists {
 		return "", false
 	}
-	for _, service := range slices.Sorted(maps.Keys(d.VirtualServers)) {
-		other := d.VirtualServers[service]
-		if other.Endpoint() == v.Endpoint() && d.Ownerships.Get(KindVirtualServer, service).MayTakeOver(owner, now) {
+	endpoint := v.Endpoint()
+	for service, other := range d.VirtualServers {
+		if other.Endpoint() == endpoint {
 			return service, true
 		}
 	}

@@ -29,7 +29,9 @@ const (
 	// KindCreation is stored beside an object, and is none of the API: see Creation.
 	KindCreation Kind = "creation"
 	// KindOwnership is stored beside an object, and is none of the API: see Ownership.
-	KindOwnership      Kind = "ownership"
+	KindOwnership Kind = "ownership"
+	// KindPlanNote is stored alongside an object, and does not count as a revision: see PlanNote.
+	KindPlanNote       Kind = "plan_note"
 	KindIPVSSettings   Kind = "ipvs_settings"
 	KindBGPPeer        Kind = "bgp_peer"
 	KindAnycastAddress Kind = "anycast_address"

@@ -33,9 +33,10 @@ type Snapshot struct {
 	CheckScripts   map[string]Object[CheckScript, CheckScriptState]   `json:"check_scripts"`
 	IPVSSettings   *Object[IPVSSettings, IPVSSettingsState]           `json:"ipvs_settings,omitzero"`
 	Drift          []Drift                                            `json:"drift"`
-	Ownerships     Ownerships                                         `json:"ownerships" doc:"to which Terraform resources the objects belong: by kind and name, and then, of real servers, by address:port"`
+	Ownerships     OwnershipReports                                   `json:"ownerships" doc:"to which Terraform resources the objects belong: by kind and name, and then, of real servers, by address:port"`
 	Warnings       []string                                           `json:"warnings,omitempty" doc:"what should be mended on this machine, each with how"`
 	Addresses      []netip.Addr                                       `json:"addresses,omitempty" doc:"addresses of this machine alone: no virtual ones, and none of loopback interfaces"`
+	PlanNotes      bool                                               `json:"plan_notes,omitzero" doc:"the agent has the route /v1/plan-notes"`
 	// Partners is nil from an agent that cannot be told.
 	Partners Partners `json:"partners,omitzero" doc:"where the other directors are, as Terraform has said: endpoints by name"`
 	AnycastObjects

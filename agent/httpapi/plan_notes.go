@@ -1,0 +1,107 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"reflect"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// The routes that store plan notes. A note changes no object, so the read scope is enough.
+const (
+	planNotesPath = "/v1/plan-notes"
+	transfersPath = "/v1/transfers"
+)
+
+func registerPlanNotes(h huma.API, a *api) {
+	type output struct{ Body spec.PlanNoteResponse }
+	registerPost(h, huma.Operation{
+		OperationID: "plan-note", Path: planNotesPath, DefaultStatus: http.StatusOK,
+		Summary: "Record what a Terraform plan intends for an object; only the apply of that plan acts on it",
+	}, func(ctx context.Context, in spec.PlanNoteRequest) (*output, error) {
+		d, err := a.addPlanNote(ctx, in.Kind, in.Key, spec.PlanNote{PlanIntent: in.PlanIntent})
+		if err != nil {
+			return nil, err
+		}
+		heir := ownership.Resource{ID: in.Plan, Workspace: in.Workspace, Creates: in.Creates}
+		return &output{spec.PlanNoteResponse{Transferred: heir.MayTakeOver(d, in.Kind, in.Key, false, time.Now())}}, nil
+	})
+	registerPost(h, huma.Operation{
+		OperationID: "plan-transfer", Path: transfersPath, DefaultStatus: http.StatusNoContent,
+		Summary: "The form of " + planNotesPath + " that older providers use",
+	}, func(ctx context.Context, t spec.PlannedTransfer) (*struct{}, error) {
+		_, err := a.addPlanNote(ctx, t.Kind, t.Key, spec.PlanNote{PlanIntent: t.Intent(), Unbound: true})
+		return nil, err
+	})
+}
+
+// registerPost adds a POST route whose body spec.Decode reads, as it does for a PUT.
+func registerPost[Body, Output any](h huma.API, op huma.Operation, handle func(context.Context, Body) (*Output, error)) {
+	type input struct {
+		RawBody []byte `contentType:"application/json"`
+	}
+	op.Method, op.Tags, op.SkipValidateBody = http.MethodPost, []string{"director"}, true
+	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{}}
+	huma.Register(h, op, func(ctx context.Context, in *input) (*Output, error) {
+		var body Body
+		if err := spec.Decode(in.RawBody, &body); err != nil {
+			return nil, invalidFields(http.StatusBadRequest, fieldErrors(err))
+		}
+		return handle(ctx, body)
+	})
+	op.RequestBody.Content["application/json"].Schema = h.OpenAPI().Components.Schemas.Schema(
+		reflect.TypeFor[Body](), true, op.OperationID)
+}
+
+// addPlanNote stores a note about an object, and returns the state with it.
+func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spec.PlanNote) (spec.Desired, error) {
+	if errs := n.Validate(); errs != nil {
+		return spec.Desired{}, invalidFields(http.StatusUnprocessableEntity, errs)
+	}
+	n.At, n.ReadOnly = time.Now(), callerOf(ctx).scope == ScopeRead
+	destroyed := ownership.Resource{ID: n.Owner, Workspace: n.Workspace}
+	d, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		if !hasObject(d, kind, key) {
+			return nil, newProblem(http.StatusNotFound, fmt.Sprintf("%s %q does not exist on this director", kind, key), nil)
+		}
+		is := d.OwnershipOf(kind, key)
+		if n.Destroys && destroyed.Foreign(d, kind, key) && (n.To == "" || n.To != is.Owner) {
+			return nil, newProblem(http.StatusConflict, fmt.Sprintf("%s %q belongs to another resource", kind, key), nil)
+		}
+		if n.Unbound && !n.ReadOnly && n.To != "" && d.Ownerships.Get(kind, key).Released {
+			// An older provider recovers from an interrupted move at plan, and sends nothing at apply.
+			return d.SetOwner(kind, key, n.To, false), nil
+		}
+		n.Owner = cmp.Or(is.Owner, n.Owner)
+		changes, ok := d.AddPlanNote(kind, key, n)
+		if !ok {
+			return nil, newProblem(http.StatusInsufficientStorage, fmt.Sprintf("this director holds %d plan notes of this "+
+				"scope from the last 7 days, which is the limit: move the resource with a moved block, which needs no note, "+
+				"or plan with a token of the other scope", spec.MaxPlanNotes), nil)
+		}
+		return changes, nil
+	})
+	if n.Unbound {
+		a.snapshots.applied.Add(1) // snapshots show these notes
+	}
+	return d, a.errorBeforeStore(err, fmt.Sprintf("store a plan note for %s %q", kind, key))
+}
+
+// hasObject reports whether an object exists. Single servers count as a group, as they do for a GET.
+func hasObject(d spec.Desired, kind spec.Kind, key string) bool {
+	exists, _ := d.Has(kind, key)
+	switch kind {
+	case spec.KindRealServerGroup:
+		return exists || len(d.RealServers[key]) > 0
+	case spec.KindIPVSSettings:
+		return exists && key == spec.IPVSSettingsKey
+	}
+	return exists
+}

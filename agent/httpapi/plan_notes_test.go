@@ -1,0 +1,162 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi/apitest"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// withOwnedServer returns a fixture whose server belongs to the resource "a", and its view with a read-only token.
+func withOwnedServer(t *testing.T) (writer, reader *fixture) {
+	t.Helper()
+	f := newFixture(t)
+	f.ask(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
+	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+	return f, f.readOnly(t, f.config())
+}
+
+func (f *fixture) readOnly(t *testing.T, c Config) *fixture {
+	t.Helper()
+	var err error
+	if c.Tokens, err = ParseTokens([]byte(line("ci", "read", "secret", ""))); err != nil {
+		t.Fatal(err)
+	}
+	routes := Routes(c)
+	return &fixture{fakeDirector: f.fakeDirector, store: f.store,
+		handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			r.Header.Set("Authorization", "Bearer secret")
+			Authenticate(routes, c.Tokens, nil, c.Log).ServeHTTP(w, r) // a new one, so that rejections are not throttled
+		})}
+}
+
+func noteAboutServer(plan, origin, fields string) string {
+	return fmt.Sprintf(`{"kind":"real_server","key":"web/192.0.2.21:80","plan":%q,"run":%[1]q,"workspace":%q,%s}`,
+		plan, origin, fields)
+}
+
+const (
+	destroysA = `"destroys":true,"owner":"a"`
+	createsXY = `"keeps":true,"creates":"x y"`
+	movesToXY = destroysA + "," + createsXY
+)
+
+func TestOnlyThePlannedCreateTakesAnObjectOver(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		request string
+		want    int
+	}{
+		"the same run":                     {"creates=x y&workspace=A&run=p1", http.StatusOK},
+		"a value that was unknown":         {"creates=x y z&workspace=A", http.StatusOK},
+		"a saved plan that was moved":      {"creates=x y&workspace=C&replan=p4", http.StatusOK},
+		"another attribute":                {"creates=x z&workspace=A&run=p1", http.StatusPreconditionFailed},
+		"another workspace":                {"creates=x y&workspace=B", http.StatusPreconditionFailed},
+		"another run in the same location": {"creates=x y&workspace=A&run=p3", http.StatusPreconditionFailed},
+		"an older provider":                {"", http.StatusPreconditionFailed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f, reader := withOwnedServer(t)
+			for _, note := range []string{noteAboutServer("p1", "A", movesToXY), noteAboutServer("p2", "B", createsXY),
+				noteAboutServer("p3", "A", createsXY), noteAboutServer("p4", "C", createsXY)} {
+				reader.ask(t, http.StatusOK, "POST", planNotesPath, note)
+			}
+			f.ask(t, test.want, "PUT", serverURL+"?owner=b&"+test.request, server, "If-None-Match", "*")
+		})
+	}
+}
+
+func TestDeleteRemovesAnObjectOrSaysWhyNot(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		owner, plan, run string
+		want             spec.KeptReason
+	}{
+		"the plan of the move":  {"a", "p1", "", spec.KeptTransferred},
+		"another plan":          {"a", "p2", "", ""},
+		"the run of the move":   {"a", "*", "p1", spec.KeptTransferred},
+		"another run":           {"a", "*", "p2", ""},
+		"either of saved plans": {"a", "*", "later", spec.KeptUnknownPlan},
+		"another resource":      {"b", "p2", "", spec.KeptOtherOwner},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f, _ := withOwnedServer(t)
+			f.ask(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p1", "A", movesToXY))
+			f.ask(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p2", "A", destroysA))
+			for range 2 { // the client repeats a request whose response was lost
+				got := f.call(t, "DELETE", serverURL, "", "Terraform-Owner", test.owner, "Terraform-Plan", test.plan,
+					"Terraform-Workspace", "A", "Terraform-Run", test.run).Header.Get("Terraform-Kept")
+				d := f.store.Desired()
+				if spec.KeptReason(got) != test.want || (d.RealServers.Count()+len(d.PlanNotes) == 0) != (got == "") {
+					t.Errorf("kept %q, want %q; the state is %+v", got, test.want, d)
+				}
+			}
+		})
+	}
+}
+
+func TestReadOnlyTransfersChangeNoOutcome(t *testing.T) {
+	t.Parallel()
+	f, reader := withOwnedServer(t)
+	before := f.want(t, http.StatusOK, "GET", "/v1/snapshot", "")
+	for _, transfer := range []string{transferOfServer, `{"plan":"p1","kind":"virtual_server","key":"web","owner":"v"}`,
+		`{"plan":"p1","kind":"real_server","key":"web/192.0.2.21:80","to":"b"}`} {
+		reader.ask(t, http.StatusNoContent, "POST", transfersPath, transfer)
+	}
+	if after := f.want(t, http.StatusOK, "GET", "/v1/snapshot", ""); after != before {
+		t.Errorf("the snapshot changed from\n%s\nto\n%s", before, after)
+	}
+	f.ask(t, http.StatusPreconditionFailed, "PUT", servicePath+"?owner=w", service, "If-None-Match", "*")
+	f.ask(t, http.StatusPreconditionFailed, "PUT", serverURL+"?owner=c", `{"weight":77}`, "If-None-Match", "*")
+	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=b&workspace=B", "")
+	f.serves(t, "a delete by the resource that a reader named")
+	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=*", "")
+	f.ask(t, http.StatusNotFound, "GET", serverURL, "")
+}
+
+func TestImportOfAnOlderProviderCountsOnlyWhenItWrites(t *testing.T) {
+	t.Parallel()
+	for _, owner := range []string{"a", "imported"} {
+		f, _ := withOwnedServer(t)
+		f.ask(t, http.StatusNoContent, "POST", transfersPath,
+			`{"plan":"p1","kind":"real_server","key":"web/192.0.2.21:80","to":"imported"}`)
+		f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?plan=p2&owner="+owner, "")
+		f.ask(t, http.StatusNotFound, "GET", serverURL, "")
+	}
+}
+
+func TestReadScopeAllowsExactlyTheRealDryRuns(t *testing.T) {
+	t.Parallel()
+	f, _ := withOwnedServer(t)
+	f.want(t, http.StatusCreated, "PUT", instancePath, instance)
+	routers, c := &fakeRouters{}, f.config()
+	c.Routers, c.Anycast = routers, routers
+	reader, before := f.readOnly(t, c), f.store.Desired().Revision
+	routes := apitest.Read(t, reader.handler).Paths
+	routes["/v1/partners"] = routes["/v1/ipvs-settings"]
+	for route, operations := range routes {
+		path := strings.NewReplacer("{name}", "web", "{server}", "192.0.2.21:80").Replace(route)
+		for method := range operations {
+			if method = strings.ToUpper(method); method == "GET" || path == planNotesPath || path == transfersPath {
+				continue
+			}
+			acts := regexp.MustCompile(`/(drain|failover|partners)$`).MatchString(route)
+			for query, rejected := range map[string]bool{"": true, "dry_run=false&dry_run=true": true, "dry_run=true": acts} {
+				if got := reader.call(t, method, path+"?to=www&"+query, "{}").StatusCode; (got == http.StatusForbidden) != rejected {
+					t.Errorf("%s %s?%s returned %d", method, path, query, got)
+				}
+			}
+		}
+	}
+	reader.want(t, http.StatusForbidden, "PUT", instancePath+"?dry_run=true", instance, "If-Match", `"guess"`)
+	reader.want(t, http.StatusConflict, "PUT", instancePath+"2?dry_run=true&hold=30s", instance)
+	if after := f.store.Desired().Revision; after != before || routers.asked != nil {
+		t.Errorf("a reader changed the revision from %d to %d, and requested %v", before, after, routers.asked)
+	}
+}

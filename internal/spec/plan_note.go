@@ -1,0 +1,166 @@
+package spec
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// PlanIntent is what one Terraform plan intends for an existing object. Terraform passes nothing between the destroy
+// and the create that make up a move, so the plan leaves its intent on the director: docs/decisions/ownership.md.
+type PlanIntent struct {
+	Plan      string `json:"plan" doc:"random ID of the plan; the API never returns it"`
+	Run       string `json:"run,omitempty" doc:"hash of the Terraform process that made the plan"`
+	Workspace string `json:"workspace,omitempty" doc:"hash of its working directory and workspace"`
+
+	Destroys bool   `json:"destroys,omitzero" doc:"the plan destroys the resource that owns the object"`
+	Owner    string `json:"owner,omitempty" doc:"ID of that resource"`
+
+	Keeps   bool        `json:"keeps,omitzero" doc:"another resource of the plan manages the object afterward"`
+	Creates Fingerprint `json:"creates,omitempty" doc:"hashes of that resource's attributes, if the plan creates it"`
+	To      string      `json:"to,omitempty" doc:"ID of that resource, if it is in the state already"`
+	Ungroup bool        `json:"ungroup,omitzero" doc:"the object is a group, and that resource is a single real server"`
+}
+
+// PlanNoteRequest asks a director to store a PlanNote.
+type PlanNoteRequest struct {
+	Kind Kind   `json:"kind"`
+	Key  string `json:"key" doc:"name of the object; web/192.0.2.21:80 for a real server"`
+	PlanIntent
+}
+
+// PlanNoteResponse is the response to a PlanNoteRequest.
+type PlanNoteResponse struct {
+	Transferred bool `json:"transferred" doc:"a plan from this workspace transfers the object to the resource in creates"`
+}
+
+// PlanNote is a stored PlanIntent. It is not part of the desired state: only the apply of its plan reads it.
+type PlanNote struct {
+	PlanIntent
+	At time.Time `json:"at"`
+	// ReadOnly marks a note that was sent with the read scope.
+	ReadOnly bool `json:"read_only,omitzero"`
+	// Unbound marks a note from a PlannedTransfer, which does not describe the resource that its plan creates.
+	Unbound bool `json:"unbound,omitzero"`
+}
+
+const (
+	// PlanNoteLasts is the minimum lifetime of a note while its object exists.
+	PlanNoteLasts = 7 * 24 * time.Hour
+	// MaxPlanNotes limits the notes of each scope, so that readers cannot use up the room of writers.
+	MaxPlanNotes = 20_000
+	// AnyPlan replaces a plan ID that Terraform does not pass on to the apply.
+	AnyPlan = "*"
+)
+
+// Fingerprint describes a planned resource: one hash for each attribute whose value is known, separated by spaces.
+type Fingerprint string
+
+var fingerprintRegexp = regexp.MustCompile(`^[A-Za-z0-9_ -]{0,768}$`)
+
+// Matches reports whether applied is the resource that f describes. It may have values that the plan did not know.
+func (f Fingerprint) Matches(applied Fingerprint) bool {
+	planned, known := strings.Fields(string(f)), strings.Fields(string(applied))
+	return len(planned) > 0 && !slices.ContainsFunc(planned, func(hash string) bool { return !slices.Contains(known, hash) })
+}
+
+// Validate reports every invalid field.
+func (p PlanIntent) Validate() (errs FieldErrors) {
+	if p.Plan == "" {
+		errs.add("/plan", "the ID of the plan is required")
+	}
+	ids := map[string]string{"/plan": p.Plan, "/run": p.Run, "/workspace": p.Workspace, "/owner": p.Owner, "/to": p.To}
+	for _, at := range slices.Sorted(maps.Keys(ids)) {
+		if err := ValidateID(ids[at]); err != nil {
+			errs.add(at, "%s", err)
+		}
+	}
+	if !fingerprintRegexp.MatchString(string(p.Creates)) {
+		errs.add("/creates", "send at most 768 characters: base64url hashes, separated by spaces")
+	}
+	return errs
+}
+
+// Expired reports whether the note is older than PlanNoteLasts.
+func (n PlanNote) Expired(now time.Time) bool { return now.Sub(n.At) >= PlanNoteLasts }
+
+// Current reports whether no other resource has taken the object since the plan.
+func (n PlanNote) Current(is Ownership) bool { return is.Owner == "" || is.Owner == n.Owner }
+
+// Put returns the change that stores the note for an OwnershipKey. A repeated note replaces itself and no other.
+func (n PlanNote) Put(object string) Change {
+	id := n
+	id.At = time.Time{}
+	return Change{Kind: KindPlanNote, Key: planNoteKey(object, strings.Trim(ETag(id), `"`)), Value: n}
+}
+
+// PlanNotes holds all notes, by the OwnershipKey of their object and then by their own ID.
+type PlanNotes map[string]map[string]PlanNote
+
+func planNoteKey(object, id string) string { return object + "#" + id }
+
+func splitPlanNoteKey(key string) (object, id string) {
+	object, id, _ = strings.Cut(key, "#")
+	return object, id
+}
+
+// Of returns the notes about an object that match, oldest first.
+func (p PlanNotes) Of(kind Kind, key string, match func(PlanNote) bool) (notes []PlanNote) {
+	for _, n := range p[OwnershipKey(kind, key)] {
+		if match(n) {
+			notes = append(notes, n)
+		}
+	}
+	slices.SortFunc(notes, func(a, b PlanNote) int {
+		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Plan, b.Plan), cmp.Compare(a.To, b.To))
+	})
+	return notes
+}
+
+// AddPlanNote returns the changes that store a note, or false if its scope is full. Only expired notes are ever
+// removed: when their object has changed owners, or to make room.
+func (d Desired) AddPlanNote(kind Kind, key string, n PlanNote) (changes []Change, ok bool) {
+	var expired []Change
+	live := 0
+	for object, notes := range d.PlanNotes {
+		for id, other := range notes {
+			switch {
+			case other.ReadOnly != n.ReadOnly:
+			case !other.Expired(n.At):
+				live++
+			case other.Current(d.OwnershipOf(parseOwnershipKey(object))):
+				expired = append(expired, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
+			default:
+				changes = append(changes, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
+			}
+		}
+	}
+	if live >= MaxPlanNotes {
+		return nil, false
+	}
+	if live+len(expired) >= MaxPlanNotes {
+		changes = append(changes, expired...)
+	}
+	return append(changes, n.Put(OwnershipKey(kind, key))), true
+}
+
+// forgetPlanNotes returns the changes that delete the notes about an object.
+func (d Desired) forgetPlanNotes(kind Kind, key string) (changes []Change) {
+	object := OwnershipKey(kind, key)
+	for id := range d.PlanNotes[object] {
+		changes = append(changes, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
+	}
+	return changes
+}
+
+// renamePlanNotes returns the changes that move the notes about an object to its new key.
+func (d Desired) renamePlanNotes(kind Kind, before, after string) []Change {
+	changes := d.forgetPlanNotes(kind, before)
+	for _, n := range d.PlanNotes[OwnershipKey(kind, before)] {
+		changes = append(changes, n.Put(OwnershipKey(kind, after)))
+	}
+	return changes
+}

@@ -1,0 +1,29 @@
+package spec
+
+import (
+	"strconv"
+	"testing"
+	"time"
+)
+
+func TestFullScopeRejectsNotesAndEvictsOnlyExpiredOnes(t *testing.T) {
+	t.Parallel()
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	notes := map[string]PlanNote{}
+	for i := range MaxPlanNotes {
+		notes[strconv.Itoa(i)] = PlanNote{At: start.Add(time.Duration(i) * time.Second), ReadOnly: true}
+	}
+	d := Desired{PlanNotes: PlanNotes{OwnershipKey(KindVirtualServer, "web"): notes}}
+	for name, test := range map[string]struct {
+		note    PlanNote
+		changes int
+	}{
+		"a reader":                   {PlanNote{At: start.Add(PlanNoteLasts - 1), ReadOnly: true}, 0},
+		"a writer":                   {PlanNote{At: start.Add(2 * PlanNoteLasts)}, 1},
+		"a reader after one expired": {PlanNote{At: start.Add(PlanNoteLasts), ReadOnly: true}, 2},
+	} {
+		if changes, ok := d.AddPlanNote(KindVirtualServer, "web", test.note); len(changes) != test.changes || ok != (test.changes > 0) {
+			t.Errorf("%s: %d changes, accepted %t; want %d changes", name, len(changes), ok, test.changes)
+		}
+	}
+}
