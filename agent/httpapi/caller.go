@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -58,15 +59,23 @@ func (a *api) audit(ctx context.Context, what string, kind spec.Kind, name, befo
 	if key, err := spec.ParseServerKey(name); err == nil && kind == spec.KindRealServer {
 		name, server = key.VirtualServer, key.Address.String()
 	}
-	a.log.LogAttrs(ctx, slog.LevelInfo, "changed on request", slices.Concat(
+	a.writeAudit(ctx, "changed on request", slices.Concat(
 		[]slog.Attr{slog.String("audit", what), slog.String("kind", kind.String())}, spec.LogAttrs(kind, name, server),
-		[]slog.Attr{slog.String("old", before), slog.String("new", after)}, callerAttrs(ctx))...)
+		[]slog.Attr{slog.String("old", before), slog.String("new", after)})...)
 }
 
 // auditSecrets logs an answer that has secrets in it.
 func (a *api) auditSecrets(ctx context.Context, what string) {
-	a.log.LogAttrs(ctx, slog.LevelInfo, "gave secrets on request",
-		append([]slog.Attr{slog.String("audit", what)}, callerAttrs(ctx)...)...)
+	a.writeAudit(ctx, "gave secrets on request", slog.String("audit", what))
+}
+
+// writeAudit logs an audit record with its caller. It bypasses the logger's level check, because the audit trail must
+// be complete at every log level.
+func (a *api) writeAudit(ctx context.Context, message string, attrs ...slog.Attr) {
+	record := slog.NewRecord(time.Now(), slog.LevelInfo, message, 0)
+	record.AddAttrs(attrs...)
+	record.AddAttrs(callerAttrs(ctx)...)
+	_ = a.log.Handler().Handle(ctx, record) // there is nowhere to report a failing log
 }
 
 // callerAttrs returns the log attributes of a request's sender.

@@ -62,8 +62,7 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 			return nil, a.errorBeforeStore(err, "remember where the other directors are")
 		}
 		a.snapshots.applied.Add(1)
-		a.log.LogAttrs(ctx, slog.LevelInfo, "was told of the other directors",
-			append([]slog.Attr{slog.Any("partners", told)}, callerAttrs(ctx)...)...)
+		a.writeAudit(ctx, "was told of the other directors", slog.String("audit", "partners"), slog.Any("partners", told))
 		return nil, nil
 	})
 	op.RequestBody.Content["application/json"].Schema = h.OpenAPI().Components.Schemas.Schema(
