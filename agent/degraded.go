@@ -82,7 +82,8 @@ func Restore(c config.Config, backup string) (before string, err error) {
 	if err := keepsState(c); err != nil {
 		return "", err
 	}
-	return store.Restore(statePath(c), backup)
+	// A director may hold more than a limit that was lowered later, and its backup must remain usable.
+	return store.RestoreAtMost(statePath(c), backup, max(c.Limits.Objects, config.DefaultObjects))
 }
 
 // RestoreEmpty replaces the state by an empty one.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -13,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // skippedRevisions is how many revisions of events are skipped when a file is replaced: those since the backup was made
@@ -44,12 +46,45 @@ func (s *Store) Backup(w io.Writer) error {
 // the pending notifications of hooks are copied from the old file, if that can be read: they are newer than the backup.
 // Restore fails while an agent holds the file.
 func Restore(path, backup string) (before string, err error) {
+	return RestoreAtMost(path, backup, math.MaxInt)
+}
+
+// RestoreAtMost is Restore, but rejects a backup of more than maxObjects objects before it decodes any.
+func RestoreAtMost(path, backup string, maxObjects int) (before string, err error) {
 	return replaceFile(path, func(fresh string) error {
 		if err := copyFile(fresh, backup); err != nil {
 			return fmt.Errorf("read the backup %s: %w", backup, err)
 		}
-		return nil
+		objects, err := countObjects(fresh)
+		if damaged, ok := errors.AsType[*DamagedError](err); ok {
+			return fmt.Errorf("the backup is none: %s", damaged.Reason)
+		}
+		if err == nil && objects > maxObjects {
+			return fmt.Errorf("nothing was restored: %s has %d objects, more than %d: raise limits.objects in agent.hcl",
+				backup, objects, maxObjects)
+		}
+		return err
 	})
+}
+
+// countObjects returns spec.Desired.Objects for a state file, without decoding it.
+func countObjects(path string) (objects int, err error) {
+	s := InMemory()
+	if s.db, err = openFile(path); err != nil {
+		return 0, err
+	}
+	if err := s.verify(path); err != nil {
+		return 0, errors.Join(err, s.Close())
+	}
+	err = s.db.View(func(tx *bbolt.Tx) error {
+		return tx.ForEach(func(kind []byte, bucket *bbolt.Bucket) error {
+			if _, counts := s.desired.Has(spec.Kind(kind), ""); counts {
+				objects += bucket.Stats().KeyN
+			}
+			return nil
+		})
+	})
+	return objects, errors.Join(err, s.Close())
 }
 
 // RestoreEmpty is Restore with an empty state.

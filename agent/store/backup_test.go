@@ -204,3 +204,25 @@ func TestBackup_OfAStoreInMemoryFails(t *testing.T) {
 		t.Error("a store that keeps nothing was backed up")
 	}
 }
+
+func TestRestoreAtMost_RejectsTooManyObjects(t *testing.T) {
+	t.Parallel()
+	path, backup := filepath.Join(t.TempDir(), "state.db"), filepath.Join(t.TempDir(), "backup.db")
+	s := open(t, backup)
+	desired, err := s.Update(give(changes()...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := RestoreAtMost(path, backup, desired.Objects()-1); err == nil || !strings.Contains(err.Error(), "raise limits.objects") {
+		t.Errorf("one object over the limit: %v", err)
+	}
+	if left, _ := os.ReadDir(filepath.Dir(path)); len(left) > 0 {
+		t.Errorf("a rejected restore left %v", left)
+	}
+	if _, err := RestoreAtMost(path, backup, desired.Objects()); err != nil {
+		t.Errorf("at the limit: %v", err)
+	}
+}
