@@ -20,16 +20,20 @@ import (
 // certificates (config.Validate). One without either serves everybody who reaches it.
 type authenticator struct {
 	tokens *Tokens
-	// clients maps the names of client certificates to their scopes. nil gives every verified certificate the scope
+	// clients returns the scopes of client certificates by name. nil gives every verified certificate the scope
 	// write.
-	clients  map[string]Scope
+	clients  func() map[string]Scope
 	refusals *refusalCounter
 	log      *slog.Logger
 	next     http.Handler
 }
 
 func newAuthenticator(c Config, next http.Handler) http.Handler {
-	a := &authenticator{tokens: c.Tokens, clients: c.Clients, refusals: newRefusalCounter(), log: c.Log, next: next}
+	return authenticating(next, c.Tokens, func() map[string]Scope { return c.Clients }, c.Log)
+}
+
+func authenticating(next http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
+	a := &authenticator{tokens: tokens, clients: clients, refusals: newRefusalCounter(), log: log, next: next}
 	// A web page in a browser on this machine must not be able to change anything.
 	return withRequestID(http.NewCrossOriginProtection().Handler(a))
 }
@@ -39,17 +43,16 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.next.ServeHTTP(w, r)
 		return
 	}
-	who, refusal := a.authenticate(r)
-	if refusal == nil && who.scope != ScopeWrite && !isReadOnly(r) {
-		refusal = newProblem(http.StatusForbidden,
-			fmt.Sprintf("%s may read only: use a token or a certificate with the scope write", who.name), nil)
-	}
+	who, refusal := a.authorize(r)
 	if refusal == nil {
-		a.next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, who)))
+		a.serveUntilRevoked(w, r, who)
 		return
 	}
 	if refusal.Status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", "Bearer")
+		if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
+			w.Header().Set("Connection", "close") // presenting another certificate takes a new handshake
+		}
 	}
 	source := sourceOf(r)
 	if !a.refusals.add(source, time.Now()) {
@@ -61,6 +64,16 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.log.Warn("refused a request", "source", source, "caller", who.name, "method", r.Method, "path", r.URL.Path,
 		"status", refusal.Status)
 	writeProblem(w, refusal.Status, refusal.Detail)
+}
+
+// authorize returns the caller of a request, and a problem unless the caller may send it now.
+func (a *authenticator) authorize(r *http.Request) (caller, *problem) {
+	who, refusal := a.authenticate(r)
+	if refusal == nil && who.scope != ScopeWrite && !isReadOnly(r) {
+		refusal = newProblem(http.StatusForbidden,
+			fmt.Sprintf("%s may read only: use a token or a certificate with the scope write", who.name), nil)
+	}
+	return who, refusal
 }
 
 // isHealthProbe reports whether a request needs no authentication and is never refused for overload.
@@ -76,6 +89,10 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 	who := caller{source: sourceOf(r)}
 	if certified {
 		who.name = r.TLS.VerifiedChains[0][0].Subject.CommonName
+		if err := reverifyClient(r); err != nil {
+			return who, newProblem(http.StatusUnauthorized, fmt.Sprintf("the certificate of %q is no longer valid: %v: "+
+				"reconnect with a current certificate from the agent's client CA", who.name, err), nil)
+		}
 		who.scope = a.scopeOf(who.name)
 		if who.scope != "" {
 			return who, nil
@@ -110,13 +127,14 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 // scopeOf returns what a client certificate of that name allows, or "". Other directors read, unless the agent's file says
 // something else.
 func (a *authenticator) scopeOf(name string) Scope {
-	scope, listed := a.clients[name]
+	clients := a.clients()
+	scope, listed := clients[name]
 	switch {
 	case listed:
 		return scope
 	case name == spec.ReaderName:
 		return ScopeRead
-	case a.clients == nil:
+	case clients == nil:
 		return ScopeWrite
 	}
 	return ""

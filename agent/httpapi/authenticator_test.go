@@ -45,7 +45,7 @@ func TestExpiredTokenIsRefused(t *testing.T) {
 	f.want(t, http.StatusUnauthorized, "GET", "/v1/status?token=two&access_token=two", "")
 }
 
-func TestChangedTokenFileIsReadAndAnInvalidOneIgnored(t *testing.T) {
+func TestChangedTokenFileIsReadAndAnInvalidOneGrantsNothing(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "tokens")
 	write := func(text string) {
@@ -67,8 +67,8 @@ func TestChangedTokenFileIsReadAndAnInvalidOneIgnored(t *testing.T) {
 	if err := tokens.Reload(); err == nil {
 		t.Error("half a line is no error")
 	}
-	if _, ok := tokens.find("two"); !ok {
-		t.Error("after a bad file the former tokens do not count")
+	if _, ok := tokens.find("two"); ok {
+		t.Error("a token that is no longer in the file is accepted")
 	}
 	if err := os.Chmod(path, 0o644); err != nil {
 		t.Fatal(err)
@@ -255,7 +255,7 @@ func TestChangesAreAudited(t *testing.T) {
 	}
 }
 
-func TestDeletesAndActionsAreAudited(t *testing.T) {
+func TestDeletesAndActionsAreAuditedAtAnyLogLevel(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		before        []string // method and path
@@ -291,7 +291,7 @@ func TestDeletesAndActionsAreAudited(t *testing.T) {
 			f := &fixture{fakeDirector: &fakeDirector{store: state}, store: state}
 			f.handler = newTestHandler(t,
 				Config{Store: state, Director: f, Routers: &fakeRouters{}, Version: "test",
-					Log: slog.New(slog.NewTextHandler(&log, nil))})
+					Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelError}))})
 			f.want(t, http.StatusCreated, "PUT", servicePath, service)
 			f.want(t, http.StatusCreated, "PUT", serverURL, server)
 			if tt.before != nil {

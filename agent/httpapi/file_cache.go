@@ -9,20 +9,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fileCheckInterval is how often files are checked for changes.
+// fileCheckInterval is the maximum age of a cached value. Reloading unchanged files recovers from transient errors and
+// catches writes that timestamps are too coarse to show.
 const fileCheckInterval = time.Second
 
-// fileCache holds a value that is made from files, and makes a new one when they change. If that fails, it reports the
-// error once and keeps the old value: a half-written file must lock nobody out.
+// fileCache holds a value that is derived from files, and reloads it when they change. The value that load returns
+// takes effect even with an error, so a broken file cannot keep revoked credentials alive.
 type fileCache[T any] struct {
 	paths   []string
-	load    func() (T, error)
-	onError func(error)
+	load    func() (T, error) // never called concurrently
+	onError func(error)       // called when the error changes; may be nil
 
-	mu      sync.Mutex
-	value   T
-	stamps  []stamp
-	checked time.Time
+	mu     sync.Mutex
+	value  T
+	err    error
+	stamps []stamp
+	loaded time.Time
 }
 
 // stamp identifies the content of a file. It also shows a file that was replaced within the resolution of the clock,
@@ -34,45 +36,50 @@ type stamp struct {
 	info     os.FileInfo
 }
 
-// newFileCache loads the files. Later, get checks them for changes at most once per fileCheckInterval.
-func newFileCache[T any](load func() (T, error), failed func(error), paths ...string) (*fileCache[T], error) {
-	r := &fileCache[T]{paths: paths, load: load, onError: failed, checked: time.Now()}
-	r.stamps = r.stat()
-	var err error
-	r.value, err = load()
+// newFileCache loads the files. The cache is usable even after an error.
+func newFileCache[T any](load func() (T, error), onError func(error), paths ...string) (*fileCache[T], error) {
+	r := &fileCache[T]{paths: paths, load: load}
+	err := r.reload()
+	r.onError = onError
 	return r, err
 }
 
-// get returns the value of the present files.
+// get returns the value of the current files.
 func (r *fileCache[T]) get() T {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if time.Since(r.checked) >= fileCheckInterval {
-		r.checked = time.Now()
-		if stamps := r.stat(); !equalStamps(r.stamps, stamps) {
-			r.stamps = stamps
-			if err := r.loadAgain(); err != nil && r.onError != nil {
-				r.onError(err)
-			}
-		}
-	}
+	r.refresh()
 	return r.value
+}
+
+// fault returns what is wrong with the current files, or nil.
+func (r *fileCache[T]) fault() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.refresh()
+	return r.err
 }
 
 // reload loads the files, changed or not.
 func (r *fileCache[T]) reload() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.stamps, r.checked = r.stat(), time.Now()
-	return r.loadAgain()
+	r.loaded = time.Time{}
+	r.refresh()
+	return r.err
 }
 
-func (r *fileCache[T]) loadAgain() error {
-	value, err := r.load()
-	if err == nil {
-		r.value = value
+func (r *fileCache[T]) refresh() {
+	stamps := r.stat()
+	if time.Since(r.loaded) < fileCheckInterval && equalStamps(r.stamps, stamps) {
+		return
 	}
-	return err
+	previous := r.err
+	r.stamps, r.loaded = stamps, time.Now()
+	r.value, r.err = r.load()
+	if r.err != nil && r.onError != nil && (previous == nil || previous.Error() != r.err.Error()) {
+		r.onError(r.err)
+	}
 }
 
 func (r *fileCache[T]) stat() []stamp {

@@ -117,6 +117,11 @@ func Authenticate(routes http.Handler, tokens *Tokens, clients map[string]Scope,
 	return newAuthenticator(Config{Tokens: tokens, Clients: clients, Log: log}, limitRequests(routes))
 }
 
+// AuthenticateReloadable is Authenticate with client scopes that may change while the handler serves.
+func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
+	return authenticating(limitRequests(routes), tokens, clients, log)
+}
+
 // Routes returns the API without authentication.
 func Routes(c Config) http.Handler {
 	mux := http.NewServeMux()
@@ -151,7 +156,7 @@ func Routes(c Config) http.Handler {
 	completeOpenAPI(h.OpenAPI())
 	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
-	return refuseWhileDegraded(c.Degraded, mux)
+	return refuseWhileDegraded(c.Degraded, &bodyGuard{routes: mux, budget: newMemoryBudget(), maxServers: a.maxServers})
 }
 
 // notFound answers a request without a route: 405 if the path has other methods, else 404.

@@ -498,7 +498,7 @@ func TestTokens(t *testing.T) {
 
 func TestFileOfOneWordIsAToken(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{"secret", "secret\n", "\nsecret\n"} {
+	for _, text := range []string{"secret\r\n", "secret\n", "\nsecret\n"} {
 		tokens, err := ParseTokens([]byte(text))
 		if err != nil {
 			t.Errorf("%q: %v", text, err)
@@ -519,10 +519,12 @@ func TestParseTokensRefuses(t *testing.T) {
 		"short hash":    {"a read sha256:0011\n", "1: the third word"},
 		"two words":     {"a secret\n", "1: a line is"},
 		"a name alone":  {"# who\nterraform\n", "2: one word alone is a token, and this one is too short"},
-		"an open end": {fmt.Sprintf("a read sha256:%x\nb write sha256:%[1]x",
-			sha256.Sum256([]byte("secret"))), "2: the last line does not end"},
-		"an expiry that is cut": {fmt.Sprintf("a read sha256:%x 2027-12-31", sha256.Sum256([]byte("secret"))),
-			"1: the last line does not end"},
+		"an open end": {fmt.Sprintf("a read sha256:%x\nb write sha256:%[1]x ",
+			sha256.Sum256([]byte("secret"))), "2: the last line appears to be truncated"},
+		"an expiry that is cut": {fmt.Sprintf("a read sha256:%x 2027-12-3", sha256.Sum256([]byte("secret"))),
+			"1: the fourth word"},
+		"a file cut to its first word":        {"terraform", "1: the last line is a single word"},
+		"a token that a later line restricts": {line("a", "write", "secret", "") + line("b", "read", "secret", ""), "2: this line overrides"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -33,9 +34,30 @@ func newProblem(status int, detail string, errs spec.FieldErrors) *problem {
 	}}
 }
 
-// invalidFields returns a problem for errors of fields. Its detail is the first of them.
+// Bounds of an error response, which could otherwise be many times the size of its request.
+const (
+	maxFieldErrors = 100
+	maxErrorText   = 2 << 10
+)
+
+// invalidFields returns a problem for errors of fields. Its detail joins them.
 func invalidFields(status int, errs spec.FieldErrors) *problem {
-	return newProblem(status, errs.Error(), errs)
+	var shown spec.FieldErrors
+	for _, e := range errs[:min(len(errs), maxFieldErrors)] {
+		shown = append(shown, spec.FieldError{Pointer: abbreviate(e.Pointer), Detail: abbreviate(e.Detail)})
+	}
+	if omitted := len(errs) - len(shown); omitted > 0 {
+		shown = append(shown, spec.FieldError{Detail: fmt.Sprintf("%d more errors are omitted", omitted)})
+	}
+	return newProblem(status, shown.Error(), shown)
+}
+
+// abbreviate drops the middle of a long text. The end of a message has the remedy.
+func abbreviate(text string) string {
+	if len(text) <= maxErrorText {
+		return text
+	}
+	return text[:maxErrorText/2] + "…" + text[len(text)-maxErrorText/2:]
 }
 
 func (p *problem) Error() string             { return p.Detail }

@@ -14,9 +14,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Limits for slow clients.
@@ -30,12 +27,11 @@ const (
 	pauseTimeout      = 30 * time.Second
 )
 
-// TLSFiles has the names of a listener's PEM files. Without any it serves plain HTTP.
-type TLSFiles struct {
-	Cert, Key, ClientCA string
-	// AllowTLS12 accepts TLS 1.2 as well as 1.3.
-	AllowTLS12 bool
-}
+// HTTP/2 buffers of one connection. The defaults are 1 MiB each, which hundreds of connections would multiply.
+const (
+	maxFrameBytes  = 16 << 10
+	maxUnreadBytes = 128 << 10
+)
 
 // Server serves a handler on one listener. Run may be called again after it has returned.
 type Server struct {
@@ -43,8 +39,8 @@ type Server struct {
 	handler  http.Handler
 	limit    atomic.Int64 // of connections; 0 means none
 	log      *slog.Logger
-	config   *tls.Config             // nil for plain HTTP
-	tls      *fileCache[*tls.Config] // nil for plain HTTP
+	config   *tls.Config // nil for plain HTTP
+	tls      *liveTLS    // nil for plain HTTP
 	// read and write are the timeouts of one request.
 	read, write time.Duration
 }
@@ -82,12 +78,15 @@ func Open(address string) (listener net.Listener, err error) {
 func NewServer(listener net.Listener, files TLSFiles, tokens *Tokens, limit int, handler http.Handler,
 	log *slog.Logger,
 ) (*Server, error) {
-	config, cache, err := files.config(tokens, log)
-	if err != nil {
-		return nil, err
+	s := &Server{listener: listener, handler: handler, log: log, read: readTimeout, write: writeTimeout}
+	if files.enabled() {
+		var err error
+		if s.tls, err = newLiveTLS(files, log); err != nil {
+			return nil, err
+		}
+		s.config = s.tls.config(tokens)
+		s.config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tls.config(tokens), nil }
 	}
-	s := &Server{listener: listener, handler: handler, log: log, config: config, tls: cache, read: readTimeout,
-		write: writeTimeout}
 	s.Limit(limit)
 	return s, nil
 }
@@ -99,7 +98,8 @@ func (s *Server) Limit(connections int) { s.limit.Store(int64(connections)) }
 func (s *Server) server(serving context.Context) *http.Server {
 	return &http.Server{
 		BaseContext: func(net.Listener) context.Context {
-			return context.WithValue(context.Background(), serverContextKey{}, serving)
+			ctx := context.WithValue(context.Background(), serverContextKey{}, serving)
+			return context.WithValue(ctx, liveTLSKey{}, s.tls)
 		},
 		ConnContext:       withPeer,
 		Handler:           s.handler,
@@ -109,6 +109,7 @@ func (s *Server) server(serving context.Context) *http.Server {
 		WriteTimeout:      s.write,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
+		HTTP2:             &http.HTTP2Config{MaxReadFrameSize: maxFrameBytes, MaxReceiveBufferPerConnection: maxUnreadBytes},
 		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
 	}
 }
@@ -116,12 +117,20 @@ func (s *Server) server(serving context.Context) *http.Server {
 // Address returns the listener's address, with the port that the system has chosen for port 0.
 func (s *Server) Address() net.Addr { return s.listener.Addr() }
 
-// Reload reads the certificates again. After an error the former ones stay in use.
+// Err returns what is wrong with the current certificate files, or nil.
+func (s *Server) Err() error {
+	if s.tls == nil {
+		return nil
+	}
+	return errors.Join(s.tls.certificate.fault(), s.tls.clientCAs.fault())
+}
+
+// Reload reads the certificates again and returns Err.
 func (s *Server) Reload() error {
 	if s.tls == nil {
 		return nil
 	}
-	return s.tls.reload()
+	return errors.Join(s.tls.certificate.reload(), s.tls.clientCAs.reload())
 }
 
 // ErrPaused is the cause of a context that ends because another process takes over the listener, or because Run will be
@@ -174,98 +183,6 @@ func (s *Server) finish(ctx context.Context, server *http.Server, pending *pendi
 
 // Close closes the listener.
 func (s *Server) Close() error { return s.listener.Close() }
-
-// config returns the TLS configuration of a listener, or nil without files. Changed files are used from the next
-// connection on.
-func (f TLSFiles) config(tokens *Tokens, log *slog.Logger) (*tls.Config, *fileCache[*tls.Config], error) {
-	if f.Cert == "" && f.Key == "" {
-		return nil, nil, nil
-	}
-	files, err := newFileCache(func() (*tls.Config, error) { return f.load(tokens) },
-		func(err error) { log.Error("the certificate that was read last is still shown", "error", err) }, f.Cert, f.Key,
-		f.ClientCA)
-	if err != nil {
-		return nil, nil, err
-	}
-	config := files.get().Clone()
-	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return files.get(), nil }
-	return config, files, nil
-}
-
-// Check reports what is wrong with the files.
-func (f TLSFiles) Check() error {
-	if f.Cert == "" && f.Key == "" {
-		return nil
-	}
-	_, err := f.load(nil)
-	return err
-}
-
-// Certificates returns the listener's certificate and that of the client CA, as they are on disk. If a file has
-// several, it is the first one for the listener, and the one that expires last for the CA.
-func (f TLSFiles) Certificates() (all []spec.Certificate) {
-	if pair, err := f.keyPair(); err == nil { // Check reports errors
-		all = append(all, spec.Certificate{File: f.Cert, Begins: pair.Leaf.NotBefore, Ends: pair.Leaf.NotAfter})
-	}
-	data, err := os.ReadFile(f.ClientCA) // #nosec G304 -- a file that the agent's names
-	if err != nil {
-		return all
-	}
-	c := spec.Certificate{File: f.ClientCA}
-	authorities, _ := pemfile.Certificates(data)
-	for _, a := range authorities {
-		if a.NotAfter.After(c.Ends) {
-			c.Begins, c.Ends = a.NotBefore, a.NotAfter
-		}
-	}
-	if !c.Ends.IsZero() {
-		all = append(all, c)
-	}
-	return all
-}
-
-// keyPair reads the listener's certificate and its key.
-func (f TLSFiles) keyPair() (tls.Certificate, error) {
-	certificate, err := os.ReadFile(f.Cert) // #nosec G304 -- a file that the agent's names
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	key, err := os.ReadFile(f.Key) // #nosec G304 -- as above
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	return pemfile.KeyPair(certificate, key)
-}
-
-func (f TLSFiles) load(tokens *Tokens) (*tls.Config, error) {
-	certificate, err := f.keyPair()
-	if err != nil {
-		return nil, fmt.Errorf("load the certificate %s and its key %s: %w", f.Cert, f.Key, err)
-	}
-	config := &tls.Config{
-		MinVersion:   tls.VersionTLS13,
-		Certificates: []tls.Certificate{certificate},
-		NextProtos:   []string{"h2", "http/1.1"},
-	}
-	if f.AllowTLS12 {
-		config.MinVersion = tls.VersionTLS12
-	}
-	if f.ClientCA == "" {
-		return config, nil
-	}
-	authorities, err := os.ReadFile(f.ClientCA)
-	if err != nil {
-		return nil, fmt.Errorf("read client_ca_file: %w", err)
-	}
-	if config.ClientCAs, err = pemfile.Pool(authorities); err != nil {
-		return nil, fmt.Errorf("read client_ca_file %s: %w", f.ClientCA, err)
-	}
-	config.ClientAuth = tls.RequireAndVerifyClientCert
-	if tokens != nil {
-		config.ClientAuth = tls.VerifyClientCertIfGiven
-	}
-	return config, nil
-}
 
 // listenUnix opens a socket that only its owner can use. It replaces the socket of a dead agent, but not one that
 // somebody serves.

@@ -1,0 +1,81 @@
+package httpapi
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+)
+
+// liveTLS follows a listener's TLS files. The server certificate grants clients nothing, so the last usable one stays
+// in use, for example between the two writes of a renewal. The client CAs grant access, so only the current file counts.
+type liveTLS struct {
+	files       TLSFiles
+	certificate *fileCache[tls.Certificate]
+	clientCAs   *fileCache[*x509.CertPool]
+}
+
+// liveTLSKey is the context key of the listener's *liveTLS.
+type liveTLSKey struct{}
+
+func newLiveTLS(files TLSFiles, log *slog.Logger) (*liveTLS, error) {
+	usable, err := files.keyPair()
+	if err != nil {
+		return nil, err
+	}
+	report := func(err error) { log.Error("invalid TLS file", "error", err) }
+	certificate, errCertificate := newFileCache(func() (tls.Certificate, error) {
+		pair, err := files.keyPair()
+		if err != nil {
+			return usable, fmt.Errorf("the previous server certificate is still in use: %w", err)
+		}
+		usable = pair
+		return pair, nil
+	}, report, files.Cert, files.Key)
+	clientCAs, errCAs := newFileCache(func() (*x509.CertPool, error) {
+		pool, err := files.clientCAs()
+		if err != nil {
+			err = fmt.Errorf("all client certificates are rejected: %w", err)
+		}
+		return pool, err
+	}, report, files.ClientCA)
+	return &liveTLS{files, certificate, clientCAs}, errors.Join(errCertificate, errCAs)
+}
+
+// config returns the configuration for a handshake. With tokens, a client certificate is optional.
+func (l *liveTLS) config(tokens *Tokens) *tls.Config {
+	config := &tls.Config{
+		MinVersion:   tls.VersionTLS13,
+		Certificates: []tls.Certificate{l.certificate.get()},
+		NextProtos:   []string{"h2", "http/1.1"},
+	}
+	if l.files.AllowTLS12 {
+		config.MinVersion = tls.VersionTLS12
+	}
+	if l.files.ClientCA != "" {
+		config.ClientCAs, config.ClientAuth = l.clientCAs.get(), tls.RequireAndVerifyClientCert
+		if tokens != nil {
+			config.ClientAuth = tls.VerifyClientCertIfGiven
+		}
+	}
+	return config
+}
+
+// reverifyClient checks the verified certificate of a request against the current CAs and time. The handshake is not
+// enough, because a connection can outlive both the certificate and its CA.
+func reverifyClient(r *http.Request) error {
+	l, _ := r.Context().Value(liveTLSKey{}).(*liveTLS)
+	if l == nil {
+		return nil // not served by a Server, so there are no files to follow
+	}
+	intermediates := x509.NewCertPool()
+	for _, certificate := range r.TLS.PeerCertificates[1:] {
+		intermediates.AddCert(certificate)
+	}
+	_, err := r.TLS.PeerCertificates[0].Verify(x509.VerifyOptions{
+		Roots: l.clientCAs.get(), Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	})
+	return err
+}

@@ -1,0 +1,58 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+)
+
+// reauthorizeInterval is how often the credentials of a stream or long poll are checked again.
+const reauthorizeInterval = 250 * time.Millisecond
+
+// reauthorizeKey is the context key of a func() *problem that authorizes the request again.
+type reauthorizeKey struct{}
+
+// serveUntilRevoked serves an authorized request, and cancels a read when its credentials are revoked or expire. Writes
+// are not canceled halfway; bodyGuard authorizes them again once their body has arrived.
+func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request, who caller) {
+	ctx, cancel := context.WithCancel(context.WithValue(r.Context(), callerKey{}, who))
+	defer cancel()
+	original := r.Clone(ctx) // the watcher may still read it when the handler returns
+	ctx = context.WithValue(ctx, reauthorizeKey{}, func() *problem {
+		_, refusal := a.authorize(original)
+		if refusal != nil {
+			a.log.Warn("closed a request whose credentials are no longer valid", "source", who.source, "caller", who.name,
+				"method", original.Method, "path", original.URL.Path)
+		}
+		return refusal
+	})
+	if r.Method == http.MethodGet || r.Method == http.MethodHead {
+		watcher := time.AfterFunc(reauthorizeInterval, func() {
+			defer cancel()
+			awaitRevocation(ctx)
+		})
+		defer watcher.Stop()
+	}
+	a.next.ServeHTTP(w, r.WithContext(ctx))
+}
+
+// awaitRevocation returns when a request has ended or is no longer authorized.
+func awaitRevocation(ctx context.Context) {
+	ticker := time.NewTicker(reauthorizeInterval)
+	defer ticker.Stop()
+	for reauthorize(ctx) == nil {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+	}
+}
+
+// reauthorize returns a problem if the credentials of a request in progress are no longer valid.
+func reauthorize(ctx context.Context) *problem {
+	if check, ok := ctx.Value(reauthorizeKey{}).(func() *problem); ok {
+		return check()
+	}
+	return nil
+}

@@ -1,0 +1,133 @@
+package httpapi
+
+import (
+	"bytes"
+	"encoding/hex"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
+)
+
+const (
+	// maxTokenHistory bounds the records of a history. It is more than a file of maxTokenFile bytes produces.
+	maxTokenHistory = 1 << 16
+	// maxZoneOffset is how far the easternmost time zone is ahead of UTC.
+	maxZoneOffset = 14 * time.Hour
+)
+
+// generatedToken matches 128 bits or more in hexadecimal, base32 or base64, which is no plausible name.
+var generatedToken = regexp.MustCompile(`^([0-9a-fA-F-]{32,}|[A-Z2-7]{26,}|[A-Za-z0-9+/]{32,}=*|[A-Za-z0-9+/]{22,}=+)$`)
+
+// tokenHistory recognizes truncated lines by what earlier versions of the token file contained. Syntax is not enough: a
+// line cut before its expiry is a valid entry, and a line cut to its name is a valid bare token.
+type tokenHistory struct {
+	Names map[string]bool `json:"names"`
+	// Expiring has the hashes of the tokens whose latest entry had an expiry.
+	Expiring map[string]bool `json:"expiring"`
+
+	bare    map[string]bool // secrets, so never saved
+	changed bool            // since the last save
+	failing bool            // the last save failed
+}
+
+func newTokenHistory() *tokenHistory {
+	return &tokenHistory{Names: map[string]bool{}, Expiring: map[string]bool{}, bare: map[string]bool{}}
+}
+
+// admit records the entry parsed from a line and returns what it may grant. It fails if the line looks truncated.
+func (h *tokenHistory) admit(line string, entry token) (token, error) {
+	fields := strings.Fields(line)
+	if len(fields) == 1 {
+		return entry, h.admitBare(line, fields[0])
+	}
+	hash, last, expires := hex.EncodeToString(entry.hash[:]), fields[len(fields)-1], !entry.expires.IsZero()
+	endsInWord := strings.HasSuffix(line, last)
+	switch {
+	case isTerminated(line):
+	case !expires && (h.Expiring[hash] || !endsInWord):
+		return token{}, errors.New("the last line appears to be truncated before its expiry: restore the expiry, or end " +
+			"the line with a newline if the token should never expire")
+	case expires && endsInWord && len(last) == len(time.DateOnly):
+		entry.expires = entry.expires.Add(-maxZoneOffset) // the date may have lost its time and zone
+	}
+	if !h.Names[entry.name] || h.Expiring[hash] != expires {
+		h.Names[strings.Clone(entry.name)], h.Expiring[hash], h.changed = true, expires, true
+	}
+	return entry, nil
+}
+
+func (h *tokenHistory) admitBare(line, word string) error {
+	if h.Names[word] {
+		return errors.New("the line has only the name of a token: write NAME SCOPE sha256:HEX")
+	}
+	if !isTerminated(line) && !h.bare[word] &&
+		(!generatedToken.MatchString(word) || hasKeyWithPrefix(h.Names, word) || hasKeyWithPrefix(h.bare, word)) {
+		return errors.New("the last line is a single word without a newline and may be truncated: write NAME SCOPE " +
+			"sha256:HEX, or add a newline if the word is the token")
+	}
+	h.bare[strings.Clone(word)] = true
+	return nil
+}
+
+func isTerminated(line string) bool {
+	return strings.HasSuffix(line, "\n") || strings.HasSuffix(line, "\r")
+}
+
+func hasKeyWithPrefix(set map[string]bool, prefix string) bool {
+	for key := range set {
+		if strings.HasPrefix(key, prefix) {
+			return true
+		}
+	}
+	return false
+}
+
+// prune empties a history that has outgrown its bound.
+func (h *tokenHistory) prune() {
+	if len(h.Names)+len(h.Expiring)+len(h.bare) > maxTokenHistory {
+		*h = *newTokenHistory()
+	}
+}
+
+// loadTokenHistory reads a saved history. Without a usable file, the history starts empty.
+func loadTokenHistory(path string, log *slog.Logger) *tokenHistory {
+	var saved tokenHistory
+	data, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(data, &saved)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		log.Warn("cannot read the token history; rebuilding it from the token file", "path", path, "error", err)
+	}
+	h := newTokenHistory()
+	maps.Copy(h.Names, saved.Names)
+	maps.Copy(h.Expiring, saved.Expiring)
+	return h
+}
+
+// save writes a changed history. A failure, such as a full disk, must not lock clients out, so it is only logged.
+func (h *tokenHistory) save(path string, log *slog.Logger) {
+	if path == "" || !h.changed {
+		return
+	}
+	data, err := json.Marshal(h, json.Deterministic(true), jsontext.AllowInvalidUTF8(true))
+	if stored, _ := os.ReadFile(path); err == nil && !bytes.Equal(stored, data) {
+		if err = newfile.Replace(path, data); errors.Is(err, fs.ErrNotExist) {
+			err = newfile.Create(path, data)
+		}
+	}
+	if err != nil && !h.failing {
+		log.Warn("cannot save the token history", "path", path, "error", err)
+	}
+	h.changed, h.failing = err != nil, err != nil
+}
