@@ -53,6 +53,8 @@ archives:
       - CHANGELOG.md
       - src: agent/packaging/lvs-agent.s*
         dst: packaging
+      - src: agent/packaging/lvs-agent-hide-keys.*
+        dst: packaging
 
 # What each archive is made of, in SPDX.
 sboms:

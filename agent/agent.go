@@ -49,6 +49,10 @@ type Agent struct {
 	config config.Config
 	// reloaded is the configuration as it was read last. Only its settings that config.Reloadable names take effect.
 	reloaded atomic.Pointer[config.Config]
+	// loadFailure is why the last reload could not use the configuration file, or nil.
+	loadFailure atomic.Pointer[error]
+	// clientsListed is set once a reload has seen auth.clients.
+	clientsListed atomic.Bool
 
 	version string
 	log     *slog.Logger
@@ -163,7 +167,7 @@ func (a *Agent) listen() error {
 	live := web.NewLive(a.partners.cluster, httpapi.UntilShutdown)
 	a.routes = live.Handler(httpapi.Routes(httpapi.Config{
 		Store: a.store, Degraded: a.store.Degraded(), Director: a, Routers: routers{a.engine}, Anycast: anycast{a},
-		DryRunWarnings: a.dryRunWarnings, Facts: a.plane.facts, Warnings: a.Warnings, Table: a.balancer.Table, Events: a.events,
+		DryRunWarnings: a.dryRunWarnings, Facts: a.plane.facts, Warnings: a.publicWarnings, Table: a.balancer.Table, Events: a.events,
 		Partners: a.partners, MaxObjects: func() int { return a.reloaded.Load().Limits.Objects },
 		Collectors: []prometheus.Collector{counters}, Version: a.version, Log: a.log,
 	}))
@@ -172,18 +176,6 @@ func (a *Agent) listen() error {
 		return a.openListeners()
 	}
 	return nil
-}
-
-// clients returns the scopes of client certificates by their names; nil if the agent's file names none.
-func clients(c config.Config) map[string]httpapi.Scope {
-	if c.Auth == nil || c.Auth.Clients == nil {
-		return nil
-	}
-	scopes := map[string]httpapi.Scope{}
-	for name, scope := range c.Auth.Clients {
-		scopes[name] = httpapi.Scope(scope)
-	}
-	return scopes
 }
 
 // Started is closed when Run has applied the state and serves, or is degraded and serves.

@@ -20,6 +20,9 @@ import (
 // apiFile is the socket in the state folder on which the API is served to root and the agent's user.
 const apiFile = "api.sock"
 
+// tokenHistoryFile is the file in the state directory by which a truncated token file is recognized after a restart.
+const tokenHistoryFile = "token-history.json"
+
 // listenRetry is the time between attempts to open a listener.
 const listenRetry = time.Second
 
@@ -32,6 +35,8 @@ type listener struct {
 	tls     httpapi.TLSFiles
 	// tokenFile has the tokens that clients need; "" for a listener without tokens.
 	tokenFile string
+	// tokenHistory is the path of tokenHistoryFile; "" for an agent that keeps no state.
+	tokenHistory string
 	// handler returns the handler for clients that have a token.
 	handler     func(*httpapi.Tokens) http.Handler
 	connections func() int
@@ -53,11 +58,14 @@ func (a *Agent) makeListeners() {
 		a.listeners = append(a.listeners, l)
 	}
 	api := func(t *httpapi.Tokens) http.Handler {
-		return web.Files(httpapi.Authenticate(a.routes, t, clients(a.config), a.log))
+		return web.Files(httpapi.AuthenticateReloadable(a.routes, t, a.clientScopes, a.log))
 	}
 	a.api = &listener{purpose: "api", address: a.config.Listen, tls: tlsFiles(a.config), handler: api}
 	if _, unix := a.config.UnixSocket(); a.config.Auth != nil && !unix {
 		a.api.tokenFile = a.config.Auth.TokenFile
+		if a.config.Dataplane != config.DataplaneMemory {
+			a.api.tokenHistory = filepath.Join(a.config.StateDir, tokenHistoryFile)
+		}
 	}
 	add(a.api)
 	if a.config.MetricsListen != "" {
@@ -105,14 +113,25 @@ func (l *listener) open() error {
 	return l.fault
 }
 
-func (l *listener) openAll() (err error) {
+// openFiles returns why the credential files keep the listener from opening.
+func (l *listener) openFiles() error {
 	if l.tokenFile != "" && l.tokens == nil {
-		if l.tokens, err = httpapi.LoadTokens(l.tokenFile, l.log); err != nil {
-			l.tokens = nil
+		l.tokens = httpapi.OpenTokens(l.tokenFile, l.tokenHistory, l.log)
+	}
+	if l.tokens != nil && l.tokens.Empty() {
+		// Revoking the last token must not lock out clients that have a certificate.
+		if err := l.tokens.Err(); err != nil && (l.tls.ClientCA == "" || !errors.Is(err, httpapi.ErrNoTokens)) {
 			return err
 		}
 	}
-	if err := l.tls.Check(); err != nil {
+	return l.tls.Check()
+}
+
+func (l *listener) openAll() (err error) {
+	if l.server != nil {
+		return nil // it follows its files by itself
+	}
+	if err := l.openFiles(); err != nil {
 		return err
 	}
 	if l.socket == nil {
@@ -208,12 +227,26 @@ func (l *listener) reload() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.server == nil {
-		return nil // open will read them
+		return l.openFiles()
 	}
 	l.server.Limit(l.connections())
 	err := l.server.Reload()
 	if l.tokens != nil {
 		err = errors.Join(err, l.tokens.Reload())
+	}
+	return err
+}
+
+// fileErrors returns what is wrong with the tokens and certificates of an open listener.
+func (l *listener) fileErrors() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.server == nil {
+		return nil // closed reports them
+	}
+	err := l.server.Err()
+	if l.tokens != nil {
+		err = errors.Join(err, l.tokens.Err())
 	}
 	return err
 }

@@ -23,9 +23,13 @@ const (
 	warningRepeat   = 24 * time.Hour
 )
 
-// Warnings returns what is wrong although the director does its work, each with how to mend it. /readyz shows them to
-// everybody.
-func (a *Agent) Warnings() (all []string) {
+// Warnings returns problems that do not stop the director, each with its remedy.
+func (a *Agent) Warnings() []string {
+	return slices.Concat(a.publicWarnings(), a.accessWarnings(), exposedKeyWarnings())
+}
+
+// publicWarnings returns the warnings that /readyz shows without authentication.
+func (a *Agent) publicWarnings() (all []string) {
 	if err := a.store.Unwritable(); err != nil {
 		all = append(all, "no change can be stored: "+err.Error())
 	}
@@ -63,6 +67,17 @@ func (a *Agent) authorityWarnings() []string {
 		remedy = "chown root: " + key + ", or " + remedy
 	}
 	return []string{fmt.Sprintf("the agent can read %s: whoever took it over could sign certificates for all directors: %s", key, remedy)}
+}
+
+// exposedKeyWarnings returns a warning for each file that the unit should hide from the service but no longer does. A
+// hidden file appears empty.
+func exposedKeyWarnings() (all []string) {
+	for _, path := range filepath.SplitList(os.Getenv("LVS_HIDDEN_FILES")) {
+		if info, err := os.Stat(path); err == nil && info.Size() > 0 {
+			all = append(all, path+" is visible to programs that the service runs as root: run lvs-agent hide-keys")
+		}
+	}
+	return all
 }
 
 // addMachineWarnings adds to a status what is wrong with this machine for what the director is to do.

@@ -67,7 +67,7 @@ func byPath(programs []Program, setting func(Program) any) map[string]any {
 // process.
 func Reloadable(name string) bool {
 	return slices.Contains([]string{
-		"drift_policy", "on_stop", "program.user", "program.capabilities", "program.arguments",
+		"drift_policy", "on_stop", "auth.clients", "program.user", "program.capabilities", "program.arguments",
 		"partners.endpoints", "partners.cert_file", "partners.ca_file", "limits.objects", "limits.connections", "log.level",
 	}, name)
 }

@@ -32,6 +32,10 @@ contents:
     dst: /usr/bin/lvs-agent
   - src: agent/packaging/lvs-agent.service
     dst: /usr/lib/systemd/system/lvs-agent.service
+  - src: agent/packaging/lvs-agent-hide-keys.path
+    dst: /usr/lib/systemd/system/lvs-agent-hide-keys.path
+  - src: agent/packaging/lvs-agent-hide-keys.service
+    dst: /usr/lib/systemd/system/lvs-agent-hide-keys.service
   - src: agent/packaging/lvs-agent.sysusers
     dst: /usr/lib/sysusers.d/lvs-agent.conf
   - src: agent/packaging/lvs-agent.modules-load

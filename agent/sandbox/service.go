@@ -14,7 +14,8 @@ const serviceUnit = "lvs-agent.service"
 // unitOfService returns settings of the service's unit, with its drop-ins. It is empty where there is no such service.
 func unitOfService(ctx context.Context) map[string]string {
 	text, err := exec.CommandContext(ctx, "systemctl", "show", serviceUnit,
-		"--property=LoadState,User,SupplementaryGroups,ProtectHome,CapabilityBoundingSet,AmbientCapabilities").Output()
+		"--property=LoadState,User,SupplementaryGroups,ProtectHome,CapabilityBoundingSet,AmbientCapabilities",
+		"--property=MainPID,InaccessiblePaths").Output()
 	unit := map[string]string{}
 	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")

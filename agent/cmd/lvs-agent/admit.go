@@ -35,6 +35,7 @@ func admitCommand() *cobra.Command {
 			"service never has. So it is root's.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			hideKeysIn(cmd, dir)
 			c, err := config.Load(filepath.Join(dir, install.ConfigFile))
 			if err != nil {
 				return err

@@ -77,6 +77,8 @@ func rootCommand() *cobra.Command {
 		failoverCommand(),
 		drainCommand(),
 		releaseCommand(),
+		reloadCommand(),
+		hideKeysCommand(),
 		upgradeCommand(),
 		backupCommand(),
 		restoreCommand(),

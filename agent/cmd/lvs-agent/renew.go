@@ -22,6 +22,7 @@ func renewCommand() *cobra.Command {
 			"It takes the key of the CA, or a code of lvs-agent admit on the director that has it. An agent that runs shows the new certificate from the next second on.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			defer hideKeysIn(cmd, dir)
 			var renewed []install.Renewed
 			var err error
 			switch {

@@ -3,19 +3,13 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
-	"os/signal"
-	"slices"
 	"sync"
-	"syscall"
 
-	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/coreos/go-systemd/v22/journal"
 	"github.com/spf13/cobra"
-	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
@@ -119,63 +113,13 @@ func runOne(
 	telling.Go(func() { notifyManager(ctx, a, log) })
 	a.Upgradable(next, func(pid int) { notifyOfSuccessor(pid, log) })
 	telling.Go(func() { upgradeWhenAsked(ctx, a, asked) })
-	stop := reloadOnHangup(ctx, a, reload, log)
+	stop := serveReloads(ctx, a, reload, log)
 	defer func() {
 		cancel(err)
 		stop()
 		telling.Wait()
 	}()
 	return a.Run(ctx)
-}
-
-// reloadOnHangup reloads the agent's file, certificates and tokens on SIGHUP, until stop is called.
-func reloadOnHangup(
-	ctx context.Context,
-	a *agent.Agent,
-	reload func() (config.Config, error),
-	log *slog.Logger,
-) (stop func()) {
-	hangup := make(chan os.Signal, 1)
-	signal.Notify(hangup, syscall.SIGHUP)
-	go func() {
-		for range hangup {
-			_, _ = daemon.SdNotify(false, daemon.SdNotifyReloading+"\n"+monotonic())
-			c, err := reload()
-			var left []string
-			if err == nil {
-				left, err = a.Reload(ctx, c)
-			}
-			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
-			logReload(left, err, log)
-		}
-	}()
-	return func() {
-		signal.Stop(hangup)
-		close(hangup)
-	}
-}
-
-// logReload logs the result of a reload.
-func logReload(left []string, err error, log *slog.Logger) {
-	if err != nil {
-		log.Error("not all could be read again; what was read last still counts", "error", err)
-	} else {
-		log.Info("read the file, certificates and tokens again")
-	}
-	restart := slices.DeleteFunc(slices.Clone(left), func(name string) bool { return !config.TakesRestart(name) })
-	if len(restart) > 0 {
-		log.Warn("settings take effect when the agent is restarted", "settings", restart)
-	}
-	if upgrade := slices.DeleteFunc(left, config.TakesRestart); len(upgrade) > 0 {
-		log.Warn("settings take effect with lvs-agent upgrade", "settings", upgrade)
-	}
-}
-
-// monotonic returns the time of a reload in the service manager's format.
-func monotonic() string {
-	var now unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // every Linux has this clock
-	return fmt.Sprintf("MONOTONIC_USEC=%d", now.Nano()/1000)
 }
 
 func load(cmd *cobra.Command, file string, dev bool, listen string) (config.Config, error) {

@@ -69,15 +69,17 @@ func (c *connection) open() (_ *client.Client, err error) {
 // if that needs no certificate.
 func localEndpoint(file string) (string, error) {
 	c, err := config.Load(file)
+	if err != nil && file == defaultConfigFile {
+		usual := agent.LocalEndpoint(config.Config{StateDir: config.DefaultStateDir})
+		if _, missing := os.Stat(strings.TrimPrefix(usual, "unix://")); missing == nil {
+			return usual, nil // the agent still runs with the last valid file
+		}
+	}
 	if errors.Is(err, fs.ErrNotExist) && file == defaultConfigFile || errors.Is(err, fs.ErrPermission) {
 		return "http://" + config.DefaultListen, nil // the address of lvs-agent run --dev
 	}
 	if err != nil {
-		usual := agent.LocalEndpoint(config.Config{StateDir: config.DefaultStateDir})
-		if _, missing := os.Stat(strings.TrimPrefix(usual, "unix://")); file != defaultConfigFile || missing != nil {
-			return "", err
-		}
-		return usual, nil // the agent still runs with the last valid file
+		return "", err
 	}
 	if c.Dataplane != config.DataplaneMemory {
 		local := agent.LocalEndpoint(c)

@@ -49,6 +49,8 @@ fi
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 systemctl is-active --quiet lvs-agent || exit 0
+# An upgrade does not restart the service, so nothing else would start these. systemctl reports a failure.
+systemctl start lvs-agent-hide-keys.path lvs-agent-hide-keys.service || :
 
 # The new agent takes over from the one that runs, or that one goes on. A drop-in may have given it another file.
 config=$(tr '\0' '\n' <"/proc/$(systemctl show --property=MainPID --value lvs-agent)/cmdline" |

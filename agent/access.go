@@ -1,0 +1,64 @@
+package agent
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+)
+
+// clients returns the scopes of client certificates by their names; nil if the agent's file names none.
+func clients(c config.Config) map[string]httpapi.Scope {
+	if c.Auth == nil || c.Auth.Clients == nil {
+		return nil
+	}
+	scopes := map[string]httpapi.Scope{}
+	for name, scope := range c.Auth.Clients {
+		scopes[name] = httpapi.Scope(scope)
+	}
+	return scopes
+}
+
+// clientScopes returns the scopes of client certificates as of the last reload.
+func (a *Agent) clientScopes() map[string]httpapi.Scope {
+	c := *a.reloaded.Load()
+	if a.clientsRemoved(c) != nil {
+		return map[string]httpapi.Scope{}
+	}
+	return clients(c)
+}
+
+// clientsRemoved returns an error if a reloaded configuration has lost auth.clients. Without that setting every
+// certificate may write, which a reload of a truncated file must not bring about.
+func (a *Agent) clientsRemoved(c config.Config) error {
+	if clients(c) != nil || clients(a.config) == nil && !a.clientsListed.Load() {
+		return nil
+	}
+	return errors.New("auth.clients was removed, so the certificates that it listed are rejected: restore it and reload, " +
+		"or run lvs-agent upgrade to give every certificate from the client CA write access")
+}
+
+// accessWarnings returns where access control differs from what the files on disk specify.
+func (a *Agent) accessWarnings() (all []string) {
+	c := *a.reloaded.Load()
+	err := a.clientsRemoved(c)
+	if failure := a.loadFailure.Load(); failure != nil {
+		all = append(all, strings.ReplaceAll((*failure).Error(), "\n", "; "))
+	}
+	for _, l := range a.listeners {
+		err = errors.Join(err, l.fileErrors())
+	}
+	if err != nil {
+		all = append(all, strings.Split(err.Error(), "\n")...)
+	}
+	for _, name := range a.config.Changed(c) {
+		block, _, _ := strings.Cut(name, ".")
+		if !config.Reloadable(name) && slices.Contains([]string{"auth", "tls", "scripts"}, block) {
+			all = append(all, fmt.Sprintf("%s has changed, but its previous value still applies: run lvs-agent upgrade", name))
+		}
+	}
+	return all
+}
