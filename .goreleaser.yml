@@ -23,7 +23,7 @@ builds:
     env: &env [CGO_ENABLED=0]
     flags: &flags [-trimpath]
     ldflags: &ldflags ["-s -w -X main.version={{ .Version }}"]
-    mod_timestamp: &timestamp "{{ .CommitTimestamp }}"
+    mod_timestamp: &timestamp '{{ envOrDefault "SOURCE_DATE_EPOCH" (print .CommitTimestamp) }}'
 
   - id: agent
     main: ./agent/cmd/lvs-agent
@@ -74,6 +74,10 @@ signs:
     args: [--batch, --local-user, "{{ .Env.GPG_FINGERPRINT }}", --output, "${signature}", --detach-sign, "${artifact}"]
 
 release:
+  # Explicit, because a source archive has no git remote to derive it from.
+  github:
+    owner: lvs-director
+    name: terraform-provider-lvs
   extra_files: *extra
   draft: true # somebody looks at it, and publishes
 

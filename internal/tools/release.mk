@@ -5,10 +5,12 @@ PACKAGE_ARCHS   ?= amd64 arm64
 PACKAGE_FORMATS ?= deb rpm
 PACKAGES        ?= bin/packages
 
+packages release release-check release-sample: export SOURCE_DATE_EPOCH ?= $(shell internal/tools/source-version epoch)
+
 .PHONY: packages
 packages: $(TOOLS)/nfpm ## bin/packages/: the agent as deb and rpm, for amd64 and arm64
 	@rm -rf '$(PACKAGES)' bin/package-files && mkdir -p '$(PACKAGES)'
-	@export SOURCE_DATE_EPOCH="$${SOURCE_DATE_EPOCH:-$$(internal/tools/source-version epoch)}" VERSION='$(PACKAGE_VERSION)'; \
+	@export VERSION='$(PACKAGE_VERSION)'; \
 	  said="$$(PACKAGE_FILES='$(CURDIR)/bin/package-files' $(GO) test -count=1 -run '^TestPackageFiles$$' ./agent/cmd/lvs-agent 2>&1)" || { echo "$$said" >&2; exit 1; }; \
 	  for ARCH in $(PACKAGE_ARCHS); do export ARCH; \
 	    GOOS=linux GOARCH=$$ARCH $(GO) build -ldflags "-s -w -X main.version=$$VERSION" -o bin/package-files/ ./agent/cmd/lvs-agent; \
