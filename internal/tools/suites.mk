@@ -44,7 +44,7 @@ SHARING = mkdir -p '$(REPORT)' && flock --shared --close '$(REPORT)/lock'
 NOT_UNIT = $(GUEST) ./provider/...
 CGO_ENV  = export CGO_ENABLED=$(if $(RACE),1,0)
 ACC_ENV  = $(CGO_ENV) TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'
-LAB_ENV  = export TERRAFORM='$(TERRAFORM)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"
+LAB_ENV  = export TERRAFORM='$(TERRAFORM)' TOFU='$(TOFU)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"
 
 .PHONY: testrun unit-tools acc-tools lab-tools
 testrun: gotestsum
