@@ -160,3 +160,13 @@ func TestReadScopeAllowsExactlyTheRealDryRuns(t *testing.T) {
 		t.Errorf("a reader changed the revision from %d to %d, and requested %v", before, after, routers.asked)
 	}
 }
+
+func TestSavedPlanMovesWhatAnOlderProviderImported(t *testing.T) {
+	t.Parallel()
+	f, _ := withOwnedServer(t)
+	f.ask(t, http.StatusNoContent, "POST", transfersPath,
+		`{"plan":"p0","kind":"real_server","key":"web/192.0.2.21:80","to":"imported"}`)
+	f.ask(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p1", "A", `"destroys":true,"owner":"imported",`+createsXY))
+	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=imported&plan=*&workspace=A&run=later", "")
+	f.serves(t, "the destroy of the move")
+}

@@ -73,7 +73,7 @@ func (r Resource) heirs(d spec.Desired, kind spec.Kind, key string, now time.Tim
 			return false
 		}
 		// An object without an owner may have notes about resources that owned it long ago.
-		return n.Destroys && (n.Owner == r.ID || n.Current(is) && n.Run == r.Run)
+		return n.Destroys && (n.Owner == r.ID || n.Current(is) && (is.Owner != "" || n.Run == r.Run))
 	}))
 	keeps := map[string]bool{} // by plan
 	for _, n := range notes {
