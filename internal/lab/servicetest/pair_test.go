@@ -161,7 +161,7 @@ const stopScript = `
 systemctl stop lvs-agent
 ip -oneline address show to 192.0.2.100
 pgrep --list-full lvs-agent || :
-find /var/lib/lvs-agent -mindepth 1 ! -name state.db
+find /var/lib/lvs-agent -mindepth 1 ! -name state.db ! -name token-history.json
 journalctl --sync
 journalctl --quiet --cursor-file=/root/read --unit=lvs-agent | grep -E 'SIGKILL|status=9/KILL|left-over' || :
 `
