@@ -28,6 +28,9 @@ const (
 // generatedToken matches 128 bits or more in hexadecimal, base32 or base64, which is no plausible name.
 var generatedToken = regexp.MustCompile(`^([0-9a-fA-F-]{32,}|[A-Z2-7]{26,}|[A-Za-z0-9+/]{32,}=*|[A-Za-z0-9+/]{22,}=+)$`)
 
+// plausibleName matches words and small numbers with separators, such as k8s-production2 or DeployPipeline.
+var plausibleName = regexp.MustCompile(`^((([A-Z]?[a-z]{2,})+[A-Z]?[a-z]?|[A-Z]+|[a-z0-9]{0,3})[0-9]{0,4}([-_.@:/]|$))+$`)
+
 // tokenHistory recognizes truncated lines by what earlier versions of the token file contained. Syntax is not enough: a
 // line cut before its expiry is a valid entry, and a line cut to its name is a valid bare token.
 type tokenHistory struct {
@@ -70,8 +73,11 @@ func (h *tokenHistory) admitBare(line, word string) error {
 	if h.Names[word] {
 		return errors.New("the line has only the name of a token: write NAME SCOPE sha256:HEX")
 	}
+	// A file that never had names may hold any generated password, as provisioning tools write them.
+	random := generatedToken.MatchString(word) ||
+		len(h.Names) == 0 && len(word) >= minBareToken && !plausibleName.MatchString(word)
 	if !isTerminated(line) && !h.bare[word] &&
-		(!generatedToken.MatchString(word) || hasKeyWithPrefix(h.Names, word) || hasKeyWithPrefix(h.bare, word)) {
+		(!random || hasKeyWithPrefix(h.Names, word) || hasKeyWithPrefix(h.bare, word)) {
 		return errors.New("the last line is a single word without a newline and may be truncated: write NAME SCOPE " +
 			"sha256:HEX, or add a newline if the word is the token")
 	}

@@ -75,3 +75,19 @@ func TestCompleteEntryNeedsNoFinalNewline(t *testing.T) {
 		}
 	}
 }
+
+func TestUnterminatedWordIsATokenUnlessItCouldBeAName(t *testing.T) {
+	t.Parallel()
+	for _, secret := range []string{"xK3p9QmZ7vT2bN8w", "Zr4-u_Hq81LmXc0Pw7Ye5g", "p%7Gd!k2(Wq9]zT4", "secret-0123456789"} {
+		if _, err := ParseTokens([]byte(secret)); err != nil {
+			t.Errorf("%q: %v", secret, err)
+		}
+	}
+	for _, name := range []string{"k8s-production-pipeline-2027", "DeployPipelineProduction", "TERRAFORM_CLOUD_AGENT", "monitoring@example.com"} {
+		for cut := range len(name) {
+			if _, err := ParseTokens([]byte(name[:cut+1])); err == nil {
+				t.Errorf("%q is accepted as a token", name[:cut+1])
+			}
+		}
+	}
+}
