@@ -64,7 +64,10 @@ linters:
         parts:
           # The parts of the agent know the vocabulary, balance and ipvssettings the kernel's IPVS that they
           # fill and set, and check and hook the sandbox that they run programs in; only agent.go and the
-          # command know them all.
+          # command know them all. Any part may use the pure rules of ownership.
+          list-mode: lax
+          allow:
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership
           files: ["**/agent/*/*.go", "!**/agent/balance/*.go", "!**/agent/ipvssettings/*.go", "!**/agent/check/*.go", "!**/agent/hook/*.go", "!$test"]
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent/
