@@ -27,6 +27,9 @@ type namespace struct {
 
 // newNamespace makes a namespace in which lo is up. The error is fs.ErrExist if the name is taken.
 func newNamespace(name string) (*namespace, error) {
+	if err := mountNamespaceDir(); err != nil {
+		return nil, fmt.Errorf("make namespace %s: %w", name, err)
+	}
 	ns := &namespace{name: name, file: netns.None()}
 	err := onOwnThread(func() (err error) {
 		ns.file, err = netns.NewNamed(name)
