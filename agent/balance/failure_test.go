@@ -58,7 +58,7 @@ func TestFailedService_LeavesDriftOfTheOthersToThePolicy(t *testing.T) {
 					d.sync()
 				}
 				want = withRefused(want)
-				d.Set(want)
+				d.Set(want.Clone())
 				time.Sleep(drift.DefaultResyncInterval + time.Millisecond) // between two passes
 				d.operator("192.0.2.100:80", b, 9)
 				time.Sleep(10 * drift.DefaultResyncInterval)

@@ -63,6 +63,7 @@ func TestFullDisk_DeletedServiceIsForgottenWhenThereIsRoom(t *testing.T) {
 		}
 		d.ledger.fill(false)
 		time.Sleep(drift.DefaultResyncInterval)
+		d.wants()
 		if len(d.ledger.disk) != 0 {
 			t.Errorf("ledger is %q, want nothing", d.ledger.disk)
 		}
