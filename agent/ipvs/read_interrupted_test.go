@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"net/netip"
 	"slices"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -15,6 +16,8 @@ import (
 // countingKernel answers as the kernel does: a dump goes on by counting what it has sent, over the services of all
 // network namespaces, and says nothing about what changed meanwhile.
 type countingKernel struct {
+	mu sync.Mutex // held while it builds a response
+
 	services     []ServiceKey // of this namespace and of others, in the order of the list
 	elsewhere    map[ServiceKey]bool
 	destinations []netip.AddrPort // of each service
@@ -73,6 +76,8 @@ func (k *countingKernel) serve(t *testing.T, fd int) {
 
 // answer returns the pieces of the answer to a request.
 func (k *countingKernel) answer(request []byte) (pieces [][]byte) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	flags, sequence := binary.NativeEndian.Uint16(request[6:]), binary.NativeEndian.Uint32(request[8:])
 	body := request[unix.NLMSG_HDRLEN:]
 	say := func(kind uint16, body []byte) []byte {
@@ -163,7 +168,9 @@ func TestRead_RepeatsAnIncompleteListOfDestinations(t *testing.T) {
 	kernel := &countingKernel{services: []ServiceKey{web}, destinations: slices.Clone(all)}
 	table := kernel.table(t)
 	for _, readBefore := range []bool{false, true} {
+		kernel.mu.Lock()
 		kernel.between = func(k *countingKernel) { k.destinations = k.destinations[1:] }
+		kernel.mu.Unlock()
 		all = all[1:]
 		got, _, err := table.Read(t.Context())
 		if err != nil {
