@@ -52,8 +52,10 @@ func ThisMachine() Machine {
 		m.Kernel, _, _ = strings.Cut(unix.ByteSliceToString(name.Release[:]), "-")
 	}
 	for _, program := range []string{"keepalived", "ipvsadm"} {
-		said, _ := exec.Command(program, "--version").CombinedOutput()
-		m.addVersion(program, string(said))
+		// Without IPVS, ipvsadm fails with a message that contains the kernel's version.
+		if output, err := exec.Command(program, "--version").CombinedOutput(); err == nil {
+			m.addVersion(program, string(output))
+		}
 	}
 	if said, err := lab.FRRVersion(); err == nil {
 		m.addVersion("FRR", said)
