@@ -74,6 +74,7 @@ func TestWhatPagesShowIsTested(t *testing.T) {
 			language, text := match[1], match[2]
 			shown++
 			switch {
+			case strings.HasPrefix(text, "provider_installation"): // a CLI configuration, which internal/lab/installtest uses
 			case language == "hcl":
 				if _, err := config.Parse(path, []byte(text)); err != nil {
 					t.Errorf("%s: an agent refuses this part of its file: %v", path, err)

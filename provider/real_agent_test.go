@@ -194,7 +194,8 @@ func TestRealAgentRefusesWritesOfATokenThatMayOnlyRead(t *testing.T) {
 	d1.start(t)
 	block = replaceOnce(t, block, agentToken, readOnly)
 	runSteps(t,
-		resource.TestStep{Config: block + goodScript, PlanOnly: true,
+		resource.TestStep{Config: block + goodScript, PlanOnly: true, ExpectNonEmptyPlan: true},
+		resource.TestStep{Config: block + goodScript,
 			ExpectError: errorWith("On d1: the token may not do that: use one with the write scope")},
 		resource.TestStep{Config: block + `data "lvs_directors" "all" {}`}, // which its scope allows
 	)
