@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestScriptThatADirectorRefusesIsAnErrorAtPlan(t *testing.T) {
@@ -58,6 +59,7 @@ func TestRemovedTimeoutBecomesTheInterval(t *testing.T) {
 }
 
 func TestScriptContentIsSetChangedAndRemoved(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	with := func(line string) string {

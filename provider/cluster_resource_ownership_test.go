@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // startServing starts two directors and applies a service with two servers, whose connections do not end.
@@ -149,6 +150,7 @@ func TestServiceNamedByALiteralIsDestroyedWithItsServers(t *testing.T) {
 }
 
 func TestRenamedDirectorKeepsItsObjects(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for name, forgotten := range map[string]bool{"of this version": false, "of an earlier version": true} {
 		t.Run(name, func(t *testing.T) {
@@ -202,6 +204,7 @@ func TestObjectWithoutAResourceIsNotAdopted(t *testing.T) {
 
 // After an interrupted apply, the state has both resources of a rename or neither.
 func TestInterruptedRenameIsFinishedRevertedOrDestroyed(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for _, test := range []struct{ before, after, fails, then string }{
 		{"for_each", "for_each", http.MethodDelete, "repeated"},

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const putWeb = " PUT /v1/vrrp-instances/web"
@@ -81,6 +82,7 @@ func TestChangeThatStopsAdvertsHoldsBackupsUntilTheActiveDirectorHasIt(t *testin
 }
 
 func TestChangeThatStopsAdvertsEndsAtTheFirstFailure(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		fails string

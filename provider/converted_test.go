@@ -7,11 +7,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // What lvs-agent convert makes of keepalived.conf is valid, and can be planned. Each sample is a module, so that
 // one plan has them all.
 func TestConvertedConfigurationsArePlanned(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	files, err := filepath.Glob("../agent/keepalived/testdata/*.tf")
 	if err != nil || len(files) == 0 {

@@ -135,6 +135,7 @@ func appliedExamples() []string {
 func validExamples() []string { return []string{"provider", "guides/index", "guides/maintenance"} }
 
 func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	provider := buildProvider(t)
 	for _, example := range appliedExamples() {

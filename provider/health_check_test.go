@@ -16,6 +16,7 @@ import (
 )
 
 func TestEachKindOfHealthCheckIsSetChangedAndImported(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for name, checks := range map[string][]string{
 		"dns": {

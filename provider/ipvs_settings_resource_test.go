@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const goodSettings = `resource "lvs_ipvs_settings" "test" {
@@ -63,6 +64,7 @@ func hasStored(d *testDirector, document string) resource.TestCheckFunc {
 }
 
 func TestSettingsAreOfEachDirectorWithItsOwnInterface(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	config := providerBlock(directors) + followedConfig(t)
@@ -103,6 +105,7 @@ func TestSettingsAreOfEachDirectorWithItsOwnInterface(t *testing.T) {
 }
 
 func TestDriftOfTheMachineIsShownAtItsDirector(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	config := providerBlock(directors) + followedConfig(t)
@@ -211,6 +214,7 @@ resource "lvs_virtual_server" "test" {
 
 // The kernel's timeouts were called timeouts before, and the usual ones operation_timeouts.
 func TestFormerNamesOfTimeouts(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	with := func(timeouts string) string {

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // firewallMarkConfig is a service by firewall mark with one server.
@@ -26,6 +27,7 @@ resource "lvs_real_server" "test" {
 }`
 
 func TestConflictingKernelOptionsAreErrorsAtTheirAttribute(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	with := func(config, more string) string {
 		return strings.Replace(config, "forwarding_method", more+"\n  forwarding_method", 1)
@@ -77,6 +79,7 @@ func TestConflictingKernelOptionsAreErrorsAtTheirAttribute(t *testing.T) {
 }
 
 func TestKernelOptionsAreSetAndRemoved(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	block := providerBlock(directors)

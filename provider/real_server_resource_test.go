@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const servedPair = `
@@ -127,6 +128,7 @@ func TestInvalidImportIDShowsTheFormat(t *testing.T) {
 }
 
 func TestOverridesOfAServerAreSetChangedAndImported(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	block := providerBlock(directors)

@@ -126,6 +126,7 @@ func (d *testDirector) rename(service, name string) {
 }
 
 func TestRenameThatReachedOneDirectorIsFinishedByTheNextApply(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for _, then := range []string{"repeated", "taken back", "destroyed", "repeated without the state"} {
 		t.Run(then, func(t *testing.T) {

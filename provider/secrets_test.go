@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // `terraform plan -generate-config-out` writes null for each secret.
@@ -52,6 +53,7 @@ resource "lvs_vrrp_instance" "a" {
 }
 
 func TestOmittedSecretIsKeptByTheDirectors(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	certificate, key := selfSigned(t, netip.IPv6Loopback())
 	const signature = "a s3cret of twenty-four bytes"

@@ -8,10 +8,13 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // A director that accepts requests and never answers, or stops in the middle, is reported like one that is down.
 func TestDirectorThatNeverAnswersIsGivenUpByName(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for name, stall := range map[string]func(http.ResponseWriter){
 		"no answer": func(http.ResponseWriter) {},

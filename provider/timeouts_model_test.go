@@ -8,6 +8,8 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // stallOnWrites does not answer requests that change something, for longer than a test waits.
@@ -23,6 +25,7 @@ func stallOnWrites(w http.ResponseWriter, r *http.Request) bool {
 }
 
 func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	eachKind(t, func(t *testing.T, o objectCase, d1, d2 *testDirector, block string) {
 		const attribute = "timeouts"

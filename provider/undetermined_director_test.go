@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // A director's machine is made, or made anew, by the same apply.
 func TestDirectorThatIsNotKnownAtPlanGetsEverythingInTheSameApply(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	w := newWorkspace(t, buildProvider(t), "", "")

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // The tests replace one value at a time in these configurations.
@@ -51,6 +53,7 @@ const (
 )
 
 func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for _, test := range []struct{ config, good, bad, line, want string }{
 		{goodInstance, `"web"`, `"Web!"`, "name", `"Web!" is not a name`},

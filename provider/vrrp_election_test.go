@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // twoMemberConfig is an instance on two directors, with more lines.
@@ -77,6 +78,7 @@ func TestVirtualMACAndAcceptModeAreSetChangedAndImported(t *testing.T) {
 }
 
 func TestTracksAreSetChangedAndImported(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	with := func(lines string) string {

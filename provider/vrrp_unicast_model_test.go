@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/tfjsonpath"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // twoMemberInstance is an instance of d1 and d2, with more lines at the top and in the members.
@@ -93,6 +94,7 @@ func TestUnicastPeersAreTheOtherMembers(t *testing.T) {
 
 // Some routers are not in Terraform, as during a migration from keepalived.
 func TestUnicastPeersMayBeOtherRouters(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	d1, d2 := `unicast_address = "192.0.2.11"`, `unicast_address = "192.0.2.12"`
