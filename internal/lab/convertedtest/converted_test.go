@@ -28,7 +28,10 @@ func TestAgentsDoWhatKeepalivedDoes(t *testing.T) {
 			name = "rest/" + name
 		}
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			// killall reads all of /proc on every run. With a second sample on the guest's one CPU, hooks time out.
+			if len(s.find(`(killall)`)) == 0 {
+				t.Parallel()
+			}
 			scripts := writePrograms(t)
 			began := time.Now()
 			processes := startProcesses(t, s)
