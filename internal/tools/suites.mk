@@ -1,7 +1,8 @@
 # The Go test suites: their packages, and how each runs. Included by the GNUmakefile.
 
-# Packages whose tests need a kernel with IPVS. They use the host's or boot a guest. The slowest comes first.
-GUEST := ./internal/lab/servicetest ./internal/lab/... ./agent/.../kerneltest
+# Packages whose tests need a kernel with IPVS. They use the host's or boot a guest. The slowest come first, so
+# that none runs alone at the end.
+GUEST := $(addprefix ./internal/lab/,servicetest convertedtest monitoringtest) ./internal/lab/... ./agent/.../kerneltest
 
 # Packages whose tests need root to create network namespaces. For other users they run in a guest.
 WIRE := ./agent/.../wiretest
