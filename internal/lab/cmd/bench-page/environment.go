@@ -23,7 +23,8 @@ func (r *results) hardware() string {
 
 // environment describes the conditions of the reports used so far. Where reports differ, it lists every value.
 func (r *results) environment() string {
-	var guests, programs, notes, times []string
+	var guests, programs, times []string
+	noted := map[string][]string{} // names of reports, by note
 	var loads []float64
 	for _, report := range r.used {
 		m := report.Machine
@@ -34,7 +35,7 @@ func (r *results) environment() string {
 			loads = append(loads, m.Load)
 		}
 		if m.Note != "" {
-			notes = append(notes, m.Note)
+			noted[m.Note] = append(noted[m.Note], "`"+report.Part+"`")
 		}
 		for program, version := range m.Versions {
 			programs = append(programs, program+" "+version)
@@ -42,6 +43,13 @@ func (r *results) environment() string {
 	}
 	if len(loads) == 0 {
 		return ""
+	}
+	var notes []string
+	for note, parts := range noted {
+		if len(parts) < len(r.used) {
+			note += " This applies to " + strings.Join(distinct(parts), ", ") + "."
+		}
+		notes = append(notes, note)
 	}
 	rows := [][]string{
 		{"Host", r.hardware()},
