@@ -1,4 +1,4 @@
-package provider
+package doctest
 
 import (
 	"io/fs"
@@ -20,7 +20,7 @@ var (
 func TestLinksOfDocumentsLeadSomewhere(t *testing.T) {
 	t.Parallel()
 	const repository = "https://github.com/lvs-director/terraform-provider-lvs/tree/main/"
-	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() && (d.Name() == "bin" || d.Name() == ".git") {
 			if d != nil && d.IsDir() {
 				return fs.SkipDir
@@ -44,13 +44,13 @@ func TestLinksOfDocumentsLeadSomewhere(t *testing.T) {
 			file := filepath.Join(filepath.Dir(path), u.Path)
 			switch {
 			case isOurs:
-				file = filepath.Join("..", strings.TrimPrefix(target, repository))
+				file = filepath.Join(root, strings.TrimPrefix(target, repository))
 			case u.IsAbs():
 				continue // somebody else's
 			case u.Path == "":
 				file = path
 			}
-			if _, err := os.Stat(file); err != nil && strings.HasPrefix(path, "../templates") {
+			if _, err := os.Stat(file); err != nil && strings.HasPrefix(path, root+"/templates") {
 				file += ".tmpl" // of which make generate writes the page
 			}
 			if _, err := os.Stat(file); err != nil {

@@ -1,4 +1,4 @@
-package provider
+package doctest
 
 import (
 	"io/fs"
@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 )
+
+// root is the top directory of the repository.
+const root = "../.."
 
 var (
 	// namedPath is a file or folder of ours in a text: `agent/agent.go`, `rollout_order.go`, `internal/spec`.
@@ -21,11 +24,11 @@ var (
 func TestDesignNamesWhatThereIs(t *testing.T) {
 	t.Parallel()
 	var paths, packages []string
-	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if d != nil && d.IsDir() && (d.Name() == "bin" || d.Name() == ".git") {
 			return fs.SkipDir
 		}
-		path = filepath.ToSlash(strings.TrimPrefix(path, ".."))
+		path = filepath.ToSlash(strings.TrimPrefix(path, root))
 		paths = append(paths, path)
 		if folder, _ := filepath.Split(path); d != nil && d.IsDir() && (folder == "/agent/" || folder == "/internal/") {
 			packages = append(packages, path)
@@ -35,8 +38,8 @@ func TestDesignNamesWhatThereIs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	decisions, _ := filepath.Glob("../docs/decisions/*.md") // the pattern is right
-	for _, page := range append(decisions, "../DESIGN.md", "../CONTRIBUTING.md") {
+	decisions, _ := filepath.Glob(root + "/docs/decisions/*.md") // the pattern is right
+	for _, page := range append(decisions, root+"/DESIGN.md", root+"/CONTRIBUTING.md") {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
@@ -47,7 +50,7 @@ func TestDesignNamesWhatThereIs(t *testing.T) {
 				t.Errorf("%s: there is no %s", page, match[1])
 			}
 		}
-		if page != "../DESIGN.md" {
+		if page != root+"/DESIGN.md" {
 			continue
 		}
 		for _, match := range listedFolder.FindAllStringSubmatch(string(text), -1) {
