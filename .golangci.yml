@@ -81,7 +81,7 @@ linters:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent/
               desc: parts of the agent meet through interfaces that the consumer declares
         exec:
-          files: ["!**/agent/sandbox/**", "!**/internal/lab/**", "!$test"]
+          files: ["!**/agent/sandbox/**", "!**/internal/{lab,bench,soak,demo,release,testrun}/**", "!$test"]
           deny:
             - pkg: os/exec
               desc: programs are started in agent/sandbox alone

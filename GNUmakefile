@@ -29,11 +29,11 @@ help: ## list the tasks
 
 .PHONY: demo
 demo: needed terraform build ## show the main job on a real kernel, from nothing, in under two minutes
-	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/lab/cmd/demo
+	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/demo/cmd/demo
 
 .PHONY: demo-cluster
 demo-cluster: needed terraform build $(TOOLS)/frr ## as root: three directors that serve one address behind a router, beside a VRRP pair, in three minutes
-	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/lab/cmd/demo-cluster $(if $(UPGRADES),-upgrades $(UPGRADES))
+	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/demo/cmd/demo-cluster $(if $(UPGRADES),-upgrades $(UPGRADES))
 
 .PHONY: test
 test: lab-tools acc-tools ## linters, docs, a short soak, and all tests but the long ones, in about 12 minutes
@@ -91,11 +91,11 @@ fuzz: ## every fuzz target, 60 s each; FUZZTIME=10m; what fails is written to te
 
 .PHONY: crash
 crash: needed ## end the agent 200 times between the steps of a write, on a real kernel, and compare with what it acknowledged
-	@$(GO) test -count 1 -timeout 30m -v -run Crash ./internal/lab/crashtest -kills 200
+	@$(GO) test -count 1 -timeout 30m -v -run Crash ./internal/e2e/crashtest -kills 200
 
 .PHONY: soak
 soak: needed terraform build ## random faults on a pair of directors, and rules that hold meanwhile; SOAK='-seed 7', '-duration 1h', '-h' lists the faults
-	@$(GO) build -o bin/soak ./internal/lab/cmd/soak && $(SHARING) bin/soak -terraform '$(TERRAFORM)' $(SOAK)
+	@$(GO) build -o bin/soak ./internal/soak/cmd/soak && $(SHARING) bin/soak -terraform '$(TERRAFORM)' $(SOAK)
 
 .PHONY: moves
 moves: terraform ## 300 random renames, insertions and moves in configurations, beside which every server has to go on serving; MOVES=1000

@@ -8,36 +8,36 @@ bench: ## run all benchmarks, as root (about 40 minutes), then bench-page
 
 .PHONY: bench-page
 bench-page: ## publish the newest reports: the committed results, the benchmark guide and the README's figures
-	@$(GO) run ./internal/lab/cmd/bench-page && $(MAKE) generate
+	@$(GO) run ./internal/bench/cmd/bench-page && $(MAKE) generate
 
 .PHONY: bench-compare
 bench-compare: NEEDED += stress-ng:stress-ng
 bench-compare: needed ## whether the agent became slower since REV=origin/main, as root: ratios, and which of them are no noise
-	@$(GO) build -o bin/ ./internal/lab/cmd/bench-{compare,growth,api,vrrp,ipvs} && bin/bench-compare -with '$(REV)' $(BENCH)
+	@$(GO) build -o bin/ ./internal/bench/cmd/bench-{compare,growth,api,vrrp,ipvs} && bin/bench-compare -with '$(REV)' $(BENCH)
 
 .PHONY: bench-vrrp
 bench-vrrp: NEEDED += stress-ng:stress-ng
 bench-vrrp: needed build $(TOOLS)/frr ## VRRP beside keepalived and FRR, as root: takeovers, cost, 250 routers under load; BENCH='-parts flood', '-parts load -load 5m'
-	@$(GO) build -o bin/bench-vrrp ./internal/lab/cmd/bench-vrrp && bin/bench-vrrp $(BENCH)
+	@$(GO) build -o bin/bench-vrrp ./internal/bench/cmd/bench-vrrp && bin/bench-vrrp $(BENCH)
 
 .PHONY: bench-ipvs
 bench-ipvs: needed build ## the kernel's table beside ipvsadm and moby/ipvs, in a guest: first apply, comparison, after a start, memory; BENCH='-parts table'
-	@$(GO) build -o bin/bench-ipvs ./internal/lab/cmd/bench-ipvs && bin/bench-ipvs $(BENCH)
+	@$(GO) build -o bin/bench-ipvs ./internal/bench/cmd/bench-ipvs && bin/bench-ipvs $(BENCH)
 
 .PHONY: bench-check
 bench-check: needed build ## health checks: CPU, memory, delay and failure detection, compared with keepalived; BENCH='-parts growth -duration 10m'
-	@$(GO) build -o bin/bench-check ./internal/lab/cmd/bench-check && bin/bench-check $(BENCH)
+	@$(GO) build -o bin/bench-check ./internal/bench/cmd/bench-check && bin/bench-check $(BENCH)
 
 .PHONY: bench-api
 bench-api: needed build ## the API of an active director, as root: writes and reads a second, and its adverts meanwhile; BENCH='-duration 1m'
 	@$(GO) build -tags grpcnotrace,memoryipvs -o bin/lvs-agent-memoryipvs ./agent/cmd/lvs-agent && \
-	  $(GO) build -o bin/bench-api ./internal/lab/cmd/bench-api && bin/bench-api $(BENCH)
+	  $(GO) build -o bin/bench-api ./internal/bench/cmd/bench-api && bin/bench-api $(BENCH)
 
 .PHONY: bench-provider
 bench-provider: terraform build ## the provider on two agents in memory: a plan of 500 real servers beside an empty provider, a group of 5,000; BENCH='-parts group'
-	@$(GO) build -o bin/ ./internal/lab/cmd/bench-provider ./internal/lab/cmd/bench-provider/terraform-provider-empty && \
+	@$(GO) build -o bin/ ./internal/bench/cmd/bench-provider ./internal/bench/cmd/bench-provider/terraform-provider-empty && \
 	  bin/bench-provider -terraform '$(TERRAFORM)' $(BENCH)
 
 .PHONY: bench-growth
 bench-growth: build ## how the agent's work grows with what it keeps, in memory: order 1 is with the work; BENCH='-parts services -larger 10'
-	@$(GO) build -o bin/bench-growth ./internal/lab/cmd/bench-growth && bin/bench-growth $(BENCH)
+	@$(GO) build -o bin/bench-growth ./internal/bench/cmd/bench-growth && bin/bench-growth $(BENCH)

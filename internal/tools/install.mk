@@ -19,5 +19,5 @@ install: ## install the provider in ~/.terraform.d/plugins, where Terraform and 
 mirror: ## add the provider to a mirror directory for teams and CI; MIRROR=bin/mirror MIRROR_PLATFORMS='linux_amd64 darwin_arm64'
 	@GO='$(GO)' internal/tools/mirror-provider '$(MIRROR)' '$(PROVIDER_VERSION)' $(MIRROR_PLATFORMS)
 
-# internal/lab/installtest runs both CLIs.
+# internal/e2e/installtest runs both CLIs.
 lab-tools: tofu

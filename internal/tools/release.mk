@@ -22,7 +22,7 @@ packages: $(TOOLS)/nfpm ## bin/packages/: the agent as deb and rpm, for amd64 an
 release-check: terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## dist/ as a release would be, checked, without signing or publishing it
 	@$(TOOLS)/goreleaser check
 	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign
-	@$(GO) run ./internal/lab/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' dist
+	@$(GO) run ./internal/release/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' dist
 
 # What can go wrong with a release and costs little to find out: this machine's platform, and no lists of modules.
 .PHONY: release-sample
@@ -30,7 +30,7 @@ release-sample: terraform tofu $(TOOLS)/goreleaser ## the same for only this pla
 	@mkdir -p bin && { echo 'dist: bin/release'; sed -E 's/(goos): \[.*\]/\1: ['"$$($(GO) env GOOS)"']/; s/(goarch): \[.*\]/\1: ['"$$($(GO) env GOARCH)"']/' .goreleaser.yml; } >bin/release.yml && \
 	  { { $(TOOLS)/goreleaser check && PACKAGE_ARCHS="$$($(GO) env GOARCH)" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign,sbom --config bin/release.yml; } >bin/release.log 2>&1 || { cat bin/release.log >&2; exit 1; }; } && \
 	  platform="$$($(GO) env GOOS)_$$($(GO) env GOARCH)" && \
-	  $(GO) run ./internal/lab/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' -provider "$$platform" -agent "$$platform" -sbom=false bin/release
+	  $(GO) run ./internal/release/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' -provider "$$platform" -agent "$$platform" -sbom=false bin/release
 
 .PHONY: release
 release: $(TOOLS)/goreleaser $(TOOLS)/syft ## a draft on GitHub of the tag that is checked out; wants GITHUB_TOKEN and GPG_FINGERPRINT

@@ -2,7 +2,8 @@
 
 # Packages whose tests need a kernel with IPVS. They use the host's or boot a guest. The slowest come first, so
 # that none runs alone at the end.
-GUEST := $(addprefix ./internal/lab/,servicetest convertedtest monitoringtest) ./internal/lab/... ./agent/.../kerneltest
+GUEST := $(addprefix ./internal/e2e/,servicetest convertedtest monitoringtest ...) ./agent/.../kerneltest \
+  $(addprefix ./internal/,lab/... bench/... soak/... demo/... release/... testrun)
 
 # Packages whose tests need root to create network namespaces. For other users they run in a guest.
 WIRE := ./agent/.../wiretest
@@ -11,9 +12,9 @@ GUEST += $(WIRE)
 endif
 
 # Its long test runs at real-time priority, which would starve any other test.
-CLUSTER := ./internal/lab/cmd/demo-cluster
+CLUSTER := ./internal/demo/cmd/demo-cluster
 
-# Restricts every suite to some packages: make lab ONLY=./internal/lab/endtoend
+# Restricts every suite to some packages: make lab ONLY=./internal/e2e/pairtest
 ONLY ?= ./...
 
 # Omits the tests that call testmark.Long.
@@ -49,7 +50,7 @@ LAB_ENV  = export TERRAFORM='$(TERRAFORM)' TOFU='$(TOFU)' LVS_LAB_PROGRAMS='$(CU
 
 .PHONY: testrun unit-tools acc-tools lab-tools
 testrun: gotestsum
-	@$(GO) build -o bin/ ./internal/lab/cmd/testrun
+	@$(GO) build -o bin/ ./internal/testrun
 unit-tools: testrun $(TOOLS)/frr $(TOOLS)/bird
 acc-tools: testrun terraform tofu build
 lab-tools: needed unit-tools terraform $(TOOLS)/prometheus build
@@ -74,7 +75,7 @@ testacc-tofu: terraform tofu ## testacc with OpenTofu
 	  $(MAKE) testacc TERRAFORM='$(TOFU)' REPORT='$(REPORT)/tofu'
 
 .PHONY: lab lab-long lab-cluster
-lab: lab-tools ## tests on real networks and a kernel with IPVS; ONLY=./internal/lab/endtoend, LVS_ALL_CASES=1
+lab: lab-tools ## tests on real networks and a kernel with IPVS; ONLY=./internal/e2e/pairtest, LVS_ALL_CASES=1
 	@$(LAB_ENV); $(call run-suite,lab,$(GUEST),,-- -exec 'env -u GOGC' $(SHORT))
 
 lab-long: lab-tools

@@ -1,0 +1,222 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os/exec"
+	"runtime"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
+)
+
+const (
+	// costBound is how many times as much processor time as keepalived the agent may use.
+	costBound = 1.5
+	// memoryBound is how much resident memory an agent may have, in bytes.
+	memoryBound = 40e6
+	// quiet is how long no virtual router may have changed its active director before an election is over.
+	quiet = 3 * time.Second
+	// electionPatience bounds the wait for the end of an election. With keepalived an election may go on forever on a
+	// busy machine.
+	electionPatience = time.Minute
+)
+
+// costPeriods is how many times the cost is measured, one period after another.
+const costPeriods = 4
+
+// measureCost compares what virtual routers cost while nothing happens: a few, more, and many.
+func measureCost(ctx context.Context, s settings, dir string, r *bench.Report) error {
+	counts := []int{max(1, s.instances/25), max(1, s.instances/5), s.instances}
+	if !s.peers {
+		counts = counts[2:]
+	}
+	for _, count := range counts {
+		if err := measureCostOf(ctx, s, dir, virtualRouters{count: count, interval: s.interval}, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
+	return comparePairs(ctx, s, dir, v, func(ours, theirs *pair) error {
+		var processor, memory, files [2][2]bench.Values // role, program
+		for i, p := range s.measured(ours, theirs) {
+			if err := p.startInTurn(ctx, v); err != nil {
+				return err
+			}
+			for role := range processor {
+				processor[role][i].Program, memory[role][i].Program, files[role][i].Program = p.name, p.name, p.name
+			}
+			for range costPeriods {
+				before := [2]bench.Usage{bench.UsageOf(p.d1.group()), bench.UsageOf(p.d2.group())}
+				select {
+				case <-time.After(s.cpu / costPeriods):
+				case <-ctx.Done():
+					return context.Cause(ctx)
+				}
+				for role, d := range []program{p.d1, p.d2} {
+					used := bench.UsageOf(d.group())
+					processor[role][i].Values = append(processor[role][i].Values,
+						(used.Time-before[role].Time).Seconds()/(s.cpu/costPeriods).Seconds())
+					memory[role][i].Values = append(memory[role][i].Values, float64(used.Memory))
+					files[role][i].Values = append(files[role][i].Values, float64(used.Files))
+				}
+			}
+			if err := errors.Join(p.d1.stop(), p.d2.stop()); err != nil {
+				return err
+			}
+		}
+		for role, name := range []string{"active", "backup"} {
+			what := fmt.Sprintf("%s, %s", v, name)
+			r.Add(what+": CPU", bench.Core, bench.Bound{Times: costBound}, processor[role][:]...)
+			r.Add(what+": memory", bench.Bytes, bench.Bound{Below: memoryBound}, memory[role][:]...)
+			r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files[role][:]...)
+		}
+		if a, ok := ours.d1.(*agent); ok && len(a.puts) >= 2*medianPuts {
+			r.Add("  a PUT of one of the first of them", bench.Seconds, bench.Bound{}, bench.Ours(bench.In(a.puts[:medianPuts]...)...))
+			r.Add("  a PUT of one of the last", bench.Seconds, bench.Bound{},
+				bench.Ours(bench.In(a.puts[len(a.puts)-medianPuts:]...)...))
+		}
+		return nil
+	})
+}
+
+// medianPuts is how many requests a median is taken of.
+const medianPuts = 25
+
+// startInTurn starts the preferred program, and the other one when the first is active for all virtual routers, so that
+// no election interferes.
+func (p *pair) startInTurn(ctx context.Context, v virtualRouters) error {
+	for _, d := range []program{p.d1, p.d2} {
+		if err := d.start(ctx); err != nil {
+			return err
+		}
+		if err := p.waitForElection(ctx, v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// waitForElection waits until the preferred program has been active for all virtual routers for a while.
+func (p *pair) waitForElection(ctx context.Context, v virtualRouters) error {
+	ctx, cancel := context.WithTimeout(ctx, electionPatience)
+	defer cancel()
+	return p.wire.waitForActive(ctx, v.count, bench.Address1(), quiet)
+}
+
+// measured returns the pairs that the flag -peers asks for.
+func (s settings) measured(ours, theirs *pair) []*pair {
+	if s.peers {
+		return []*pair{ours, theirs}
+	}
+	return []*pair{ours}
+}
+
+// measureUnderLoad counts transitions on a machine all of whose cores are busy, and compares the adverts with a thread that
+// only sleeps.
+func measureUnderLoad(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
+	return comparePairs(ctx, s, dir, v, func(ours, theirs *pair) (err error) {
+		end, err := loadAllCores(ctx)
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, end()) }()
+		var changes, silence, machine []bench.Values
+		var late bench.Histogram
+		for _, p := range s.measured(ours, theirs) {
+			if err := p.startTogether(ctx); err != nil {
+				return err
+			}
+			// The first election is over when ours is. The same time is given to keepalived's.
+			if err := p.waitForElection(ctx, v); err != nil && p == ours {
+				return err
+			}
+			before, err := p.lateness(ctx)
+			if err != nil {
+				return err
+			}
+			bare, first := bench.StartBareThread(v.interval), p.wire.transitionCount()
+			p.wire.resetSilence()
+			select {
+			case <-time.After(s.load):
+			case <-ctx.Done():
+				err = context.Cause(ctx)
+			}
+			machine = append(machine, bench.Peer(p.name, (v.interval+bare.Stop()).Seconds()))
+			if err != nil {
+				return err
+			}
+			changes = append(changes, bench.Peer(p.name, float64(p.wire.transitionCount()-first)))
+			silence = append(silence, bench.Peer(p.name, p.wire.longestSilence().Seconds()))
+			if p == ours {
+				after, err := p.lateness(ctx)
+				if err != nil {
+					return err
+				}
+				late = after.Since(before)
+			}
+			if err := errors.Join(p.d1.stop(), p.d2.stop()); err != nil {
+				return err
+			}
+		}
+		what := fmt.Sprintf("%s, busy CPUs for %s", v, s.load)
+		r.Add(what+": unwanted transitions", bench.Number, bench.Bound{Below: 1}, changes...)
+		r.Add("  longest advert gap", bench.Seconds, bench.Bound{}, silence...)
+		r.Add("  longest gap of the reference thread", bench.Seconds, bench.Bound{}, machine...)
+		r.AddP99("advert delay", bench.Bound{}, late)
+		return nil
+	})
+}
+
+// lateness returns how late the adverts of the preferred program have been so far. Only an agent measures it.
+func (p *pair) lateness(ctx context.Context) (bench.Histogram, error) {
+	a, ok := p.d1.(*agent)
+	if !ok {
+		return bench.Histogram{}, nil
+	}
+	_, metrics, err := a.Call(ctx, http.MethodGet, "/metrics", "")
+	if err != nil {
+		return bench.Histogram{}, err
+	}
+	return bench.ReadHistogram(metrics, "lvs_vrrp_advert_lateness_seconds")
+}
+
+// loadAllCores keeps every core busy until stop. It is an error of stop if the load ended before.
+func loadAllCores(ctx context.Context) (stop func() error, err error) {
+	cmd := exec.CommandContext(ctx, "stress-ng", "--quiet", "--cpu", strconv.Itoa(runtime.NumCPU()))
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	started, ended := make(chan error), make(chan error, 1)
+	go func() {
+		// Pdeathsig is sent when the thread ends that started the program (prctl(2)): this one does not before.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		err := cmd.Start()
+		started <- err
+		if err == nil {
+			ended <- cmd.Wait()
+		}
+	}()
+	if err := <-started; err != nil {
+		return nil, fmt.Errorf("load all cores: %w", err)
+	}
+	return func() error {
+		select {
+		case err := <-ended:
+			return fmt.Errorf("the cores were not busy all the time: stress-ng ended: %w", err)
+		default:
+		}
+		err := syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		var killed *exec.ExitError
+		if end := <-ended; !errors.As(end, &killed) {
+			err = errors.Join(err, end)
+		}
+		return err
+	}, nil
+}

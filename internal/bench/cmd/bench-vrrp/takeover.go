@@ -1,0 +1,186 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+)
+
+const (
+	// phase is the part of the advertisement interval after which the director goes. At random times gaps would vary.
+	phase = 0.3
+	// hardCutBound is how many times as long as with keepalived the service may be away after a cut.
+	hardCutBound = 1.05
+	// stopBound is how long it may be away when a director is stopped in order.
+	stopBound = 20 * time.Millisecond
+	// enoughAnswers is how many answers show that the service is back.
+	enoughAnswers = 30
+	// patience bounds the wait for anything.
+	patience = time.Minute
+	// retries is how often a run is repeated in which the client itself was late.
+	retries = 20
+)
+
+// measureTakeover compares how long the service is away when the active director goes: cut off, also with all cores
+// busy, stopped in order, or asked to hand over, which only the agent can be. The programs take turns, so that they meet
+// the same conditions.
+func measureTakeover(ctx context.Context, s settings, dir, how string, interval time.Duration, r *bench.Report) (err error) {
+	v := virtualRouters{count: 1, interval: interval}
+	pairs, err := competitors(ctx, s, dir, how, v)
+	defer func() {
+		for _, p := range pairs {
+			err = errors.Join(err, p.close())
+		}
+	}()
+	if err != nil {
+		return err
+	}
+	what := map[string]string{
+		cut: "active director disconnected", busy: "active director disconnected, busy CPUs",
+		stop: "daemon stopped", failover: "manual failover",
+	}[how]
+	if how == busy {
+		end, err := loadAllCores(ctx)
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, end()) }()
+	}
+	gaps := make([]bench.Values, len(pairs))
+	for i, p := range pairs {
+		gaps[i].Program = p.name
+		if err := p.startTogether(ctx); err != nil {
+			return err
+		}
+	}
+	for range s.runs {
+		for i, p := range pairs {
+			gap, err := p.takeover(ctx, how, interval)
+			if err != nil {
+				return fmt.Errorf("%s: %w", p.name, err)
+			}
+			gaps[i].Values = append(gaps[i].Values, gap.Seconds())
+		}
+	}
+	bound := bench.Bound{Below: stopBound.Seconds()}
+	if how == cut || how == busy {
+		bound = bench.Bound{Times: hardCutBound}
+	}
+	r.Add(fmt.Sprintf("%s, adverts every %s: outage", what, interval), bench.Seconds, bound, gaps...)
+	return nil
+}
+
+// competitors returns a pair of directors for each program that can go in this way. The agent's comes first. FRR is left
+// out where it is not installed.
+func competitors(ctx context.Context, s settings, dir, how string, v virtualRouters) (all []*pair, err error) {
+	add := func(p *pair, failure error) {
+		if err = errors.Join(err, failure); failure == nil {
+			all = append(all, p)
+		}
+	}
+	add(newAgentPair(ctx, s.agent, dir, v))
+	if how == failover {
+		return all, err
+	}
+	add(newKeepalivedPair(ctx, v))
+	if how != cut {
+		return all, err
+	}
+	if missing := lab.FindFRR(); missing != nil {
+		fmt.Fprintln(os.Stderr, "without FRR:", missing)
+		return all, err
+	}
+	add(newFRRPair(ctx, v))
+	return all, err
+}
+
+// The ways in which the active director goes.
+const (
+	cut      = "cut"
+	busy     = "busy"
+	stop     = "stop"
+	failover = "failover"
+)
+
+// takeover has the preferred director go, and returns how long the client was without an answer. It repeats a run in
+// which the client itself was late.
+func (p *pair) takeover(ctx context.Context, how string, interval time.Duration) (gap time.Duration, err error) {
+	client, err := startPinger(p.Client, virtual(1).Addr())
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, client.close()) }()
+	for range retries {
+		ctx, cancel := context.WithTimeout(ctx, patience)
+		gap, stall, err := p.takeoverOnce(ctx, client, how, interval)
+		cancel()
+		// With long intervals the same delay changes the result less. Busy cores delay everybody.
+		allowed := max(maxStall, interval/50)
+		if how == busy {
+			allowed = interval / 5
+		}
+		if err != nil || stall <= allowed {
+			return gap, err
+		}
+		fmt.Fprintf(os.Stderr, "the client was late by %s: measuring again\n", stall)
+	}
+	return 0, errors.New("this machine is too busy to measure on: the client was never in time")
+}
+
+func (p *pair) takeoverOnce(ctx context.Context, client *pinger, how string,
+	interval time.Duration,
+) (gap, stall time.Duration, err error) {
+	if err := p.wire.waitForActive(ctx, 1, bench.Address1(), max(2*interval, 500*time.Millisecond)); err != nil {
+		return 0, 0, err
+	}
+	if err := client.waitForAnswers(ctx, enoughAnswers); err != nil {
+		return 0, 0, err
+	}
+	client.reset()
+	seen, err := p.wire.next(ctx, from(bench.Address1()))
+	if err != nil {
+		return 0, 0, err
+	}
+	time.Sleep(time.Until(seen.at.Add(time.Duration(phase * float64(interval)))))
+	left := time.Now()
+	comeBack, err := p.leave(ctx, how)
+	if err != nil {
+		return 0, 0, err
+	}
+	// The other director sends adverts only after it has taken over.
+	taken, err := p.wire.next(ctx, from(bench.Address2()))
+	if err != nil {
+		return 0, 0, err
+	}
+	if err := client.waitForAnswers(ctx, enoughAnswers); err != nil {
+		return 0, 0, err
+	}
+	gap, stall = client.result()
+	if how == cut {
+		// FRR's backup has the virtual MAC and address, too, and answers pings that the switch sends everywhere.
+		gap = max(gap, taken.at.Sub(left))
+	}
+	return gap, stall, comeBack()
+}
+
+// leave has the preferred director go. comeBack undoes it.
+func (p *pair) leave(ctx context.Context, how string) (comeBack func() error, err error) {
+	switch how {
+	case stop:
+		return func() error { return p.d1.start(ctx) }, p.d1.stop()
+	case failover:
+		a, ok := p.d1.(*agent)
+		if !ok {
+			return nil, errors.New("only an agent can be asked to hand over")
+		}
+		return func() error { return a.failover(ctx, http.MethodDelete) }, a.failover(ctx, http.MethodPost)
+	default:
+		return p.H1.Restore, p.H1.Isolate()
+	}
+}

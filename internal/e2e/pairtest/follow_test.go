@@ -1,0 +1,102 @@
+package pairtest
+
+import (
+	"fmt"
+	"net/http"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+)
+
+// Two machines are directors, and the real servers of each other. The role moves there and back. Open connections
+// survive that, and no new one fails: a few that begin during the takeover do, because nobody has told the new active
+// director of them yet. The client has few ports, so that a port soon belongs to another connection than the kernels
+// remember.
+func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
+	testmark.Long(t)
+	for name, settings := range map[string]string{
+		"both sync daemons":     `{"connection_sync":{"interface":"eth0"}}`,
+		"sync follows the role": `{"connection_sync":{"interface":"eth0","follow":"web"}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPair(t)
+			for key, value := range map[string]string{"ip_local_port_range": "40000 40499", "tcp_tw_reuse": "1"} {
+				if err := p.client.SetSysctl("net.ipv4."+key, value); err != nil {
+					t.Fatal(err)
+				}
+			}
+			p.serveOnDirectors(t, settings)
+			wantFollowed(t, p.d1, p.d2)
+			open := connect(t, p.client, 20)
+			p.wantNewConnections(t)
+			for _, move := range []struct {
+				method         string // of the failover of d1
+				active, backup *lab.Director
+			}{{http.MethodPost, p.d2, p.d1}, {http.MethodDelete, p.d1, p.d2}} {
+				if status, answer := call(t, p.d1, move.method, "/v1/vrrp-instances/web/failover", ""); status >= http.StatusBadRequest {
+					t.Fatalf("%s of the failover answered %d: %s", move.method, status, answer)
+				}
+				wantFollowed(t, move.active, move.backup)
+				wantAnswers(t, open)
+				p.wantNewConnections(t)
+			}
+
+			const warning = "real server 192.0.2.11:80 is this director itself"
+			if _, status := call(t, p.d1, http.MethodGet, "/v1/status", ""); strings.Contains(status, warning) {
+				t.Errorf("a warning without reason: %s", status)
+			}
+			put(t, p.d1, "/v1/virtual-servers/web", strings.Replace(fmt.Sprintf(follower, 80), `"follow":"web",`, "", 1))
+			if _, status := call(t, p.d1, http.MethodGet, "/v1/status", ""); !strings.Contains(status, warning) {
+				t.Errorf("no warning of a service that does not follow: %s", status)
+			}
+		})
+	}
+}
+
+// follower is a service on a port that is in the table of the active director alone.
+const follower = `{"address":"192.0.2.100","port":%d,"scheduler":"rr","forwarding_method":"dr","follow":"web",` +
+	`"health_check":{"interval":"500ms","timeout":"400ms","fall":3,"tcp":{}}}`
+
+// wantNewConnections checks that both directors answer, and that no connection fails.
+func (p *pair) wantNewConnections(t *testing.T) {
+	t.Helper()
+	answers, err := p.client.Ask(t.Context(), netip.AddrPortFrom(vip.Addr(), 80), 200)
+	if err != nil || answers["d1"] == 0 || answers["d2"] == 0 {
+		t.Errorf("%v answered: %v", answers, err)
+	}
+}
+
+// serveOnDirectors makes both directors real servers of two services that follow the instance web.
+func (p *pair) serveOnDirectors(t *testing.T, settings string) {
+	t.Helper()
+	for priority, d := range map[int]*lab.Director{150: p.d1, 100: p.d2} {
+		if err := d.Host.RealServerDR(vip.Addr()); err != nil {
+			t.Fatal(err)
+		}
+		serveEcho(t, d.Host)
+		(&server{Host: d.Host}).start(t)
+		put(t, d, "/v1/vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,
+			"virtual_addresses":[%q]}`, priority, vip))
+		put(t, d, "/v1/ipvs-settings", settings)
+		for name, port := range map[string]int{"web": 80, "echo": 7} {
+			put(t, d, "/v1/virtual-servers/"+name, fmt.Sprintf(follower, port))
+			for _, address := range []string{"192.0.2.11", "192.0.2.12"} {
+				put(t, d, fmt.Sprintf("/v1/virtual-servers/%s/real-servers/%s:%d", name, address, port), `{"weight":1}`)
+			}
+		}
+	}
+}
+
+// wantFollowed waits until one director has the address and both services with their servers, and the other neither.
+func wantFollowed(t *testing.T, active, backup *lab.Director) {
+	t.Helper()
+	const want = "-A -t 192.0.2.100:7 -s rr\n-A -t 192.0.2.100:80 -s rr\n" +
+		"-a -t 192.0.2.100:7 -r 192.0.2.11:7 -g -w 1\n-a -t 192.0.2.100:7 -r 192.0.2.12:7 -g -w 1\n" +
+		"-a -t 192.0.2.100:80 -r 192.0.2.11:80 -g -w 1\n-a -t 192.0.2.100:80 -r 192.0.2.12:80 -g -w 1\n"
+	lab.Eventually(t, active.Host.Name()+" alone has the address and the services", func() bool {
+		return holds(t, active) && !holds(t, backup) && table(t, active) == want && table(t, backup) == ""
+	})
+}

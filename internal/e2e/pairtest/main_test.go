@@ -1,0 +1,173 @@
+// Package pairtest tests the built agent on real directors: it kills processes, cuts links, and reads tables with
+// ipvsadm. Tests of a single part of the agent are beside that part.
+package pairtest
+
+import (
+	"fmt"
+	"net/http"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+)
+
+func TestMain(m *testing.M) {
+	if err := lab.BuildPrograms("../../..", "pairtest"); err != nil {
+		fmt.Println(err)
+		os.Exit(1)
+	}
+	lab.Main(m, lab.NeedIPVS, lab.NeedIPVSAdm, lab.NeedKeepalived)
+}
+
+var vip = netip.MustParsePrefix("192.0.2.100/24")
+
+// pair is a client, two directors and two real servers on a switch.
+type pair struct {
+	client *lab.Host
+	d1, d2 *lab.Director
+	rs     [2]*server
+	// scripts is the folder that both directors run scripts from.
+	scripts string
+	agent   lab.Agent
+}
+
+// server is a real server whose web server can be stopped and started again.
+type server struct {
+	*lab.Host
+	stop func()
+}
+
+func newPair(t *testing.T) *pair {
+	t.Helper()
+	dir := t.TempDir()
+	network := lab.Start(t)
+	p := &pair{client: network.Host(t, "c", "192.0.2.1/24")}
+	ca, err := lab.NewCA(lab.Folder(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.scripts = filepath.Join(dir, "scripts")
+	if err := os.Mkdir(p.scripts, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	agent := lab.Agent{
+		Binary: lab.Program("lvs-agent"), Dir: dir, CA: ca, Token: "secret",
+		Options: fmt.Sprintf("resync_interval = \"1s\"\nscripts {\n  directory = %q\n  user = \"root\"\n  "+
+			"allow_inline = true\n  cpu_time = \"1s\"\n}", p.scripts),
+	}
+	p.agent = agent
+	p.d1 = p.director(t, agent, network.Host(t, "d1", "192.0.2.11/24"), "192.0.2.11")
+	p.d2 = p.director(t, agent, network.Host(t, "d2", "192.0.2.12/24"), "192.0.2.12")
+	for i, name := range []string{"rs1", "rs2"} {
+		p.rs[i] = &server{Host: network.Host(t, name, fmt.Sprintf("192.0.2.2%d/24", i+1))}
+		if err := p.rs[i].RealServerDR(vip.Addr()); err != nil {
+			t.Fatal(err)
+		}
+		p.rs[i].start(t)
+	}
+	return p
+}
+
+func (p *pair) director(t *testing.T, agent lab.Agent, h *lab.Host, address string) *lab.Director {
+	t.Helper()
+	d := agent.Director(t, h, address)
+	d.MustStart(t)
+	return d
+}
+
+func (s *server) start(t *testing.T) {
+	t.Helper()
+	s.stop = s.ServeWeb(t, 80)
+}
+
+// put sends a spec that must be accepted.
+func put(t *testing.T, d *lab.Director, path, body string) {
+	t.Helper()
+	if status, answer := call(t, d, http.MethodPut, path, body); status != http.StatusCreated &&
+		status != http.StatusOK {
+		t.Fatalf("%s: PUT %s answered %d: %s", d.Host.Name(), path, status, answer)
+	}
+}
+
+func call(t *testing.T, d *lab.Director, method, path, body string) (status int, answer string) {
+	t.Helper()
+	status, answer, err := d.Call(t.Context(), method, path, body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return status, answer
+}
+
+// configure configures the service and the virtual router on both directors. d1 has the higher priority.
+func (p *pair) configure(t *testing.T, instanceOptions string) {
+	t.Helper()
+	for priority, d := range map[int]*lab.Director{150: p.d1, 100: p.d2} {
+		put(t, d, "/v1/virtual-servers/web",
+			`{"address":"192.0.2.100","port":80,"scheduler":"wrr","forwarding_method":"dr",
+			"health_check":{"interval":"500ms","timeout":"400ms","fall":3,"tcp":{}}}`)
+		put(t, d, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{"weight":1}`)
+		put(t, d, "/v1/virtual-servers/web/real-servers/192.0.2.22:80", `{"weight":3}`)
+		put(t, d, "/v1/vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,
+			"advertisement_interval":"200ms","virtual_addresses":[%q]%s}`, priority, vip, instanceOptions))
+	}
+	p.wantActive(t, p.d1, p.d2)
+	for _, d := range []*lab.Director{p.d1, p.d2} {
+		wantTable(t, d, 1, 3)
+	}
+}
+
+// wantActive waits until the active director alone has the VIP.
+func (p *pair) wantActive(t *testing.T, active, backup *lab.Director) {
+	t.Helper()
+	lab.Eventually(t, active.Host.Name()+" alone holds the VIP", func() bool {
+		return holds(t, active) && !holds(t, backup)
+	})
+}
+
+func holds(t *testing.T, d *lab.Director) bool {
+	t.Helper()
+	addresses, err := d.Host.Addresses()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.Contains(addresses, vip)
+}
+
+// wantTable waits until ipvsadm prints the service with its servers at these weights.
+func wantTable(t *testing.T, d *lab.Director, weight1, weight2 int) {
+	t.Helper()
+	want := fmt.Sprintf("-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w %d\n-a -t "+
+		"192.0.2.100:80 -r 192.0.2.22:80 -g -w %d\n", weight1, weight2)
+	var got string
+	defer func() {
+		if got != want {
+			t.Logf("%s has\n%s", d.Host.Name(), got)
+		}
+	}()
+	lab.Eventually(t, fmt.Sprintf("%s has weights %d and %d", d.Host.Name(), weight1, weight2), func() bool {
+		got = table(t, d)
+		return got == want
+	})
+}
+
+// table returns a director's table, as commands that would make it.
+func table(t *testing.T, d *lab.Director) string {
+	t.Helper()
+	text, err := d.Table(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+func metric(t *testing.T, d *lab.Director, name string) string {
+	t.Helper()
+	value, err := d.Metric(t.Context(), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return value
+}

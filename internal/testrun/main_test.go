@@ -1,0 +1,109 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+)
+
+const (
+	samplePackage = "github.com/lvs-director/terraform-provider-lvs/internal/testrun/testdata/sample"
+	shortTests    = "TestFault TestLongCases/ab"
+	longTests     = "TestLong TestLongCases/a TestLongCases/#00 TestLongCases/[x_(y|z/1"
+)
+
+// sample runs testdata/sample with the real gotestsum and go.
+type sample struct {
+	t              *testing.T
+	dir, gotestsum string
+}
+
+func newSample(t *testing.T, fault string) sample {
+	gotestsum, err := exec.LookPath("../../bin/tools/gotestsum")
+	if err != nil {
+		testmark.Unavailable(t, "`make gotestsum`")
+	}
+	s := sample{t, t.TempDir(), gotestsum}
+	t.Setenv("SAMPLE_DIR", s.dir)
+	t.Setenv("SAMPLE_FAULT", fault)
+	return s
+}
+
+func (s sample) command(wantSuccess bool, wantOutput string, args ...string) {
+	s.t.Helper()
+	var output strings.Builder
+	err := run(append([]string{args[0], "-dir", s.dir}, args[1:]...), &output)
+	if err != nil {
+		output.WriteString(err.Error())
+	}
+	if (err == nil) != wantSuccess || !strings.Contains(output.String(), wantOutput) {
+		s.t.Errorf("%q: error %v, want success=%t and %q in:\n%s", args, err, wantSuccess, wantOutput, &output)
+	}
+}
+
+func (s sample) run(wantSuccess bool, wantOutput string, args ...string) {
+	s.t.Helper()
+	args = append([]string{"run", "-gotestsum", s.gotestsum, "-packages", samplePackage}, args...)
+	s.command(wantSuccess, wantOutput, append(args, "-vet=off", "-count=1")...)
+}
+
+func (s sample) wantTrace(want string) {
+	s.t.Helper()
+	trace, err := os.ReadFile(filepath.Join(s.dir, "trace"))
+	if got := strings.Join(strings.Fields(string(trace)), " "); err != nil || got != want {
+		s.t.Errorf("ran %q (%v), want %q", got, err, want)
+	}
+}
+
+func TestLongSuiteRunsExactlyWhatTheShortOneOmitted(t *testing.T) {
+	s := newSample(t, "")
+	s.run(false, "run `make test` first", "-name=long", "-omitted-by=short", "--")
+	s.run(true, "", "-name=short", "--", "-short")
+	s.command(true, "3 passed, 0 flaky, 0 failed, 0 unavailable, 4 left to `make test-long`", "summary", "short")
+	s.command(false, "TestLong never ran", "summary", "-complete", "short")
+	s.command(false, "long did not run", "summary", "short", "long")
+	s.run(true, "", "-name=long", "-omitted-by=short", "--")
+	s.command(true, "7 tests and subtests: 7 passed", "summary", "-complete", "short", "long")
+	s.wantTrace(shortTests + " " + longTests)
+}
+
+func TestOnlyOrdinaryLabFailuresAreRerun(t *testing.T) {
+	for name, test := range map[string]struct {
+		fault, rerun  string
+		success       bool
+		output, trace string
+	}{
+		"flaky":         {"once", samplePackage, true, "FLAKY in lab: " + samplePackage + " TestFault", shortTests + " TestFault:alone"},
+		"broken":        {"always", samplePackage, false, "FAILED in lab", shortTests + " TestFault:alone"},
+		"not a lab":     {"once", "", false, "FAILED in lab", shortTests},
+		"crash":         {"panic", samplePackage, false, "crash", "TestFault"},
+		"data race":     {"race", samplePackage, false, "TestFault: data race", shortTests},
+		"unmarked skip": {"skip", samplePackage, false, "TestFault: skipped without testmark", shortTests},
+		"unavailable":   {"unavailable", samplePackage, true, "TestFault: requires Terraform 9", shortTests},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSample(t, test.fault)
+			s.run(test.success, test.output, "-name=lab", "-rerun="+test.rerun, "--", "-short")
+			s.command(test.success, test.output, "summary", "lab")
+			s.wantTrace(test.trace)
+		})
+	}
+}
+
+func TestRerunInALongSuiteKeepsItsSelection(t *testing.T) {
+	s := newSample(t, "long")
+	s.run(true, "", "-name=short", "--", "-short")
+	s.run(true, "FLAKY in long", "-name=long", "-omitted-by=short", "-rerun="+samplePackage, "--")
+	s.wantTrace(shortTests + " " + longTests + " TestLongCases/a:alone TestLongCases/#00:alone TestLongCases/[x_(y|z/1:alone")
+}
+
+func TestSuiteThatCannotStartFailsAndLeavesNoOldReport(t *testing.T) {
+	s := newSample(t, "")
+	s.run(true, "", "-name=unit", "--")
+	s.run(false, "", "-name=unit", "--", "-timeout=never")
+	s.command(false, "", "summary", "unit")
+}
