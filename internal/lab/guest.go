@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
 // Guest is a user-mode Linux machine that boots, runs one command as root, and halts. Its root file
@@ -58,7 +60,7 @@ func (g Guest) Run(ctx context.Context, output io.Writer, argv ...string) (exitS
 	if err := g.prepare(work, argv); err != nil {
 		return 0, fmt.Errorf("prepare the guest's folder: %w", err)
 	}
-	library, err := ptraceLibrary(ctx, work)
+	library, err := uml.PtraceLibrary(ctx, work)
 	if err != nil {
 		return 0, err
 	}
@@ -76,9 +78,6 @@ func (g Guest) Run(ctx context.Context, output io.Writer, argv ...string) (exitS
 	return strconv.Atoi(strings.TrimSpace(string(status)))
 }
 
-//go:embed guest/kernel.sh
-var bareKernel []byte
-
 //go:embed guest/init.sh
 var guestInit []byte
 
@@ -93,7 +92,7 @@ func (g Guest) prepare(work string, argv []string) error {
 		content []byte
 		mode    os.FileMode
 	}{
-		{"init", slices.Concat(bareKernel, guestInit), 0o755},
+		{"init", slices.Concat(uml.InitPrologue, guestInit), 0o755},
 		{"command", command, 0o644},
 		{"output", nil, 0o644},
 	} {
@@ -118,28 +117,23 @@ func (g Guest) script(work string, argv []string) ([]byte, error) {
 		env = os.Environ()
 	}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "cd %s || exit 126\nexec env -i", quote(dir))
+	fmt.Fprintf(&b, "cd %s || exit 126\nexec env -i", uml.Quote(dir))
 	for _, variable := range env {
 		if name, value, ok := strings.Cut(variable, "="); ok && name == "PATH" {
 			variable = "PATH=" + value + ":/usr/sbin:/sbin"
 		}
-		fmt.Fprintf(&b, " %s", quote(variable))
+		fmt.Fprintf(&b, " %s", uml.Quote(variable))
 	}
 	// later ones win
 	fmt.Fprintf(&b, " TMPDIR=/run/tmp %s=1 %s=%s", guestVariable, outsideVariable,
-		quote(filepath.Join(work, "outside")))
+		uml.Quote(filepath.Join(work, "outside")))
 	// where init.sh had to tell modprobe of its folder
 	b.WriteString(` ${MODPROBE_OPTIONS:+"MODPROBE_OPTIONS=$MODPROBE_OPTIONS"}`)
 	for _, arg := range argv {
-		fmt.Fprintf(&b, " %s", quote(arg))
+		fmt.Fprintf(&b, " %s", uml.Quote(arg))
 	}
 	b.WriteByte('\n')
 	return b.Bytes(), nil
-}
-
-// quote returns s as one word of a shell command.
-func quote(s string) string {
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
 // boot runs the guest until it halts and returns the end of what its kernel said.
@@ -155,7 +149,7 @@ func (g Guest) boot(ctx context.Context, work, library string, output io.Writer)
 		return "", err
 	}
 	defer func() { _ = line.Close() }()
-	uml, err := startUserModeLinux(ctx, onOwnThread, library, []*os.File{end}, "ssl0=fd:3,fd:3",
+	kernel, err := uml.Start(ctx, onOwnThread, library, []*os.File{end}, "ssl0=fd:3,fd:3",
 		"mem="+memory, "root=/dev/root", "rootfstype=hostfs", "rootflags=/",
 		"init="+filepath.Join(work, "init"), "uml_dir="+filepath.Join(work, "uml"))
 	if err != nil {
@@ -163,11 +157,11 @@ func (g Guest) boot(ctx context.Context, work, library string, output io.Writer)
 	}
 	_ = end.Close()
 	go serveOutside(ctx, line)
-	err = copyGrowing(filepath.Join(work, "output"), output, uml.ended)
+	err = uml.CopyGrowing(filepath.Join(work, "output"), output, kernel.Exited)
 	if err != nil {
 		cancel() // nobody reads the output
 	}
-	<-uml.ended
+	<-kernel.Exited
 	// Whether the command ended is in its status file.
-	return uml.console.String(), err
+	return kernel.Console.String(), err
 }

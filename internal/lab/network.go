@@ -103,14 +103,15 @@ func (n *Network) AddHost(name string, addresses ...netip.Prefix) (*Host, error)
 // Host is AddHost for tests: addresses are text, as in 192.0.2.11/24, and what fails ends the test.
 func (n *Network) Host(t TB, name string, addresses ...string) *Host {
 	t.Helper()
-	h, err := n.AddHost(name, parsePrefixes(t, addresses)...)
+	h, err := n.AddHost(name, Prefixes(t, addresses)...)
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
 	return h
 }
 
-func parsePrefixes(t TB, addresses []string) []netip.Prefix {
+// Prefixes parses addresses such as 192.0.2.11/24, or fails the test.
+func Prefixes(t TB, addresses []string) []netip.Prefix {
 	t.Helper()
 	prefixes := make([]netip.Prefix, len(addresses))
 	for i, a := range addresses {

@@ -76,6 +76,19 @@ func Folder(t TB) string {
 	return dir
 }
 
+// RunClient runs an HTTPS client, such as Terraform, in dir with connections that originate on h. In a guest, if dir is
+// below a directory from MakeFolder, the program runs outside the guest, which is much faster. A nonzero exit status is an
+// error with an ExitCode method.
+func (h *Host) RunClient(ctx context.Context, dir string, env []string, output io.Writer, argv ...string) error {
+	if runsOutside(dir) {
+		return h.runOutside(ctx, dir, env, output, argv...)
+	}
+	cmd := h.Command(ctx, argv...)
+	cmd.Dir, cmd.Env = dir, env
+	cmd.Stdout, cmd.Stderr = output, output
+	return cmd.Run()
+}
+
 // runsOutside reports whether a program that works in a folder can run outside.
 func runsOutside(dir string) bool {
 	shared := os.Getenv(outsideVariable)

@@ -4,12 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/proctree"
 )
 
 // GoFirst has this process, and all that it has started and will start, go before the machine's other work, such as
@@ -40,7 +39,7 @@ func GoFirst() error {
 
 // threadsOf returns the threads of a process and of all that come from it.
 func threadsOf(pid int) (threads []int, err error) {
-	processes, err := descendants(pid)
+	processes, err := proctree.Descendants(pid)
 	for _, p := range processes {
 		tasks, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", p)) // it may have ended
 		for _, t := range tasks {
@@ -50,33 +49,4 @@ func threadsOf(pid int) (threads []int, err error) {
 		}
 	}
 	return threads, err
-}
-
-// descendants returns a process and all that come from it.
-func descendants(pid int) (family []int, err error) {
-	entries, err := os.ReadDir("/proc")
-	if err != nil {
-		return nil, err
-	}
-	children := map[int][]int{}
-	for _, entry := range entries {
-		child, err := strconv.Atoi(entry.Name())
-		if err != nil {
-			continue
-		}
-		stat, err := os.ReadFile(filepath.Join("/proc", entry.Name(), "stat"))
-		if err != nil {
-			continue // it has ended
-		}
-		// The name, in parentheses, may have any character.
-		rest := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-		if parent, err := strconv.Atoi(rest[1]); err == nil {
-			children[parent] = append(children[parent], child)
-		}
-	}
-	family = []int{pid}
-	for i := 0; i < len(family); i++ {
-		family = slices.Concat(family, children[family[i]])
-	}
-	return family, nil
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 )
 
 //go:embed terraform
@@ -20,7 +21,7 @@ var terraformFiles embed.FS
 
 // configuration is a Terraform configuration whose objects get other names and places.
 type configuration struct {
-	terraform *lab.Terraform
+	terraform *director.Terraform
 	clock     *clock
 	variables string // the file of them
 
@@ -37,7 +38,7 @@ type wanted struct {
 	Listed []int          `json:"listed"` // ports of servers that Terraform counts
 }
 
-func newConfiguration(on *lab.Host, k *clock, p Programs, dir string, agent lab.Agent) (*configuration, error) {
+func newConfiguration(on *lab.Host, k *clock, p Programs, dir string, agent director.Agent) (*configuration, error) {
 	files, err := fs.Sub(terraformFiles, "terraform")
 	if err != nil {
 		return nil, err
@@ -51,7 +52,7 @@ func newConfiguration(on *lab.Host, k *clock, p Programs, dir string, agent lab.
 		variables: filepath.Join(dir, "wanted.tfvars.json"),
 		wanted:    wanted{Keyed: map[string]int{"a": 2001, "b": 2002, "c": 2003}, Listed: []int{3001, 3002, 3003}},
 	}
-	c.terraform, err = on.DevelopTerraform(p.Terraform, p.Provider, source, filepath.Join(dir, "terraform-work"),
+	c.terraform, err = director.DevelopTerraform(on, p.Terraform, p.Provider, source, filepath.Join(dir, "terraform-work"),
 		map[string]string{"token": agent.Token, "ca_cert_file": agent.CA.File()})
 	return c, err
 }

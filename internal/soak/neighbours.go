@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // server is a real server, whose web server can be stopped and started.
@@ -16,7 +17,7 @@ type server struct {
 }
 
 func (s *server) start(ctx context.Context) error {
-	web, err := s.host.ListenWeb(ctx, netip.MustParseAddrPort("[::]:80"))
+	web, err := traffic.ListenWeb(ctx, s.host, netip.MustParseAddrPort("[::]:80"))
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ const (
 )
 
 // resourcesAtRest returns the least of several observations, to leave out what is under way.
-func resourcesAtRest(ctx context.Context, d *director) (least resources) {
+func resourcesAtRest(ctx context.Context, d *node) (least resources) {
 	for i := range 5 {
 		f := resourcesOf(ctx, d)
 		if i == 0 || f.files < least.files {
@@ -64,7 +64,7 @@ func resourcesAtRest(ctx context.Context, d *director) (least resources) {
 	return least
 }
 
-func resourcesOf(ctx context.Context, d *director) resources {
+func resourcesOf(ctx context.Context, d *node) resources {
 	pid := d.PID()
 	files, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
 	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))

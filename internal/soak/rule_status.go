@@ -56,7 +56,7 @@ func statusProblem(name string, snapshot spec.Snapshot) string {
 }
 
 // snapshot reads what the director has.
-func (d *director) snapshot(ctx context.Context) (snapshot spec.Snapshot, err error) {
+func (d *node) snapshot(ctx context.Context) (snapshot spec.Snapshot, err error) {
 	status, answer, err := d.Call(ctx, http.MethodGet, "/v1/snapshot", "")
 	if err != nil {
 		return snapshot, err

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // Hosts of the site.
@@ -89,10 +91,10 @@ func (r virtualRouter) realServers() []string {
 type site struct {
 	network    *lab.Network
 	hosts      map[string]*lab.Host
-	directors  map[string]*director
+	directors  map[string]*node
 	keepalived *keepalived
 	servers    map[string]*server
-	probes     map[string]*lab.Probe
+	probes     map[string]*traffic.Probe
 	terraform  *configuration
 
 	clock    *clock
@@ -107,9 +109,9 @@ type site struct {
 	disks []string // to be unmounted
 }
 
-// director is an agent whose state has a small disk of its own.
-type director struct {
-	*lab.Director
+// node is an agent whose state has a small disk of its own.
+type node struct {
+	*director.Director
 	disk string
 	*writer
 }
@@ -122,8 +124,8 @@ type Programs struct {
 // build makes the site in the folder and returns when it serves.
 func build(ctx context.Context, p Programs, dir string, progress func(string, ...any)) (_ *site, err error) {
 	s := &site{
-		hosts: map[string]*lab.Host{}, directors: map[string]*director{}, servers: map[string]*server{},
-		probes: map[string]*lab.Probe{},
+		hosts: map[string]*lab.Host{}, directors: map[string]*node{}, servers: map[string]*server{},
+		probes: map[string]*traffic.Probe{},
 		clock:  &clock{}, progress: progress, largest: map[string]resources{},
 	}
 	s.history = newFaultHistory(s.clock, d1, d2, third, rs1, rs2, client)
@@ -168,7 +170,7 @@ func build(ctx context.Context, p Programs, dir string, progress func(string, ..
 		return nil, err
 	}
 	for _, r := range virtualRouters() {
-		probe := s.hosts[client].NewProbe(netip.AddrPortFrom(r.address.Addr(), 80), probeInterval)
+		probe := traffic.NewProbe(s.hosts[client], netip.AddrPortFrom(r.address.Addr(), 80), probeInterval)
 		s.probes[r.name] = probe
 		s.tasks.Go(func() {
 			if err := probe.Run(running); err != nil {
@@ -191,7 +193,7 @@ func (s *site) installDirectors(ctx context.Context, p Programs, dir string) err
 	if err != nil {
 		return err
 	}
-	installed := lab.Agent{Binary: p.Agent, Dir: dir, CA: ca, Token: "secret", Options: "resync_interval = " +
+	installed := director.Agent{Binary: p.Agent, Dir: dir, CA: ca, Token: "secret", Options: "resync_interval = " +
 		"\"1s\"\nstartup_hold = \"2s\"\n"}
 	for name, address := range map[string]string{d1: "192.0.2.11", d2: "192.0.2.12"} {
 		disk := filepath.Join(dir, name, "state")
@@ -206,7 +208,7 @@ func (s *site) installDirectors(ctx context.Context, p Programs, dir string) err
 		if err != nil {
 			return err
 		}
-		s.directors[name] = &director{Director: d, disk: disk}
+		s.directors[name] = &node{Director: d, disk: disk}
 		if err := s.startAgent(ctx, name); err != nil {
 			return err
 		}
@@ -233,7 +235,7 @@ func (s *site) startAgent(ctx context.Context, name string) error {
 }
 
 // configure gives a director the virtual routers and their services.
-func configure(ctx context.Context, name string, d *lab.Director) error {
+func configure(ctx context.Context, name string, d *director.Director) error {
 	put := func(path, body string) error {
 		status, answer, err := d.Call(ctx, http.MethodPut, path, body)
 		if err == nil && status >= 300 {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 )
 
 // writtenService is the virtual server whose real servers are written all the time.
@@ -17,7 +17,7 @@ const writtenService = "written"
 
 // writer changes the real servers of one service of a director, and remembers what was acknowledged.
 type writer struct {
-	director *lab.Director
+	director *director.Director
 
 	mu sync.Mutex // held while a request is under way
 	// weights are what each server may have: one weight, or several when a request was not answered. noServer
@@ -32,7 +32,9 @@ const (
 	writePause     = time.Second
 )
 
-func newWriter(d *lab.Director) *writer { return &writer{director: d, weights: map[string][]int{}} }
+func newWriter(d *director.Director) *writer {
+	return &writer{director: d, weights: map[string][]int{}}
+}
 
 // run writes until the context ends.
 func (w *writer) run(ctx context.Context, random *rand.Rand) {

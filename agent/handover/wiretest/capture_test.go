@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // advert is an advert that the switch has sent to all ports.
@@ -29,7 +30,7 @@ func startCapture(t *testing.T, n *lab.Network) *capture {
 	t.Helper()
 	watcher := n.Host(t, "watcher", "192.0.2.250/24")
 	c := &capture{}
-	stop, err := watcher.Capture(unix.ETH_P_IP, c.take)
+	stop, err := traffic.Capture(watcher, unix.ETH_P_IP, c.take)
 	if err != nil {
 		t.Fatal(err)
 	}

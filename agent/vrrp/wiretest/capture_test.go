@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // capture records what the switch sends to all ports: broadcast and multicast.
@@ -31,7 +32,7 @@ func startCapture(t *testing.T, n *lab.Network) *capture {
 func startCaptureOn(t *testing.T, watcher *lab.Host) *capture {
 	t.Helper()
 	c := &capture{}
-	stop, err := watcher.Capture(unix.ETH_P_ALL, func(_ time.Time, seen []byte) {
+	stop, err := traffic.Capture(watcher, unix.ETH_P_ALL, func(_ time.Time, seen []byte) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.frames = append(c.frames, append(frame(nil), seen...))

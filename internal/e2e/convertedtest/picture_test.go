@@ -22,7 +22,7 @@ import (
 
 // picture returns what a director has in its kernel, the adverts that it has sent since the last picture, and what
 // programs were told last, as text. Where services follow the role, the table of a backup does not count.
-func (d *director) picture(t *testing.T, follows bool) string {
+func (d *node) picture(t *testing.T, follows bool) string {
 	t.Helper()
 	var lines []string
 	err := d.host.Do(func() error {

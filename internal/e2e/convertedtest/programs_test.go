@@ -54,7 +54,7 @@ func toldFile(t *testing.T, h *lab.Host, scripts string) (file string) {
 
 // lastCalls returns what programs were told last, each of each instance. Who begins as a backup may do so before or after
 // its first scripts have changed the priority.
-func (d *director) lastCalls(t *testing.T) []string {
+func (d *node) lastCalls(t *testing.T) []string {
 	t.Helper()
 	text, err := os.ReadFile(d.told)
 	if err != nil && !os.IsNotExist(err) {

@@ -16,6 +16,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // serve has a real server answer, on the host that has its address.
@@ -56,7 +57,7 @@ func (s *sample) kinds() map[uint16]server {
 }
 
 func serveWeb(t *testing.T, h *lab.Host, at netip.AddrPort) (func(), error) {
-	web, err := h.ListenWeb(t.Context(), at)
+	web, err := traffic.ListenWeb(t.Context(), h, at)
 	if err != nil {
 		return nil, err
 	}

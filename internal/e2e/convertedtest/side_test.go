@@ -14,19 +14,20 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 )
 
 // side is the network of a sample: its directors, and a host that has the addresses of all real servers.
 type side struct {
 	name      string
 	sample    *sample
-	directors []*director
+	directors []*node
 	servers   *lab.Host
 	dies      map[netip.AddrPort]func() // ends a real server
 }
 
-// director is a host that keepalived or an agent runs on.
-type director struct {
+// node is a host that keepalived or an agent runs on.
+type node struct {
 	name    string
 	host    *lab.Host
 	adverts *adverts
@@ -102,7 +103,7 @@ func newSide(t *testing.T, name string, s *sample, scripts string) *side {
 		if err := h.SetSysctl("net.ipv4.ip_forward", "1"); err != nil {
 			t.Fatal(err)
 		}
-		w.directors = append(w.directors, &director{name: name, host: h, adverts: captureAdverts(t, h), told: toldFile(t, h, scripts)})
+		w.directors = append(w.directors, &node{name: name, host: h, adverts: captureAdverts(t, h), told: toldFile(t, h, scripts)})
 	}
 	for _, at := range s.checked() {
 		w.serve(t, at)
@@ -146,7 +147,7 @@ func (k *keepalivedProgram) kill(t *testing.T) {
 }
 
 // agentProgram is an agent on a director.
-type agentProgram struct{ *lab.Director }
+type agentProgram struct{ *director.Director }
 
 func (a agentProgram) start(t *testing.T) { t.Helper(); a.MustStart(t) }
 
@@ -184,7 +185,7 @@ func newConvertedSide(t *testing.T, s *sample, scripts string) *side {
 	if err != nil {
 		t.Fatal(err)
 	}
-	agent := lab.Agent{Binary: lab.Program("lvs-agent"), Dir: t.TempDir(), CA: ca, Token: "secret",
+	agent := director.Agent{Binary: lab.Program("lvs-agent"), Dir: t.TempDir(), CA: ca, Token: "secret",
 		Options: programPath.ReplaceAllString(s.result.Programs, scripts+"/$1")}
 	var endpoints []string
 	for i, d := range w.directors {
@@ -239,7 +240,7 @@ func (w *side) apply(t *testing.T, dir, scripts string, variables map[string]str
 	if err != nil {
 		t.Fatal(err)
 	}
-	tf, err := w.servers.DevelopTerraform(terraform, lab.Program("terraform-provider-lvs"), folder, dir, variables)
+	tf, err := director.DevelopTerraform(w.servers, terraform, lab.Program("terraform-provider-lvs"), folder, dir, variables)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -249,20 +250,20 @@ func (w *side) apply(t *testing.T, dir, scripts string, variables map[string]str
 	}
 }
 
-func (d *director) start(t *testing.T) {
+func (d *node) start(t *testing.T) {
 	t.Helper()
 	d.program.start(t)
 	d.running = true
 }
 
-func (d *director) stop(t *testing.T) {
+func (d *node) stop(t *testing.T) {
 	t.Helper()
 	d.running = false
 	d.program.stop(t)
 }
 
 // die ends the director as a power cut would.
-func (d *director) die(t *testing.T) {
+func (d *node) die(t *testing.T) {
 	t.Helper()
 	d.running = false
 	d.program.kill(t)

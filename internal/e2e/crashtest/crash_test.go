@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/failpoint"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -105,7 +105,7 @@ func arm(t *testing.T, trigger string, point failpoint.Point) {
 }
 
 // change makes one change and reports whether it was answered.
-func (w *writer) change(t *testing.T, d *lab.Director, number int, random *rand.Rand) bool {
+func (w *writer) change(t *testing.T, d *director.Director, number int, random *rand.Rand) bool {
 	server := fmt.Sprintf("192.0.2.%d:80", 20+number*serversEach+random.IntN(serversEach))
 	path := "/v1/virtual-servers/web/real-servers/" + server
 	weight, method, body := 1+random.IntN(1000), http.MethodPut, ""
@@ -158,7 +158,7 @@ func (w *writer) compare(t *testing.T, number int, disk weights) (stored bool) {
 	return stored
 }
 
-func onDisk(t *testing.T, d *lab.Director) weights {
+func onDisk(t *testing.T, d *director.Director) weights {
 	t.Helper()
 	status, answer, err := d.Call(t.Context(), http.MethodGet, "/v1/snapshot", "")
 	if err != nil || status != http.StatusOK {
@@ -176,7 +176,7 @@ func onDisk(t *testing.T, d *lab.Director) weights {
 }
 
 // inKernel reads the table with ipvsadm.
-func inKernel(t *testing.T, d *lab.Director) weights {
+func inKernel(t *testing.T, d *director.Director) weights {
 	t.Helper()
 	text, err := d.Host.Output(t.Context(), "ipvsadm", "-Sn")
 	if err != nil {

@@ -13,11 +13,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // smallDisk installs a director whose state is on a file system of 1 MiB, and returns the folder of that.
-func smallDisk(t *testing.T) (*lab.Director, string) {
+func smallDisk(t *testing.T) (*director.Director, string) {
 	t.Helper()
 	dir := t.TempDir()
 	disk := filepath.Join(dir, "d1", "state")
@@ -35,7 +36,7 @@ func smallDisk(t *testing.T) (*lab.Director, string) {
 	return install(t, dir), disk
 }
 
-func call(t *testing.T, d *lab.Director, method, path, body string) (int, string) {
+func call(t *testing.T, d *director.Director, method, path, body string) (int, string) {
 	t.Helper()
 	status, answer, err := d.Call(t.Context(), method, path, body)
 	if err != nil {
@@ -44,7 +45,7 @@ func call(t *testing.T, d *lab.Director, method, path, body string) (int, string
 	return status, answer
 }
 
-func putService(t *testing.T, d *lab.Director) {
+func putService(t *testing.T, d *director.Director) {
 	t.Helper()
 	if status, answer := call(t, d, http.MethodPut, "/v1/virtual-servers/web",
 		`{"address":"192.0.2.100","port":80,"scheduler":"wrr","forwarding_method":"nat"}`); status != http.StatusCreated {
@@ -149,7 +150,7 @@ const virtualAddresses = "192.0.2.100 192.0.2.101"
 
 // putRouters puts two virtual routers and waits until they are active: one whose address is on the interface itself,
 // and one with a virtual MAC.
-func putRouters(t *testing.T, d *lab.Director) {
+func putRouters(t *testing.T, d *director.Director) {
 	t.Helper()
 	for name, body := range map[string]string{
 		"web": `{"virtual_router_id":51,"interface":"eth0","advertisement_interval":"100ms",` +
@@ -166,7 +167,7 @@ func putRouters(t *testing.T, d *lab.Director) {
 }
 
 // addresses returns which of the virtual addresses are on an interface that is up.
-func addresses(t *testing.T, d *lab.Director) string {
+func addresses(t *testing.T, d *director.Director) string {
 	t.Helper()
 	text, err := d.Host.Output(t.Context(), "ip", "-o", "-4", "addr", "show", "up")
 	if err != nil {
@@ -181,7 +182,7 @@ func addresses(t *testing.T, d *lab.Director) string {
 	return strings.Join(found, " ")
 }
 
-func wantAddresses(t *testing.T, d *lab.Director, when string) {
+func wantAddresses(t *testing.T, d *director.Director, when string) {
 	t.Helper()
 	if got := addresses(t, d); got != virtualAddresses {
 		t.Errorf("%s the director has %q of %q", when, got, virtualAddresses)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 )
 
 func TestMain(m *testing.M) {
@@ -19,19 +20,19 @@ func TestMain(m *testing.M) {
 }
 
 // install makes a director whose files are in dir.
-func install(t *testing.T, dir string) *lab.Director {
+func install(t *testing.T, dir string) *director.Director {
 	t.Helper()
 	return installWith(t, dir, "")
 }
 
 // installWith does the same with options in agent.hcl.
-func installWith(t *testing.T, dir, options string) *lab.Director {
+func installWith(t *testing.T, dir, options string) *director.Director {
 	t.Helper()
 	ca, err := lab.NewCA(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	host := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
-	return lab.Agent{Binary: lab.Program("lvs-agent"), Dir: dir, CA: ca, Token: "secret",
+	return director.Agent{Binary: lab.Program("lvs-agent"), Dir: dir, CA: ca, Token: "secret",
 		Options: options}.Director(t, host, "192.0.2.11")
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
@@ -93,7 +94,7 @@ func TestKilledAgentLeavesNoProgramAndTheNextDeliversItsHooks(t *testing.T) {
 	}
 }
 
-func status(t *testing.T, d *lab.Director) spec.Status {
+func status(t *testing.T, d *director.Director) spec.Status {
 	t.Helper()
 	_, answer := call(t, d, http.MethodGet, "/v1/status", "")
 	var s spec.Status
@@ -104,12 +105,12 @@ func status(t *testing.T, d *lab.Director) spec.Status {
 }
 
 // pendingNotifications returns how many notifications the hook has not had yet.
-func pendingNotifications(t *testing.T, d *lab.Director) int {
+func pendingNotifications(t *testing.T, d *director.Director) int {
 	t.Helper()
 	return status(t, d).Hooks[spec.HookID{Kind: spec.KindVRRPInstance, Object: "web", Name: "log"}.String()].Waiting
 }
 
-func state(t *testing.T, d *lab.Director) spec.InstanceState {
+func state(t *testing.T, d *director.Director) spec.InstanceState {
 	t.Helper()
 	return status(t, d).VRRPInstances["web"].State
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
@@ -21,22 +22,22 @@ type cause struct {
 	// make makes it, and returns what undoes it.
 	make func(*testing.T, *pair) (undo func())
 	// on is the director that doctor runs on.
-	on func(*pair) *lab.Director
+	on func(*pair) *director.Director
 	// where has what doctor names, in order.
 	where []string
 	// compares has doctor compare the director with its partner.
 	compares bool
 }
 
-func d1(p *pair) *lab.Director { return p.d1 }
-func d2(p *pair) *lab.Director { return p.d2 }
+func d1(p *pair) *director.Director { return p.d1 }
+func d2(p *pair) *director.Director { return p.d2 }
 
 // Every cause is found where it is, and nothing else. A healthy pair has none.
 func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 	p := newPair(t)
 	t.Setenv("LVS_TOKEN", "secret")
 	t.Setenv("LVS_CA_CERT_FILE", p.dir+"/ca.pem")
-	for _, d := range []*lab.Director{p.d1, p.d2} {
+	for _, d := range []*director.Director{p.d1, p.d2} {
 		t.Run("healthy "+d.Host.Name(), func(t *testing.T) {
 			partner := p.d2
 			if d == p.d2 {
@@ -88,7 +89,7 @@ func free(name string) bool {
 }
 
 // warnings returns what lvs-agent status warns of.
-func (p *pair) warnings(t *testing.T, d *lab.Director) []string {
+func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 	t.Helper()
 	text, err := d.Host.Output(t.Context(), lab.Program("lvs-agent"), "status", "--json", "--config", p.file(d, "agent.hcl"))
 	var s spec.Status

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 )
 
 func causes() []cause {
@@ -57,7 +58,7 @@ func causes() []cause {
 	}
 }
 
-func onDirector(d func(*pair) *lab.Director, script, undo string) func(*testing.T, *pair) func() {
+func onDirector(d func(*pair) *director.Director, script, undo string) func(*testing.T, *pair) func() {
 	return func(t *testing.T, p *pair) func() {
 		t.Helper()
 		shell(t, d(p).Host, script)
@@ -160,7 +161,7 @@ func (p *pair) configured(t *testing.T, name, text string) (undo func()) {
 	put(t, p.d2, "vrrp-instances/"+name, text)
 	becomesActive(t, p.d2, name)
 	return func() {
-		for _, d := range []*lab.Director{p.d2, p.d1} {
+		for _, d := range []*director.Director{p.d2, p.d1} {
 			for _, priority := range []int{p.priority(d) + 1, p.priority(d)} {
 				put(t, d, "vrrp-instances/"+name, fmt.Sprintf(map[string]string{"web4": instance4, "web6": instance6}[name], priority))
 			}
@@ -182,7 +183,7 @@ func deafDirectors(t *testing.T, p *pair) (undo func()) {
 	return func() { undo4(); undo6() }
 }
 
-func firewall(chain string, of func(*pair) *lab.Director) func(*testing.T, *pair) func() {
+func firewall(chain string, of func(*pair) *director.Director) func(*testing.T, *pair) func() {
 	return func(t *testing.T, p *pair) (undo func()) {
 		t.Helper()
 		shell(t, of(p).Host, "iptables-legacy -I "+chain+" -p 112 -j DROP")
@@ -390,7 +391,7 @@ func missingScheduler(t *testing.T, p *pair) (undo func()) {
 func missingIPVS(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	undoModules := withoutModules(t, "ip_vs")
-	for _, d := range []*lab.Director{p.d1, p.d2} { // each sees to its own table
+	for _, d := range []*director.Director{p.d1, p.d2} { // each sees to its own table
 		if err := d.Kill(); err != nil {
 			t.Fatal(err)
 		}

@@ -15,13 +15,15 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // pair is a healthy site: two directors with a virtual router for IPv4 and one for IPv6, and two real servers that they
 // reach by direct routing and through each kind of tunnel. d1 is active.
 type pair struct {
 	client, rs1, rs2 *lab.Host
-	d1, d2           *lab.Director
+	d1, d2           *director.Director
 	dir              string
 }
 
@@ -46,8 +48,8 @@ func newPair(t *testing.T) *pair {
 	run(t, nil, "mkdir", "-p", disk)
 	run(t, nil, "mount", "-t", "tmpfs", "-o", "size=16m,mode=0700", "tmpfs", disk)
 	t.Cleanup(func() { run(t, nil, "umount", disk) })
-	agent := lab.Agent{Binary: lab.Program("lvs-agent"), Dir: p.dir, CA: ca, Token: "secret", Options: directorOptions}
-	for number, d := range map[int]**lab.Director{11: &p.d1, 12: &p.d2} {
+	agent := director.Agent{Binary: lab.Program("lvs-agent"), Dir: p.dir, CA: ca, Token: "secret", Options: directorOptions}
+	for number, d := range map[int]**director.Director{11: &p.d1, 12: &p.d2} {
 		h := host(fmt.Sprintf("d%d", number-10), number)
 		for _, setting := range []string{"all.send_redirects", "eth0.send_redirects"} {
 			if err := h.SetSysctl("net.ipv4.conf."+setting, "0"); err != nil {
@@ -56,7 +58,7 @@ func newPair(t *testing.T) *pair {
 		}
 		*d = agent.Director(t, h, fmt.Sprintf("192.0.2.%d", number))
 	}
-	for _, d := range []*lab.Director{p.d1, p.d2} {
+	for _, d := range []*director.Director{p.d1, p.d2} {
 		d.MustStart(t)
 		p.configure(t, d)
 	}
@@ -97,7 +99,7 @@ func (p *pair) serve(t *testing.T, rs *lab.Host, number int) {
 		sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.tunnel4.rp_filter=0 net.ipv4.conf.gre4.rp_filter=0`, number))
 	p.announceSegmentSize(t, rs, 1400)
 	for _, port := range []uint16{80, 81, 82} {
-		rs.ServeWeb(t, port)
+		traffic.ServeWeb(t, rs, port)
 	}
 }
 
@@ -115,7 +117,7 @@ const (
 	instance6 = `{"virtual_router_id":51,"interface":"eth0","priority":%d,"advertisement_interval":"200ms","virtual_addresses":["fe80::33/64","2001:db8::100/64","2001:db8::101/64"]}`
 )
 
-func (p *pair) configure(t *testing.T, d *lab.Director) {
+func (p *pair) configure(t *testing.T, d *director.Director) {
 	t.Helper()
 	for name, text := range map[string]string{"web4": instance4, "web6": instance6} {
 		put(t, d, "vrrp-instances/"+name, fmt.Sprintf(text, p.priority(d)))
@@ -135,7 +137,7 @@ func (p *pair) configure(t *testing.T, d *lab.Director) {
 	}
 }
 
-func (p *pair) priority(d *lab.Director) int {
+func (p *pair) priority(d *director.Director) int {
 	if d == p.d1 {
 		return 150
 	}
@@ -143,7 +145,7 @@ func (p *pair) priority(d *lab.Director) int {
 }
 
 // examine runs lvs-agent doctor on a director.
-func (p *pair) examine(t *testing.T, d *lab.Director, arguments ...string) doctor.Report {
+func (p *pair) examine(t *testing.T, d *director.Director, arguments ...string) doctor.Report {
 	t.Helper()
 	argv := append([]string{lab.Program("lvs-agent"), "doctor", "--json", "--config", p.file(d, "agent.hcl")}, arguments...)
 	text, err := d.Host.Output(t.Context(), argv...)
@@ -159,22 +161,22 @@ func (p *pair) examine(t *testing.T, d *lab.Director, arguments ...string) docto
 }
 
 // file returns a file of a director's agent.
-func (p *pair) file(d *lab.Director, name string) string {
+func (p *pair) file(d *director.Director, name string) string {
 	return filepath.Join(p.dir, d.Host.Name(), name)
 }
 
-func put(t *testing.T, d *lab.Director, path, body string) {
+func put(t *testing.T, d *director.Director, path, body string) {
 	t.Helper()
 	d.MustCall(t, http.MethodPut, "/v1/"+path, body)
 }
 
-func status(t *testing.T, d *lab.Director) string {
+func status(t *testing.T, d *director.Director) string {
 	t.Helper()
 	return d.MustCall(t, http.MethodGet, "/v1/status", "")
 }
 
 // becomesActive waits until a director is active in an instance.
-func becomesActive(t *testing.T, d *lab.Director, instance string) {
+func becomesActive(t *testing.T, d *director.Director, instance string) {
 	t.Helper()
 	lab.Eventually(t, d.Host.Name()+" is active in "+instance, func() bool {
 		return strings.Contains(d.MustCall(t, http.MethodGet, "/v1/vrrp-instances/"+instance, ""), `"state":"active"`)

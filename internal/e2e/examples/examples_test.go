@@ -14,6 +14,8 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -88,7 +90,7 @@ func webServersOnDirectors(t *testing.T, s *site) {
 		if err := d.Host.RealServerDR(netip.MustParseAddr(vip)); err != nil {
 			t.Fatal(err)
 		}
-		d.Host.ServeWeb(t, 80)
+		traffic.ServeWeb(t, d.Host, 80)
 	}
 }
 
@@ -96,12 +98,12 @@ func webServersOnDirectors(t *testing.T, s *site) {
 func checkOnlyTheActiveOneBalances(t *testing.T, s *site) {
 	const servers = "-A -t 192.0.2.100:80 -s rr\n-a -t 192.0.2.100:80 -r 192.0.2.11:80 -g -w 1\n" +
 		"-a -t 192.0.2.100:80 -r 192.0.2.12:80 -g -w 1\n"
-	balances := func(active, backup *lab.Director) {
+	balances := func(active, backup *director.Director) {
 		t.Helper()
 		lab.Eventually(t, active.Host.Name()+" alone balances", func() bool {
 			return table(t, active) == servers && table(t, backup) == ""
 		})
-		answers, err := s.client.Ask(t.Context(), netip.MustParseAddrPort(service), 100)
+		answers, err := traffic.Ask(t.Context(), s.client, netip.MustParseAddrPort(service), 100)
 		if err != nil || answers["d1"] == 0 || answers["d2"] == 0 {
 			t.Errorf("%v answered: %v", answers, err)
 		}
@@ -344,14 +346,14 @@ func databaseServers(t *testing.T, s *site) {
 		web(t, s.Network, "rs1", "192.0.2.21/24", []uint16{5432}, vip),
 		web(t, s.Network, "rs2", "192.0.2.22/24", []uint16{5432}, vip),
 	}
-	s.stopWriter = s.servers[0].ServeWeb(t, 8008)
+	s.stopWriter = traffic.ServeWeb(t, s.servers[0], 8008)
 }
 
 func checkWriterIsFollowed(t *testing.T, s *site) {
 	const writer = vip + ":5432"
 	s.wantAnswers(t, writer, "rs1")
 	s.stopWriter()
-	s.servers[1].ServeWeb(t, 8008)
+	traffic.ServeWeb(t, s.servers[1], 8008)
 	lab.Eventually(t, "d1 has the second server alone", func() bool {
 		got := table(t, s.d1)
 		return strings.Contains(got, "-r 192.0.2.22:5432 ") && !strings.Contains(got, "-r 192.0.2.21:5432 ")

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 func TestMain(m *testing.M) {
@@ -36,9 +38,9 @@ func TestMain(m *testing.M) {
 type site struct {
 	*lab.Network
 	client *lab.Host
-	d1, d2 *lab.Director
-	agent  lab.Agent
-	tf     *lab.Terraform
+	d1, d2 *director.Director
+	agent  director.Agent
+	tf     *director.Terraform
 	// servers are those that a check cuts off.
 	servers []*lab.Host
 	// stopWriter ends what says that the first server is the writer of a database.
@@ -55,7 +57,7 @@ func newSite(t *testing.T, example string, variables map[string]string) *site {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.agent = lab.Agent{Binary: lab.Program("lvs-agent"), Dir: t.TempDir(), CA: ca, Token: "secret"}
+	s.agent = director.Agent{Binary: lab.Program("lvs-agent"), Dir: t.TempDir(), CA: ca, Token: "secret"}
 	s.d1 = s.director(t, "d1", "192.0.2.11", "2001:db8::11")
 	s.d2 = s.director(t, "d2", "192.0.2.12", "2001:db8::12")
 	terraform, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
@@ -64,7 +66,7 @@ func newSite(t *testing.T, example string, variables map[string]string) *site {
 	}
 	all := map[string]string{"token": s.agent.Token, "ca_cert_file": ca.File()}
 	maps.Copy(all, variables)
-	s.tf, err = s.client.DevelopTerraform(terraform, lab.Program("terraform-provider-lvs"),
+	s.tf, err = director.DevelopTerraform(s.client, terraform, lab.Program("terraform-provider-lvs"),
 		filepath.Join(folder, example), dir, all)
 	if err != nil {
 		t.Fatal(err)
@@ -74,12 +76,12 @@ func newSite(t *testing.T, example string, variables map[string]string) *site {
 
 const folder = "../../../examples"
 
-func (s *site) director(t *testing.T, name, address, address6 string) *lab.Director {
+func (s *site) director(t *testing.T, name, address, address6 string) *director.Director {
 	t.Helper()
 	return s.agent.Director(t, s.Host(t, name, address+"/24", address6+"/64"), address)
 }
 
-func (s *site) directors() []*lab.Director { return []*lab.Director{s.d1, s.d2} }
+func (s *site) directors() []*director.Director { return []*director.Director{s.d1, s.d2} }
 
 // web adds a host that answers HTTP with its name on these ports. It is a real server of the virtual addresses by
 // direct routing.
@@ -92,13 +94,13 @@ func web(t *testing.T, n *lab.Network, name, address string, ports []uint16, vip
 		}
 	}
 	for _, port := range ports {
-		h.ServeWeb(t, port)
+		traffic.ServeWeb(t, h, port)
 	}
 	return h
 }
 
 // start runs the agents.
-func (s *site) start(t *testing.T, directors ...*lab.Director) {
+func (s *site) start(t *testing.T, directors ...*director.Director) {
 	t.Helper()
 	for _, d := range directors {
 		d.MustStart(t)
@@ -136,7 +138,7 @@ func (s *site) wantNoChanges(t *testing.T) {
 // wantAnswers sends requests from the client until each of these servers has answered. No other server may answer.
 func (s *site) wantAnswers(t *testing.T, target string, names ...string) {
 	t.Helper()
-	probe := s.client.NewProbe(netip.MustParseAddrPort(target), 50*time.Millisecond)
+	probe := traffic.NewProbe(s.client, netip.MustParseAddrPort(target), 50*time.Millisecond)
 	stop := lab.Background(t, probe.Run)
 	defer stop()
 	lab.Eventually(t, fmt.Sprintf("%s is answered by %v", target, names), func() bool {
@@ -153,7 +155,7 @@ func (s *site) wantAnswers(t *testing.T, target string, names ...string) {
 // firstToAnswer sends requests from the client until a server answers, and returns its name.
 func (s *site) firstToAnswer(t *testing.T, target string) string {
 	t.Helper()
-	probe := s.client.NewProbe(netip.MustParseAddrPort(target), 50*time.Millisecond)
+	probe := traffic.NewProbe(s.client, netip.MustParseAddrPort(target), 50*time.Millisecond)
 	stop := lab.Background(t, probe.Run)
 	defer stop()
 	lab.Eventually(t, target+" is answered", func() bool { return len(probe.Answers()) > 0 })
@@ -165,7 +167,7 @@ func (s *site) firstToAnswer(t *testing.T, target string) string {
 }
 
 // wantActive waits until one director has the addresses and the other has none of them.
-func wantActive(t *testing.T, active, backup *lab.Director, addresses ...string) {
+func wantActive(t *testing.T, active, backup *director.Director, addresses ...string) {
 	t.Helper()
 	lab.Eventually(t, fmt.Sprintf("%s alone has %v", active.Host.Name(), addresses), func() bool {
 		for _, address := range addresses {
@@ -177,7 +179,7 @@ func wantActive(t *testing.T, active, backup *lab.Director, addresses ...string)
 	})
 }
 
-func has(t *testing.T, d *lab.Director, address string) bool {
+func has(t *testing.T, d *director.Director, address string) bool {
 	t.Helper()
 	found, err := d.Host.Has(netip.MustParseAddr(address))
 	if err != nil {
@@ -187,7 +189,7 @@ func has(t *testing.T, d *lab.Director, address string) bool {
 }
 
 // failover has a director hand an instance over.
-func failover(t *testing.T, d *lab.Director, instance string) {
+func failover(t *testing.T, d *director.Director, instance string) {
 	t.Helper()
 	status, answer, err := d.Call(t.Context(), http.MethodPost, "/v1/vrrp-instances/"+instance+"/failover", "")
 	if err != nil || status != http.StatusOK {
@@ -195,7 +197,7 @@ func failover(t *testing.T, d *lab.Director, instance string) {
 	}
 }
 
-func table(t *testing.T, d *lab.Director) string {
+func table(t *testing.T, d *director.Director) string {
 	t.Helper()
 	text, err := d.Table(t.Context())
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
@@ -24,7 +25,7 @@ func TestWallClockStepChangesNoRole(t *testing.T) {
 	testmark.Long(t)
 	network := lab.Start(t)
 	agent := newAgent(t)
-	directors := map[int]*lab.Director{} // by priority
+	directors := map[int]*director.Director{} // by priority
 	for priority, own := range map[int]string{150: "192.0.2.11", 100: "192.0.2.12"} {
 		host := network.Host(t, fmt.Sprint("p", priority), own+"/24")
 		d := start(t, agent, host, own)
@@ -34,7 +35,7 @@ func TestWallClockStepChangesNoRole(t *testing.T) {
 	}
 	d1, d2 := directors[150], directors[100]
 	lab.Eventually(t, "d1 has the address alone", func() bool { return holds(t, d1) && !holds(t, d2) })
-	before := map[*lab.Director]spec.VRRPInstanceStatus{d1: status(t, d1), d2: status(t, d2)}
+	before := map[*director.Director]spec.VRRPInstanceStatus{d1: status(t, d1), d2: status(t, d2)}
 
 	for _, step := range []time.Duration{time.Hour, -2 * time.Hour} { // an hour ahead, then an hour behind
 		stepClock(t, step)
@@ -76,7 +77,7 @@ func stepClock(t *testing.T, by time.Duration) {
 	})
 }
 
-func holds(t *testing.T, d *lab.Director) bool {
+func holds(t *testing.T, d *director.Director) bool {
 	t.Helper()
 	addresses, err := d.Host.Addresses()
 	if err != nil {
@@ -85,7 +86,7 @@ func holds(t *testing.T, d *lab.Director) bool {
 	return slices.Contains(addresses, vip)
 }
 
-func status(t *testing.T, d *lab.Director) spec.VRRPInstanceStatus {
+func status(t *testing.T, d *director.Director) spec.VRRPInstanceStatus {
 	t.Helper()
 	var all struct {
 		VRRPInstances map[string]spec.VRRPInstanceStatus `json:"vrrp_instances"`

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -43,10 +44,10 @@ func causes() []cause {
 	}
 }
 
-func d1(p *pair) *lab.Director { return p.d1 }
-func d2(p *pair) *lab.Director { return p.d2 }
-func rs1(p *pair) *lab.Host    { return p.rs1 }
-func rs2(p *pair) *lab.Host    { return p.rs2 }
+func d1(p *pair) *director.Director { return p.d1 }
+func d2(p *pair) *director.Director { return p.d2 }
+func rs1(p *pair) *lab.Host         { return p.rs1 }
+func rs2(p *pair) *lab.Host         { return p.rs2 }
 
 // The dashboard has data. Each alert fires for its cause, is over after it, and does not fire in a healthy hour.
 func TestMonitoring(t *testing.T) {
@@ -88,7 +89,7 @@ func TestEveryAlertHasACause(t *testing.T) {
 }
 
 // both makes a cause on both directors.
-func both(on func(func(*pair) *lab.Director) func(*testing.T, *pair) func()) func(*testing.T, *pair) func() {
+func both(on func(func(*pair) *director.Director) func(*testing.T, *pair) func()) func(*testing.T, *pair) func() {
 	return func(t *testing.T, p *pair) (undo func()) {
 		t.Helper()
 		one, two := on(d1)(t, p), on(d2)(t, p)
@@ -96,7 +97,7 @@ func both(on func(func(*pair) *lab.Director) func(*testing.T, *pair) func()) fun
 	}
 }
 
-func noGateway(of func(*pair) *lab.Director) func(*testing.T, *pair) func() {
+func noGateway(of func(*pair) *director.Director) func(*testing.T, *pair) func() {
 	return func(t *testing.T, p *pair) (undo func()) {
 		t.Helper()
 		file := p.noGateway(of(p))
@@ -109,7 +110,7 @@ func noGateway(of func(*pair) *lab.Director) func(*testing.T, *pair) func() {
 	}
 }
 
-func killed(of func(*pair) *lab.Director) func(*testing.T, *pair) func() {
+func killed(of func(*pair) *director.Director) func(*testing.T, *pair) func() {
 	return func(t *testing.T, p *pair) (undo func()) {
 		t.Helper()
 		if err := of(p).Kill(); err != nil {
@@ -215,12 +216,12 @@ func busyDirector(t *testing.T, p *pair) (undo func()) {
 func flappingRole(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	for range 3 {
-		for _, d := range []*lab.Director{p.d1, p.d2} {
+		for _, d := range []*director.Director{p.d1, p.d2} {
 			d.MustCall(t, http.MethodPost, "/v1/vrrp-instances/web/failover", "")
 		}
 	}
 	return func() {
-		for _, d := range []*lab.Director{p.d1, p.d2} {
+		for _, d := range []*director.Director{p.d1, p.d2} {
 			d.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/web/failover", "")
 		}
 	}

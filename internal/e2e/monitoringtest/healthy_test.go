@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 )
 
 // rounds is how often Prometheus asks in an hour.
@@ -62,7 +63,7 @@ func (p *pair) restoreServer(t *testing.T) {
 	p.settle(t)
 }
 
-func upgrade(t *testing.T, d *lab.Director) {
+func upgrade(t *testing.T, d *director.Director) {
 	t.Helper()
 	if err := d.Upgrade(t.Context()); err != nil {
 		t.Fatal(err)
@@ -83,7 +84,7 @@ func (p *pair) asker(t *testing.T) *http.Client {
 }
 
 // add records what a director answers to Prometheus.
-func (r recording) add(t *testing.T, asker *http.Client, d *lab.Director, round int) {
+func (r recording) add(t *testing.T, asker *http.Client, d *director.Director, round int) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, d.Endpoint+"/metrics", nil)
 	if err != nil {

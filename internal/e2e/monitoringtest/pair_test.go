@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 const token = "secret"
@@ -18,7 +20,7 @@ const token = "secret"
 // pair is a healthy site: two directors, of which d1 is active, two real servers, and a host for Prometheus.
 type pair struct {
 	monitor, rs1, rs2 *lab.Host
-	d1, d2            *lab.Director
+	d1, d2            *director.Director
 	ca                *lab.CA
 	dir               string
 	*prometheus
@@ -47,13 +49,13 @@ func newPair(t *testing.T) *pair {
 	if p.ca, err = lab.NewCA(p.dir); err != nil {
 		t.Fatal(err)
 	}
-	agent := lab.Agent{Binary: lab.Program("lvs-agent"), Dir: p.dir, CA: p.ca, Token: token, Options: fmt.Sprintf(
+	agent := director.Agent{Binary: lab.Program("lvs-agent"), Dir: p.dir, CA: p.ca, Token: token, Options: fmt.Sprintf(
 		"resync_interval = \"1s\"\ndrift_policy = \"report\"\nscripts {\n  directory = %q\n  user = \"root\"\n}\n", scripts)}
-	for number, d := range map[int]**lab.Director{11: &p.d1, 12: &p.d2} {
+	for number, d := range map[int]**director.Director{11: &p.d1, 12: &p.d2} {
 		h := host(fmt.Sprintf("d%d", number-10), number)
 		*d = agent.Director(t, h, fmt.Sprintf("192.0.2.%d", number))
 	}
-	for _, d := range []*lab.Director{p.d1, p.d2} {
+	for _, d := range []*director.Director{p.d1, p.d2} {
 		d.MustStart(t)
 		p.configure(t, d)
 	}
@@ -77,15 +79,15 @@ func serve(t *testing.T, rs *lab.Host) {
 	if err := rs.RealServerDR(netip.MustParseAddr("192.0.2.100")); err != nil {
 		t.Fatal(err)
 	}
-	rs.ServeWeb(t, 80)
+	traffic.ServeWeb(t, rs, 80)
 }
 
 // A machine that others use, too, may be held up for a second or two. That is no reason for anything here to change.
 const check = `{"interval":"1s","timeout":"900ms","fall":3,"rise":1,"tcp":{}}`
 
-func (p *pair) configure(t *testing.T, d *lab.Director) {
+func (p *pair) configure(t *testing.T, d *director.Director) {
 	t.Helper()
-	priority := map[*lab.Director]int{p.d1: 150, p.d2: 100}[d]
+	priority := map[*director.Director]int{p.d1: 150, p.d2: 100}[d]
 	program := func(name string) string { return filepath.Join(p.dir, "scripts", name) }
 	for _, object := range []struct{ path, text string }{
 		{"ipvs-settings", settings},
@@ -103,7 +105,7 @@ func (p *pair) configure(t *testing.T, d *lab.Director) {
 const settings = `{"connection_sync":{"interface":"eth0"}}`
 
 // noGateway is a file. While it is there, the check script of the director fails.
-func (p *pair) noGateway(d *lab.Director) string {
+func (p *pair) noGateway(d *director.Director) string {
 	return filepath.Join(p.dir, "no-gateway-"+d.Host.Name())
 }
 
@@ -117,13 +119,13 @@ func (p *pair) settle(t *testing.T) {
 	})
 }
 
-func status(t *testing.T, d *lab.Director) string {
+func status(t *testing.T, d *director.Director) string {
 	t.Helper()
 	return d.MustCall(t, http.MethodGet, "/v1/status", "")
 }
 
 // shell runs a script on a director. It ends with the first command that fails.
-func shell(t *testing.T, d *lab.Director, script string) {
+func shell(t *testing.T, d *director.Director, script string) {
 	t.Helper()
 	if said, err := d.Host.Command(context.WithoutCancel(t.Context()), "sh", "-ec", script).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", script, err, said)

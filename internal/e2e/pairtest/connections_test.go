@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // Established connections must go on while other services and servers change, while the agent restarts, and while their
@@ -77,7 +79,7 @@ func TestConnectionsOutliveChangesRestartsAndADrain(t *testing.T) {
 func serverPath(address string) string { return "/v1/virtual-servers/echo/real-servers/" + address }
 
 // remove takes a server out of the service, with time to drain.
-func remove(t *testing.T, d *lab.Director, address string) {
+func remove(t *testing.T, d *director.Director, address string) {
 	t.Helper()
 	if status, answer := call(t, d, http.MethodDelete, serverPath(address), ""); status != http.StatusAccepted &&
 		status != http.StatusNoContent {
@@ -88,7 +90,7 @@ func remove(t *testing.T, d *lab.Director, address string) {
 // serveEcho runs an echo server on the host until the test ends.
 func serveEcho(t *testing.T, h *lab.Host) {
 	t.Helper()
-	server, err := h.ListenEcho(t.Context(), netip.MustParseAddrPort("0.0.0.0:7"))
+	server, err := traffic.ListenEcho(t.Context(), h, netip.MustParseAddrPort("0.0.0.0:7"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,9 +98,9 @@ func serveEcho(t *testing.T, h *lab.Host) {
 }
 
 // connect opens n connections, and returns when each has had an answer.
-func connect(t *testing.T, from *lab.Host, n int) *lab.Connections {
+func connect(t *testing.T, from *lab.Host, n int) *traffic.Connections {
 	t.Helper()
-	c, err := from.Connect(t.Context(), netip.AddrPortFrom(vip.Addr(), 7), n)
+	c, err := traffic.Connect(t.Context(), from, netip.AddrPortFrom(vip.Addr(), 7), n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +110,7 @@ func connect(t *testing.T, from *lab.Host, n int) *lab.Connections {
 }
 
 // wantAnswers waits until every connection has had an answer to a new line.
-func wantAnswers(t *testing.T, c *lab.Connections) {
+func wantAnswers(t *testing.T, c *traffic.Connections) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()

@@ -14,6 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -23,7 +25,7 @@ func TestBackupTakesOverAfterKillAndCut(t *testing.T) {
 	p := newPair(t)
 	p.configure(t, "")
 	want := table(t, p.d2)
-	probe := p.client.NewProbe(netip.AddrPortFrom(vip.Addr(), 80), 10*time.Millisecond)
+	probe := traffic.NewProbe(p.client, netip.AddrPortFrom(vip.Addr(), 80), 10*time.Millisecond)
 	probing, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- probe.Run(probing) }()
@@ -97,11 +99,11 @@ func TestUnhealthyServerGetsWeightZeroAndComesBack(t *testing.T) {
 	p := newPair(t)
 	p.configure(t, "")
 	p.rs[1].stop()
-	for _, d := range []*lab.Director{p.d1, p.d2} {
+	for _, d := range []*director.Director{p.d1, p.d2} {
 		wantTable(t, d, 1, 0)
 	}
 	p.rs[1].start(t)
-	for _, d := range []*lab.Director{p.d1, p.d2} {
+	for _, d := range []*director.Director{p.d1, p.d2} {
 		wantTable(t, d, 1, 3)
 	}
 }
@@ -157,7 +159,7 @@ func TestTrackedScriptMovesTheRole(t *testing.T) {
 	p := newPair(t)
 	dir := t.TempDir()
 	flag := filepath.Join(dir, "gateway-is-down")
-	for _, d := range []*lab.Director{p.d1, p.d2} {
+	for _, d := range []*director.Director{p.d1, p.d2} {
 		// Only d1 checks the flag. The script of d2 checks a file that never exists.
 		path := map[bool]string{true: flag, false: flag + "-of-d2"}[d == p.d1]
 		put(t, d, "/v1/check-scripts/gateway", fmt.Sprintf(`{"command":[%q,%q],"interval":"1s","fall":1,"rise":1}`,
@@ -252,7 +254,7 @@ func (p *pair) script(t *testing.T, name, text string) string {
 	return path
 }
 
-func waitForAnswers(t *testing.T, probe *lab.Probe) {
+func waitForAnswers(t *testing.T, probe *traffic.Probe) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()

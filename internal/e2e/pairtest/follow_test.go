@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -34,7 +36,7 @@ func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
 			p.wantNewConnections(t)
 			for _, move := range []struct {
 				method         string // of the failover of d1
-				active, backup *lab.Director
+				active, backup *director.Director
 			}{{http.MethodPost, p.d2, p.d1}, {http.MethodDelete, p.d1, p.d2}} {
 				if status, answer := call(t, p.d1, move.method, "/v1/vrrp-instances/web/failover", ""); status >= http.StatusBadRequest {
 					t.Fatalf("%s of the failover answered %d: %s", move.method, status, answer)
@@ -63,7 +65,7 @@ const follower = `{"address":"192.0.2.100","port":%d,"scheduler":"rr","forwardin
 // wantNewConnections checks that both directors answer, and that no connection fails.
 func (p *pair) wantNewConnections(t *testing.T) {
 	t.Helper()
-	answers, err := p.client.Ask(t.Context(), netip.AddrPortFrom(vip.Addr(), 80), 200)
+	answers, err := traffic.Ask(t.Context(), p.client, netip.AddrPortFrom(vip.Addr(), 80), 200)
 	if err != nil || answers["d1"] == 0 || answers["d2"] == 0 {
 		t.Errorf("%v answered: %v", answers, err)
 	}
@@ -72,7 +74,7 @@ func (p *pair) wantNewConnections(t *testing.T) {
 // serveOnDirectors makes both directors real servers of two services that follow the instance web.
 func (p *pair) serveOnDirectors(t *testing.T, settings string) {
 	t.Helper()
-	for priority, d := range map[int]*lab.Director{150: p.d1, 100: p.d2} {
+	for priority, d := range map[int]*director.Director{150: p.d1, 100: p.d2} {
 		if err := d.Host.RealServerDR(vip.Addr()); err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +93,7 @@ func (p *pair) serveOnDirectors(t *testing.T, settings string) {
 }
 
 // wantFollowed waits until one director has the address and both services with their servers, and the other neither.
-func wantFollowed(t *testing.T, active, backup *lab.Director) {
+func wantFollowed(t *testing.T, active, backup *director.Director) {
 	t.Helper()
 	const want = "-A -t 192.0.2.100:7 -s rr\n-A -t 192.0.2.100:80 -s rr\n" +
 		"-a -t 192.0.2.100:7 -r 192.0.2.11:7 -g -w 1\n-a -t 192.0.2.100:7 -r 192.0.2.12:7 -g -w 1\n" +

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 func TestMain(m *testing.M) {
@@ -27,11 +29,11 @@ var vip = netip.MustParsePrefix("192.0.2.100/24")
 // pair is a client, two directors and two real servers on a switch.
 type pair struct {
 	client *lab.Host
-	d1, d2 *lab.Director
+	d1, d2 *director.Director
 	rs     [2]*server
 	// scripts is the folder that both directors run scripts from.
 	scripts string
-	agent   lab.Agent
+	agent   director.Agent
 }
 
 // server is a real server whose web server can be stopped and started again.
@@ -53,7 +55,7 @@ func newPair(t *testing.T) *pair {
 	if err := os.Mkdir(p.scripts, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	agent := lab.Agent{
+	agent := director.Agent{
 		Binary: lab.Program("lvs-agent"), Dir: dir, CA: ca, Token: "secret",
 		Options: fmt.Sprintf("resync_interval = \"1s\"\nscripts {\n  directory = %q\n  user = \"root\"\n  "+
 			"allow_inline = true\n  cpu_time = \"1s\"\n}", p.scripts),
@@ -71,7 +73,7 @@ func newPair(t *testing.T) *pair {
 	return p
 }
 
-func (p *pair) director(t *testing.T, agent lab.Agent, h *lab.Host, address string) *lab.Director {
+func (p *pair) director(t *testing.T, agent director.Agent, h *lab.Host, address string) *director.Director {
 	t.Helper()
 	d := agent.Director(t, h, address)
 	d.MustStart(t)
@@ -80,11 +82,11 @@ func (p *pair) director(t *testing.T, agent lab.Agent, h *lab.Host, address stri
 
 func (s *server) start(t *testing.T) {
 	t.Helper()
-	s.stop = s.ServeWeb(t, 80)
+	s.stop = traffic.ServeWeb(t, s.Host, 80)
 }
 
 // put sends a spec that must be accepted.
-func put(t *testing.T, d *lab.Director, path, body string) {
+func put(t *testing.T, d *director.Director, path, body string) {
 	t.Helper()
 	if status, answer := call(t, d, http.MethodPut, path, body); status != http.StatusCreated &&
 		status != http.StatusOK {
@@ -92,7 +94,7 @@ func put(t *testing.T, d *lab.Director, path, body string) {
 	}
 }
 
-func call(t *testing.T, d *lab.Director, method, path, body string) (status int, answer string) {
+func call(t *testing.T, d *director.Director, method, path, body string) (status int, answer string) {
 	t.Helper()
 	status, answer, err := d.Call(t.Context(), method, path, body)
 	if err != nil {
@@ -104,7 +106,7 @@ func call(t *testing.T, d *lab.Director, method, path, body string) (status int,
 // configure configures the service and the virtual router on both directors. d1 has the higher priority.
 func (p *pair) configure(t *testing.T, instanceOptions string) {
 	t.Helper()
-	for priority, d := range map[int]*lab.Director{150: p.d1, 100: p.d2} {
+	for priority, d := range map[int]*director.Director{150: p.d1, 100: p.d2} {
 		put(t, d, "/v1/virtual-servers/web",
 			`{"address":"192.0.2.100","port":80,"scheduler":"wrr","forwarding_method":"dr",
 			"health_check":{"interval":"500ms","timeout":"400ms","fall":3,"tcp":{}}}`)
@@ -114,20 +116,20 @@ func (p *pair) configure(t *testing.T, instanceOptions string) {
 			"advertisement_interval":"200ms","virtual_addresses":[%q]%s}`, priority, vip, instanceOptions))
 	}
 	p.wantActive(t, p.d1, p.d2)
-	for _, d := range []*lab.Director{p.d1, p.d2} {
+	for _, d := range []*director.Director{p.d1, p.d2} {
 		wantTable(t, d, 1, 3)
 	}
 }
 
 // wantActive waits until the active director alone has the VIP.
-func (p *pair) wantActive(t *testing.T, active, backup *lab.Director) {
+func (p *pair) wantActive(t *testing.T, active, backup *director.Director) {
 	t.Helper()
 	lab.Eventually(t, active.Host.Name()+" alone holds the VIP", func() bool {
 		return holds(t, active) && !holds(t, backup)
 	})
 }
 
-func holds(t *testing.T, d *lab.Director) bool {
+func holds(t *testing.T, d *director.Director) bool {
 	t.Helper()
 	addresses, err := d.Host.Addresses()
 	if err != nil {
@@ -137,7 +139,7 @@ func holds(t *testing.T, d *lab.Director) bool {
 }
 
 // wantTable waits until ipvsadm prints the service with its servers at these weights.
-func wantTable(t *testing.T, d *lab.Director, weight1, weight2 int) {
+func wantTable(t *testing.T, d *director.Director, weight1, weight2 int) {
 	t.Helper()
 	want := fmt.Sprintf("-A -t 192.0.2.100:80 -s wrr\n-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w %d\n-a -t "+
 		"192.0.2.100:80 -r 192.0.2.22:80 -g -w %d\n", weight1, weight2)
@@ -154,7 +156,7 @@ func wantTable(t *testing.T, d *lab.Director, weight1, weight2 int) {
 }
 
 // table returns a director's table, as commands that would make it.
-func table(t *testing.T, d *lab.Director) string {
+func table(t *testing.T, d *director.Director) string {
 	t.Helper()
 	text, err := d.Table(t.Context())
 	if err != nil {
@@ -163,7 +165,7 @@ func table(t *testing.T, d *lab.Director) string {
 	return text
 }
 
-func metric(t *testing.T, d *lab.Director, name string) string {
+func metric(t *testing.T, d *director.Director, name string) string {
 	t.Helper()
 	value, err := d.Metric(t.Context(), name)
 	if err != nil {

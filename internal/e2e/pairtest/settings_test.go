@@ -10,11 +10,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // settings returns the IPVS settings of a director as ipvsadm and sysctl print them.
-func settings(t *testing.T, d *lab.Director) string {
+func settings(t *testing.T, d *director.Director) string {
 	t.Helper()
 	var all strings.Builder
 	for _, command := range []string{
@@ -30,7 +31,7 @@ func settings(t *testing.T, d *lab.Director) string {
 	return all.String()
 }
 
-func syncDaemon(t *testing.T, d *lab.Director) string {
+func syncDaemon(t *testing.T, d *director.Director) string {
 	t.Helper()
 	text, err := d.Host.Output(t.Context(), "ipvsadm", "-L", "--daemon")
 	if err != nil {
@@ -50,12 +51,12 @@ func TestSettingsFollowTheRoleAndArePutBack(t *testing.T) {
 	p := newPair(t)
 	p.configure(t, "")
 	before := settings(t, p.d1)
-	for _, d := range []*lab.Director{p.d1, p.d2} {
+	for _, d := range []*director.Director{p.d1, p.d2} {
 		put(t, d, "/v1/ipvs-settings",
 			`{"connection_sync":{"interface":"eth0","follow":"web"},"timeouts":{"tcp":"1h"},`+
 				`"sysctls":{"conntrack":true,"ip_forward":true}}`)
 	}
-	follow := func(when string, active, backup *lab.Director) {
+	follow := func(when string, active, backup *director.Director) {
 		t.Helper()
 		lab.Eventually(t, when+": the master is where the instance is active", func() bool {
 			return syncDaemon(t, active) == "master" && syncDaemon(t, backup) == "backup"

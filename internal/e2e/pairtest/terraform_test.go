@@ -11,17 +11,18 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // terraform installs Terraform on the client with the example ha-pair-dr, and runs init.
-func (p *pair) terraform(t *testing.T) *lab.Terraform {
+func (p *pair) terraform(t *testing.T) *director.Terraform {
 	t.Helper()
 	binary, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	tf, err := p.client.InstallTerraform(binary, lab.Program("terraform-provider-lvs"), "../../../examples/ha-pair-dr",
+	tf, err := director.InstallTerraform(p.client, binary, lab.Program("terraform-provider-lvs"), "../../../examples/ha-pair-dr",
 		lab.Folder(t),
 		map[string]string{"token": p.agent.Token, "ca_cert_file": p.agent.CA.File()})
 	if err != nil {
@@ -34,7 +35,7 @@ func (p *pair) terraform(t *testing.T) *lab.Terraform {
 }
 
 // apply applies the example, with values for some of its variables.
-func apply(t *testing.T, tf *lab.Terraform, variables ...string) {
+func apply(t *testing.T, tf *director.Terraform, variables ...string) {
 	t.Helper()
 	arguments := []string{"apply", "-auto-approve"}
 	for _, v := range variables {
@@ -106,7 +107,7 @@ func TestHeldBackupStaysOutHoweverLongTheRestTakes(t *testing.T) {
 
 // countBothActive polls until ctx ends, and counts how often both directors had the VIP at the same time.
 func (p *pair) countBothActive(ctx context.Context) (n int) {
-	has := func(d *lab.Director) bool {
+	has := func(d *director.Director) bool {
 		addresses, err := d.Host.Addresses()
 		return err == nil && slices.Contains(addresses, vip)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -69,7 +70,7 @@ func TestUpgradeChangesNothingInTheKernel(t *testing.T) {
 	}
 }
 
-func upgrade(t *testing.T, d *lab.Director) {
+func upgrade(t *testing.T, d *director.Director) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()

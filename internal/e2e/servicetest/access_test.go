@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -18,7 +19,7 @@ mv /run/readable.new /run/readable
 func TestAccessControl(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
-	d := lab.Start(t).Machine(t, "d1", "192.0.2.11/24")
+	d := machine.Start(t, lab.Start(t), "d1", "192.0.2.11/24")
 	installFile(t, d, lab.Program("lvs-agent"), "/usr/bin/lvs-agent", 0o755)
 	installPackaging(t, d, "../../..")
 	for _, unit := range []string{"lvs-agent-hide-keys.path", "lvs-agent-hide-keys.service"} {
@@ -56,7 +57,7 @@ func TestAccessControl(t *testing.T) {
 	}
 }
 
-func testKeysStayHidden(t *testing.T, d *lab.Machine) {
+func testKeysStayHidden(t *testing.T, d *machine.Machine) {
 	readable := func() string { // waits for two runs, because the first may have started earlier
 		return shell(t, d, `for run in 1 2; do
 			rm -f /run/readable; timeout 60 sh -c 'until [ -e /run/readable ]; do sleep 0.3; done'; done; cat /run/readable`)
@@ -79,7 +80,7 @@ func testKeysStayHidden(t *testing.T, d *lab.Machine) {
 	}
 }
 
-func testUnusableFilesAreReported(t *testing.T, d *lab.Machine) {
+func testUnusableFilesAreReported(t *testing.T, d *machine.Machine) {
 	for _, tt := range []struct{ file, damage, want string }{
 		{"tokens", "chmod 644", "all tokens are rejected"},
 		{"ca.pem", "truncate -s 0", "all client certificates are rejected"},

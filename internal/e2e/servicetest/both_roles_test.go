@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -100,13 +102,13 @@ func TestDirectorsThatAreRealServersKeepTheirClients(t *testing.T) {
 	if err := b.d1.PowerCut(); err != nil {
 		t.Fatal(err)
 	}
-	b.running = []*lab.Machine{b.d2}
+	b.running = []*machine.Machine{b.d2}
 	b.waitForActive(t, "d2")
 	b.wantServedBy(t, "d2")
-	if err := lab.PowerOn(t.Context(), b.d1); err != nil {
+	if err := machine.PowerOn(t.Context(), b.d1); err != nil {
 		t.Fatal(err)
 	}
-	b.running = []*lab.Machine{b.d1, b.d2}
+	b.running = []*machine.Machine{b.d1, b.d2}
 	b.waitForActive(t, "d1")
 	b.wantServedBy(t, "d1", "d2")
 	shell(t, b.d1, "lvs-agent failover web")
@@ -127,14 +129,14 @@ func newBothRoles(t *testing.T) *bothRoles {
 	network := lab.Start(t)
 	b := &bothRoles{migration{pair: &pair{}}, netip.AddrPortFrom(virtualAddress, 7)}
 	for i, name := range []string{"d1", "d2"} {
-		m, err := network.AddMachine(name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
+		m, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		b.running = append(b.running, m)
 	}
 	b.d1, b.d2 = b.running[0], b.running[1]
-	if err := lab.PowerOn(t.Context(), b.running...); err != nil {
+	if err := machine.PowerOn(t.Context(), b.running...); err != nil {
 		t.Fatal(err)
 	}
 	defer b.logJournals(t)
@@ -158,13 +160,13 @@ func newBothRoles(t *testing.T) *bothRoles {
 		shell(t, m, permanent)
 	}
 	client := network.Host(t, "client", "192.0.2.1/24")
-	b.client = client.NewProbe(netip.AddrPortFrom(virtualAddress, 80), 100*time.Millisecond)
+	b.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 100*time.Millisecond)
 	lab.Background(t, b.client.Run)
 	b.waitForActive(t, "d1")
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
 	defer cancel()
 	var err error
-	if b.connections, err = client.Connect(ctx, b.echo, connectionCount); err != nil {
+	if b.connections, err = traffic.Connect(ctx, client, b.echo, connectionCount); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(b.connections.Close)
@@ -172,7 +174,7 @@ func newBothRoles(t *testing.T) *bothRoles {
 	return b
 }
 
-func (b *bothRoles) machine(name string) *lab.Machine {
+func (b *bothRoles) machine(name string) *machine.Machine {
 	if name == "d1" {
 		return b.d1
 	}

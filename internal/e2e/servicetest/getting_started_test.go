@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -27,14 +28,14 @@ func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 	network := lab.Start(t)
 	p := &pair{}
 	for i, name := range []string{"d1", "d2"} {
-		m, err := network.AddMachine(name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
+		m, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		p.running = append(p.running, m)
 	}
 	p.d1, p.d2 = p.running[0], p.running[1]
-	if err := lab.PowerOn(t.Context(), p.running...); err != nil {
+	if err := machine.PowerOn(t.Context(), p.running...); err != nil {
 		t.Fatal(err)
 	}
 	defer p.logJournals(t)
@@ -78,7 +79,7 @@ func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 	if len(holders) != 1 {
 		t.Fatalf("the address is on %q", holders)
 	}
-	i := slices.IndexFunc(p.running, func(m *lab.Machine) bool { return m.Name() == holders[0] })
+	i := slices.IndexFunc(p.running, func(m *machine.Machine) bool { return m.Name() == holders[0] })
 	if err := p.running[i].PowerCut(); err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +89,7 @@ func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 }
 
 // wantValidateAsTheService checks that root is told what the service's user cannot do.
-func wantValidateAsTheService(t *testing.T, m *lab.Machine) {
+func wantValidateAsTheService(t *testing.T, m *machine.Machine) {
 	t.Helper()
 	output := shell(t, m, `
 		cd /etc/lvs-agent
@@ -126,11 +127,11 @@ func (p *pair) waitForBothServers(t *testing.T) {
 }
 
 // admit starts lvs-agent admit, and returns the line that it prints for the new director. ended gets its result.
-func admit(t *testing.T, m *lab.Machine, ended chan<- error) (line string) {
+func admit(t *testing.T, m *machine.Machine, ended chan<- error) (line string) {
 	t.Helper()
 	printed, out := io.Pipe()
 	go func() {
-		status, err := m.Run(t.Context(), lab.MachineCommand{Argv: []string{"lvs-agent", "admit"}, Stdout: out, Stderr: out})
+		status, err := m.Run(t.Context(), machine.Command{Argv: []string{"lvs-agent", "admit"}, Stdout: out, Stderr: out})
 		if err == nil && status != 0 {
 			err = fmt.Errorf("lvs-agent admit: exit status %d", status)
 		}

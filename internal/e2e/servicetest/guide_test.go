@@ -12,19 +12,21 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 )
 
 // guide runs the commands of a page of the documentation, each on the machine that its prompt names: d1#, d2#, or $ for the
 // one with Terraform.
 type guide struct {
-	machines map[string]*lab.Machine
-	shell    *lab.Terraform
+	machines map[string]*machine.Machine
+	shell    *director.Terraform
 	// set are the lines so far that set variables or change the folder.
 	set []string
 }
 
 // newGuide returns a guide for these directors. The machine with Terraform has a copy of the folder, and works in it.
-func newGuide(t *testing.T, admin *lab.Host, folder string, directors ...*lab.Machine) guide {
+func newGuide(t *testing.T, admin *lab.Host, folder string, directors ...*machine.Machine) guide {
 	t.Helper()
 	terraform, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
 	if err != nil {
@@ -36,11 +38,11 @@ func newGuide(t *testing.T, admin *lab.Host, folder string, directors ...*lab.Ma
 			t.Fatal(err)
 		}
 	}
-	g := guide{machines: map[string]*lab.Machine{}}
+	g := guide{machines: map[string]*machine.Machine{}}
 	for _, d := range directors {
 		g.machines[d.Name()] = d
 	}
-	if g.shell, err = admin.InstallTerraform("sh", lab.Program("terraform-provider-lvs"), folder, t.TempDir(), nil); err != nil {
+	if g.shell, err = director.InstallTerraform(admin, "sh", lab.Program("terraform-provider-lvs"), folder, t.TempDir(), nil); err != nil {
 		t.Fatal(err)
 	}
 	g.shell.Setenv("PATH", programs+":"+os.Getenv("PATH"))

@@ -5,11 +5,11 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 )
 
 // installPackaging puts the files of agent/packaging where the guide says.
-func installPackaging(t *testing.T, m *lab.Machine, tree string) {
+func installPackaging(t *testing.T, m *machine.Machine, tree string) {
 	t.Helper()
 	installFile(t, m, filepath.Join(tree, "agent/packaging/lvs-agent.service"), "/etc/systemd/system/lvs-agent.service",
 		0o644)
@@ -18,7 +18,7 @@ func installPackaging(t *testing.T, m *lab.Machine, tree string) {
 }
 
 // installFile copies a file to the machine.
-func installFile(t *testing.T, m *lab.Machine, from, to string, mode os.FileMode) {
+func installFile(t *testing.T, m *machine.Machine, from, to string, mode os.FileMode) {
 	t.Helper()
 	f, err := os.Open(from)
 	if err != nil {
@@ -31,7 +31,7 @@ func installFile(t *testing.T, m *lab.Machine, from, to string, mode os.FileMode
 }
 
 // shell runs a script as root, and returns its output. The script ends at the first command that fails.
-func shell(t *testing.T, m *lab.Machine, script string) string {
+func shell(t *testing.T, m *machine.Machine, script string) string {
 	t.Helper()
 	output, err := m.Output(t.Context(), "sh", "-ec", script)
 	if err != nil {

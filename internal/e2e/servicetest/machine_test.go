@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -14,7 +15,7 @@ func TestMachine(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	n.Host(t, "h", "192.0.2.1/24")
-	m := n.Machine(t, "m1", "192.0.2.11/24")
+	m := machine.Start(t, n, "m1", "192.0.2.11/24")
 	output := func(argv ...string) string {
 		t.Helper()
 		out, err := m.Output(t.Context(), argv...)
@@ -30,7 +31,7 @@ func TestMachine(t *testing.T) {
 	output("ipvsadm", "-A", "-t", "192.0.2.100:80", "-s", "mh")
 	output("ping", "-c1", "-W5", "192.0.2.1")
 
-	status, err := m.Run(t.Context(), lab.MachineCommand{Argv: []string{"sh", "-c", "exit 7"}})
+	status, err := m.Run(t.Context(), machine.Command{Argv: []string{"sh", "-c", "exit 7"}})
 	if err != nil || status != 7 {
 		t.Errorf("exit status %d, %v", status, err)
 	}
@@ -70,7 +71,7 @@ func TestMachine(t *testing.T) {
 	if err := m.Restore("eth0"); err != nil {
 		t.Error(err)
 	}
-	if err := lab.PowerOn(t.Context(), m); err != nil {
+	if err := machine.PowerOn(t.Context(), m); err != nil {
 		t.Fatal(err)
 	}
 	output("ping", "-c1", "-W5", "192.0.2.1")

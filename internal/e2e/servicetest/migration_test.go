@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -25,9 +27,9 @@ const (
 type migration struct {
 	*pair
 	guide
-	connections *lab.Connections
+	connections *traffic.Connections
 	// tables are what keepalived has put into the kernels.
-	tables map[*lab.Machine]string
+	tables map[*machine.Machine]string
 }
 
 // The test runs the commands of the guide, line by line, while clients ask all the time and hold connections open: from
@@ -56,16 +58,16 @@ const connectionCount = 10
 func newMigration(t *testing.T) *migration {
 	t.Helper()
 	network := lab.Start(t)
-	m := &migration{pair: &pair{}, tables: map[*lab.Machine]string{}}
+	m := &migration{pair: &pair{}, tables: map[*machine.Machine]string{}}
 	for i, name := range []string{"d1", "d2"} {
-		d, err := network.AddMachine(name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
+		d, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		m.running = append(m.running, d)
 	}
 	m.d1, m.d2 = m.running[0], m.running[1]
-	if err := lab.PowerOn(t.Context(), m.running...); err != nil {
+	if err := machine.PowerOn(t.Context(), m.running...); err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range m.running {
@@ -119,15 +121,15 @@ func (m *migration) startClients(t *testing.T, network *lab.Network) {
 		if err := host.RealServerDR(virtualAddress); err != nil {
 			t.Fatal(err)
 		}
-		host.ServeWeb(t, 80)
-		echo, err := host.ListenEcho(t.Context(), netip.MustParseAddrPort("0.0.0.0:5672"))
+		traffic.ServeWeb(t, host, 80)
+		echo, err := traffic.ListenEcho(t.Context(), host, netip.MustParseAddrPort("0.0.0.0:5672"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		lab.Background(t, echo.Run)
 	}
 	client := network.Host(t, "client", "192.0.2.1/24")
-	m.client = client.NewProbe(netip.AddrPortFrom(virtualAddress, 80), 20*time.Millisecond)
+	m.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 20*time.Millisecond)
 	lab.Background(t, m.client.Run)
 	m.waitForHolder(t, "d1")
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
@@ -136,7 +138,7 @@ func (m *migration) startClients(t *testing.T, network *lab.Network) {
 		t.Fatal(err)
 	}
 	var err error
-	if m.connections, err = client.Connect(ctx, netip.AddrPortFrom(virtualAddress, 5672), connectionCount); err != nil {
+	if m.connections, err = traffic.Connect(ctx, client, netip.AddrPortFrom(virtualAddress, 5672), connectionCount); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(m.connections.Close)
@@ -145,7 +147,7 @@ func (m *migration) startClients(t *testing.T, network *lab.Network) {
 }
 
 // waitForSync waits until a director knows all connections that are open. After a boot that takes 50 packets of each.
-func (m *migration) waitForSync(t *testing.T, d *lab.Machine) {
+func (m *migration) waitForSync(t *testing.T, d *machine.Machine) {
 	t.Helper()
 	m.eventually(t, d.Name()+" knows all connections", func() bool {
 		return len(openConnection.FindAllString(shell(t, d, "ipvsadm -Lnc"), -1)) >= connectionCount
@@ -228,7 +230,7 @@ func (m *migration) follow(t *testing.T, steps []guideStep) {
 	}
 }
 
-func sortedTable(t *testing.T, d *lab.Machine) string {
+func sortedTable(t *testing.T, d *machine.Machine) string {
 	t.Helper()
 	return shell(t, d, "ipvsadm -Sn | sort")
 }

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 )
 
 // builtPackage returns the agent's Debian package, made by `make packages`.
@@ -94,7 +94,7 @@ func (p *pair) refuseOlderPackage(t *testing.T) {
 }
 
 // removePackage removes the agent from a director whose services nobody else has: first the package, and then all of it.
-func removePackage(t *testing.T, m *lab.Machine) {
+func removePackage(t *testing.T, m *machine.Machine) {
 	const service = "-A -t 192.0.2.100:80 -s wlc\n"
 	output := shell(t, m, "apt-get remove --yes lvs-agent 2>&1")
 	if !strings.Contains(output, "IPVS service tcp/192.0.2.100:80") {

@@ -11,6 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // pair is a site as the guide "Getting started" sets it up: two directors, d1 with the higher priority, and a client
@@ -18,9 +20,9 @@ import (
 //
 // Each director balances to a real server of its own, via-d1 or via-d2, so an answer tells which way it came.
 type pair struct {
-	d1, d2  *lab.Machine
-	running []*lab.Machine // those that have power
-	client  *lab.Probe
+	d1, d2  *machine.Machine
+	running []*machine.Machine // those that have power
+	client  *traffic.Probe
 	adverts adverts
 }
 
@@ -32,17 +34,17 @@ func newPair(t *testing.T) *pair {
 	go func() { _, _ = builtPackage() }() // install waits for it
 	program, tree := releasedTree(t)
 	network, management := lab.Start(t), lab.Start(t)
-	machine := func(name string, number int) *lab.Machine {
-		m, err := network.AddMachine(name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", number)))
+	add := func(name string, number int) *machine.Machine {
+		m, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", number)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		m.PlugInto(management, netip.MustParsePrefix(fmt.Sprintf("198.51.100.%d/24", number)))
 		return m
 	}
-	p := &pair{d1: machine("d1", 11), d2: machine("d2", 12)}
-	p.running = []*lab.Machine{p.d1, p.d2}
-	if err := lab.PowerOn(t.Context(), p.running...); err != nil {
+	p := &pair{d1: add("d1", 11), d2: add("d2", 12)}
+	p.running = []*machine.Machine{p.d1, p.d2}
+	if err := machine.PowerOn(t.Context(), p.running...); err != nil {
 		t.Fatal(err)
 	}
 	defer p.logJournals(t)
@@ -81,7 +83,7 @@ func (p *pair) install(t *testing.T, releasedProgram, releasedTree string) {
 // configure sends both directors what Terraform would send.
 func (p *pair) configure(t *testing.T) {
 	t.Helper()
-	for d, server := range map[*lab.Machine]string{p.d1: "192.0.2.21:80", p.d2: "192.0.2.22:80"} {
+	for d, server := range map[*machine.Machine]string{p.d1: "192.0.2.21:80", p.d2: "192.0.2.22:80"} {
 		p.put(t, d, "virtual-servers/web", `{"address":"192.0.2.100","port":80,"protocol":"tcp","scheduler":"wlc",
 			"forwarding_method":"dr","health_check":{"interval":"20s","timeout":"10s","tcp":{}}}`)
 		p.put(t, d, "virtual-servers/web/real-servers/"+server, `{"weight":1}`)
@@ -92,17 +94,17 @@ func (p *pair) configure(t *testing.T) {
 // advertise sets the advertisement interval.
 func (p *pair) advertise(t *testing.T, interval string) {
 	t.Helper()
-	for _, d := range []*lab.Machine{p.d1, p.d2} {
-		priority := map[*lab.Machine]int{p.d1: 150, p.d2: 100}[d]
+	for _, d := range []*machine.Machine{p.d1, p.d2} {
+		priority := map[*machine.Machine]int{p.d1: 150, p.d2: 100}[d]
 		p.put(t, d, "vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,
 			"advertisement_interval":%q,"virtual_addresses":["192.0.2.100/24"]}`, priority, interval))
 	}
 }
 
 // put sends a request to a director's API, from d1, where the token is.
-func (p *pair) put(t *testing.T, d *lab.Machine, path, body string) {
+func (p *pair) put(t *testing.T, d *machine.Machine, path, body string) {
 	t.Helper()
-	address := map[*lab.Machine]string{p.d1: "198.51.100.11", p.d2: "198.51.100.12"}[d]
+	address := map[*machine.Machine]string{p.d1: "198.51.100.11", p.d2: "198.51.100.12"}[d]
 	shell(t, p.d1, fmt.Sprintf(`
 		cd /etc/lvs-agent
 		curl --fail-with-body --silent --show-error --cacert ca.pem --oauth2-bearer "$(cat token)" \
@@ -117,12 +119,12 @@ func (p *pair) startClient(t *testing.T, network *lab.Network) {
 		if err := host.RealServerDR(virtualAddress); err != nil {
 			t.Fatal(err)
 		}
-		host.ServeWeb(t, 80)
+		traffic.ServeWeb(t, host, 80)
 	}
 	client := network.Host(t, "client", "192.0.2.1/24")
-	p.client = client.NewProbe(netip.AddrPortFrom(virtualAddress, 80), 10*time.Millisecond)
+	p.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 10*time.Millisecond)
 	lab.Background(t, p.client.Run)
-	stop, err := client.Capture(unix.ETH_P_IP, p.adverts.see)
+	stop, err := traffic.Capture(client, unix.ETH_P_IP, p.adverts.see)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 )
 
 // outcome is what an event on d1 leads to.
@@ -97,7 +97,7 @@ func TestClientsAreServedThroughMaintenanceAndAPowerCut(t *testing.T) {
 // readLog runs the commands of the guide "Logs" on d2, which has seen all that.
 func (p *pair) readLog(t *testing.T) {
 	shell(t, p.d2, "curl --silent --insecure https://198.51.100.12:8443/v1/status | grep 'token is needed'")
-	g := guide{machines: map[string]*lab.Machine{"d1": p.d2}}
+	g := guide{machines: map[string]*machine.Machine{"d1": p.d2}}
 	for _, step := range guideSteps(t, "../../../templates/guides/logs.md.tmpl") {
 		for _, c := range step.commands {
 			g.run(t, c)
@@ -201,5 +201,5 @@ func (p *pair) powerCut(t *testing.T) {
 	if err := p.d1.PowerCut(); err != nil {
 		t.Fatal(err)
 	}
-	p.running = []*lab.Machine{p.d2}
+	p.running = []*machine.Machine{p.d2}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
@@ -25,15 +26,15 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	network := lab.Start(t)
-	var directors []*lab.Machine
+	var directors []*machine.Machine
 	for i, name := range []string{"d1", "d2"} {
-		d, err := network.AddMachine(name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
+		d, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		directors = append(directors, d)
 	}
-	if err := lab.PowerOn(t.Context(), directors...); err != nil {
+	if err := machine.PowerOn(t.Context(), directors...); err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range directors {
@@ -68,7 +69,7 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 		}
 	}
 	const route, timeouts = "198.51.100.0/24 via 192.0.2.1 dev eth0", "Timeout (tcp tcpfin udp): 7200 120 300"
-	changed := func(d *lab.Machine) bool {
+	changed := func(d *machine.Machine) bool {
 		text := shell(t, d, "ip route; ipvsadm -L --timeout")
 		if strings.Contains(text, route) != strings.Contains(text, timeouts) {
 			return false // the script is at work
@@ -116,7 +117,7 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 }
 
 // putGateway sends a director the instance of examples/guides/hooks/keepalived.tf. It returns the answer if it is refused.
-func putGateway(t *testing.T, d *lab.Machine, priority int) string {
+func putGateway(t *testing.T, d *machine.Machine, priority int) string {
 	t.Helper()
 	return shell(t, d, fmt.Sprintf(`curl --silent --show-error --output /root/answer --write-out '%%{http_code}' \
 		--unix-socket /run/lvs-agent/agent.sock --request PUT --data '{"virtual_router_id":52,"interface":"eth0",
@@ -136,7 +137,7 @@ func jsonText(t *testing.T, text string) string {
 }
 
 // gatewayHook returns what the director says of the hook.
-func gatewayHook(t *testing.T, d *lab.Machine) spec.HookStatus {
+func gatewayHook(t *testing.T, d *machine.Machine) spec.HookStatus {
 	t.Helper()
 	var status spec.Status
 	if err := spec.DecodeAnswer(strings.NewReader(shell(t, d, "lvs-agent status --json")), &status); err != nil {
@@ -146,7 +147,7 @@ func gatewayHook(t *testing.T, d *lab.Machine) spec.HookStatus {
 }
 
 // awaitMachine waits until something is so on a machine.
-func awaitMachine(t *testing.T, d *lab.Machine, what string, done func() bool) {
+func awaitMachine(t *testing.T, d *machine.Machine, what string, done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
@@ -52,7 +53,7 @@ systemctl start lvs-agent
 func TestScriptsInTheService(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
-	m := lab.Start(t).Machine(t, "d1", "192.0.2.11/24")
+	m := machine.Start(t, lab.Start(t), "d1", "192.0.2.11/24")
 	installFile(t, m, lab.Program("lvs-agent"), "/usr/bin/lvs-agent", 0o755)
 	repository, err := filepath.Abs("../../..")
 	if err == nil {

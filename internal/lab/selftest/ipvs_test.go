@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 func TestMain(m *testing.M) { lab.Main(m, lab.NeedIPVS, lab.NeedIPVSAdm) }
@@ -41,10 +42,10 @@ func TestDirectorSpreadsConnections(t *testing.T) {
 	defer cancel()
 	n := lab.Start(t)
 	client := n.Host(t, "client", "192.0.2.1/24")
-	director := n.Host(t, "director", "192.0.2.11/24", "192.0.2.100/24")
+	d1 := n.Host(t, "director", "192.0.2.11/24", "192.0.2.100/24")
 	vip := netip.MustParseAddr("192.0.2.100")
 
-	if _, err := director.Output(ctx, "ipvsadm", "-A", "-t", "192.0.2.100:80", "-s", "rr"); err != nil {
+	if _, err := d1.Output(ctx, "ipvsadm", "-A", "-t", "192.0.2.100:80", "-s", "rr"); err != nil {
 		t.Fatal(err)
 	}
 	for name, address := range map[string]string{"rs1": "192.0.2.21", "rs2": "192.0.2.22"} {
@@ -52,7 +53,7 @@ func TestDirectorSpreadsConnections(t *testing.T) {
 		if err := rs.RealServerDR(vip); err != nil {
 			t.Fatal(err)
 		}
-		web, err := rs.ListenWeb(ctx, netip.MustParseAddrPort("0.0.0.0:80"))
+		web, err := traffic.ListenWeb(ctx, rs, netip.MustParseAddrPort("0.0.0.0:80"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,12 +62,12 @@ func TestDirectorSpreadsConnections(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		if _, err := director.Output(ctx, "ipvsadm", "-a", "-t", "192.0.2.100:80", "-r", address, "-g"); err != nil {
+		if _, err := d1.Output(ctx, "ipvsadm", "-a", "-t", "192.0.2.100:80", "-r", address, "-g"); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	probe := client.NewProbe(netip.AddrPortFrom(vip, 80), 20*time.Millisecond)
+	probe := traffic.NewProbe(client, netip.AddrPortFrom(vip, 80), 20*time.Millisecond)
 	probing, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
 	go func() { ended <- probe.Run(probing) }()

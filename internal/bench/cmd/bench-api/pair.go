@@ -15,6 +15,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -29,7 +30,7 @@ const (
 type pair struct {
 	*bench.Site
 	ca      *lab.CA
-	d1, d2  *lab.Director // d1 is active
+	d1, d2  *director.Director // d1 is active
 	adverts *adverts
 	tls     *tls.Config
 }
@@ -54,7 +55,7 @@ func newPair(ctx context.Context, s settings, dir string) (_ *pair, err error) {
 	if p.tls, err = clientTLS(p.ca); err != nil {
 		return nil, err
 	}
-	all := lab.Agent{Binary: s.agent, Dir: dir, CA: p.ca, Token: token}
+	all := director.Agent{Binary: s.agent, Dir: dir, CA: p.ca, Token: token}
 	if p.d1, err = all.Install(p.H1, bench.Address1()); err != nil {
 		return nil, err
 	}
@@ -62,7 +63,7 @@ func newPair(ctx context.Context, s settings, dir string) (_ *pair, err error) {
 		return nil, err
 	}
 	for _, d := range []struct {
-		*lab.Director
+		*director.Director
 		priority int
 	}{{p.d1, activePriority}, {p.d2, backupPriority}} {
 		if err := bench.WriteState(filepath.Join(dir, d.Host.Name(), "state", "state.db"), desired(s)); err != nil {
@@ -119,7 +120,7 @@ func clientTLS(ca *lab.CA) (*tls.Config, error) {
 
 func (p *pair) close() error {
 	var errs []error
-	for _, d := range []*lab.Director{p.d1, p.d2} {
+	for _, d := range []*director.Director{p.d1, p.d2} {
 		if d != nil {
 			errs = append(errs, d.Stop())
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 )
 
 const (
@@ -112,7 +113,7 @@ func (p *pair) installAgents(binary, dir string, v virtualRouters) error {
 	if err != nil {
 		return err
 	}
-	all := lab.Agent{Binary: binary, Dir: dir, CA: ca, Token: "bench"}
+	all := director.Agent{Binary: binary, Dir: dir, CA: ca, Token: "bench"}
 	one, err := all.Install(p.H1, bench.Address1())
 	if err != nil {
 		return err
@@ -124,7 +125,7 @@ func (p *pair) installAgents(binary, dir string, v virtualRouters) error {
 }
 
 type agent struct {
-	*lab.Director
+	*director.Director
 	routers  virtualRouters
 	priority int
 	puts     []time.Duration // how long each PUT of an instance took; a restarted agent has them on disk

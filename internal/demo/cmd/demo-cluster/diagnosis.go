@@ -36,7 +36,7 @@ func (s *site) diagnose(ctx context.Context) string {
 }
 
 // diagnose queries the VM over its serial line and the agent over the network, to tell a lab failure from an agent's.
-func (d *director) diagnose(ctx context.Context) string {
+func (d *vm) diagnose(ctx context.Context) string {
 	query, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	status, apiErr := d.status(query)

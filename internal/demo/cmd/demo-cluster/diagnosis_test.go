@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -25,11 +26,11 @@ func TestDiagnosisDistinguishesAHungAgentFromAHungLab(t *testing.T) {
 	must(err)
 	binary, err := filepath.Abs("bin/lvs-agent")
 	must(err)
-	agent := lab.Agent{Binary: binary, Dir: dir, CA: ca, Token: "secret"}
+	agent := director.Agent{Binary: binary, Dir: dir, CA: ca, Token: "secret"}
 	d, err := newDirector(network, network.Host(t, "router", "192.0.2.1/24"), agent, "d1", inside(11))
 	must(err)
 	defer func() { must(d.PowerCut()) }()
-	must(boot(ctx, &group{directors: map[string]*director{"d1": d}}))
+	must(boot(ctx, &group{directors: map[string]*vm{"d1": d}}))
 
 	for _, test := range []struct{ fault, want string }{
 		{"true", "d1: the VM and the agent respond"},

@@ -11,31 +11,33 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// director is an agent on a machine with a kernel of its own.
-type director struct {
-	*lab.Machine
+// vm is an agent on a machine with a kernel of its own.
+type vm struct {
+	*machine.Machine
 	address          netip.Addr
-	agent            lab.Agent
+	agent            director.Agent
 	config, endpoint string
 	client           *http.Client // connects from the router
 }
 
 // newDirector installs an agent on a machine that is not on yet.
-func newDirector(n *lab.Network, router *lab.Host, agent lab.Agent, name string, address netip.Addr) (*director, error) {
-	m, err := n.AddBareMachine(name, netip.PrefixFrom(address, 24))
+func newDirector(n *lab.Network, router *lab.Host, agent director.Agent, name string, address netip.Addr) (*vm, error) {
+	m, err := machine.AddBare(n, name, netip.PrefixFrom(address, 24))
 	if err != nil {
 		return nil, err
 	}
-	d := &director{Machine: m, address: address, agent: agent, client: agent.CA.Client(router)}
+	d := &vm{Machine: m, address: address, agent: agent, client: agent.CA.Client(router)}
 	d.config, d.endpoint, err = agent.WriteFiles(name, address)
 	return d, err
 }
 
 // prepare gives the machine a way to clients, and the agent a disk that does not wait for another kernel's.
-func (d *director) prepare(ctx context.Context, router netip.Addr) error {
+func (d *vm) prepare(ctx context.Context, router netip.Addr) error {
 	_, err := d.Output(ctx, "ip", "route", "add", "default", "via", router.String())
 	if err == nil {
 		_, err = d.Output(ctx, "mount", "-t", "tmpfs", "tmpfs", filepath.Join(filepath.Dir(d.config), "state"))
@@ -43,10 +45,10 @@ func (d *director) prepare(ctx context.Context, router netip.Addr) error {
 	return err
 }
 
-func (d *director) logFile() string { return filepath.Join(filepath.Dir(d.config), "log") }
+func (d *vm) logFile() string { return filepath.Join(filepath.Dir(d.config), "log") }
 
 // start runs the agent and returns when it is ready.
-func (d *director) start(ctx context.Context) error {
+func (d *vm) start(ctx context.Context) error {
 	const background = `"$0" run --config "$1" >>"$2" 2>&1 &`
 	if _, err := d.Output(ctx, "sh", "-c", background, d.agent.Binary, d.config, d.logFile()); err != nil {
 		return err
@@ -64,31 +66,31 @@ func (d *director) start(ctx context.Context) error {
 	}
 }
 
-func (d *director) upgrade(ctx context.Context) error {
+func (d *vm) upgrade(ctx context.Context) error {
 	_, err := d.Output(ctx, d.agent.Binary, "upgrade", "--config", d.config)
 	return err
 }
 
 // stop ends the agent as an operator would, and kill as a crash would.
-func (d *director) stop(ctx context.Context) error { return d.signal(ctx, "TERM") }
-func (d *director) kill(ctx context.Context) error { return d.signal(ctx, "KILL") }
+func (d *vm) stop(ctx context.Context) error { return d.signal(ctx, "TERM") }
+func (d *vm) kill(ctx context.Context) error { return d.signal(ctx, "KILL") }
 
-func (d *director) signal(ctx context.Context, signal string) error {
+func (d *vm) signal(ctx context.Context, signal string) error {
 	_, err := d.Output(ctx, "killall", "--wait", "--signal", signal, "lvs-agent")
 	return err
 }
 
 // isCutOff has the switch drop every packet from and to the machine.
-func (d *director) isCutOff(context.Context) error  { return d.Cut("eth0") }
-func (d *director) comesBack(context.Context) error { return d.Restore("eth0") }
+func (d *vm) isCutOff(context.Context) error  { return d.Cut("eth0") }
+func (d *vm) comesBack(context.Context) error { return d.Restore("eth0") }
 
-func (d *director) status(ctx context.Context) (is spec.Status, err error) {
+func (d *vm) status(ctx context.Context) (is spec.Status, err error) {
 	_, err = d.get(ctx, "/v1/status", &is)
 	return is, err
 }
 
 // get asks the agent. The answer goes to what into points to, unless that is nil.
-func (d *director) get(ctx context.Context, path string, into any) (status int, err error) {
+func (d *vm) get(ctx context.Context, path string, into any) (status int, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, d.endpoint+path, http.NoBody)
 	if err != nil {
 		return 0, err

@@ -10,7 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -26,12 +27,12 @@ const (
 type group struct {
 	site      *site
 	address   netip.Addr
-	directors map[string]*director
-	terraform *lab.Terraform
+	directors map[string]*vm
+	terraform *director.Terraform
 	variables map[string]string
 
-	probe       *lab.Probe
-	connections *lab.Connections
+	probe       *traffic.Probe
+	connections *traffic.Connections
 	// doomed are the connections that a dead real server had.
 	doomed []netip.AddrPort
 }
@@ -73,16 +74,16 @@ func terraformApply(ctx context.Context, g *group) error {
 }
 
 // on is a step of one director.
-func on(action, name string, do func(*director, context.Context) error) step {
+func on(action, name string, do func(*vm, context.Context) error) step {
 	return step{action + " " + name, func(ctx context.Context, g *group) error { return do(g.directors[name], ctx) }}
 }
 
-func starts(name string) step     { return alone(on("start", name, (*director).start)) }
-func isUpgraded(name string) step { return alone(on("upgrade", name, (*director).upgrade)) }
-func stops(name string) step      { return on("stop", name, (*director).stop) }
-func isKilled(name string) step   { return on("kill", name, (*director).kill) }
-func isCutOff(name string) step   { return on("disconnect", name, (*director).isCutOff) }
-func comesBack(name string) step  { return on("reconnect", name, (*director).comesBack) }
+func starts(name string) step     { return alone(on("start", name, (*vm).start)) }
+func isUpgraded(name string) step { return alone(on("upgrade", name, (*vm).upgrade)) }
+func stops(name string) step      { return on("stop", name, (*vm).stop) }
+func isKilled(name string) step   { return on("kill", name, (*vm).kill) }
+func isCutOff(name string) step   { return on("disconnect", name, (*vm).isCutOff) }
+func comesBack(name string) step  { return on("reconnect", name, (*vm).comesBack) }
 
 // alone is a step that no other agent starts beside.
 func alone(s step) step {
@@ -183,7 +184,7 @@ func (g *group) await(ctx context.Context, condition func() (holds bool, missing
 
 // watch begins to ask for the address until the context ends.
 func (g *group) watch(ctx context.Context) error {
-	g.probe = g.site.client.NewProbe(netip.AddrPortFrom(g.address, webPort), probeInterval)
+	g.probe = traffic.NewProbe(g.site.client, netip.AddrPortFrom(g.address, webPort), probeInterval)
 	g.probe.MaxInterval = maxProbeInterval
 	g.site.running.Go(func() { _ = g.probe.Run(ctx) })
 	return g.run(ctx, step{"open connections", connect})
@@ -194,7 +195,7 @@ func connect(ctx context.Context, g *group) (err error) {
 	if g.connections != nil {
 		g.connections.Close()
 	}
-	if g.connections, err = g.site.client.Connect(ctx, netip.AddrPortFrom(g.address, echoPort), held); err != nil {
+	if g.connections, err = traffic.Connect(ctx, g.site.client, netip.AddrPortFrom(g.address, echoPort), held); err != nil {
 		return err
 	}
 	return g.connections.WaitForAnswers(ctx)

@@ -11,6 +11,8 @@ import (
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // The networks that examples/anycast describes, with the clients behind the router.
@@ -59,7 +61,7 @@ type site struct {
 type server struct {
 	*lab.Host
 	address netip.Addr
-	echo    *lab.EchoServer
+	echo    *traffic.EchoServer
 	stop    context.CancelFunc
 	// die ends what it runs, once, and returns who was connected to each address.
 	die func() map[netip.Addr][]netip.AddrPort
@@ -122,11 +124,11 @@ func (s *site) addServer(ctx context.Context, n *lab.Network, name string, addre
 		return map[netip.Addr][]netip.AddrPort{clusterAddress: r.echo.Clients(clusterAddress), pairAddress: r.echo.Clients(pairAddress)}
 	})
 	s.servers[name] = r
-	pages, err := h.ListenWeb(ctx, netip.AddrPortFrom(netip.IPv4Unspecified(), webPort))
+	pages, err := traffic.ListenWeb(ctx, h, netip.AddrPortFrom(netip.IPv4Unspecified(), webPort))
 	if err != nil {
 		return err
 	}
-	if r.echo, err = h.ListenEcho(ctx, netip.AddrPortFrom(netip.IPv4Unspecified(), echoPort)); err != nil {
+	if r.echo, err = traffic.ListenEcho(ctx, h, netip.AddrPortFrom(netip.IPv4Unspecified(), echoPort)); err != nil {
 		return err
 	}
 	s.running.Go(func() { _ = pages.Run(ctx) })
@@ -144,13 +146,13 @@ func (s *site) addGroups(n *lab.Network, dir string) error {
 	if err != nil {
 		return err
 	}
-	agent := lab.Agent{Binary: filepath.Join(root, "bin", "lvs-agent"), Dir: dir, CA: ca, Token: rand.Text()}
+	agent := director.Agent{Binary: filepath.Join(root, "bin", "lvs-agent"), Dir: dir, CA: ca, Token: rand.Text()}
 	terraform, err := patientTerraform(dir)
 	if err != nil {
 		return err
 	}
 	add := func(configuration string, address netip.Addr, members map[string]byte) (*group, error) {
-		g := &group{site: s, address: address, directors: map[string]*director{}, variables: map[string]string{
+		g := &group{site: s, address: address, directors: map[string]*vm{}, variables: map[string]string{
 			"ports": fmt.Sprintf("[%d,%d]", webPort, echoPort), "real_servers": `["192.0.2.21","192.0.2.22","192.0.2.23"]`,
 		}}
 		for name, host := range members {
@@ -158,7 +160,7 @@ func (s *site) addGroups(n *lab.Network, dir string) error {
 				return nil, err
 			}
 		}
-		g.terraform, err = s.router.DevelopTerraform(terraform, filepath.Join(root, "bin", "terraform-provider-lvs"),
+		g.terraform, err = director.DevelopTerraform(s.router, terraform, filepath.Join(root, "bin", "terraform-provider-lvs"),
 			filepath.Join(root, configuration), filepath.Join(dir, "terraform-"+address.String()),
 			map[string]string{"token": agent.Token, "ca_cert_file": ca.File()})
 		return g, err

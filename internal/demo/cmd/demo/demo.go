@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -40,9 +42,9 @@ type demo struct {
 
 	network *lab.Network
 	client  *lab.Host
-	d1, d2  *lab.Director
-	tf      *lab.Terraform
-	probe   *lab.Probe
+	d1, d2  *director.Director
+	tf      *director.Terraform
+	probe   *traffic.Probe
 	tasks   sync.WaitGroup
 }
 
@@ -78,9 +80,9 @@ func (d *demo) run(ctx context.Context) (err error) {
 // close ends what runs and removes the network, in whatever state the demo is.
 func (d *demo) close(cancel context.CancelFunc) error {
 	var errs []error
-	for _, director := range []*lab.Director{d.d1, d.d2} {
-		if director != nil {
-			errs = append(errs, director.Kill())
+	for _, node := range []*director.Director{d.d1, d.d2} {
+		if node != nil {
+			errs = append(errs, node.Kill())
 		}
 	}
 	cancel()
@@ -111,7 +113,7 @@ func (d *demo) build(ctx context.Context) (_ string, err error) {
 		if err := server.RealServerDR(vip.Addr()); err != nil {
 			return "", err
 		}
-		web, err := server.ListenWeb(ctx, netip.AddrPortFrom(netip.IPv4Unspecified(), 80))
+		web, err := traffic.ListenWeb(ctx, server, netip.AddrPortFrom(netip.IPv4Unspecified(), 80))
 		if err != nil {
 			return "", err
 		}
@@ -122,17 +124,17 @@ func (d *demo) build(ctx context.Context) (_ string, err error) {
 		return "", err
 	}
 	token := rand.Text()
-	installed := lab.Agent{Binary: d.agent, Dir: d.dir, CA: ca, Token: token}
+	installed := director.Agent{Binary: d.agent, Dir: d.dir, CA: ca, Token: token}
 	if d.d1, err = installed.Install(h1, netip.MustParseAddr(subnet+"11")); err != nil {
 		return "", err
 	}
 	if d.d2, err = installed.Install(h2, netip.MustParseAddr(subnet+"12")); err != nil {
 		return "", err
 	}
-	d.tf, err = d.client.InstallTerraform(d.terraform, d.provider, d.example, d.shared, map[string]string{
+	d.tf, err = director.InstallTerraform(d.client, d.terraform, d.provider, d.example, d.shared, map[string]string{
 		"token": token, "ca_cert_file": ca.File(),
 	})
-	d.probe = d.client.NewProbe(service, probeInterval)
+	d.probe = traffic.NewProbe(d.client, service, probeInterval)
 	return "192.0.2.0/24; direct routing, so the real servers have the VIP on lo", err
 }
 
@@ -288,8 +290,8 @@ func (d *demo) restart(ctx context.Context) (string, error) {
 }
 
 // specs lists the objects that a director was sent, with their ETags. The status of the objects is left out.
-func (d *demo) specs(ctx context.Context, director *lab.Director) (string, error) {
-	_, answer, err := director.Call(ctx, "GET", "/v1/snapshot", "")
+func (d *demo) specs(ctx context.Context, node *director.Director) (string, error) {
+	_, answer, err := node.Call(ctx, "GET", "/v1/snapshot", "")
 	if err != nil {
 		return "", err
 	}
@@ -366,17 +368,17 @@ func (d *demo) destroy(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%w\n%s", err, output)
 	}
-	for _, director := range []*lab.Director{d.d1, d.d2} {
-		table, err := d.table(ctx, director)
+	for _, node := range []*director.Director{d.d1, d.d2} {
+		table, err := d.table(ctx, node)
 		if err != nil {
 			return "", err
 		}
-		held, err := holds(director)
+		held, err := holds(node)
 		if err != nil {
 			return "", err
 		}
 		if table != "" || held {
-			return "", fmt.Errorf("%s has the VIP: %t, and in its table:\n%s", director.Host.Name(), held, table)
+			return "", fmt.Errorf("%s has the VIP: %t, and in its table:\n%s", node.Host.Name(), held, table)
 		}
 	}
 	if err := errors.Join(d.d1.Stop(), d.d2.Stop()); err != nil {
@@ -386,8 +388,8 @@ func (d *demo) destroy(ctx context.Context) (string, error) {
 }
 
 // table returns a director's table as commands that would make it.
-func (d *demo) table(ctx context.Context, director *lab.Director) (string, error) {
-	return director.Host.Output(ctx, "ipvsadm", "-Sn")
+func (d *demo) table(ctx context.Context, node *director.Director) (string, error) {
+	return node.Host.Output(ctx, "ipvsadm", "-Sn")
 }
 
 // writes returns how often each director has written to its kernel's IPVS table.
@@ -398,7 +400,7 @@ func (d *demo) writes(ctx context.Context) (string, error) {
 }
 
 // checkActive returns an error unless the active director alone has the VIP.
-func (d *demo) checkActive(active, backup *lab.Director) error {
+func (d *demo) checkActive(active, backup *director.Director) error {
 	activeHolds, err1 := holds(active)
 	backupHolds, err2 := holds(backup)
 	if err := errors.Join(err1, err2); err != nil {
@@ -411,8 +413,8 @@ func (d *demo) checkActive(active, backup *lab.Director) error {
 	return nil
 }
 
-func holds(director *lab.Director) (bool, error) {
-	addresses, err := director.Host.Addresses()
+func holds(node *director.Director) (bool, error) {
+	addresses, err := node.Host.Addresses()
 	return slices.Contains(addresses, vip), err
 }
 

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 )
 
 const machineUsage = `usage: lab machine [-n 2] [COMMAND [ARGUMENT...]]
@@ -55,15 +56,15 @@ func useMachines(ctx context.Context, count int, command []string) (status int, 
 	if err != nil {
 		return 0, err
 	}
-	machines := make([]*lab.Machine, count)
+	machines := make([]*machine.Machine, count)
 	for i := range machines {
-		machines[i], err = network.AddMachine(fmt.Sprintf("m%d", i+1),
+		machines[i], err = machine.Add(network, fmt.Sprintf("m%d", i+1),
 			netip.MustParsePrefix(fmt.Sprintf("192.0.2.1%d/24", i+1)))
 		if err != nil {
 			return 0, err
 		}
 	}
-	if err := lab.PowerOn(ctx, machines...); err != nil {
+	if err := machine.PowerOn(ctx, machines...); err != nil {
 		return 0, err
 	}
 	for _, m := range machines {
@@ -72,7 +73,7 @@ func useMachines(ctx context.Context, count int, command []string) (status int, 
 		}
 	}
 	if len(command) > 0 {
-		return machines[0].Run(ctx, lab.MachineCommand{Argv: command, Stdout: os.Stdout, Stderr: os.Stderr})
+		return machines[0].Run(ctx, machine.Command{Argv: command, Stdout: os.Stdout, Stderr: os.Stderr})
 	}
 	return 0, shells(ctx, machines)
 }
@@ -81,7 +82,7 @@ func useMachines(ctx context.Context, count int, command []string) (status int, 
 const switchKey = 0x1d
 
 // shells runs a shell on each machine, one of which has the terminal, until one of them ends.
-func shells(ctx context.Context, machines []*lab.Machine) error {
+func shells(ctx context.Context, machines []*machine.Machine) error {
 	size, err := unix.IoctlGetWinsize(int(os.Stdin.Fd()), unix.TIOCGWINSZ)
 	if err != nil {
 		return errors.New("a shell wants a terminal: say a command, or run it in one")

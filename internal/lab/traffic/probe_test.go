@@ -1,11 +1,13 @@
-package lab_test
+package traffic_test
 
 import (
+	"context"
 	"net/netip"
 	"testing"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 func TestProbeMeasuresTheGapAndNamesTheServer(t *testing.T) {
@@ -16,8 +18,8 @@ func TestProbeMeasuresTheGapAndNamesTheServer(t *testing.T) {
 			n := lab.Start(t)
 			client := n.Host(t, "client", "192.0.2.1/24", "2001:db8::1/64")
 			server := n.Host(t, "server", "192.0.2.2/24", "2001:db8::2/64")
-			server.ServeWeb(t, 80)
-			probe := client.NewProbe(netip.MustParseAddrPort(target), 10*time.Millisecond)
+			traffic.ServeWeb(t, server, 80)
+			probe := traffic.NewProbe(client, netip.MustParseAddrPort(target), 10*time.Millisecond)
 			lab.Background(t, probe.Run)
 			if err := probe.WaitForAnswers(shortContext(t), 10); err != nil {
 				t.Fatal(err)
@@ -58,7 +60,7 @@ func TestProbeCountsWhatIsNotAnswered(t *testing.T) {
 		"no route": "198.51.100.1:80",
 	} {
 		t.Run(name, func(t *testing.T) {
-			probe := client.NewProbe(netip.MustParseAddrPort(target), time.Millisecond)
+			probe := traffic.NewProbe(client, netip.MustParseAddrPort(target), time.Millisecond)
 			lab.Background(t, probe.Run)
 			for ctx := shortContext(t); probe.Failures() < 3; time.Sleep(time.Millisecond) {
 				if ctx.Err() != nil {
@@ -70,4 +72,11 @@ func TestProbeCountsWhatIsNotAnswered(t *testing.T) {
 			}
 		})
 	}
+}
+
+func shortContext(t *testing.T) context.Context {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	t.Cleanup(cancel)
+	return ctx
 }

@@ -1,4 +1,4 @@
-package lab
+package uml
 
 import (
 	"context"
@@ -8,24 +8,23 @@ import (
 	"time"
 )
 
-// userModeLinux is a running Linux kernel that is an ordinary process. Each process on it is one of this machine,
-// too, and all end together.
-type userModeLinux struct {
-	pid     int
-	console tailBuffer    // the end of what its kernel says
-	ended   chan struct{} // closed when it has halted or was ended
+// Kernel is a running user-mode Linux kernel. Its processes are host processes too, and exit with it.
+type Kernel struct {
+	PID     int
+	Console TailBuffer    // the most recent console output
+	Exited  chan struct{} // closed when the kernel has halted or was killed
 }
 
-// startUserModeLinux boots a kernel with these words on its command line and these files as its descriptors from 3 on.
+// Start boots a kernel with these words on its command line and these files as its descriptors from 3 on.
 // The context's end ends it at once. It runs on a thread that `on` provides and that is used for nothing else.
-func startUserModeLinux(ctx context.Context, on func(func() error) error, library string, files []*os.File,
+func Start(ctx context.Context, on func(func() error) error, library string, files []*os.File,
 	words ...string,
-) (*userModeLinux, error) {
-	uml := &userModeLinux{ended: make(chan struct{})}
+) (*Kernel, error) {
+	kernel := &Kernel{Exited: make(chan struct{})}
 	cmd := exec.CommandContext(ctx, "linux.uml", append(words, "rw", "quiet", "con=null", "con0=fd:0,fd:1")...)
 	cmd.ExtraFiles = files
 	// A pipe, since the kernel polls its console and a file cannot be polled.
-	cmd.Stdout, cmd.Stderr = &uml.console, &uml.console
+	cmd.Stdout, cmd.Stderr = &kernel.Console, &kernel.Console
 	// TMPDIR is left out: the kernel's memory is a file, which it puts on /dev/shm unless told where.
 	cmd.Env = []string{"LD_PRELOAD=" + library, "PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME")}
 	// A group of its own: all of its processes end together. And the terminal's Ctrl-C reaches this program alone.
@@ -34,11 +33,11 @@ func startUserModeLinux(ctx context.Context, on func(func() error) error, librar
 	cmd.WaitDelay = 5 * time.Second
 	started := make(chan error, 1)
 	go func() {
-		defer close(uml.ended)
+		defer close(kernel.Exited)
 		err := on(func() error {
 			err := cmd.Start()
 			if err == nil {
-				uml.pid = cmd.Process.Pid
+				kernel.PID = cmd.Process.Pid
 			}
 			started <- err
 			if err == nil {
@@ -52,5 +51,5 @@ func startUserModeLinux(ctx context.Context, on func(func() error) error, librar
 			started <- err
 		}
 	}()
-	return uml, <-started
+	return kernel, <-started
 }

@@ -1,4 +1,4 @@
-package lab
+package machine
 
 import (
 	"bytes"
@@ -8,27 +8,30 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
-// AddBareMachine puts a machine without a disk on the switch. Its kernel, processes and interfaces are its own. Its files
+// AddBare puts a machine without a disk on the switch. Its kernel, processes and interfaces are its own. Its files
 // are those of the machine that it runs on, but for /run and /dev/shm, so programs are there already. It boots in a second
 // or two, and has no services.
-func (n *Network) AddBareMachine(name string, addresses ...netip.Prefix) (*Machine, error) {
-	m, err := n.AddMachine(name, addresses...)
+func AddBare(n *lab.Network, name string, addresses ...netip.Prefix) (*Machine, error) {
+	m, err := Add(n, name, addresses...)
 	if err == nil {
 		m.bare = true
 	}
 	return m, err
 }
 
-//go:embed machine/bare.sh
+//go:embed bare.sh
 var machineBare []byte
 
 // hostFiles returns the words by which the kernel finds the files of this machine.
 func (m *Machine) hostFiles(context.Context) (words []string, err error) {
 	var script bytes.Buffer
-	script.Write(bareKernel)
-	fmt.Fprintf(&script, "name=%s share=%s\n", quote(m.name), quote(m.share))
+	script.Write(uml.InitPrologue)
+	fmt.Fprintf(&script, "name=%s share=%s\n", uml.Quote(m.name), uml.Quote(m.share))
 	for i, c := range m.cables {
 		fmt.Fprintf(&script, "ip link set vec%d name eth%d\n", i, i)
 		for _, a := range c.addresses {

@@ -1,4 +1,4 @@
-package lab
+package uml
 
 import (
 	"context"
@@ -12,16 +12,16 @@ import (
 	"path/filepath"
 )
 
-//go:embed guest/ptrace.c
+//go:embed boot/ptrace.c
 var ptraceSource []byte
 
-// ptraceLibrary returns the path of the library that the guest is started with; ptrace.c says what
+// PtraceLibrary returns the path of the library that the guest is started with; ptrace.c says what
 // for. It is compiled once a user, and again when its source changes. Where there is no folder for
 // such things it is compiled into fallback.
-func ptraceLibrary(ctx context.Context, fallback string) (string, error) {
+func PtraceLibrary(ctx context.Context, fallback string) (string, error) {
 	sum := sha256.Sum256(ptraceSource)
 	name := "ptrace-" + hex.EncodeToString(sum[:8]) + ".so"
-	dir, err := cacheDir()
+	dir, err := CacheDir()
 	if err != nil {
 		dir = fallback
 	}
@@ -35,8 +35,8 @@ func ptraceLibrary(ctx context.Context, fallback string) (string, error) {
 	return library, nil
 }
 
-// cacheDir returns the lab's folder for what is made once, made if it was missing.
-func cacheDir() (string, error) {
+// CacheDir returns the lab's folder for what is made once, made if it was missing.
+func CacheDir() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
 		return "", err

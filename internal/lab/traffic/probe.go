@@ -1,4 +1,4 @@
-package lab
+package traffic
 
 import (
 	"context"
@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 // Probe is a client that asks a web server who it is, again and again, each time on a new connection
@@ -23,7 +25,7 @@ type Probe struct {
 	// so outages are still measured at the full rate.
 	MaxInterval time.Duration
 
-	host   *Host
+	host   *lab.Host
 	target netip.AddrPort
 	every  time.Duration
 
@@ -42,7 +44,7 @@ const probeTimeout = 900 * time.Millisecond
 
 // NewProbe returns a probe that asks from the host. A gap is measured as exactly as `every` says. A
 // guest has no time for more than 50 requests a second.
-func (h *Host) NewProbe(target netip.AddrPort, every time.Duration) *Probe {
+func NewProbe(h *lab.Host, target netip.AddrPort, every time.Duration) *Probe {
 	return &Probe{host: h, target: target, every: every, answers: map[string]int{}, changed: make(chan struct{})}
 }
 
@@ -59,7 +61,7 @@ func (p *Probe) Run(ctx context.Context) error {
 		for {
 			socket, err := startConnecting(p.target)
 			if err != nil && !isUnreachable(err) {
-				return fmt.Errorf("probe %s from %s: %w", p.target, p.host.name, err)
+				return fmt.Errorf("probe %s from %s: %w", p.target, p.host.Name(), err)
 			}
 			if err != nil {
 				p.failed()

@@ -1,4 +1,4 @@
-package lab
+package machine
 
 import (
 	"bufio"
@@ -13,10 +13,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
 // commandChannel runs commands on a machine. Each command has a folder that both sides see. A serial line carries the
-// names of these folders: to the machine to start a command, and back when it has ended. machine/serve.sh is the other
+// names of these folders: to the machine to start a command, and back when it has ended. serve.sh is the other
 // end.
 type commandChannel struct {
 	conn  net.Conn
@@ -105,7 +107,7 @@ func (l *commandChannel) waitForBoot(ctx context.Context, n int) error {
 }
 
 // run runs a command and returns its exit status. What it prints arrives while it runs.
-func (l *commandChannel) run(ctx context.Context, c MachineCommand) (exitStatus int, err error) {
+func (l *commandChannel) run(ctx context.Context, c Command) (exitStatus int, err error) {
 	name, end := l.register()
 	dir := filepath.Join(l.share, name)
 	defer func() {
@@ -119,7 +121,7 @@ func (l *commandChannel) run(ctx context.Context, c MachineCommand) (exitStatus 
 	halted := make(chan struct{})
 	for file, to := range map[string]io.Writer{"stdout": c.Stdout, "stderr": c.Stderr} {
 		if to != nil {
-			copying.Go(func() { _ = copyGrowing(filepath.Join(dir, file), to, halted) })
+			copying.Go(func() { _ = uml.CopyGrowing(filepath.Join(dir, file), to, halted) })
 		}
 	}
 	if _, err = io.WriteString(l.conn, name+"\n"); err == nil {
@@ -160,7 +162,7 @@ func (l *commandChannel) forget(name string) {
 }
 
 // write makes the folder of a command.
-func (l *commandChannel) write(dir string, c MachineCommand) error {
+func (l *commandChannel) write(dir string, c Command) error {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
@@ -177,10 +179,10 @@ func (l *commandChannel) write(dir string, c MachineCommand) error {
 	var script bytes.Buffer
 	script.WriteString("cd /\nexec")
 	if c.User != "" {
-		fmt.Fprintf(&script, " runuser -u %s --", quote(c.User))
+		fmt.Fprintf(&script, " runuser -u %s --", uml.Quote(c.User))
 	}
 	for _, word := range c.Argv {
-		fmt.Fprintf(&script, " %s", quote(word))
+		fmt.Fprintf(&script, " %s", uml.Quote(word))
 	}
 	script.WriteByte('\n')
 	return errors.Join(

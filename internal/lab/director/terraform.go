@@ -1,4 +1,4 @@
-package lab
+package director
 
 import (
 	"context"
@@ -9,12 +9,14 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 // Terraform is a Terraform working folder on a host, with the provider of this repository as an
 // installed one and nothing of the user's own configuration.
 type Terraform struct {
-	host   *Host
+	host   *lab.Host
 	binary string
 	dir    string
 	env    []string
@@ -26,7 +28,7 @@ const providerVersion = "0.0.1"
 // InstallTerraform copies the files of a configuration to a folder of its own below dir, with the folder
 // "modules" beside it if there is one, and installs the provider. The binary is terraform or tofu.
 // Variables become TF_VAR_….
-func (h *Host) InstallTerraform(binary, provider, configuration, dir string,
+func InstallTerraform(h *lab.Host, binary, provider, configuration, dir string,
 	variables map[string]string,
 ) (*Terraform, error) {
 	mirror := filepath.Join(dir, "mirror")
@@ -40,21 +42,21 @@ func (h *Host) InstallTerraform(binary, provider, configuration, dir string,
 			return nil, fmt.Errorf("install the provider: %w", err)
 		}
 	}
-	return h.newTerraform(binary, configuration, dir, fmt.Sprintf("filesystem_mirror {\n    path = %q\n  }", mirror),
+	return newTerraform(h, binary, configuration, dir, fmt.Sprintf("filesystem_mirror {\n    path = %q\n  }", mirror),
 		variables)
 }
 
 // DevelopTerraform is InstallTerraform with a provider under development (dev_overrides). It needs no init, only a get
 // for modules, and Terraform reads the provider once instead of three times, which matters in a guest.
-func (h *Host) DevelopTerraform(binary, provider, configuration, dir string,
+func DevelopTerraform(h *lab.Host, binary, provider, configuration, dir string,
 	variables map[string]string,
 ) (*Terraform, error) {
-	return h.newTerraform(binary, configuration, dir,
+	return newTerraform(h, binary, configuration, dir,
 		fmt.Sprintf("dev_overrides {\n    \"lvs-director/lvs\" = %q\n  }", filepath.Dir(provider)), variables)
 }
 
 // newTerraform makes the working folder, whose provider comes from what the installation says.
-func (h *Host) newTerraform(binary, configuration, dir, installation string,
+func newTerraform(h *lab.Host, binary, configuration, dir, installation string,
 	variables map[string]string,
 ) (*Terraform, error) {
 	t := &Terraform{host: h, binary: binary, dir: filepath.Join(dir, "configuration")}
@@ -89,7 +91,7 @@ func (t *Terraform) Setenv(name, value string) { t.env = append(t.env, name+"="+
 // Run runs a command, such as apply, and returns what it printed. A plan with -detailed-exitcode that
 // has changes is an *exec.ExitError with exit status 2.
 func (t *Terraform) Run(ctx context.Context, arguments ...string) (output string, err error) {
-	var text LogBuffer
+	var text lab.LogBuffer
 	err = t.Stream(ctx, &text, arguments...)
 	return text.String(), err
 }
@@ -97,13 +99,7 @@ func (t *Terraform) Run(ctx context.Context, arguments ...string) (output string
 // Stream is Run with the output while the command runs.
 func (t *Terraform) Stream(ctx context.Context, output io.Writer, arguments ...string) error {
 	argv := append(append([]string{t.binary}, arguments...), "-no-color")
-	if runsOutside(t.dir) {
-		return t.host.runOutside(ctx, t.dir, t.env, output, argv...)
-	}
-	cmd := t.host.Command(ctx, argv...)
-	cmd.Dir, cmd.Env = t.dir, t.env
-	cmd.Stdout, cmd.Stderr = output, output
-	return cmd.Run()
+	return t.host.RunClient(ctx, t.dir, t.env, output, argv...)
 }
 
 // HasChanges plans, and tells whether anything would change.

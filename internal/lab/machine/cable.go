@@ -1,4 +1,4 @@
-package lab
+package machine
 
 import (
 	"crypto/rand"
@@ -9,12 +9,12 @@ import (
 	"os"
 	"strings"
 
-	"golang.org/x/sys/unix"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 // cable connects an interface of a machine to a switch. Its port at the switch exists while the machine has power.
 type cable struct {
-	network   *Network
+	network   *lab.Network
 	port      string // the switch's end
 	mac       net.HardwareAddr
 	addresses []netip.Prefix
@@ -23,7 +23,7 @@ type cable struct {
 
 // PlugInto gives the machine another interface, on any network, from its next boot on. Without addresses it is not
 // configured.
-func (m *Machine) PlugInto(n *Network, addresses ...netip.Prefix) {
+func (m *Machine) PlugInto(n *lab.Network, addresses ...netip.Prefix) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	mac := net.HardwareAddr{0x52, 0x54, 0, 0, 0, 0}
@@ -60,23 +60,10 @@ func (m *Machine) setCut(name string, cut bool) error {
 
 // plugIn makes the port and returns the machine's end. The port exists until the last copy of that is closed.
 func (c *cable) plugIn() (tap *os.File, err error) {
-	err = c.network.sw.do(func() error {
-		fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC, 0)
-		if err != nil {
-			return &os.PathError{Op: "open", Path: "/dev/net/tun", Err: err}
-		}
-		tap = os.NewFile(uintptr(fd), c.port)
-		request, err := unix.NewIfreq(c.port)
-		if err != nil {
-			return err
-		}
-		request.SetUint16(unix.IFF_TAP | unix.IFF_NO_PI)
-		return os.NewSyscallError("TUNSETIFF", unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
-	})
-	if err == nil {
-		err = c.connect()
+	if tap, err = c.network.AddTap(c.port); err != nil {
+		return nil, fmt.Errorf("plug %s in: %w", c.port, err)
 	}
-	if err != nil {
+	if err := c.connect(); err != nil {
 		return nil, errors.Join(fmt.Errorf("plug %s in: %w", c.port, err), tap.Close())
 	}
 	return tap, nil
@@ -84,17 +71,7 @@ func (c *cable) plugIn() (tap *os.File, err error) {
 
 // connect connects the port to the switch, unless the cable is cut.
 func (c *cable) connect() error {
-	port, err := c.network.sw.links.LinkByName(c.port)
-	if err != nil {
-		return err
-	}
-	if c.cut {
-		return c.network.sw.links.LinkSetNoMaster(port)
-	}
-	if err := c.network.sw.links.LinkSetMaster(port, c.network.bridge); err != nil {
-		return err
-	}
-	return c.network.sw.links.LinkSetUp(port)
+	return c.network.SetTapConnected(c.port, !c.cut)
 }
 
 // setup returns the shell script that each boot begins with. It names the interfaces and, at the first boot, writes the

@@ -1,4 +1,4 @@
-package lab
+package machine
 
 import (
 	"bytes"
@@ -16,6 +16,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
 // Machine is a whole Debian with systemd, a disk, and a kernel of its own that has IPVS, on the switch of a Network. It
@@ -26,7 +29,7 @@ import (
 // commands from its first second to its last, also while its cables are out.
 type Machine struct {
 	name    string
-	network *Network
+	network *lab.Network
 	dir     string // its disk, and share
 	share   string // what passes between it and the lab; its /run/lab
 	memory  string
@@ -34,7 +37,7 @@ type Machine struct {
 
 	mu     sync.Mutex
 	cables []*cable
-	kernel *userModeLinux // nil while the power is off
+	kernel *uml.Kernel // nil while the power is off
 	off    context.CancelFunc
 	line   *commandChannel
 	// terminal is the machine's ttyS1, for Shell.
@@ -44,8 +47,8 @@ type Machine struct {
 // machineMemory is enough for a director and what people look around with. The host gives only what is used.
 const machineMemory = "512M"
 
-// AddMachine puts a new machine on the switch. Its eth0 has the addresses. PowerOn boots it.
-func (n *Network) AddMachine(name string, addresses ...netip.Prefix) (*Machine, error) {
+// Add puts a new machine on the switch. Its eth0 has the addresses. PowerOn boots it.
+func Add(n *lab.Network, name string, addresses ...netip.Prefix) (*Machine, error) {
 	m := &Machine{name: name, network: n, dir: filepath.Join(n.Dir(), "machine-"+name), memory: machineMemory}
 	m.share = filepath.Join(m.dir, "share")
 	if err := os.MkdirAll(m.share, 0o755); err != nil {
@@ -55,10 +58,10 @@ func (n *Network) AddMachine(name string, addresses ...netip.Prefix) (*Machine, 
 	return m, nil
 }
 
-// Machine is AddMachine and PowerOn for tests. It returns when the machine has booted.
-func (n *Network) Machine(t TB, name string, addresses ...string) *Machine {
+// Start is Add and PowerOn for tests. It returns when the machine has booted.
+func Start(t lab.TB, n *lab.Network, name string, addresses ...string) *Machine {
 	t.Helper()
-	m, err := n.AddMachine(name, parsePrefixes(t, addresses)...)
+	m, err := Add(n, name, lab.Prefixes(t, addresses)...)
 	if err == nil {
 		err = PowerOn(t.Context(), m)
 	}
@@ -96,16 +99,16 @@ func (m *Machine) PowerOn(ctx context.Context) error {
 		return fmt.Errorf("power %s on: %w", m.name, err)
 	}
 	if err := m.line.waitForBoot(ctx, 1); err != nil {
-		return fmt.Errorf("power %s on: %w; its console:\n%s", m.name, err, m.kernel.console.String())
+		return fmt.Errorf("power %s on: %w; its console:\n%s", m.name, err, m.kernel.Console.String())
 	}
 	return nil
 }
 
-//go:embed machine/serve.sh
+//go:embed serve.sh
 var machineServe []byte
 
 func (m *Machine) boot(ctx context.Context) error {
-	library, err := ptraceLibrary(ctx, m.dir)
+	library, err := uml.PtraceLibrary(ctx, m.dir)
 	if err != nil {
 		return err
 	}
@@ -142,7 +145,7 @@ func (m *Machine) boot(ctx context.Context) error {
 		files = append(files, tap)
 	}
 	alive, off := context.WithCancel(context.WithoutCancel(ctx))
-	m.kernel, err = startUserModeLinux(alive, m.network.sw.do, library, files, words...)
+	m.kernel, err = uml.Start(alive, m.network.Do, library, files, words...)
 	if err != nil {
 		off()
 		m.kernel = nil
@@ -188,7 +191,7 @@ func (m *Machine) PowerCut() error {
 		return nil
 	}
 	m.off()
-	<-m.kernel.ended
+	<-m.kernel.Exited
 	m.kernel = nil
 	return errors.Join(m.line.close(), m.terminal.Close())
 }
@@ -227,8 +230,8 @@ func (m *Machine) commands() *commandChannel {
 	return m.line
 }
 
-// MachineCommand is a command for a machine. Only Argv has to be there.
-type MachineCommand struct {
+// Command is a command for a machine. Only Argv has to be there.
+type Command struct {
 	Argv []string
 	// User runs it. Empty is root.
 	User           string
@@ -238,7 +241,7 @@ type MachineCommand struct {
 
 // Run runs a command on the machine. The exit status is the command's, 128 + n if signal n ended it; an error means
 // that it has none.
-func (m *Machine) Run(ctx context.Context, c MachineCommand) (exitStatus int, err error) {
+func (m *Machine) Run(ctx context.Context, c Command) (exitStatus int, err error) {
 	line := m.commands()
 	if line == nil {
 		return 0, fmt.Errorf("%s: %s: the power is off", m.name, strings.Join(c.Argv, " "))
@@ -258,7 +261,7 @@ func (m *Machine) Output(ctx context.Context, argv ...string) (string, error) {
 // OutputAs is Output as another user.
 func (m *Machine) OutputAs(ctx context.Context, user string, argv ...string) (string, error) {
 	var stdout, stderr bytes.Buffer
-	status, err := m.Run(ctx, MachineCommand{Argv: argv, User: user, Stdout: &stdout, Stderr: &stderr})
+	status, err := m.Run(ctx, Command{Argv: argv, User: user, Stdout: &stdout, Stderr: &stderr})
 	if err == nil && status != 0 {
 		err = fmt.Errorf("%s: %s: exit status %d: %s", m.name, strings.Join(argv, " "), status,
 			bytes.TrimSpace(stderr.Bytes()))
@@ -269,7 +272,7 @@ func (m *Machine) OutputAs(ctx context.Context, user string, argv ...string) (st
 // WriteFile puts a file on the machine, and makes the folders that it wants.
 func (m *Machine) WriteFile(ctx context.Context, path string, content io.Reader, mode os.FileMode) error {
 	var stderr bytes.Buffer
-	status, err := m.Run(ctx, MachineCommand{
+	status, err := m.Run(ctx, Command{
 		Argv:  []string{"install", "-D", "-m", fmt.Sprintf("%#o", mode.Perm()), "/dev/stdin", path},
 		Stdin: content, Stderr: &stderr,
 	})

@@ -1,4 +1,4 @@
-package lab
+package machine
 
 import (
 	"context"
@@ -13,17 +13,19 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
 // machineFiles is what the disk of a machine is made of: the recipe and what it installs.
 //
-//go:embed machine/build.sh machine/lab.service
+//go:embed build.sh lab.service
 var machineFiles embed.FS
 
 // machineImage returns the path of the disk that machines begin with. It is built once a user, in a minute or two, and
 // again when its recipe changes. Two who want it at once build it once.
 func machineImage(ctx context.Context) (string, error) {
-	cache, err := cacheDir()
+	cache, err := uml.CacheDir()
 	if err != nil {
 		return "", fmt.Errorf("a machine's disk needs a folder that lasts: %w", err)
 	}
@@ -97,18 +99,14 @@ func buildImage(ctx context.Context, dir string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(work) }()
-	recipe, err := fs.Sub(machineFiles, "machine")
-	if err != nil {
-		return err
-	}
-	if err := os.CopyFS(work, recipe); err != nil {
+	if err := os.CopyFS(work, machineFiles); err != nil {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, "bash", "build.sh")
 	cmd.Dir = work
 	cmd.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGTERM) }
-	var says tailBuffer
+	var says uml.TailBuffer
 	cmd.Stdout, cmd.Stderr = &says, &says
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("%w\n%s", err, says.String())

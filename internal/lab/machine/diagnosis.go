@@ -1,4 +1,4 @@
-package lab
+package machine
 
 import (
 	"context"
@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/proctree"
 )
 
 // Diagnose reports whether the VM runs commands before ctx expires. The details list its processes if it does, and the
@@ -18,16 +20,16 @@ func (m *Machine) Diagnose(ctx context.Context) (responsive bool, details string
 		return false, "powered off\n"
 	}
 	var report strings.Builder
-	_, err := m.Run(ctx, MachineCommand{Argv: []string{"sh", "-c", listProcesses}, Stdout: &report})
+	_, err := m.Run(ctx, Command{Argv: []string{"sh", "-c", listProcesses}, Stdout: &report})
 	if err != nil {
-		fmt.Fprintf(&report, "%v\nhost processes:\n%s", err, hostProcesses(kernel.pid))
+		fmt.Fprintf(&report, "%v\nhost processes:\n%s", err, hostProcesses(kernel.PID))
 	}
 	var ran, waited time.Duration
-	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/schedstat", kernel.pid)) // not every kernel has it
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/schedstat", kernel.PID)) // not every kernel has it
 	if _, err := fmt.Sscan(string(stat), &ran, &waited); err == nil {
 		fmt.Fprintf(&report, "the VM's kernel has run for %s and waited %s for a host CPU\n", ran.Round(time.Second), waited.Round(time.Second))
 	}
-	return err == nil, report.String() + "console:\n" + kernel.console.String()
+	return err == nil, report.String() + "console:\n" + kernel.Console.String()
 }
 
 // listProcesses prints the ID, name and state of each process that is not a kernel thread.
@@ -35,7 +37,7 @@ const listProcesses = `cut -d ' ' -f 1-4 /proc/[0-9]*/stat | sed -n '/ 2$/!s/ [0
 
 // hostProcesses lists what a process and its descendants are blocked in, one per line.
 func hostProcesses(root int) string {
-	family, err := descendants(root)
+	family, err := proctree.Descendants(root)
 	if err != nil {
 		return err.Error() + "\n"
 	}

@@ -1,4 +1,4 @@
-package lab
+package traffic
 
 import (
 	"context"
@@ -9,6 +9,8 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 // WebServer is an HTTP server on a host that answers every request with the host's name, so that a
@@ -21,12 +23,12 @@ type WebServer struct {
 // ListenWeb opens the port of a web server on the host: connections are taken from now on, and
 // answered while Run runs. The unspecified address is all of the host's, those of a later time
 // included.
-func (h *Host) ListenWeb(ctx context.Context, at netip.AddrPort) (*WebServer, error) {
+func ListenWeb(ctx context.Context, h *lab.Host, at netip.AddrPort) (*WebServer, error) {
 	l, err := h.Listen(ctx, "tcp", at.String())
 	if err != nil {
-		return nil, fmt.Errorf("listen on %s of %s: %w", at, h.name, err)
+		return nil, fmt.Errorf("listen on %s of %s: %w", at, h.Name(), err)
 	}
-	name := h.name
+	name := h.Name()
 	return &WebServer{listener: l, server: &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			// An error is the client's, who has gone.
@@ -48,11 +50,11 @@ func (s *WebServer) Run(ctx context.Context) error {
 }
 
 // ServeWeb answers on a port of the host, with IPv4 and IPv6, until stop or the end of the test.
-func (h *Host) ServeWeb(t TB, port uint16) (stop func()) {
+func ServeWeb(t lab.TB, h *lab.Host, port uint16) (stop func()) {
 	t.Helper()
-	web, err := h.ListenWeb(t.Context(), netip.AddrPortFrom(netip.IPv6Unspecified(), port))
+	web, err := ListenWeb(t.Context(), h, netip.AddrPortFrom(netip.IPv6Unspecified(), port))
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
-	return Background(t, web.Run)
+	return lab.Background(t, web.Run)
 }

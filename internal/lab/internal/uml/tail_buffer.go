@@ -1,9 +1,9 @@
-package lab
+package uml
 
 import "sync"
 
-// tailBuffer keeps the end of what is written to it.
-type tailBuffer struct {
+// TailBuffer keeps the end of what is written to it.
+type TailBuffer struct {
 	mu   sync.Mutex
 	kept []byte
 }
@@ -12,7 +12,7 @@ type tailBuffer struct {
 const tailSize = 16 << 10
 
 // Write never fails.
-func (b *tailBuffer) Write(p []byte) (int, error) {
+func (b *TailBuffer) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.kept = append(b.kept, p...)
@@ -23,7 +23,7 @@ func (b *tailBuffer) Write(p []byte) (int, error) {
 }
 
 // String returns what is kept.
-func (b *tailBuffer) String() string {
+func (b *TailBuffer) String() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return string(b.kept)

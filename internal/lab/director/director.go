@@ -1,4 +1,4 @@
-package lab
+package director
 
 import (
 	"context"
@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 // directorPort is where the agents of the lab listen.
@@ -27,7 +29,7 @@ type Agent struct {
 	// Dir is where files, state and logs go, in a folder for each director.
 	Dir string
 	// CA signs the certificates, Token lets clients in.
-	CA    *CA
+	CA    *lab.CA
 	Token string
 	// Options is more HCL for the agent's file.
 	Options string
@@ -36,7 +38,7 @@ type Agent struct {
 // Director is an lvs-agent on a host, installed as it would be on a real one: with a file, a
 // certificate, a token, and a folder that outlives the process.
 type Director struct {
-	Host     *Host
+	Host     *lab.Host
 	Endpoint string
 
 	agent  Agent
@@ -51,7 +53,7 @@ type Director struct {
 }
 
 // Install writes the agent's files on the host. address is where clients reach it. Start runs the agent.
-func (a Agent) Install(h *Host, address netip.Addr) (*Director, error) {
+func (a Agent) Install(h *lab.Host, address netip.Addr) (*Director, error) {
 	config, endpoint, err := a.WriteFiles(h.Name(), address)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package lab
+package uml
 
 import (
 	"io"
@@ -9,8 +9,8 @@ import (
 // followInterval is how often a growing file is checked: often enough for a reader, with 100 system calls a second.
 const followInterval = 10 * time.Millisecond
 
-// copyGrowing copies a growing file until done is closed, and then the rest of it.
-func copyGrowing(name string, to io.Writer, done <-chan struct{}) error {
+// CopyGrowing copies a growing file until done is closed, and then the rest of it.
+func CopyGrowing(name string, to io.Writer, done <-chan struct{}) error {
 	f, err := os.Open(name)
 	if err != nil {
 		return err

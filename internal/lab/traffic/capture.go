@@ -1,4 +1,4 @@
-package lab
+package traffic
 
 import (
 	"fmt"
@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"github.com/mdlayher/packet"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 // Capture passes each Ethernet frame of a protocol that arrives on eth0 to take; unix.ETH_P_ALL means every protocol,
 // and sent frames as well. The frame is valid until take returns.
-func (h *Host) Capture(protocol int, take func(at time.Time, frame []byte)) (stop func() error, err error) {
+func Capture(h *lab.Host, protocol int, take func(at time.Time, frame []byte)) (stop func() error, err error) {
 	var conn *packet.Conn
 	err = h.Do(func() error {
 		eth0, err := net.InterfaceByName("eth0")

@@ -1,4 +1,4 @@
-package lab
+package traffic
 
 import (
 	"bufio"
@@ -12,6 +12,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 // EchoServer is a server on a host that answers every line with itself.
@@ -23,10 +25,10 @@ type EchoServer struct {
 }
 
 // ListenEcho opens the port of an echo server on the host: connections are answered while Run runs.
-func (h *Host) ListenEcho(ctx context.Context, at netip.AddrPort) (*EchoServer, error) {
+func ListenEcho(ctx context.Context, h *lab.Host, at netip.AddrPort) (*EchoServer, error) {
 	l, err := h.Listen(ctx, "tcp", at.String())
 	if err != nil {
-		return nil, fmt.Errorf("listen on %s of %s: %w", at, h.name, err)
+		return nil, fmt.Errorf("listen on %s of %s: %w", at, h.Name(), err)
 	}
 	return &EchoServer{listener: l, clients: map[[2]netip.AddrPort]bool{}}, nil
 }
@@ -105,7 +107,7 @@ const broken = -1
 const answerTimeout = 30 * time.Second
 
 // Connect makes n connections from the host and begins to talk on them. They are closed by Close.
-func (h *Host) Connect(ctx context.Context, to netip.AddrPort, n int) (*Connections, error) {
+func Connect(ctx context.Context, h *lab.Host, to netip.AddrPort, n int) (*Connections, error) {
 	talk, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &Connections{stop: stop, answers: make([]int, n), failed: map[netip.AddrPort]error{}}
 	for i := range n {

@@ -1,4 +1,4 @@
-package lab
+package machine
 
 import (
 	"context"
@@ -18,7 +18,7 @@ func (m *Machine) Shell(ctx context.Context, input io.Reader, output io.Writer, 
 	}
 	go func() { _, _ = io.Copy(output, terminal) }()
 	go func() { _, _ = io.Copy(terminal, input) }()
-	_, err := m.Run(ctx, MachineCommand{Argv: []string{"setsid", "--ctty", "--wait", "sh", "-c",
+	_, err := m.Run(ctx, Command{Argv: []string{"setsid", "--ctty", "--wait", "sh", "-c",
 		fmt.Sprintf("exec <>/dev/ttyS1 >&0 2>&1; stty sane rows %d columns %d; exec env TERM=xterm bash --login", rows,
 			columns)}})
 	if errors.Is(err, errWentDown) {

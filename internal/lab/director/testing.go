@@ -1,14 +1,16 @@
-package lab
+package director
 
 import (
 	"context"
 	"net/http"
 	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 // Director installs the agent on a host for a test. At the end of the test the agent is killed, and its log is shown if
 // the test has failed.
-func (a Agent) Director(t TB, h *Host, address string) *Director {
+func (a Agent) Director(t lab.TB, h *lab.Host, address string) *Director {
 	t.Helper()
 	own, err := netip.ParseAddr(address)
 	if err != nil {
@@ -30,9 +32,9 @@ func (a Agent) Director(t TB, h *Host, address string) *Director {
 }
 
 // MustStart is Start for a test, which fails if the agent is not ready in time.
-func (d *Director) MustStart(t TB) {
+func (d *Director) MustStart(t lab.TB) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	if err := d.Start(ctx); err != nil {
 		t.Fatalf("%v", err)
@@ -40,7 +42,7 @@ func (d *Director) MustStart(t TB) {
 }
 
 // MustCall is Call for a test, which fails if the request does.
-func (d *Director) MustCall(t TB, method, path, body string) (answer string) {
+func (d *Director) MustCall(t lab.TB, method, path, body string) (answer string) {
 	t.Helper()
 	status, answer, err := d.Call(t.Context(), method, path, body)
 	if err != nil || status >= http.StatusMultipleChoices {

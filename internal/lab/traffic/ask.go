@@ -1,4 +1,4 @@
-package lab
+package traffic
 
 import (
 	"context"
@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 const (
@@ -21,7 +23,7 @@ const (
 )
 
 // Ask sends n requests to web servers, each on a new connection, and returns how often each server has answered.
-func (h *Host) Ask(ctx context.Context, target netip.AddrPort, n int) (map[string]int, error) {
+func Ask(ctx context.Context, h *lab.Host, target netip.AddrPort, n int) (map[string]int, error) {
 	client := &http.Client{Timeout: askTimeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: h.DialContext}}
 	var mu sync.Mutex
 	answers := map[string]int{}
@@ -35,7 +37,7 @@ func (h *Host) Ask(ctx context.Context, target netip.AddrPort, n int) (map[strin
 			}
 			response, err := client.Do(r)
 			if err != nil {
-				return fmt.Errorf("request %d of %s: %w", i, h.name, err)
+				return fmt.Errorf("request %d of %s: %w", i, h.Name(), err)
 			}
 			defer func() { _ = response.Body.Close() }()
 			name, err := io.ReadAll(response.Body)
