@@ -17,7 +17,7 @@ var (
 	// namedPath is a file or folder of ours in a text: `agent/agent.go`, `rollout_order.go`, `internal/spec`.
 	namedPath = regexp.MustCompile("`((?:agent|provider|internal)/[a-z0-9_/.-]+|[a-z0-9_]+\\.go)`")
 	// listedFolder is a line of the list of packages in DESIGN.md. What is indented is in agent/.
-	listedFolder = regexp.MustCompile(`(?m)^(  )?([a-z][a-z/-]*)/ {2,}\S`)
+	listedFolder = regexp.MustCompile(`(?m)^(  )?([a-z][a-z0-9/-]*)/ {2,}\S`)
 )
 
 // What the pages for developers name is there, and the list of packages is complete.
