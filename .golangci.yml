@@ -80,6 +80,11 @@ linters:
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent/
               desc: parts of the agent meet through interfaces that the consumer declares
+        view:
+          files: ["**/agent/cmd/lvs-agent/internal/view/**"]
+          deny:
+            - pkg: github.com/lvs-director/terraform-provider-lvs/agent
+              desc: the view knows directors only through the API
         exec:
           files: ["!**/agent/sandbox/**", "!**/internal/{lab,bench,soak,demo,release,testrun}/**", "!$test"]
           deny:

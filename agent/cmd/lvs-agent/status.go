@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"strings"
@@ -13,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent"
+	"github.com/lvs-director/terraform-provider-lvs/agent/cmd/lvs-agent/internal/view"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // connection has the flags for reaching an agent. They are named like the provider's settings and environment
@@ -110,25 +109,27 @@ func statusCommand() *cobra.Command {
 		Long: "Print what a director does now: routers, services, servers, checks and drift. The first line says whether\n" +
 			"all is well. With several endpoints it prints the directors side by side.\n\n" + tokenHelp,
 		RunE: func(cmd *cobra.Command, endpoints []string) error {
-			report := func(on screen) (wrong bool, err error) { return reportOne(cmd.Context(), on, to, asJSON) }
+			report := func(on view.Screen) (wrong bool, err error) { return reportOne(cmd.Context(), on, to, asJSON) }
 			switch {
 			case whole && len(endpoints) > 1:
 				return errors.New("--cluster asks one director for all others: give one endpoint, or leave it out")
 			case len(endpoints) > 1:
-				report = func(on screen) (wrong bool, err error) { return reportAll(cmd.Context(), on, to, endpoints, asJSON) }
+				report = func(on view.Screen) (wrong bool, err error) {
+					return reportAll(cmd.Context(), on, to, endpoints, asJSON)
+				}
 			case len(endpoints) == 1:
 				to.endpoint = endpoints[0]
 			}
 			if whole {
-				report = func(on screen) (wrong bool, err error) { return reportCluster(cmd.Context(), on, to, asJSON) }
+				report = func(on view.Screen) (wrong bool, err error) { return reportCluster(cmd.Context(), on, to, asJSON) }
 			}
 			if watching {
-				return watch(cmd.Context(), cmd.OutOrStdout(), func(on screen) error {
+				return view.Watch(cmd.Context(), cmd.OutOrStdout(), func(on view.Screen) error {
 					_, err := report(on)
 					return err
 				})
 			}
-			wrong, err := report(screenOf(cmd.OutOrStdout()))
+			wrong, err := report(view.ScreenOf(cmd.OutOrStdout()))
 			if err == nil && wrong && check {
 				return isIll
 			}
@@ -146,7 +147,7 @@ func statusCommand() *cobra.Command {
 }
 
 // reportOne prints the status of a director, and reports whether something is wrong with it.
-func reportOne(ctx context.Context, on screen, to connection, asJSON bool) (wrong bool, err error) {
+func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) (wrong bool, err error) {
 	director, err := to.open()
 	if err != nil {
 		return false, err
@@ -157,14 +158,14 @@ func reportOne(ctx context.Context, on screen, to connection, asJSON bool) (wron
 	}
 	wrong = status.Troubles() != ""
 	if asJSON {
-		return wrong, printJSONLine(on, status)
+		return wrong, view.PrintJSONLine(on, status)
 	}
-	printStatus(on, *status, time.Now())
+	view.PrintStatus(on, *status, time.Now())
 	return wrong, nil
 }
 
 // reportAll prints several directors side by side, and reports whether something is wrong. It is an error if none answers.
-func reportAll(ctx context.Context, on screen, to connection, endpoints []string, asJSON bool) (wrong bool, err error) {
+func reportAll(ctx context.Context, on view.Screen, to connection, endpoints []string, asJSON bool) (wrong bool, err error) {
 	directors := make([]*client.Client, len(endpoints))
 	for i, endpoint := range endpoints {
 		to.endpoint = endpoint
@@ -172,15 +173,15 @@ func reportAll(ctx context.Context, on screen, to connection, endpoints []string
 			return false, err
 		}
 	}
-	all := askAll(ctx, directors, endpoints)
-	if err := all.err(); err != nil {
+	all := view.Query(ctx, directors, endpoints)
+	if err := all.Err(); err != nil {
 		return false, err
 	}
-	return all.report(on, asJSON)
+	return all.Report(on, asJSON)
 }
 
 // reportCluster prints what a director knows of itself and of the others, and reports whether something is wrong.
-func reportCluster(ctx context.Context, on screen, to connection, asJSON bool) (wrong bool, err error) {
+func reportCluster(ctx context.Context, on view.Screen, to connection, asJSON bool) (wrong bool, err error) {
 	director, err := to.open()
 	if err != nil {
 		return false, err
@@ -189,36 +190,5 @@ func reportCluster(ctx context.Context, on screen, to connection, asJSON bool) (
 	if err != nil {
 		return false, err
 	}
-	var all cluster
-	for _, d := range seen.Directors {
-		a := answer{name: d.Name, status: d.Status}
-		if d.Status == nil {
-			a.err = errors.New(d.Error)
-		}
-		all = append(all, a)
-	}
-	return all.report(on, asJSON)
-}
-
-// report prints the directors, and reports whether something is wrong.
-func (c cluster) report(on screen, asJSON bool) (wrong bool, err error) {
-	if !asJSON {
-		c.print(on)
-		return c.verdict() != spec.AllIsWell, nil
-	}
-	for _, a := range c {
-		if a.status != nil {
-			err = errors.Join(err, printJSONLine(on, a.status))
-		}
-	}
-	return c.verdict() != spec.AllIsWell, err
-}
-
-func printJSONLine(w io.Writer, status *spec.Status) error {
-	data, err := spec.Encode(status)
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(w, "%s\n", data)
-	return err
+	return view.ClusterOf(*seen).Report(on, asJSON)
 }

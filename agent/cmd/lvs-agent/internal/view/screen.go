@@ -1,4 +1,6 @@
-package main
+// Package view renders the status of directors as tables that fit the terminal. It knows nothing of flags or of the
+// agent's internals.
+package view
 
 import (
 	"fmt"
@@ -14,8 +16,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// screen is what people read on: a terminal, or something else.
-type screen struct {
+// Screen is an output stream, with its width and color support if it is a terminal.
+type Screen struct {
 	io.Writer
 	// columns is the width, 0 where there is none.
 	columns int
@@ -23,18 +25,18 @@ type screen struct {
 	colours bool
 }
 
-// screenOf returns the screen that a writer writes to. A pipe or a file has neither width nor colours.
-func screenOf(w io.Writer) screen {
+// ScreenOf returns the screen that a writer writes to. A pipe or a file has neither width nor colours.
+func ScreenOf(w io.Writer) Screen {
 	file, ok := w.(*os.File)
 	if !ok {
-		return screen{Writer: w}
+		return Screen{Writer: w}
 	}
 	size, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ)
 	if err != nil {
-		return screen{Writer: w}
+		return Screen{Writer: w}
 	}
 	kind := os.Getenv("TERM")
-	return screen{w, int(size.Col), kind != "" && kind != "dumb" && os.Getenv("NO_COLOR") == ""}
+	return Screen{w, int(size.Col), kind != "" && kind != "dumb" && os.Getenv("NO_COLOR") == ""}
 }
 
 // colour is how text is shown, as an SGR parameter (ECMA-48).
@@ -49,7 +51,7 @@ const (
 	yellow colour = "33"
 )
 
-func (s screen) paint(c colour, text string) string {
+func (s Screen) paint(c colour, text string) string {
 	if c == plain || !s.colours || text == "" {
 		return text
 	}
@@ -57,7 +59,7 @@ func (s screen) paint(c colour, text string) string {
 }
 
 // paragraph prints a text. What does not fit goes on in the next line.
-func (s screen) paragraph(c colour, text string) {
+func (s Screen) paragraph(c colour, text string) {
 	for _, line := range wrap(spec.Printable(text), s.columns) {
 		fmt.Fprintln(s, s.paint(c, line))
 	}
@@ -78,7 +80,7 @@ type table struct {
 const gap = 2
 
 // table prints a table. Where it is too wide, cells go on in the next line, and sentences go below their rows.
-func (s screen) table(t table) {
+func (s Screen) table(t table) {
 	if len(t.rows) == 0 {
 		return
 	}
@@ -146,7 +148,7 @@ func nest(lines [][]string) (nested [][]string) {
 }
 
 // row prints cells side by side.
-func (s screen) row(cells []string, widths []int, colourOf func(int, string) colour) {
+func (s Screen) row(cells []string, widths []int, colourOf func(int, string) colour) {
 	wrapped := make([][]string, len(cells))
 	height := 1
 	for i, text := range cells {

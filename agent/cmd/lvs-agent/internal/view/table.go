@@ -1,4 +1,4 @@
-package main
+package view
 
 import (
 	"cmp"
@@ -10,8 +10,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// printStatus prints a status as tables. Ages are relative to now.
-func printStatus(to screen, s spec.Status, now time.Time) {
+// PrintStatus prints a status as tables. Ages are relative to now.
+func PrintStatus(to Screen, s spec.Status, now time.Time) {
 	to.table(table{rows: [][]string{{s.Name, cmp.Or(s.Troubles(), spec.AllIsWell)}}, states: 1, until: 2, paint: colourOfVerdict})
 	to.paragraph(plain, fmt.Sprintf("lvs-agent %s, %s data plane, IPVS %s, revision %d", s.Version, s.Dataplane,
 		ipvsVersion(s.IPVS), s.Revision))

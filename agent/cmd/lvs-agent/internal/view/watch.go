@@ -1,4 +1,4 @@
-package main
+package view
 
 import (
 	"bytes"
@@ -20,8 +20,8 @@ const watchInterval = time.Second
 var errNoTerminal = errors.New("--watch draws on a terminal, and this is none: run lvs-agent events, which prints a line for " +
 	"each change")
 
-// watch draws what show writes on the terminal, again and again in the same place, until the context ends.
-func watch(ctx context.Context, terminal io.Writer, show func(screen) error) error {
+// Watch redraws the output of show every second until the context is canceled.
+func Watch(ctx context.Context, terminal io.Writer, show func(Screen) error) error {
 	file, ok := terminal.(*os.File)
 	if !ok {
 		return errNoTerminal
@@ -32,7 +32,7 @@ func watch(ctx context.Context, terminal io.Writer, show func(screen) error) err
 			return errNoTerminal
 		}
 		var picture bytes.Buffer
-		on := screenOf(file)
+		on := ScreenOf(file)
 		on.Writer = &picture
 		if err := show(on); err != nil {
 			picture.Reset()

@@ -1,4 +1,4 @@
-package main
+package view
 
 import (
 	"net/netip"
@@ -113,29 +113,9 @@ web            192.0.2.22:80  weight             9                       1      
 web            -              virtual_addresses  without 192.0.2.100/24  192.0.2.100/24  3s ago
 `
 	var got strings.Builder
-	printStatus(screen{Writer: &got}, status, now)
+	PrintStatus(Screen{Writer: &got}, status, now)
 	if diff := cmp.Diff(want, trimLines(got.String())); diff != "" {
 		t.Errorf("printed (-want +got):\n%s", diff)
-	}
-}
-
-func TestFailoverPrintsHowToUndoIt(t *testing.T) {
-	t.Parallel()
-	status := spec.VRRPInstanceStatus{
-		VRRPInstanceState: spec.VRRPInstanceState{
-			State:        spec.InstanceBackup,
-			Failover:     true,
-			ActiveRouter: "192.0.2.12",
-		},
-	}
-	var got strings.Builder
-	printFailover(&got, "web", status)
-	want := "web is backup here and stays away until the other leaves, or: lvs-agent failover --undo web\nactive router: 192.0.2.12\n"
-	if diff := cmp.Diff(want, got.String()); diff != "" {
-		t.Errorf("printed (-want +got):\n%s", diff)
-	}
-	if diff := cmp.Diff("failover: stays away", instanceReason(status)); diff != "" {
-		t.Errorf("reason in the table (-want +got):\n%s", diff)
 	}
 }
 

@@ -1,4 +1,4 @@
-package main
+package view
 
 import (
 	"errors"
@@ -31,7 +31,7 @@ func TestDirectorsAreShownSideBySide(t *testing.T) {
 	other.status.AnycastAddresses = map[string]spec.AnycastAddressState{"shop": {State: spec.AnycastAdvertised}}
 	other.status.BGPPeers = map[string]spec.BGPPeerState{"router": {State: spec.PeerEstablished}}
 	var got strings.Builder
-	(cluster{director("d1", spec.InstanceActive, 3), other}).print(screen{Writer: &got})
+	(Cluster{director("d1", spec.InstanceActive, 3), other}).print(Screen{Writer: &got})
 	want := `d2: 1 virtual server down
 
 d1  all is well
@@ -59,11 +59,11 @@ web                            up                      up
 func TestClusterIsAnErrorIfNobodyAnswers(t *testing.T) {
 	t.Parallel()
 	dead := answer{name: "192.0.2.12:8443", err: errors.New("no answer")}
-	if err := (cluster{dead}).err(); err == nil {
+	if err := (Cluster{dead}).Err(); err == nil {
 		t.Error("nobody answers, and that is no error")
 	}
-	some := cluster{director("d1", spec.InstanceActive, 0), dead}
-	if got, want := some.verdict(), "192.0.2.12:8443 cannot be reached"; some.err() != nil || got != want {
-		t.Errorf("one answers: %v, %q, want %q", some.err(), got, want)
+	some := Cluster{director("d1", spec.InstanceActive, 0), dead}
+	if got, want := some.verdict(), "192.0.2.12:8443 cannot be reached"; some.Err() != nil || got != want {
+		t.Errorf("one answers: %v, %q, want %q", some.Err(), got, want)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package view
 
 import (
 	"strings"
@@ -24,7 +24,7 @@ func TestPictureFitsTheTerminal(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
-	err := watch(t.Context(), &strings.Builder{}, func(screen) error { return nil })
+	err := Watch(t.Context(), &strings.Builder{}, func(Screen) error { return nil })
 	if err == nil || !strings.Contains(err.Error(), "lvs-agent events") {
 		t.Errorf("without a terminal: %v", err)
 	}

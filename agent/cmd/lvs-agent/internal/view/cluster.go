@@ -1,10 +1,11 @@
-package main
+package view
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -21,9 +22,9 @@ type answer struct {
 	err    error
 }
 
-// askAll asks all directors at the same time.
-func askAll(ctx context.Context, directors []*client.Client, endpoints []string) cluster {
-	answers := make(cluster, len(directors))
+// Query reads the status of all directors concurrently.
+func Query(ctx context.Context, directors []*client.Client, endpoints []string) Cluster {
+	answers := make(Cluster, len(directors))
 	var asking sync.WaitGroup
 	for i, d := range directors {
 		asking.Go(func() {
@@ -39,11 +40,23 @@ func askAll(ctx context.Context, directors []*client.Client, endpoints []string)
 	return answers
 }
 
-// cluster is what several directors answered.
-type cluster []answer
+// Cluster holds the responses of several directors.
+type Cluster []answer
+
+// ClusterOf returns the directors as one of them reports them.
+func ClusterOf(seen spec.Cluster) (all Cluster) {
+	for _, d := range seen.Directors {
+		a := answer{name: d.Name, status: d.Status}
+		if d.Status == nil {
+			a.err = errors.New(d.Error)
+		}
+		all = append(all, a)
+	}
+	return all
+}
 
 // verdict is the first line about the cluster.
-func (c cluster) verdict() string {
+func (c Cluster) verdict() string {
 	var seen spec.Cluster
 	for _, a := range c {
 		seen.Directors = append(seen.Directors, spec.ClusterDirector{Name: a.name, Status: a.status})
@@ -51,8 +64,8 @@ func (c cluster) verdict() string {
 	return seen.Verdict()
 }
 
-// err returns why directors have not answered, if none has.
-func (c cluster) err() error {
+// Err returns the errors of all directors if none responded, and nil otherwise.
+func (c Cluster) Err() error {
 	var errs []error
 	for _, a := range c {
 		if a.err == nil {
@@ -64,12 +77,12 @@ func (c cluster) err() error {
 }
 
 // instances returns the names of all VRRP instances.
-func (c cluster) instances() []string {
+func (c Cluster) instances() []string {
 	return c.names(func(s *spec.Status) []string { return slices.Collect(maps.Keys(s.VRRPInstances)) })
 }
 
 // names returns the names that list finds on any director, sorted.
-func (c cluster) names(list func(*spec.Status) []string) []string {
+func (c Cluster) names(list func(*spec.Status) []string) []string {
 	found := map[string]bool{}
 	for _, a := range c {
 		if a.status != nil {
@@ -82,7 +95,7 @@ func (c cluster) names(list func(*spec.Status) []string) []string {
 }
 
 // print prints the directors side by side: a row for each object, and a column for each director.
-func (c cluster) print(to screen) {
+func (c Cluster) print(to Screen) {
 	verdict := c.verdict()
 	to.paragraph(colourOfVerdict(verdict), verdict)
 	fmt.Fprintln(to)
@@ -148,4 +161,28 @@ func (a answer) state() string {
 		return a.err.Error()
 	}
 	return cmp.Or(a.status.Troubles(), spec.AllIsWell)
+}
+
+// Report prints the directors, and reports whether something is wrong.
+func (c Cluster) Report(on Screen, asJSON bool) (wrong bool, err error) {
+	if !asJSON {
+		c.print(on)
+		return c.verdict() != spec.AllIsWell, nil
+	}
+	for _, a := range c {
+		if a.status != nil {
+			err = errors.Join(err, PrintJSONLine(on, a.status))
+		}
+	}
+	return c.verdict() != spec.AllIsWell, err
+}
+
+// PrintJSONLine prints a status as one line of JSON.
+func PrintJSONLine(w io.Writer, status *spec.Status) error {
+	data, err := spec.Encode(status)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(w, "%s\n", data)
+	return err
 }

@@ -1,4 +1,4 @@
-package main
+package view
 
 import (
 	"errors"
@@ -38,7 +38,7 @@ func busy() spec.Status {
 func TestTablesFitNarrowWindows(t *testing.T) {
 	t.Parallel()
 	var got strings.Builder
-	printStatus(screen{Writer: &got, columns: 60}, busy(), time.Now())
+	PrintStatus(Screen{Writer: &got, columns: 60}, busy(), time.Now())
 	want := `d1  1 virtual server down, 1 real server unhealthy, 1
     warning
 lvs-agent 1.0.0, kernel data plane, IPVS 1.2.1, revision 0
@@ -80,9 +80,9 @@ func TestTablesFitEveryWindow(t *testing.T) {
 	}
 	show := func(columns int) string {
 		var text strings.Builder
-		printStatus(screen{&text, columns, true}, busy(), time.Now())
+		PrintStatus(Screen{&text, columns, true}, busy(), time.Now())
 		one := busy()
-		cluster{{name: "d1", status: &one}, {name: "d2", status: &one}}.print(screen{&text, columns, true})
+		Cluster{{name: "d1", status: &one}, {name: "d2", status: &one}}.print(Screen{&text, columns, true})
 		return text.String()
 	}
 	all := letters(show(0))
@@ -131,17 +131,17 @@ func TestColoursAreForTerminalsThatHaveThem(t *testing.T) {
 	for _, tt := range []struct {
 		on            *os.File
 		kind, noColor string
-		want          screen
+		want          Screen
 	}{
-		{terminal, "xterm-256color", "", screen{terminal, 80, true}},
-		{terminal, "xterm-256color", "1", screen{terminal, 80, false}},
-		{terminal, "dumb", "", screen{terminal, 80, false}},
-		{terminal, "", "", screen{terminal, 80, false}},
-		{write, "xterm-256color", "", screen{write, 0, false}},
+		{terminal, "xterm-256color", "", Screen{terminal, 80, true}},
+		{terminal, "xterm-256color", "1", Screen{terminal, 80, false}},
+		{terminal, "dumb", "", Screen{terminal, 80, false}},
+		{terminal, "", "", Screen{terminal, 80, false}},
+		{write, "xterm-256color", "", Screen{write, 0, false}},
 	} {
 		t.Setenv("TERM", tt.kind)
 		t.Setenv("NO_COLOR", tt.noColor)
-		if got := screenOf(tt.on); got != tt.want {
+		if got := ScreenOf(tt.on); got != tt.want {
 			t.Errorf("TERM=%s NO_COLOR=%s on %s: %+v, want %+v", tt.kind, tt.noColor, tt.on.Name(), got, tt.want)
 		}
 	}

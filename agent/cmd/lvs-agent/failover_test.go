@@ -1,0 +1,34 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/cmd/lvs-agent/internal/view"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func TestFailoverPrintsHowToUndoIt(t *testing.T) {
+	t.Parallel()
+	status := spec.VRRPInstanceStatus{
+		VRRPInstanceState: spec.VRRPInstanceState{
+			State:        spec.InstanceBackup,
+			Failover:     true,
+			ActiveRouter: "192.0.2.12",
+		},
+	}
+	var got strings.Builder
+	printFailover(&got, "web", status)
+	want := "web is backup here and stays away until the other leaves, or: lvs-agent failover --undo web\nactive router: 192.0.2.12\n"
+	if diff := cmp.Diff(want, got.String()); diff != "" {
+		t.Errorf("printed (-want +got):\n%s", diff)
+	}
+	got.Reset()
+	view.PrintStatus(view.ScreenOf(&got), spec.Status{VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": status}}, time.Now())
+	if !strings.Contains(got.String(), "failover: stays away") {
+		t.Errorf("the status does not show the failover:\n%s", &got)
+	}
+}
