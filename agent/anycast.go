@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -40,11 +41,20 @@ func (a *Agent) preparedForOthers() (reason string, again time.Duration) {
 	return "", 0
 }
 
-// serveAnycast has the settings that anycast addresses need, and then the announcements, be what is wanted.
-func (a *Agent) serveAnycast(ctx context.Context) error {
-	err := a.settings.Resync(ctx)
+// applyAnycast applies a change of an anycast address or a BGP peer: first the sysctls, then the announcements.
+func (a *Agent) applyAnycast(ctx context.Context, key string) error {
+	err := errors.Join(a.applyEverything(ctx, key), a.settings.Resync(ctx))
 	a.announcer.Sync()
 	return err
+}
+
+func (a *Agent) anycastStatus(context.Context, string) (status spec.Status) {
+	status.BGPPeers, status.AnycastAddresses = a.announcer.Status()
+	return status
+}
+
+func (a *Agent) validateAnycast(_ context.Context, v spec.AnycastAddress) spec.FieldErrors {
+	return a.checkHooks(v.Notify)
 }
 
 // leaveAnycast withdraws the addresses before anything else stops.
@@ -103,8 +113,8 @@ func lastOf(name string, state spec.AnycastState, others []spec.ClusterDirector)
 		name, strings.Join(why, "; "))
 }
 
-// checkSource reports a source address that this machine does not have.
-func (a *Agent) checkSource(v spec.BGPPeer) spec.FieldErrors {
+// validatePeer reports a source address that this host does not have.
+func (a *Agent) validatePeer(_ context.Context, v spec.BGPPeer) spec.FieldErrors {
 	if !v.SourceAddress.IsValid() || a.plane.interfaces == nil {
 		return nil
 	}

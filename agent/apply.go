@@ -17,33 +17,39 @@ func (a *Agent) Apply(ctx context.Context, kind spec.Kind, key string) error {
 		kind = spec.KindVirtualServer
 		key, _, _ = strings.Cut(key, "/")
 	}
-	names := []string{key}
-	// The change may have been another name for an object. Nothing goes on under the former one.
-	if former := a.store.Desired().Ownerships.Get(kind, key).Formerly; former != "" {
-		names = append(names, former)
+	apply := (*Agent).applyEverything
+	if h := kindHandlers[kind]; h.apply != nil {
+		apply = h.apply
 	}
-	var err error
-	switch kind {
-	case spec.KindVirtualServer:
-		err = a.applyAll(func() error { return a.balancer.SyncServices(ctx, names...) }, names...)
-	case spec.KindVRRPInstance:
-		err = a.applyInstances(ctx, names...)
-	default:
-		err = a.applyAll(func() error { return a.balancer.SyncServices(ctx) })
-	}
-	switch kind {
-	case spec.KindIPVSSettings:
-		err = errors.Join(err, a.settings.Sync(ctx))
-	case spec.KindBGPPeer, spec.KindAnycastAddress:
-		err = errors.Join(err, a.serveAnycast(ctx))
-	}
-	return spec.Concerning(err, kind, key)
+	return spec.Concerning(apply(a, ctx, key), kind, key)
 }
 
-// applyInstances applies a change of these VRRP instances alone. It costs nothing for virtual servers that do not follow
-// them.
-func (a *Agent) applyInstances(ctx context.Context, names ...string) error {
-	followers, err := a.setInstances(names...)
+// withFormerName returns an object's name and the one before its last rename, which the parts must release.
+func (a *Agent) withFormerName(kind spec.Kind, name string) []string {
+	if former := a.store.Desired().Ownerships.Get(kind, name).Formerly; former != "" {
+		return []string{name, former}
+	}
+	return []string{name}
+}
+
+// applyEverything applies a change that may affect any part.
+func (a *Agent) applyEverything(ctx context.Context, _ string) error {
+	return a.applyAll(func() error { return a.balancer.SyncServices(ctx) })
+}
+
+func (a *Agent) applySettings(ctx context.Context, key string) error {
+	return errors.Join(a.applyEverything(ctx, key), a.settings.Sync(ctx))
+}
+
+// applyService applies a change of one virtual server or its real servers.
+func (a *Agent) applyService(ctx context.Context, name string) error {
+	names := a.withFormerName(spec.KindVirtualServer, name)
+	return a.applyAll(func() error { return a.balancer.SyncServices(ctx, names...) }, names...)
+}
+
+// applyInstance applies a change of one VRRP instance. Only the virtual servers that follow it are synced.
+func (a *Agent) applyInstance(ctx context.Context, name string) error {
+	followers, err := a.setInstances(a.withFormerName(spec.KindVRRPInstance, name)...)
 	if len(followers) > 0 {
 		err = errors.Join(err, a.balancer.SyncServices(ctx, followers...))
 	}

@@ -94,7 +94,7 @@ func TestApply_EndsChecksUnderAFormerName(t *testing.T) {
 	r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{}`)
 	for _, change := range []func(spec.Desired) []spec.Change{
 		func(d spec.Desired) []spec.Change { return d.SetOwner(spec.KindVirtualServer, "web", "a", true) },
-		func(d spec.Desired) []spec.Change { return d.Rename("web", "www") },
+		func(d spec.Desired) []spec.Change { return spec.VirtualServerKind.Rename(d, "web", "www") },
 	} {
 		if _, err := s.Update(func(d spec.Desired) ([]spec.Change, error) { return change(d), nil }); err != nil {
 			t.Fatal(err)

@@ -93,37 +93,53 @@ func (a *Agent) Refresh(ctx context.Context) { a.balancer.Refresh(ctx) }
 // StatusOf is the part of Status that is about an object. It does not read the kernel's table again. It costs nothing for
 // the other objects, of which there may be thousands.
 func (a *Agent) StatusOf(ctx context.Context, kind spec.Kind, key string) (status spec.Status) {
-	switch kind {
-	case spec.KindVRRPInstance:
-		if v, ok := a.engine.InstanceStatus(key); ok {
-			status.VRRPInstances = map[string]spec.VRRPInstanceStatus{key: v}
-			a.addVirtualAddresses(status.VRRPInstances)
-		}
-	case spec.KindCheckScript:
-		status.CheckScripts = a.checker.Scripts()
-	case spec.KindIPVSSettings:
-		status.IPVSSettings, _ = a.settings.Status(ctx)
-	case spec.KindBGPPeer, spec.KindAnycastAddress:
-		status.BGPPeers, status.AnycastAddresses = a.announcer.Status()
-	case spec.KindRealServer:
-		server, err := spec.ParseServerKey(key)
-		if err != nil {
-			return status
-		}
-		if v, ok := a.balancer.ServerStatus(server); ok {
-			status.VirtualServers = map[string]spec.VirtualServerStatus{server.VirtualServer: v}
-			a.addFacts(status.VirtualServers)
-		}
-	case spec.KindVirtualServer, spec.KindRealServerGroup:
-		v, ok := a.balancer.ServiceStatus(key)
-		if !ok {
-			return status
-		}
+	if h, ok := kindHandlers[kind]; ok {
+		status = h.status(a, ctx, key)
+	}
+	return status
+}
+
+func (a *Agent) instanceStatus(_ context.Context, key string) (status spec.Status) {
+	if v, ok := a.engine.InstanceStatus(key); ok {
+		status.VRRPInstances = map[string]spec.VRRPInstanceStatus{key: v}
+		a.addVirtualAddresses(status.VRRPInstances)
+	}
+	return status
+}
+
+func (a *Agent) scriptStatus(_ context.Context, _ string) (status spec.Status) {
+	status.CheckScripts = a.checker.Scripts()
+	return status
+}
+
+func (a *Agent) settingsStatus(ctx context.Context, _ string) (status spec.Status) {
+	status.IPVSSettings, _ = a.settings.Status(ctx)
+	return status
+}
+
+func (a *Agent) serverStatus(_ context.Context, key string) (status spec.Status) {
+	server, err := spec.ParseServerKey(key)
+	if err != nil {
+		return status
+	}
+	if v, ok := a.balancer.ServerStatus(server); ok {
+		status.VirtualServers = map[string]spec.VirtualServerStatus{server.VirtualServer: v}
+		a.addFacts(status.VirtualServers)
+	}
+	return status
+}
+
+func (a *Agent) groupStatus(_ context.Context, key string) (status spec.Status) {
+	if v, ok := a.balancer.ServiceStatus(key); ok {
 		status.VirtualServers = map[string]spec.VirtualServerStatus{key: v}
 		a.addFacts(status.VirtualServers)
-		if kind == spec.KindVirtualServer {
-			a.addLoopWarningsOf(ctx, &status, key)
-		}
+	}
+	return status
+}
+
+func (a *Agent) serviceStatus(ctx context.Context, key string) (status spec.Status) {
+	if status = a.groupStatus(ctx, key); status.VirtualServers != nil {
+		a.addLoopWarningsOf(ctx, &status, key)
 	}
 	return status
 }

@@ -12,30 +12,37 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Check reports the fields of an object that this machine cannot have.
-func (a *Agent) Check(ctx context.Context, v any) spec.FieldErrors {
-	switch v := v.(type) {
-	case spec.VRRPInstance:
-		return append(a.plane.links.Check(v, a.store.Desired().VRRPInstances), a.checkHooks(v.Notify)...)
-	case spec.VirtualServer:
-		return append(a.balancer.Check(ctx, v), a.checkHooks(v.Notify)...)
-	case spec.CheckScript:
-		if v.Process != "" {
-			return a.plane.checkProcess()
+// Check reports the fields of an object that this host cannot support.
+func (a *Agent) Check(ctx context.Context, v any) (errs spec.FieldErrors) {
+	for _, h := range kindHandlers {
+		if h.validate != nil {
+			errs = append(errs, h.validate(a, ctx, v)...)
 		}
-		errs := a.plane.checkCommand(sandbox.Command{Line: v.Command, Content: v.Content})
-		for i := range errs {
-			errs[i].Detail += check.SuggestProcess(v.Command)
-		}
-		return errs
-	case spec.IPVSSettings:
-		return a.settings.Check(ctx, v)
-	case spec.BGPPeer:
-		return a.checkSource(v)
-	case spec.AnycastAddress:
-		return a.checkHooks(v.Notify)
 	}
-	return nil
+	return errs
+}
+
+func (a *Agent) validateInstance(_ context.Context, v spec.VRRPInstance) spec.FieldErrors {
+	return append(a.plane.links.Check(v, a.store.Desired().VRRPInstances), a.checkHooks(v.Notify)...)
+}
+
+func (a *Agent) validateService(ctx context.Context, v spec.VirtualServer) spec.FieldErrors {
+	return append(a.balancer.Check(ctx, v), a.checkHooks(v.Notify)...)
+}
+
+func (a *Agent) validateScript(_ context.Context, v spec.CheckScript) spec.FieldErrors {
+	if v.Process != "" {
+		return a.plane.checkProcess()
+	}
+	errs := a.plane.checkCommand(sandbox.Command{Line: v.Command, Content: v.Content})
+	for i := range errs {
+		errs[i].Detail += check.SuggestProcess(v.Command)
+	}
+	return errs
+}
+
+func (a *Agent) validateSettings(ctx context.Context, v spec.IPVSSettings) spec.FieldErrors {
+	return a.settings.Check(ctx, v)
 }
 
 // checkHooks reports the hooks whose programs may not run here.

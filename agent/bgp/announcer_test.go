@@ -411,8 +411,8 @@ func (b *bench) name() string {
 func (b *bench) rename(to string) {
 	b.t.Helper()
 	var err error
-	if b.desired, err = b.desired.With(b.desired.RenameAnycastAddress(b.name(), to)...); err == nil {
-		b.desired, err = b.desired.With(b.desired.RenameBGPPeer("router", "peer-of-"+to)...)
+	if b.desired, err = b.desired.With(spec.AnycastAddressKind.Rename(b.desired, b.name(), to)...); err == nil {
+		b.desired, err = b.desired.With(spec.BGPPeerKind.Rename(b.desired, "router", "peer-of-"+to)...)
 	}
 	if err != nil {
 		b.t.Fatal(err)

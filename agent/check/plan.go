@@ -200,22 +200,8 @@ func (p planner) server(key spec.ServerKey, service *spec.VirtualServer, server 
 
 // method returns how a health check of a service on that address is done.
 func (p planner) method(v *spec.HealthCheck, address netip.Addr) *method {
-	check := &ServerCheck{
-		TCP: v.TCP, HTTP: v.HTTP, DNS: v.DNS, GRPC: v.GRPC, SMTP: v.SMTP, UDP: v.UDP, Ping: v.Ping,
-		Source: v.Source, FirewallMark: v.FirewallMark,
-	}
-	if v.Script != nil {
-		script := p.scripts[v.Script.Name]
-		check.Script = &ServerScript{
-			Name:          v.Script.Name,
-			Command:       script.Command,
-			Content:       script.Content,
-			Processes:     script.Processes,
-			DynamicWeight: v.Script.DynamicWeight,
-		}
-	}
 	m := &method{rise: v.Rise, fall: v.Fall, damped: v.FlapDamping,
-		round: round{interval: v.Interval.Std(), timeout: v.Timeout.Std(), server: check}}
+		round: round{interval: v.Interval.Std(), timeout: v.Timeout.Std(), server: newServerCheck(v, p.scripts)}}
 	if v.OnlyWhenActive {
 		m.activeAddress = address
 	}

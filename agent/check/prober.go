@@ -38,6 +38,25 @@ type ServerCheck struct {
 	FirewallMark int64
 }
 
+// newServerCheck returns the probes of a health check, with its script resolved.
+func newServerCheck(v *spec.HealthCheck, scripts map[string]spec.CheckScript) *ServerCheck {
+	check := &ServerCheck{
+		TCP: v.TCP, HTTP: v.HTTP, DNS: v.DNS, GRPC: v.GRPC, SMTP: v.SMTP, UDP: v.UDP, Ping: v.Ping,
+		Source: v.Source, FirewallMark: v.FirewallMark,
+	}
+	if v.Script != nil {
+		script := scripts[v.Script.Name]
+		check.Script = &ServerScript{
+			Name:          v.Script.Name,
+			Command:       script.Command,
+			Content:       script.Content,
+			Processes:     script.Processes,
+			DynamicWeight: v.Script.DynamicWeight,
+		}
+	}
+	return check
+}
+
 // onlyConnects reports whether the check is only a TCP connection.
 func (c ServerCheck) onlyConnects() bool {
 	return c.TCP != nil && c.TCP.Send == "" && c.TCP.Expect == "" &&

@@ -13,8 +13,8 @@ const deletedHookLifetime = time.Minute
 // hookDefinitions remembers the hooks of objects, because those of a deleted object are no longer in the desired state.
 // The lock of Hooks protects it.
 type hookDefinitions struct {
-	// previous only has objects with hooks.
-	previous spec.Desired
+	// previous has the last state of each object with hooks, reduced to that object.
+	previous map[object]spec.Desired
 	// until is the end of deletedHookLifetime, by deleted object.
 	until map[object]time.Time
 }
@@ -25,23 +25,9 @@ type object struct {
 }
 
 func newHookDefinitions(desired spec.Desired) hookDefinitions {
-	d := hookDefinitions{
-		until: map[object]time.Time{},
-		previous: spec.Desired{
-			VRRPInstances:  map[string]spec.VRRPInstance{},
-			VirtualServers: map[string]spec.VirtualServer{},
-
-			AnycastAddresses: map[string]spec.AnycastAddress{},
-		},
-	}
-	for name := range desired.VRRPInstances {
-		d.changed(object{spec.KindVRRPInstance, name}, desired)
-	}
-	for name := range desired.VirtualServers {
-		d.changed(object{spec.KindVirtualServer, name}, desired)
-	}
-	for name := range desired.AnycastAddresses {
-		d.changed(object{spec.KindAnycastAddress, name}, desired)
+	d := hookDefinitions{previous: map[object]spec.Desired{}, until: map[object]time.Time{}}
+	for _, id := range desired.AllHooks() {
+		d.changed(object{id.Kind, id.Object}, desired)
 	}
 	return d
 }
@@ -49,33 +35,20 @@ func newHookDefinitions(desired spec.Desired) hookDefinitions {
 // changed is called after an object was written or deleted.
 func (d *hookDefinitions) changed(o object, desired spec.Desired) {
 	if !exists(o, desired) {
-		if _, gone := d.until[o]; !gone && exists(o, d.previous) {
+		if _, gone := d.until[o]; !gone && exists(o, d.previous[o]) {
 			d.until[o] = time.Now().Add(deletedHookLifetime)
 		}
 		return
 	}
 	d.forget(o)
-	if v := desired.VRRPInstances[o.name]; o.kind == spec.KindVRRPInstance && len(v.Notify) > 0 {
-		d.previous.VRRPInstances[o.name] = v
-	}
-	if v := desired.VirtualServers[o.name]; o.kind == spec.KindVirtualServer && len(v.Notify) > 0 {
-		d.previous.VirtualServers[o.name] = v
-	}
-	if v := desired.AnycastAddresses[o.name]; o.kind == spec.KindAnycastAddress && len(v.Notify) > 0 {
-		d.previous.AnycastAddresses[o.name] = v
+	if len(desired.Hooks(o.kind, o.name)) > 0 {
+		d.previous[o] = desired.Only(o.kind, o.name)
 	}
 }
 
 func (d *hookDefinitions) forget(o object) {
 	delete(d.until, o)
-	switch o.kind {
-	case spec.KindVRRPInstance:
-		delete(d.previous.VRRPInstances, o.name)
-	case spec.KindVirtualServer:
-		delete(d.previous.VirtualServers, o.name)
-	case spec.KindAnycastAddress:
-		delete(d.previous.AnycastAddresses, o.name)
-	}
+	delete(d.previous, o)
 }
 
 // expire forgets the objects that were deleted long enough ago.
@@ -90,26 +63,18 @@ func (d *hookDefinitions) expire() {
 
 // find returns the state with the hooks of an object: the desired one, or the previous one if the object was deleted.
 func (d *hookDefinitions) find(o object, desired spec.Desired) spec.Desired {
-	if exists(o, desired) || !exists(o, d.previous) {
+	if exists(o, desired) || !exists(o, d.previous[o]) {
 		return desired
 	}
 	if until, gone := d.until[o]; gone && !time.Now().Before(until) {
 		return desired
 	}
-	return d.previous // also if the event of the deletion has not been read yet
+	return d.previous[o] // also if the event of the deletion has not been read yet
 }
 
 // exists reports whether the state has the object.
 func exists(o object, in spec.Desired) bool {
-	there := false
-	switch o.kind {
-	case spec.KindVRRPInstance:
-		_, there = in.VRRPInstances[o.name]
-	case spec.KindVirtualServer:
-		_, there = in.VirtualServers[o.name]
-	case spec.KindAnycastAddress:
-		_, there = in.AnycastAddresses[o.name]
-	}
+	there, _ := in.Has(o.kind, o.name)
 	return there
 }
 

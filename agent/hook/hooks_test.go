@@ -322,7 +322,7 @@ func TestHookOfADeletedInstanceGetsItsLastEvent(t *testing.T) {
 			t.Errorf("told %d times more of what is long gone", after-before)
 		}
 		if len(h.queues) != 0 || len(h.definitions.until) != 0 ||
-			exists(object{spec.KindVRRPInstance, "web"}, h.definitions.previous) {
+			h.definitions.previous[object{spec.KindVRRPInstance, "web"}].Objects() > 0 {
 			t.Errorf("remembered: %v, %v", h.queues, h.definitions)
 		}
 	})

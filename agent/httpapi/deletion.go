@@ -32,12 +32,12 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 	out := &deleteOutput{Status: http.StatusNoContent}
 	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
 		if r.resource.ID != "" {
-			key = d.CurrentKey(k.specKind, key)
+			key = d.CurrentKey(k.Kind, key)
 		}
-		before, exists := k.find(d, key)
+		before, exists := k.Find(d, key)
 		if exists {
-			if err := cmp.Or(checkIfNoneMatch(k.specKind, key, r, before),
-				checkIfMatch(k.specKind, key, r, exists, before)); err != nil {
+			if err := cmp.Or(checkIfNoneMatch(k.Kind, key, r, before),
+				checkIfMatch(k.Kind, key, r, exists, before)); err != nil {
 				return nil, err
 			}
 		}
@@ -55,20 +55,20 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 		return changes, err
 	})
 	if err != nil {
-		return nil, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.specKind, key))
+		return nil, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.Kind, key))
 	}
 
 	// Apply it, and find out whether the object still drains.
 	if changed {
-		a.audit(ctx, "delete", k.specKind, key, former, "")
+		a.audit(ctx, "delete", k.Kind, key, former, "")
 	}
 	if r.dryRun {
 		return out, nil
 	}
-	if err := a.apply(ctx, k.specKind, key); err != nil {
+	if err := a.apply(ctx, k.Kind, key); err != nil {
 		return nil, a.errorAfterStore(err,
 			fmt.Sprintf("%s %q is deleted, but the kernel could not be brought up to date and will be tried again",
-				k.specKind, key))
+				k.Kind, key))
 	}
 	failpoint.Reach(failpoint.ReadBack)
 	if k.draining != nil {
@@ -82,8 +82,14 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 // outcomeOfDelete returns the changes of a delete, and why they keep the object or a part of it.
 func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r request, exists bool) (o ownership.Outcome, err error) {
 	if exists {
-		if o = r.resource.Destroy(d, k.specKind, key, time.Now()); o.Kept != "" {
+		if o = r.resource.Destroy(d, k.Kind, key, time.Now()); o.Kept != "" {
 			return o, nil
+		}
+	}
+	// Terraform checks references at plan, and deletes a replaced object before it updates the dependents.
+	if exists && k.InUse != nil && r.resource.ID == "" {
+		if err := k.InUse(d, key); err != nil {
+			return o, newProblem(http.StatusConflict, err.Error(), nil)
 		}
 	}
 	if k.remains != nil {
@@ -93,7 +99,7 @@ func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r r
 	case k.deleteChanges != nil:
 		o.Changes, err = k.deleteChanges(d, key, r)
 	case exists || r.drain != nil:
-		o.Changes, err = deleteAlone(k.specKind, key, r)
+		o.Changes, err = deleteAlone(k.Kind, key, r)
 	}
 	return o, err
 }
@@ -105,30 +111,6 @@ func deleteAlone(kind spec.Kind, key string, r request) ([]spec.Change, error) {
 			"be waited for", nil)
 	}
 	return []spec.Change{{Kind: kind, Key: key}}, nil
-}
-
-// deleteInstance returns the changes that delete a VRRP instance. Virtual servers that follow it would be in no
-// director's table any more. Terraform has looked for them when it planned; a rename deletes the instance before the
-// virtual servers follow the new one.
-func deleteInstance(d spec.Desired, key string, r request) ([]spec.Change, error) {
-	if _, exists := d.VRRPInstances[key]; !exists && r.drain == nil {
-		return nil, nil
-	}
-	if followers := d.Followers(key); len(followers) > 0 && r.resource.ID == "" {
-		return nil, newProblem(http.StatusConflict, fmt.Sprintf(
-			"virtual server %s follows VRRP instance %q, and would be out of the kernel's table for good: have it follow "+
-				"another instance, or none, first", strings.Join(followers, ", "), key), nil)
-	}
-	return deleteAlone(spec.KindVRRPInstance, key, r)
-}
-
-// deletePeer returns the changes that delete a BGP peer. Terraform renames a peer by deleting it first.
-func deletePeer(d spec.Desired, key string, r request) ([]spec.Change, error) {
-	if users := d.Advertisers(key); len(users) > 0 && r.resource.ID == "" {
-		return nil, newProblem(http.StatusConflict, fmt.Sprintf(
-			"anycast address %s is announced to BGP peer %q: take the peer out there first", strings.Join(users, ", "), key), nil)
-	}
-	return deleteAlone(spec.KindBGPPeer, key, r)
 }
 
 // deleteServer returns the changes that delete a real server: it drains first.

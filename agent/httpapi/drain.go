@@ -14,8 +14,8 @@ import (
 // registerDrain adds the routes that begin and end the maintenance of a real server.
 func registerDrain(h huma.API, a *api) {
 	servers := realServerKind()
-	const path = "/v1/virtual-servers/{name}/real-servers/{server}/drain"
-	tags := []string{servers.specKind.String() + "s"}
+	path := servers.Route + "/drain"
+	tags := []string{servers.Kind.String() + "s"}
 	huma.Register(h, huma.Operation{
 		OperationID: "drain-real-server", Method: http.MethodPost, Path: path, Tags: tags, DefaultStatus: http.StatusOK,
 		Summary: "Give a real server no new connections until that is undone; what it was asked for stays",

@@ -38,8 +38,9 @@ type Conflict struct{ Reason string }
 func (c *Conflict) Error() string { return c.Reason }
 
 // registerFailover adds the routes that begin and end a failover.
-func registerFailover[Spec, State any](h huma.API, a *api, id, path string, k objectKind[Spec, State], of Failovers, summary string) {
-	tags := []string{k.specKind.String() + "s"}
+func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, State], of Failovers, summary string) {
+	id, path := k.id(), k.Route+"/failover"
+	tags := []string{k.Kind.String() + "s"}
 	huma.Register(h, huma.Operation{
 		OperationID: "failover-" + id, Method: http.MethodPost, Path: path, Tags: tags,
 		DefaultStatus: http.StatusOK,
@@ -49,10 +50,10 @@ func registerFailover[Spec, State any](h huma.API, a *api, id, path string, k ob
 			return nil, err
 		}
 		if err := of.Failover(ctx, in.Name); err != nil {
-			return nil, a.refuseFailover(err, k.specKind, in.Name)
+			return nil, a.refuseFailover(err, k.Kind, in.Name)
 		}
 		a.snapshots.applied.Add(1)
-		a.audit(ctx, "failover", k.specKind, in.Name, "", "")
+		a.audit(ctx, "failover", k.Kind, in.Name, "", "")
 		return k.get(ctx, a, in.Name)
 	})
 	huma.Register(h, huma.Operation{
@@ -64,10 +65,10 @@ func registerFailover[Spec, State any](h huma.API, a *api, id, path string, k ob
 			return nil, err
 		}
 		if err := of.EndFailover(in.Name); err != nil {
-			return nil, a.refuseFailover(err, k.specKind, in.Name)
+			return nil, a.refuseFailover(err, k.Kind, in.Name)
 		}
 		a.snapshots.applied.Add(1)
-		a.audit(ctx, "end failover", k.specKind, in.Name, "", "")
+		a.audit(ctx, "end failover", k.Kind, in.Name, "", "")
 		return nil, nil
 	})
 }

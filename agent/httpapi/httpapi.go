@@ -40,7 +40,7 @@ type Store interface {
 
 // Director applies the stored state to the machine.
 type Director interface {
-	// Check reports what this machine cannot do. v is a spec.VRRPInstance, VirtualServer, CheckScript or IPVSSettings.
+	// Check reports what this machine cannot do. v is the spec of any kind.
 	Check(ctx context.Context, v any) spec.FieldErrors
 	// Apply makes the machine match the stored state, and returns after the kernel was read back. An error concerns
 	// only the object of that kind and key; see spec.Change.
@@ -130,7 +130,6 @@ func Routes(c Config) http.Handler {
 	h := humago.New(mux, humaConfig(c.Version))
 
 	registerObjects(h, a)
-	registerRenames(h, a)
 	registerDrain(h, a)
 	registerPlanNotes(h, a)
 	registerStatus(h, a, c)
@@ -139,11 +138,11 @@ func Routes(c Config) http.Handler {
 		registerIPVSTable(h, c.Table)
 	}
 	if c.Routers != nil {
-		registerFailover(h, a, "vrrp-instance", "/v1/vrrp-instances/{name}/failover", vrrpInstanceKind(), c.Routers,
+		registerFailover(h, a, plainKind(spec.VRRPInstanceKind), c.Routers,
 			"Hand over and stay away until the other router leaves; 409 when nobody took over, and the role was taken back")
 	}
 	if c.Anycast != nil {
-		registerFailover(h, a, "anycast-address", "/v1/anycast-addresses/{name}/failover", anycastAddressKind(), c.Anycast,
+		registerFailover(h, a, plainKind(spec.AnycastAddressKind), c.Anycast,
 			"Withdraw the addresses, answer when routers have heard of it, and leave them to other directors; 409 when no other one "+
 				"announces them")
 	}

@@ -149,7 +149,7 @@ func (c statusCollector) Collect(ch chan<- prometheus.Metric) {
 	e.gauge(metricSyncDaemon, "1 while the kernel's sync daemon of that state runs.",
 		boolean(s.IPVSSettings.Backup != nil), "state", "backup")
 	e.gauge(metricDrift, "Differences between what was asked for and what the kernel holds.",
-		float64(len(unrepaired(s.Drift))))
+		float64(len(s.UnrepairedDrift())))
 	for _, c := range s.Certificates {
 		e.gauge(metricCertificate, "When the certificate ends, in seconds since 1970.", float64(c.Ends.Unix()), "file",
 			c.File)
@@ -161,12 +161,12 @@ func (c statusCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 	for name, v := range s.BGPPeers {
 		e.gauge(metricPeerUp, "1 while there is a session with the BGP peer.", boolean(v.State == spec.PeerEstablished),
-			"bgp_peer", name)
+			spec.BGPPeerKind.Label, name)
 	}
 	for name, v := range s.AnycastAddresses {
 		for _, state := range spec.AnycastStates() {
 			e.gauge(metricAnycastState, "1 for the state that the anycast address is in.",
-				boolean(string(v.State) == state), "anycast_address", name, "state", state)
+				boolean(string(v.State) == state), spec.AnycastAddressKind.Label, name, "state", state)
 		}
 	}
 	for id, v := range s.Hooks {
@@ -177,9 +177,9 @@ func (c statusCollector) Collect(ch chan<- prometheus.Metric) {
 		e.counter(metricHookLost, "Notifications of the hook that were given up.", v.Lost, "hook", id)
 	}
 	for name, v := range s.CheckScripts {
-		e.gauge(metricScriptPassing, "1 while the check script passes.", boolean(v.Passing), "check_script", name)
-		e.counter(metricScriptRuns, "Runs of the check script.", v.Runs, "check_script", name)
-		e.counter(metricScriptFailures, "Runs of the check script that failed.", v.Failures, "check_script", name)
+		e.gauge(metricScriptPassing, "1 while the check script passes.", boolean(v.Passing), spec.CheckScriptKind.Label, name)
+		e.counter(metricScriptRuns, "Runs of the check script.", v.Runs, spec.CheckScriptKind.Label, name)
+		e.counter(metricScriptFailures, "Runs of the check script that failed.", v.Failures, spec.CheckScriptKind.Label, name)
 	}
 }
 
@@ -189,27 +189,27 @@ type emitter struct{ ch chan<- prometheus.Metric }
 func (e emitter) instance(name string, v spec.VRRPInstanceStatus) {
 	for _, state := range []spec.InstanceState{spec.InstanceInitialize, spec.InstanceBackup, spec.InstanceActive,
 		spec.InstanceFault} {
-		e.gauge(metricInstanceState, "1 for the state that the instance is in.", boolean(v.State == state), "instance",
+		e.gauge(metricInstanceState, "1 for the state that the instance is in.", boolean(v.State == state), spec.VRRPInstanceKind.Label,
 			name, "state", string(state))
 	}
 	e.gauge(metricInstanceWarnings, "What should be mended: the status says it in words.", float64(len(v.Warnings)),
-		"instance", name)
-	e.gauge(metricPriority, "Priority with the weights of what is tracked.", float64(v.EffectivePriority), "instance",
+		spec.VRRPInstanceKind.Label, name)
+	e.gauge(metricPriority, "Priority with the weights of what is tracked.", float64(v.EffectivePriority), spec.VRRPInstanceKind.Label,
 		name)
-	e.counter(metricAdvertsSent, "Adverts sent.", v.AdvertsSent, "instance", name)
-	e.counter(metricAdvertsUnsent, "Adverts that the kernel did not take.", v.AdvertsUnsent, "instance", name)
-	e.counter(metricAdvertsReceived, "Adverts received and accepted.", v.AdvertsReceived, "instance", name)
-	e.counter(metricBecameActive, "Times the instance became active.", v.BecameActive, "instance", name)
+	e.counter(metricAdvertsSent, "Adverts sent.", v.AdvertsSent, spec.VRRPInstanceKind.Label, name)
+	e.counter(metricAdvertsUnsent, "Adverts that the kernel did not take.", v.AdvertsUnsent, spec.VRRPInstanceKind.Label, name)
+	e.counter(metricAdvertsReceived, "Adverts received and accepted.", v.AdvertsReceived, spec.VRRPInstanceKind.Label, name)
+	e.counter(metricBecameActive, "Times the instance became active.", v.BecameActive, spec.VRRPInstanceKind.Label, name)
 	e.counter(metricRestored, "Virtual addresses that were missing while the instance was active, and were put back.",
-		v.AddressesRestored, "instance", name)
+		v.AddressesRestored, spec.VRRPInstanceKind.Label, name)
 	e.counter(metricEvicted, "Virtual addresses that were on an interface while the instance was not active, and "+
-		"were taken off.", v.AddressesEvicted, "instance", name)
+		"were taken off.", v.AddressesEvicted, spec.VRRPInstanceKind.Label, name)
 	for oddity, n := range v.Oddities {
 		e.counter(metricOddities, "Adverts that show another router's configuration to be at odds with the instance's.",
-			n, "instance", name, "oddity", oddity)
+			n, spec.VRRPInstanceKind.Label, name, "oddity", oddity)
 	}
 	for reason, n := range v.Drops {
-		e.counter(metricAdvertsDropped, "Adverts dropped.", n, "instance", name, "reason", reason)
+		e.counter(metricAdvertsDropped, "Adverts dropped.", n, spec.VRRPInstanceKind.Label, name, "reason", reason)
 	}
 }
 

@@ -12,19 +12,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// objectKind describes one kind of object: how to find, validate and store it, and what the API reports as its State.
-// Keys are those of spec.Change.
+// objectKind adds to a kind's descriptor how the API writes its objects. Most kinds need none of the additions.
 type objectKind[Spec, State any] struct {
-	specKind spec.Kind
-	// validateKey validates the key.
-	validateKey func(key string) spec.FieldErrors
-	// find returns an object of the desired state.
-	find func(d spec.Desired, key string) (Spec, bool)
-	// validate validates the object itself. fit checks it against the other objects.
-	validate func(key string, v *Spec) spec.FieldErrors
-	fit      func(d spec.Desired, key string, v Spec) spec.Fit
-	// status returns what the API reports about an object.
-	status func(s spec.Status, key string) State
+	*spec.Descriptor[Spec, State]
 	// prepare makes the changes that a request asks for beside its object, such as the end of a group. It may be nil.
 	prepare func(d spec.Desired, key string, v Spec, r request) (spec.Desired, []spec.Change)
 	// putChanges and deleteChanges return the changes that put and delete an object. If they are nil, it is the object
@@ -57,10 +47,10 @@ type request struct {
 
 func (k objectKind[Spec, State]) get(ctx context.Context, a *api, key string) (*objectOutput[Spec, State], error) {
 	d := a.store.Desired()
-	v, ok := k.find(d, key)
+	v, ok := k.Find(d, key)
 	if !ok && k.draining != nil {
 		if v, ok = k.draining(d, key); !ok { // its virtual server may have got another name meanwhile
-			current := d.CurrentKey(k.specKind, key)
+			current := d.CurrentKey(k.Kind, key)
 			if v, ok = k.draining(d, current); ok {
 				key = current
 			}
@@ -68,10 +58,10 @@ func (k objectKind[Spec, State]) get(ctx context.Context, a *api, key string) (*
 	}
 	if !ok {
 		return nil, newProblem(http.StatusNotFound,
-			fmt.Sprintf("%s %q does not exist on this director", k.specKind, key), nil)
+			fmt.Sprintf("%s %q does not exist on this director", k.Kind, key), nil)
 	}
 	a.director.Refresh(ctx)
-	return k.answer(a.director.StatusOf(ctx, k.specKind, key), http.StatusOK, key, v), nil
+	return k.answer(a.director.StatusOf(ctx, k.Kind, key), http.StatusOK, key, v), nil
 }
 
 // put stores and applies an object, and returns it as it was read back. It applies also without a change, because a PUT
@@ -83,7 +73,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	if err := requireWriteScope(ctx, r.dryRun); err != nil {
 		return nil, err
 	}
-	if errs := k.validateKey(key); errs != nil {
+	if errs := k.ValidateKey(key); errs != nil {
 		return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 	}
 	var v Spec
@@ -130,19 +120,19 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 		}
 
 		// Check the preconditions, and the object against the others.
-		before, exists := k.find(d, key)
+		before, exists := k.Find(d, key)
 		equal := exists && spec.Equal(before, v)
-		if p := checkPreconditions(d, k.specKind, key, r, exists, equal, before); p != nil {
+		if p := checkPreconditions(d, k.Kind, key, r, exists, equal, before); p != nil {
 			return nil, p
 		}
-		fit := k.fit(d, key, v)
+		fit := k.Fit(d, key, v)
 		if fit.Conflicts != nil {
 			return nil, invalidFields(http.StatusConflict, fit.Conflicts)
 		}
 		if !exists {
 			status = http.StatusCreated
 		}
-		changes := []spec.Change{{Kind: k.specKind, Key: key, Value: v}}
+		changes := []spec.Change{{Kind: k.Kind, Key: key, Value: v}}
 		if k.putChanges != nil {
 			changes = k.putChanges(d, key, v)
 		}
@@ -156,7 +146,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 		}
 
 		// Return the changes: of the ownership alone if the object is stored already.
-		owned := r.resource.Put(d, k.specKind, key, exists, r.ifNoneMatch != "")
+		owned := r.resource.Put(d, k.Kind, key, exists, r.ifNoneMatch != "")
 		if exists {
 			former = spec.ETag(before)
 		}
@@ -166,36 +156,36 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 		}
 		changed = true
 		if changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes)); !exists {
-			changes = append(changes, d.Create(k.specKind, key, r.idempotencyKey, time.Now())...)
+			changes = append(changes, d.Create(k.Kind, key, r.idempotencyKey, time.Now())...)
 		}
 		changes = append(append(first, changes...), owned...)
 		return changes, a.checkCapacity(d, changes)
 	})
 	if err != nil {
 		if r.hold != "" && !r.dryRun {
-			a.endHold(k.specKind, key)
+			a.endHold(k.Kind, key)
 		}
-		return nil, a.errorBeforeStore(err, fmt.Sprintf("store %s %q", k.specKind, key))
+		return nil, a.errorBeforeStore(err, fmt.Sprintf("store %s %q", k.Kind, key))
 	}
 
 	// Apply it, and answer with what was read back.
 	if changed {
-		a.audit(ctx, "put", k.specKind, key, former, spec.ETag(v))
+		a.audit(ctx, "put", k.Kind, key, former, spec.ETag(v))
 	}
 	if r.hold != "" && !r.dryRun {
-		a.audit(ctx, "hold", k.specKind, key, "", "")
+		a.audit(ctx, "hold", k.Kind, key, "", "")
 	}
 	if !r.dryRun {
-		if err := a.apply(ctx, k.specKind, key); err != nil {
+		if err := a.apply(ctx, k.Kind, key); err != nil {
 			return nil, a.errorAfterStore(err,
-				fmt.Sprintf("%s %q is stored and will be tried again, but could not be applied", k.specKind, key))
+				fmt.Sprintf("%s %q is stored and will be tried again, but could not be applied", k.Kind, key))
 		}
 		if r.hold == "" {
-			a.endHold(k.specKind, key)
+			a.endHold(k.Kind, key)
 		}
 	}
 	failpoint.Reach(failpoint.ReadBack)
-	answer := k.answer(a.director.StatusOf(ctx, k.specKind, key), status, key, v)
+	answer := k.answer(a.director.StatusOf(ctx, k.Kind, key), status, key, v)
 	answer.Body.Unresolved = unresolved
 	if r.dryRun {
 		answer.Body.Secrets, answer.Body.Warnings = secrets, spec.Removals(secrets)
@@ -222,7 +212,7 @@ func (k objectKind[Spec, State]) preparedState(d spec.Desired, key string, v Spe
 func (k objectKind[Spec, State]) completeSecrets(d spec.Desired, key string, v *Spec, omitted spec.LeftOut,
 	r request,
 ) (map[string]spec.SecretFate, error) {
-	before, exists := k.find(d, key)
+	before, exists := k.Find(d, key)
 	if !exists && k.draining != nil {
 		before, exists = k.draining(d, key)
 	}
@@ -231,7 +221,7 @@ func (k objectKind[Spec, State]) completeSecrets(d spec.Desired, key string, v *
 		stored = &before
 	}
 	secrets, missing := omitted.Keep(stored, r.keepSecrets)
-	if errs := k.validate(key, v); errs != nil {
+	if errs := k.Validate(key, v); errs != nil {
 		return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 	}
 	if missing != nil {
@@ -316,6 +306,6 @@ func (k objectKind[Spec, State]) answer(now spec.Status, status int, key string,
 	return &objectOutput[Spec, State]{
 		Status: status,
 		ETag:   etag,
-		Body:   spec.Object[Spec, State]{Spec: v, Status: k.status(now, key), ETag: etag},
+		Body:   spec.Object[Spec, State]{Spec: v, Status: k.State(now, key), ETag: etag},
 	}
 }

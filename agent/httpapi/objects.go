@@ -2,10 +2,9 @@ package httpapi
 
 import (
 	"context"
-	"maps"
 	"net/http"
 	"reflect"
-	"slices"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -128,45 +127,36 @@ type deleteOutput struct {
 	Kept   string `header:"Terraform-Kept" doc:"with an owner: why the object was not deleted: transferred, unknown_plan, other_owner or has_servers"`
 }
 
-func registerObjects(h huma.API, a *api) {
-	instances, services, servers, scripts := vrrpInstanceKind(), virtualServerKind(), realServerKind(), checkScriptKind()
-	registerKind[NamePath, instancePut, nameDelete](h, a, "vrrp-instance", "/v1/vrrp-instances/{name}", instances)
-	registerKind[NamePath, namePut, nameDelete](h, a, "virtual-server", "/v1/virtual-servers/{name}", services)
-	registerKind[ServerPath, serverPut, serverDelete](h, a, "real-server",
-		"/v1/virtual-servers/{name}/real-servers/{server}", servers)
-	registerKind[NamePath, namePut, nameDelete](h, a, "real-server-group", "/v1/virtual-servers/{name}/real-servers",
-		realServerGroupKind())
-	registerKind[NamePath, namePut, nameDelete](h, a, "check-script", "/v1/check-scripts/{name}", scripts)
-	registerKind[SettingsPath, settingsPut, settingsDelete](h, a, "ipvs-settings", "/v1/ipvs-settings",
-		ipvsSettingsKind())
-	peers, addresses := bgpPeerKind(), anycastAddressKind()
-	registerKind[NamePath, namePut, nameDelete](h, a, "bgp-peer", "/v1/bgp-peers/{name}", peers)
-	registerKind[NamePath, namePut, nameDelete](h, a, "anycast-address", "/v1/anycast-addresses/{name}", addresses)
+// putInput and deleteInput are the inputs of a kind's PUT and DELETE.
+type (
+	putInput interface {
+		hasKey
+		request() (request, []byte)
+	}
+	deleteInput interface {
+		hasKey
+		request() (request, error)
+	}
+)
 
-	registerList(h, a, "vrrp-instances", instances, func(d spec.Desired) []string {
-		return sortedKeys(d.VRRPInstances)
-	})
-	registerList(h, a, "virtual-servers", services, func(d spec.Desired) []string {
-		return sortedKeys(d.VirtualServers)
-	})
-	registerList(h, a, "check-scripts", scripts, func(d spec.Desired) []string { return sortedKeys(d.CheckScripts) })
-	registerList(h, a, "bgp-peers", peers, func(d spec.Desired) []string { return sortedKeys(d.BGPPeers) })
-	registerList(h, a, "anycast-addresses", addresses, func(d spec.Desired) []string {
-		return sortedKeys(d.AnycastAddresses)
-	})
+// id returns the kind as it appears in operation IDs: bgp-peer.
+func (k objectKind[Spec, State]) id() string { return strings.ReplaceAll(string(k.Kind), "_", "-") }
+
+// registerNamed adds all routes of a kind whose key is a name.
+func registerNamed[Put putInput, Spec, State any](h huma.API, a *api, k objectKind[Spec, State]) {
+	registerKind[NamePath, Put, nameDelete](h, a, k)
+	registerList(h, a, k)
+	if k.Renamable {
+		registerRename(h, a, k)
+	}
 }
 
 // registerKind adds the routes GET, PUT and DELETE of a kind.
-func registerKind[Path hasKey, Put interface {
-	hasKey
-	request() (request, []byte)
-}, Delete interface {
-	hasKey
-	request() (request, error)
-}, Spec, State any](h huma.API, a *api, id, path string, k objectKind[Spec, State]) {
-	one, tags := "a "+k.specKind.String(), []string{k.specKind.String() + "s"}
-	if k.specKind == spec.KindIPVSSettings { // each director has one
-		one, tags = "the "+k.specKind.String(), []string{k.specKind.String()}
+func registerKind[Path hasKey, Put putInput, Delete deleteInput, Spec, State any](h huma.API, a *api, k objectKind[Spec, State]) {
+	id, path := k.id(), k.Route
+	one, tags := "a "+k.Kind.String(), []string{k.Kind.String() + "s"}
+	if k.Kind == spec.KindIPVSSettings { // each director has one
+		one, tags = "the "+k.Kind.String(), []string{k.Kind.String()}
 	}
 	huma.Register(h, huma.Operation{
 		OperationID: "get-" + id, Method: http.MethodGet, Path: path, Tags: tags, Summary: "Read " + one,
@@ -214,21 +204,18 @@ type listOutput[Spec, State any] struct {
 	Body map[string]spec.Object[Spec, State]
 }
 
-func registerList[Spec, State any](h huma.API, a *api, id string, k objectKind[Spec, State],
-	keys func(spec.Desired) []string,
-) {
+func registerList[Spec, State any](h huma.API, a *api, k objectKind[Spec, State]) {
+	path := strings.TrimSuffix(k.Route, "/{name}")
 	huma.Register(h, huma.Operation{
-		OperationID: "list-" + id, Method: http.MethodGet, Path: "/v1/" + id, Tags: []string{k.specKind.String() + "s"},
-		Summary: "Read all " + k.specKind.String() + "s, by name",
+		OperationID: "list-" + strings.TrimPrefix(path, "/v1/"), Method: http.MethodGet, Path: path, Tags: []string{k.Kind.String() + "s"},
+		Summary: "Read all " + k.Kind.String() + "s, by name",
 	}, func(ctx context.Context, _ *struct{}) (*listOutput[Spec, State], error) {
 		d, status := a.store.Desired(), a.director.Status(ctx)
 		objects := map[string]spec.Object[Spec, State]{}
-		for _, key := range keys(d) {
-			v, _ := k.find(d, key)
-			objects[key] = spec.Object[Spec, State]{Spec: v, Status: k.status(status, key), ETag: spec.ETag(v)}
+		for _, key := range k.Keys(d) {
+			v, _ := k.Find(d, key)
+			objects[key] = spec.NewObject(v, k.State(status, key))
 		}
 		return &listOutput[Spec, State]{Body: objects}, nil
 	})
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

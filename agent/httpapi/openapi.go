@@ -13,7 +13,7 @@ import (
 const textType = "text/plain"
 
 // completeOpenAPI adds to the OpenAPI document what huma does not know: the problems that errors answer with, the 201
-// of a create, and the routes beside huma.
+// of a create, the kinds of objects, and the routes beside huma.
 func completeOpenAPI(doc *huma.OpenAPI) {
 	doc.AddOperation(&huma.Operation{
 		OperationID: "metrics", Method: http.MethodGet, Path: "/metrics", Tags: []string{"director"},
@@ -55,6 +55,13 @@ func completeOpenAPI(doc *huma.OpenAPI) {
 					(err != nil || status >= http.StatusBadRequest) {
 					r.Content = problems
 				}
+			}
+		}
+	}
+	for _, name := range []string{"Event", "Drift"} {
+		if schema := doc.Components.Schemas.Map()[name]; schema != nil {
+			for _, k := range spec.ObjectKinds() {
+				schema.Properties["kind"].Enum = append(schema.Properties["kind"].Enum, string(k.Kind))
 			}
 		}
 	}

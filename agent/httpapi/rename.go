@@ -20,36 +20,24 @@ type renameInput struct {
 	Owner  string `header:"Terraform-Owner" doc:"id of the Terraform resource that the object belongs to: that of another one is refused with 409"`
 }
 
-// registerRenames adds the routes that give objects another name. What the kernel and routers have of them stays as it is,
-// and so do roles, connections and real servers.
-func registerRenames(h huma.API, a *api) {
-	registerRename(h, a, "vrrp-instance", "/v1/vrrp-instances/{name}/rename", vrrpInstanceKind(), spec.Desired.RenameInstance)
-	registerRename(h, a, "virtual-server", "/v1/virtual-servers/{name}/rename", virtualServerKind(), spec.Desired.Rename)
-	registerRename(h, a, "anycast-address", "/v1/anycast-addresses/{name}/rename", anycastAddressKind(), spec.Desired.RenameAnycastAddress)
-	registerRename(h, a, "bgp-peer", "/v1/bgp-peers/{name}/rename", bgpPeerKind(), spec.Desired.RenameBGPPeer)
-}
-
-func registerRename[Spec, State any](h huma.API, a *api, id, path string, k objectKind[Spec, State],
-	changes func(d spec.Desired, before, after string) []spec.Change,
-) {
+// registerRename adds the route that renames an object without taking it out of service.
+func registerRename[Spec, State any](h huma.API, a *api, k objectKind[Spec, State]) {
 	huma.Register(h, huma.Operation{
-		OperationID: "rename-" + id, Method: http.MethodPost, Path: path, Tags: []string{k.specKind.String() + "s"},
+		OperationID: "rename-" + k.id(), Method: http.MethodPost, Path: k.Route + "/rename", Tags: []string{k.Kind.String() + "s"},
 		DefaultStatus: http.StatusOK,
-		Summary: "Give a " + k.specKind.String() + " another name, which takes nothing out of service; objects that refer " +
+		Summary: "Give a " + k.Kind.String() + " another name, which takes nothing out of service; objects that refer " +
 			"to it follow",
 	}, func(ctx context.Context, in *renameInput) (*objectOutput[Spec, State], error) {
-		return k.rename(ctx, a, in, changes)
+		return k.rename(ctx, a, in)
 	})
 }
 
 // rename gives an object another name, and returns it. A repeated request succeeds.
-func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameInput,
-	changes func(d spec.Desired, before, after string) []spec.Change,
-) (*objectOutput[Spec, State], error) {
+func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameInput) (*objectOutput[Spec, State], error) {
 	if err := requireWriteScope(ctx, in.DryRun); err != nil {
 		return nil, err
 	}
-	if errs := k.validateKey(in.To); errs != nil {
+	if errs := k.ValidateKey(in.To); errs != nil {
 		return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 	}
 	if err := spec.ValidateID(in.Owner); err != nil {
@@ -57,40 +45,40 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 	}
 	key, renamed := in.Name, false
 	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
-		if _, exists := k.find(d, in.Name); !exists {
-			if _, done := k.find(d, in.To); !done || d.RenamedFrom(k.specKind, in.To) != in.Name {
+		if _, exists := k.Find(d, in.Name); !exists {
+			if _, done := k.Find(d, in.To); !done || d.RenamedFrom(k.Kind, in.To) != in.Name {
 				return nil, newProblem(http.StatusNotFound,
-					fmt.Sprintf("%s %q does not exist on this director", k.specKind, in.Name), nil)
+					fmt.Sprintf("%s %q does not exist on this director", k.Kind, in.Name), nil)
 			}
 			key = in.To
 			return nil, nil
 		}
-		if resource := (ownership.Resource{ID: in.Owner}); in.Owner != "" && resource.Foreign(d, k.specKind, in.Name) {
+		if resource := (ownership.Resource{ID: in.Owner}); in.Owner != "" && resource.Foreign(d, k.Kind, in.Name) {
 			return nil, newProblem(http.StatusConflict,
-				fmt.Sprintf("%s %q belongs to another resource, whose name it has", k.specKind, in.Name), nil)
+				fmt.Sprintf("%s %q belongs to another resource, whose name it has", k.Kind, in.Name), nil)
 		}
 		if in.To == in.Name {
 			return nil, nil
 		}
-		if errs := d.FitName(k.specKind, in.Name, in.To); errs != nil {
+		if errs := k.FitName(d, in.Name, in.To); errs != nil {
 			return nil, invalidFields(http.StatusConflict, errs)
 		}
 		if in.DryRun {
 			return nil, nil
 		}
 		key, renamed = in.To, true
-		return changes(d, in.Name, in.To), nil
+		return k.Rename(d, in.Name, in.To), nil
 	})
 	if err != nil {
-		return nil, a.errorBeforeStore(err, fmt.Sprintf("rename %s %q", k.specKind, in.Name))
+		return nil, a.errorBeforeStore(err, fmt.Sprintf("rename %s %q", k.Kind, in.Name))
 	}
 	if renamed {
-		a.audit(ctx, "rename", k.specKind, in.Name, in.Name, in.To)
+		a.audit(ctx, "rename", k.Kind, in.Name, in.Name, in.To)
 		// Other objects refer to the name, so everything is applied. The error is that of the object itself.
 		_ = a.apply(ctx, "", key)
-		if err := a.apply(ctx, k.specKind, key); err != nil {
+		if err := a.apply(ctx, k.Kind, key); err != nil {
 			return nil, a.errorAfterStore(err,
-				fmt.Sprintf("%s %q is renamed to %q, but could not be applied and will be tried again", k.specKind, in.Name, key))
+				fmt.Sprintf("%s %q is renamed to %q, but could not be applied and will be tried again", k.Kind, in.Name, key))
 		}
 	}
 	return k.get(ctx, a, key)
@@ -105,7 +93,7 @@ func renameService(d spec.Desired, key string, v spec.VirtualServer, r request) 
 	if !found || !r.resource.MayTakeOver(d, spec.KindVirtualServer, service, false, time.Now()) {
 		return d, nil
 	}
-	changes := d.Rename(service, key)
+	changes := spec.VirtualServerKind.Rename(d, service, key)
 	after, err := d.With(changes...)
 	if err != nil {
 		return d, nil // the put can still succeed without it

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"net/http"
-	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -62,77 +61,4 @@ func registerHealth(h huma.API, id, summary string, check func() error, warnings
 }
 
 // Snapshot combines the desired state and the status.
-func Snapshot(d spec.Desired, s spec.Status) spec.Snapshot {
-	snapshot := spec.Snapshot{
-		Name: s.Name, Version: s.Version, Revision: d.Revision, Drift: unrepaired(s.Drift), Warnings: s.Warnings,
-		VRRPInstances:  map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{},
-		VirtualServers: map[string]spec.VirtualServerSnapshot{},
-		CheckScripts:   map[string]spec.Object[spec.CheckScript, spec.CheckScriptState]{},
-		Ownerships:     d.OwnershipReports(),
-		PlanNotes:      true,
-		Addresses:      s.Addresses,
-	}
-	for name, v := range d.VRRPInstances {
-		instance := object(v, s.VRRPInstances[name].VRRPInstanceState)
-		instance.Warnings = fieldless(s.VRRPInstances[name].Warnings)
-		snapshot.VRRPInstances[name] = instance
-	}
-	for name, v := range d.VirtualServers {
-		service := object(v, s.VirtualServers[name].VirtualServerState)
-		service.Warnings = fieldless(s.VirtualServers[name].Warnings)
-		snapshot.VirtualServers[name] = spec.VirtualServerSnapshot{
-			Object:          service,
-			RealServers:     map[string]spec.Object[spec.RealServer, spec.RealServerState]{},
-			RealServerGroup: hasGroup(d, name),
-		}
-	}
-	for key, v := range d.RealServers.All() {
-		server := key.Address.String()
-		if service, ok := snapshot.VirtualServers[key.VirtualServer]; ok {
-			service.RealServers[server] = object(v,
-				s.VirtualServers[key.VirtualServer].RealServers[server].RealServerState)
-		}
-	}
-	for name, v := range d.CheckScripts {
-		snapshot.CheckScripts[name] = object(v, s.CheckScripts[name].CheckScriptState)
-	}
-	if len(d.BGPPeers) > 0 {
-		snapshot.BGPPeers = map[string]spec.Object[spec.BGPPeer, spec.BGPPeerState]{}
-	}
-	for name, v := range d.BGPPeers {
-		snapshot.BGPPeers[name] = object(v, s.BGPPeers[name])
-	}
-	if len(d.AnycastAddresses) > 0 {
-		snapshot.AnycastAddresses = map[string]spec.Object[spec.AnycastAddress, spec.AnycastAddressState]{}
-	}
-	for name, v := range d.AnycastAddresses {
-		snapshot.AnycastAddresses[name] = object(v, s.AnycastAddresses[name])
-	}
-	if d.IPVSSettings != nil {
-		settings := object(*d.IPVSSettings, s.IPVSSettings)
-		snapshot.IPVSSettings = &settings
-	}
-	return snapshot
-}
-
-// fieldless returns warnings that are about no field in particular.
-func fieldless(warnings []string) (all spec.FieldErrors) {
-	for _, warning := range warnings {
-		all = append(all, spec.FieldError{Detail: warning})
-	}
-	return all
-}
-
-// unrepaired returns the drift that still exists.
-func unrepaired(drift []spec.Drift) []spec.Drift {
-	return slices.DeleteFunc(slices.Clone(drift), func(d spec.Drift) bool { return !d.Repaired.IsZero() })
-}
-
-func object[Spec, State any](v Spec, state State) spec.Object[Spec, State] {
-	return spec.Object[Spec, State]{Spec: v, Status: state, ETag: spec.ETag(v)}
-}
-
-func hasGroup(d spec.Desired, service string) bool {
-	_, ok := d.Groups[service]
-	return ok
-}
+func Snapshot(d spec.Desired, s spec.Status) spec.Snapshot { return spec.NewSnapshot(d, s) }

@@ -124,7 +124,7 @@ func upToDate(db *bbolt.DB, newest uint64) (yes bool) {
 	_ = db.View(func(tx *bbolt.Tx) error {
 		version, err := number(tx, keySchema)
 		yes = err == nil && version == newest && tx.Bucket(bucketLedger) != nil && tx.Bucket(bucketNotifications) != nil
-		for kind := range decoders() {
+		for _, kind := range spec.StoredKinds() {
 			yes = yes && tx.Bucket([]byte(kind)) != nil
 		}
 		return nil
@@ -138,7 +138,7 @@ func makeBuckets(tx *bbolt.Tx) error {
 			return err
 		}
 	}
-	for kind := range decoders() {
+	for _, kind := range spec.StoredKinds() {
 		if _, err := tx.CreateBucketIfNotExists([]byte(kind)); err != nil {
 			return err
 		}

@@ -12,30 +12,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// decoders returns the decoder of each kind of object. Each kind has a bucket.
-func decoders() map[spec.Kind]func([]byte) (any, error) {
-	return map[spec.Kind]func([]byte) (any, error){
-		spec.KindVRRPInstance:    decode[spec.VRRPInstance],
-		spec.KindVirtualServer:   decode[spec.VirtualServer],
-		spec.KindRealServer:      decode[spec.RealServer],
-		spec.KindDrain:           decode[spec.Drain],
-		spec.KindRealServerGroup: decode[spec.Owned],
-		spec.KindCreation:        decode[spec.Creation],
-		spec.KindOwnership:       decode[spec.Ownership],
-		spec.KindPlanNote:        decode[spec.PlanNote],
-		spec.KindCheckScript:     decode[spec.CheckScript],
-		spec.KindIPVSSettings:    decode[spec.IPVSSettings],
-		spec.KindBGPPeer:         decode[spec.BGPPeer],
-		spec.KindAnycastAddress:  decode[spec.AnycastAddress],
-	}
-}
-
-func decode[T any](data []byte) (any, error) {
-	var v T
-	err := spec.Decode(data, &v)
-	return v, err
-}
-
 // load verifies the file, migrates it to this layout, and reads it.
 func (s *Store) load(path string) error {
 	if err := s.verify(path); err != nil {
@@ -109,9 +85,9 @@ func (s *Store) read(tx *bbolt.Tx) error {
 		return err
 	}
 	known := [][]byte{bucketMeta, bucketLedger, bucketNotifications}
-	for kind, decode := range decoders() {
+	for _, kind := range spec.StoredKinds() {
 		known = append(known, []byte(kind))
-		if err := s.readKind(tx, kind, decode); err != nil {
+		if err := s.readKind(tx, kind); err != nil {
 			return err
 		}
 	}
@@ -129,14 +105,14 @@ func (s *Store) read(tx *bbolt.Tx) error {
 	})
 }
 
-func (s *Store) readKind(tx *bbolt.Tx, kind spec.Kind, decode func([]byte) (any, error)) error {
+func (s *Store) readKind(tx *bbolt.Tx, kind spec.Kind) error {
 	var changes []spec.Change
 	err := tx.Bucket([]byte(kind)).ForEach(func(key, data []byte) error {
-		value, err := decode(data)
+		change, err := spec.DecodeChange(kind, string(key), data)
 		if err != nil {
 			return fmt.Errorf("%s %q: %w", kind, key, err)
 		}
-		changes = append(changes, spec.Change{Kind: kind, Key: string(key), Value: value})
+		changes = append(changes, change)
 		return nil
 	})
 	if err != nil {

@@ -1,13 +1,6 @@
 package web
 
-import (
-	"fmt"
-	"maps"
-	"slices"
-	"strings"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-)
+import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
 
 // anycastAddresses returns a row for each director that has an anycast address, because each has a state of its own. Only
 // the first row of an address names it.
@@ -22,7 +15,7 @@ func anycastAddresses(c spec.Cluster) (all []address) {
 			if !has {
 				continue
 			}
-			a := address{Addresses: []string{}, Others: []string{}, Holder: d.Name, Sign: anycastSign(v), Since: v.Since, Why: anycastText(v)}
+			a := address{Addresses: []string{}, Others: []string{}, Holder: d.Name, Sign: anycastSign(v), Since: v.Since, Why: v.Summary()}
 			if !named {
 				named, a.Name = true, name
 				for _, one := range v.Addresses {
@@ -45,28 +38,4 @@ func anycastSign(v spec.AnycastAddressState) string {
 		return signWarn
 	}
 	return signBad
-}
-
-// anycastText says what a director does with an anycast address, and why.
-func anycastText(v spec.AnycastAddressState) string {
-	text := strings.ReplaceAll(string(v.State), "_", " ")
-	if v.Reason != "" {
-		text += ": " + v.Reason
-	}
-	return text
-}
-
-// addAnycast adds the anycast addresses that a director should advertise and does not, and the BGP peers that it has no
-// session with.
-func (l *list) addAnycast(director string, s spec.AnycastStatus) {
-	for _, name := range slices.Sorted(maps.Keys(s.AnycastAddresses)) {
-		if v := s.AnycastAddresses[name]; v.IsTrouble() {
-			l.add(anycastSign(v), director, fmt.Sprintf("anycast address %s: %s", name, anycastText(v)))
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.BGPPeers)) {
-		if v := s.BGPPeers[name]; v.State == spec.PeerDown {
-			l.add(signBad, director, fmt.Sprintf("BGP peer %s is down: %s", name, v.Reason))
-		}
-	}
 }

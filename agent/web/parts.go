@@ -172,7 +172,9 @@ func problems(c spec.Cluster) []problem {
 				l.add(signWarn, d.Name, fmt.Sprintf("VRRP instance %s: %s", name, w))
 			}
 		}
-		l.addAnycast(d.Name, d.Status.AnycastStatus)
+		for _, kind := range spec.ObjectKinds() {
+			l.addConditions(d.Name, kind.Conditions(*d.Status))
+		}
 		for _, name := range slices.Sorted(maps.Keys(d.Status.VirtualServers)) {
 			l.addService(d.Name, name, d.Status.VirtualServers[name])
 		}
@@ -221,6 +223,19 @@ func (l *list) add(sign, director, text string) {
 	}
 	l.of[key] = len(l.all)
 	l.all = append(l.all, problem{sign, director, text})
+}
+
+// addConditions adds the problems of one kind's objects.
+func (l *list) addConditions(director string, conditions map[string]spec.Condition) {
+	for _, name := range slices.Sorted(maps.Keys(conditions)) {
+		switch c := conditions[name]; {
+		case c.Problem == "":
+		case c.Serving:
+			l.add(signWarn, director, c.Problem)
+		default:
+			l.add(signBad, director, c.Problem)
+		}
+	}
 }
 
 // addService adds what is wrong with a service. Of many real servers that are unhealthy it names one.

@@ -253,13 +253,13 @@ func (c *Client) Failover(ctx context.Context,
 	name string,
 ) (*spec.Object[spec.VRRPInstance, spec.VRRPInstanceStatus], error) {
 	return c.VRRPInstances().object(ctx, "fail over VRRP instance "+name,
-		request{method: http.MethodPost, path: failoverPath("vrrp-instances", name), patience: failoverTimeout})
+		request{method: http.MethodPost, path: c.VRRPInstances().path(name, "failover"), patience: failoverTimeout})
 }
 
 // EndFailover lets the instance take part in elections again.
 func (c *Client) EndFailover(ctx context.Context, name string) error {
 	return c.call(ctx, "end the failover of VRRP instance "+name,
-		request{method: http.MethodDelete, path: failoverPath("vrrp-instances", name)}, nil)
+		request{method: http.MethodDelete, path: c.VRRPInstances().path(name, "failover")}, nil)
 }
 
 // FailoverAnycast makes the director withdraw an anycast address and leave it to others, and returns it. It takes as long as
@@ -268,30 +268,24 @@ func (c *Client) FailoverAnycast(ctx context.Context,
 	name string,
 ) (*spec.Object[spec.AnycastAddress, spec.AnycastAddressState], error) {
 	return c.AnycastAddresses().object(ctx, "fail over anycast address "+name,
-		request{method: http.MethodPost, path: failoverPath("anycast-addresses", name), patience: failoverTimeout})
+		request{method: http.MethodPost, path: c.AnycastAddresses().path(name, "failover"), patience: failoverTimeout})
 }
 
 // EndFailoverAnycast has the director announce an anycast address again.
 func (c *Client) EndFailoverAnycast(ctx context.Context, name string) error {
 	return c.call(ctx, "end the failover of anycast address "+name,
-		request{method: http.MethodDelete, path: failoverPath("anycast-addresses", name)}, nil)
+		request{method: http.MethodDelete, path: c.AnycastAddresses().path(name, "failover")}, nil)
 }
 
 // Drain stops new connections to a real server until EndDrain, and returns the server. key is its import id.
 func (c *Client) Drain(ctx context.Context, key string) (*spec.Object[spec.RealServer, spec.RealServerStatus], error) {
-	return c.RealServers().object(ctx, "drain real server "+key, request{method: http.MethodPost, path: drainPath(key)})
+	return c.RealServers().object(ctx, "drain real server "+key, request{method: http.MethodPost, path: c.RealServers().path(key, "drain")})
 }
 
 // EndDrain lets a real server have new connections again. It succeeds also without a drain.
 func (c *Client) EndDrain(ctx context.Context, key string) error {
-	return c.call(ctx, "end the drain of real server "+key, request{method: http.MethodDelete, path: drainPath(key)},
+	return c.call(ctx, "end the drain of real server "+key, request{method: http.MethodDelete, path: c.RealServers().path(key, "drain")},
 		nil)
-}
-
-func drainPath(key string) []string { return append(realServerPath(key), "drain") }
-
-func failoverPath(of, name string) []string {
-	return append(objectPath(of)(name), "failover")
 }
 
 type request struct {

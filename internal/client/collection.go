@@ -16,62 +16,68 @@ import (
 // import id, web/192.0.2.21:80.
 type Collection[Spec, State any] struct {
 	client *Client
-	kind   spec.Kind
-	path   func(key string) []string
+	kind   *spec.KindInfo
+}
+
+// Of returns the director's objects of any kind. The methods of Client below are shorthands for it.
+func Of[Spec, State any](c *Client, kind *spec.Descriptor[Spec, State]) Collection[Spec, State] {
+	return Collection[Spec, State]{c, &kind.KindInfo}
 }
 
 // VRRPInstances returns the director's VRRP instances.
 func (c *Client) VRRPInstances() Collection[spec.VRRPInstance, spec.VRRPInstanceStatus] {
-	return Collection[spec.VRRPInstance, spec.VRRPInstanceStatus]{c, spec.KindVRRPInstance,
-		objectPath("vrrp-instances")}
+	return Of(c, spec.VRRPInstanceKind)
 }
 
 // VirtualServers returns the director's virtual servers.
 func (c *Client) VirtualServers() Collection[spec.VirtualServer, spec.VirtualServerStatus] {
-	return Collection[spec.VirtualServer, spec.VirtualServerStatus]{c, spec.KindVirtualServer,
-		objectPath("virtual-servers")}
+	return Of(c, spec.VirtualServerKind)
 }
 
 // RealServers returns the real servers of all of the director's virtual servers.
 func (c *Client) RealServers() Collection[spec.RealServer, spec.RealServerStatus] {
-	return Collection[spec.RealServer, spec.RealServerStatus]{c, spec.KindRealServer, realServerPath}
+	return Of(c, spec.RealServerKind)
 }
 
 // RealServerGroups returns the real servers of each of the director's virtual servers, by its name.
 func (c *Client) RealServerGroups() Collection[spec.RealServerGroup, spec.RealServerGroupStatus] {
-	ofService := func(key string) []string { return append(objectPath("virtual-servers")(key), "real-servers") }
-	return Collection[spec.RealServerGroup, spec.RealServerGroupStatus]{c, spec.KindRealServerGroup, ofService}
+	return Of(c, spec.RealServerGroupKind)
 }
 
 // CheckScripts returns the director's check scripts.
 func (c *Client) CheckScripts() Collection[spec.CheckScript, spec.CheckScriptStatus] {
-	return Collection[spec.CheckScript, spec.CheckScriptStatus]{c, spec.KindCheckScript, objectPath("check-scripts")}
+	return Of(c, spec.CheckScriptKind)
 }
 
 // BGPPeers returns the routers that the director announces addresses to.
 func (c *Client) BGPPeers() Collection[spec.BGPPeer, spec.BGPPeerState] {
-	return Collection[spec.BGPPeer, spec.BGPPeerState]{c, spec.KindBGPPeer, objectPath("bgp-peers")}
+	return Of(c, spec.BGPPeerKind)
 }
 
 // AnycastAddresses returns the addresses that the director serves beside others.
 func (c *Client) AnycastAddresses() Collection[spec.AnycastAddress, spec.AnycastAddressState] {
-	return Collection[spec.AnycastAddress, spec.AnycastAddressState]{c, spec.KindAnycastAddress,
-		objectPath("anycast-addresses")}
+	return Of(c, spec.AnycastAddressKind)
 }
 
 // IPVSSettings returns the director's IPVS settings, whose only key is spec.IPVSSettingsKey.
 func (c *Client) IPVSSettings() Collection[spec.IPVSSettings, spec.IPVSSettingsState] {
-	only := func(string) []string { return []string{"v1", "ipvs-settings"} }
-	return Collection[spec.IPVSSettings, spec.IPVSSettingsState]{c, spec.KindIPVSSettings, only}
+	return Of(c, spec.IPVSSettingsKind)
 }
 
-func objectPath(plural string) func(string) []string {
-	return func(key string) []string { return []string{"v1", plural, url.PathEscape(key)} }
-}
-
-func realServerPath(key string) []string {
-	service, server, _ := strings.Cut(key, "/")
-	return []string{"v1", "virtual-servers", url.PathEscape(service), "real-servers", url.PathEscape(server)}
+// path returns the escaped segments of an object's route, followed by those of an operation on it.
+func (c Collection[Spec, State]) path(key string, operation ...string) []string {
+	segments := strings.Split(strings.TrimPrefix(c.kind.Route, "/"), "/")
+	parts := strings.SplitN(key, "/", strings.Count(c.kind.Route, "{"))
+	for i, segment := range segments {
+		if !strings.HasPrefix(segment, "{") {
+			continue
+		}
+		segments[i] = ""
+		if len(parts) > 0 {
+			segments[i], parts = url.PathEscape(parts[0]), parts[1:]
+		}
+	}
+	return append(segments, operation...)
 }
 
 // PutOptions are the options of a Put.
@@ -142,7 +148,7 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 ) (*spec.Object[Spec, State], error) {
 	body, err := spec.EncodeWithSecrets(v)
 	if err != nil {
-		return nil, fmt.Errorf("encode %s %s: %w", c.kind, key, err)
+		return nil, fmt.Errorf("encode %s %s: %w", c.kind.Kind, key, err)
 	}
 	r := request{method: http.MethodPut, path: c.path(key), query: url.Values{}, header: o.Origin.header(), body: body}
 	op := "put"
@@ -222,7 +228,7 @@ func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o Dele
 // Rename gives an object another name, which takes nothing out of service. It succeeds also if that was done before. The
 // error has status 409 if another object has the name, or another owner the object. With dryRun nothing changes.
 func (c Collection[Spec, State]) Rename(ctx context.Context, key, to, owner string, dryRun bool) error {
-	r := request{method: http.MethodPost, path: append(c.path(key), "rename"), query: url.Values{"to": {to}},
+	r := request{method: http.MethodPost, path: c.path(key, "rename"), query: url.Values{"to": {to}},
 		header: http.Header{}}
 	if owner != "" {
 		r.header.Set("Terraform-Owner", owner)
@@ -245,5 +251,5 @@ func (c Collection[Spec, State]) object(ctx context.Context, op string, r reques
 }
 
 func (c Collection[Spec, State]) op(verb, key string) string {
-	return fmt.Sprintf("%s %s %s", verb, c.kind, key)
+	return fmt.Sprintf("%s %s %s", verb, c.kind.Kind, key)
 }

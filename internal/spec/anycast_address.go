@@ -186,6 +186,23 @@ func (s AnycastAddressState) IsTrouble() bool {
 	return s.State != AnycastAdvertised && !s.Failover && !s.Waits
 }
 
+// Summary returns the state and its reason as text.
+func (s AnycastAddressState) Summary() string {
+	text := strings.ReplaceAll(string(s.State), "_", " ")
+	if s.Reason != "" {
+		text += ": " + s.Reason
+	}
+	return text
+}
+
+func (s AnycastAddressState) condition(name string) Condition {
+	c := Condition{State: string(s.State), Reason: s.Reason, Since: s.Since}
+	if s.IsTrouble() {
+		c.Problem, c.Serving = fmt.Sprintf("anycast address %s: %s", name, s.Summary()), s.State.Serves()
+	}
+	return c
+}
+
 func sortedNames[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // AnycastObjects are the part of a Snapshot that is about anycast addresses.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -155,3 +157,30 @@ const (
 
 // String names the peer as a sentence does.
 func (v BGPPeer) String() string { return fmt.Sprintf("%s (AS %d)", v.Address, v.RemoteAS) }
+
+// renameAdvertisedTo updates the anycast addresses that are announced to a renamed BGP peer.
+func (d Desired) renameAdvertisedTo(peer, name string) (changes []Change) {
+	for _, address := range d.Advertisers(peer) {
+		v := d.AnycastAddresses[address]
+		v.Peers = slices.Clone(v.Peers)
+		v.Peers[slices.Index(v.Peers, peer)] = name
+		slices.Sort(v.Peers)
+		changes = append(changes, Change{Kind: KindAnycastAddress, Key: address, Value: v})
+	}
+	return changes
+}
+
+func (d Desired) peerInUse(name string) error {
+	if users := d.Advertisers(name); len(users) > 0 {
+		return fmt.Errorf("anycast address %s is announced to BGP peer %q: take the peer out there first", strings.Join(users, ", "), name)
+	}
+	return nil
+}
+
+func (s BGPPeerState) condition(name string) Condition {
+	c := Condition{State: s.State, Reason: s.Reason, Since: s.Since}
+	if s.State == PeerDown {
+		c.Problem = fmt.Sprintf("BGP peer %s is down: %s", name, s.Reason)
+	}
+	return c
+}

@@ -1,17 +1,30 @@
 package spec
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 )
 
 // Change is one object put or deleted. Key is the object's name, for a real server its
-// ServerKey.String(), for the IPVS settings IPVSSettingsKey. Value is the object's spec (VRRPInstance,
-// VirtualServer, RealServer, CheckScript or IPVSSettings), or nil for a deletion.
+// ServerKey.String(), for the IPVS settings IPVSSettingsKey. Value is the object's spec,
+// or nil for a deletion.
 type Change struct {
 	Kind  Kind
 	Key   string
 	Value any
+}
+
+var errUnknownKind = errors.New("no such kind")
+
+// DecodeChange returns the change that puts an object, given its stored JSON.
+func DecodeChange(kind Kind, key string, data []byte) (Change, error) {
+	s := kind.storage()
+	if s == nil {
+		return Change{}, errUnknownKind
+	}
+	value, err := s.decode(data)
+	return Change{Kind: kind, Key: key, Value: value}, err
 }
 
 // With returns the desired state after the changes. It does not change the receiver, and shares with it all maps that
@@ -40,42 +53,12 @@ type part struct {
 	virtualServer string
 }
 
-func (v *version) change(c Change) (err error) {
-	switch c.Kind {
-	case KindVRRPInstance:
-		v.VRRPInstances, err = put(v, v.VRRPInstances, c)
-	case KindVirtualServer:
-		v.VirtualServers, err = put(v, v.VirtualServers, c)
-	case KindCheckScript:
-		v.CheckScripts, err = put(v, v.CheckScripts, c)
-	case KindBGPPeer:
-		v.BGPPeers, err = put(v, v.BGPPeers, c)
-	case KindAnycastAddress:
-		v.AnycastAddresses, err = put(v, v.AnycastAddresses, c)
-	case KindCreation:
-		v.Creations, err = put(v, v.Creations, c)
-	case KindOwnership:
-		v.Ownerships, err = putNested(v, v.Ownerships, c, splitOwnershipKey)
-	case KindPlanNote:
-		v.PlanNotes, err = putNested(v, v.PlanNotes, c, splitPlanNoteKey)
-	case KindRealServerGroup:
-		v.Groups, err = put(v, v.Groups, c)
-	case KindRealServer:
-		v.RealServers, err = putServer(v, v.RealServers, c)
-	case KindDrain:
-		v.Drains, err = putServer(v, v.Drains, c)
-	case KindIPVSSettings:
-		var settings *IPVSSettings
-		if c.Value != nil {
-			var is IPVSSettings
-			is, err = valueOf[IPVSSettings](c)
-			settings = &is
-		}
-		v.IPVSSettings = settings
-	default:
-		err = fmt.Errorf("no such kind")
+func (v *version) change(c Change) error {
+	s := c.Kind.storage()
+	if s == nil {
+		return errUnknownKind
 	}
-	return err
+	return s.apply(v, c)
 }
 
 // writable returns a map that may be written to: a copy, unless the version has copied it before.

@@ -36,24 +36,10 @@ type Desired struct {
 
 // Clone returns a copy whose maps may be written to.
 func (d Desired) Clone() Desired {
-	d.VRRPInstances = cloneMap(d.VRRPInstances)
-	d.VirtualServers = cloneMap(d.VirtualServers)
-	d.RealServers = d.RealServers.Clone()
-	d.Groups = cloneMap(d.Groups)
-	d.Drains = d.Drains.Clone()
-	d.CheckScripts = cloneMap(d.CheckScripts)
-	d.BGPPeers, d.AnycastAddresses = cloneMap(d.BGPPeers), cloneMap(d.AnycastAddresses)
-	d.Creations = cloneMap(d.Creations)
-	d.Ownerships, d.PlanNotes = cloneNested(d.Ownerships), cloneNested(d.PlanNotes)
-	return d
-}
-
-func cloneNested[M ~map[string]map[string]V, V any](m M) M {
-	clone := make(M, len(m))
-	for key, inner := range m {
-		clone[key] = maps.Clone(inner)
+	for _, kind := range StoredKinds() {
+		kind.storage().clone(&d)
 	}
-	return clone
+	return d
 }
 
 // Of returns the part that is about these virtual servers, together with all objects that belong to no virtual server.
@@ -76,45 +62,34 @@ func partOf[M ~map[string]V, V any](m M, names []string) M {
 	return part
 }
 
-func cloneMap[K comparable, V any](m map[K]V) map[K]V {
-	if m == nil {
-		return map[K]V{}
+// Objects returns the number of objects that count toward limits.objects.
+func (d Desired) Objects() (n int) {
+	for _, k := range kinds {
+		if k.counted {
+			n += k.storage.count(&d)
+		}
 	}
-	return maps.Clone(m)
+	return n
 }
 
-// Objects returns how many objects there are that somebody may have many of.
-func (d Desired) Objects() int {
-	return len(d.VRRPInstances) + len(d.VirtualServers) + d.RealServers.Count() + len(d.CheckScripts) +
-		len(d.BGPPeers) + len(d.AnycastAddresses)
-}
-
-// Has reports whether there is an object of that kind and key (see Change). Counts says whether Objects counts that
-// kind.
-func (d Desired) Has(kind Kind, key string) (there, counts bool) {
-	switch kind {
-	case KindVRRPInstance:
-		_, there = d.VRRPInstances[key]
-	case KindVirtualServer:
-		_, there = d.VirtualServers[key]
-	case KindRealServer:
-		parsed, _ := ParseServerKey(key) // the zero key has no server
-		_, there = d.RealServers.Get(parsed)
-	case KindCheckScript:
-		_, there = d.CheckScripts[key]
-	case KindBGPPeer:
-		_, there = d.BGPPeers[key]
-	case KindAnycastAddress:
-		_, there = d.AnycastAddresses[key]
-	case KindRealServerGroup:
-		_, there = d.Groups[key]
-		return there, false
-	case KindIPVSSettings:
-		return d.IPVSSettings != nil, false
-	default:
+// Has reports whether an API object exists, and whether Objects counts its kind. The key is that of a Change.
+func (d Desired) Has(kind Kind, key string) (exists, counts bool) {
+	k := kind.info()
+	if k == nil {
 		return false, false
 	}
-	return there, true
+	_, exists = k.storage.get(&d, key)
+	return exists, k.counted
+}
+
+// Only returns a state that contains just one API object of the receiver, or nothing if there is no such object.
+func (d Desired) Only(kind Kind, key string) (only Desired) {
+	if k := kind.info(); k != nil {
+		if value, ok := k.storage.get(&d, key); ok {
+			only, _ = only.With(Change{Kind: kind, Key: key, Value: value}) // a stored key and value are valid
+		}
+	}
+	return only
 }
 
 // Tracked reports whether the priority of a VRRP instance depends on the virtual server.

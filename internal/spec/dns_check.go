@@ -96,3 +96,7 @@ func ParseDNSAnswer(recordType, data string) (dns.RR, error) {
 	}
 	return record, nil
 }
+
+func (v *DNSCheck) describe() kindCheck {
+	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true}
+}

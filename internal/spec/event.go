@@ -10,7 +10,7 @@ type Event struct {
 	Revision uint64    `json:"revision" doc:"number of the event: one more than that of the event before, also across restarts"`
 	Time     time.Time `json:"time" doc:"when it happened"`
 	Type     EventType `json:"type" enum:"agent_started,spec_changed,state_changed,failover_begun,failover_ended,drain_begun,drain_ended,oddity_seen,drift_noticed,drift_repaired,events_lost"`
-	Kind     Kind      `json:"kind,omitempty" enum:"vrrp_instance,virtual_server,real_server,check_script,ipvs_settings,bgp_peer,anycast_address" doc:"of the object that it happened to"`
+	Kind     Kind      `json:"kind,omitempty" doc:"of the object that it happened to"`
 	Name     string    `json:"name,omitempty" doc:"name of the object; of a real server that of its virtual server; of agent_started that of the director"`
 	Server   string    `json:"server,omitempty" doc:"address:port of the real server"`
 	Reason   string    `json:"reason,omitempty" doc:"why, in words"`

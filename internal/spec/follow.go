@@ -50,6 +50,14 @@ func (d Desired) Followers(instance string) []string {
 	return names
 }
 
+func (d Desired) instanceInUse(name string) error {
+	if followers := d.Followers(name); len(followers) > 0 {
+		return fmt.Errorf("virtual server %s follows VRRP instance %q, and would be out of the kernel's table for good: have it follow "+
+			"another instance, or none, first", strings.Join(followers, ", "), name)
+	}
+	return nil
+}
+
 // ReturnsTo returns those of the real servers that are a director with these addresses, and to which packets go
 // unchanged. A virtual server that follows a VRRP instance has none.
 func (v *VirtualServer) ReturnsTo(own []netip.Addr, servers map[netip.AddrPort]RealServer) []netip.AddrPort {

@@ -26,3 +26,8 @@ func (v *GRPCCheck) Validate() FieldErrors {
 	}
 	return errs
 }
+
+func (v *GRPCCheck) describe() kindCheck {
+	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true, protocol: TCP,
+		secrets: under("/tls", v.TLS.secrets())}
+}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -48,6 +49,8 @@ func (v *ScriptCheck) Validate() FieldErrors {
 	return errs
 }
 
+func (v *ScriptCheck) describe() kindCheck { return kindCheck{validate: v.Validate, external: true} }
+
 // DefaultHealthCheck returns a health check in which everything that has a default has it.
 func DefaultHealthCheck() HealthCheck {
 	interval := Duration(2 * time.Second)
@@ -89,7 +92,7 @@ func (v *HealthCheck) Validate() FieldErrors {
 	}
 	errs.inARow(v.Rise, v.Fall)
 	if v.kinds() == nil {
-		errs.add("", "a health check names at least one of tcp, http, dns, grpc, smtp, udp, ping and script")
+		errs.add("", "a health check names at least one of %s", v.kindNames())
 	}
 	for _, kind := range v.kinds() {
 		errs = append(errs, kind.validate().Under("/"+kind.name)...)
@@ -117,7 +120,7 @@ func (v *HealthCheck) validateSocket(errs *FieldErrors) {
 			errs.fromSource(source, kind.name, kind.address)
 		}
 	}
-	if kinds := v.kinds(); len(kinds) == 1 && v.Script != nil {
+	if kinds := v.kinds(); len(kinds) == 1 && kinds[0].external {
 		if v.Source != "" {
 			errs.add("/source", "a script makes its own connections: leave it out, or name another kind, too")
 		}
@@ -134,44 +137,83 @@ func (e *FieldErrors) fromSource(source netip.Addr, kind string, to netip.Addr) 
 	}
 }
 
-// kindCheck is one kind of check that a health check names.
+// kindCheck describes one configured kind of check. Each kind returns it from its describe method.
 type kindCheck struct {
-	name     string // of the field
+	name     string // of the field in HealthCheck
 	validate func() FieldErrors
-	address  netip.Addr // of its own, or the zero Addr
-	port     *int       // of its own; nil is none
-	// connects says that it goes to a port: its own, or the server's.
+	// address and port override those of the real server if they are set.
+	address netip.Addr
+	port    *int
+	// connects is set if the check needs a port.
 	connects bool
+	// protocol, if set, is the only protocol of a service whose own port the check can use.
+	protocol Protocol
+	// external is set if another program does the check, so that source and firewall_mark do not apply.
+	external bool
+	// secrets have pointers relative to the check.
+	secrets []secretField
+}
+
+// checkKind is a field of HealthCheck that holds a kind of check. describe is nil unless the field is set.
+type checkKind struct {
+	name     string
+	describe func() kindCheck
+}
+
+// checkKinds lists every kind of check.
+func (v *HealthCheck) checkKinds() []checkKind {
+	return []checkKind{
+		checkField("tcp", v.TCP),
+		checkField("http", v.HTTP),
+		checkField("dns", v.DNS),
+		checkField("grpc", v.GRPC),
+		checkField("smtp", v.SMTP),
+		checkField("udp", v.UDP),
+		checkField("ping", v.Ping),
+		checkField("script", v.Script),
+	}
+}
+
+func checkField[C any, P interface {
+	*C
+	describe() kindCheck
+}](name string, check P) checkKind {
+	if check == nil {
+		return checkKind{name: name}
+	}
+	return checkKind{name, check.describe}
 }
 
 // kinds returns the kinds of check that are configured.
-func (v *HealthCheck) kinds() []kindCheck {
-	var named []kindCheck
-	if c := v.TCP; c != nil {
-		named = append(named, kindCheck{"tcp", c.Validate, c.Address, c.Port, true})
+func (v *HealthCheck) kinds() (configured []kindCheck) {
+	for _, kind := range v.checkKinds() {
+		if kind.describe != nil {
+			check := kind.describe()
+			check.name = kind.name
+			configured = append(configured, check)
+		}
 	}
-	if c := v.HTTP; c != nil {
-		named = append(named, kindCheck{"http", c.Validate, c.Address, c.Port, true})
+	return configured
+}
+
+// kindNames enumerates all kinds of check for a message.
+func (v *HealthCheck) kindNames() string {
+	var names []string
+	for _, kind := range v.checkKinds() {
+		names = append(names, kind.name)
 	}
-	if c := v.DNS; c != nil {
-		named = append(named, kindCheck{"dns", c.Validate, c.Address, c.Port, true})
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+func (v *HealthCheck) secrets() (all []secretField) {
+	if v == nil {
+		return nil
 	}
-	if c := v.GRPC; c != nil {
-		named = append(named, kindCheck{"grpc", c.Validate, c.Address, c.Port, true})
+	for _, kind := range v.kinds() {
+		all = append(all, under("/health_check/"+kind.name, kind.secrets)...)
 	}
-	if c := v.SMTP; c != nil {
-		named = append(named, kindCheck{"smtp", c.Validate, c.Address, c.Port, true})
-	}
-	if c := v.UDP; c != nil {
-		named = append(named, kindCheck{"udp", c.Validate, c.Address, c.Port, true})
-	}
-	if c := v.Ping; c != nil {
-		named = append(named, kindCheck{name: "ping", validate: c.Validate, address: c.Address})
-	}
-	if c := v.Script; c != nil {
-		named = append(named, kindCheck{name: "script", validate: c.Validate})
-	}
-	return named
+	return all
 }
 
 // admit reports why a server cannot be checked that way.
@@ -181,7 +223,7 @@ func (v *HealthCheck) admit(server netip.AddrPort) FieldErrors {
 		if kind.connects && kind.port == nil && server.Port() == 0 {
 			errs.add("/port", "the health check %s goes to the server's port, and 0 is none: give the check a port, or use nat and a port", kind.name)
 		}
-		if source, err := netip.ParseAddr(v.Source); err == nil && kind.name != "script" && !kind.address.IsValid() {
+		if source, err := netip.ParseAddr(v.Source); err == nil && !kind.external && !kind.address.IsValid() {
 			var problems FieldErrors
 			problems.fromSource(source, kind.name, server.Addr())
 			errs = append(errs, problems.Under("/health_check")...)
@@ -196,9 +238,8 @@ func (v *VirtualServer) speaks(errs *FieldErrors, at string, check *HealthCheck)
 	if v.FirewallMark != 0 {
 		return // it has many ports
 	}
-	only := map[string]Protocol{"smtp": TCP, "grpc": TCP, "udp": UDP}
 	for _, kind := range check.kinds() {
-		if speaks, limited := only[kind.name]; limited && kind.port == nil && v.Protocol != speaks && slices.Contains(Protocols(), string(v.Protocol)) {
+		if speaks := kind.protocol; speaks != "" && kind.port == nil && v.Protocol != speaks && slices.Contains(Protocols(), string(v.Protocol)) {
 			errs.add(at, "the health check %s speaks %s, and the service's port is %s: give the check a port of its own, or use another kind", kind.name, speaks, v.Protocol)
 		}
 	}

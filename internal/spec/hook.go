@@ -206,3 +206,12 @@ func (e *FieldErrors) command(at string, command []string) {
 		}
 	}
 }
+
+func hookSecrets(hooks map[string]Hook) (all []secretField) {
+	for name, hook := range hooks {
+		if w := hook.Webhook; w != nil {
+			all = append(all, secretField{pointer("/notify", name) + "/webhook/secret", &w.Secret, w.SecretVersion})
+		}
+	}
+	return all
+}

@@ -267,3 +267,12 @@ func requestable(path string) bool {
 	_, err := url.ParseRequestURI(path)
 	return err == nil
 }
+
+func (v *HTTPCheck) describe() kindCheck {
+	var secrets []secretField
+	if auth := v.BasicAuth; auth != nil {
+		secrets = append(secrets, secretField{"/basic_auth/password_wo", &auth.Password, auth.PasswordVersion})
+	}
+	secrets = append(secrets, under("/tls", v.TLS.secrets())...)
+	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true, secrets: secrets}
+}

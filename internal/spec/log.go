@@ -2,21 +2,15 @@ package spec
 
 import "log/slog"
 
-// LogAttrs name an object in a log line, as the labels of metrics do. Server is for real servers alone.
+// LogAttrs identifies an object in a log line with the labels of its metrics. server is set only for a real server.
 func LogAttrs(kind Kind, name, server string) []slog.Attr {
-	switch kind {
-	case KindVRRPInstance:
-		return []slog.Attr{slog.String("instance", name)}
-	case KindVirtualServer, KindRealServerGroup:
-		return []slog.Attr{slog.String("virtual_server", name)}
-	case KindRealServer:
-		return []slog.Attr{slog.String("virtual_server", name), slog.String("real_server", server)}
-	case KindCheckScript:
-		return []slog.Attr{slog.String("check_script", name)}
-	case KindAnycastAddress:
-		return []slog.Attr{slog.String("anycast_address", name)}
-	case KindBGPPeer:
-		return []slog.Attr{slog.String("bgp_peer", name)}
+	k := kind.info()
+	if k == nil || k.Label == "" {
+		return nil
 	}
-	return nil // there is one of its kind on a director
+	attrs := []slog.Attr{{Key: k.Label, Value: slog.StringValue(name)}}
+	if kind == KindRealServer {
+		attrs = append(attrs, slog.String("real_server", server))
+	}
+	return attrs
 }

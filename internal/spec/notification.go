@@ -2,6 +2,7 @@ package spec
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -36,7 +37,7 @@ func ParseHookID(s string) (HookID, error) {
 
 // Hook returns the hook of that id.
 func (d Desired) Hook(id HookID) (Hook, bool) {
-	v, ok := d.hooks(id.Kind, id.Object)[id.Name]
+	v, ok := d.Hooks(id.Kind, id.Object)[id.Name]
 	return v, ok
 }
 
@@ -44,21 +45,10 @@ func (d Desired) Hook(id HookID) (Hook, bool) {
 func (d Desired) HooksFor(e Event) []HookID {
 	switch {
 	case e.Type == EventLost: // it may have been about any
-		var all []HookID
-		for name := range d.VRRPInstances {
-			all = append(all, d.hooksFor(e, KindVRRPInstance, name)...)
-		}
-		for name := range d.VirtualServers {
-			if e.Kind == "" {
-				all = append(all, d.hooksFor(e, KindVirtualServer, name)...)
-			}
-		}
-		for name := range d.AnycastAddresses {
-			if e.Kind == "" {
-				all = append(all, d.hooksFor(e, KindAnycastAddress, name)...)
-			}
-		}
-		return all
+		return slices.DeleteFunc(d.AllHooks(), func(id HookID) bool {
+			hook := d.Hooks(id.Kind, id.Object)[id.Name]
+			return e.Kind != "" && e.Kind != id.Kind || !hook.Wants(e)
+		})
 	case e.Kind == KindRealServer:
 		return d.hooksFor(e, KindVirtualServer, e.Name)
 	}
@@ -67,7 +57,7 @@ func (d Desired) HooksFor(e Event) []HookID {
 
 func (d Desired) hooksFor(e Event, kind Kind, object string) []HookID {
 	var all []HookID
-	for name, v := range d.hooks(kind, object) {
+	for name, v := range d.Hooks(kind, object) {
 		if v.Wants(e) {
 			all = append(all, HookID{Kind: kind, Object: object, Name: name})
 		}
@@ -75,14 +65,25 @@ func (d Desired) hooksFor(e Event, kind Kind, object string) []HookID {
 	return all
 }
 
-func (d Desired) hooks(kind Kind, object string) map[string]Hook {
-	switch kind {
-	case KindVRRPInstance:
-		return d.VRRPInstances[object].Notify
-	case KindVirtualServer:
-		return d.VirtualServers[object].Notify
-	case KindAnycastAddress:
-		return d.AnycastAddresses[object].Notify
+// AllHooks returns the hooks of all objects.
+func (d Desired) AllHooks() (all []HookID) {
+	for _, k := range kinds {
+		if k.hooks == nil {
+			continue
+		}
+		for _, object := range k.Keys(d) {
+			for name := range k.hooks(d, object) {
+				all = append(all, HookID{Kind: k.Kind, Object: object, Name: name})
+			}
+		}
+	}
+	return all
+}
+
+// Hooks returns the hooks of an object by name.
+func (d Desired) Hooks(kind Kind, object string) map[string]Hook {
+	if k := kind.info(); k != nil && k.hooks != nil {
+		return k.hooks(d, object)
 	}
 	return nil
 }

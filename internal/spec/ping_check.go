@@ -13,3 +13,7 @@ func (v *PingCheck) Validate() FieldErrors {
 	errs.checkTarget(v.Address, nil)
 	return errs
 }
+
+func (v *PingCheck) describe() kindCheck {
+	return kindCheck{validate: v.Validate, address: v.Address}
+}

@@ -92,3 +92,5 @@ func (v *RealServer) TunnelOptions(of *VirtualServer) TunnelOptions {
 	}
 	return DefaultTunnelOptions()
 }
+
+func (v *RealServer) secrets() []secretField { return v.HealthCheck.secrets() }

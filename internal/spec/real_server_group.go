@@ -188,3 +188,10 @@ func (s RealServerGroupStatus) Leaving() string {
 	}
 	return fmt.Sprintf("%d connections left to %d servers", left, len(s.RealServers))
 }
+
+func (v *RealServerGroup) secrets() (all []secretField) {
+	for name, server := range v.Servers {
+		all = append(all, under(pointer("/servers", name), server.secrets())...)
+	}
+	return all
+}

@@ -6,14 +6,23 @@ import (
 	"strings"
 )
 
-// Rename returns the changes that give a virtual server another name. It stays the same service for the kernel and for
-// clients, and keeps its real servers, drains and owners. VRRP instances that track it go on doing so.
-func (d Desired) Rename(service, name string) []Change {
+// Rename returns the changes that rename an existing object without taking it out of service. It keeps its owner, and
+// objects that refer to it are updated.
+func (k *KindInfo) Rename(d Desired, before, after string) []Change {
+	value, _ := k.storage.get(&d, before)
+	changes := []Change{{Kind: k.Kind, Key: before}, {Kind: k.Kind, Key: after, Value: value}}
+	if k.renameDependents != nil {
+		changes = append(changes, k.renameDependents(d, before, after)...)
+	}
+	return slices.Concat(changes, d.ForgetCreations(changes), d.renameOwned(k.Kind, before, after))
+}
+
+// renameServiceDependents moves the real servers and drains of a renamed virtual server, and updates its trackers.
+func (d Desired) renameServiceDependents(service, name string) []Change {
 	changes := d.renameTracked(service, name)
 	move := func(kind Kind, before, after string, value any) {
 		changes = append(changes, Change{Kind: kind, Key: before}, Change{Kind: kind, Key: after, Value: value})
 	}
-	move(KindVirtualServer, service, name, d.VirtualServers[service])
 	if mark, grouped := d.Groups[service]; grouped {
 		move(KindRealServerGroup, service, name, mark)
 	}
@@ -24,8 +33,6 @@ func (d Desired) Rename(service, name string) []Change {
 	for address, drain := range d.Drains[service] {
 		move(KindDrain, ServerKey{service, address}.String(), ServerKey{name, address}.String(), drain)
 	}
-	changes = append(changes, d.ForgetCreations(changes)...)
-	changes = append(changes, d.renameOwned(KindVirtualServer, service, name)...)
 	changes = append(changes, d.renamePlanNotes(KindRealServerGroup, service, name)...)
 	for _, kind := range []Kind{KindRealServerGroup, KindRealServer} {
 		scope := OwnershipKey(kind, service)
@@ -39,12 +46,8 @@ func (d Desired) Rename(service, name string) []Change {
 	return changes
 }
 
-// RenameInstance returns the changes that give a VRRP instance another name. Virtual servers and connection sync that
-// follow it go on doing so.
-func (d Desired) RenameInstance(instance, name string) []Change {
-	changes := []Change{{Kind: KindVRRPInstance, Key: instance},
-		{Kind: KindVRRPInstance, Key: name, Value: d.VRRPInstances[instance]}}
-	changes = append(changes, d.ForgetCreations(changes)...)
+// renameFollowed updates the virtual servers and the connection sync that follow a renamed VRRP instance.
+func (d Desired) renameFollowed(instance, name string) (changes []Change) {
 	for _, service := range d.Followers(instance) {
 		v := d.VirtualServers[service]
 		v.Follow = name
@@ -56,30 +59,7 @@ func (d Desired) RenameInstance(instance, name string) []Change {
 		sync.Follow, v.ConnectionSync = name, &sync
 		changes = append(changes, Change{Kind: KindIPVSSettings, Key: IPVSSettingsKey, Value: v})
 	}
-	return append(changes, d.renameOwned(KindVRRPInstance, instance, name)...)
-}
-
-// RenameAnycastAddress returns the changes that give an anycast address another name.
-func (d Desired) RenameAnycastAddress(address, name string) []Change {
-	changes := []Change{{Kind: KindAnycastAddress, Key: address},
-		{Kind: KindAnycastAddress, Key: name, Value: d.AnycastAddresses[address]}}
-	changes = append(changes, d.ForgetCreations(changes)...)
-	return append(changes, d.renameOwned(KindAnycastAddress, address, name)...)
-}
-
-// RenameBGPPeer returns the changes that give a BGP peer another name. Anycast addresses that are announced to it go on
-// being so.
-func (d Desired) RenameBGPPeer(peer, name string) []Change {
-	changes := []Change{{Kind: KindBGPPeer, Key: peer}, {Kind: KindBGPPeer, Key: name, Value: d.BGPPeers[peer]}}
-	changes = append(changes, d.ForgetCreations(changes)...)
-	for _, address := range d.Advertisers(peer) {
-		v := d.AnycastAddresses[address]
-		v.Peers = slices.Clone(v.Peers)
-		v.Peers[slices.Index(v.Peers, peer)] = name
-		slices.Sort(v.Peers)
-		changes = append(changes, Change{Kind: KindAnycastAddress, Key: address, Value: v})
-	}
-	return append(changes, d.renameOwned(KindBGPPeer, peer, name)...)
+	return changes
 }
 
 // renameOwned returns the changes that move the ownership and plan notes of an object, and record its former name.
@@ -129,28 +109,18 @@ func (d Desired) RenamedFrom(kind Kind, name string) string {
 	return former
 }
 
-// FitName reports why an object cannot get another name.
-func (d Desired) FitName(kind Kind, before, after string) FieldErrors {
-	var errs FieldErrors
-	switch there, _ := d.Has(kind, after); {
-	case there:
-		errs.add("/name", "%s %q exists already: rename that one first, or use another name", kind, after)
-	case kind == KindVRRPInstance:
-		takenByOthers(&errs, kind, d.VRRPInstances, before, after)
-	case kind == KindBGPPeer:
-		takenByOthers(&errs, kind, d.BGPPeers, before, after)
-	case kind == KindAnycastAddress:
-		takenByOthers(&errs, kind, d.AnycastAddresses, before, after)
-	default:
-		takenByOthers(&errs, kind, d.VirtualServers, before, after)
+// FitName reports why an object cannot be renamed.
+func (k *KindInfo) FitName(d Desired, before, after string) (errs FieldErrors) {
+	others := map[string]bool{}
+	for _, name := range k.storage.keys(&d) {
+		others[name] = true
 	}
-	return errs
-}
-
-func takenByOthers[V any](errs *FieldErrors, kind Kind, all map[string]V, before, after string) {
-	others := maps.Clone(all)
 	delete(others, before)
-	taken(errs, kind.String(), others, after)
+	if others[after] {
+		errs.add("/name", "%s %q exists already: rename that one first, or use another name", k.Kind, after)
+	}
+	taken(&errs, k.Kind.String(), others, after)
+	return errs
 }
 
 // Replaced returns the virtual server that a new one would replace: the same IPVS service under another name.

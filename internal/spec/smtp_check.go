@@ -45,3 +45,8 @@ func (v *SMTPCheck) Validate() FieldErrors {
 	}
 	return errs
 }
+
+func (v *SMTPCheck) describe() kindCheck {
+	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true, protocol: TCP,
+		secrets: append(under("/starttls", v.STARTTLS.secrets()), under("/tls", v.TLS.secrets())...)}
+}

@@ -13,33 +13,6 @@ import (
 	"strings"
 )
 
-// Kind names one of the kinds of object, as it stands in drift reports, logs and metrics.
-type Kind string
-
-// The kinds.
-const (
-	KindVRRPInstance  Kind = "vrrp_instance"
-	KindVirtualServer Kind = "virtual_server"
-	KindRealServer    Kind = "real_server"
-	KindCheckScript   Kind = "check_script"
-	// KindRealServerGroup has all real servers of a virtual server. Its key is the name of the virtual server.
-	KindRealServerGroup Kind = "real_server_group"
-	// KindDrain is stored beside the real servers, and is no object of the API: see Drain.
-	KindDrain Kind = "drain"
-	// KindCreation is stored beside an object, and is none of the API: see Creation.
-	KindCreation Kind = "creation"
-	// KindOwnership is stored beside an object, and is none of the API: see Ownership.
-	KindOwnership Kind = "ownership"
-	// KindPlanNote is stored alongside an object, and does not count as a revision: see PlanNote.
-	KindPlanNote       Kind = "plan_note"
-	KindIPVSSettings   Kind = "ipvs_settings"
-	KindBGPPeer        Kind = "bgp_peer"
-	KindAnycastAddress Kind = "anycast_address"
-)
-
-// String returns the kind as a person writes it: "virtual server".
-func (k Kind) String() string { return strings.ReplaceAll(string(k), "_", " ") }
-
 // ServerKey identifies a real server: its virtual server's name, its own address and port.
 type ServerKey struct {
 	VirtualServer string
@@ -84,6 +57,12 @@ func ParseServerKey(id string) (ServerKey, error) {
 		return ServerKey{}, err
 	}
 	return ServerKey{VirtualServer: service, Address: address}, nil
+}
+
+// serverKeyOrZero parses a key for a lookup. An invalid key yields the zero ServerKey, which matches no server.
+func serverKeyOrZero(id string) ServerKey {
+	key, _ := ParseServerKey(id)
+	return key
 }
 
 // unicast reports why an address cannot belong to one machine, or "".

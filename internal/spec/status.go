@@ -3,6 +3,7 @@ package spec
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -70,6 +71,11 @@ type Status struct {
 	AnycastStatus
 	Hooks map[string]HookStatus `json:"hooks,omitempty" doc:"hooks that had something to tell since the agent was started, by kind, object and name: vrrp_instance/web/pager"`
 	Drift []Drift               `json:"drift"`
+}
+
+// UnrepairedDrift returns the drift that still exists.
+func (s Status) UnrepairedDrift() []Drift {
+	return slices.DeleteFunc(slices.Clone(s.Drift), func(d Drift) bool { return !d.Repaired.IsZero() })
 }
 
 // IPVSStatus says whether the kernel balances at all.
@@ -259,7 +265,7 @@ type SyncDaemon struct {
 
 // Drift is one difference between what a director was asked for and what its kernel holds.
 type Drift struct {
-	Kind   Kind   `json:"kind" enum:"vrrp_instance,virtual_server,real_server,check_script,ipvs_settings"`
+	Kind   Kind   `json:"kind"`
 	Name   string `json:"name" doc:"name of the instance or service; default for the IPVS settings"`
 	Server string `json:"server,omitempty" doc:"address:port of the real server"`
 	Field  string `json:"field"`

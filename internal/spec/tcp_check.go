@@ -27,3 +27,7 @@ func (e *FieldErrors) atMost(at, text string, limit int) {
 		e.add(at, "the text has %d bytes: use at most %d", len(text), limit)
 	}
 }
+
+func (v *TCPCheck) describe() kindCheck {
+	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true}
+}

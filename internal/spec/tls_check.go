@@ -87,3 +87,10 @@ func (e *FieldErrors) authorities(pointer, text string) {
 		e.add(pointer, "%s", err)
 	}
 }
+
+func (v *TLSCheck) secrets() []secretField {
+	if v == nil || v.ClientCertPEM == "" {
+		return nil
+	}
+	return []secretField{{"/client_key_pem_wo", &v.ClientKeyPEM, v.ClientKeyPEMVersion}}
+}

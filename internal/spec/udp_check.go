@@ -59,3 +59,7 @@ func (e *FieldErrors) hex(at, digits string) {
 		e.add(at, "these are %d bytes: use at most %d", len(digits)/2, maxCheckHex)
 	}
 }
+
+func (v *UDPCheck) describe() kindCheck {
+	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true, protocol: UDP}
+}

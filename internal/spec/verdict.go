@@ -53,30 +53,20 @@ func (s Status) Troubles() string {
 			failing++
 		}
 	}
-	drift, unserved := 0, 0
-	for _, d := range s.Drift {
-		if d.Repaired.IsZero() {
-			drift++
-		}
-	}
 	count(down, "virtual server down", "virtual servers down")
 	count(faults, "VRRP instance in fault", "VRRP instances in fault")
 	count(unhealthy, "real server unhealthy", "real servers unhealthy")
 	count(failing, "check script failing", "check scripts failing")
-	for _, v := range s.AnycastAddresses {
-		if v.IsTrouble() {
-			unserved++
+	for _, k := range kinds {
+		problems := 0
+		for _, c := range k.Conditions(s) {
+			if c.Problem != "" {
+				problems++
+			}
 		}
+		count(problems, k.oneProblem, k.manyProblems)
 	}
-	sessions := 0
-	for _, v := range s.BGPPeers {
-		if v.State == PeerDown {
-			sessions++
-		}
-	}
-	count(unserved, "anycast address not advertised", "anycast addresses not advertised")
-	count(sessions, "BGP peer down", "BGP peers down")
-	count(drift, "difference to what was asked for", "differences to what was asked for")
+	count(len(s.UnrepairedDrift()), "difference to what was asked for", "differences to what was asked for")
 	count(warnings, "warning", "warnings")
 	return strings.Join(all, ", ")
 }

@@ -250,3 +250,7 @@ func (e *FieldErrors) oneOf(pointer, value string, words []string) {
 	}
 	e.add(pointer, "%q is not known: use one of %s", value, strings.Join(words, ", "))
 }
+
+func (v *VirtualServer) secrets() []secretField {
+	return append(v.HealthCheck.secrets(), hookSecrets(v.Notify)...)
+}

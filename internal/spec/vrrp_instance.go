@@ -140,3 +140,10 @@ func misnamedInterface(name string) string {
 	}
 	return notAnInterface(name)
 }
+
+func (v *VRRPInstance) secrets() (all []secretField) {
+	if v.Version == VRRPv2 {
+		all = append(all, secretField{"/auth_pass", &v.AuthPass, v.AuthPassVersion})
+	}
+	return append(all, hookSecrets(v.Notify)...)
+}

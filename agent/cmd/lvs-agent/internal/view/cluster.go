@@ -122,13 +122,19 @@ func (c Cluster) print(to Screen) {
 	for _, name := range c.instances() {
 		row(&instances, []string{name}, func(s *spec.Status) string { return dash(string(s.VRRPInstances[name].State)) })
 	}
-	addresses := table{head: append([]string{"ANYCAST ADDRESS"}, names...), states: 1, until: 1 + len(c)}
-	for _, name := range c.names(func(s *spec.Status) []string { return slices.Collect(maps.Keys(s.AnycastAddresses)) }) {
-		row(&addresses, []string{name}, func(s *spec.Status) string { return dash(string(s.AnycastAddresses[name].State)) })
-	}
-	peers := table{head: append([]string{"BGP PEER"}, names...), states: 1, until: 1 + len(c)}
-	for _, name := range c.names(func(s *spec.Status) []string { return slices.Collect(maps.Keys(s.BGPPeers)) }) {
-		row(&peers, []string{name}, func(s *spec.Status) string { return dash(s.BGPPeers[name].State) })
+	tables := []table{instances}
+	for _, kind := range spec.ObjectKinds() {
+		t := table{head: append([]string{strings.ToUpper(kind.Noun)}, names...), states: 1, until: 1 + len(c)}
+		conditions := map[*spec.Status]map[string]spec.Condition{}
+		for _, a := range c {
+			if a.status != nil {
+				conditions[a.status] = kind.Conditions(*a.status)
+			}
+		}
+		for _, name := range c.names(func(s *spec.Status) []string { return slices.Collect(maps.Keys(conditions[s])) }) {
+			row(&t, []string{name}, func(s *spec.Status) string { return dash(conditions[s][name].State) })
+		}
+		tables = append(tables, t)
 	}
 	services := table{head: append([]string{"VIRTUAL SERVER", "REAL SERVER"}, names...), states: 2, until: 2 + len(c), nested: true}
 	for _, name := range c.names(func(s *spec.Status) []string { return slices.Collect(maps.Keys(s.VirtualServers)) }) {
@@ -144,7 +150,7 @@ func (c Cluster) print(to Screen) {
 			})
 		}
 	}
-	for _, t := range []table{instances, addresses, peers, services} {
+	for _, t := range append(tables, services) {
 		if len(t.rows) > 0 {
 			fmt.Fprintln(to)
 			to.table(t)

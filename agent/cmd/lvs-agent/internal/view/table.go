@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -21,12 +22,15 @@ func PrintStatus(to Screen, s spec.Status, now time.Time) {
 	for _, warning := range s.Warnings {
 		to.paragraph(yellow, "WARNING: "+warning)
 	}
-	for _, t := range []table{
-		instanceTable(s.VRRPInstances, now), instanceWarnings(s.VRRPInstances),
-		anycastTable(s.AnycastAddresses, now), peerTable(s.BGPPeers, now),
+	tables := []table{instanceTable(s.VRRPInstances, now), instanceWarnings(s.VRRPInstances)}
+	for _, kind := range spec.ObjectKinds() {
+		tables = append(tables, conditionTable(kind, s, now))
+	}
+	tables = append(tables,
 		serviceTable(s.VirtualServers, now), serviceWarnings(s.VirtualServers),
 		scriptTable(s.CheckScripts), hookTable(s.Hooks), syncTable(s.IPVSSettings), driftTable(s.Drift, now),
-	} {
+	)
+	for _, t := range tables {
 		if len(t.rows) > 0 {
 			fmt.Fprintln(to)
 			to.table(t)
@@ -65,6 +69,17 @@ func instanceWarnings(instances map[string]spec.VRRPInstanceStatus) table {
 		for _, warning := range instances[name].Warnings {
 			t.add(name, warning)
 		}
+	}
+	return t
+}
+
+// conditionTable is the table of a kind that needs no columns of its own.
+func conditionTable(kind *spec.KindInfo, s spec.Status, now time.Time) table {
+	t := table{head: []string{strings.ToUpper(kind.Noun), "STATE", "SINCE", "REASON"}, states: 1, until: 2, noted: true}
+	conditions := kind.Conditions(s)
+	for _, name := range slices.Sorted(maps.Keys(conditions)) {
+		c := conditions[name]
+		t.add(name, c.State, age(c.Since, now), c.Reason)
 	}
 	return t
 }

@@ -1,0 +1,106 @@
+package spec
+
+import "strings"
+
+// NewSnapshot combines a director's desired state and status.
+func NewSnapshot(d Desired, s Status) Snapshot {
+	snapshot := Snapshot{
+		Name: s.Name, Version: s.Version, Revision: d.Revision, Drift: s.UnrepairedDrift(), Warnings: s.Warnings,
+		Ownerships: d.OwnershipReports(), PlanNotes: true, Addresses: s.Addresses,
+	}
+	for _, k := range kinds {
+		k.addToSnapshot(&snapshot, d, s)
+	}
+	return snapshot
+}
+
+// NewObject returns an object with its ETag.
+func NewObject[Spec, State any](v Spec, state State) Object[Spec, State] {
+	return Object[Spec, State]{Spec: v, Status: state, ETag: ETag(v)}
+}
+
+func instanceEntry(v VRRPInstance, s VRRPInstanceStatus) Object[VRRPInstance, VRRPInstanceState] {
+	entry := NewObject(v, s.VRRPInstanceState)
+	entry.Warnings = fieldless(s.Warnings)
+	return entry
+}
+
+func serviceEntry(v VirtualServer, s VirtualServerStatus) VirtualServerSnapshot {
+	entry := NewObject(v, s.VirtualServerState)
+	entry.Warnings = fieldless(s.Warnings)
+	return VirtualServerSnapshot{Object: entry, RealServers: map[string]Object[RealServer, RealServerState]{}}
+}
+
+func scriptEntry(v CheckScript, s CheckScriptStatus) Object[CheckScript, CheckScriptState] {
+	return NewObject(v, s.CheckScriptState)
+}
+
+func (s *Snapshot) addServers(d Desired, status Status) {
+	for name, service := range s.VirtualServers {
+		states := status.VirtualServers[name].RealServers
+		for address, v := range d.RealServers[name] {
+			server := address.String()
+			service.RealServers[server] = NewObject(v, states[server].RealServerState)
+		}
+	}
+}
+
+func (s *Snapshot) addGroups(d Desired, _ Status) {
+	for name := range d.Groups {
+		if service, ok := s.VirtualServers[name]; ok {
+			service.RealServerGroup = true
+			s.VirtualServers[name] = service
+		}
+	}
+}
+
+func (s *Snapshot) addSettings(d Desired, status Status) {
+	if d.IPVSSettings != nil {
+		s.IPVSSettings = new(NewObject(*d.IPVSSettings, status.IPVSSettings))
+	}
+}
+
+func (s *Snapshot) server(key string) (RealServer, bool) {
+	service, address, _ := strings.Cut(key, "/")
+	server, ok := s.VirtualServers[service].RealServers[address]
+	return server.Spec, ok
+}
+
+func (s *Snapshot) group(name string) (RealServerGroup, bool) {
+	service := s.VirtualServers[name]
+	group := RealServerGroup{Servers: make(map[string]RealServer, len(service.RealServers))}
+	for address, server := range service.RealServers {
+		group.Servers[address] = server.Spec
+	}
+	return group, service.RealServerGroup || len(group.Servers) > 0
+}
+
+// serverKeys returns the real servers that belong to no group.
+func (s *Snapshot) serverKeys() (keys []string) {
+	for name, service := range s.VirtualServers {
+		if service.RealServerGroup {
+			continue
+		}
+		for address := range service.RealServers {
+			keys = append(keys, name+"/"+address)
+		}
+	}
+	return keys
+}
+
+func (s *Snapshot) groupKeys() (keys []string) {
+	for name, service := range s.VirtualServers {
+		if service.RealServerGroup {
+			keys = append(keys, name)
+		}
+	}
+	return keys
+}
+
+// fieldless returns warnings that are about no field in particular.
+func fieldless(warnings []string) (all FieldErrors) {
+	for _, warning := range warnings {
+		all = append(all, FieldError{Detail: warning})
+	}
+	return all
+}
