@@ -57,7 +57,7 @@ type desired struct {
 	active bool
 	// quiet: the addresses stay but are not announced.
 	quiet     bool
-	addresses []interfaceAddress
+	addresses []placedVIP
 	// virtual is the name of the interface with the virtual MAC, or "".
 	virtual string
 	routes  []spec.VirtualRoute
@@ -69,13 +69,13 @@ type desired struct {
 // applied is what was done for a client.
 type applied struct {
 	// addresses may be on the interface: the reconciler has added them, or a killed process may have left them.
-	addresses []interfaceAddress
+	addresses []placedVIP
 	// routes may be in the kernel's tables.
 	routes []spec.VirtualRoute
 	// fulfilled is the last desired state that was applied completely.
 	fulfilled *desired
 	// unannounced are to be announced at once, or at announceRetry if that has failed.
-	unannounced   []interfaceAddress
+	unannounced   []placedVIP
 	announceRetry time.Time
 	// schedule plans the repeated announcements.
 	schedule announcementSchedule
@@ -270,7 +270,7 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 // came back with them, while another router has them, too.
 func (a *addressReconciler) evictStrays() {
 	wanted := map[addressKey]bool{}
-	var unwanted []interfaceAddress
+	var unwanted []placedVIP
 	for c := range a.clients {
 		if w := c.desiredState(); w.active {
 			for _, p := range w.addresses {
@@ -284,14 +284,14 @@ func (a *addressReconciler) evictStrays() {
 			unwanted,
 			slices.DeleteFunc(
 				slices.Clone(w.addresses),
-				func(p interfaceAddress) bool { return wanted[p.key()] || p.iface == w.virtual },
+				func(p placedVIP) bool { return wanted[p.key()] || p.iface == w.virtual },
 			)...)
 	}
 	found := map[addressKey]netip.Prefix{}
 	err := byInterface(unwanted, func(iface string, addresses []netip.Prefix) error {
 		evicted, err := a.addresses.Evict(iface, addresses)
 		for _, p := range evicted {
-			found[interfaceAddress{iface: iface, prefix: p}.key()] = p
+			found[placedVIP{iface: iface, prefix: p}.key()] = p
 		}
 		return err
 	})
@@ -351,25 +351,25 @@ func (a *addressReconciler) activeClients(clients map[client]*applied, check boo
 // addMissing adds what is missing on the interfaces, all before the first announcement, because announcing takes time.
 // There may be hundreds of clients, so what they want on an interface is added together.
 func (a *addressReconciler) addMissing(clients map[client]*desired) {
-	var all []interfaceAddress
+	var all []placedVIP
 	for _, w := range clients {
 		all = append(all, w.addresses...)
 	}
 	added, err := a.ensureAddresses(all)
-	isNew := make(map[interfaceAddress]bool, len(added))
+	isNew := make(map[placedVIP]bool, len(added))
 	for _, p := range added {
 		isNew[p] = true
 	}
 	for c, w := range clients {
 		var failure error
 		if err != nil { // perhaps another client's
-			var more []interfaceAddress
+			var more []placedVIP
 			more, failure = a.ensureAddresses(w.addresses)
 			for _, p := range more {
 				isNew[p] = true
 			}
 		}
-		var own []interfaceAddress
+		var own []placedVIP
 		for _, p := range w.addresses {
 			if isNew[p] {
 				own = append(own, p)
@@ -381,7 +381,7 @@ func (a *addressReconciler) addMissing(clients map[client]*desired) {
 
 // addedMissing notes which addresses of a client were missing, and adds its routes. Missing addresses are announced at
 // once.
-func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, announce []interfaceAddress, err error) {
+func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, announce []placedVIP, err error) {
 	state.addresses = append(state.addresses, without(w.addresses, state.addresses)...)
 	state.routes = append(state.routes, without(w.routes, state.routes)...)
 	if err != nil {
@@ -407,17 +407,17 @@ func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, a
 	state.unannounced = append(without(alsoIn(state.unannounced, w), announce), announce...)
 }
 
-func (a *addressReconciler) ensureAddresses(all []interfaceAddress) (added []interfaceAddress, err error) {
+func (a *addressReconciler) ensureAddresses(all []placedVIP) (added []placedVIP, err error) {
 	fresh := map[addressKey]bool{}
 	err = byInterface(all, func(iface string, addresses []netip.Prefix) error {
 		these, err := a.addresses.Ensure(iface, addresses)
 		for _, p := range these {
-			fresh[interfaceAddress{iface: iface, prefix: p}.key()] = true
+			fresh[placedVIP{iface: iface, prefix: p}.key()] = true
 		}
 		return err
 	})
 	if len(fresh) > 0 {
-		added = slices.DeleteFunc(slices.Clone(all), func(p interfaceAddress) bool { return !fresh[p.key()] })
+		added = slices.DeleteFunc(slices.Clone(all), func(p placedVIP) bool { return !fresh[p.key()] })
 	}
 	return added, err
 }
@@ -445,7 +445,7 @@ func (a *addressReconciler) announceDue(c client, state *applied) {
 	}
 }
 
-func (a *addressReconciler) announce(c client, addresses []interfaceAddress) (done bool) {
+func (a *addressReconciler) announce(c client, addresses []placedVIP) (done bool) {
 	err := byInterface(addresses, func(iface string, addresses []netip.Prefix) error {
 		return a.addresses.Announce(iface, addrs(addresses))
 	})

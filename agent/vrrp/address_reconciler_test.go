@@ -216,7 +216,7 @@ func deactivate(v *desired) { v.active = false }
 func newFakeClient(addresses ...string) *fakeClient {
 	w := &fakeClient{wish: &desired{garp: announceOnce}}
 	for _, a := range addresses {
-		w.wish.addresses = append(w.wish.addresses, interfaceAddress{iface: "eth0", prefix: netip.MustParsePrefix(a)})
+		w.wish.addresses = append(w.wish.addresses, placedVIP{iface: "eth0", prefix: netip.MustParsePrefix(a)})
 	}
 	return w
 }
@@ -504,7 +504,7 @@ func TestAddressReconciler_RemovesReplacedAddresses(t *testing.T) {
 		after(time.Minute, "add 192.0.2.100/24", "add 192.0.2.101/32",
 			"announce [192.0.2.100 192.0.2.101]")
 		w.change(func(v *desired) {
-			v.addresses = []interfaceAddress{v.addresses[1], {iface: "eth0", prefix: netip.MustParsePrefix("192.0.2.102/32")}}
+			v.addresses = []placedVIP{v.addresses[1], {iface: "eth0", prefix: netip.MustParsePrefix("192.0.2.102/32")}}
 		})
 		h.wake()
 		after(0, "remove 192.0.2.100/24", "add 192.0.2.102/32", "announce [192.0.2.102]")
@@ -521,7 +521,7 @@ func TestAddressReconciler_AddsRoutesAfterAddressesAndRemovesThemFirst(t *testin
 		w := newFakeClient("192.0.2.100/24")
 		w.change(func(v *desired) {
 			v.garp.Repeat = 0
-			v.addresses = append(v.addresses, interfaceAddress{iface: "eth1", prefix: netip.MustParsePrefix("2001:db8::1/64")})
+			v.addresses = append(v.addresses, placedVIP{iface: "eth1", prefix: netip.MustParsePrefix("2001:db8::1/64")})
 		})
 		h.add(w)
 		w.change(activate)

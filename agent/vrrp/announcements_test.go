@@ -66,14 +66,14 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 	if r.loop.commandQueue, err = newCommandQueue(); err != nil {
 		t.Fatal(err)
 	}
-	r.router.desired.Store(&desired{addresses: []interfaceAddress{
+	r.router.desired.Store(&desired{addresses: []placedVIP{
 		{iface: "eth0", prefix: netip.MustParsePrefix("192.0.2.100/24")},
 		{iface: "eth2", prefix: netip.MustParsePrefix("198.51.100.1/26")},
 		{iface: "eth3", prefix: netip.MustParsePrefix("203.0.113.1/32")}, // nobody listens there
 	}})
 	here, elsewhere := make(told), make(told)
 	r.port.conn = &outbox{}
-	r.router.interfaces = map[interfaceFamily]addressInterface{
+	r.router.interfaces = map[interfaceFamily]monitoredInterface{
 		{"eth0", spec.IPv4}: {announcements: newAnnouncementListener(here)},
 		{"eth2", spec.IPv4}: {announcements: newAnnouncementListener(elsewhere)},
 	}

@@ -88,13 +88,13 @@ func (e *Engine) concernedBy(specs []spec.VRRPInstance) (names []string) {
 // inspectInterfacesOf looks at the interfaces of an instance's addresses. It returns false if one is not as it was.
 func (e *Engine) inspectInterfacesOf(v spec.VRRPInstance) (same bool) {
 	virtual := virtualLinkName(v)
-	for _, p := range interfaceAddressesOf(v) {
+	for _, p := range placeVIPs(v) {
 		if p.iface == virtual {
 			continue
 		}
-		was, known := e.addressInterfaces[p.on()]
-		is := e.inspectAddressInterface(p.on(), was)
-		e.addressInterfaces[p.on()] = is
+		was, known := e.monitoredInterfaces[p.on()]
+		is := e.inspectMonitoredInterface(p.on(), was)
+		e.monitoredInterfaces[p.on()] = is
 		if known && is != was {
 			if is.announcements != was.announcements {
 				e.stopListening(p.on(), was.announcements)
@@ -107,20 +107,20 @@ func (e *Engine) inspectInterfacesOf(v spec.VRRPInstance) (same bool) {
 
 // forgetAddressInterfaces stops listening on interfaces that have no addresses of instances any more.
 func (e *Engine) forgetAddressInterfaces() {
-	used := make(map[interfaceFamily]bool, len(e.addressInterfaces))
+	used := make(map[interfaceFamily]bool, len(e.monitoredInterfaces))
 	for _, inst := range e.instances {
-		for _, p := range interfaceAddressesOf(inst.spec) {
+		for _, p := range placeVIPs(inst.spec) {
 			used[p.on()] = true
 		}
 	}
-	for on, is := range e.addressInterfaces {
+	for on, is := range e.monitoredInterfaces {
 		if !used[on] {
 			e.stopListening(on, is.announcements)
-			delete(e.addressInterfaces, on)
+			delete(e.monitoredInterfaces, on)
 		}
 	}
 }
 
 func hasLabel(v spec.VRRPInstance) bool {
-	return slices.ContainsFunc(interfaceAddressesOf(v), func(p interfaceAddress) bool { return p.label != "" })
+	return slices.ContainsFunc(placeVIPs(v), func(p placedVIP) bool { return p.label != "" })
 }

@@ -81,7 +81,7 @@ func viewOf(e *Engine, machine *link.Memory, err error) view {
 		in := inst.current
 		r := routerView{Parameters: in.params, Fault: in.fault, Hold: in.hold, Group: in.group, GroupSize: in.groupSize,
 			HasPort: in.port != nil, HasVirtual: in.virtualPort != nil}
-		for _, p := range in.interfaceAddresses {
+		for _, p := range in.placedVIPs {
 			r.Addresses = append(r.Addresses, fmt.Sprint(p, in.interfaces[p.on()].fault))
 		}
 		all.Routers[name] = r
@@ -89,7 +89,7 @@ func viewOf(e *Engine, machine *link.Memory, err error) view {
 	for on := range e.ports {
 		all.Ports = append(all.Ports, fmt.Sprint(on))
 	}
-	for on := range e.addressInterfaces {
+	for on := range e.monitoredInterfaces {
 		all.Addresses = append(all.Addresses, fmt.Sprint(on))
 	}
 	slices.Sort(all.Ports)

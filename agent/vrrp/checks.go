@@ -7,37 +7,38 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // handleDatagram checks a datagram and counts it: for its virtual router as accepted or dropped, or as a drop of the
 // port.
 func (p *port) handleDatagram(logs logQueue, now time.Duration, b []byte) {
-	d, drop := parseDatagram(b)
+	d, drop := packet.ParseDatagram(b)
 	var to *listener
-	if len(d.message) >= 2 {
-		to = p.listeners[d.message[1]].Load()
+	if len(d.Message) >= 2 {
+		to = p.listeners[d.Message[1]].Load()
 	}
 	switch {
-	case drop == accepted && to != nil:
+	case drop == packet.Accepted && to != nil:
 		drop = p.acceptDatagram(logs, now, to, d)
-	case drop == accepted:
+	case drop == packet.Accepted:
 		drop = dropReasonWithoutRouter(d)
 	}
 	switch {
-	case drop == accepted:
+	case drop == packet.Accepted:
 	case to != nil:
 		m := mismatchOf(drop)
-		if m == MismatchTwoOwners && d.message[2] != priorityOwner {
+		if m == MismatchTwoOwners && d.Message[2] != packet.PriorityOwner {
 			m = "" // the other router yields as soon as it receives the owner's adverts
 		}
 		to.router.drops.add(drop)
 		to.router.mismatches.add(m)
-		to.router.mismatches.warn(m, d.source, now)
+		to.router.mismatches.warn(m, d.Source, now)
 		if to.limit.allow(string(drop), now) {
-			n := dropLogEntry(to.router.log(), drop, m, d.source)
+			n := dropLogEntry(to.router.log(), drop, m, d.Source)
 			if m != "" {
-				n.events = []spec.Event{mismatchEvent(to.router.name(), m, d.source)}
+				n.events = []spec.Event{mismatchEvent(to.router.name(), m, d.Source)}
 			}
 			logs.log(n)
 		}
@@ -45,33 +46,33 @@ func (p *port) handleDatagram(logs logQueue, now time.Duration, b []byte) {
 	default:
 		p.drops.add(drop)
 		if p.limit.allow(string(drop), now) {
-			logs.log(dropLogEntry(p.log, drop, "", d.source))
+			logs.log(dropLogEntry(p.log, drop, "", d.Source))
 		}
 	}
 }
 
 // acceptDatagram checks a datagram with the listener's VRID. An advert that passes all checks is kept for the machine
 // loop.
-func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d datagram) DropReason {
+func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d packet.Datagram) DropReason {
 	foreign := to.isForeign(d, &p.addressBuffer)
 	switch drop := to.transport.checkPath(d, to.own.Primary); {
-	case drop != accepted && foreign:
+	case drop != packet.Accepted && foreign:
 		return DropUnknownVRID // that router may use the id, for example with unicast
-	case drop != accepted:
+	case drop != packet.Accepted:
 		return drop
 	case foreign && !to.transport.virtualMAC:
 		return DropForeign
 	}
-	packet, checksum, drop := parseInto(d.message, to.own.Version, d.source, d.destination,
+	parsed, checksum, drop := packet.ParseInto(d.Message, to.own.Version, d.Source, d.Destination,
 		len(to.addresses) == 0, p.addressBuffer)
-	if drop != accepted {
+	if drop != packet.Accepted {
 		return drop
 	}
-	p.addressBuffer = packet.Addresses
-	if drop := to.transport.checkPacket(packet, to.own); drop != accepted {
+	p.addressBuffer = parsed.Addresses
+	if drop := to.transport.checkPacket(parsed, to.own); drop != packet.Accepted {
 		return drop
 	}
-	advert := Advert{Source: d.source, Priority: packet.Priority, Interval: packet.Interval}
+	advert := Advert{Source: d.Source, Priority: parsed.Priority, Interval: parsed.Interval}
 	empty := to.latest.n == 0
 	if !to.latest.add(receivedAdvert{advert, now}) {
 		return DropBacklog
@@ -85,15 +86,15 @@ func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d 
 	if !to.router.following.Load() || advert != to.last {
 		to.last, p.urgent = advert, true
 	}
-	to.recordAdvert(logs, now, d.source, packet, checksum)
-	return accepted
+	to.recordAdvert(logs, now, d.Source, parsed, checksum)
+	return packet.Accepted
 }
 
 // isForeign reports whether an advert belongs to another virtual router that uses the same id. Such a router does not
 // compete for our addresses, so its adverts take no part in the election. With a virtual MAC they do: both would have
 // the same MAC, and a network delivers to only one of them.
-func (to *listener) isForeign(d datagram, room *[]netip.Addr) bool {
-	theirs := addressesIn(d.message, d.source.BitLen()/8, *room)
+func (to *listener) isForeign(d packet.Datagram, room *[]netip.Addr) bool {
+	theirs := packet.AddressesIn(d.Message, d.Source.BitLen()/8, *room)
 	if len(theirs) == 0 {
 		return false // the advert lists no addresses
 	}
@@ -120,7 +121,7 @@ func (to *listener) recordAdvert(logs logQueue, now time.Duration, source netip.
 	if p.Interval != to.own.Interval {
 		to.reportMismatch(logs, now, MismatchInterval, source, slog.LevelWarn)
 	}
-	if p.Priority == priorityOwner && to.own.Priority == priorityOwner {
+	if p.Priority == packet.PriorityOwner && to.own.Priority == packet.PriorityOwner {
 		to.reportMismatch(logs, now, MismatchTwoOwners, source, slog.LevelWarn)
 	}
 	to.router.mismatches.resolve(source, now)
@@ -196,9 +197,9 @@ func transportOf(v spec.VRRPInstance) transport {
 	t := transport{
 		family:         v.Family(),
 		checksum:       ChecksumMessage,
-		authentication: passwordAuthentication(string(v.AuthPass)),
+		authentication: packet.PasswordAuthentication(string(v.AuthPass)),
 		peers:          v.UnicastPeers,
-		ttl:            maxTTL,
+		ttl:            packet.MaxTTL,
 		minimumTTL:     uint8(v.MinimumTTL()),
 		virtualMAC:     v.VirtualMAC,
 	}
@@ -218,27 +219,27 @@ func (t *transport) equal(other *transport) bool {
 }
 
 // checkPath checks TTL, destination and source of a datagram. own is the instance's address.
-func (t *transport) checkPath(d datagram, own netip.Addr) DropReason {
+func (t *transport) checkPath(d packet.Datagram, own netip.Addr) DropReason {
 	switch {
-	case d.ttl < t.minimumTTL:
+	case d.TTL < t.minimumTTL:
 		return DropTTL
-	case len(t.peers) == 0 && d.destination != multicastGroup(t.family),
-		len(t.peers) > 0 && d.destination != own:
+	case len(t.peers) == 0 && d.Destination != packet.MulticastGroup(t.family),
+		len(t.peers) > 0 && d.Destination != own:
 		return DropDestination
-	case d.source == own:
+	case d.Source == own:
 		return DropOwn
-	case len(t.peers) > 0 && !slices.Contains(t.peers, d.source):
+	case len(t.peers) > 0 && !slices.Contains(t.peers, d.Source):
 		return DropPeer
 	}
-	return accepted
+	return packet.Accepted
 }
 
 // dropReasonWithoutRouter returns why a datagram without a listener is dropped.
-func dropReasonWithoutRouter(d datagram) DropReason {
+func dropReasonWithoutRouter(d packet.Datagram) DropReason {
 	switch {
-	case d.ttl != maxTTL:
+	case d.TTL != packet.MaxTTL:
 		return DropTTL
-	case len(d.message) < headerLen:
+	case len(d.Message) < packet.HeaderLen:
 		return DropLength
 	}
 	return DropUnknownVRID
@@ -249,50 +250,18 @@ func dropReasonWithoutRouter(d datagram) DropReason {
 // §7.1).
 func (t *transport) checkPacket(p Packet, own Parameters) DropReason {
 	if p.Version != Version2 {
-		return accepted
+		return packet.Accepted
 	}
 	switch {
-	case !t.authentication.matches(p.Authentication):
+	case !t.authentication.Matches(p.Authentication):
 		return DropAuthentication
-	case own.Priority == priorityOwner:
+	case own.Priority == packet.PriorityOwner:
 		return DropOwner
 	case p.Interval != own.Interval:
 		return DropInterval
 	}
-	return accepted
+	return packet.Accepted
 }
-
-// DropReason says why a datagram was dropped. It is a metric label.
-type DropReason string
-
-// The reasons, in the order of the checks.
-//
-// A drop is a warning with a remedy if its sender may be active for the same virtual router: both routers may then have
-// the addresses, and nothing else would report it. mismatchOf maps those reasons. The others are no warnings: malformed
-// datagrams (ip_header, length, type), ids of nobody here (unknown_vrid), and floods (backlog).
-const (
-	DropIPHeader    DropReason = "ip_header"    // not a complete IP datagram of protocol 112
-	DropTTL         DropReason = "ttl"          // TTL too low: forwarded (RFC 9568 §5.1.1.3, §5.1.2.3)
-	DropDestination DropReason = "destination"  // neither the multicast group nor our unicast address
-	DropOwn         DropReason = "own"          // the source is our own address
-	DropPeer        DropReason = "peer"         // the source is no unicast peer
-	DropVersion     DropReason = "version"      // not the configured version (§7.1)
-	DropLength      DropReason = "length"       // shorter than its fields require (§7.1)
-	DropType        DropReason = "type"         // not an advertisement (§5.2.2)
-	DropChecksum    DropReason = "checksum"     // wrong with and without pseudo-header (§5.2.8)
-	DropCount       DropReason = "count"        // no addresses, and we have some (§5.2.5, erratum 8299)
-	DropInterval    DropReason = "interval"     // 0 (§5.2.7, erratum 8301); version 2: not ours (RFC 3768 §7.1)
-	DropAddress     DropReason = "address"      // IPv6: the first address is not link-local (§5.2.9, erratum 8300)
-	DropUnknownVRID DropReason = "unknown_vrid" // no instance with this id on the interface (§7.1)
-
-	DropForeign        DropReason = "foreign"        // another virtual router with the same id (spec.SameVirtualRouter)
-	DropAuthentication DropReason = "authentication" // version 2: wrong type or password (RFC 3768 §7.1)
-	DropOwner          DropReason = "owner"          // version 2: we own the addresses (RFC 3768 §7.1)
-
-	DropBacklog DropReason = "backlog" // more than maxSenders at once
-
-	accepted DropReason = ""
-)
 
 const numDropReasons = 17
 

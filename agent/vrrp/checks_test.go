@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -97,13 +98,13 @@ func TestPort_AcceptsOrDropsDatagrams(t *testing.T) {
 		"an advert": {sample(same), seen{Accepted: 1, Deadline: after}},
 		"1 TTL": {patched(func(b []byte) { b[8] = 254 }),
 			seen{Drops: count("ttl"), Oddities: count("ttl"), Deadline: before}},
-		"1 TTL of somebody else's": {patched(func(b []byte) { b[8], b[ipv4HeaderLen+1] = 254, 52 }),
+		"1 TTL of somebody else's": {patched(func(b []byte) { b[8], b[packet.IPv4HeaderLen+1] = 254, 52 }),
 			seen{Others: count("ttl"), Deadline: before}},
-		"3 version": {patched(func(b []byte) { b[ipv4HeaderLen] = 2<<4 | 1 }),
+		"3 version": {patched(func(b []byte) { b[packet.IPv4HeaderLen] = 2<<4 | 1 }),
 			seen{Drops: count("version"), Oddities: count("version"), Deadline: before}},
-		"7 checksum": {patched(func(b []byte) { b[ipv4HeaderLen+2]++ }),
+		"7 checksum": {patched(func(b []byte) { b[packet.IPv4HeaderLen+2]++ }),
 			seen{Drops: count("checksum"), Oddities: count("checksum"), Deadline: before}},
-		"5 too short to say whose": {patched(func(b []byte) { b[3] = ipv4HeaderLen + 1 }),
+		"5 too short to say whose": {patched(func(b []byte) { b[3] = packet.IPv4HeaderLen + 1 }),
 			seen{Others: count("length"), Deadline: before}},
 		"11 another VRID": {sample(func(p *Packet) { p.VirtualRouterID = 52 }),
 			seen{Others: count("unknown_vrid"), Deadline: before}},
@@ -119,7 +120,7 @@ func TestPort_AcceptsOrDropsDatagrams(t *testing.T) {
 		},
 		"23 our own": {datagramFrom(own(0).Primary, samplePacket()),
 			seen{Drops: count("own"), Oddities: count("own"), Deadline: before}},
-		"26 unicast to no instance": {appendDatagram(nil, addr("192.0.2.12"), addr("192.0.2.11"), 255, elsewhere, 0),
+		"26 unicast to no instance": {packet.AppendDatagram(nil, addr("192.0.2.12"), addr("192.0.2.11"), 255, elsewhere, 0),
 			seen{Others: count("unknown_vrid"), Deadline: before}},
 		"no IPv4": {[]byte{0x60}, seen{Others: count("ip_header"), Deadline: before}},
 	}
@@ -153,7 +154,7 @@ func TestPort_24_CountsNoDropsBeforeInstancesAreConfigured(t *testing.T) {
 	t.Parallel()
 	p := newPort(interfaceFamily{"eth0", spec.IPv4}, 2, silence{}, slog.New(slog.DiscardHandler))
 	notes := make(chan logEntry, 1)
-	advert := appendDatagram(nil, addr("192.0.2.12"), addr("192.0.2.11"), 255, samplePacket(), 0)
+	advert := packet.AppendDatagram(nil, addr("192.0.2.12"), addr("192.0.2.11"), 255, samplePacket(), 0)
 	p.starting.Store(true)
 	p.handleDatagram(newLogQueue(notes), second, advert)
 	if got := p.drops.counts(); got != nil || len(notes) > 0 {
@@ -280,7 +281,7 @@ func TestTransport_AcceptsOrDropsDatagrams(t *testing.T) {
 	empty.Addresses = nil
 	patched := func(b []byte, at int, value byte) []byte { b[at] = value; return b }
 	sent := func(source, destination string, ttl uint8, p Packet) []byte {
-		return appendDatagram(nil, addr(source), addr(destination), ttl, p, 0)
+		return packet.AppendDatagram(nil, addr(source), addr(destination), ttl, p, 0)
 	}
 	for name, test := range map[string]struct {
 		instance func(*spec.VRRPInstance)
@@ -289,30 +290,30 @@ func TestTransport_AcceptsOrDropsDatagrams(t *testing.T) {
 	}{
 		"3 version 3 for 2":                {version2, multicast(samplePacket()), DropVersion},
 		"3 version 2 for 3":                {func(*spec.VRRPInstance) {}, multicast(samplePacket2()), DropVersion},
-		"7 version 2":                      {version2, multicast(samplePacket2()), accepted},
+		"7 version 2":                      {version2, multicast(samplePacket2()), packet.Accepted},
 		"13 version 2, and we are owner":   {func(v *spec.VRRPInstance) { v.Version, v.Priority = 2, 255 }, multicast(samplePacket2()), DropOwner},
 		"14 password for none":             {version2, multicast(pass(1, "s3cret")), DropAuthentication},
 		"14 unknown type for none":         {version2, multicast(pass(7, "")), DropAuthentication},
 		"14 AH for none":                   {version2, multicast(pass(2, "")), DropAuthentication},
-		"14 data without type is ignored":  {version2, multicast(pass(0, "whatever")), accepted},
-		"14 the password":                  {secured, multicast(pass(1, "s3cret")), accepted},
+		"14 data without type is ignored":  {version2, multicast(pass(0, "whatever")), packet.Accepted},
+		"14 the password":                  {secured, multicast(pass(1, "s3cret")), packet.Accepted},
 		"14 another password":              {secured, multicast(pass(1, "S3cret")), DropAuthentication},
 		"14 a longer password":             {secured, multicast(pass(1, "s3cret!")), DropAuthentication},
 		"14 the password without its type": {secured, multicast(pass(0, "s3cret")), DropAuthentication},
 		"14 none for a password":           {secured, multicast(samplePacket2()), DropAuthentication},
 		"15 another interval":              {version2, multicast(v2(func(p *Packet) { p.Interval = 2 * second })), DropInterval},
-		"19 other addresses in version 2":  {version2, multicast(v2(func(p *Packet) { p.Addresses = p.Addresses[:1] })), accepted},
+		"19 other addresses in version 2":  {version2, multicast(v2(func(p *Packet) { p.Addresses = p.Addresses[:1] })), packet.Accepted},
 
 		"18 no address, and we have one":  {toPeers, sent("192.0.2.12", "192.0.2.11", 255, empty), DropCount},
-		"18 no address, and we have none": {movedByHooks, sent("192.0.2.12", "192.0.2.11", 255, empty), accepted},
+		"18 no address, and we have none": {movedByHooks, sent("192.0.2.12", "192.0.2.11", 255, empty), packet.Accepted},
 		"19 an address, and we have none": {movedByHooks, sent("192.0.2.12", "192.0.2.11", 255, samplePacket()), DropForeign},
 
 		"19 another virtual router":                 {func(*spec.VRRPInstance) {}, multicast(foreign), DropForeign},
 		"19 another virtual router of version 2":    {func(*spec.VRRPInstance) {}, multicast(foreign2), DropForeign},
-		"19 another virtual router with our MAC":    {func(v *spec.VRRPInstance) { v.VirtualMAC = true }, multicast(foreign), accepted},
+		"19 another virtual router with our MAC":    {func(v *spec.VRRPInstance) { v.VirtualMAC = true }, multicast(foreign), packet.Accepted},
 		"19 another virtual router, and we unicast": {toPeers, multicast(foreign), DropUnknownVRID},
 
-		"10 IPv6":                  {inIPv6, datagramFrom(addr("fe80::c"), samplePacket6()), accepted},
+		"10 IPv6":                  {inIPv6, datagramFrom(addr("fe80::c"), samplePacket6()), packet.Accepted},
 		"10 IPv6, message alone":   {inIPv6, sealed6(datagramFrom(addr("fe80::c"), samplePacket6())), DropChecksum},
 		"2 IPv6, hop limit 254":    {inIPv6, patched(datagramFrom(addr("fe80::c"), samplePacket6()), 7, 254), DropTTL},
 		"2 IPv6, hop limit 0":      {inIPv6, patched(datagramFrom(addr("fe80::c"), samplePacket6()), 7, 0), DropTTL},
@@ -322,16 +323,16 @@ func TestTransport_AcceptsOrDropsDatagrams(t *testing.T) {
 
 		"26 unicast for multicast":       {func(*spec.VRRPInstance) {}, sent("192.0.2.12", "192.0.2.11", 255, samplePacket()), DropDestination},
 		"26 multicast for unicast":       {toPeers, multicast(samplePacket()), DropDestination},
-		"26 unicast":                     {toPeers, sent("192.0.2.13", "192.0.2.11", 255, samplePacket()), accepted},
+		"26 unicast":                     {toPeers, sent("192.0.2.13", "192.0.2.11", 255, samplePacket()), packet.Accepted},
 		"26 unicast to somebody else":    {toPeers, sent("192.0.2.12", "192.0.2.13", 255, samplePacket()), DropDestination},
 		"26 unicast from a stranger":     {toPeers, sent("192.0.2.14", "192.0.2.11", 255, samplePacket()), DropPeer},
 		"1 unicast from behind a router": {toPeers, sent("192.0.2.12", "192.0.2.11", 254, samplePacket()), DropTTL},
 		"1 unicast over one router, as told": {func(v *spec.VRRPInstance) { toPeers(v); v.UnicastMinimumTTL = 254 },
-			sent("192.0.2.12", "192.0.2.11", 254, samplePacket()), accepted},
+			sent("192.0.2.12", "192.0.2.11", 254, samplePacket()), packet.Accepted},
 		"1 unicast over two routers": {func(v *spec.VRRPInstance) { toPeers(v); v.UnicastMinimumTTL = 254 },
 			sent("192.0.2.12", "192.0.2.11", 253, samplePacket()), DropTTL},
 		"9 unicast with pseudo-header": {toPeers,
-			appendDatagram(nil, addr("192.0.2.12"), addr("192.0.2.11"), 255, samplePacket(), ChecksumPseudoHeader), accepted},
+			packet.AppendDatagram(nil, addr("192.0.2.12"), addr("192.0.2.11"), 255, samplePacket(), ChecksumPseudoHeader), packet.Accepted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -342,7 +343,7 @@ func TestTransport_AcceptsOrDropsDatagrams(t *testing.T) {
 			r := wired(own, test.instance)
 			r.receive(time.Millisecond, test.datagram)
 			want := seen{Accepted: 1}
-			if test.want != accepted {
+			if test.want != packet.Accepted {
 				want = seen{Drops: map[string]uint64{string(test.want): 1}}
 			}
 			got := r.seen()
@@ -354,10 +355,11 @@ func TestTransport_AcceptsOrDropsDatagrams(t *testing.T) {
 	}
 }
 
-// sealed6 gives an IPv6 advert a checksum without pseudo-header.
+// sealed6 replaces the checksum of an IPv6 datagram with one that omits the pseudo-header.
 func sealed6(b []byte) []byte {
-	seal(b[ipv6HeaderLen:])
-	return b
+	d, _ := packet.ParseDatagram(b)
+	p, _, _ := Parse(d.Message, Version3, d.Source, d.Destination)
+	return p.AppendTo(b[:packet.IPv6HeaderLen], addr("192.0.2.12"), packet.MulticastGroup(spec.IPv4), ChecksumMessage)
 }
 
 func TestTransport_32_SendsAdvertsAsConfigured(t *testing.T) {
@@ -388,14 +390,14 @@ func TestTransport_32_SendsAdvertsAsConfigured(t *testing.T) {
 			out := r.port.conn.(*outbox)
 			var got []string
 			for _, b := range out.sent {
-				d, drop := parseDatagram(b)
-				if drop != accepted || d.ttl != test.ttl || d.source != addr(test.own) {
+				d, drop := packet.ParseDatagram(b)
+				if drop != packet.Accepted || d.TTL != test.ttl || d.Source != addr(test.own) {
 					t.Errorf("%+v, drop %q", d, drop)
 				}
-				got = append(got, d.destination.String())
-				p, checksum, drop := Parse(d.message, r.router.machine.Parameters().Version, d.source, d.destination)
-				if drop != accepted || checksum != test.checksum ||
-					!r.router.transport.authentication.matches(p.Authentication) {
+				got = append(got, d.Destination.String())
+				p, checksum, drop := Parse(d.Message, r.router.machine.Parameters().Version, d.Source, d.Destination)
+				if drop != packet.Accepted || checksum != test.checksum ||
+					!r.router.transport.authentication.Matches(p.Authentication) {
 					t.Errorf("%+v with checksum %d, drop %q", p, checksum, drop)
 				}
 			}

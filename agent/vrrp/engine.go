@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -65,8 +66,8 @@ type Engine struct {
 	retained bool
 	// filterErr is why packets could not be dropped, or nil.
 	filterErr error
-	// addressInterfaces are the interfaces of all addresses.
-	addressInterfaces map[interfaceFamily]addressInterface
+	// monitoredInterfaces are the interfaces of all addresses.
+	monitoredInterfaces map[interfaceFamily]monitoredInterface
 	// savedTrackResults are the places in Timestamps for the last results.
 	savedTrackResults map[trackedObject]*atomic.Int64
 	loop              *machineLoop       // nil while not running
@@ -108,14 +109,14 @@ func NewEngine(c Config) *Engine {
 		c.Services = noServices{}
 	}
 	return &Engine{
-		Config:            c,
-		trigger:           make(chan struct{}, 1),
-		instances:         map[string]*instance{},
-		holds:             map[string]time.Time{},
-		ports:             map[interfaceFamily]*port{},
-		links:             map[string]*linkUp{},
-		addressInterfaces: map[interfaceFamily]addressInterface{},
-		savedTrackResults: map[trackedObject]*atomic.Int64{},
+		Config:              c,
+		trigger:             make(chan struct{}, 1),
+		instances:           map[string]*instance{},
+		holds:               map[string]time.Time{},
+		ports:               map[interfaceFamily]*port{},
+		links:               map[string]*linkUp{},
+		monitoredInterfaces: map[interfaceFamily]monitoredInterface{},
+		savedTrackResults:   map[trackedObject]*atomic.Int64{},
 	}
 }
 
@@ -190,7 +191,7 @@ func (e *Engine) retain() (err error) {
 	var routes []spec.VirtualRoute
 	var links []spec.VirtualLink
 	for _, inst := range e.instances {
-		for _, p := range interfaceAddressesOf(inst.spec) {
+		for _, p := range placeVIPs(inst.spec) {
 			wanted[p.iface] = append(wanted[p.iface], p.prefix)
 		}
 		if l, has := inst.spec.VirtualLink(); has {
@@ -227,10 +228,10 @@ func (e *Engine) claim(names []string) error {
 
 func (e *Engine) claimFor(v spec.VRRPInstance) error {
 	claim := e.Addresses.Claim
-	if v.Priority == priorityOwner {
+	if v.Priority == packet.PriorityOwner {
 		claim = e.Addresses.ClaimForOwner
 	}
-	return byInterface(interfaceAddressesOf(v), claim)
+	return byInterface(placeVIPs(v), claim)
 }
 
 // stopInstance sends priority 0 if the instance is active, and removes its addresses before it returns.
@@ -454,10 +455,10 @@ func (e *Engine) reset() {
 		}
 		delete(e.ports, on)
 	}
-	for on, i := range e.addressInterfaces {
+	for on, i := range e.monitoredInterfaces {
 		e.stopListening(on, i.announcements)
 	}
-	e.addressInterfaces = map[interfaceFamily]addressInterface{}
+	e.monitoredInterfaces = map[interfaceFamily]monitoredInterface{}
 	for _, l := range e.links {
 		l.giveUp()
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -14,18 +15,18 @@ import (
 type instanceInput struct {
 	params    Parameters
 	addresses []netip.Prefix
-	// interfaceAddresses are the virtual and the excluded addresses with their interfaces.
-	interfaceAddresses []interfaceAddress
-	routes             []spec.VirtualRoute
-	garp               spec.GARP
-	transport          transport
-	port               *port
+	// placedVIPs are the virtual and the excluded addresses with their interfaces.
+	placedVIPs []placedVIP
+	routes     []spec.VirtualRoute
+	garp       spec.GARP
+	transport  transport
+	port       *port
 	// virtualPort is the port of the interface with the virtual MAC, or nil.
 	virtualPort *port
 	// virtualLink is the name of that interface, or "".
 	virtualLink string
-	// interfaces are those of interfaceAddresses.
-	interfaces map[interfaceFamily]addressInterface
+	// interfaces are those of placedVIPs.
+	interfaces map[interfaceFamily]monitoredInterface
 	// fault is why the instance may not take part, or "".
 	fault string
 	// hold is why the instance may not become active, or "".
@@ -41,7 +42,7 @@ func (in *instanceInput) equal(other *instanceInput) bool {
 		in.group == other.group && in.groupSize == other.groupSize &&
 		in.garp == other.garp && in.transport.equal(&other.transport) && maps.Equal(in.interfaces, other.interfaces) &&
 		slices.Equal(in.addresses, other.addresses) &&
-		slices.Equal(in.interfaceAddresses, other.interfaceAddresses) &&
+		slices.Equal(in.placedVIPs, other.placedVIPs) &&
 		slices.Equal(in.routes, other.routes)
 }
 
@@ -52,7 +53,7 @@ func (e *Engine) updateInstances() {
 	}
 	e.filterErr = e.dropPackets()
 	e.labelAddresses()
-	e.inspectAddressInterfaces()
+	e.inspectMonitoredInterfaces()
 	names := slices.Sorted(maps.Keys(e.instances))
 	inputs := e.inputsOf(names)
 	e.noteAwaited()
@@ -139,16 +140,16 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 
 			PreemptDelay: inst.spec.PreemptDelay.Std(),
 		},
-		addresses:          inst.spec.VirtualAddresses,
-		interfaceAddresses: interfaceAddressesOf(inst.spec),
-		virtualLink:        virtualLinkName(inst.spec),
-		routes:             inst.spec.Routes(),
-		garp:               inst.spec.GARP,
-		transport:          transportOf(inst.spec),
-		port:               f.port,
-		group:              inst.spec.SyncGroup,
+		addresses:   inst.spec.VirtualAddresses,
+		placedVIPs:  placeVIPs(inst.spec),
+		virtualLink: virtualLinkName(inst.spec),
+		routes:      inst.spec.Routes(),
+		garp:        inst.spec.GARP,
+		transport:   transportOf(inst.spec),
+		port:        f.port,
+		group:       inst.spec.SyncGroup,
 	}
-	in.interfaces = e.addressInterfacesOf(in.interfaceAddresses)
+	in.interfaces = e.monitoredInterfacesOf(in.placedVIPs)
 	if f.err == nil && inst.spec.Unicasts() {
 		in.params.Primary = inst.spec.UnicastSource
 		f.err = e.Interfaces.CheckSource(inst.spec.Interface, inst.spec.UnicastSource)
@@ -240,7 +241,7 @@ func (e *Engine) addressesFailed(r *virtualRouter, err error) {
 // dropsPackets reports whether the machine does not accept packets to the instance's addresses (Accept_Mode, RFC 9568
 // §6.1). An owner always accepts them.
 func dropsPackets(v spec.VRRPInstance) bool {
-	return !v.AcceptMode && v.Priority != priorityOwner
+	return !v.AcceptMode && v.Priority != packet.PriorityOwner
 }
 
 // dropPackets applies accept_mode = false, whatever the state of the instances.
@@ -248,7 +249,7 @@ func (e *Engine) dropPackets() error {
 	var addresses []netip.Addr
 	for _, name := range slices.Sorted(maps.Keys(e.instances)) {
 		if inst := e.instances[name]; dropsPackets(inst.spec) {
-			addresses = append(addresses, addrs(prefixesOf(interfaceAddressesOf(inst.spec)))...)
+			addresses = append(addresses, addrs(prefixesOf(placeVIPs(inst.spec)))...)
 		}
 	}
 	return e.PacketFilter.DropPacketsTo(addresses)
@@ -258,7 +259,7 @@ func (e *Engine) dropPackets() error {
 func (e *Engine) labelAddresses() {
 	labels := map[string]map[netip.Prefix]string{}
 	for _, inst := range e.instances {
-		for _, p := range interfaceAddressesOf(inst.spec) {
+		for _, p := range placeVIPs(inst.spec) {
 			if p.label == "" {
 				continue
 			}

@@ -52,7 +52,7 @@ func (e *Engine) ensureVirtualPort(inst *instance, f interfaceFacts) (*port, err
 		return nil, nil
 	}
 	var addresses []netip.Prefix
-	for _, place := range interfaceAddressesOf(inst.spec) {
+	for _, place := range placeVIPs(inst.spec) {
 		if place.iface == l.Name {
 			addresses = append(addresses, place.prefix)
 		}

@@ -27,7 +27,7 @@ type machineLoop struct {
 	ports         []*port
 	routers       []*virtualRouter
 	groups        syncGroups
-	groupMachines []*Machine // scratch space for decideGroup
+	groupMachines []*Machine // scratch space for election.DecideGroup
 	stopping      bool
 	// pendingReleases counts the virtual routers that keep their addresses until the new active router has announced
 	// them.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -94,7 +95,7 @@ func heardBy(t *testing.T, c Conn) (vrids []uint8) {
 		if n == 0 {
 			return vrids
 		}
-		vrids = append(vrids, buf[ipv4HeaderLen+1])
+		vrids = append(vrids, buf[packet.IPv4HeaderLen+1])
 	}
 }
 

@@ -62,6 +62,9 @@ func allMismatches() [numMismatches]Mismatch {
 }
 
 // mismatchOf returns the mismatch behind a dropped advert, or "".
+//
+// A drop is a mismatch if the sender may be active for the same virtual router: nothing else would report that split
+// brain. Malformed datagrams, unknown VRIDs and floods are not mismatches.
 func mismatchOf(drop DropReason) Mismatch {
 	switch drop {
 	case DropForeign:

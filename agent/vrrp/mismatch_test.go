@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -53,10 +54,10 @@ func TestMismatch_DropsBecauseOfConfigurationAreCounted(t *testing.T) {
 // A router that uses checksums with a pseudo-header may drop ours, unless we do the same.
 func TestMismatch_9_WarnsOfPseudoHeaderChecksumsUnlessWeSendThem(t *testing.T) {
 	t.Parallel()
-	advert := appendDatagram(
+	advert := packet.AppendDatagram(
 		nil,
 		addr("192.0.2.12"),
-		multicastGroup(spec.IPv4),
+		packet.MulticastGroup(spec.IPv4),
 		255,
 		samplePacket(),
 		ChecksumPseudoHeader,

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -73,7 +74,7 @@ func openRaw(domain, protocol int, iface string, index int, steps func(fd, index
 
 // discardWaiting discards datagrams from before the socket was bound: they may come from another interface.
 func discardWaiting(c Conn) error {
-	var buf [ipv6HeaderLen + 1]byte // reading discards the rest of a datagram
+	var buf [packet.IPv6HeaderLen + 1]byte // reading discards the rest of a datagram
 	for range maxReadAtOnce {
 		if n, err := c.Receive(buf[:]); n == 0 {
 			return err
@@ -140,7 +141,7 @@ func setPriority(fd int) setupStep {
 }
 
 func receivingIPv4(fd, index int) []setupStep {
-	all := multicastGroup(spec.IPv4)
+	all := packet.MulticastGroup(spec.IPv4)
 	return []setupStep{
 		setOption(fd, unix.IPPROTO_IP, unix.IP_MULTICAST_ALL, 0, "leave other programs' groups out"),
 		{"join " + all.String(), func() error {
@@ -153,7 +154,7 @@ func receivingIPv4(fd, index int) []setupStep {
 
 func sendingIPv4(fd, _ int) []setupStep {
 	return []setupStep{
-		// The header is written by appendHeader, with the interface's own address as source.
+		// The header is written by packet.AppendHeader, with the interface's own address as source.
 		setOption(fd, unix.IPPROTO_IP, unix.IP_HDRINCL, 1, "set IP_HDRINCL"),
 		setOption(fd, unix.IPPROTO_IP, unix.IP_MULTICAST_LOOP, 0, "stop our own adverts from coming back"),
 		setPriority(fd),
@@ -162,7 +163,7 @@ func sendingIPv4(fd, _ int) []setupStep {
 }
 
 func receivingIPv6(fd, index int) []setupStep {
-	all := multicastGroup(spec.IPv6)
+	all := packet.MulticastGroup(spec.IPv6)
 	return []setupStep{
 		// IPv6 sockets receive no IP header. These options return its fields beside the message.
 		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1, "set IPV6_RECVHOPLIMIT"),
@@ -205,7 +206,7 @@ func (c *rawConn4) Send(datagram []byte) error {
 func (c *rawConn4) prepare(call *sendCall, datagram []byte) {
 	call.fd, call.data, call.size = c.out, append(call.data[:0], datagram...), unix.SizeofSockaddrInet4
 	*(*unix.RawSockaddrInet4)(unsafe.Pointer(&call.to)) =
-		unix.RawSockaddrInet4{Family: unix.AF_INET, Addr: destinationOf(datagram).As4()}
+		unix.RawSockaddrInet4{Family: unix.AF_INET, Addr: packet.DestinationOf(datagram).As4()}
 }
 
 type rawConn6 struct {
@@ -217,7 +218,7 @@ type rawConn6 struct {
 
 // Receive restores the IPv6 header, as far as it is needed.
 func (c *rawConn6) Receive(buf []byte) (int, error) {
-	n, control, _, from, err := unix.Recvmsg(c.in, buf[ipv6HeaderLen:], c.oob, 0)
+	n, control, _, from, err := unix.Recvmsg(c.in, buf[packet.IPv6HeaderLen:], c.oob, 0)
 	if n, err = readResult(n, err); n == 0 {
 		return 0, err
 	}
@@ -230,8 +231,8 @@ func (c *rawConn6) Receive(buf []byte) (int, error) {
 		return 0, err
 	}
 	// The header fits into the space that was left in front of the message.
-	appendHeader(buf[:0], netip.AddrFrom16(sender.Addr), destination, hopLimit, n)
-	return ipv6HeaderLen + n, nil
+	packet.AppendHeader(buf[:0], netip.AddrFrom16(sender.Addr), destination, hopLimit, n)
+	return packet.IPv6HeaderLen + n, nil
 }
 
 // control parses the ancillary data of a message.
@@ -260,7 +261,7 @@ func (c *rawConn6) Send(datagram []byte) error {
 }
 
 func (c *rawConn6) prepare(call *sendCall, datagram []byte) {
-	destination := destinationOf(datagram)
+	destination := packet.DestinationOf(datagram)
 	call.fd, call.data, call.size = c.out, append(call.data[:0], datagram...), unix.SizeofSockaddrInet6
 	call.to = unix.RawSockaddrInet6{Family: unix.AF_INET6, Addr: destination.As16()}
 	if destination.IsLinkLocalUnicast() || destination.IsLinkLocalMulticast() {

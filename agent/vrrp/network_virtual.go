@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -82,7 +83,7 @@ func (c *frameConn) Send(datagram []byte) error {
 }
 
 func (c *frameConn) prepare(call *sendCall, datagram []byte) {
-	frame := appendGroupMAC(call.data[:0], destinationOf(datagram))
+	frame := appendGroupMAC(call.data[:0], packet.DestinationOf(datagram))
 	frame = append(frame, c.mac[:]...)
 	frame = binary.BigEndian.AppendUint16(frame, c.etherType)
 	call.fd, call.data, call.size = c.fd, append(frame, datagram...), unix.SizeofSockaddrLinklayer

@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
 // ObservedAdvert is an advert on a network, as somebody sees it who takes no part.
@@ -95,12 +97,12 @@ func (o *Observer) Next(ctx context.Context) (ObservedAdvert, error) {
 
 // advertOf parses a datagram with an advert of either version.
 func advertOf(b []byte) (a ObservedAdvert, ok bool) {
-	d, reason := parseDatagram(b)
-	if reason != accepted || len(d.message) == 0 {
+	d, reason := packet.ParseDatagram(b)
+	if reason != packet.Accepted || len(d.Message) == 0 {
 		return ObservedAdvert{}, false
 	}
-	p, checksum, reason := parseInto(d.message, d.message[0]>>4, d.source, d.destination, true, nil)
-	return ObservedAdvert{Packet: p, Source: d.source, Destination: d.destination, Checksum: checksum}, reason == accepted
+	p, checksum, reason := packet.ParseInto(d.Message, d.Message[0]>>4, d.Source, d.Destination, true, nil)
+	return ObservedAdvert{Packet: p, Source: d.Source, Destination: d.Destination, Checksum: checksum}, reason == packet.Accepted
 }
 
 // Close ends listening.

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
 // standingAdverts are the next adverts of all active routers. The machine loop sends them in its sleep, again and again,
@@ -88,12 +88,12 @@ func (s *standingAdverts) add(r *virtualRouter, deadline time.Duration) bool {
 	if !r.machine.Repeats() || r.rivalry.ends != 0 || !r.canSend() {
 		return false
 	}
-	packet, before := r.packet(r.machine.Parameters().Priority), len(s.adverts)
+	advert, before := r.advert(r.machine.Parameters().Priority), len(s.adverts)
 	if len(r.transport.peers) == 0 {
-		return s.addTo(r, deadline, r.groupPort().conn, multicastGroup(r.transport.family), packet)
+		return s.addTo(r, deadline, r.groupPort().conn, packet.MulticastGroup(r.transport.family), advert)
 	}
 	for _, peer := range r.transport.peers {
-		if !s.addTo(r, deadline, r.port.conn, peer, packet) {
+		if !s.addTo(r, deadline, r.port.conn, peer, advert) {
 			s.adverts = s.adverts[:before]
 			return false
 		}
@@ -101,7 +101,7 @@ func (s *standingAdverts) add(r *virtualRouter, deadline time.Duration) bool {
 	return true
 }
 
-func (s *standingAdverts) addTo(r *virtualRouter, deadline time.Duration, conn Conn, to netip.Addr, packet Packet) bool {
+func (s *standingAdverts) addTo(r *virtualRouter, deadline time.Duration, conn Conn, to netip.Addr, advert Packet) bool {
 	c, ok := conn.(standing)
 	if !ok {
 		return false
@@ -114,7 +114,7 @@ func (s *standingAdverts) addTo(r *virtualRouter, deadline time.Duration, conn C
 	a := &s.adverts[len(s.adverts)-1]
 	a.router, a.interval, a.next = r, int64(r.machine.Parameters().Interval), int64(deadline)
 	a.sentAt, a.sent = (*int64)(unsafe.Pointer(r.lastAdvert)), (*uint64)(unsafe.Pointer(&r.sent))
-	s.out = r.appendAdvert(s.out[:0], to, packet)
+	s.out = r.appendAdvert(s.out[:0], to, advert)
 	c.prepare(&a.sendCall, s.out)
 	return true
 }
@@ -210,11 +210,3 @@ func (s *standingAdverts) send(a *standingAdvert, now int64) bool {
 	*a.sent++
 	return true
 }
-
-// Repeats reports whether the machine sends the same advert again at its deadline, and does nothing else.
-func (m *Machine) Repeats() bool {
-	return m.state == spec.InstanceActive && m.pending && !m.announcementDue
-}
-
-// Repeated says that the adverts before the next one have been sent, as Timer events would have had it.
-func (m *Machine) Repeated(next time.Duration) { m.deadline = next }

@@ -7,6 +7,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
 // outConn is a network on which nobody else sends. What it sends is heard on a socket.
@@ -54,7 +56,7 @@ func (h hearing) adverts(t *testing.T, all uint64) (of map[uint8]uint64) {
 		if _, err := unix.Read(h.fd, buf); err != nil {
 			t.Fatalf("%d adverts were counted, and %v heard: %v", all, of, err)
 		}
-		of[buf[ipv4HeaderLen+1]]++
+		of[buf[packet.IPv4HeaderLen+1]]++
 	}
 	return of
 }

@@ -6,11 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
 // All members of a sync group are active, or none. Two functions see to that. alignSyncGroups gives all members the
-// same faults, holds and priority before the state machines get them. decideGroup makes them become active or yield
+// same faults, holds and priority before the state machines get them. election.DecideGroup makes them become active or yield
 // together.
 
 // alignSyncGroups gives all members of a sync group the first fault and hold, and the lowest effective priority. With
@@ -25,7 +26,7 @@ func alignSyncGroups(members map[string]*instanceInput) {
 	}
 	for group, names := range groups {
 		slices.Sort(names)
-		lowest := uint8(priorityOwner)
+		lowest := uint8(packet.PriorityOwner)
 		fault, hold := "", ""
 		for _, name := range names {
 			in := members[name]
@@ -41,10 +42,10 @@ func alignSyncGroups(members map[string]*instanceInput) {
 			in := members[name]
 			in.groupSize = len(names)
 			in.params.Grouped = len(names) > 1
-			if in.params.Priority != priorityOwner {
+			if in.params.Priority != packet.PriorityOwner {
 				in.params.Priority = lowest
 			}
-			in.params.TieDelay = tieDelay(in.params, rank)
+			in.params.TieDelay = election.TieDelay(in.params, rank)
 			if in.fault == "" {
 				in.fault = fault
 			}
@@ -53,48 +54,6 @@ func alignSyncGroups(members map[string]*instanceInput) {
 			}
 		}
 	}
-}
-
-// tieDelay makes the first member by name decide a tie between directors of equal priority. If each member compared the
-// addresses of its own network, one director could lose in one network and the other in the next, and both would yield
-// again and again. The next member decides once the first one has received nothing for Active_Down_Interval, because it
-// may be disconnected.
-func tieDelay(p Parameters, rank int) time.Duration {
-	return time.Duration(rank) * p.ActiveDownInterval(p.Interval)
-}
-
-// groupDecision is what the members of a sync group do next.
-type groupDecision uint8
-
-const (
-	// groupKeep: they keep their states.
-	groupKeep groupDecision = iota
-	// groupActivate: all become active, because all are ready or active already.
-	groupActivate
-	// groupYield: the active ones yield, because another member has to follow another router.
-	groupYield
-)
-
-// decideGroup compares the states of all members.
-func decideGroup(members []*Machine) groupDecision {
-	active, ready, following := 0, 0, 0
-	for _, m := range members {
-		switch {
-		case m.State() == spec.InstanceActive:
-			active++
-		case m.Ready():
-			ready++
-		case m.Following():
-			following++
-		}
-	}
-	switch {
-	case following > 0 && active > 0:
-		return groupYield
-	case ready > 0 && active+ready == len(members):
-		return groupActivate
-	}
-	return groupKeep
 }
 
 // syncGroups has the virtual routers of each sync group. It belongs to the machine loop.
@@ -129,12 +88,12 @@ func (l *machineLoop) stepSyncGroup(r *virtualRouter, now time.Duration) {
 		l.groupMachines = append(l.groupMachines, m.machine)
 	}
 	var ev Event
-	switch decideGroup(l.groupMachines) {
-	case groupKeep:
+	switch election.DecideGroup(l.groupMachines) {
+	case election.KeepStates:
 		return
-	case groupActivate:
+	case election.ActivateAll:
 		ev = GroupActivate{}
-	case groupYield:
+	case election.YieldAll:
 		ev = GroupYield{}
 	}
 	for _, m := range members {

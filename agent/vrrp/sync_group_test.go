@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -98,58 +99,6 @@ func TestAlignSyncGroups_FirstMemberDecidesTies(t *testing.T) {
 	}
 }
 
-func TestDecideGroup_AllAreActiveOrNone(t *testing.T) {
-	t.Parallel()
-	activeOne := func() *Machine {
-		m := NewMachine(own(255))
-		m.Step(0, Startup{})
-		return m
-	}
-	listening := func() *Machine {
-		m := NewMachine(grouped(200))
-		m.Step(0, Startup{})
-		return m
-	}
-	readyOne := func() *Machine {
-		m := listening()
-		m.Step(4*second, Timer{})
-		return m
-	}
-	following := func() *Machine {
-		m := listening()
-		m.Step(0, peer(254))
-		return m
-	}
-	faulty := func() *Machine {
-		m := listening()
-		m.Step(0, Fault{})
-		return m
-	}
-	type machines []func() *Machine
-	for name, test := range map[string]struct {
-		members machines
-		want    groupDecision
-	}{
-		"all ready":                      {machines{readyOne, readyOne}, groupActivate},
-		"all ready or active":            {machines{readyOne, activeOne}, groupActivate},
-		"all active":                     {machines{activeOne, activeOne}, groupKeep},
-		"one listens still":              {machines{readyOne, listening}, groupKeep},
-		"a new one listens":              {machines{activeOne, listening}, groupKeep},
-		"one follows":                    {machines{readyOne, following}, groupKeep},
-		"one follows, another is active": {machines{activeOne, readyOne, following}, groupYield},
-		"all follow":                     {machines{following, following}, groupKeep},
-		"one in fault":                   {machines{readyOne, faulty}, groupKeep},
-	} {
-		var members []*Machine
-		for _, m := range test.members {
-			members = append(members, m())
-		}
-		if got := decideGroup(members); got != test.want {
-			t.Errorf("%s: %d, want %d", name, got, test.want)
-		}
-	}
-}
-
 // groupElections is the number of random histories.
 const groupElections = 2_000
 
@@ -189,6 +138,15 @@ type member struct {
 }
 
 const tick = 5 * ms
+
+// longestInterval bounds the advertisement intervals of the simulation.
+const longestInterval = 200 * ms
+
+// flight is an advert in transit.
+type flight struct {
+	at     time.Duration
+	advert Advert
+}
 
 func playGroup(seed uint64, trace *strings.Builder) error {
 	c := &cluster{rand: rand.New(rand.NewPCG(seed, 6)), trace: trace, cut: map[[3]int]bool{}}
@@ -233,7 +191,7 @@ func (c *cluster) boot(i int) {
 		if c.equal {
 			p.Priority = 100
 		}
-		p.TieDelay = tieDelay(p, s)
+		p.TieDelay = election.TieDelay(p, s)
 		d.machines[s] = NewMachine(p)
 	}
 	c.tell(i, Startup{})
@@ -324,12 +282,12 @@ func (c *cluster) tell(i int, ev Event) {
 func (c *cluster) step(i, s int, ev Event) {
 	c.stepAlone(i, s, ev)
 	machines := c.directors[i].machines
-	switch decideGroup(machines) {
-	case groupActivate:
+	switch election.DecideGroup(machines) {
+	case election.ActivateAll:
 		for s := range machines {
 			c.stepAlone(i, s, GroupActivate{})
 		}
-	case groupYield:
+	case election.YieldAll:
 		for s := range machines {
 			c.stepAlone(i, s, GroupYield{})
 		}

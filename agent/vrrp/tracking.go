@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -116,13 +117,13 @@ func (t TrackResult) priorityChange() int {
 // EffectivePriority returns the configured priority with the weights applied, within 1 and 254. The priority 255 of an
 // address owner never changes, and no other instance reaches it (RFC 9568 §5.2.4).
 func EffectivePriority(base int, results []TrackResult) uint8 {
-	if base == priorityOwner {
-		return priorityOwner
+	if base == packet.PriorityOwner {
+		return packet.PriorityOwner
 	}
 	for _, t := range results {
 		base += t.priorityChange()
 	}
-	return uint8(min(max(base, 1), priorityOwner-1))
+	return uint8(min(max(base, 1), packet.PriorityOwner-1))
 }
 
 // trackedObject identifies what instances track.

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -29,7 +30,7 @@ type virtualRouter struct {
 	addresses   []netip.Addr
 	transport   transport
 	// interfaces are those of the desired addresses.
-	interfaces map[interfaceFamily]addressInterface
+	interfaces map[interfaceFamily]monitoredInterface
 	// what port and virtualPort remember of this router
 	listenerState, virtualListenerState *listenerState
 	fault                               string
@@ -95,7 +96,7 @@ func newVirtualRouter(
 	}
 	r.setName(name, log)
 	r.desired.Store(
-		&desired{addresses: interfaceAddressesOf(v), virtual: virtualLinkName(v), routes: v.Routes(), garp: v.GARP},
+		&desired{addresses: placeVIPs(v), virtual: virtualLinkName(v), routes: v.Routes(), garp: v.GARP},
 	)
 	r.updateState()
 	return r
@@ -114,7 +115,7 @@ func (r *virtualRouter) stepMachine(l *machineLoop, now time.Duration, ev Event)
 		switch action := action.(type) {
 		case SendAdvert:
 			r.send(l, action.Priority)
-			if action.Priority == priorityStop {
+			if action.Priority == packet.PriorityStop {
 				r.stopAnnouncing(l)
 			}
 		case Acquire:
@@ -158,12 +159,12 @@ func (r *virtualRouter) send(l *machineLoop, priority uint8) {
 	if !r.canSend() {
 		return
 	}
-	packet := r.packet(priority)
+	advert := r.advert(priority)
 	if len(r.transport.peers) == 0 {
-		r.sendTo(l, r.groupPort().conn, multicastGroup(r.transport.family), packet)
+		r.sendTo(l, r.groupPort().conn, packet.MulticastGroup(r.transport.family), advert)
 	}
 	for _, peer := range r.transport.peers {
-		r.sendTo(l, r.port.conn, peer, packet)
+		r.sendTo(l, r.port.conn, peer, advert)
 	}
 }
 
@@ -180,8 +181,8 @@ func (r *virtualRouter) groupPort() *port {
 	return r.port
 }
 
-// packet returns an advert.
-func (r *virtualRouter) packet(priority uint8) Packet {
+// advert returns an advert.
+func (r *virtualRouter) advert(priority uint8) Packet {
 	p := r.machine.Parameters()
 	return Packet{
 		Version:         p.Version,
@@ -193,12 +194,12 @@ func (r *virtualRouter) packet(priority uint8) Packet {
 	}
 }
 
-func (r *virtualRouter) appendAdvert(b []byte, destination netip.Addr, packet Packet) []byte {
-	return appendDatagram(b, r.machine.Parameters().Primary, destination, r.transport.ttl, packet, r.transport.checksum)
+func (r *virtualRouter) appendAdvert(b []byte, destination netip.Addr, advert Packet) []byte {
+	return packet.AppendDatagram(b, r.machine.Parameters().Primary, destination, r.transport.ttl, advert, r.transport.checksum)
 }
 
-func (r *virtualRouter) sendTo(l *machineLoop, conn Conn, destination netip.Addr, packet Packet) {
-	l.out = r.appendAdvert(l.out[:0], destination, packet)
+func (r *virtualRouter) sendTo(l *machineLoop, conn Conn, destination netip.Addr, advert Packet) {
+	l.out = r.appendAdvert(l.out[:0], destination, advert)
 	if err := conn.Send(l.out); err != nil {
 		r.unsent.Add(1)
 		if r.limit.allow("send", l.now) {
@@ -212,7 +213,7 @@ func (r *virtualRouter) sendTo(l *machineLoop, conn Conn, destination netip.Addr
 		return
 	}
 	r.sent.Add(1)
-	if packet.Priority == priorityStop {
+	if advert.Priority == packet.PriorityStop {
 		r.lastAdvert.Store(0)
 	} else {
 		r.lastAdvert.Store(int64(l.now))
@@ -287,11 +288,11 @@ func (r *virtualRouter) apply(l *machineLoop, now time.Duration, in instanceInpu
 	r.listenerState = r.moveListener(r.port, in.port, r.listenerState, in.params)
 	r.virtualListenerState = r.moveListener(r.virtualPort, in.virtualPort, r.virtualListenerState, in.params)
 	r.port, r.virtualPort = in.port, in.virtualPort
-	if w := r.desired.Load(); !slices.Equal(w.addresses, in.interfaceAddresses) || !slices.Equal(w.routes, in.routes) ||
+	if w := r.desired.Load(); !slices.Equal(w.addresses, in.placedVIPs) || !slices.Equal(w.routes, in.routes) ||
 		w.garp != in.garp ||
 		w.virtual != in.virtualLink {
 		changed := *w
-		changed.addresses, changed.routes, changed.garp = in.interfaceAddresses, in.routes, in.garp
+		changed.addresses, changed.routes, changed.garp = in.placedVIPs, in.routes, in.garp
 		changed.virtual = in.virtualLink
 		r.desired.Store(&changed)
 		l.reconciler.wake()
@@ -303,7 +304,7 @@ func (r *virtualRouter) apply(l *machineLoop, now time.Duration, in instanceInpu
 	r.fault, r.hold = in.fault, in.hold
 	r.groupSize = in.groupSize
 	l.groups.move(r, in.group)
-	r.step(l, now, Configure{in.params})
+	r.step(l, now, Configure{Parameters: in.params})
 	l.updateBatchPause()
 	if in.fault != "" {
 		r.step(l, now, Fault{})
@@ -313,7 +314,7 @@ func (r *virtualRouter) apply(l *machineLoop, now time.Duration, in instanceInpu
 }
 
 // hasNewMAC reports whether neighbours know another MAC for addresses on one of the interfaces.
-func (r *virtualRouter) hasNewMAC(interfaces map[interfaceFamily]addressInterface) bool {
+func (r *virtualRouter) hasNewMAC(interfaces map[interfaceFamily]monitoredInterface) bool {
 	for on, is := range interfaces {
 		if was := r.interfaces[on]; was.hardware != "" && was.hardware != is.hardware {
 			return true

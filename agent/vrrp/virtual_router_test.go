@@ -2,7 +2,6 @@ package vrrp
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/netip"
 	"sync/atomic"
@@ -71,22 +70,5 @@ func TestVirtualRouter_ResumesOnlyWithinActiveDownInterval(t *testing.T) {
 				t.Errorf("the time is kept: %t, want %t", got, tt.resumes)
 			}
 		})
-	}
-}
-
-func TestMachine_ResumesAsActiveOrReleasesAddresses(t *testing.T) {
-	t.Parallel()
-	m := NewMachine(own(100))
-	m.Step(0, Resume{})
-	if got := fmt.Sprint(m.Step(0, Startup{})); got != "[{100} {}]" || m.State() != spec.InstanceActive {
-		t.Errorf("%s in state %s; want an advert, then the addresses", got, m.State())
-	}
-	m = NewMachine(own(100))
-	m.Step(0, Resume{})
-	if got := fmt.Sprintf("%T", m.Step(0, Fault{})[0]); got != "vrrp.Release" || m.State() != spec.InstanceFault {
-		t.Errorf("%s in state %s; want the addresses released", got, m.State())
-	}
-	if m.Step(0, Startup{}); m.State() != spec.InstanceBackup {
-		t.Errorf("after a fault it is %s; want backup", m.State())
 	}
 }

@@ -1,9 +1,10 @@
-package vrrp
+package election
 
 import (
 	"net/netip"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -85,7 +86,7 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		}
 	case GroupYield:
 		if m.state == spec.InstanceActive {
-			m.send(priorityStop)
+			m.send(packet.PriorityStop)
 			m.releaseAfterTakeover()
 			m.toBackup(now, m.params.Interval)
 		}
@@ -117,7 +118,7 @@ func (m *Machine) startup(now time.Duration) {
 	if m.state == spec.InstanceActive || m.state == spec.InstanceBackup || m.failingOver {
 		return
 	}
-	owns := m.params.Priority == priorityOwner && !m.failedOver
+	owns := m.params.Priority == packet.PriorityOwner && !m.failedOver
 	if m.resuming || owns && !m.heldBack() {
 		m.toActive(now)
 		return
@@ -165,7 +166,7 @@ func (m *Machine) advert(now time.Duration, a Advert) {
 	case spec.InstanceActive:
 		m.advertInActive(now, a)
 	case spec.InstanceInitialize:
-		if m.pending && a.Priority != priorityStop { // the successor of a graceful shutdown or failover
+		if m.pending && a.Priority != packet.PriorityStop { // the successor of a graceful shutdown or failover
 			if m.failingOver {
 				m.follow(now, a)
 				return
@@ -180,7 +181,7 @@ func (m *Machine) advert(now time.Duration, a Advert) {
 // advertInBackup implements §6.4.2.
 func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 	switch {
-	case a.Priority == priorityStop:
+	case a.Priority == packet.PriorityStop:
 		m.following = false
 		m.deadline = now + m.params.SkewTime(m.activeInterval)
 	case a.Priority >= m.params.Priority:
@@ -208,7 +209,7 @@ func (m *Machine) toleratesLowerPriority(now time.Duration) bool {
 	if m.failedOver || m.params.Hold {
 		return true
 	}
-	if m.params.Priority == priorityOwner {
+	if m.params.Priority == packet.PriorityOwner {
 		return false
 	}
 	if !m.lowerHeard {
@@ -223,7 +224,7 @@ func (m *Machine) toleratesLowerPriority(now time.Duration) bool {
 // the addresses from the router that yields, so the one that stays active announces them again.
 func (m *Machine) advertInActive(now time.Duration, a Advert) {
 	switch {
-	case a.Priority == priorityStop:
+	case a.Priority == packet.PriorityStop:
 		m.sendExtraAdvert(now)
 		m.announceAgain(now)
 	case a.Priority > m.params.Priority:
@@ -232,7 +233,7 @@ func (m *Machine) advertInActive(now time.Duration, a Advert) {
 		if m.losesTie(now) {
 			m.yieldTo(now, a)
 		}
-	case m.params.Version == Version2: // no advert is sent (RFC 3768 §6.4.3)
+	case m.params.Version == packet.Version2: // no advert is sent (RFC 3768 §6.4.3)
 		m.announceAgain(now)
 	default:
 		m.sendExtraAdvert(now)
@@ -309,7 +310,7 @@ func (m *Machine) toBackup(now time.Duration, activeInterval time.Duration) {
 // leaveElection goes to initialize or fault. Only an active router sends priority 0 (§6.4.2, §6.4.3).
 func (m *Machine) leaveElection(state spec.InstanceState) {
 	if m.state == spec.InstanceActive {
-		m.send(priorityStop)
+		m.send(packet.PriorityStop)
 	}
 	m.release()
 	m.resuming = false
@@ -343,7 +344,7 @@ func (m *Machine) failover(now time.Duration) {
 }
 
 func (m *Machine) awaitSuccessor(now, atMost time.Duration) {
-	m.send(priorityStop)
+	m.send(packet.PriorityStop)
 	m.state = spec.InstanceInitialize
 	m.activeRouter = netip.Addr{}
 	m.deadline = now + atMost
@@ -421,3 +422,11 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 	}
 	return m.deadline, m.pending
 }
+
+// Repeats reports whether the machine sends the same advert again at its deadline, and does nothing else.
+func (m *Machine) Repeats() bool {
+	return m.state == spec.InstanceActive && m.pending && !m.announcementDue
+}
+
+// Repeated says that the adverts before the next one have been sent, as Timer events would have had it.
+func (m *Machine) Repeated(next time.Duration) { m.deadline = next }

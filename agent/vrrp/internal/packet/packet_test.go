@@ -1,4 +1,4 @@
-package vrrp
+package packet
 
 import (
 	"encoding/binary"
@@ -47,16 +47,16 @@ func changed(change func(b []byte)) []byte {
 
 // message returns an advert from 192.0.2.11 to the multicast group.
 func message(p Packet) []byte {
-	return p.AppendTo(nil, addr("192.0.2.11"), multicastGroup(spec.IPv4), ChecksumMessage)
+	return p.AppendTo(nil, addr("192.0.2.11"), MulticastGroup(spec.IPv4), ChecksumMessage)
 }
 
 // datagramFrom returns a multicast advert with its IP header.
 func datagramFrom(source netip.Addr, p Packet) []byte {
-	return appendDatagram(nil, source, multicastGroup(spec.FamilyOf(source)), 255, p, ChecksumMessage)
+	return AppendDatagram(nil, source, MulticastGroup(spec.FamilyOf(source)), 255, p, ChecksumMessage)
 }
 
 func parse(b []byte) (Packet, Checksum, DropReason) {
-	return Parse(b, Version3, addr("192.0.2.11"), multicastGroup(spec.IPv4))
+	return Parse(b, Version3, addr("192.0.2.11"), MulticastGroup(spec.IPv4))
 }
 
 // The expected bytes were calculated by hand: 3<<4|1, 51, 150, 2 addresses, 100 centiseconds, and the complement of
@@ -68,7 +68,7 @@ func TestPacket_33_GoldenBytes(t *testing.T) {
 		t.Error(diff)
 	}
 	got, checksum, drop := parse(unhex(t, want))
-	if drop != accepted || checksum != ChecksumMessage {
+	if drop != Accepted || checksum != ChecksumMessage {
 		t.Errorf("checksum %d, drop %q", checksum, drop)
 	}
 	if diff := cmp.Diff(samplePacket(), got, equalAddrs); diff != "" {
@@ -79,13 +79,13 @@ func TestPacket_33_GoldenBytes(t *testing.T) {
 func TestPacket_9_PseudoHeaderChecksumIsAcceptedAndToldApart(t *testing.T) {
 	t.Parallel()
 	b := message(samplePacket())
-	src, dst := addr("192.0.2.11").As4(), multicastGroup(spec.IPv4).As4()
+	src, dst := addr("192.0.2.11").As4(), MulticastGroup(spec.IPv4).As4()
 	binary.BigEndian.PutUint16(b[6:], 0)
 	binary.BigEndian.PutUint16(b[6:], ^fold(sum(b)+sum(src[:])+sum(dst[:])+Protocol+uint32(len(b))))
-	if _, checksum, drop := parse(b); checksum != ChecksumPseudoHeader || drop != accepted {
+	if _, checksum, drop := parse(b); checksum != ChecksumPseudoHeader || drop != Accepted {
 		t.Errorf("checksum %d, drop %q", checksum, drop)
 	}
-	if _, _, drop := Parse(b, Version3, addr("192.0.2.12"), multicastGroup(spec.IPv4)); drop != DropChecksum {
+	if _, _, drop := Parse(b, Version3, addr("192.0.2.12"), MulticastGroup(spec.IPv4)); drop != DropChecksum {
 		t.Errorf("from another source: drop %q, want %q", drop, DropChecksum)
 	}
 }
@@ -106,11 +106,11 @@ func TestPacket_Drops(t *testing.T) {
 		"4 type 2":                         {changed(func(b []byte) { b[0] = 3<<4 | 2 }), DropType},
 		"5 empty":                          {nil, DropLength},
 		"5 count larger than the message":  {changed(func(b []byte) { b[3] = 3 }), DropLength},
-		"8 message checksum":               {message(samplePacket()), accepted},
+		"8 message checksum":               {message(samplePacket()), Accepted},
 		"17 interval 0":                    {changed(func(b []byte) { b[4], b[5] = 0, 0 }), DropInterval},
 		"17 interval 0 with reserved bits": {changed(func(b []byte) { b[4], b[5] = 0xf0, 0 }), DropInterval},
 		"18 count 0":                       {changed(func(b []byte) { b[3] = 0 }), DropCount},
-		"21 reserved bits":                 {changed(func(b []byte) { b[4] |= 0xf0 }), accepted},
+		"21 reserved bits":                 {changed(func(b []byte) { b[4] |= 0xf0 }), Accepted},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -126,7 +126,7 @@ func TestPacket_5_EveryTruncationIsDropped(t *testing.T) {
 	t.Parallel()
 	whole := message(samplePacket())
 	for n := range whole {
-		if _, _, drop := parse(seal(append(make([]byte, 0, 8), whole[:max(n, headerLen)]...))[:n]); drop == accepted {
+		if _, _, drop := parse(seal(append(make([]byte, 0, 8), whole[:max(n, HeaderLen)]...))[:n]); drop == Accepted {
 			t.Errorf("%d of %d bytes were accepted", n, len(whole))
 		}
 	}
@@ -138,7 +138,7 @@ func TestPacket_8_EveryFlippedBitIsDropped(t *testing.T) {
 	for bit := range len(whole) * 8 {
 		b := append([]byte(nil), whole...)
 		b[bit/8] ^= 1 << (bit % 8)
-		if _, _, drop := parse(b); drop == accepted {
+		if _, _, drop := parse(b); drop == Accepted {
 			t.Errorf("accepted with bit %d flipped", bit)
 		}
 	}
@@ -153,7 +153,7 @@ func TestPacket_29_IntervalHasTwelveBits(t *testing.T) {
 		if got := int(binary.BigEndian.Uint16(b[4:])); got != centiseconds {
 			t.Errorf("%d cs are sent as %d", centiseconds, got)
 		}
-		if got, _, drop := parse(b); drop != accepted || got.Interval != p.Interval {
+		if got, _, drop := parse(b); drop != Accepted || got.Interval != p.Interval {
 			t.Errorf("%d cs are read as %s, drop %q", centiseconds, got.Interval, drop)
 		}
 	}
@@ -172,22 +172,22 @@ func TestPacket_31_AddressesKeepTheirOrder(t *testing.T) {
 
 func TestDatagram_26_HeaderIsAsTheRFCSays(t *testing.T) {
 	t.Parallel()
-	b := appendDatagram([]byte("before"), addr("192.0.2.11"), multicastGroup(spec.IPv4), 255, samplePacket(), 0)[len("before"):]
+	b := AppendDatagram([]byte("before"), addr("192.0.2.11"), MulticastGroup(spec.IPv4), 255, samplePacket(), 0)[len("before"):]
 	// Version and length, class selector 6, total length, no fragment, TTL 255, protocol 112, checksum.
 	want := "45c0" + "0024" + "00000000" + "ff70" + "1801" + "c000020b" + "e0000012"
 	if diff := cmp.Diff(want[:20], hex.EncodeToString(b[:10])); diff != "" {
 		t.Error(diff)
 	}
-	if fold(sum(b[:ipv4HeaderLen])) != 0xffff {
+	if fold(sum(b[:IPv4HeaderLen])) != 0xffff {
 		t.Errorf("header checksum %x", b[10:12])
 	}
-	if diff := cmp.Diff(want[24:], hex.EncodeToString(b[12:ipv4HeaderLen])); diff != "" {
+	if diff := cmp.Diff(want[24:], hex.EncodeToString(b[12:IPv4HeaderLen])); diff != "" {
 		t.Error(diff)
 	}
-	d, drop := parseDatagram(b)
-	if d.source != addr("192.0.2.11") || d.destination != multicastGroup(spec.IPv4) || d.ttl != 255 ||
-		drop != accepted ||
-		len(d.message) != headerLen+8 {
+	d, drop := ParseDatagram(b)
+	if d.Source != addr("192.0.2.11") || d.Destination != MulticastGroup(spec.IPv4) || d.TTL != 255 ||
+		drop != Accepted ||
+		len(d.Message) != HeaderLen+8 {
 		t.Errorf("%+v, drop %q", d, drop)
 	}
 }
@@ -215,7 +215,7 @@ func TestDatagram_Drops(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, got := parseDatagram(test.datagram); got != test.want {
+			if _, got := ParseDatagram(test.datagram); got != test.want {
 				t.Errorf("drop %q, want %q", got, test.want)
 			}
 		})
@@ -225,17 +225,17 @@ func TestDatagram_Drops(t *testing.T) {
 func TestDatagram_6_PaddingIsNoPartOfTheMessage(t *testing.T) {
 	t.Parallel()
 	b := datagramFrom(addr("192.0.2.11"), samplePacket())
-	d, drop := parseDatagram(append(b, 0xde, 0xad, 0xbe, 0xef))
-	if drop != accepted {
+	d, drop := ParseDatagram(append(b, 0xde, 0xad, 0xbe, 0xef))
+	if drop != Accepted {
 		t.Fatalf("drop %q", drop)
 	}
 	if _, checksum, drop := Parse(
-		d.message,
+		d.Message,
 		Version3,
-		d.source,
-		d.destination,
+		d.Source,
+		d.Destination,
 	); checksum != ChecksumMessage ||
-		drop != accepted {
+		drop != Accepted {
 		t.Errorf("checksum %d, drop %q", checksum, drop)
 	}
 }
@@ -253,30 +253,30 @@ func FuzzPacket_25_NeverPanics(f *testing.F) {
 		Version:         Version2,
 		VirtualRouterID: 1,
 		Priority:        1,
-		Interval:        second,
+		Interval:        time.Second,
 		Addresses:       samplePacket().Addresses,
-		Authentication:  passwordAuthentication("s3cret"),
+		Authentication:  PasswordAuthentication("s3cret"),
 	}
 	f.Add(datagramFrom(addr("192.0.2.11"), v2))
 	f.Add(datagramFrom(addr("fe80::b"), samplePacket6()))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		d, drop := parseDatagram(b)
-		if drop != accepted {
+		d, drop := ParseDatagram(b)
+		if drop != Accepted {
 			return
 		}
 		for _, version := range []uint8{Version2, Version3} {
-			p, checksum, drop := Parse(d.message, version, d.source, d.destination)
-			if drop != accepted {
+			p, checksum, drop := Parse(d.Message, version, d.Source, d.Destination)
+			if drop != Accepted {
 				continue
 			}
 			// An accepted packet can be encoded, and parsing that returns the same packet.
 			again, _, drop := Parse(
-				p.AppendTo(nil, d.source, d.destination, checksum),
+				p.AppendTo(nil, d.Source, d.Destination, checksum),
 				version,
-				d.source,
-				d.destination,
+				d.Source,
+				d.Destination,
 			)
-			if drop != accepted {
+			if drop != Accepted {
 				t.Fatalf("%+v sent again is dropped: %q", p, drop)
 			}
 			if diff := cmp.Diff(p, again, equalAddrs); diff != "" {
@@ -320,7 +320,7 @@ func TestPacket_33_GoldenBytesOfEveryVersionAndFamily(t *testing.T) {
 	t.Parallel()
 	four, six := addr("192.0.2.11"), addr("fe80::b")
 	password := samplePacket2()
-	password.Authentication = passwordAuthentication("s3cret")
+	password.Authentication = PasswordAuthentication("s3cret")
 	for name, test := range map[string]struct {
 		packet   Packet
 		source   netip.Addr
@@ -339,7 +339,7 @@ func TestPacket_33_GoldenBytesOfEveryVersionAndFamily(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			all := multicastGroup(spec.FamilyOf(test.source))
+			all := MulticastGroup(spec.FamilyOf(test.source))
 			got := test.packet.AppendTo(nil, test.source, all, test.checksum)
 			if diff := cmp.Diff(test.want, hex.EncodeToString(got)); diff != "" {
 				t.Error(diff)
@@ -354,7 +354,7 @@ func TestPacket_33_GoldenBytesOfEveryVersionAndFamily(t *testing.T) {
 				t.Errorf("all words with the checksum add up to %#x", s)
 			}
 			read, _, drop := Parse(got, test.packet.Version, test.source, all)
-			if drop != accepted {
+			if drop != Accepted {
 				t.Fatalf("drop %q", drop)
 			}
 			if diff := cmp.Diff(test.packet, read, equalAddrs); diff != "" {
@@ -367,14 +367,14 @@ func TestPacket_33_GoldenBytesOfEveryVersionAndFamily(t *testing.T) {
 func TestPacket_30_Version2EndsWithAuthenticationData(t *testing.T) {
 	t.Parallel()
 	whole := message(samplePacket2())
-	if want := headerLen + 2*4 + 8; len(whole) != want {
+	if want := HeaderLen + 2*4 + 8; len(whole) != want {
 		t.Fatalf("%d bytes, want %d", len(whole), want)
 	}
 	if diff := cmp.Diff(make([]byte, 8), whole[len(whole)-8:]); diff != "" {
 		t.Error(diff)
 	}
 	whole[len(whole)-1] = 1 // the checksum includes it
-	if _, _, drop := Parse(whole, Version2, addr("192.0.2.11"), multicastGroup(spec.IPv4)); drop != DropChecksum {
+	if _, _, drop := Parse(whole, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4)); drop != DropChecksum {
 		t.Errorf("drop %q", drop)
 	}
 }
@@ -390,7 +390,7 @@ func TestPacket_5_EveryTruncationOfEveryVersionIsDropped(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			all := multicastGroup(spec.FamilyOf(test.source))
+			all := MulticastGroup(spec.FamilyOf(test.source))
 			whole := test.packet.AppendTo(nil, test.source, all, ChecksumMessage)
 			for n := range whole {
 				if _, _, drop := Parse(whole[:n], test.packet.Version, test.source, all); drop != DropLength {
@@ -407,7 +407,7 @@ func TestPacket_7_EveryFlippedBitOfVersion2IsDropped(t *testing.T) {
 	for bit := range len(whole) * 8 {
 		b := append([]byte(nil), whole...)
 		b[bit/8] ^= 1 << (bit % 8)
-		if _, _, drop := Parse(b, Version2, addr("192.0.2.11"), multicastGroup(spec.IPv4)); drop == accepted {
+		if _, _, drop := Parse(b, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4)); drop == Accepted {
 			t.Errorf("accepted with bit %d flipped", bit)
 		}
 	}
@@ -417,17 +417,17 @@ func TestPacket_7_Version2HasNoPseudoHeader(t *testing.T) {
 	t.Parallel()
 	b := message(samplePacket2())
 	binary.BigEndian.PutUint16(b[6:], 0)
-	binary.BigEndian.PutUint16(b[6:], ^fold(sum(b)+pseudoHeader(len(b), addr("192.0.2.11"), multicastGroup(spec.IPv4))))
-	if _, _, drop := Parse(b, Version2, addr("192.0.2.11"), multicastGroup(spec.IPv4)); drop != DropChecksum {
+	binary.BigEndian.PutUint16(b[6:], ^fold(sum(b)+pseudoHeader(len(b), addr("192.0.2.11"), MulticastGroup(spec.IPv4))))
+	if _, _, drop := Parse(b, Version2, addr("192.0.2.11"), MulticastGroup(spec.IPv4)); drop != DropChecksum {
 		t.Errorf("drop %q", drop)
 	}
 }
 
 func TestPacket_10_IPv6NeedsThePseudoHeader(t *testing.T) {
 	t.Parallel()
-	source, all := addr("fe80::b"), multicastGroup(spec.IPv6)
+	source, all := addr("fe80::b"), MulticastGroup(spec.IPv6)
 	b := samplePacket6().AppendTo(nil, source, all, ChecksumMessage)
-	if _, checksum, drop := Parse(b, Version3, source, all); checksum != ChecksumPseudoHeader || drop != accepted {
+	if _, checksum, drop := Parse(b, Version3, source, all); checksum != ChecksumPseudoHeader || drop != Accepted {
 		t.Errorf("checksum %d, drop %q", checksum, drop)
 	}
 	if _, _, drop := Parse(b, Version3, addr("fe80::c"), all); drop != DropChecksum {
@@ -440,8 +440,8 @@ func TestPacket_10_IPv6NeedsThePseudoHeader(t *testing.T) {
 
 func TestPacket_20_FirstIPv6AddressIsLinkLocal(t *testing.T) {
 	t.Parallel()
-	source, all := addr("fe80::b"), multicastGroup(spec.IPv6)
-	for first, want := range map[string]DropReason{"fe80::51": accepted, "febf::51": accepted, "fec0::51": DropAddress, "2001:db8::51": DropAddress} {
+	source, all := addr("fe80::b"), MulticastGroup(spec.IPv6)
+	for first, want := range map[string]DropReason{"fe80::51": Accepted, "febf::51": Accepted, "fec0::51": DropAddress, "2001:db8::51": DropAddress} {
 		p := samplePacket6()
 		p.Addresses[0] = addr(first)
 		if _, _, drop := Parse(p.AppendTo(nil, source, all, 0), Version3, source, all); drop != want {
@@ -452,7 +452,7 @@ func TestPacket_20_FirstIPv6AddressIsLinkLocal(t *testing.T) {
 
 func TestPacket_3_VersionIsTheConfiguredOne(t *testing.T) {
 	t.Parallel()
-	source, all := addr("192.0.2.11"), multicastGroup(spec.IPv4)
+	source, all := addr("192.0.2.11"), MulticastGroup(spec.IPv4)
 	if _, _, drop := Parse(message(samplePacket2()), Version3, source, all); drop != DropVersion {
 		t.Errorf("version 2 for 3: drop %q", drop)
 	}
@@ -474,8 +474,8 @@ func TestPacket_15_IntervalOfVersion2IsInSeconds(t *testing.T) {
 			b,
 			Version2,
 			addr("192.0.2.11"),
-			multicastGroup(spec.IPv4),
-		); drop != accepted ||
+			MulticastGroup(spec.IPv4),
+		); drop != Accepted ||
 			got.Interval != interval {
 			t.Errorf("%s is read as %s, drop %q", interval, got.Interval, drop)
 		}
@@ -487,12 +487,12 @@ func TestDatagram_26_IPv6HeaderIsAsTheRFCSays(t *testing.T) {
 	b := datagramFrom(addr("fe80::b"), samplePacket6())
 	// Version and traffic class, payload length, next header 112, hop limit 255, link-local source, ff02::12.
 	want := "6c000000" + "0028" + "70" + "ff" + "fe80000000000000000000000000000b" + "ff020000000000000000000000000012"
-	if diff := cmp.Diff(want, hex.EncodeToString(b[:ipv6HeaderLen])); diff != "" {
+	if diff := cmp.Diff(want, hex.EncodeToString(b[:IPv6HeaderLen])); diff != "" {
 		t.Error(diff)
 	}
-	d, drop := parseDatagram(append(b, 0xde, 0xad))
-	if d.source != addr("fe80::b") || d.destination != addr("ff02::12") || d.ttl != 255 || drop != accepted ||
-		len(d.message) != headerLen+32 {
+	d, drop := ParseDatagram(append(b, 0xde, 0xad))
+	if d.Source != addr("fe80::b") || d.Destination != addr("ff02::12") || d.TTL != 255 || drop != Accepted ||
+		len(d.Message) != HeaderLen+32 {
 		t.Errorf("%+v, drop %q", d, drop)
 	}
 }

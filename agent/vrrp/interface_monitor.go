@@ -3,13 +3,11 @@ package vrrp
 import (
 	"cmp"
 	"fmt"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// addressInterface is an interface that has addresses of instances, as the last update found it. Adverts may leave by
+// monitoredInterface is an interface that has addresses of instances, as the last update found it. Adverts may leave by
 // another one.
-type addressInterface struct {
+type monitoredInterface struct {
 	index int
 	// fault tells the user why the interface does not work, or is "".
 	fault string
@@ -21,31 +19,26 @@ type addressInterface struct {
 	announcements *announcementListener
 }
 
-// on is where neighbours learn the MAC of an address.
-func (p interfaceAddress) on() interfaceFamily {
-	return interfaceFamily{p.iface, spec.FamilyOf(p.prefix.Addr())}
-}
-
-// inspectAddressInterfaces looks at the interfaces of all addresses, and listens for announcements there.
-func (e *Engine) inspectAddressInterfaces() {
-	before := e.addressInterfaces
-	e.addressInterfaces = make(map[interfaceFamily]addressInterface, len(before))
+// inspectMonitoredInterfaces looks at the interfaces of all addresses, and listens for announcements there.
+func (e *Engine) inspectMonitoredInterfaces() {
+	before := e.monitoredInterfaces
+	e.monitoredInterfaces = make(map[interfaceFamily]monitoredInterface, len(before))
 	for _, inst := range e.instances {
 		virtual := virtualLinkName(inst.spec) // neighbours know its MAC
-		for _, p := range interfaceAddressesOf(inst.spec) {
-			if _, done := e.addressInterfaces[p.on()]; !done && p.iface != virtual {
-				e.addressInterfaces[p.on()] = e.inspectAddressInterface(p.on(), before[p.on()])
+		for _, p := range placeVIPs(inst.spec) {
+			if _, done := e.monitoredInterfaces[p.on()]; !done && p.iface != virtual {
+				e.monitoredInterfaces[p.on()] = e.inspectMonitoredInterface(p.on(), before[p.on()])
 			}
 		}
 	}
 	for on, was := range before {
-		if was.announcements != e.addressInterfaces[on].announcements {
+		if was.announcements != e.monitoredInterfaces[on].announcements {
 			e.stopListening(on, was.announcements)
 		}
 	}
 }
 
-func (e *Engine) inspectAddressInterface(on interfaceFamily, was addressInterface) addressInterface {
+func (e *Engine) inspectMonitoredInterface(on interfaceFamily, was monitoredInterface) monitoredInterface {
 	is := was
 	is.fault, is.missing = "", false
 	is.hardware = cmp.Or(e.Interfaces.HardwareAddress(on.iface), was.hardware)
@@ -88,11 +81,11 @@ func (e *Engine) stopListening(on interfaceFamily, l *announcementListener) {
 	}
 }
 
-// addressInterfacesOf returns the interfaces of these addresses, but not one with a virtual MAC.
-func (e *Engine) addressInterfacesOf(addresses []interfaceAddress) map[interfaceFamily]addressInterface {
-	all := map[interfaceFamily]addressInterface{}
+// monitoredInterfacesOf returns the interfaces of these addresses, but not one with a virtual MAC.
+func (e *Engine) monitoredInterfacesOf(addresses []placedVIP) map[interfaceFamily]monitoredInterface {
+	all := map[interfaceFamily]monitoredInterface{}
 	for _, p := range addresses {
-		if is, inspected := e.addressInterfaces[p.on()]; inspected {
+		if is, inspected := e.monitoredInterfaces[p.on()]; inspected {
 			all[p.on()] = is
 		}
 	}
@@ -102,8 +95,8 @@ func (e *Engine) addressInterfacesOf(addresses []interfaceAddress) map[interface
 // addressFault returns why the instance cannot serve an address on another interface than that of the adverts, or "".
 // An interface may be down if it has excluded addresses alone, or if the instance tracks it with a weight.
 func (e *Engine) addressFault(inst *instance) string {
-	for i, p := range interfaceAddressesOf(inst.spec) {
-		is := e.addressInterfaces[p.on()]
+	for i, p := range placeVIPs(inst.spec) {
+		is := e.monitoredInterfaces[p.on()]
 		mayBeDown := i >= len(inst.spec.VirtualAddresses) || inst.spec.TrackInterfaces[p.iface].Weight != 0
 		if is.fault != "" && p.iface != inst.spec.Interface && (is.missing || !mayBeDown) {
 			return fmt.Sprintf("%s: the address %s belongs there", is.fault, p.prefix)

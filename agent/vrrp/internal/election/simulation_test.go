@@ -1,4 +1,4 @@
-package vrrp
+package election
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -151,7 +152,7 @@ func newSegment(seed uint64, trace *strings.Builder) *segment {
 
 // parameters returns random ones. There are few priorities, so that ties are frequent.
 func (s *segment) parameters(index int) Parameters {
-	priorities := []uint8{1, 100, 100, 150, 254, priorityOwner}
+	priorities := []uint8{1, 100, 100, 150, 254, packet.PriorityOwner}
 	delays := []time.Duration{0, 0, 100 * ms, longestPreemptDelay}
 	intervals := []time.Duration{shortestInterval, 100 * ms, 100 * ms, longestInterval}
 	if !s.mixed {
@@ -393,7 +394,7 @@ func (s *segment) check(parts []int) error {
 		for i, n := range s.nodes {
 			if parts[i] == part {
 				members = append(members, n)
-				if p := n.machine.Parameters(); p.Preempt || p.Priority == priorityOwner {
+				if p := n.machine.Parameters(); p.Preempt || p.Priority == packet.PriorityOwner {
 					highest = max(highest, p.Priority)
 				}
 			}

@@ -1,13 +1,15 @@
-package vrrp
+package election
 
 import (
 	"encoding/binary"
+	"fmt"
 	"net/netip"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -16,10 +18,12 @@ const (
 	ms     = time.Millisecond
 )
 
+func addr(s string) netip.Addr { return netip.MustParseAddr(s) }
+
 // own has the address 192.0.2.127: compared as signed bytes, 192.0.2.128 would be lower.
 func own(priority uint8) Parameters {
 	return Parameters{
-		Version:  Version3,
+		Version:  packet.Version3,
 		Primary:  addr("192.0.2.127"),
 		Priority: priority,
 		Interval: second,
@@ -616,7 +620,7 @@ func TestMachine_61_LosingAdvertIsAnsweredAtOnce(t *testing.T) {
 func TestMachine_61_LosingAdvertOfVersion2IsNotAnswered(t *testing.T) {
 	t.Parallel()
 	p := own(100)
-	p.Version = Version2
+	p.Version = packet.Version2
 	m, at := active(t, p)
 	expect(t, m, at+300*ms, peer(99), Announce{}) // no advert in version 2
 	expectState(t, m, spec.InstanceActive, at+second)
@@ -626,7 +630,7 @@ func TestMachine_61_LosingAdvertOfVersion2IsNotAnswered(t *testing.T) {
 // Until that moment neighbours may have learnt the addresses from it.
 func TestMachine_61_TheLastOfSeveralLosingAdvertsIsFollowedByAnAnnouncement(t *testing.T) {
 	t.Parallel()
-	for _, version := range []uint8{Version2, Version3} {
+	for _, version := range []uint8{packet.Version2, packet.Version3} {
 		p := own(100)
 		p.Version = version
 		m, at := active(t, p)
@@ -690,7 +694,7 @@ func TestTimers_71_SkewTimeOfVersion2DoesNotGrowWithTheInterval(t *testing.T) {
 		{1, second, 996093750 * time.Nanosecond, 3*second + 996093750*time.Nanosecond},
 	} {
 		p := Parameters{
-			Version:  Version2,
+			Version:  packet.Version2,
 			Primary:  addr("192.0.2.127"),
 			Priority: test.priority,
 			Interval: test.interval,
@@ -898,11 +902,11 @@ func FuzzMachine(f *testing.F) {
 					// Only an active router sends priority 0, or a last advert when it yields.
 					yields := before == spec.InstanceActive && m.State() == spec.InstanceBackup
 					switch {
-					case a.Priority == priorityStop && before != spec.InstanceActive:
+					case a.Priority == packet.PriorityStop && before != spec.InstanceActive:
 						t.Fatalf("says that it stops in %s", before)
-					case a.Priority != priorityStop && m.State() != spec.InstanceActive && !yields:
+					case a.Priority != packet.PriorityStop && m.State() != spec.InstanceActive && !yields:
 						t.Fatalf("sends priority %d from %s to %s", a.Priority, before, m.State())
-					case a.Priority != priorityStop && a.Priority != m.Parameters().Priority:
+					case a.Priority != packet.PriorityStop && a.Priority != m.Parameters().Priority:
 						t.Fatalf("sends priority %d with one of %d", a.Priority, m.Parameters().Priority)
 					}
 				}
@@ -969,5 +973,22 @@ func fuzzEvent(kind, a, b byte) Event {
 			Priority: a,
 			Interval: time.Duration(b%100+1) * 10 * ms,
 		}
+	}
+}
+
+func TestMachine_ResumesAsActiveOrReleasesAddresses(t *testing.T) {
+	t.Parallel()
+	m := NewMachine(own(100))
+	m.Step(0, Resume{})
+	if got := fmt.Sprint(m.Step(0, Startup{})); got != "[{100} {}]" || m.State() != spec.InstanceActive {
+		t.Errorf("%s in state %s; want an advert, then the addresses", got, m.State())
+	}
+	m = NewMachine(own(100))
+	m.Step(0, Resume{})
+	if got := fmt.Sprintf("%T", m.Step(0, Fault{})[0]); got != "election.Release" || m.State() != spec.InstanceFault {
+		t.Errorf("%s in state %s; want the addresses released", got, m.State())
+	}
+	if m.Step(0, Startup{}); m.State() != spec.InstanceBackup {
+		t.Errorf("after a fault it is %s; want backup", m.State())
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// interfaceAddress is an address, the interface that it belongs to, and its label there.
-type interfaceAddress struct {
+// placedVIP is an address, the interface that it belongs to, and its label there.
+type placedVIP struct {
 	iface  string
 	prefix netip.Prefix
 	label  string
@@ -21,22 +21,22 @@ type addressKey struct {
 	address netip.Addr
 }
 
-func (p interfaceAddress) key() addressKey { return addressKey{p.iface, p.prefix.Addr()} }
+func (p placedVIP) key() addressKey { return addressKey{p.iface, p.prefix.Addr()} }
 
-// interfaceAddressesOf returns the addresses of an instance with their interfaces, those in adverts first. With a
+// placeVIPs returns the addresses of an instance with their interfaces, those in adverts first. With a
 // virtual MAC the addresses of the parent interface go to the virtual one.
-func interfaceAddressesOf(v spec.VRRPInstance) []interfaceAddress {
+func placeVIPs(v spec.VRRPInstance) []placedVIP {
 	virtual, has := v.VirtualLink()
-	place := func(iface string, p netip.Prefix, label string) interfaceAddress {
+	place := func(iface string, p netip.Prefix, label string) placedVIP {
 		if iface == "" {
 			iface = v.Interface
 		}
 		if has && iface == virtual.Parent {
-			return interfaceAddress{virtual.Name, withoutSubnet(p), label}
+			return placedVIP{virtual.Name, withoutSubnet(p), label}
 		}
-		return interfaceAddress{iface, p, label}
+		return placedVIP{iface, p, label}
 	}
-	all := make([]interfaceAddress, 0, len(v.VirtualAddresses)+len(v.ExcludedAddresses))
+	all := make([]placedVIP, 0, len(v.VirtualAddresses)+len(v.ExcludedAddresses))
 	for _, p := range v.VirtualAddresses {
 		all = append(all, place(v.InterfaceOf(p), p, v.AddressOptions[p].Label))
 	}
@@ -62,7 +62,7 @@ func withoutSubnet(p netip.Prefix) netip.Prefix {
 }
 
 // byInterface calls f once for each interface, in the order in which the interfaces first occur.
-func byInterface(list []interfaceAddress, f func(iface string, addresses []netip.Prefix) error) error {
+func byInterface(list []placedVIP, f func(iface string, addresses []netip.Prefix) error) error {
 	var interfaces []string
 	of := map[string][]netip.Prefix{}
 	for _, p := range list {
@@ -78,7 +78,7 @@ func byInterface(list []interfaceAddress, f func(iface string, addresses []netip
 	return errors.Join(errs...)
 }
 
-func prefixesOf(list []interfaceAddress) []netip.Prefix {
+func prefixesOf(list []placedVIP) []netip.Prefix {
 	all := make([]netip.Prefix, len(list))
 	for i, p := range list {
 		all[i] = p.prefix
@@ -99,7 +99,7 @@ func without[T comparable](list, other []T) []T {
 }
 
 // alsoIn returns those of the addresses that w has, too.
-func alsoIn(addresses []interfaceAddress, w *desired) []interfaceAddress {
+func alsoIn(addresses []placedVIP, w *desired) []placedVIP {
 	if w == nil || len(addresses) == 0 {
 		return nil
 	}
@@ -112,4 +112,9 @@ func addrs(prefixes []netip.Prefix) []netip.Addr {
 		list[i] = p.Addr()
 	}
 	return list
+}
+
+// on is where neighbours learn the MAC of an address.
+func (p placedVIP) on() interfaceFamily {
+	return interfaceFamily{p.iface, spec.FamilyOf(p.prefix.Addr())}
 }

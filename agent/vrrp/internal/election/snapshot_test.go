@@ -1,4 +1,4 @@
-package vrrp
+package election
 
 import (
 	"net/netip"
@@ -101,12 +101,12 @@ func TestMachineState_AfterPauseKeepsAdvertTimesAndExtendsTimeouts(t *testing.T)
 			Deadline: spec.Duration(tt.deadline),
 			Interval: spec.Duration(interval),
 		}
-		if got := s.afterPause(at, at+tt.passed).Deadline.Std(); got != tt.want {
+		if got := s.AfterPause(at, at+tt.passed).Deadline.Std(); got != tt.want {
 			t.Errorf("%s: the deadline is %s, want %s", name, got-at, tt.want-at)
 		}
 	}
 	idle := MachineState{State: spec.InstanceFault}
-	if got := idle.afterPause(at, at+time.Second); got != idle {
+	if got := idle.AfterPause(at, at+time.Second); got != idle {
 		t.Errorf("in fault: %+v", got)
 	}
 }

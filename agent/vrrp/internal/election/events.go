@@ -1,0 +1,78 @@
+package election
+
+import (
+	"net/netip"
+	"time"
+)
+
+// Event is something that happens to a Machine.
+type Event interface{ event() }
+
+// Startup makes the machine take part in the election (RFC 9568 §6.4.1). It also ends a fault.
+type Startup struct{}
+
+// Resume is sent before the first Startup. It says that an earlier process was active until a moment ago, that the
+// addresses are still on the interface, and that the other routers do not miss its adverts yet.
+type Resume struct{}
+
+// Shutdown leaves the election. An active router sends priority 0 and releases the addresses at once.
+type Shutdown struct{}
+
+// GracefulShutdown is a Shutdown that keeps the addresses until another router is active. That takes a backup
+// Skew_Time, and packets need a director meanwhile. Without a successor the addresses are released after twice
+// Skew_Time.
+type GracefulShutdown struct{}
+
+// Failover gives the role to another router. An active router sends priority 0 and keeps the addresses until another
+// one is active. Then it is a backup that preempts nobody, until no other router is active or EndFailover comes. If no
+// other router takes over within twice Skew_Time, it becomes active again.
+type Failover struct{}
+
+// EndFailover allows the machine to preempt again after a Failover.
+type EndFailover struct{}
+
+// GroupActivate makes a ready machine active, because all members of its sync group are ready.
+type GroupActivate struct{}
+
+// GroupYield makes an active machine a backup, because another member of its sync group is one. It sends priority 0.
+type GroupYield struct{}
+
+// Fault takes the machine out of the election until Startup.
+type Fault struct{}
+
+// Timer says that the deadline may have passed. It has no effect before the deadline.
+type Timer struct{}
+
+// Configure changes the parameters without leaving the state.
+type Configure struct{ Parameters }
+
+// Advert is an advert of another router for this virtual router. It has passed all checks.
+type Advert struct {
+	Source   netip.Addr
+	Priority uint8
+	Interval time.Duration
+}
+
+func (Startup) event() {}
+
+func (Resume) event() {}
+
+func (Shutdown) event() {}
+
+func (GracefulShutdown) event() {}
+
+func (Failover) event() {}
+
+func (EndFailover) event() {}
+
+func (GroupActivate) event() {}
+
+func (GroupYield) event() {}
+
+func (Fault) event() {}
+
+func (Timer) event() {}
+
+func (Configure) event() {}
+
+func (Advert) event() {}

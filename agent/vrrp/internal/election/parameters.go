@@ -1,0 +1,56 @@
+package election
+
+import (
+	"net/netip"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Parameters are the configuration of a virtual router (RFC 9568 §6.1).
+type Parameters struct {
+	// Version is 2 or 3. The rules of RFC 3768 apply to version 2.
+	Version uint8
+	// Primary is the source of adverts and breaks ties. It is the interface's primary IPv4 address, its link-local IPv6
+	// address, or the unicast source.
+	Primary netip.Addr
+	// Priority is the effective priority: 1 to 254, or 255 for the owner of the addresses.
+	Priority uint8
+	// Interval is Advertisement_Interval.
+	Interval time.Duration
+	// Preempt is Preempt_Mode: a backup takes over from an active router of lower priority.
+	Preempt bool
+	// PreemptDelay is how long a router of lower priority may stay active.
+	PreemptDelay time.Duration
+	// Hold keeps a backup from becoming active, for example while the health of its real servers is unknown.
+	Hold bool
+	// Grouped: the instance has a sync group, so a backup becomes active by GroupActivate alone.
+	Grouped bool
+	// TieDelay is how long a router stays active beside another one of equal priority and greater address. It is 0
+	// outside of sync groups; see TieDelay.
+	TieDelay time.Duration
+}
+
+// SkewTime returns Skew_Time of version 3.
+func SkewTime(priority uint8, activeInterval time.Duration) time.Duration {
+	return spec.SkewTime(spec.VRRPv3, int(priority), activeInterval)
+}
+
+// successorTimeout is how long a router that gives up its role waits for a successor. It is twice the greatest
+// Skew_Time, because the priority of the others is unknown.
+func successorTimeout(interval time.Duration) time.Duration { return 2 * SkewTime(1, interval) }
+
+// ActiveDownInterval returns Active_Down_Interval of version 3.
+func ActiveDownInterval(priority uint8, activeInterval time.Duration) time.Duration {
+	return spec.ActiveDownInterval(spec.VRRPv3, int(priority), activeInterval)
+}
+
+// SkewTime returns Skew_Time of this version and priority.
+func (p Parameters) SkewTime(activeInterval time.Duration) time.Duration {
+	return spec.SkewTime(int(p.Version), int(p.Priority), activeInterval)
+}
+
+// ActiveDownInterval returns Active_Down_Interval of this version and priority.
+func (p Parameters) ActiveDownInterval(activeInterval time.Duration) time.Duration {
+	return spec.ActiveDownInterval(int(p.Version), int(p.Priority), activeInterval)
+}

@@ -1,0 +1,127 @@
+package election
+
+import (
+	"net/netip"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// MachineState has the fields of Machine.
+type MachineState struct {
+	Version          uint8              `json:"version"`
+	Primary          netip.Addr         `json:"primary"`
+	Priority         uint8              `json:"priority"`
+	Interval         spec.Duration      `json:"interval"`
+	Preempt          bool               `json:"preempt"`
+	PreemptDelay     spec.Duration      `json:"preempt_delay"`
+	Hold             bool               `json:"hold"`
+	Grouped          bool               `json:"grouped"`
+	TieDelay         spec.Duration      `json:"tie_delay"`
+	State            spec.InstanceState `json:"state"`
+	ActiveInterval   spec.Duration      `json:"active_interval"`
+	ActiveRouter     netip.Addr         `json:"active_router"`
+	Deadline         spec.Duration      `json:"deadline"`
+	Pending          bool               `json:"pending"`
+	FailingOver      bool               `json:"failing_over"`
+	FailedOver       bool               `json:"aside"`
+	Ready            bool               `json:"ready"`
+	Following        bool               `json:"following"`
+	LowerHeard       bool               `json:"challenging"`
+	LowerSince       spec.Duration      `json:"challenged_at"`
+	Tied             bool               `json:"tied"`
+	TiedAt           spec.Duration      `json:"tied_at"`
+	TieHeardAt       spec.Duration      `json:"tie_heard_at"`
+	HasAddresses     bool               `json:"holding"`
+	Resuming         bool               `json:"resuming"`
+	NextAnswer       spec.Duration      `json:"answer_from"`
+	NextAnnouncement spec.Duration      `json:"announce_from"`
+	AnnounceDue      bool               `json:"announce_due,omitzero"`
+}
+
+// Snapshot returns the complete state of the machine.
+func (m *Machine) Snapshot() MachineState {
+	p := m.params
+	return MachineState{
+		Version:          p.Version,
+		Primary:          p.Primary,
+		Priority:         p.Priority,
+		Interval:         spec.Duration(p.Interval),
+		Preempt:          p.Preempt,
+		PreemptDelay:     spec.Duration(p.PreemptDelay),
+		Hold:             p.Hold,
+		Grouped:          p.Grouped,
+		TieDelay:         spec.Duration(p.TieDelay),
+		State:            m.state,
+		ActiveInterval:   spec.Duration(m.activeInterval),
+		ActiveRouter:     m.activeRouter,
+		Deadline:         spec.Duration(m.deadline),
+		Pending:          m.pending,
+		FailingOver:      m.failingOver,
+		FailedOver:       m.failedOver,
+		Ready:            m.ready,
+		Following:        m.following,
+		LowerHeard:       m.lowerHeard,
+		LowerSince:       spec.Duration(m.lowerSince),
+		Tied:             m.tied,
+		TiedAt:           spec.Duration(m.tiedAt),
+		TieHeardAt:       spec.Duration(m.tieHeardAt),
+		HasAddresses:     m.hasAddresses,
+		Resuming:         m.resuming,
+		NextAnswer:       spec.Duration(m.nextAnswer),
+		NextAnnouncement: spec.Duration(m.nextAnnouncement),
+		AnnounceDue:      m.announcementDue,
+	}
+}
+
+// RestoreMachine reverses Snapshot.
+func RestoreMachine(s MachineState) *Machine {
+	return &Machine{
+		params: Parameters{
+			Version:      s.Version,
+			Primary:      s.Primary,
+			Priority:     s.Priority,
+			Interval:     s.Interval.Std(),
+			Preempt:      s.Preempt,
+			PreemptDelay: s.PreemptDelay.Std(),
+			Hold:         s.Hold,
+			Grouped:      s.Grouped,
+			TieDelay:     s.TieDelay.Std(),
+		},
+		state:            s.State,
+		activeInterval:   s.ActiveInterval.Std(),
+		activeRouter:     s.ActiveRouter,
+		deadline:         s.Deadline.Std(),
+		pending:          s.Pending,
+		failingOver:      s.FailingOver,
+		failedOver:       s.FailedOver,
+		ready:            s.Ready,
+		following:        s.Following,
+		lowerHeard:       s.LowerHeard,
+		lowerSince:       s.LowerSince.Std(),
+		tied:             s.Tied,
+		tiedAt:           s.TiedAt.Std(),
+		tieHeardAt:       s.TieHeardAt.Std(),
+		hasAddresses:     s.HasAddresses,
+		resuming:         s.Resuming,
+		nextAnswer:       s.NextAnswer.Std(),
+		nextAnnouncement: s.NextAnnouncement.Std(),
+		announcementDue:  s.AnnounceDue,
+	}
+}
+
+// AfterPause returns the state at the end of a suspension from at to now. The adverts of an active machine continued at
+// their regular times. A backup waits longer by the duration of the suspension, because it did not receive any adverts.
+func (s MachineState) AfterPause(at, now time.Duration) MachineState {
+	interval := s.Interval.Std()
+	switch {
+	case !s.Pending || now <= at:
+	case s.State == spec.InstanceActive && interval > 0:
+		if late := now - s.Deadline.Std(); late >= 0 {
+			s.Deadline += spec.Duration((late/interval + 1) * interval)
+		}
+	default:
+		s.Deadline += spec.Duration(now - at)
+	}
+	return s
+}
