@@ -275,9 +275,13 @@ func TestAddressReconciler_AsksOnceForAllClientsOfAnInterface(t *testing.T) {
 	t.Parallel()
 	k := newKernel()
 	withReconciler(t, k, func(h *addressReconciler, _ func(time.Duration, ...string)) {
+		var clients []*fakeClient
 		for i := range 100 {
-			w := newFakeClient(fmt.Sprintf("192.0.2.%d/24", i))
-			h.add(w)
+			clients = append(clients, newFakeClient(fmt.Sprintf("192.0.2.%d/24", i)))
+			h.add(clients[i])
+		}
+		synctest.Wait() // no pass may see only some of the activations
+		for _, w := range clients {
 			w.change(activate)
 		}
 		h.wake()

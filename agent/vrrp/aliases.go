@@ -6,6 +6,8 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
 )
 
 // This file exports the parts of the internal packages that belong to the API of package vrrp.
@@ -128,3 +130,33 @@ func SkewTime(priority uint8, activeInterval time.Duration) time.Duration {
 func ActiveDownInterval(priority uint8, activeInterval time.Duration) time.Duration {
 	return election.ActiveDownInterval(priority, activeInterval)
 }
+
+type (
+	// Network opens sockets for adverts.
+	Network = socket.Network
+	// Conn sends and receives complete IP datagrams without blocking.
+	Conn = socket.Conn
+	// Announcements yields the addresses in other hosts' gratuitous ARP and unsolicited neighbor advertisements.
+	Announcements = socket.Announcements
+	// RawNetwork is the host's Network. It needs CAP_NET_RAW.
+	RawNetwork = socket.RawNetwork
+	// MemoryNetwork is a Network inside the process. It needs no privileges.
+	MemoryNetwork = socket.MemoryNetwork
+	// Observer captures the adverts that any program sends or receives on an interface.
+	Observer = socket.Observer
+	// ObservedAdvert is an advert that an Observer captured.
+	ObservedAdvert = socket.ObservedAdvert
+)
+
+// Observe starts a passive capture on an interface. It needs CAP_NET_RAW and joins no multicast group.
+func Observe(iface string) (*Observer, error) { return socket.Observe(iface) }
+
+// NewMemoryNetwork returns an empty network.
+func NewMemoryNetwork() *MemoryNetwork { return socket.NewMemoryNetwork() }
+
+type (
+	// Lateness is a histogram of how late adverts were sent.
+	Lateness = realtime.Lateness
+	// WakeupLatency measures how late the kernel wakes a real-time thread.
+	WakeupLatency = realtime.WakeupLatency
+)

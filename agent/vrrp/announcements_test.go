@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -31,7 +32,7 @@ func TestAnnouncementListener_WaitsForAllAddressesUpToALimit(t *testing.T) {
 		one, two := addr("192.0.2.1"), addr("192.0.2.2")
 		source <- one
 		synctest.Wait()
-		since, returned := bootTime(), false
+		since, returned := realtime.Now(), false
 		go func() {
 			awaitAnnouncements(map[*announcementListener][]netip.Addr{w: {one, two}}, since)
 			returned = true
@@ -49,7 +50,7 @@ func TestAnnouncementListener_WaitsForAllAddressesUpToALimit(t *testing.T) {
 			t.Error("all were announced, and it waits")
 		}
 		begun := time.Now()
-		awaitAnnouncements(map[*announcementListener][]netip.Addr{w: {one}, idle: {two}}, bootTime()+time.Hour)
+		awaitAnnouncements(map[*announcementListener][]netip.Addr{w: {one}, idle: {two}}, realtime.Now()+time.Hour)
 		if got := time.Since(begun); got != maxReleaseDelay {
 			t.Errorf("it waited for %s, want %s", got, maxReleaseDelay)
 		}
@@ -63,7 +64,7 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 	t.Parallel()
 	r := newLoopFixture()
 	var err error
-	if r.loop.commandQueue, err = newCommandQueue(); err != nil {
+	if r.loop.Thread, err = realtime.NewThread(); err != nil {
 		t.Fatal(err)
 	}
 	r.router.desired.Store(&desired{addresses: []placedVIP{
@@ -77,7 +78,7 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 		{"eth0", spec.IPv4}: {announcements: newAnnouncementListener(here)},
 		{"eth2", spec.IPv4}: {announcements: newAnnouncementListener(elsewhere)},
 	}
-	now := bootTime()
+	now := realtime.Now()
 	r.router.step(r.loop, now, Startup{})
 	due, _ := r.router.machine.Deadline()
 	r.router.step(r.loop, due, Timer{})
@@ -87,13 +88,13 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 	r.receive(due+ms, datagramFrom(addr("192.0.2.12"), samplePacket()))
 	here <- addr("192.0.2.100")
 	here <- addr("192.0.2.1") // so that the one before was taken
-	r.loop.runPosted()
+	r.loop.RunPosted()
 	if w := r.router.desired.Load(); !w.active || !w.quiet {
 		t.Errorf("before it heard of the address on eth2 it wanted %+v", w)
 	}
 	elsewhere <- addr("198.51.100.1")
 	r.loop.pendingReleases.Wait() // until the announcements, or maxReleaseDelay
-	r.loop.runPosted()
+	r.loop.RunPosted()
 	if w := r.router.desired.Load(); w.active {
 		t.Errorf("the other router has the addresses, and it wants %+v", w)
 	}
@@ -102,7 +103,7 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 			t.Error(err)
 		}
 	}
-	if err := r.loop.close(); err != nil {
+	if err := r.loop.Close(); err != nil {
 		t.Error(err)
 	}
 }

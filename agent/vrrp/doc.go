@@ -1,11 +1,14 @@
 // Package vrrp implements VRRP version 3 (RFC 9568) and version 2 (RFC 3768) for the instances of a director.
 //
+// This package is the engine. It builds on four internal packages: packet (the codec), election (the pure state
+// machine), socket (network I/O) and realtime (threads).
+//
 // An advert passes these files, in this order:
 //
 //	receiver.go            a thread reads datagrams from the sockets
 //	checks.go              each datagram is accepted, or dropped for a reason
 //	machine_loop.go        another thread steps the state machines and sends adverts
-//	machine.go             the state machine of RFC 9568 §6.4, without clock, socket or goroutine
+//	internal/election      the state machine of RFC 9568 §6.4, without clock, socket or goroutine
 //	virtual_router.go      carries out what the machine decided, and logs a change of state
 //	address_reconciler.go  puts the virtual addresses on interfaces, and announces them
 //

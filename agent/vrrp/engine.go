@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -53,7 +54,7 @@ type Engine struct {
 	Config
 	// trigger has room for one. It is sent to when tracked objects may have changed.
 	trigger  chan struct{}
-	lateness lateness
+	lateness realtime.Histogram
 	// awaitsServices: an instance is held back until virtual servers are checked, or may be by the end of an update.
 	awaitsServices atomic.Bool
 
@@ -240,12 +241,12 @@ func (e *Engine) stopInstance(inst *instance) {
 		return
 	}
 	l, r := e.loop, inst.router
-	l.post(func() {
+	l.Post(func() {
 		r.fault = ""
-		r.step(l, bootTime(), Shutdown{})
+		r.step(l, realtime.Now(), Shutdown{})
 		l.removeRouter(r)
 	})
-	l.flush()
+	l.Flush()
 	e.reconciler.remove(r)
 	inst.router, inst.current = nil, nil
 }
@@ -273,7 +274,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	}
 	receiver, err := newReceiver(loop)
 	if err != nil {
-		return errors.Join(fmt.Errorf("start VRRP: %w", err), loop.close())
+		return errors.Join(fmt.Errorf("start VRRP: %w", err), loop.Close())
 	}
 
 	// Start a goroutine for each. All but the watch outlive ctx: the shutdown needs them.
@@ -288,7 +289,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	refused := e.logWithoutRealtime()
 	tasks.Go(func() {
 		if failure := receiver.run(refused); failure != nil { // a router that receives nothing must not send
-			loop.post(func() {
+			loop.Post(func() {
 				loop.failure = failure
 				loop.stop()
 			})
@@ -307,13 +308,13 @@ func (e *Engine) Run(ctx context.Context) error {
 		shutdown = loop.stopSilently
 	}
 	if err == nil {
-		loop.post(shutdown)
+		loop.Post(shutdown)
 		err = <-ended
 	}
 
 	// Stop the rest. The reconciler makes a last pass, which removes the addresses.
 	receiver.stop()
-	<-receiver.done
+	<-receiver.Done()
 	stopWatching()
 	if !e.isSuspended() {
 		e.releaseAll()
@@ -323,7 +324,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	tasks.Wait()
 	e.reset()
 	loop.pendingReleases.Wait()
-	return errors.Join(err, loop.close(), receiver.close())
+	return errors.Join(err, loop.Close(), receiver.Close())
 }
 
 // logWithoutRealtime returns a function that logs once, for both threads, that real-time priority was refused.
@@ -424,7 +425,7 @@ func (e *Engine) isSuspended() bool {
 func (e *Engine) detachLoop(l *machineLoop) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	l.flush()
+	l.Flush()
 	e.loop = nil
 }
 
@@ -535,4 +536,4 @@ func (e *Engine) Drops() map[string]map[string]uint64 {
 }
 
 // Lateness returns how late adverts were sent since NewEngine.
-func (e *Engine) Lateness() Lateness { return e.lateness.snapshot() }
+func (e *Engine) Lateness() Lateness { return e.lateness.Snapshot() }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -26,7 +27,7 @@ func (e *Engine) Failover(ctx context.Context, name string) error {
 		return ErrNotRunning
 	}
 	outcome := make(chan spec.InstanceState, len(routers))
-	l.post(func() {
+	l.Post(func() {
 		for _, r := range routers {
 			r.failover(l, outcome)
 		}
@@ -38,7 +39,7 @@ func (e *Engine) Failover(ctx context.Context, name string) error {
 			if state == spec.InstanceActive {
 				failure = ErrNobodyTookOver
 			}
-		case <-l.done:
+		case <-l.Done():
 			return ErrNotRunning
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -54,12 +55,12 @@ func (e *Engine) EndFailover(name string) error {
 	if len(routers) == 0 {
 		return ErrNotRunning
 	}
-	l.post(func() {
+	l.Post(func() {
 		for _, r := range routers {
-			r.step(l, bootTime(), EndFailover{})
+			r.step(l, realtime.Now(), EndFailover{})
 		}
 	})
-	l.flush()
+	l.Flush()
 	return nil
 }
 
@@ -77,7 +78,7 @@ func (e *Engine) running(name string) (*machineLoop, []*virtualRouter, *addressR
 // failover is called on the machine loop. The outcome gets the state at the end of the failover.
 func (r *virtualRouter) failover(l *machineLoop, outcome chan<- spec.InstanceState) {
 	r.outcomes = append(r.outcomes, outcome)
-	r.step(l, bootTime(), Failover{})
+	r.step(l, realtime.Now(), Failover{})
 }
 
 // reportFailoverOutcome tells callers of Engine.Failover when the failover has ended.

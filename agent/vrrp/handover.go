@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -45,7 +46,7 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 	if e.loop == nil || !e.preparing {
 		return nil, ErrNotRunning
 	}
-	l, now := e.loop, bootTime()
+	l, now := e.loop, realtime.Now()
 	e.preparing = false
 	for name, until := range h.Holds {
 		e.holds[name] = until
@@ -66,13 +67,13 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 		r.restore(was)
 		inst.router, inst.current = r, in
 		taken = append(taken, r)
-		l.post(func() {
+		l.Post(func() {
 			l.routers = append(l.routers, r)
-			r.apply(l, bootTime(), *in)
+			r.apply(l, realtime.Now(), *in)
 		})
 	}
 	e.prepared = nil
-	l.flush()
+	l.Flush()
 	return func() { e.finishTakeOver(taken, h) }, nil
 }
 
@@ -124,8 +125,8 @@ func (e *Engine) Suspend() (Handover, error) {
 	e.suspended = true
 	announced := e.reconciler.pause()
 	l := e.loop
-	l.post(func() {
-		l.now = bootTime()
+	l.Post(func() {
+		l.now = realtime.Now()
 		l.handleAdverts()
 		l.suspended = true
 		h.At = spec.Duration(l.now)
@@ -138,7 +139,7 @@ func (e *Engine) Suspend() (Handover, error) {
 			}
 		}
 	})
-	l.flush()
+	l.Flush()
 	return h, nil
 }
 
@@ -154,9 +155,9 @@ func (e *Engine) Continue() {
 		return
 	}
 	l := e.loop
-	l.post(func() {
+	l.Post(func() {
 		l.suspended = false
-		now := bootTime()
+		now := realtime.Now()
 		for _, r := range l.routers {
 			r.machine = RestoreMachine(r.machine.Snapshot().AfterPause(r.repeater.suspendedAt, now))
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -60,7 +61,7 @@ func (e *Engine) updateInstances() {
 	e.forgetTrackResults()
 	if e.preparing { // another process still runs the instances
 		e.prepared = inputs
-		e.loop.flush()
+		e.loop.Flush()
 		return
 	}
 	e.configureRouters(names, inputs)
@@ -72,7 +73,7 @@ func (e *Engine) configureRouters(names []string, inputs map[string]*instanceInp
 	for _, name := range names {
 		e.configureRouter(name, inputs[name])
 	}
-	e.loop.flush()
+	e.loop.Flush()
 
 	// All listeners are there, so a datagram without one is a drop.
 	for _, p := range e.ports {
@@ -278,15 +279,15 @@ func (e *Engine) configureRouter(name string, in *instanceInput) {
 	l, inst := e.loop, e.instances[name]
 	if inst.router == nil {
 		inst.router = e.newRouter(name, inst)
-		inst.router.resumeAfterKill(bootTime())
+		inst.router.resumeAfterKill(realtime.Now())
 		e.reconciler.add(inst.router)
 		r := inst.router
-		l.post(func() { l.routers = append(l.routers, r) })
+		l.Post(func() { l.routers = append(l.routers, r) })
 	}
 	if !in.equal(inst.current) {
 		inst.current = in
 		r := inst.router
-		l.post(func() { r.apply(l, bootTime(), *in) })
+		l.Post(func() { r.apply(l, realtime.Now(), *in) })
 	}
 }
 

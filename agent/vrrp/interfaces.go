@@ -81,7 +81,7 @@ func (e *Engine) addPort(on interfaceFamily, index int, conn Conn) *port {
 	e.ports[on] = p
 	p.starting.Store(true)
 	l := e.loop
-	l.post(func() { l.ports = append(l.ports, p) })
+	l.Post(func() { l.ports = append(l.ports, p) })
 	e.receiver.addPort(p)
 	return p
 }
@@ -104,8 +104,8 @@ func (e *Engine) closeUnusedPorts() {
 // closePort closes the port here, because that may take time.
 func (e *Engine) closePort(p *port) {
 	l := e.loop
-	l.post(func() { l.removePort(p) })
-	l.flush()
+	l.Post(func() { l.removePort(p) })
+	l.Flush()
 	e.receiver.removePort(p)
 	if err := p.close(); err != nil {
 		e.Log.Warn("unable to close the VRRP socket", "interface", p.iface, "error", err)

@@ -2,14 +2,13 @@ package vrrp
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -19,10 +18,10 @@ import (
 // priority, and would be late under load. It never waits for a lock that another goroutine holds, and never logs,
 // writes to disk or changes addresses.
 type machineLoop struct {
-	*commandQueue
+	*realtime.Thread
 	logQueue
 	reconciler *addressReconciler
-	lateness   *lateness
+	lateness   *realtime.Histogram
 
 	ports         []*port
 	routers       []*virtualRouter
@@ -45,13 +44,13 @@ type machineLoop struct {
 	out          []byte
 }
 
-func newMachineLoop(reconciler *addressReconciler, logs logQueue, late *lateness) (*machineLoop, error) {
-	c, err := newCommandQueue()
+func newMachineLoop(reconciler *addressReconciler, logs logQueue, late *realtime.Histogram) (*machineLoop, error) {
+	c, err := realtime.NewThread()
 	if err != nil {
 		return nil, err
 	}
 	return &machineLoop{
-		commandQueue: c, logQueue: logs, reconciler: reconciler, lateness: late,
+		Thread: c, logQueue: logs, reconciler: reconciler, lateness: late,
 		groups: syncGroups{}, out: make([]byte, 0, 2048),
 	}, nil
 }
@@ -59,8 +58,7 @@ func newMachineLoop(reconciler *addressReconciler, logs logQueue, late *lateness
 // run keeps its thread until stop was called and all instances have released their addresses. It calls refused if the
 // kernel does not grant real-time priority.
 func (l *machineLoop) run(refused func(error)) error {
-	defer close(l.done)
-	return inRealtime(realtimeMachineLoop, refused, l.serve)
+	return l.Run(realtime.SenderPriority, refused, l.serve)
 }
 
 func (l *machineLoop) serve() error {
@@ -69,7 +67,7 @@ func (l *machineLoop) serve() error {
 			return err
 		}
 		l.runOnce()
-		l.runPosted()
+		l.RunPosted()
 	}
 	return l.failure
 }
@@ -77,7 +75,7 @@ func (l *machineLoop) serve() error {
 // runOnce handles received adverts first and timers second. A thread that was delayed may find the advert that moves a
 // deadline that has passed.
 func (l *machineLoop) runOnce() {
-	l.now = bootTime()
+	l.now = realtime.Now()
 	if l.suspended {
 		for _, r := range l.routers {
 			r.repeatAdvert(l)
@@ -126,7 +124,7 @@ func (l *machineLoop) fireTimers(share time.Duration) (sent bool) {
 		before := r.sent.Load()
 		r.step(l, now, Timer{})
 		if r.sent.Load() != before {
-			l.lateness.observe(max(bootTime()-deadline, 0))
+			l.lateness.Observe(max(realtime.Now()-deadline, 0))
 			sent = true
 		}
 	}
@@ -136,32 +134,32 @@ func (l *machineLoop) fireTimers(share time.Duration) (sent bool) {
 // wait blocks until there is a deadline, an advert or a command. Meanwhile it sends the adverts of active instances that
 // nothing happens to.
 func (l *machineLoop) wait() error {
-	woken, err := l.standing.sleep(l.fd, l.prepareSleep())
+	woken, err := l.standing.Sleep(l.FD(), l.prepareSleep())
 	l.standing.finish(l.lateness)
 	if woken {
-		l.clearWakeup()
+		l.ClearWakeup()
 	}
-	if err != 0 && err != unix.EINTR {
+	if err != nil {
 		return fmt.Errorf("wait for adverts: %w", err)
 	}
 	return nil
 }
 
 // prepareSleep prepares the adverts that are sent in the next sleep, and returns until when it may last.
-func (l *machineLoop) prepareSleep() (until int64) {
-	l.standing.reset()
-	until = math.MaxInt64
+func (l *machineLoop) prepareSleep() (until time.Duration) {
+	l.standing.truncate(0)
+	until = rawsys.Never
 	for _, r := range l.routers {
 		deadline, pending := r.deadline(l.now)
 		if l.suspended {
 			deadline, pending = r.repeater.nextAdvert, !r.repeater.done
 		}
 		if pending && (l.suspended || !l.standing.add(r, deadline)) {
-			until = min(until, int64(deadline))
+			until = min(until, deadline)
 		}
 	}
-	if len(l.standing.adverts) > 0 {
-		until = min(until, int64(bootTime()+maxStandingSleep))
+	if len(l.standing.routers) > 0 {
+		until = min(until, realtime.Now()+maxStandingSleep)
 	}
 	if l.moreToRead && !l.suspended {
 		until = 0
@@ -186,7 +184,7 @@ func (l *machineLoop) stop() {
 	l.stopping = true
 	for _, r := range l.routers {
 		r.fault = ""
-		r.step(l, bootTime(), GracefulShutdown{})
+		r.step(l, realtime.Now(), GracefulShutdown{})
 	}
 }
 

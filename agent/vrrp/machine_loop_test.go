@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -34,20 +35,20 @@ func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *machi
 	l, err := newMachineLoop(
 		newAddressReconciler(newKernel(), newKernel(), newKernel()),
 		newLogQueue(make(chan logEntry, 1000)),
-		&lateness{},
+		&realtime.Histogram{},
 	)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := l.close(); err != nil {
+		if err := l.Close(); err != nil {
 			t.Error(err)
 		}
 	})
 	log := slog.New(slog.DiscardHandler)
 	p := newPort(interfaceFamily{"eth0", spec.IPv4}, 2, conns[0], log)
 	l.ports = []*port{p}
-	l.now = bootTime()
+	l.now = realtime.Now()
 	for i, d := range due {
 		v := spec.VRRPInstance{
 			VirtualRouterID:       i + 1,
@@ -111,7 +112,7 @@ func TestMachineLoop_55_SendsAdvertsThatAreNearlyDueTogether(t *testing.T) {
 	if next, _ := l.routers[1].machine.Deadline(); next != late+interval {
 		t.Errorf("the early one's next is due in %s after this one was, want %s", next-late, interval)
 	}
-	if got := l.lateness.snapshot(); got.Count != 2 {
+	if got := l.lateness.Snapshot(); got.Count != 2 {
 		t.Errorf("lateness of %d adverts was counted, want 2", got.Count)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -100,7 +101,7 @@ func TestMismatch_WarningEndsWhenTheConfigurationIsCorrected(t *testing.T) {
 			t.Errorf("warns of %q, want %q", got, want)
 		}
 	}
-	now := bootTime()
+	now := realtime.Now()
 	r.receive(now, wrong)
 	warns("address_list (192.0.2.12): another router")
 	r.receive(now+1, datagramFrom(addr("192.0.2.13"), samplePacket()))

@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"fmt"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -9,12 +10,15 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
 )
 
 // receiver is the thread that reads adverts. It checks and counts datagrams here, so a flood of bad ones costs this
 // thread alone. Good adverts go on to the machine loop.
 type receiver struct {
-	*commandQueue
+	*realtime.Thread
 	logQueue
 	loop *machineLoop
 
@@ -26,17 +30,16 @@ type receiver struct {
 }
 
 func newReceiver(machines *machineLoop) (*receiver, error) {
-	c, err := newCommandQueue()
+	c, err := realtime.NewThread()
 	if err != nil {
 		return nil, err
 	}
-	return &receiver{commandQueue: c, logQueue: machines.logQueue, loop: machines}, nil
+	return &receiver{Thread: c, logQueue: machines.logQueue, loop: machines}, nil
 }
 
 // run keeps its thread until stop. It calls refused if the kernel does not grant real-time priority.
 func (r *receiver) run(refused func(error)) error {
-	defer close(r.done)
-	return inRealtime(realtimeReceiver, refused, r.serve)
+	return r.Run(realtime.ReceiverPriority, refused, r.serve)
 }
 
 func (r *receiver) serve() error {
@@ -46,14 +49,14 @@ func (r *receiver) serve() error {
 			return err
 		}
 		r.readPorts(readable)
-		r.runPosted()
+		r.RunPosted()
 	}
 	return nil
 }
 
 // readPorts reads from all readable ports, and wakes the machine loop once for all of them.
 func (r *receiver) readPorts(readable func(*port) bool) {
-	now := bootTime()
+	now := realtime.Now()
 	received, urgent := false, false
 	for _, p := range r.ports {
 		if readable(p) {
@@ -66,7 +69,7 @@ func (r *receiver) readPorts(readable func(*port) bool) {
 		r.lastHeard = now
 	}
 	if urgent {
-		r.loop.wake()
+		r.loop.Wake()
 	}
 }
 
@@ -82,8 +85,8 @@ const (
 
 // wait blocks until there is a datagram or a command.
 func (r *receiver) wait() (readable func(*port) bool, err error) {
-	r.polls = append(r.polls[:0], unix.PollFd{Fd: int32(r.fd), Events: unix.POLLIN})
-	if pause := r.lastHeard + r.loop.batchPause() - bootTime(); r.busy && pause > 0 {
+	r.polls = append(r.polls[:0], unix.PollFd{Fd: int32(r.FD()), Events: unix.POLLIN})
+	if pause := r.lastHeard + r.loop.batchPause() - realtime.Now(); r.busy && pause > 0 {
 		// A command ends the pause.
 		if err := ppoll(r.polls, pause); err != nil {
 			return nil, err
@@ -96,7 +99,7 @@ func (r *receiver) wait() (readable func(*port) bool, err error) {
 		return nil, err
 	}
 	if r.polls[0].Revents != 0 {
-		r.clearWakeup()
+		r.ClearWakeup()
 	}
 	return func(p *port) bool {
 		i := slices.Index(r.ports, p)
@@ -106,18 +109,18 @@ func (r *receiver) wait() (readable func(*port) bool, err error) {
 
 // addPort starts to read from a port.
 func (r *receiver) addPort(p *port) {
-	r.post(func() { r.ports = append(r.ports, p) })
+	r.Post(func() { r.ports = append(r.ports, p) })
 }
 
 // removePort stops reading from a port before it returns.
 func (r *receiver) removePort(p *port) {
-	r.post(func() { r.ports = slices.DeleteFunc(r.ports, func(o *port) bool { return o == p }) })
-	r.flush()
+	r.Post(func() { r.ports = slices.DeleteFunc(r.ports, func(o *port) bool { return o == p }) })
+	r.Flush()
 }
 
 // stop ends run.
 func (r *receiver) stop() {
-	r.post(func() { r.stopped = true })
+	r.Post(func() { r.stopped = true })
 }
 
 // port is the connection of one interface and address family, with the virtual routers on it. Two threads read from it:
@@ -183,7 +186,7 @@ const (
 	maxReadAtOnce = 256
 	// maxQueuedDatagrams is more than a receive buffer holds. The kernel counts several hundred bytes for each datagram
 	// (SKB_TRUESIZE in linux/skbuff.h), and doubles the size that it is asked for.
-	maxQueuedDatagrams = 2 * receiveBuffer / 512
+	maxQueuedDatagrams = 2 * socket.ReceiveBuffer / 512
 )
 
 // readForReceiver reads up to maxReadAtOnce datagrams. received: there were any. urgent: the machine loop has to be
@@ -306,4 +309,18 @@ func (m *latestAdverts) add(a receivedAdvert) bool {
 	m.adverts[m.n] = a
 	m.n++
 	return true
+}
+
+const forever = -1
+
+func ppoll(fds []unix.PollFd, timeout time.Duration) error {
+	var ts *unix.Timespec
+	if timeout != forever {
+		t := unix.NsecToTimespec(int64(timeout))
+		ts = &t
+	}
+	if _, err := unix.Ppoll(fds, ts, nil); err != nil && err != unix.EINTR {
+		return fmt.Errorf("wait for adverts: %w", err)
+	}
+	return nil
 }

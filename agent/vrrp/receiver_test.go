@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -25,7 +26,7 @@ func hearingLoop(
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := e.close(); err != nil {
+		if err := e.Close(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -56,7 +57,7 @@ func TestReceiver_ReadsFrequentAdvertsInBatches(t *testing.T) {
 		{"far between", time.Second, false},
 	} {
 		_, e, listener := hearingLoop(t, 100*ms, time.Second)
-		e.lastHeard = bootTime() - c.gap
+		e.lastHeard = realtime.Now() - c.gap
 		if err := listener.Send([]byte("not even an advert")); err != nil {
 			t.Fatal(err)
 		}
@@ -75,7 +76,7 @@ func waiting(t *testing.T, garbage int) (l *machineLoop, e *receiver, r *virtual
 	l, e, other := hearingLoop(t, interval, time.Hour)
 	r = l.routers[0]
 	r.machine = NewMachine(r.machine.Parameters())
-	r.machine.Step(bootTime()-ActiveDownInterval(100, interval)-ms, Startup{})
+	r.machine.Step(realtime.Now()-ActiveDownInterval(100, interval)-ms, Startup{})
 	for range garbage {
 		if err := other.Send([]byte("not even an advert")); err != nil {
 			t.Fatal(err)
@@ -112,7 +113,7 @@ func TestMachineLoop_74_DoesNotTakeOverWhileTheReceiverReads(t *testing.T) {
 	if got := r.machine.State(); got != spec.InstanceBackup {
 		t.Errorf("in state %s while somebody reads", got)
 	}
-	if until := time.Duration(l.prepareSleep()); until <= bootTime() {
+	if until := time.Duration(l.prepareSleep()); until <= realtime.Now() {
 		t.Errorf("sleeps until %s, but the receiver is to wake it", until)
 	}
 	p.mu.Unlock()
@@ -261,11 +262,11 @@ func TestReceiver_RepeatedAdvertsDoNotWakeTheMachineLoop(t *testing.T) {
 // woken reports whether the machine loop was woken.
 func woken(t *testing.T, l *machineLoop) bool {
 	t.Helper()
-	polls := []unix.PollFd{{Fd: int32(l.fd), Events: unix.POLLIN}}
+	polls := []unix.PollFd{{Fd: int32(l.FD()), Events: unix.POLLIN}}
 	if err := ppoll(polls, 0); err != nil {
 		t.Fatal(err)
 	}
-	l.clearWakeup()
+	l.ClearWakeup()
 	return polls[0].Revents != 0
 }
 

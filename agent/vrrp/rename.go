@@ -63,8 +63,8 @@ func (e *Engine) followNames(next map[string]spec.VRRPInstance, changed []string
 		if r := inst.router; r != nil && e.loop != nil {
 			r.setName(name, e.Log)
 			slot := e.lastAdvertOf(name, inst)
-			e.loop.post(func() { r.moveLastAdvert(slot) })
-			e.loop.flush()
+			e.loop.Post(func() { r.moveLastAdvert(slot) })
+			e.loop.Flush()
 		}
 	}
 }

@@ -2,19 +2,20 @@ package vrrp
 
 import (
 	"errors"
+	"net/netip"
 	"testing"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
 // outConn is a network on which nobody else sends. What it sends is heard on a socket.
 type outConn struct {
 	fd    int
-	heard unix.RawSockaddrInet4
+	heard netip.AddrPort
 }
 
 // hearing is the socket that hears an outConn.
@@ -38,8 +39,8 @@ func newOutConn(t *testing.T) (outConn, hearing) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	port := bigEndian(uint16(address.(*unix.SockaddrInet4).Port))
-	return outConn{fds[0], unix.RawSockaddrInet4{Family: unix.AF_INET, Port: port, Addr: [4]byte{127, 0, 0, 1}}}, hearing{fds[1]}
+	port := uint16(address.(*unix.SockaddrInet4).Port)
+	return outConn{fds[0], netip.AddrPortFrom(addr("127.0.0.1"), port)}, hearing{fds[1]}
 }
 
 // adverts returns the number of adverts of each virtual router when there have been as many in all.
@@ -66,14 +67,14 @@ func (c outConn) Receive([]byte) (int, error) { return 0, nil }
 func (c outConn) Close() error                { return nil }
 
 func (c outConn) Send(datagram []byte) error {
-	var call sendCall
-	c.prepare(&call, datagram)
-	return call.send()
+	var call rawsys.Datagram
+	c.Prepare(&call, datagram)
+	return call.Send()
 }
 
-func (c outConn) prepare(call *sendCall, datagram []byte) {
-	call.fd, call.data, call.size = c.fd, append(call.data[:0], datagram...), unix.SizeofSockaddrInet4
-	*(*unix.RawSockaddrInet4)(unsafe.Pointer(&call.to)) = c.heard
+func (c outConn) Prepare(call *rawsys.Datagram, datagram []byte) {
+	call.FD, call.Data = c.fd, append(call.Data[:0], datagram...)
+	call.ToIP(c.heard, 0)
 }
 
 func TestMachineLoop_55_SendsRegularAdvertsInItsSleep(t *testing.T) {
@@ -92,7 +93,7 @@ func TestMachineLoop_55_SendsRegularAdvertsInItsSleep(t *testing.T) {
 	if of := heard.adverts(t, all); of[1] != first.sent.Load() || of[2] != second.sent.Load() {
 		t.Errorf("%d adverts were heard, and %d and %d counted", of, first.sent.Load(), second.sent.Load())
 	}
-	if got := l.lateness.snapshot().Count; got != all {
+	if got := l.lateness.Snapshot().Count; got != all {
 		t.Errorf("lateness of %d adverts was counted, want %d", got, all)
 	}
 	for _, r := range l.routers {

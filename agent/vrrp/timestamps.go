@@ -2,14 +2,12 @@ package vrrp
 
 import (
 	"errors"
-	"fmt"
 	"hash/fnv"
 	"os"
 	"sync"
 	"sync/atomic"
-	"unsafe"
 
-	"golang.org/x/sys/unix"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
 )
 
 // Timestamps keeps times beyond the end of the process: when each instance sent its last advert, and the last results
@@ -21,17 +19,11 @@ import (
 //
 // A nil *Timestamps keeps nothing.
 type Timestamps struct {
-	mu    sync.Mutex
-	slots []timestampSlot
+	mu sync.Mutex
+	// words holds two words per slot: the hash of its key, then its time. A slot whose time is 0 may be reused.
+	words []atomic.Int64
 	// used are the slots of this process.
 	used map[int]bool
-}
-
-// timestampSlot is an entry of the file. The key 0 marks a free one.
-type timestampSlot struct {
-	key uint64
-	// time is 0 while there is nothing to remember, for example because an instance is not active.
-	time atomic.Int64
 }
 
 // maxTimestamps is more than a director has virtual routers and tracked objects.
@@ -44,20 +36,15 @@ func OpenTimestamps(path string) (_ *Timestamps, err error) {
 		return nil, err // the error contains the path
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	const size = maxTimestamps * int(unsafe.Sizeof(timestampSlot{}))
-	if err := f.Truncate(int64(size)); err != nil {
+	words, err := rawsys.MapWords(f, 2*maxTimestamps)
+	if err != nil {
 		return nil, err
 	}
-	// MAP_POPULATE: no advert waits for a page fault.
-	data, err := unix.Mmap(int(f.Fd()), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_POPULATE)
-	if err != nil {
-		return nil, fmt.Errorf("map %s into memory: %w", path, err)
-	}
-	return &Timestamps{
-		slots: unsafe.Slice((*timestampSlot)(unsafe.Pointer(&data[0])), maxTimestamps),
-		used:  map[int]bool{},
-	}, nil
+	return &Timestamps{words: words, used: map[int]bool{}}, nil
 }
+
+func (t *Timestamps) hash(slot int) *atomic.Int64 { return &t.words[2*slot] }
+func (t *Timestamps) time(slot int) *atomic.Int64 { return &t.words[2*slot+1] }
 
 // slot returns the place for the time of a key. The next process finds it by the same key. It stays valid until the
 // process ends. If the file is full, the place is in ordinary memory and lost with the process.
@@ -70,12 +57,12 @@ func (t *Timestamps) slot(key string) *atomic.Int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	free := -1
-	for i := range t.slots {
+	for i := range maxTimestamps {
 		switch {
-		case t.slots[i].key == sum.Sum64():
+		case t.hash(i).Load() == int64(sum.Sum64()):
 			t.used[i] = true
-			return &t.slots[i].time
-		case free < 0 && !t.used[i] && t.slots[i].time.Load() == 0:
+			return t.time(i)
+		case free < 0 && !t.used[i] && t.time(i).Load() == 0:
 			free = i
 		}
 	}
@@ -83,6 +70,6 @@ func (t *Timestamps) slot(key string) *atomic.Int64 {
 		return new(atomic.Int64)
 	}
 	t.used[free] = true
-	t.slots[free].key = sum.Sum64()
-	return &t.slots[free].time
+	t.hash(free).Store(int64(sum.Sum64()))
+	return t.time(free)
 }

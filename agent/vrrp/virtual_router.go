@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -250,7 +251,7 @@ func (r *virtualRouter) releaseAfterTakeover(l *machineLoop, now time.Duration) 
 	this := r.pendingRelease
 	l.pendingReleases.Go(func() {
 		awaitAnnouncements(expected, now-announcementLead)
-		l.post(func() {
+		l.Post(func() {
 			if r.pendingRelease == this { // it has not become active again
 				r.releaseAddresses(l)
 				r.reportFailoverOutcome()
@@ -476,7 +477,7 @@ func (r *virtualRouter) status() spec.VRRPInstanceStatus {
 		Drops:             r.drops.counts(),
 		AdvertsUnsent:     r.unsent.Load(),
 		Oddities:          r.mismatches.counts(),
-		Warnings:          r.mismatches.warnings(bootTime()),
+		Warnings:          r.mismatches.warnings(realtime.Now()),
 		AddressesRestored: r.restoredAddresses.Load(),
 		AddressesEvicted:  r.evictedAddresses.Load(),
 	}

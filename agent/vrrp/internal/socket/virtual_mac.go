@@ -1,4 +1,4 @@
-package vrrp
+package socket
 
 import (
 	"encoding/binary"
@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"unsafe"
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -54,7 +54,7 @@ type frameConn struct {
 	mac       [6]byte
 	etherType uint16
 	parent    int // index of the interface that frames leave through
-	call      sendCall
+	call      rawsys.Datagram
 }
 
 const ethernetHeaderLen = 14
@@ -73,22 +73,21 @@ func (c *frameConn) Receive(buf []byte) (int, error) {
 }
 
 func (c *frameConn) Send(datagram []byte) error {
-	c.prepare(&c.call, datagram)
-	err := c.call.send()
+	c.Prepare(&c.call, datagram)
+	err := c.call.Send()
 	if errors.Is(err, unix.ENETDOWN) {
 		// After its interface went down, a socket returns ENETDOWN once. Try again.
-		err = c.call.send()
+		err = c.call.Send()
 	}
 	return err
 }
 
-func (c *frameConn) prepare(call *sendCall, datagram []byte) {
-	frame := appendGroupMAC(call.data[:0], packet.DestinationOf(datagram))
+func (c *frameConn) Prepare(call *rawsys.Datagram, datagram []byte) {
+	frame := appendGroupMAC(call.Data[:0], packet.DestinationOf(datagram))
 	frame = append(frame, c.mac[:]...)
 	frame = binary.BigEndian.AppendUint16(frame, c.etherType)
-	call.fd, call.data, call.size = c.fd, append(frame, datagram...), unix.SizeofSockaddrLinklayer
-	*(*unix.RawSockaddrLinklayer)(unsafe.Pointer(&call.to)) =
-		unix.RawSockaddrLinklayer{Family: unix.AF_PACKET, Ifindex: int32(c.parent)}
+	call.FD, call.Data = c.fd, append(frame, datagram...)
+	call.ToInterface(c.parent)
 }
 
 func (c *frameConn) Close() error { return unix.Close(c.fd) }
@@ -115,33 +114,8 @@ func (c *frameConn) filter() error {
 		bpf.LoadAbsolute{Off: 10, Size: 2},
 		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: uint32(binary.BigEndian.Uint16(c.mac[4:])), SkipTrue: 3},
 		bpf.LoadAbsolute{Off: protocol, Size: 1},
-		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: Protocol, SkipTrue: 1},
+		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: packet.Protocol, SkipTrue: 1},
 		bpf.RetConstant{Val: 1 << 16},
 		bpf.RetConstant{Val: 0},
 	})
-}
-
-// attachFilter sets a BPF program that decides what the socket receives.
-func attachFilter(fd int, instructions []bpf.Instruction) error {
-	program, err := bpf.Assemble(instructions)
-	if err != nil {
-		return err
-	}
-	code := make([]unix.SockFilter, len(program))
-	for i, in := range program {
-		code[i] = unix.SockFilter{Code: in.Op, Jt: in.Jt, Jf: in.Jf, K: in.K}
-	}
-	return unix.SetsockoptSockFprog(
-		fd,
-		unix.SOL_SOCKET,
-		unix.SO_ATTACH_FILTER,
-		&unix.SockFprog{Len: uint16(len(code)), Filter: &code[0]},
-	)
-}
-
-// bigEndian returns v in network byte order, as some fields of the kernel's API want it.
-func bigEndian(v uint16) uint16 {
-	var b [2]byte
-	binary.BigEndian.PutUint16(b[:], v)
-	return binary.NativeEndian.Uint16(b[:])
 }

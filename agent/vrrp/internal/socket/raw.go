@@ -1,14 +1,14 @@
-package vrrp
+package socket
 
 import (
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -17,15 +17,6 @@ import (
 // needs CAP_NET_RAW.
 type RawNetwork struct{}
 
-// receiveBuffer holds the adverts of 250 routers for a second at 10 adverts a second each, as the kernel counts memory.
-const receiveBuffer = 4 << 20
-
-// controlPriority sends adverts before other traffic in the interface's queue (TC_PRIO_CONTROL in linux/pkt_sched.h).
-const controlPriority = 7
-
-// sendBuffer holds an advert and an answer for each of 255 routers. The default holds less than 300 datagrams.
-const sendBuffer = 1 << 20
-
 // Open implements Network.
 func (RawNetwork) Open(iface string, index int, family spec.Family) (_ Conn, err error) {
 	domain, in, out := unix.AF_INET, receivingIPv4, sendingIPv4
@@ -33,7 +24,7 @@ func (RawNetwork) Open(iface string, index int, family spec.Family) (_ Conn, err
 		domain, in, out = unix.AF_INET6, receivingIPv6, sendingIPv6
 	}
 	var s sockets
-	if s.in, err = openRaw(domain, Protocol, iface, index, in); err != nil {
+	if s.in, err = openRaw(domain, packet.Protocol, iface, index, in); err != nil {
 		return nil, err
 	}
 	// A socket with IPPROTO_RAW gets complete IP headers from us and receives nothing (raw(7)). So no adverts pile up
@@ -72,72 +63,18 @@ func openRaw(domain, protocol int, iface string, index int, steps func(fd, index
 	return fd, nil
 }
 
+// maxDiscarded keeps a flood from blocking Open.
+const maxDiscarded = 256
+
 // discardWaiting discards datagrams from before the socket was bound: they may come from another interface.
 func discardWaiting(c Conn) error {
 	var buf [packet.IPv6HeaderLen + 1]byte // reading discards the rest of a datagram
-	for range maxReadAtOnce {
+	for range maxDiscarded {
 		if n, err := c.Receive(buf[:]); n == 0 {
 			return err
 		}
 	}
 	return nil
-}
-
-// setupStep is a step in setting up a socket.
-type setupStep struct {
-	what string
-	err  func() error
-}
-
-func setUp(fd int, iface string, rest []setupStep) error {
-	steps := append([]setupStep{
-		{"bind to the interface", func() error { return unix.BindToDevice(fd, iface) }},
-	}, rest...)
-	for _, s := range steps {
-		if err := s.err(); err != nil {
-			return fmt.Errorf("prepare the VRRP socket on %s: %s: %w", iface, s.what, err)
-		}
-	}
-	return nil
-}
-
-// setOption sets a socket option.
-func setOption(fd, level, option, value int, what string) setupStep {
-	return setupStep{what, func() error { return unix.SetsockoptInt(fd, level, option, value) }}
-}
-
-// ifKnown is a step that a kernel may not know.
-func ifKnown(s setupStep) setupStep {
-	set := s.err
-	s.err = func() error {
-		if err := set(); !errors.Is(err, unix.ENOPROTOOPT) {
-			return err
-		}
-		return nil
-	}
-	return s
-}
-
-// setBufferSize sets a buffer size. Without CAP_NET_ADMIN the system's limit applies.
-func setBufferSize(fd, force, option, bytes int, what string) setupStep {
-	return setupStep{what, func() error {
-		if unix.SetsockoptInt(fd, unix.SOL_SOCKET, force, bytes) == nil {
-			return nil
-		}
-		return unix.SetsockoptInt(fd, unix.SOL_SOCKET, option, bytes)
-	}}
-}
-
-func sizeReceiveBuffer(fd int) setupStep {
-	return setBufferSize(fd, unix.SO_RCVBUFFORCE, unix.SO_RCVBUF, receiveBuffer, "size the receive buffer")
-}
-
-func sizeSendBuffer(fd int) setupStep {
-	return setBufferSize(fd, unix.SO_SNDBUFFORCE, unix.SO_SNDBUF, sendBuffer, "size the send buffer")
-}
-
-func setPriority(fd int) setupStep {
-	return setOption(fd, unix.SOL_SOCKET, unix.SO_PRIORITY, controlPriority, "set the priority")
 }
 
 func receivingIPv4(fd, index int) []setupStep {
@@ -190,7 +127,7 @@ func sendingIPv6(fd, index int) []setupStep {
 
 type rawConn4 struct {
 	sockets
-	call sendCall
+	call rawsys.Datagram
 }
 
 func (c *rawConn4) Receive(buf []byte) (int, error) {
@@ -199,20 +136,19 @@ func (c *rawConn4) Receive(buf []byte) (int, error) {
 }
 
 func (c *rawConn4) Send(datagram []byte) error {
-	c.prepare(&c.call, datagram)
-	return c.call.send()
+	c.Prepare(&c.call, datagram)
+	return c.call.Send()
 }
 
-func (c *rawConn4) prepare(call *sendCall, datagram []byte) {
-	call.fd, call.data, call.size = c.out, append(call.data[:0], datagram...), unix.SizeofSockaddrInet4
-	*(*unix.RawSockaddrInet4)(unsafe.Pointer(&call.to)) =
-		unix.RawSockaddrInet4{Family: unix.AF_INET, Addr: packet.DestinationOf(datagram).As4()}
+func (c *rawConn4) Prepare(call *rawsys.Datagram, datagram []byte) {
+	call.FD, call.Data = c.out, append(call.Data[:0], datagram...)
+	call.ToIP(netip.AddrPortFrom(packet.DestinationOf(datagram), 0), 0)
 }
 
 type rawConn6 struct {
 	sockets
 	index int
-	call  sendCall
+	call  rawsys.Datagram
 	oob   []byte
 }
 
@@ -256,17 +192,17 @@ func (c *rawConn6) control(oob []byte) (hopLimit uint8, destination netip.Addr, 
 }
 
 func (c *rawConn6) Send(datagram []byte) error {
-	c.prepare(&c.call, datagram)
-	return c.call.send()
+	c.Prepare(&c.call, datagram)
+	return c.call.Send()
 }
 
-func (c *rawConn6) prepare(call *sendCall, datagram []byte) {
-	destination := packet.DestinationOf(datagram)
-	call.fd, call.data, call.size = c.out, append(call.data[:0], datagram...), unix.SizeofSockaddrInet6
-	call.to = unix.RawSockaddrInet6{Family: unix.AF_INET6, Addr: destination.As16()}
+func (c *rawConn6) Prepare(call *rawsys.Datagram, datagram []byte) {
+	destination, scope := packet.DestinationOf(datagram), 0
 	if destination.IsLinkLocalUnicast() || destination.IsLinkLocalMulticast() {
-		call.to.Scope_id = uint32(c.index)
+		scope = c.index
 	}
+	call.FD, call.Data = c.out, append(call.Data[:0], datagram...)
+	call.ToIP(netip.AddrPortFrom(destination, 0), scope)
 }
 
 // readResult turns "nothing to read" into a length of 0.

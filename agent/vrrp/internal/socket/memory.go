@@ -1,4 +1,4 @@
-package vrrp
+package socket
 
 import (
 	"context"
@@ -15,12 +15,18 @@ import (
 // one another's adverts. An engine with a MemoryNetwork of its own is alone. It needs no privileges.
 type MemoryNetwork struct {
 	mu    sync.Mutex
-	conns map[interfaceFamily][]*memoryConn
+	conns map[segment][]*memoryConn
+}
+
+// segment identifies the connections that receive from one another.
+type segment struct {
+	iface  string
+	family spec.Family
 }
 
 // NewMemoryNetwork returns an empty network.
 func NewMemoryNetwork() *MemoryNetwork {
-	return &MemoryNetwork{conns: map[interfaceFamily][]*memoryConn{}}
+	return &MemoryNetwork{conns: map[segment][]*memoryConn{}}
 }
 
 // Open implements Network. It ignores the index.
@@ -30,7 +36,7 @@ func (n *MemoryNetwork) Open(iface string, _ int, family spec.Family) (Conn, err
 	if err != nil {
 		return nil, fmt.Errorf("open a memory socket for VRRP on %s: %w", iface, err)
 	}
-	c := &memoryConn{network: n, on: interfaceFamily{iface, family}, outlet: pair[0], inlet: pair[1]}
+	c := &memoryConn{network: n, on: segment{iface, family}, outlet: pair[0], inlet: pair[1]}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.conns[c.on] = append(n.conns[c.on], c)
@@ -62,7 +68,7 @@ func (c virtualMemoryConn) Send(datagram []byte) error { return c.parent.Send(da
 
 type memoryConn struct {
 	network       *MemoryNetwork
-	on            interfaceFamily
+	on            segment
 	outlet, inlet int
 }
 

@@ -1,4 +1,4 @@
-package vrrp
+package socket
 
 import (
 	"testing"

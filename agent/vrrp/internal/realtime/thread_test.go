@@ -1,4 +1,4 @@
-package vrrp
+package realtime
 
 import (
 	"os/exec"
@@ -12,23 +12,23 @@ import (
 
 func TestCommandQueue_RunPostedDoesNotWaitForCallers(t *testing.T) {
 	t.Parallel()
-	c, err := newCommandQueue()
+	c, err := NewThread()
 	if err != nil {
 		t.Fatal(err)
 	}
 	done := 0
-	c.post(func() { done++ })
+	c.Post(func() { done++ })
 	c.mu.Lock() // as if the scheduler had suspended a caller of post
-	c.runPosted()
+	c.RunPosted()
 	c.mu.Unlock()
 	if done > 0 {
 		t.Error("the lock was not looked at")
 	}
-	c.runPosted()
+	c.RunPosted()
 	if done != 1 {
 		t.Errorf("done %d times", done)
 	}
-	if err := c.close(); err != nil {
+	if err := c.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -41,7 +41,7 @@ func TestInRealtime_ThreadRemainsAfterTheWork(t *testing.T) {
 	thread := make(chan int)
 	go func() {
 		var tid int
-		err := inRealtime(realtimeReceiver, func(error) {}, func() error {
+		err := inRealtime(ReceiverPriority, func(error) {}, func() error {
 			tid = unix.Gettid()
 			return child.Start()
 		})
@@ -83,7 +83,7 @@ func TestInRealtime_GivesTheFormerPriorityBack(t *testing.T) {
 			t.Error(err)
 			return
 		}
-		if err := inRealtime(realtimeReceiver, func(error) {}, func() error { return nil }); err != nil {
+		if err := inRealtime(ReceiverPriority, func(error) {}, func() error { return nil }); err != nil {
 			t.Error(err)
 		}
 		is, err := unix.SchedGetAttr(0, 0)

@@ -1,66 +1,15 @@
-package vrrp
+package realtime
 
 import (
 	"context"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
-
-// latenessBounds are the upper bounds of the histogram's buckets. A thread on an idle core is in the lowest one. An
-// advert in the highest one makes other routers take over, whatever the interval.
-func latenessBounds() [numLatenessBounds]time.Duration {
-	return [...]time.Duration{
-		20 * time.Microsecond, 50 * time.Microsecond, 100 * time.Microsecond, 250 * time.Microsecond,
-		time.Millisecond, 2500 * time.Microsecond, 5 * time.Millisecond, 10 * time.Millisecond,
-		25 * time.Millisecond, 100 * time.Millisecond, time.Second,
-	}
-}
-
-const numLatenessBounds = 11
-
-// lateness is a histogram of how late adverts were sent. The machine loop writes it without a lock and without
-// allocating; any goroutine may read it.
-type lateness struct {
-	// The last count is for everything above the highest bound.
-	counts [numLatenessBounds + 1]atomic.Uint64
-	sum    atomic.Int64 // nanoseconds
-}
-
-func (l *lateness) observe(late time.Duration) {
-	bucket := numLatenessBounds
-	for i, bound := range latenessBounds() {
-		if late <= bound {
-			bucket = i
-			break
-		}
-	}
-	l.counts[bucket].Add(1)
-	l.sum.Add(int64(late))
-}
-
-// Lateness is a histogram of how late adverts of all instances were sent.
-type Lateness struct {
-	Count uint64
-	Sum   time.Duration
-	// Buckets has the cumulative counts by upper bound, as Prometheus does.
-	Buckets map[time.Duration]uint64
-}
-
-func (l *lateness) snapshot() Lateness {
-	s := Lateness{Sum: time.Duration(l.sum.Load()), Buckets: make(map[time.Duration]uint64, numLatenessBounds)}
-	for i, bound := range latenessBounds() {
-		s.Count += l.counts[i].Load()
-		s.Buckets[bound] = s.Count
-	}
-	s.Count += l.counts[numLatenessBounds].Load()
-	return s
-}
 
 const (
 	// wakeupInterval is how often the latency is measured. That is often enough to catch short periods of load, and
@@ -80,7 +29,7 @@ type WakeupLatency struct {
 // Run measures until ctx ends.
 func (p *WakeupLatency) Run(ctx context.Context) error {
 	// If real-time priority is refused, the engine has logged that already.
-	return inRealtime(realtimeMachineLoop, func(error) {}, func() error {
+	return inRealtime(SenderPriority, func(error) {}, func() error {
 		p.measure(ctx)
 		return nil
 	})
@@ -88,12 +37,12 @@ func (p *WakeupLatency) Run(ctx context.Context) error {
 
 func (p *WakeupLatency) measure(ctx context.Context) {
 	for ctx.Err() == nil {
-		due := bootTime() + wakeupInterval
-		for now := bootTime(); now < due; now = bootTime() {
+		due := Now() + wakeupInterval
+		for now := Now(); now < due; now = Now() {
 			wait := unix.NsecToTimespec(int64(due - now))
 			_ = unix.ClockNanosleep(unix.CLOCK_BOOTTIME, 0, &wait, nil) // a signal may interrupt it
 		}
-		now := bootTime()
+		now := Now()
 		p.mu.Lock()
 		p.recent.observe(now, now-due)
 		p.mu.Unlock()
@@ -104,7 +53,7 @@ func (p *WakeupLatency) measure(ctx context.Context) {
 func (p *WakeupLatency) Worst() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.recent.worst(bootTime())
+	return p.recent.worst(Now())
 }
 
 // Warnings reports an advertisement interval that is too short for this machine. Other routers take over when an advert

@@ -1,4 +1,4 @@
-package vrrp
+package socket
 
 import (
 	"context"
@@ -15,11 +15,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
-// ObservedAdvert is an advert on a network, as somebody sees it who takes no part.
+// ObservedAdvert is an advert that an Observer captured.
 type ObservedAdvert struct {
-	Packet
+	packet.Packet
 	Source, Destination netip.Addr
-	Checksum            Checksum
+	Checksum            packet.Checksum
 	// Sent is set if this machine has sent it.
 	Sent bool
 }
@@ -59,7 +59,7 @@ func onlyVRRP() []bpf.Instruction {
 		bpf.LoadAbsolute{Off: 9, Size: 1},
 		bpf.Jump{Skip: 1},
 		bpf.LoadAbsolute{Off: 6, Size: 1},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: Protocol, SkipFalse: 1},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: packet.Protocol, SkipFalse: 1},
 		bpf.RetConstant{Val: 1 << 16},
 		bpf.RetConstant{Val: 0},
 	}
