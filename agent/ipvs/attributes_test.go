@@ -7,15 +7,12 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"golang.org/x/sys/unix"
 )
 
 // message returns what follows the netlink header of a message with these attributes, as the kernel
 // answers.
 func message(attributes func(*encoder)) []byte {
-	var r request
-	r.add(1, 0, 1, 1, attributes)
-	return r.bytes[unix.NLMSG_HDRLEN:]
+	return generic(1, 1, attributes)(nil)
 }
 
 func destinationMessage(server netip.AddrPort, d Destination) []byte {

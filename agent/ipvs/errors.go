@@ -9,9 +9,6 @@ import (
 // which is noticed at the next call.
 var ErrUnavailable = errors.New("this kernel has no IPVS: load its module (modprobe ip_vs)")
 
-// errTimeout ends a call that the kernel did not answer.
-var errTimeout = errors.New("the kernel did not answer in time")
-
 // Error is an operation that failed, with the kernel's error. That is a bare number, and the same one for different
 // causes.
 type Error struct {

@@ -214,21 +214,21 @@ func (k *Kernel) connect(ctx context.Context) error {
 
 func (k *Kernel) disconnect() {
 	if k.socket != nil {
-		k.socket.close()
+		k.socket.Close()
 		k.socket = nil
 	}
 }
 
 // write sends as many of the operations as go into one batch, at least one, and returns their results.
 func (c *socket) write(ctx context.Context, ops []Op) (results []error, err error) {
-	r := c.request()
+	r := c.NewRequest()
 	for _, op := range ops {
-		r.add(c.family, 0, op.command(), familyVersion, op.encode)
-		if len(r.bytes) > batchBytes && op.Action != LiftDestination {
+		r.Add(c.family, 0, generic(op.command(), familyVersion, op.encode))
+		if r.Size() > batchBytes && op.Action != LiftDestination {
 			break
 		}
 	}
-	results, err = c.batch(ctx, r)
+	results, err = c.Batch(ctx, r)
 	if err != nil || !slices.ContainsFunc(results, func(err error) bool { return errors.Is(err, syscall.ENOENT) }) {
 		return results, err
 	}

@@ -37,7 +37,7 @@ func (k *countingKernel) table(t *testing.T) *Kernel {
 	}
 	c := controlSocket(t, time.Minute)
 	c.read = map[ServiceKey]destinations{}
-	if err := unix.Dup3(pair[0], c.netlink.GetFd(), unix.O_CLOEXEC); err != nil {
+	if err := unix.Dup3(pair[0], c.FD(), unix.O_CLOEXEC); err != nil {
 		t.Fatal(err)
 	}
 	if err := unix.Close(pair[0]); err != nil {
@@ -59,7 +59,7 @@ func (k *countingKernel) table(t *testing.T) *Kernel {
 }
 
 func (k *countingKernel) serve(t *testing.T, fd int) {
-	b := make([]byte, receiveBytes)
+	b := make([]byte, 64<<10)
 	for {
 		n, err := unix.Read(fd, b)
 		if n == 0 || err != nil {

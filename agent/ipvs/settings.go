@@ -109,9 +109,9 @@ func (k *Kernel) change(ctx context.Context, command uint8, attributes func(*enc
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.withSocket(ctx, func(ctx context.Context) error {
-		r := k.socket.request()
-		r.add(k.socket.family, 0, command, familyVersion, attributes)
-		results, err := k.socket.batch(ctx, r)
+		r := k.socket.NewRequest()
+		r.Add(k.socket.family, 0, generic(command, familyVersion, attributes))
+		results, err := k.socket.Batch(ctx, r)
 		return errors.Join(append(results, err)...)
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/vishvananda/netlink/nl"
-	"golang.org/x/sys/unix"
 )
 
 // How generic netlink writes messages and attributes: all in the machine's own byte order, save what
@@ -24,40 +23,15 @@ const (
 
 var errShort = errors.New("the message is cut short")
 
-// request is messages, one behind the other, as one send takes them.
-type request struct {
-	bytes []byte
-	// first is the sequence number of the first message; the others count on from it.
-	first uint32
-	count int
-	// last is where the last message begins.
-	last int
-	// pieces is how many the answer came in so far.
-	pieces int
-}
-
-// add appends a message with the attributes that are added to it by the function.
-func (r *request) add(family, flags uint16, command, version uint8, attributes func(*encoder)) {
-	r.last = len(r.bytes)
-	e := encoder(r.bytes)
-	e = binary.NativeEndian.AppendUint32(e, 0)
-	e = binary.NativeEndian.AppendUint16(e, family)
-	e = binary.NativeEndian.AppendUint16(e, unix.NLM_F_REQUEST|flags)
-	e = binary.NativeEndian.AppendUint32(e, r.first+uint32(r.count))
-	e = binary.NativeEndian.AppendUint32(e, 0) // to the kernel, which knows from whom
-	e = append(e, command, version, 0, 0)
-	if attributes != nil {
-		attributes(&e)
+// generic returns a function that appends the body of a generic netlink message. attributes may be nil.
+func generic(command, version uint8, attributes func(*encoder)) func([]byte) []byte {
+	return func(b []byte) []byte {
+		e := encoder(append(b, command, version, 0, 0))
+		if attributes != nil {
+			attributes(&e)
+		}
+		return e
 	}
-	binary.NativeEndian.PutUint32(e[r.last:], uint32(len(e)-r.last))
-	r.bytes = e
-	r.count++
-}
-
-// acknowledged asks for an acknowledgement of the last message. An error is answered for each.
-func (r *request) acknowledged() {
-	flags := r.bytes[r.last+6:]
-	binary.NativeEndian.PutUint16(flags, binary.NativeEndian.Uint16(flags)|unix.NLM_F_ACK)
 }
 
 // encoder appends attributes.

@@ -106,7 +106,8 @@ func (d kernelDevice) close() error {
 	d.handle.Close()
 	d.filtering.Close()
 	d.lister.close()
-	return d.batch.close()
+	d.batch.conn.Close()
+	return nil
 }
 
 // kernelDevice implements device by netlink. Its handle has one socket and sends one request at a time.
