@@ -1,16 +1,15 @@
 package check
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -29,28 +28,28 @@ func (r RunningProcesses) Error() string {
 
 // process identifies a process. Its start time distinguishes it from a later one with the same number.
 type process struct {
-	pid   int
-	start string // in clock ticks after the boot
+	proc  procfs.Proc
+	start uint64 // in clock ticks after the boot
 }
 
 // findProcesses looks for the processes in /proc, as pgrep does. It returns a RunningProcesses, or why there are not
 // enough. It starts no program.
 func findProcesses(wanted spec.Processes) error {
 	found := RunningProcesses{wanted: wanted}
-	entries, err := pids()
+	all, err := procfs.AllProcs()
 	if err != nil {
 		return fmt.Errorf("look for processes: %w", err)
 	}
 	var alike string // the command line of a process with the same name
-	for _, pid := range entries {
-		p, matches, line := inspectProcess(pid, wanted)
+	for _, proc := range all {
+		p, matches, line := inspectProcess(proc, wanted)
 		if matches {
 			found.processes = append(found.processes, p)
 			if len(found.processes) == wanted.Needed() {
 				return found
 			}
 		} else if line != "" {
-			alike = fmt.Sprintf("; process %d has another command line: %s", pid, oneLine(line))
+			alike = fmt.Sprintf("; process %d has another command line: %s", proc.PID, oneLine(line))
 		}
 	}
 	if hidden := ProcessesVisible(); hidden != nil {
@@ -63,45 +62,25 @@ func findProcesses(wanted spec.Processes) error {
 	return fmt.Errorf("no process %s runs%s", what, alike)
 }
 
-// pids returns the numbers of all processes in ascending order.
-func pids() ([]int, error) {
-	proc, err := os.Open("/proc")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = proc.Close() }()
-	names, err := proc.Readdirnames(-1)
-	if err != nil {
-		return nil, err
-	}
-	var all []int
-	for _, name := range names {
-		if pid, err := strconv.Atoi(name); err == nil {
-			all = append(all, pid)
-		}
-	}
-	slices.Sort(all)
-	return all, nil
-}
-
 // inspectProcess reports whether a process matches. If only its name does, line is its command line.
-func inspectProcess(pid int, wanted spec.Processes) (p process, matches bool, line string) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return p, false, "" // it has ended
-	}
-	name, start, alive := parseStat(stat)
-	if !alive || name != truncateName(path.Base(wanted.Process)) {
+func inspectProcess(proc procfs.Proc, wanted spec.Processes) (p process, matches bool, line string) {
+	wantedName := truncateName(path.Base(wanted.Process))
+	// Comm is cheaper than Stat and rules out most processes, but it trims white space.
+	if name, err := proc.Comm(); err != nil || name != strings.TrimSpace(wantedName) {
 		return p, false, ""
 	}
-	p = process{pid, start}
+	name, start, alive := readStat(proc)
+	if !alive || name != wantedName {
+		return p, false, ""
+	}
+	p = process{proc, start}
 	if name == wanted.Process && len(wanted.Arguments) == 0 {
 		return p, true, ""
 	}
-	// The command line is in the memory of the process. Reading it is slow, so it comes after the name.
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-	arguments := strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")
-	return p, matchesCommandLine(arguments, wanted), strings.Join(arguments, " ")
+	arguments, _ := proc.CmdLine() // empty if the process has exited
+	// CmdLine drops trailing empty arguments, which must not fail a check that lists them.
+	padded := slices.Concat(arguments, make([]string, len(wanted.Arguments)))
+	return p, matchesCommandLine(padded, wanted), strings.Join(arguments, " ")
 }
 
 // longestName is the number of bytes that the kernel keeps of a process's name (TASK_COMM_LEN).
@@ -109,18 +88,10 @@ const longestName = 15
 
 func truncateName(name string) string { return name[:min(len(name), longestName)] }
 
-// parseStat parses /proc/PID/stat (proc_pid_stat(5)). alive is false for a zombie. The name may contain any character.
-func parseStat(stat []byte) (name, start string, alive bool) {
-	begin, end := bytes.IndexByte(stat, '('), bytes.LastIndexByte(stat, ')')
-	if begin < 0 || end < begin {
-		return "", "", false
-	}
-	const state, startTime = 0, 19 // positions after the name
-	fields := strings.Fields(string(stat[end+1:]))
-	if len(fields) <= startTime {
-		return "", "", false
-	}
-	return string(stat[begin+1 : end]), fields[startTime], !strings.ContainsAny(fields[state], "ZXx")
+// readStat returns the name and start time of a process. alive is false if it has exited, even if it is still a zombie.
+func readStat(proc procfs.Proc) (name string, start uint64, alive bool) {
+	stat, err := proc.Stat()
+	return stat.Comm, stat.Starttime, err == nil && !strings.ContainsAny(stat.State, "ZXx")
 }
 
 // matchesCommandLine compares a command line with the wanted one. The command line of a script starts with its
@@ -145,7 +116,7 @@ func matchesCommandLine(line []string, wanted spec.Processes) bool {
 // stillRunning checks the known processes, which is faster than looking for them again.
 func (r RunningProcesses) stillRunning() bool {
 	for _, p := range r.processes {
-		if now, matches, _ := inspectProcess(p.pid, r.wanted); !matches || now != p {
+		if now, matches, _ := inspectProcess(p.proc, r.wanted); !matches || now != p {
 			return false
 		}
 	}
@@ -181,9 +152,9 @@ func (r RunningProcesses) wait(ctx context.Context) bool {
 
 // open returns a descriptor that becomes readable when the process has ended.
 func (p process) open() (*os.File, error) {
-	fd, err := unix.PidfdOpen(p.pid, unix.O_NONBLOCK)
+	fd, err := unix.PidfdOpen(p.proc.PID, unix.O_NONBLOCK)
 	if errors.Is(err, unix.EINVAL) { // before Linux 5.10
-		if fd, err = unix.PidfdOpen(p.pid, 0); err == nil {
+		if fd, err = unix.PidfdOpen(p.proc.PID, 0); err == nil {
 			err = unix.SetNonblock(fd, true)
 		}
 	}
@@ -191,8 +162,7 @@ func (p process) open() (*os.File, error) {
 		return nil, err
 	}
 	file := os.NewFile(uintptr(fd), "pidfd")
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.pid))
-	if _, start, alive := parseStat(stat); err != nil || !alive || start != p.start {
+	if _, start, alive := readStat(p.proc); !alive || start != p.start {
 		_ = file.Close()
 		return nil, unix.ESRCH
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/prometheus/procfs"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -88,16 +89,25 @@ var anyPID = regexp.MustCompile(`process \d+`)
 
 func TestParseStat(t *testing.T) {
 	t.Parallel()
-	const rest = " 1 812 812 0 -1 4194560 1 0 0 0 0 0 0 0 20 0 1 0 %d 8192 100"
+	dir := t.TempDir()
+	mount, err := procfs.NewFS(dir)
+	if err := errors.Join(err, os.Mkdir(filepath.Join(dir, "812"), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	rest := " 1 812 812 0 -1 4194560 1 0 0 0 0 0 0 0 20 0 1 0 %d 8192 100" + strings.Repeat(" 0", 28)
 	for stat, want := range map[string]string{
 		"812 (haproxy) S" + fmt.Sprintf(rest, 4711): "haproxy 4711 true",
 		"812 (a) Z (b) R" + fmt.Sprintf(rest, 4711): "a) Z (b 4711 true",
 		"812 (haproxy) Z" + fmt.Sprintf(rest, 4711): "haproxy 4711 false", // a zombie
-		"812 (haproxy) S 1":                         "  false",
-		"":                                          "  false",
+		"812 (haproxy) S 1":                         " 0 false",
+		"":                                          " 0 false",
 	} {
-		name, start, alive := parseStat([]byte(stat))
-		if got := fmt.Sprintf("%s %s %t", name, start, alive); got != want {
+		proc, err := mount.Proc(812)
+		if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "812/stat"), []byte(stat), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		name, start, alive := readStat(proc)
+		if got := fmt.Sprintf("%s %d %t", name, start, alive); got != want {
 			t.Errorf("%q: %q, want %q", stat, got, want)
 		}
 	}
@@ -163,7 +173,7 @@ func TestFoundProcessesAreCheckedAgain(t *testing.T) {
 	if !ok || !found.stillRunning() {
 		t.Fatal("it does not run")
 	}
-	reused := RunningProcesses{found.wanted, []process{{found.processes[0].pid, "1"}}}
+	reused := RunningProcesses{found.wanted, []process{{found.processes[0].proc, 1}}}
 	if reused.stillRunning() || !reused.wait(t.Context()) {
 		t.Error("a process that began at another time is taken for it")
 	}

@@ -80,7 +80,7 @@ func (d *Director) askForHolders(ctx context.Context) (all []holder, err error) 
 	var mu sync.Mutex
 	forEverybody := map[string]bool{}
 	var asking errgroup.Group
-	for _, by := range []resolution{arp{}, neighbourDiscovery{}} {
+	for _, by := range []resolution{arpProbe{}, neighbourDiscovery{}} {
 		asking.Go(func() error {
 			return ask(ctx, by, interfaces, questions, func(q whoHas, mac string) {
 				mu.Lock()

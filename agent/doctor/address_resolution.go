@@ -1,59 +1,49 @@
 package doctor
 
 import (
-	"encoding/binary"
 	"fmt"
 	"net"
 	"net/netip"
 
+	"github.com/mdlayher/arp"
+	"github.com/mdlayher/ethernet"
+	"github.com/mdlayher/ndp"
+	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
 )
 
-// arp asks by probes (RFC 5227 §2.1.1): having no sender's address, they change nobody's table.
-type arp struct{}
+// arpProbe asks by probes (RFC 5227 §2.1.1): having no sender's address, they change nobody's table.
+type arpProbe struct{}
 
-// The fields of an ARP packet for IPv4 on Ethernet (RFC 826).
-const (
-	arpLength    = 28
-	arpRequest   = 1
-	arpReply     = 2
-	arpOperation = 6
-	arpSenderMAC = 8
-	arpSender    = 14
-	arpTarget    = 24
-)
+func (arpProbe) etherType() uint16 { return unix.ETH_P_ARP }
 
-func (arp) etherType() uint16 { return unix.ETH_P_ARP }
-
-func (arp) question(from net.Interface, address netip.Addr) (net.HardwareAddr, []byte, error) {
+func (arpProbe) question(from net.Interface, address netip.Addr) (net.HardwareAddr, []byte, error) {
 	if !address.Is4() {
 		return nil, nil, nil
 	}
-	p := make([]byte, arpLength)
-	copy(p, []byte{0, 1, 8, 0, 6, 4, 0, arpRequest})
-	copy(p[arpSenderMAC:], from.HardwareAddr)
-	copy(p[arpTarget:], address.AsSlice())
-	return net.HardwareAddr{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}, p, nil
+	unknown := make(net.HardwareAddr, len(from.HardwareAddr))
+	probe, err := arp.NewPacket(arp.OperationRequest, from.HardwareAddr, netip.IPv4Unspecified(), unknown, address)
+	if err != nil {
+		return nil, nil, fmt.Errorf("build an ARP probe for %s: %w", from.Name, err)
+	}
+	p, err := probe.MarshalBinary()
+	return ethernet.Broadcast, p, err
 }
 
-func (arp) answer(p []byte) (address netip.Addr, ok bool) {
-	if len(p) < arpLength || binary.BigEndian.Uint16(p[arpOperation:]) != arpReply {
+func (arpProbe) answer(p []byte) (address netip.Addr, ok bool) {
+	var reply arp.Packet
+	if reply.UnmarshalBinary(p) != nil || reply.Operation != arp.OperationReply {
 		return address, false
 	}
-	return netip.AddrFrom4([4]byte(p[arpSender:])), true
+	return reply.SenderIP, reply.SenderIP.Is4()
 }
 
 // neighbourDiscovery asks from the interface's link-local address (RFC 4861 §4.3): the answer comes to this machine
 // alone, and so changes no other's table.
 type neighbourDiscovery struct{}
 
-const (
-	neighbourSolicitation  = 135
-	neighbourAdvertisement = 136
-	neighbourHops          = 255
-	// neighbourTarget is where the target is in both.
-	neighbourTarget = 8
-)
+// ndpHopLimit proves that a message was not forwarded (RFC 4861 §7.1.1).
+const ndpHopLimit = 255
 
 func (neighbourDiscovery) etherType() uint16 { return unix.ETH_P_IPV6 }
 
@@ -65,14 +55,19 @@ func (neighbourDiscovery) question(from net.Interface, address netip.Addr) (net.
 	if err != nil {
 		return nil, nil, err
 	}
-	target := address.As16()
-	group := netip.MustParseAddr("ff02::1:ff00:0").As16()
-	copy(group[13:], target[13:])
-	p := append(make([]byte, neighbourTarget), target[:]...)
-	p[0] = neighbourSolicitation
-	p = append(append(p, 1, 1), from.HardwareAddr...) // the option with the sender's MAC
-	return net.HardwareAddr{0x33, 0x33, group[12], group[13], group[14], group[15]},
-		ipPacket(source, netip.AddrFrom16(group), unix.IPPROTO_ICMPV6, neighbourHops, p, 2), nil
+	group, err := ndp.SolicitedNodeMulticast(address)
+	if err != nil {
+		return nil, nil, err
+	}
+	p, err := ndp.MarshalMessage(&ndp.NeighborSolicitation{
+		TargetAddress: address,
+		Options:       []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Source, Addr: from.HardwareAddr}},
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("build a neighbor solicitation for %s: %w", from.Name, err)
+	}
+	groupMAC := append(net.HardwareAddr{0x33, 0x33}, group.AsSlice()[12:]...) // RFC 2464 §7
+	return groupMAC, ipPacket(source, group, unix.IPPROTO_ICMPV6, ndpHopLimit, p, 2), nil
 }
 
 func linkLocal(i net.Interface) (netip.Addr, error) {
@@ -89,9 +84,16 @@ func linkLocal(i net.Interface) (netip.Addr, error) {
 }
 
 func (neighbourDiscovery) answer(p []byte) (address netip.Addr, ok bool) {
-	message := ipPayload(p)
-	if len(message) < neighbourTarget+16 || p[6] != unix.IPPROTO_ICMPV6 || message[0] != neighbourAdvertisement {
+	// The options are not needed, so a malformed one must not hide the reply.
+	const withoutOptions = 24
+	payload := ipPayload(p)
+	if len(payload) < withoutOptions || p[6] != unix.IPPROTO_ICMPV6 || ipv6.ICMPType(payload[0]) != ipv6.ICMPTypeNeighborAdvertisement {
 		return address, false
 	}
-	return netip.AddrFrom16([16]byte(message[neighbourTarget:])), true
+	message, err := ndp.ParseMessage(payload[:withoutOptions])
+	advert, ok := message.(*ndp.NeighborAdvertisement)
+	if err != nil || !ok {
+		return address, false
+	}
+	return advert.TargetAddress, true
 }

@@ -5,9 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
-	"strconv"
-	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
 func conntrackFull() Cause {
@@ -17,11 +16,11 @@ func conntrackFull() Cause {
 		Remedy:  "a higher `net.netfilter.nf_conntrack_max`",
 		Free:    true,
 		find: func(context.Context, *Director) ([]Finding, error) {
-			most, err := conntrack("max")
+			most, err := sysctl.Named("net.netfilter.nf_conntrack_max").Int()
 			if errors.Is(err, fs.ErrNotExist) {
 				return nil, nil // the firewall tracks no connections
 			}
-			used, errUsed := conntrack("count")
+			used, errUsed := sysctl.Named("net.netfilter.nf_conntrack_count").Int()
 			if err := errors.Join(err, errUsed); err != nil || used < most-most/10 {
 				return nil, err
 			}
@@ -32,12 +31,4 @@ func conntrackFull() Cause {
 			}}, nil
 		},
 	}
-}
-
-func conntrack(setting string) (int, error) {
-	text, err := os.ReadFile("/proc/sys/net/netfilter/nf_conntrack_" + setting)
-	if err != nil {
-		return 0, err
-	}
-	return strconv.Atoi(strings.TrimSpace(string(text)))
 }

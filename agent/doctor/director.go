@@ -5,14 +5,12 @@ import (
 	"errors"
 	"io/fs"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
 // Director is what causes look at: a director at one moment. Use it for one look alone.
@@ -128,14 +126,10 @@ func (d *Director) ownAddresses() map[netip.Addr]string {
 // interface's and that of all. It is 0 for an interface that is missing, which the instance's status says.
 func interfaceSetting(iface, name string) (greatest int, err error) {
 	for _, of := range []string{"all", iface} {
-		text, err := os.ReadFile(filepath.Join("/proc/sys/net/ipv4/conf", of, name))
+		value, err := sysctl.IPv4Conf(of, name).Int()
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		if err != nil {
-			return 0, err
-		}
-		value, err := strconv.Atoi(strings.TrimSpace(string(text)))
 		if err != nil {
 			return 0, err
 		}

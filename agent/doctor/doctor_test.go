@@ -126,7 +126,7 @@ func FuzzAnyPacketIsRead(f *testing.F) {
 				t.Errorf("segment size %d", a.segmentSize)
 			}
 		}
-		for _, by := range []resolution{arp{}, neighbourDiscovery{}} {
+		for _, by := range []resolution{arpProbe{}, neighbourDiscovery{}} {
 			by.answer(packet)
 		}
 	})

@@ -1,9 +1,10 @@
 package doctor
 
 import (
-	"os"
 	"path/filepath"
-	"strings"
+	"strconv"
+
+	"github.com/prometheus/procfs"
 )
 
 // process is one that runs.
@@ -20,26 +21,25 @@ func Runs(program string) bool {
 
 // processesHere returns the processes of a program in this network namespace. Only root sees those of others.
 func processesHere(program string) (running []process, err error) {
-	here, err := os.Readlink("/proc/self/ns/net")
+	self, err := procfs.Self()
 	if err != nil {
 		return nil, err
 	}
-	commands, err := filepath.Glob("/proc/[0-9]*/cmdline")
+	here, err := self.Namespaces()
 	if err != nil {
 		return nil, err
 	}
-	for _, file := range commands {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			continue // it has ended
-		}
-		arguments := strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")
-		if filepath.Base(arguments[0]) != program {
+	all, err := procfs.AllProcs()
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range all {
+		arguments, _ := p.CmdLine() // empty for a kernel thread, or if the process has exited
+		if len(arguments) == 0 || filepath.Base(arguments[0]) != program {
 			continue
 		}
-		folder := filepath.Dir(file)
-		if there, err := os.Readlink(filepath.Join(folder, "ns/net")); err == nil && there == here {
-			running = append(running, process{filepath.Base(folder), arguments})
+		if there, err := p.Namespaces(); err == nil && there["net"] == here["net"] {
+			running = append(running, process{strconv.Itoa(p.PID), arguments})
 		}
 	}
 	return running, nil

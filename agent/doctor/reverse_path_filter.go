@@ -2,14 +2,14 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/prometheus/procfs"
 	"github.com/vishvananda/netlink"
 )
 
@@ -53,28 +53,20 @@ func reversePathFilter() Cause {
 	}
 }
 
-// reversePathDrops returns how many packets rp_filter has dropped since the start of the machine.
+// reversePathDrops returns how many packets rp_filter has dropped since boot.
 func reversePathDrops() (int, error) {
-	const file, section, counter = "/proc/net/netstat", "TcpExt:", "IPReversePathFilter"
-	text, err := os.ReadFile(file)
+	self, err := procfs.Self()
 	if err != nil {
 		return 0, err
 	}
-	var names []string
-	for line := range strings.Lines(string(text)) {
-		fields := strings.Fields(line)
-		if len(fields) == 0 || fields[0] != section {
-			continue
-		}
-		if names == nil { // the first line of a section has the names, and the second one the numbers
-			names = fields
-			continue
-		}
-		if i := slices.Index(names, counter); i >= 0 && i < len(fields) {
-			return strconv.Atoi(fields[i])
-		}
+	counters, err := self.Netstat()
+	if err != nil {
+		return 0, err
 	}
-	return 0, fmt.Errorf("%s has no %s", file, counter)
+	if counters.IPReversePathFilter == nil {
+		return 0, errors.New("/proc/net/netstat has no IPReversePathFilter")
+	}
+	return int(*counters.IPReversePathFilter), nil
 }
 
 // defaultRouteElsewhere returns the interface of the IPv4 default route if none leaves by iface, and "" otherwise.

@@ -7,12 +7,13 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
 // Machine is what is set and read beside IPVS itself.
@@ -37,13 +38,6 @@ type Interface struct {
 // LocalMachine is the machine and the network namespace that the agent runs in.
 type LocalMachine struct{}
 
-const procSys = "/proc/sys"
-
-// sysctlFile returns the file of a setting. As in sysctl(8), a name with a dot has a slash in its place.
-func sysctlFile(key string) string {
-	return filepath.Join(procSys, strings.NewReplacer(".", "/", "/", ".").Replace(key))
-}
-
 // Sysctl reads the file of a setting. Of several numbers it is the last.
 func (LocalMachine) Sysctl(key string) (int, error) {
 	numbers, err := readSysctl(key)
@@ -60,21 +54,16 @@ func (LocalMachine) SetSysctl(key string, value int) error {
 		return err
 	}
 	numbers[len(numbers)-1] = strconv.Itoa(value)
-	file, err := os.OpenFile(sysctlFile(key), os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString(strings.Join(numbers, " "))
-	return errors.Join(err, file.Close())
+	return sysctl.Named(key).Set(strings.Join(numbers, " "))
 }
 
 // readSysctl returns the numbers of a setting, at least one.
 func readSysctl(key string) ([]string, error) {
-	data, err := os.ReadFile(sysctlFile(key))
+	data, err := sysctl.Named(key).Get()
 	if err != nil {
 		return nil, err
 	}
-	numbers := strings.Fields(string(data))
+	numbers := strings.Fields(data)
 	if len(numbers) == 0 {
 		return nil, fmt.Errorf("%s is empty", key)
 	}
@@ -138,12 +127,12 @@ func (LocalMachine) AdvertisedRoutes() ([]string, error) {
 
 // Identity names this boot and this network namespace, for Config.Identity.
 func (LocalMachine) Identity() (string, error) {
-	boot, err := os.ReadFile(filepath.Join(procSys, "kernel/random/boot_id"))
+	boot, err := sysctl.Named("kernel.random.boot_id").Get()
 	if err != nil {
 		return "", err
 	}
 	namespace, err := os.Readlink("/proc/thread-self/ns/net")
-	return strings.TrimSpace(string(boot)) + " " + namespace, err
+	return boot + " " + namespace, err
 }
 
 func absent(err error) bool { return errors.Is(err, fs.ErrNotExist) }

@@ -4,13 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
 // Setting is a sysctl with its value before the agent changed it.
@@ -55,7 +54,7 @@ func (s *settings) configure(l spec.VirtualLink) error {
 		// for the address.
 		{"arp_announce", func(now int) int { return max(now, 2) }},
 	} {
-		if err := s.change(l.Parent, ipv4Setting(l.Parent, p.name), p.want); err != nil {
+		if err := s.change(l.Parent, sysctl.IPv4Conf(l.Parent, p.name), p.want); err != nil {
 			return err
 		}
 	}
@@ -63,8 +62,8 @@ func (s *settings) configure(l spec.VirtualLink) error {
 }
 
 // change sets a sysctl of the parent if it has another value.
-func (s *settings) change(iface, path string, want func(now int) int) error {
-	now, err := readSetting(path)
+func (s *settings) change(iface string, key sysctl.Key, want func(now int) int) error {
+	now, err := key.Int()
 	if err != nil {
 		return err
 	}
@@ -72,15 +71,15 @@ func (s *settings) change(iface, path string, want func(now int) int) error {
 	if to == now {
 		return nil
 	}
-	saved := slices.ContainsFunc(s.saved, func(o Setting) bool { return o.Path == path })
+	saved := slices.ContainsFunc(s.saved, func(o Setting) bool { return o.Path == string(key) })
 	if !saved {
-		before := Setting{Interface: iface, Path: path, Value: strconv.Itoa(now)}
+		before := Setting{Interface: iface, Path: string(key), Value: strconv.Itoa(now)}
 		if err := s.ledger.Record(before); err != nil {
-			return fmt.Errorf("record what %s was: %w", path, err)
+			return fmt.Errorf("record what %s was: %w", key, err)
 		}
 		s.saved = append(s.saved, before)
 	}
-	return writeSetting(path, to)
+	return writeSetting(key, to)
 }
 
 // retain restores the sysctls of interfaces without virtual links.
@@ -92,7 +91,7 @@ func (s *settings) retain(links []spec.VirtualLink) error {
 		}
 		value, err := strconv.Atoi(before.Value)
 		if err == nil {
-			err = writeSetting(before.Path, value)
+			err = writeSetting(sysctl.Key(before.Path), value)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the sysctls were removed with the interface
 			errs = append(errs, err)
@@ -118,15 +117,15 @@ func checkGlobalSettings() error {
 		{"arp_ignore", 1, "an interface with a virtual MAC would not answer ARP, or its parent would"},
 		{"arp_filter", 0, "an interface with a virtual MAC would not answer ARP"},
 	} {
-		path := ipv4Setting("all", no.name)
-		now, err := readSetting(path)
+		key := sysctl.IPv4Conf("all", no.name)
+		now, err := key.Int()
 		if err != nil {
 			return err
 		}
 		if now > no.most {
 			return fmt.Errorf(
 				"%s is %d, and so %s: set it to %d, or leave virtual_mac out",
-				dotted(path),
+				key,
 				now,
 				no.why,
 				no.most,
@@ -139,7 +138,7 @@ func checkGlobalSettings() error {
 // configureVirtualLink sets the sysctls of the virtual link itself. They are removed with it, so the old values are not
 // recorded.
 func configureVirtualLink(l spec.VirtualLink) error {
-	all, err := readSetting(ipv4Setting("all", "rp_filter"))
+	all, err := sysctl.IPv4Conf("all", "rp_filter").Int()
 	if err != nil {
 		return err
 	}
@@ -149,32 +148,32 @@ func configureVirtualLink(l spec.VirtualLink) error {
 		// through the parent. 2 only requires a route back.
 		reverse = 2
 	}
-	forwarding, err := readSetting(ipv4Setting(l.Parent, "forwarding"))
+	forwarding, err := sysctl.IPv4Conf(l.Parent, "forwarding").Int()
 	if err != nil {
 		return err
 	}
 	for _, own := range []struct {
-		path string
+		key  sysctl.Key
 		want int
 	}{
-		{ipv4Setting(l.Name, "arp_ignore"), 1},
-		{ipv4Setting(l.Name, "arp_filter"), 0},
-		{ipv4Setting(l.Name, "rp_filter"), reverse},
-		{ipv4Setting(l.Name, "forwarding"), forwarding}, // for frames to the virtual MAC
-		{ipv6Setting(l.Name, "addr_gen_mode"), 1},       // no address from the virtual MAC (RFC 9568 §7.4)
-		{ipv6Setting(l.Name, "autoconf"), 0},
-		{ipv6Setting(l.Name, "accept_dad"), 0},
-		{ipv6Setting(l.Name, "dad_transmits"), 0},
-		{ipv6Setting(l.Name, "keep_addr_on_down"), 1},
-		{ipv6Setting(l.Name, "forwarding"), 1}, // only sets the R flag of neighbour advertisements (RFC 9568 §6.4.3)
-		{ipv6Setting(l.Name, "accept_ra"), 0},
+		{sysctl.IPv4Conf(l.Name, "arp_ignore"), 1},
+		{sysctl.IPv4Conf(l.Name, "arp_filter"), 0},
+		{sysctl.IPv4Conf(l.Name, "rp_filter"), reverse},
+		{sysctl.IPv4Conf(l.Name, "forwarding"), forwarding}, // for frames to the virtual MAC
+		{sysctl.IPv6Conf(l.Name, "addr_gen_mode"), 1},       // no address from the virtual MAC (RFC 9568 §7.4)
+		{sysctl.IPv6Conf(l.Name, "autoconf"), 0},
+		{sysctl.IPv6Conf(l.Name, "accept_dad"), 0},
+		{sysctl.IPv6Conf(l.Name, "dad_transmits"), 0},
+		{sysctl.IPv6Conf(l.Name, "keep_addr_on_down"), 1},
+		{sysctl.IPv6Conf(l.Name, "forwarding"), 1}, // only sets the R flag of neighbour advertisements (RFC 9568 §6.4.3)
+		{sysctl.IPv6Conf(l.Name, "accept_ra"), 0},
 	} {
-		now, err := readSetting(own.path)
-		if errors.Is(err, fs.ErrNotExist) && strings.HasPrefix(own.path, ipv6Conf) {
+		now, err := own.key.Int()
+		if errors.Is(err, fs.ErrNotExist) && strings.HasPrefix(own.key.String(), "net.ipv6.") {
 			continue // the machine has no IPv6
 		}
 		if err == nil && now != own.want {
-			err = writeSetting(own.path, own.want)
+			err = writeSetting(own.key, own.want)
 		}
 		if err != nil {
 			return err
@@ -183,33 +182,9 @@ func configureVirtualLink(l spec.VirtualLink) error {
 	return nil
 }
 
-const (
-	procSys  = "/proc/sys"
-	ipv4Conf = "net/ipv4/conf"
-	ipv6Conf = "net/ipv6/conf"
-)
-
-func ipv4Setting(iface, name string) string { return filepath.Join(ipv4Conf, iface, name) }
-func ipv6Setting(iface, name string) string { return filepath.Join(ipv6Conf, iface, name) }
-
-// dotted returns a path in sysctl's notation.
-func dotted(path string) string { return strings.ReplaceAll(path, "/", ".") }
-
-func readSetting(path string) (int, error) {
-	text, err := os.ReadFile(filepath.Join(procSys, path))
-	if err != nil {
-		return 0, fmt.Errorf("read the setting %s: %w", dotted(path), err)
-	}
-	value, err := strconv.Atoi(strings.TrimSpace(string(text)))
-	if err != nil {
-		return 0, fmt.Errorf("read the setting %s: %w", dotted(path), err)
-	}
-	return value, nil
-}
-
-func writeSetting(path string, value int) error {
-	if err := os.WriteFile(filepath.Join(procSys, path), []byte(strconv.Itoa(value)), 0); err != nil {
-		return fmt.Errorf("set %s to %d: %w", dotted(path), value, err)
+func writeSetting(key sysctl.Key, value int) error {
+	if err := key.Set(strconv.Itoa(value)); err != nil {
+		return fmt.Errorf("set %s to %d: %w", key, value, err)
 	}
 	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -57,7 +56,7 @@ func hideHomes() {
 }
 
 // groupsOf returns the ids of a user's groups, and of others by their names.
-func groupsOf(name string, others []string) (ids []uint32, err error) {
+func groupsOf(name string, others []string) (ids []int, err error) {
 	u, err := user.Lookup(name)
 	if err != nil {
 		return nil, fmt.Errorf("the service runs as %s: %w: run systemd-sysusers", name, err)
@@ -77,17 +76,16 @@ func groupsOf(name string, others []string) (ids []uint32, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("the service has the group %q, which does not exist", text)
 		}
-		ids = append(ids, uint32(id))
+		ids = append(ids, int(id))
 	}
 	return ids, nil
 }
 
 // becomeThread gives the calling thread alone the rights of a user to files, and these capabilities.
-func becomeThread(as *account, groups []uint32, with capabilities) error {
-	// unix.Setgroups would change all threads.
-	_, _, errno := unix.RawSyscall(unix.SYS_SETGROUPS, uintptr(len(groups)), uintptr(unsafe.Pointer(unsafe.SliceData(groups))), 0) // #nosec G103
-	if errno != 0 {
-		return fmt.Errorf("take on the groups of %s: %w", as.name, errno)
+func becomeThread(as *account, groups []int, with capabilities) error {
+	// Unlike syscall.Setgroups, this changes only the calling thread.
+	if err := unix.Setgroups(groups); err != nil {
+		return fmt.Errorf("take on the groups of %s: %w", as.name, err)
 	}
 	if err := unix.Setfsgid(int(as.gid)); err != nil {
 		return fmt.Errorf("take on the group of %s: %w", as.name, err)

@@ -165,7 +165,7 @@ func readLimit(pid, resource int) (unix.Rlimit, error) {
 // limitNames are the names in /proc/PID/limits, which all users may read.
 var limitNames = map[int]string{runMark: "Max file locks", supervisorMark: "Max realtime timeout"}
 
-// readOthersLimit returns a limit of a process of another user.
+// readOthersLimit returns a limit of a process of another user. procfs omits the hard limits.
 func readOthersLimit(pid int, name string) (limit unix.Rlimit, err error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/limits", pid))
 	if err != nil {

@@ -8,21 +8,23 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
 // descendants returns the processes with all of their descendants whose parents are alive.
 func descendants(family ...int) []int {
 	for i := 0; i < len(family); i++ {
-		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", family[i])) // a process that has ended has no children
+		threads, _ := procfs.AllThreads(family[i]) // a process that has ended has no children
 		for _, thread := range threads {
-			family = append(family, children(fmt.Sprintf("/proc/%d/task/%s", family[i], thread.Name()))...)
+			family = append(family, children(fmt.Sprintf("/proc/%d/task/%d", family[i], thread.PID))...)
 		}
 	}
 	return family
 }
 
-// children returns the children of a thread. That includes dead ones that nobody has waited for.
+// children returns the children of a thread. That includes dead ones that nobody has waited for. procfs does not
+// read this file.
 func children(thread string) []int {
 	text, _ := os.ReadFile(thread + "/children")
 	var children []int
@@ -58,11 +60,12 @@ func (s *supervisorProcess) leftovers(run uint64) (left []string) {
 		if of, known := readMark(pid, runMark); !known || of != run%marks {
 			continue
 		}
-		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // PID (NAME) STATE …
-		_, name, _ := strings.Cut(string(text), "(")
-		end := strings.LastIndex(name, ") ")
-		if end >= 0 && !strings.HasPrefix(name[end:], ") Z") && !slices.Contains(left, name[:end]) {
-			left = append(left, name[:end])
+		p, err := procfs.NewProc(pid)
+		if err != nil {
+			continue
+		}
+		if stat, err := p.Stat(); err == nil && stat.State != "Z" && !slices.Contains(left, stat.Comm) {
+			left = append(left, stat.Comm)
 		}
 	}
 	return left
@@ -110,14 +113,12 @@ func killStrays() {
 	}
 	for deadline := time.Now().Add(killTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		found := false
-		entries, _ := os.ReadDir("/proc")
-		for _, entry := range entries {
-			pid, err := strconv.Atoi(entry.Name())
-			if err != nil {
-				continue
-			}
+		processes, _ := procfs.AllProcs()
+		for _, p := range processes {
+			pid := p.PID
 			supervisor, known := readMark(pid, supervisorMark)
-			if there, err := os.Readlink("/proc/" + entry.Name() + "/ns/pid"); !known || err != nil || there != here {
+			// Not p.Namespaces, which fails for a process that has unshared its children's PID namespace.
+			if there, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid)); !known || err != nil || there != here {
 				continue
 			}
 			if int(supervisor) == os.Getpid() || unix.Kill(int(supervisor), 0) == unix.ESRCH {

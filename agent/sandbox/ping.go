@@ -3,7 +3,10 @@ package sandbox
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
 // pingGroups is the range of groups that may send echo requests without a capability (icmp(7)).
@@ -17,13 +20,17 @@ func allowPing(as *account) {
 	if as != nil {
 		gid = as.gid
 	}
-	setPingGroup("/proc/sys/"+strings.ReplaceAll(pingGroups, ".", "/"), gid)
+	key := sysctl.Named(pingGroups)
+	current, _ := key.Get() // on any failure here, ping itself reports the reason
+	if groups := pingRange(current, gid); groups != current {
+		_ = key.Set(groups)
+	}
 }
 
-func setPingGroup(setting string, gid uint32) {
-	text, err := os.ReadFile(setting) // #nosec G304 -- one of two, the other in a test
-	if err != nil || strings.Join(strings.Fields(string(text)), " ") != "1 0" {
-		return
+// pingRange replaces the kernel's default range with gid, and returns any other range unchanged.
+func pingRange(current string, gid uint32) string {
+	if !slices.Equal(strings.Fields(current), []string{"1", "0"}) {
+		return current
 	}
-	_ = os.WriteFile(setting, fmt.Appendf(nil, "%d %d", gid, gid), 0) // if this fails, ping fails with a reason
+	return fmt.Sprintf("%d %d", gid, gid)
 }

@@ -2,8 +2,6 @@ package sandbox
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -103,13 +101,8 @@ func TestRemedyGrantsWhatIsMissing(t *testing.T) {
 func TestProgramsMayPingByDefault(t *testing.T) {
 	t.Parallel()
 	for before, want := range map[string]string{"1\t0\n": "990 990", "0\t2147483647\n": "0\t2147483647\n", "7\t7\n": "7\t7\n"} {
-		setting := filepath.Join(t.TempDir(), "ping_group_range")
-		if err := os.WriteFile(setting, []byte(before), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		setPingGroup(setting, 990)
-		if got, err := os.ReadFile(setting); err != nil || string(got) != want {
-			t.Errorf("%q became %q, want %q (%v)", before, got, want, err)
+		if got := pingRange(before, 990); got != want {
+			t.Errorf("%q became %q, want %q", before, got, want)
 		}
 	}
 }
