@@ -32,6 +32,7 @@ func Causes() []Cause {
 		agentDown(),
 		ipvsMissing(),
 		schedulerMissing(),
+		tableDiffers(),
 		forwardingOff(),
 		serverLacksAddress(),
 		serverAnswersARP(),

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"syscall"
-	"time"
 )
 
 // Commands beside those of the table, IPVS_CMD_*.
@@ -27,26 +26,22 @@ type Settings struct {
 // Settings reads what there is beside the table. Where the kernel may, it loads IPVS for that.
 func (k *Kernel) Settings(ctx context.Context) (s Settings, err error) {
 	err = k.read(ctx, func(ctx context.Context) error {
-		s, err = k.socket.readSettings(ctx)
+		s, err = k.socket.readDaemons(ctx)
 		return err
 	})
+	if err == nil {
+		s.Timeouts, err = k.timeouts(ctx)
+	}
 	if err != nil {
 		return Settings{}, fmt.Errorf("read the settings of IPVS: %w", err)
 	}
 	return s, nil
 }
 
-func (c *socket) readSettings(ctx context.Context) (Settings, error) {
-	message, err := c.get(ctx, commandGetTimeouts, nil)
-	if err != nil {
-		return Settings{}, fmt.Errorf("timeouts: %w", err)
-	}
+func (c *socket) readDaemons(ctx context.Context) (Settings, error) {
 	var s Settings
-	if s.Timeouts, err = decodeTimeouts(message); err != nil {
-		return Settings{}, err
-	}
 	// There are two at most, which come in one piece: one that is missing does not run.
-	_, err = c.dump(ctx, commandGetDaemons, nil, func() { s.Master, s.Backup = nil, nil }, func(message []byte) error {
+	_, err := c.dump(ctx, commandGetDaemons, nil, func() { s.Master, s.Backup = nil, nil }, func(message []byte) error {
 		d, err := decodeSyncDaemon(message)
 		if err != nil {
 			return err
@@ -92,18 +87,6 @@ func (k *Kernel) StopDaemon(ctx context.Context, d SyncDaemon) error {
 	return nil
 }
 
-// SetTimeouts sets those that are not 0. The kernel counts whole seconds and takes 0 for "leave it as it
-// is", so a fraction is an error here.
-func (k *Kernel) SetTimeouts(ctx context.Context, t Timeouts) error {
-	if err := t.check(); err != nil {
-		return fmt.Errorf("set the timeouts of IPVS: %w", err)
-	}
-	if err := k.change(ctx, commandSetTimeouts, t.encode); err != nil {
-		return fmt.Errorf("set the timeouts of IPVS: %w", err)
-	}
-	return nil
-}
-
 // change sends a command that is answered by an acknowledgement alone.
 func (k *Kernel) change(ctx context.Context, command uint8, attributes func(*encoder)) error {
 	k.mu.Lock()
@@ -114,47 +97,4 @@ func (k *Kernel) change(ctx context.Context, command uint8, attributes func(*enc
 		results, err := k.socket.Batch(ctx, r)
 		return errors.Join(append(results, err)...)
 	})
-}
-
-// Timeouts are how long connections without traffic are remembered, in whole seconds.
-type Timeouts struct{ TCP, TCPFin, UDP time.Duration }
-
-// Attributes of a message about timeouts, IPVS_CMD_ATTR_TIMEOUT_*.
-const (
-	attrTimeoutTCP    = 4
-	attrTimeoutTCPFin = 5
-	attrTimeoutUDP    = 6
-)
-
-func decodeTimeouts(message []byte) (Timeouts, error) {
-	if len(message) < headerLength {
-		return Timeouts{}, fmt.Errorf("decode timeouts: %w", errShort)
-	}
-	r := newReader(message[headerLength:])
-	seconds := func(kind uint16) time.Duration { return time.Duration(r.uint32(kind)) * time.Second }
-	t := Timeouts{TCP: seconds(attrTimeoutTCP), TCPFin: seconds(attrTimeoutTCPFin), UDP: seconds(attrTimeoutUDP)}
-	if r.err != nil {
-		return Timeouts{}, fmt.Errorf("decode timeouts: %w", r.err)
-	}
-	return t, nil
-}
-
-func (t Timeouts) encode(e *encoder) {
-	e.uint32(attrTimeoutTCP, uint32(t.TCP/time.Second))
-	e.uint32(attrTimeoutTCPFin, uint32(t.TCPFin/time.Second))
-	e.uint32(attrTimeoutUDP, uint32(t.UDP/time.Second))
-}
-
-func (t Timeouts) check() error {
-	for _, d := range []time.Duration{t.TCP, t.TCPFin, t.UDP} {
-		if d < 0 || d%time.Second != 0 {
-			return fmt.Errorf("%s is no number of whole seconds", d)
-		}
-	}
-	return nil
-}
-
-// String returns the command that an operator would type: "ipvsadm --set 900 120 300".
-func (t Timeouts) String() string {
-	return fmt.Sprintf("ipvsadm --set %d %d %d", t.TCP/time.Second, t.TCPFin/time.Second, t.UDP/time.Second)
 }
