@@ -68,6 +68,10 @@ linters:
           list-mode: lax
           allow:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/mobyipvs
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
+            - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal
           files: ["**/agent/*/*.go", "!**/agent/balance/*.go", "!**/agent/ipvssettings/*.go", "!**/agent/check/*.go", "!**/agent/hook/*.go", "!$test"]
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent/
@@ -85,6 +89,32 @@ linters:
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent
               desc: the view knows directors only through the API
+        vrrp-pure:
+          list-mode: strict
+          files: ["**/agent/vrrp/internal/{packet,election}/*.go", "!$test"]
+          allow:
+            - encoding/binary
+            - net/netip
+            - slices
+            - time
+            - github.com/lvs-director/terraform-provider-lvs/internal/spec
+            - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
+        system:
+          list-mode: lax
+          files: ["**/agent/vrrp/internal/{socket,realtime}/*.go", "**/internal/{rawsys,nlbatch,mobyipvs,sysctl}/*.go"]
+          allow:
+            - github.com/lvs-director/terraform-provider-lvs/internal/spec
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
+            - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
+          deny:
+            - pkg: github.com/lvs-director/terraform-provider-lvs
+              desc: wrappers of the operating system do not know their callers
+        unsafe:
+          # go:linkname needs this import, too. The benchmarks have a reference thread that must not share the agent's code.
+          files: ["$all", "!**/agent/internal/rawsys/*.go", "!**/internal/bench/**"]
+          deny:
+            - pkg: unsafe
+              desc: unsafe code belongs in agent/internal/rawsys
         exec:
           files: ["!**/agent/sandbox/**", "!**/internal/{lab,bench,soak,demo,release,testrun}/**", "!$test"]
           deny:

@@ -50,7 +50,7 @@ waiting:
 	@$(MAKE) lab soak
 
 computing:
-	@status=0; $(SHARING) nice -n 10 $(MAKE) lint alerts generate-check || status=$$?; \
+	@status=0; $(SHARING) nice -n 10 $(MAKE) lint build-variants alerts generate-check || status=$$?; \
 	  nice -n 10 $(MAKE) testacc || status=$$?; $(MAKE) unit; exit $$status
 
 .PHONY: test-long computing-long

@@ -62,6 +62,13 @@ unit: unit-tools ## tests that need no guest kernel; ONLY=./agent/store, RACE=-r
 unit-long: unit-tools
 	@$(CGO_ENV); $(call run-suite,unit-long,./...,$(NOT_UNIT),-omitted-by unit -- $(RACE))
 
+# Only rawsys has nosplit functions and build tags, so it stands in for an unoptimized build of the whole agent.
+.PHONY: build-variants
+build-variants: ## test agent/internal/rawsys as a debugger builds it, and its portable implementation
+	@$(GO) test -vet=off -gcflags='all=-N -l -dwarf=false' ./agent/internal/rawsys
+	@$(GO) test -vet=off -tags=portable ./agent/internal/rawsys ./agent/internal/nlbatch
+	@$(GO) test -vet=off -tags=portable -run '^TestMachineLoop' ./agent/vrrp
+
 .PHONY: testacc testacc-long
 testacc: acc-tools ## the provider with the real terraform binary; RACE=-race, LVS_ALL_CASES=1
 	@$(ACC_ENV); $(call run-suite,acc,./provider/...,,-- -parallel 4 $(RACE) $(SHORT))

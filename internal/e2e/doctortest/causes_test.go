@@ -49,6 +49,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 			}
 		})
 	}
+	t.Run("table_differs", p.foreignTable)
 	sample := []string{"server_lacks_address: active director", "server_answers_arp", "adverts_dropped: in"}
 	for _, c := range causes() {
 		t.Run(c.name, func(t *testing.T) {
@@ -83,6 +84,17 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 	}
 }
 
+// foreignTable runs doctor in the network namespace of d2 against the agent of d1, which has one more service.
+func (p *pair) foreignTable(t *testing.T) {
+	testmark.Long(t)
+	defer service(t, p, "extra", `{"address":"192.0.2.100","port":83,"forwarding_method":"dr"}`)()
+	found := slices.DeleteFunc(p.examine(t, p.d2, "--config", p.file(p.d1, "agent.hcl")).Findings,
+		func(f doctor.Finding) bool { return f.Name != "table_differs" })
+	if len(found) != 1 || found[0].Where != "virtual server extra" {
+		t.Errorf("found %q, want only virtual server extra", found)
+	}
+}
+
 // free reports whether the agent warns of a cause by itself.
 func free(name string) bool {
 	return slices.ContainsFunc(doctor.Causes(), func(c doctor.Cause) bool { return c.Name == name && c.Free })
@@ -99,8 +111,8 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 	return s.Warnings
 }
 
-// elsewhere are causes that need a whole machine: see servicetest.
-func elsewhere() []string { return []string{"addresses_taken"} }
+// elsewhere are causes that have their own tests: followDoctor in servicetest, and foreignTable.
+func elsewhere() []string { return []string{"addresses_taken", "table_differs"} }
 
 func TestEveryCauseHasALab(t *testing.T) {
 	has := elsewhere()

@@ -24,6 +24,7 @@ func TestUnloadedModuleIsLoadedAndItsTableRestored(t *testing.T) {
 	if got := table(); got != want {
 		t.Fatalf("table is %q, want %q", got, want)
 	}
+	d.MustCall(t, http.MethodPut, "/v1/ipvs-settings", `{"timeouts":{"udp":"66s"}}`)
 	for range 3 {
 		run(t, host, "sh", "-c", "until ipvsadm -C && rmmod ip_vs_wlc ip_vs; do :; done")
 		// The next request of the agent makes the kernel load the module.
@@ -32,6 +33,11 @@ func TestUnloadedModuleIsLoadedAndItsTableRestored(t *testing.T) {
 	d.MustCall(t, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{"weight":6}`)
 	if got, want := table(), strings.Replace(want, "-w 5", "-w 6", 1); got != want {
 		t.Errorf("table is %q, want %q", got, want)
+	}
+	// moby/ipvs still has the family ID from before the reloads.
+	d.MustCall(t, http.MethodPut, "/v1/ipvs-settings", `{"timeouts":{"udp":"77s"}}`)
+	if got := run(t, host, "ipvsadm", "-L", "--timeout"); !strings.HasSuffix(got, " 77\n") {
+		t.Errorf("ipvsadm shows %q, want a UDP timeout of 77", got)
 	}
 }
 

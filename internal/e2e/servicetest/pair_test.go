@@ -57,6 +57,7 @@ func TestClientsAreServedThroughMaintenanceAndAPowerCut(t *testing.T) {
 		{"start with the unit of the package", d1(`
 			systemctl start lvs-agent
 			systemctl show --property=FragmentPath --value lvs-agent | grep '^\(/usr\)\?/lib/'`), returns},
+		{"IPVS timeouts", p.setTimeouts, stays},
 		{"package of the next version", p.upgradePackage("1.1.0"), stays},
 		{"package of an agent that does not know the state", p.refuseOlderPackage, stays},
 		{"an advertisement interval of 200 ms", func(t *testing.T) { p.advertise(t, "200ms") }, stays},
@@ -195,6 +196,15 @@ func (p *pair) restoreManagement(t *testing.T) {
 		cd /etc/lvs-agent
 		curl --silent --show-error --fail --retry 60 --retry-delay 1 --retry-all-errors --output /dev/null \
 			--cacert ca.pem --oauth2-bearer "$(cat token)" https://198.51.100.11:8443/v1/status`)
+}
+
+// setTimeouts checks that moby/ipvs works, and logs nothing, in the sandbox of the systemd unit.
+func (p *pair) setTimeouts(t *testing.T) {
+	shell(t, p.d1, `
+		curl --silent --show-error --fail --unix-socket /run/lvs-agent/api.sock --request PUT \
+			--json '{"timeouts":{"udp":"77s"}}' http://localhost/v1/ipvs-settings
+		ipvsadm -L --timeout | grep ' 77$'
+		! journalctl --unit lvs-agent | grep 'Running modprobe'`)
 }
 
 func (p *pair) powerCut(t *testing.T) {
