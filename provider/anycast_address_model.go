@@ -39,7 +39,7 @@ func anycastAddressKind() objectKind[spec.AnycastAddress, spec.AnycastAddressSta
 		})
 	k.warnings = anycastAddressWarnings
 	k.failure = anycastAddressFailure
-	k.interrupts = func(_ *spec.Snapshot, key string) []string { return []string{key} }
+	k.rollout = oneAtATime[spec.AnycastAddress](func(_ *spec.Snapshot, key string) []string { return []string{key} })
 	k.nameAttribute = "name"
 	return k
 }

@@ -13,14 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Directors that serve the same address are changed in one of two ways. A change of the table goes to one of them first,
-// which may refuse it, and then to all others at once: connections break while directors differ. A change that takes an
-// address off a director for a moment goes to one director after another, and never to the last one that announces it.
-
-const (
-	defaultAnnouncePatience = time.Minute
-	announcePoll            = 200 * time.Millisecond
-)
+// announcePoll is how often a director is asked whether it announces an address.
+const announcePoll = 200 * time.Millisecond
 
 // announcedTo returns the anycast addresses that a director announces to a BGP peer.
 func announcedTo(s *spec.Snapshot, peer string) (names []string) {
@@ -52,60 +46,63 @@ func isAnycast(s *spec.Snapshot, a netip.Addr) bool {
 	return false
 }
 
-// announcedBy returns the anycast addresses that a change takes off a director.
-func (k objectKind[Spec, State]) announcedBy(ctx context.Context, d *director, key string) ([]string, error) {
-	s, err := d.freshSnapshot(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(k.interrupts(s, key), func(name string) bool {
-		return !s.AnycastAddresses[name].Status.State.Serves()
-	}), nil
-}
-
-// inTurn returns the order and the way of a change that takes addresses off each director for a moment. Directors that
-// announce none of them are first: they may be what the others leave the addresses to.
-func (r *clusterResource[Spec, State, M]) inTurn(ctx context.Context, order batches, key string,
-	write func(context.Context, *director) (Spec, error),
-) (batches, func(context.Context, *director) (Spec, error)) {
-	all := slices.Concat(order...)
-	names := inParallel(ctx, all, func(ctx context.Context, d *director) ([]string, error) {
-		return r.kind.announcedBy(ctx, d, key)
-	}).values()
-	slices.SortStableFunc(all, func(a, b *director) int {
-		return min(len(names[a.name]), 1) - min(len(names[b.name]), 1)
-	})
-	return slices.Collect(slices.Chunk(all, 1)), func(ctx context.Context, d *director) (Spec, error) {
-		var none Spec
-		announced, err := r.kind.announcedBy(ctx, d, key)
-		if err != nil {
-			return none, err
-		}
-		others := slices.DeleteFunc(slices.Clone(all), func(o *director) bool { return o == d })
-		for _, name := range announced {
-			if len(others) > 0 && !r.cluster.awaitAnnounced(ctx, name, others...) {
-				return none, fmt.Errorf("director %s is the last one that announces anycast address %q, and the change would "+
-					"take it off the network: see on the others why they do not", d.name, name)
+// oneAtATime is the strategy for changes that briefly withdraw addresses; interrupts names them. It never changes the
+// last director that announces one. Directors that announce none go first, since the others may depend on them.
+func oneAtATime[Spec any](interrupts func(s *spec.Snapshot, key string) []string) rolloutStrategy[Spec] {
+	return func(ctx context.Context, c rolloutChange[Spec]) (plan rolloutPlan) {
+		announced := func(ctx context.Context, d *director) ([]string, error) {
+			s, err := d.freshSnapshot(ctx)
+			if err != nil {
+				return nil, err
 			}
+			return slices.DeleteFunc(interrupts(s, c.id.key), func(name string) bool {
+				return !s.AnycastAddresses[name].Status.State.Serves()
+			}), nil
 		}
-		v, err := write(ctx, d)
-		if err != nil {
-			return v, err
+		names := inParallel(ctx, c.keep, announced).values()
+		order := slices.SortedStableFunc(slices.Values(c.keep), func(a, b *director) int {
+			return min(len(names[a.name]), 1) - min(len(names[b.name]), 1)
+		})
+		for i, d := range order {
+			plan.steps = append(plan.steps, guardedStep(d, slices.Concat(order[:i], order[i+1:]), announced, c.cluster.announcePatience))
 		}
-		for _, name := range announced {
-			if !r.cluster.awaitAnnounced(ctx, name, d) {
-				return v, fmt.Errorf("director %s has the change, and does not announce anycast address %q any more: the "+
-					"directors after it stay as they are", d.name, name)
-			}
-		}
-		return v, nil
+		plan.steps = append(plan.steps, c.dropStep())
+		return plan
 	}
 }
 
-// awaitAnnounced waits until one of the directors announces an anycast address. One that does not have it any more need
-// not.
-func (c *cluster) awaitAnnounced(ctx context.Context, name string, directors ...*director) bool {
-	for deadline := time.Now().Add(c.announcePatience); ; {
+// guardedStep changes one director if others announce its addresses, and waits until it announces them again.
+func guardedStep(target *director, others []*director, announced func(context.Context, *director) ([]string, error),
+	patience time.Duration,
+) rolloutStep {
+	var names []string
+	return rolloutStep{
+		directors: []*director{target},
+		before: func(ctx context.Context, d *director) (err error) {
+			names, err = announced(ctx, d)
+			for _, name := range names {
+				if len(others) > 0 && !awaitAnnounced(ctx, patience, name, others...) {
+					return fmt.Errorf("director %s is the last one that announces anycast address %q, and the change would "+
+						"take it off the network: see on the others why they do not", d.name, name)
+				}
+			}
+			return err
+		},
+		after: func(ctx context.Context, d *director) error {
+			for _, name := range names {
+				if !awaitAnnounced(ctx, patience, name, d) {
+					return fmt.Errorf("director %s has the change, and does not announce anycast address %q any more: the "+
+						"directors after it stay as they are", d.name, name)
+				}
+			}
+			return nil
+		},
+	}
+}
+
+// awaitAnnounced reports whether one of the directors announces an anycast address in time.
+func awaitAnnounced(ctx context.Context, patience time.Duration, name string, directors ...*director) bool {
+	for deadline := time.Now().Add(patience); ; {
 		for _, d := range directors {
 			if object, err := d.client.AnycastAddresses().Get(ctx, name); err == nil && object.Status.State.Serves() {
 				return true

@@ -37,7 +37,7 @@ func bgpPeerKind() objectKind[spec.BGPPeer, spec.BGPPeerState] {
 	k := namedKind(spec.KindBGPPeer, "lvs_bgp_peer", "BGP Peer", "BGP peer", (*client.Client).BGPPeers,
 		func(s *spec.Snapshot) map[string]spec.Object[spec.BGPPeer, spec.BGPPeerState] { return s.BGPPeers })
 	k.warnings = bgpPeerWarnings
-	k.interrupts = announcedTo
+	k.rollout = oneAtATime[spec.BGPPeer](announcedTo)
 	k.nameAttribute = "name"
 	return k
 }

@@ -35,6 +35,7 @@ func checkScriptKind() objectKind[spec.CheckScript, spec.CheckScriptStatus] {
 			return s.CheckScripts
 		})
 	k.failure = checkScriptFailure
+	k.rollout = allAtOnce[spec.CheckScript]
 	return k
 }
 

@@ -124,8 +124,9 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	// Write to the directors in their order, and delete the object where it is no longer wanted.
 	former, _ := r.cluster.find(without(before, names))
 	r.followNames(ctx, former, m, prior.key(), o)
-	r.warnOfSplitBrain(&resp.Diagnostics, m, prior, ready, skipped)
-	written, removed := r.rollout(ctx, &resp.Diagnostics, m, o, ready, former)
+	result := r.rollOut(ctx, m, prior, o, ready, former, skipped)
+	resp.Diagnostics.Append(result.warnings...)
+	written, removed := result.written, result.removed
 	failed := written.errs()
 	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", failed)
 	if len(failed) > 0 && len(written.values()) == 0 {
@@ -236,7 +237,7 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 		if err := r.kind.checkRename(ctx, d, key, o); err != nil {
 			return struct{}{}, err
 		}
-		object, err := r.kind.collection(d.client).Put(ctx, d.keyOf(objectID{r.kind.specKind, key}), m.toSpec(d.name), o)
+		object, err := r.kind.collection(d.client).Put(ctx, d.keyOf(r.kind.id(key)), m.toSpec(d.name), o)
 		if err == nil && len(object.Unresolved) > 0 {
 			err = refusal(d.name, http.StatusUnprocessableEntity, object.Unresolved)
 		}
@@ -289,7 +290,7 @@ func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spe
 
 // statusAfterFailure reads how the object is on a director that failed to change it.
 func (r *clusterResource[Spec, State, M]) statusAfterFailure(ctx context.Context, d *director, m M) *directorStatus {
-	key := d.keyOf(objectID{r.kind.specKind, m.key()})
+	key := d.keyOf(r.kind.id(m.key()))
 	object, err := r.kind.collection(d.client).Get(context.WithoutCancel(ctx), key)
 	switch {
 	case client.IsStatus(err, http.StatusNotFound):

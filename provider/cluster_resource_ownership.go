@@ -43,7 +43,7 @@ func (r *clusterResource[Spec, State, M]) planOwnership(ctx context.Context, req
 	if !identityKnown(resp.Plan) || r.cluster.hasWritten() {
 		return
 	}
-	object, former := objectID{r.kind.specKind, plan.key()}, readOwner(ctx, resp.Private)
+	object, former := r.kind.id(plan.key()), readOwner(ctx, resp.Private)
 	var next heir
 	if req.State.Raw.IsNull() {
 		next.creates = fingerprintOf(ctx, req.Config)
@@ -78,7 +78,7 @@ func (r *clusterResource[Spec, State, M]) planOwnership(ctx context.Context, req
 func (r *clusterResource[Spec, State, M]) planSelfReplacement(ctx context.Context, resp *resource.ModifyPlanResponse, m M,
 	d *director, former owner, next heir,
 ) {
-	id := objectID{r.kind.specKind, m.key()}
+	id := r.kind.id(m.key())
 	r.sendNotes(ctx, resp, m, d, r.cluster.plannedTransfers.addWanted(d.name, id, next, "")...)
 	if s, err := d.snapshot(ctx); err == nil {
 		// The same plan may rename the object, so the director has it under its old key.
@@ -110,7 +110,7 @@ func (r *clusterResource[Spec, State, M]) planCollisions(ctx context.Context, re
 
 // collisions returns the objects of a director that a create would take over.
 func (r *clusterResource[Spec, State, M]) collisions(s *spec.Snapshot, m M) (ids []objectID) {
-	id := objectID{r.kind.specKind, m.key()}
+	id := r.kind.id(m.key())
 	_, exists := r.kind.find(s, id.key)
 	switch service := s.VirtualServers[nameIn(id.key)]; {
 	case id.kind == spec.KindRealServer && service.RealServerGroup:
@@ -154,7 +154,7 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 	o owner, names []string,
 ) {
 	directors, _ := r.cluster.find(names)
-	id, kept := objectID{r.kind.specKind, m.key()}, map[string]spec.KeptReason{}
+	id, kept := r.kind.id(m.key()), map[string]spec.KeptReason{}
 	for _, d := range directors {
 		s, err := d.snapshot(ctx)
 		if err != nil {
@@ -189,7 +189,7 @@ func (r *clusterResource[Spec, State, M]) destroy(ctx context.Context, d *direct
 	if options.Plan == r.cluster.planID() {
 		options.Plan = spec.AnyPlan // Terraform planned this again during the apply, and dropped the original ID
 	}
-	return r.kind.delete(ctx, d, d.keyOf(objectID{r.kind.specKind, key}), options)
+	return r.kind.delete(ctx, d, d.keyOf(r.kind.id(key)), options)
 }
 
 // taintedOwner returns the owner to destroy a tainted resource with, since Terraform drops its private state.

@@ -182,7 +182,7 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 	results := inParallel(ctx, targets, func(ctx context.Context, d *director) (dryRunResult, error) {
 		o := options
 		if s, err := d.snapshot(ctx); err == nil && !existed {
-			o.Ungroup = r.cluster.mayUngroup(d, s, objectID{r.kind.specKind, key})
+			o.Ungroup = r.cluster.mayUngroup(d, s, r.kind.id(key))
 		}
 		if err := r.kind.checkRename(ctx, d, key, r.putOptions(ctx, d, key, owner, o)); err != nil {
 			return dryRunResult{}, err

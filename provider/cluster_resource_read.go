@@ -85,12 +85,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	}
 
 	// Set the attributes from what the directors have.
-	actual := map[string]Spec{}
-	for name, o := range seen.values() {
-		if o.exists {
-			actual[name] = o.spec
-		}
-	}
+	actual := existingSpecs(seen.values())
 	if len(actual) == 0 && len(statuses) == 0 && len(gone) == 0 {
 		resp.State.RemoveResource(ctx)
 		return
@@ -137,7 +132,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	if resp.Private != nil { // a list result has no private state
 		o := ensureOwner(ctx, &resp.Diagnostics, resp.Private)
 		if imported {
-			o.importedFrom = currentOwners(ctx, targets, objectID{r.kind.specKind, m.key()})
+			o.importedFrom = currentOwners(ctx, targets, r.kind.id(m.key()))
 			o.save(ctx, &resp.Diagnostics, resp.Private)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, resp *resource.ModifyPlanResponse, m M,
 	directors []*director,
 ) {
-	id := objectID{r.kind.specKind, m.key()}
+	id := r.kind.id(m.key())
 	var on []string
 	for _, d := range directors {
 		s, err := d.snapshot(ctx)

@@ -43,7 +43,7 @@ func ipvsSettingsKind() objectKind[spec.IPVSSettings, spec.IPVSSettingsState] {
 			}
 			return []string{spec.IPVSSettingsKey}
 		},
-		carriesTraffic: carriesAnything,
+		rollout: backupsFirst[spec.IPVSSettings](carriesAnything),
 	}
 }
 

@@ -23,14 +23,8 @@ type objectKind[Spec, State any] struct {
 	find            func(*spec.Snapshot, string) (Spec, bool)
 	// keys returns the keys of all objects of the kind.
 	keys func(*spec.Snapshot) []string
-	// carriesTraffic reports whether the object's traffic goes through the director at present. It is nil where a
-	// change may go to all directors at the same time.
-	carriesTraffic func(s *spec.Snapshot, key string) bool
-	// interrupts returns the anycast addresses that a change takes off a director for a moment. It is nil for kinds whose
-	// changes take none off.
-	interrupts func(s *spec.Snapshot, key string) []string
-	// election is nil where all directors are active.
-	election *election[Spec, State]
+	// rollout decides how an update reaches the directors.
+	rollout rolloutStrategy[Spec]
 	// fit checks an object against the others of a director. It is nil where only the director can tell, because the
 	// check depends on its machine.
 	fit func(s *spec.Snapshot, key string, v Spec, o client.PutOptions) spec.Fit
@@ -64,6 +58,8 @@ func namedKind[Spec, State any, V interface{ Desired() Spec }](kind spec.Kind, t
 	}
 }
 
+func (k objectKind[Spec, State]) id(key string) objectID { return objectID{k.specKind, key} }
+
 // observation is what one director has of an object.
 type observation[Spec any] struct {
 	spec   Spec
@@ -79,8 +75,8 @@ type observation[Spec any] struct {
 
 // read returns the object from the director's snapshot, or as this provider instance has written it since.
 func (k objectKind[Spec, State]) read(ctx context.Context, d *director, key string) (observation[Spec], error) {
-	key = d.keyOf(objectID{k.specKind, key})
-	if value, ok := d.findWrite(objectID{k.specKind, key}); ok {
+	key = d.keyOf(k.id(key))
+	if value, ok := d.findWrite(k.id(key)); ok {
 		v, exists := value.(Spec)
 		return observation[Spec]{spec: v, exists: exists}, nil
 	}
@@ -100,6 +96,23 @@ func (k objectKind[Spec, State]) read(ctx context.Context, d *director, key stri
 		seen.failure, seen.consequence = k.failure(snapshot, key)
 	}
 	return seen, nil
+}
+
+// readAll returns the specs of the directors that answer and have the object, by name.
+func (k objectKind[Spec, State]) readAll(ctx context.Context, directors []*director, key string) map[string]Spec {
+	return existingSpecs(inParallel(ctx, directors, func(ctx context.Context, d *director) (observation[Spec], error) {
+		return k.read(ctx, d, key)
+	}).values())
+}
+
+func existingSpecs[Spec any](seen map[string]observation[Spec]) map[string]Spec {
+	specs := map[string]Spec{}
+	for name, o := range seen {
+		if o.exists {
+			specs[name] = o.spec
+		}
+	}
+	return specs
 }
 
 // readDraining returns a deleted object that waits for its connections to end. It counts as existing: an interrupted
@@ -131,7 +144,7 @@ func (k objectKind[Spec, State]) dryRun(ctx context.Context, d *director, key st
 	}
 	if k.fit == nil || spec.SecretsLeftOut(&v) != nil { // only the director knows its secrets
 		o.DryRun = true
-		object, err := k.collection(d.client).Put(ctx, d.keyOf(objectID{k.specKind, key}), v, o)
+		object, err := k.collection(d.client).Put(ctx, d.keyOf(k.id(key)), v, o)
 		if err != nil {
 			return r, err
 		}
@@ -141,7 +154,7 @@ func (k objectKind[Spec, State]) dryRun(ctx context.Context, d *director, key st
 	if err != nil {
 		return r, err
 	}
-	if conflicts := k.fit(s, d.keyOf(objectID{k.specKind, key}), v, o).Conflicts; conflicts != nil {
+	if conflicts := k.fit(s, d.keyOf(k.id(key)), v, o).Conflicts; conflicts != nil {
 		return r, refusal(d.name, http.StatusConflict, conflicts)
 	}
 	return r, nil
@@ -159,7 +172,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, d *director, key strin
 	if err != nil {
 		return v, err
 	}
-	d.recordWrite(objectID{k.specKind, key}, object.Spec)
+	d.recordWrite(k.id(key), object.Spec)
 	d.told.Do(func() { d.tellPartners(ctx) })
 	return object.Spec, nil
 }
@@ -168,7 +181,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, d *director, key strin
 func (k objectKind[Spec, State]) delete(ctx context.Context, d *director, key string, o client.DeleteOptions) (spec.KeptReason, error) {
 	kept, err := k.collection(d.client).Destroy(ctx, key, o)
 	if err == nil {
-		d.recordWrite(objectID{k.specKind, key}, nil)
+		d.recordWrite(k.id(key), nil)
 	}
 	return kept, err
 }

@@ -27,6 +27,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// defaultAnnouncePatience is how long a changed director may take to announce an address again.
+const defaultAnnouncePatience = time.Minute
+
 type lvsProvider struct {
 	version string
 	// callTimeout bounds one call to a director; 0 means the client's default.

@@ -31,8 +31,9 @@ func realServerGroupKind() objectKind[spec.RealServerGroup, spec.RealServerGroup
 		fit: func(s *spec.Snapshot, key string, v spec.RealServerGroup, _ client.PutOptions) spec.Fit {
 			return desiredOf(s).FitRealServerGroup(key, v)
 		},
-		warnings:       realServerGroupWarnings,
-		carriesTraffic: carriesService, drains: true, alternative: "lvs_real_server",
+		warnings: realServerGroupWarnings,
+		rollout:  backupsFirst[spec.RealServerGroup](carriesService),
+		drains:   true, alternative: "lvs_real_server",
 		nameAttribute: "virtual_server",
 	}
 }

@@ -61,8 +61,9 @@ func realServerKind() objectKind[spec.RealServer, spec.RealServerStatus] {
 			}
 			return beside.FitRealServer(k, v)
 		},
-		warnings:       realServerWarnings,
-		carriesTraffic: carriesServer, drains: true, alternative: "lvs_real_server_group",
+		warnings: realServerWarnings,
+		rollout:  backupsFirst[spec.RealServer](carriesServer),
+		drains:   true, alternative: "lvs_real_server_group",
 		updateOptions: client.PutOptions{Ungroup: true}, nameAttribute: "virtual_server",
 	}
 }

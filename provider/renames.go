@@ -100,9 +100,9 @@ func (r *clusterResource[Spec, State, M]) planRename(ctx context.Context, resp *
 	if prior.key() != plan.key() {
 		r.checkNameIsFree(ctx, resp, prior, plan, directors, o)
 	}
-	r.cluster.plannedRenames.add(objectID{r.kind.specKind, prior.key()}, plan.key())
+	r.cluster.plannedRenames.add(r.kind.id(prior.key()), plan.key())
 	for _, d := range directors {
-		former := objectID{r.kind.specKind, d.keyOf(objectID{r.kind.specKind, plan.key()})}
+		former := r.kind.id(d.keyOf(r.kind.id(plan.key())))
 		r.cluster.plannedRenames.add(former, plan.key())
 		if former.kind == spec.KindVirtualServer && former.key != plan.key() {
 			r.sendNotes(ctx, resp, plan, d, r.cluster.plannedTransfers.addRename(d.name, former.key, plan.key())...)
@@ -187,7 +187,7 @@ func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, direc
 	if r.kind.nameAttribute == "" {
 		return
 	}
-	id := objectID{r.kind.specKind, m.key()}
+	id := r.kind.id(m.key())
 	for _, d := range directors {
 		s, err := d.snapshot(ctx)
 		if err != nil {
@@ -239,7 +239,7 @@ func (d *director) renamed(id objectID) {
 
 // rename gives an object its name on a director that has it under another one.
 func (k objectKind[Spec, State]) rename(ctx context.Context, d *director, key string, o client.PutOptions) error {
-	id := objectID{k.specKind, key}
+	id := k.id(key)
 	if k.nameAttribute != "name" || d.keyOf(id) == key {
 		return nil
 	}
@@ -260,7 +260,7 @@ func renamingOwner(o client.PutOptions) string {
 
 // checkRename asks a director whether an object can get its name.
 func (k objectKind[Spec, State]) checkRename(ctx context.Context, d *director, key string, o client.PutOptions) error {
-	if former := d.keyOf(objectID{k.specKind, key}); k.nameAttribute == "name" && former != key {
+	if former := d.keyOf(k.id(key)); k.nameAttribute == "name" && former != key {
 		return k.collection(d.client).Rename(ctx, former, key, renamingOwner(o), true)
 	}
 	return nil

@@ -45,7 +45,7 @@ func virtualServerKind() objectKind[spec.VirtualServer, spec.VirtualServerStatus
 	k := namedKind(spec.KindVirtualServer, "lvs_virtual_server", "Virtual Server", "virtual server", (*client.Client).VirtualServers,
 		func(s *spec.Snapshot) map[string]spec.VirtualServerSnapshot { return s.VirtualServers })
 	k.warnings = virtualServerWarnings
-	k.carriesTraffic = carriesService
+	k.rollout = backupsFirst[spec.VirtualServer](carriesService)
 	k.nameAttribute = "name"
 	return k
 }

@@ -54,8 +54,7 @@ func vrrpInstanceKind() objectKind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 		})
 	k.warnings = vrrpInstanceWarnings
 	k.failure = vrrpInstanceFailure
-	k.carriesTraffic = carriesInstance
-	k.election = vrrpElection()
+	k.rollout = planRollout
 	k.nameAttribute = "name"
 	return k
 }
