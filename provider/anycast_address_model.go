@@ -15,6 +15,7 @@ import (
 )
 
 type anycastAddressModel struct {
+	modelDefaults[spec.AnycastAddress]
 	placementModel
 	timeoutsModel
 	Name                types.String         `tfsdk:"name"`
@@ -40,7 +41,11 @@ func anycastAddressKind() objectKind[spec.AnycastAddress, spec.AnycastAddressSta
 	k.warnings = anycastAddressWarnings
 	k.failure = anycastAddressFailure
 	k.rollout = oneAtATime[spec.AnycastAddress](func(_ *spec.Snapshot, key string) []string { return []string{key} })
-	k.nameAttribute = "name"
+	k.naming = naming[spec.AnycastAddress]{
+		attribute: "name",
+		same:      func(a, b spec.AnycastAddress) bool { return slices.Equal(a.Addresses, b.Addresses) },
+	}
+	k.rules = anycastAddressRules
 	return k
 }
 
@@ -61,6 +66,8 @@ func anycastAddressFailure(s *spec.Snapshot, name string) (why, consequence stri
 	}
 	return fmt.Sprintf("%s is not announced: %s", name, is.Reason), ". No router sends connections to a director."
 }
+
+func (m *anycastAddressModel) setName(name string) { m.Name = types.StringValue(name) }
 
 func (m *anycastAddressModel) key() string { return m.Name.ValueString() }
 
@@ -110,8 +117,6 @@ func nameSetValue(names []string, prior types.Set) types.Set {
 	return stringSetValue(names)
 }
 
-func (m *anycastAddressModel) directorsToValidate() []string { return []string{""} }
-
 func (m *anycastAddressModel) validate(string) spec.FieldErrors {
 	v := m.toSpec("")
 	if m.Peers.IsUnknown() || len(v.Peers) < len(m.Peers.Elements()) {
@@ -123,7 +128,3 @@ func (m *anycastAddressModel) validate(string) spec.FieldErrors {
 func (m *anycastAddressModel) configPointer(_, pointer string) string {
 	return webhookPointer(m.Notify, pointer)
 }
-
-func (m *anycastAddressModel) setComputed() {}
-
-func (m *anycastAddressModel) prepareImport(map[string]spec.AnycastAddress, []string) {}

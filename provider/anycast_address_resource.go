@@ -14,19 +14,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-type anycastAddressResource struct {
-	clusterResource[spec.AnycastAddress, spec.AnycastAddressState, *anycastAddressModel]
-}
-
+// newAnycastAddressResource returns the resource lvs_anycast_address.
 func newAnycastAddressResource() resource.Resource {
-	r := &anycastAddressResource{}
-	r.kind, r.model = anycastAddressKind(), func() *anycastAddressModel { return &anycastAddressModel{} }
-	return r
+	return newClusterResource(anycastAddressKind(), anycastAddressSchema, func() *anycastAddressModel { return &anycastAddressModel{} })
 }
 
-func (*anycastAddressResource) Schema(ctx context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
+func anycastAddressSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultAnycastAddress()
-	resp.Schema = schema.Schema{
+	return schema.Schema{
 		MarkdownDescription: "Addresses that all directors serve at the same time. Each announces them while it can, and " +
 			"routers spread connections over the directors (ECMP). A pair on one network segment is better served by " +
 			"`lvs_vrrp_instance`.",

@@ -125,34 +125,25 @@ type plannedAnycast struct {
 	byDirector map[string]spec.Desired
 }
 
-// add records a planned object, and reports why it cannot be beside those planned before.
-func (p *plannedAnycast) add(kind spec.Kind, key string, directors []string,
-	toSpec func(director string) any,
-) (errs spec.FieldErrors) {
+// addToAnycast records an object of any kind, and reports conflicts between it and anycast addresses of the same plan.
+func addToAnycast[Spec any](p *plannedAnycast, o plannedObject[Spec]) (errs spec.FieldErrors) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byDirector == nil {
 		p.byDirector = map[string]spec.Desired{}
 	}
-	for _, name := range directors {
-		v := toSpec(name)
-		found := p.byDirector[name].AnycastConflicts(key, v)
-		if d, err := p.byDirector[name].With(spec.Change{Kind: kind, Key: key, Value: v}); err == nil {
+	for _, name := range o.directors {
+		v := o.spec(name)
+		found := p.byDirector[name].AnycastConflicts(o.id.key, v)
+		if d, err := p.byDirector[name].With(spec.Change{Kind: o.id.kind, Key: o.id.key, Value: v}); err == nil {
 			p.byDirector[name] = d
 		}
 		if errs == nil {
 			errs = found
 		}
 	}
-	return errs
-}
-
-// planAnycast reports why a planned object cannot be beside an anycast address of the same plan, or the other way round.
-func (r *clusterResource[Spec, State, M]) planAnycast(m M) spec.FieldErrors {
-	errs := r.cluster.plannedAnycast.add(r.kind.specKind, m.key(), m.placement().directorNames(),
-		func(director string) any { return m.toSpec(director) })
 	for i, e := range errs {
-		errs[i].Pointer = m.configPointer("", e.Pointer)
+		errs[i].Pointer = o.pointer("", e.Pointer)
 		if strings.HasPrefix(e.Pointer, spec.PointerToServers) {
 			errs[i].Pointer = ""
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 	"github.com/hashicorp/terraform-plugin-framework/types"
+	"github.com/hashicorp/terraform-plugin-framework/types/basetypes"
 )
 
 // attributePath turns the JSON pointer of a field (RFC 6901) into the path of the attribute of that name. It stops
@@ -17,9 +18,7 @@ func attributePath(schemaType attr.Type, pointer string) path.Path {
 	at := path.Empty()
 	for _, segment := range strings.Split(pointer, "/")[1:] {
 		segment = strings.NewReplacer("~1", "/", "~0", "~").Replace(segment)
-		if shaped, ok := schemaType.(interface{ shape() attr.Type }); ok {
-			schemaType = shaped.shape()
-		}
+		schemaType = shapeOf(schemaType)
 		switch t := schemaType.(type) {
 		case attr.TypeWithAttributeTypes:
 			next, ok := t.AttributeTypes()[segment]
@@ -79,11 +78,14 @@ func valueInDynamic(ctx context.Context, config tfsdk.Config, at path.Path) (_ a
 	if diags := config.GetAttribute(ctx, path.Empty().AtName(steps[0].String()), &v); diags.HasError() {
 		return nil, false
 	}
-	servers, dynamic := v.(serversValue)
+	root, dynamic := v.(basetypes.DynamicValuable)
 	if !dynamic {
 		return nil, false
 	}
-	v = servers.Dynamic
+	v, diags := root.ToDynamicValue(ctx)
+	if diags.HasError() {
+		return nil, false
+	}
 	for _, step := range steps[1:] {
 		switch step := step.(type) {
 		case path.PathStepElementKeyString:
@@ -112,4 +114,12 @@ func isOmittedSecret(ctx context.Context, config tfsdk.Config, at path.Path) boo
 	}
 	var given types.String
 	return !config.GetAttribute(ctx, at, &given).HasError() && given.IsNull()
+}
+
+// shapeOf returns the type that the values of a dynamic type must have. Any other type is its own shape.
+func shapeOf(t attr.Type) attr.Type {
+	if shaped, ok := t.(interface{ shape() attr.Type }); ok {
+		return shaped.shape()
+	}
+	return t
 }

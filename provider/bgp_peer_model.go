@@ -15,6 +15,7 @@ import (
 )
 
 type bgpPeerModel struct {
+	modelDefaults[spec.BGPPeer]
 	placementModel
 	timeoutsModel
 	Name              types.String         `tfsdk:"name"`
@@ -38,7 +39,11 @@ func bgpPeerKind() objectKind[spec.BGPPeer, spec.BGPPeerState] {
 		func(s *spec.Snapshot) map[string]spec.Object[spec.BGPPeer, spec.BGPPeerState] { return s.BGPPeers })
 	k.warnings = bgpPeerWarnings
 	k.rollout = oneAtATime[spec.BGPPeer](announcedTo)
-	k.nameAttribute = "name"
+	k.naming = naming[spec.BGPPeer]{
+		attribute: "name",
+		same:      func(a, b spec.BGPPeer) bool { return a.Address == b.Address },
+		needs:     []string{"address"},
+	}
 	return k
 }
 
@@ -54,6 +59,8 @@ func bgpPeerWarnings(s *spec.Snapshot, name string) []readWarning {
 	}
 	return []readWarning{{text: "there is no BGP session: " + is.Reason + "."}}
 }
+
+func (m *bgpPeerModel) setName(name string) { m.Name = types.StringValue(name) }
 
 func (m *bgpPeerModel) key() string { return m.Name.ValueString() }
 
@@ -177,7 +184,3 @@ func (m *bgpPeerModel) targetDirectors(all []string) ([]string, bool, spec.Field
 	}
 	return targets, known, errs
 }
-
-func (m *bgpPeerModel) setComputed() {}
-
-func (m *bgpPeerModel) prepareImport(map[string]spec.BGPPeer, []string) {}

@@ -13,19 +13,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-type bgpPeerResource struct {
-	clusterResource[spec.BGPPeer, spec.BGPPeerState, *bgpPeerModel]
-}
-
+// newBGPPeerResource returns the resource lvs_bgp_peer.
 func newBGPPeerResource() resource.Resource {
-	r := &bgpPeerResource{}
-	r.kind, r.model = bgpPeerKind(), func() *bgpPeerModel { return &bgpPeerModel{} }
-	return r
+	return newClusterResource(bgpPeerKind(), bgpPeerSchema, func() *bgpPeerModel { return &bgpPeerModel{} })
 }
 
-func (*bgpPeerResource) Schema(ctx context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
+func bgpPeerSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultBGPPeer()
-	resp.Schema = schema.Schema{
+	return schema.Schema{
 		MarkdownDescription: "A router to which directors announce addresses by BGP, so that it spreads connections over " +
 			"all of them: see `lvs_anycast_address`. The directors call the router, and take no routes from it.",
 		Attributes: map[string]schema.Attribute{

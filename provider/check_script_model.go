@@ -15,6 +15,7 @@ const (
 )
 
 type checkScriptModel struct {
+	modelDefaults[spec.CheckScript]
 	placementModel
 	timeoutsModel
 	Name      types.String         `tfsdk:"name"`
@@ -36,6 +37,7 @@ func checkScriptKind() objectKind[spec.CheckScript, spec.CheckScriptStatus] {
 		})
 	k.failure = checkScriptFailure
 	k.rollout = allAtOnce[spec.CheckScript]
+	k.rules = checkScriptRules
 	return k
 }
 
@@ -70,14 +72,10 @@ func (m *checkScriptModel) fromSpecs(actual map[string]spec.CheckScript) {
 	m.Rise, m.Fall = types.Int64Value(int64(v.Rise)), types.Int64Value(int64(v.Fall))
 }
 
-func (m *checkScriptModel) directorsToValidate() []string { return []string{""} }
-
 func (m *checkScriptModel) validate(string) spec.FieldErrors {
 	v := m.toSpec("")
 	return append(spec.ValidateName(m.key()), v.Validate()...)
 }
-
-func (m *checkScriptModel) configPointer(_, pointer string) string { return pointer }
 
 // setComputed sets an omitted timeout to the interval.
 func (m *checkScriptModel) setComputed() {
@@ -85,5 +83,3 @@ func (m *checkScriptModel) setComputed() {
 		m.Timeout = m.Interval
 	}
 }
-
-func (m *checkScriptModel) prepareImport(map[string]spec.CheckScript, []string) {}

@@ -12,19 +12,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-type checkScriptResource struct {
-	clusterResource[spec.CheckScript, spec.CheckScriptStatus, *checkScriptModel]
-}
-
+// newCheckScriptResource returns the resource lvs_check_script.
 func newCheckScriptResource() resource.Resource {
-	r := &checkScriptResource{}
-	r.kind, r.model = checkScriptKind(), func() *checkScriptModel { return &checkScriptModel{} }
-	return r
+	return newClusterResource(checkScriptKind(), checkScriptSchema, func() *checkScriptModel { return &checkScriptModel{} })
 }
 
-func (*checkScriptResource) Schema(ctx context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
+func checkScriptSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultCheckScript()
-	resp.Schema = schema.Schema{
+	return schema.Schema{
 		MarkdownDescription: "A program on the directors whose exit status says pass (0) or fail (anything else), or " +
 			"a `process` that has to run there. A VRRP instance tracks it with `track_scripts`, and a virtual server " +
 			"checks its real servers with it (`health_check.script`).",

@@ -28,19 +28,12 @@ type cluster struct {
 	origin        client.Origin
 	// announcePatience is how long a director may take to announce an address again.
 	announcePatience time.Duration
-	plannedTransfers *plannedTransfers
-	plannedServices  plannedServices
-	plannedInstances plannedInstances
-	plannedNames     plannedNames
-	plannedSync      plannedSync
-	plannedAnycast   plannedAnycast
-	plannedFollows   plannedFollows
-	plannedRenames   plannedRenames
-	writtenWeights   writtenWeights
-	leaving          leavingServers
-	drains           sync.Mutex // held while an action decides on a drain
-	failovers        sync.Mutex // held while directors leave an anycast address: each counts on the others
-	warned           struct {
+	// drainLock is held while an action decides on a drain.
+	drainLock sync.Mutex
+	// failoverLock is held while directors leave an anycast address, since each counts on the others.
+	failoverLock sync.Mutex
+
+	warned struct {
 		mu    sync.Mutex
 		texts map[string]bool
 	}

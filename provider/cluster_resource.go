@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -15,10 +16,23 @@ import (
 // clusterResource implements every resource: one object in Terraform that exists on several directors. The kind and the
 // model hold what differs between resources.
 type clusterResource[Spec, State any, M model[Spec]] struct {
-	kind objectKind[Spec, State]
+	kind   objectKind[Spec, State]
+	schema func(context.Context) schema.Schema
 	// model returns an empty model, to be filled from a configuration, a plan or a state.
-	model   func() M
-	cluster *cluster
+	model func() M
+	// providerRun is nil until the provider is configured.
+	*providerRun
+}
+
+// newClusterResource returns the Terraform resource for a kind of object. newModel returns an empty model.
+func newClusterResource[Spec, State any, M model[Spec]](kind objectKind[Spec, State], newSchema func(context.Context) schema.Schema,
+	newModel func() M,
+) resource.Resource {
+	return &clusterResource[Spec, State, M]{kind: kind, schema: newSchema, model: newModel}
+}
+
+func (r *clusterResource[Spec, State, M]) Schema(ctx context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
+	resp.Schema = r.schema(ctx)
 }
 
 // model holds the attributes of a resource. Where a configuration is only partly known, an unknown attribute reads as a
@@ -47,19 +61,37 @@ type model[Spec any] interface {
 	placement() *placementModel
 	// operationTimeouts returns how long a change of the object may take, and the name of that attribute.
 	operationTimeouts() (of timeouts.Value, attribute string)
+	// configWarnings reports values that are valid and probably not intended.
+	configWarnings() spec.FieldErrors
+	// setName sets the attribute that the naming of the kind refers to.
+	setName(name string)
+	// ignorable returns the attribute that ignore_changes may leave to another program, or nil.
+	ignorable() *ignorableAttribute[Spec]
 }
 
-// Each kind of object has a model.
-var (
-	_ model[spec.AnycastAddress]  = (*anycastAddressModel)(nil)
-	_ model[spec.BGPPeer]         = (*bgpPeerModel)(nil)
-	_ model[spec.CheckScript]     = (*checkScriptModel)(nil)
-	_ model[spec.IPVSSettings]    = (*ipvsSettingsModel)(nil)
-	_ model[spec.RealServer]      = (*realServerModel)(nil)
-	_ model[spec.RealServerGroup] = (*realServerGroupModel)(nil)
-	_ model[spec.VirtualServer]   = (*virtualServerModel)(nil)
-	_ model[spec.VRRPInstance]    = (*vrrpInstanceModel)(nil)
-)
+// modelDefaults implements the methods of a model that most kinds do not need. Every model embeds it.
+type modelDefaults[Spec any] struct{}
+
+// directorsToValidate returns "", because all directors get the same spec.
+func (modelDefaults[Spec]) directorsToValidate() []string { return []string{""} }
+
+// configPointer returns the pointer unchanged.
+func (modelDefaults[Spec]) configPointer(_, pointer string) string { return pointer }
+
+// setComputed does nothing.
+func (modelDefaults[Spec]) setComputed() {}
+
+// prepareImport does nothing.
+func (modelDefaults[Spec]) prepareImport(map[string]Spec, []string) {}
+
+// configWarnings returns none.
+func (modelDefaults[Spec]) configWarnings() spec.FieldErrors { return nil }
+
+// setName does nothing. It suits kinds that cannot be renamed.
+func (modelDefaults[Spec]) setName(string) {}
+
+// ignorable returns nil.
+func (modelDefaults[Spec]) ignorable() *ignorableAttribute[Spec] { return nil }
 
 // writeOnlyModel is a model with write-only attributes. Terraform passes their values in the configuration alone: they
 // are null in a plan and a state.
@@ -75,7 +107,7 @@ func (r *clusterResource[Spec, State, M]) Metadata(_ context.Context, _ resource
 	resp *resource.MetadataResponse,
 ) {
 	resp.TypeName = r.kind.typeName
-	resp.ResourceBehavior.MutableIdentity = r.kind.nameAttribute != ""
+	resp.ResourceBehavior.MutableIdentity = r.kind.naming.attribute != ""
 }
 
 func (r *clusterResource[Spec, State, M]) Configure(_ context.Context, req resource.ConfigureRequest,
@@ -84,19 +116,16 @@ func (r *clusterResource[Spec, State, M]) Configure(_ context.Context, req resou
 	if req.ProviderData == nil {
 		return // Terraform validates before it configures the provider
 	}
-	c, ok := req.ProviderData.(*cluster)
+	run, ok := req.ProviderData.(*providerRun)
 	if !ok {
 		resp.Diagnostics.AddError("Unable to Configure Resource",
 			fmt.Sprintf("the provider handed over a %T: please report this", req.ProviderData))
 		return
 	}
-	r.cluster = c
+	r.providerRun = run
 }
 
-// configWarner is a model that warns of a configuration that is valid and probably not intended.
-type configWarner interface{ configWarnings() spec.FieldErrors }
-
-// mayBeUnintended ends the summary of such a warning.
+// mayBeUnintended ends the summary of a warning about a valid but doubtful value.
 const mayBeUnintended = " May Not Be What Is Meant"
 
 // ValidateConfig reports everything that is wrong with the values themselves. It asks no director.
@@ -109,8 +138,8 @@ func (r *clusterResource[Spec, State, M]) ValidateConfig(ctx context.Context, re
 		return
 	}
 	copyWriteOnly(m, m)
-	if server, ok := any(m).(*realServerModel); ok && r.cluster != nil {
-		r.cluster.writtenWeights.note(server)
+	if a := m.ignorable(); a != nil && r.providerRun != nil {
+		r.ignored.validated(r.kind.id(m.key()), *a.value)
 	}
 	var c directorDiagnostics
 	for _, director := range m.directorsToValidate() {
@@ -122,20 +151,18 @@ func (r *clusterResource[Spec, State, M]) ValidateConfig(ctx context.Context, re
 		}
 	}
 	c.addErrors(&resp.Diagnostics, r.unableTo("Validate"))
-	if d, ok := any(m).(configWarner); ok {
-		for _, e := range d.configWarnings() {
-			resp.Diagnostics.AddAttributeWarning(attributePath(req.Config.Schema.Type(), e.Pointer), r.kind.title+
-				mayBeUnintended, e.Detail)
-		}
+	for _, e := range m.configWarnings() {
+		resp.Diagnostics.AddAttributeWarning(attributePath(req.Config.Schema.Type(), e.Pointer), r.kind.title+
+			mayBeUnintended, e.Detail)
 	}
 }
 
 func (r *clusterResource[Spec, State, M]) ready(diags *diag.Diagnostics, verb string) bool {
-	if r.cluster == nil {
+	if r.providerRun == nil {
 		diags.AddError(r.unableTo(verb), "the provider has no directors: its configuration depends on something that "+
 			"is not known")
 	}
-	return r.cluster != nil
+	return r.providerRun != nil
 }
 
 func (r *clusterResource[Spec, State, M]) unableTo(verb string) string {

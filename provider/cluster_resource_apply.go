@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -105,8 +106,8 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 		before = append(before, d.name)
 	}
 	r.followNames(ctx, targets, m, prior.key(), o)
-	planned := weightOf(m)
-	ignores := r.keepIgnoredWeight(ctx, m, targets)
+	planned := m.ignorable().get()
+	ignores := r.keepIgnored(ctx, m, targets)
 
 	// Ask all directors before any is written to.
 	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, "Update", targets,
@@ -157,10 +158,10 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	o.save(ctx, &resp.Diagnostics, resp.Private)
 	m.placement().setDirectors(names)
 	m.placement().setStatuses(statuses)
-	if server, is := any(m).(*realServerModel); is && ignores {
-		server.Weight = planned
-	} else if is && readPrivate(ctx, resp.Private, privateWeight) != "" {
-		writePrivate(ctx, &resp.Diagnostics, resp.Private, privateWeight, "")
+	if ignores {
+		m.ignorable().set(planned)
+	} else {
+		m.ignorable().forgetApplied(ctx, &resp.Diagnostics, resp.Private)
 	}
 	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
 }
@@ -211,7 +212,7 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 func (r *clusterResource[Spec, State, M]) awaitGone(ctx context.Context, m M, directors []*director,
 	limit time.Duration,
 ) map[string]error {
-	if !r.kind.drains {
+	if r.kind.drains == nil {
 		return nil
 	}
 	return inParallel(ctx, directors, func(ctx context.Context, d *director) (struct{}, error) {
@@ -298,11 +299,8 @@ func (r *clusterResource[Spec, State, M]) statusAfterFailure(ctx context.Context
 	case err != nil:
 		return &directorStatus{state: unreachable}
 	}
-	drift := describeDrift(observation[Spec]{spec: object.Spec, kernelDrift: r.nameDrift(key, m.key())}, m.toSpec(d.name))
-	if drift == "" {
-		drift = "stored, but not applied"
-	}
-	return &directorStatus{state: drifted, drift: drift}
+	text := describeDrift(object.Spec, m.toSpec(d.name), r.nameDrift(key, m.key()))
+	return &directorStatus{state: drifted, drift: cmp.Or(text, "stored, but not applied")}
 }
 
 // warnOfUnreachable turns failures of unreachable directors into warnings where on_unreachable says so, and returns the

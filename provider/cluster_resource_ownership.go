@@ -30,8 +30,8 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 		return // during the apply, Terraform plans the destroy of a resource that it has replaced
 	}
 	r.planRelease(ctx, resp, m, o, m.placement().directorNames())
-	if r.kind.drains {
-		r.cluster.warnOfDrains(ctx, &resp.Diagnostics)
+	if r.kind.drains != nil {
+		r.drains.warn(ctx, &resp.Diagnostics)
 	}
 }
 
@@ -40,7 +40,7 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 func (r *clusterResource[Spec, State, M]) planOwnership(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse, prior, plan M, names []string, renames bool,
 ) {
-	if !identityKnown(resp.Plan) || r.cluster.hasWritten() {
+	if !r.kind.identityKnown(resp.Plan) || r.cluster.hasWritten() {
 		return
 	}
 	object, former := r.kind.id(plan.key()), readOwner(ctx, resp.Private)
@@ -59,11 +59,11 @@ func (r *clusterResource[Spec, State, M]) planOwnership(ctx context.Context, req
 	}
 	directors, _ := r.cluster.find(names)
 	for _, d := range directors {
-		if next.id == "" && r.cluster.plannedTransfers.wantedBy(d.name, object, former.id) {
+		if next.id == "" && r.transfers.wantedBy(d.name, object, former.id) {
 			r.planSelfReplacement(ctx, resp, plan, d, former, next)
 			continue
 		}
-		transfers := r.cluster.plannedTransfers.addWanted(d.name, object, next, endpointOf(plan))
+		transfers := r.transfers.addWanted(d.name, object, next, r.endpointOf(plan))
 		r.sendNotes(ctx, resp, plan, d, transfers...)
 		if next.id == "" {
 			r.planCollisions(ctx, resp, plan, d, next, transfers)
@@ -79,11 +79,11 @@ func (r *clusterResource[Spec, State, M]) planSelfReplacement(ctx context.Contex
 	d *director, former owner, next heir,
 ) {
 	id := r.kind.id(m.key())
-	r.sendNotes(ctx, resp, m, d, r.cluster.plannedTransfers.addWanted(d.name, id, next, "")...)
+	r.sendNotes(ctx, resp, m, d, r.transfers.addWanted(d.name, id, next, "")...)
 	if s, err := d.snapshot(ctx); err == nil {
 		// The same plan may rename the object, so the director has it under its old key.
 		if _, exists := r.kind.find(s, d.keyOf(id)); exists {
-			r.cluster.plannedTransfers.addTransferred(d.name, id)
+			r.transfers.addTransferred(d.name, id)
 			r.sendNotes(ctx, resp, m, d, newNote(objectID{id.kind, d.keyOf(id)}, spec.PlanIntent{
 				Destroys: true, Owner: r.actingID(ctx, d, id.key, former), Keeps: true, Creates: next.creates}))
 		}
@@ -100,18 +100,25 @@ func (r *clusterResource[Spec, State, M]) planCollisions(ctx context.Context, re
 	if err != nil {
 		return // another step reports it, or the director may be skipped
 	}
-	for _, id := range r.collisions(s, m) {
-		if !slices.ContainsFunc(transfers, func(n spec.PlanNoteRequest) bool { return id == objectID{n.Kind, n.Key} }) {
-			r.sendNotes(ctx, resp, m, d, newNote(id, spec.PlanIntent{Keeps: true, Creates: next.creates,
-				Ungroup: id.kind == spec.KindRealServerGroup && id.kind != r.kind.specKind}))
+	_, exists := r.kind.find(s, m.key())
+	for _, note := range collisionNotes(s, r.kind.id(m.key()), exists, r.endpointOf(m), next) {
+		if !slices.ContainsFunc(transfers, func(n spec.PlanNoteRequest) bool { return n.Kind == note.Kind && n.Key == note.Key }) {
+			r.sendNotes(ctx, resp, m, d, note)
 		}
 	}
 }
 
-// collisions returns the objects of a director that a create would take over.
-func (r *clusterResource[Spec, State, M]) collisions(s *spec.Snapshot, m M) (ids []objectID) {
-	id := r.kind.id(m.key())
-	_, exists := r.kind.find(s, id.key)
+// collisionNotes returns a note for each object of a director that a create would take over. exists says whether the
+// director has an object with the same key.
+func collisionNotes(s *spec.Snapshot, created objectID, exists bool, endpoint string, by heir) (notes []spec.PlanNoteRequest) {
+	for _, id := range collisions(s, created, exists, endpoint) {
+		notes = append(notes, newNote(id, spec.PlanIntent{Keeps: true, Creates: by.creates,
+			Ungroup: id.kind == spec.KindRealServerGroup && id.kind != created.kind}))
+	}
+	return notes
+}
+
+func collisions(s *spec.Snapshot, id objectID, exists bool, endpoint string) (ids []objectID) {
 	switch service := s.VirtualServers[nameIn(id.key)]; {
 	case id.kind == spec.KindRealServer && service.RealServerGroup:
 		ids = append(ids, objectID{spec.KindRealServerGroup, nameIn(id.key)})
@@ -121,7 +128,6 @@ func (r *clusterResource[Spec, State, M]) collisions(s *spec.Snapshot, m M) (ids
 		}
 		return ids
 	case id.kind == spec.KindVirtualServer && !exists:
-		endpoint := endpointOf(m)
 		for name, other := range s.VirtualServers {
 			if other.Spec.Endpoint() == endpoint {
 				ids = append(ids, objectID{id.kind, name})
@@ -134,14 +140,13 @@ func (r *clusterResource[Spec, State, M]) collisions(s *spec.Snapshot, m M) (ids
 	return ids
 }
 
-// identityKnown reports whether the attributes that identify the object are known; for a virtual server, also those
-// that identify its service in the kernel.
-func identityKnown(plan tfsdk.Plan) bool {
+// identityKnown reports whether the attributes that identify the object are known.
+func (k objectKind[Spec, State]) identityKnown(plan tfsdk.Plan) bool {
 	attributes := map[string]tftypes.Value{}
 	if err := plan.Raw.As(&attributes); err != nil {
 		return false
 	}
-	for _, name := range []string{"name", "virtual_server", "address", "port", "protocol", "firewall_mark", "family"} {
+	for _, name := range append(slices.Collect(maps.Keys(k.identity.attributes)), k.naming.needs...) {
 		if v, is := attributes[name]; is && !v.IsFullyKnown() {
 			return false
 		}
@@ -166,19 +171,23 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 		}
 		is, acting := s.OwnershipOf(id.kind, id.key), r.actingID(ctx, d, id.key, o)
 		if is.Owner == "" || !resp.Plan.Raw.IsNull() {
-			// A virtual server has to know that its unowned servers follow it. And the delete of an update or a
+			// A parent has to know that its unowned children follow it. And the delete of an update or a
 			// replacement may arrive without a plan ID, and must not use the transfer of another plan.
 			r.sendNotes(ctx, resp, m, d, newNote(id, spec.PlanIntent{Destroys: true, Owner: acting}))
 		}
-		r.sendNotes(ctx, resp, m, d, r.cluster.plannedTransfers.addLeaving(d.name, id, acting, endpointOf(&v), serversOf(&v))...)
+		servers, endpoint := r.kind.serversOf(id.key, v), ""
+		if r.kind.naming.endpoint != nil {
+			endpoint = r.kind.naming.endpoint(v)
+		}
+		r.sendNotes(ctx, resp, m, d, r.transfers.addLeaving(d.name, id, acting, endpoint, servers)...)
 		if is.Owner == "" || o.owns(is) {
-			r.cluster.planDrains(d.name, id, &v)
-		} else if !r.cluster.plannedTransfers.awaitTransfer(d.name, id) {
+			r.drains.add(d.name, servers...)
+		} else if !r.transfers.awaitTransfer(d.name, id) {
 			kept[d.name] = spec.KeptOtherOwner
 		}
 	}
 	r.warnOfKept(&resp.Diagnostics, id.key, "Will Not Be Deleted", kept)
-	r.planInstanceRemoval(resp, m.key(), names)
+	r.addPlanErrors(resp, r.kind.rules.remove(r.conflicts, m.key(), names))
 }
 
 // destroy deletes the object of a resource from a director, and returns why the director kept it.
@@ -207,25 +216,4 @@ func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *d
 		_ = d.client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: plan, Kind: r.kind.specKind, Key: key, Owner: o.id})
 	}
 	return o, nil
-}
-
-// endpointOf returns the address and port, or the firewall mark, that identifies a virtual server in the kernel; "" for
-// other objects.
-func endpointOf(object any) string {
-	switch o := object.(type) {
-	case *spec.VirtualServer:
-		return o.Endpoint()
-	case *virtualServerModel:
-		v := o.toSpec("")
-		return v.Endpoint()
-	}
-	return ""
-}
-
-// serversOf returns the addresses of the real servers of a group; nil for other objects.
-func serversOf(object any) []string {
-	if group, ok := object.(*spec.RealServerGroup); ok {
-		return slices.Collect(maps.Keys(group.Servers))
-	}
-	return nil
 }

@@ -2,12 +2,9 @@ package provider
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
@@ -23,7 +20,7 @@ import (
 func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse,
 ) {
-	if r.cluster == nil { // the provider's configuration is not known yet
+	if r.providerRun == nil { // the provider's configuration is not known yet
 		r.requireReplacement(ctx, req, resp)
 		return
 	}
@@ -50,11 +47,8 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	plan.setComputed()
 
 	// Find the directors that the configuration names.
-	schemaType := req.Plan.Schema.Type()
 	names, known, errs := config.targetDirectors(r.cluster.directorNames())
-	for _, e := range errs {
-		resp.Diagnostics.AddAttributeError(attributePath(schemaType, e.Pointer), r.unableTo("Plan"), e.Detail)
-	}
+	r.addPlanErrors(resp, errs)
 	if !known || errs != nil {
 		r.requireReplacement(ctx, req, resp)
 		resp.Diagnostics.Append(resp.Plan.Set(ctx, plan)...)
@@ -70,15 +64,17 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	// no difference.
 	down := r.unreachableDirectors(ctx, targets)
 	r.cluster.addDirectorWarnings(&resp.Diagnostics, targets)
-	r.cluster.writtenWeights.compare(config)
-	ignores := existed && r.keepIgnoredWeight(ctx, plan, targets)
+	if a := config.ignorable(); a != nil {
+		r.ignored.planned(r.kind.id(config.key()), *a.value)
+	}
+	ignores := existed && r.keepIgnored(ctx, plan, targets)
 	expected := map[string]*directorStatus{}
 	for _, name := range names {
 		expected[name] = &directorStatus{state: inSync}
 		switch err := down[name]; {
 		case isUndetermined(err):
 			expected[name] = nil // the apply writes there, whatever it has
-		case err != nil && existed, ignores && r.differsInWeightAlone(ctx, plan, name):
+		case err != nil && existed, ignores && r.isAsPlanned(ctx, plan, name):
 			expected[name] = prior.placement().statusOn(name)
 		}
 	}
@@ -90,25 +86,20 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 
 	// Find out whether another name is the same object, and tell the directors which ones pass from one resource to
 	// another.
-	renames := existed && identityKnown(resp.Plan) && r.planRename(ctx, resp, prior, plan, targets)
+	renames := existed && r.kind.identityKnown(resp.Plan) && r.planRename(ctx, resp, prior, plan, targets)
 	if existed && !renames {
 		r.requireReplacement(ctx, req, resp)
 	}
 	r.planOwnership(ctx, req, resp, prior, plan, names, renames)
 	if resp.Diagnostics.HasError() || resp.Plan.Raw.Equal(req.State.Raw) {
-		r.checkPlannedService(resp, schemaType, plan)
+		errs, _ := r.kind.rules.check(r.conflicts, r.planned(plan))
+		r.addPlanErrors(resp, errs)
 		r.addPlanned(resp, plan)
 		return
 	}
 
 	if existed && !r.cluster.hasWritten() {
-		if r.kind.drains {
-			r.planShrunkGroup(ctx, plan, targets)
-			r.cluster.warnOfDrains(ctx, &resp.Diagnostics)
-		}
-		if renames {
-			r.warnOfHandover(ctx, &resp.Diagnostics, plan)
-		}
+		r.warnOfImpact(ctx, &resp.Diagnostics, plan, targets, renames)
 	}
 
 	// There is something to change. Only the apply can tell whether directors that do not answer get the change.
@@ -170,7 +161,9 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 	if !specKnown(resp.Plan) {
 		return
 	}
-	if !r.checkPlannedService(resp, schemaType, plan) {
+	errs, decided := r.kind.rules.check(r.conflicts, r.planned(plan))
+	if errs != nil {
+		r.addPlanErrors(resp, errs)
 		return
 	}
 	key := plan.key()
@@ -181,62 +174,47 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 	}
 	results := inParallel(ctx, targets, func(ctx context.Context, d *director) (dryRunResult, error) {
 		o := options
-		if s, err := d.snapshot(ctx); err == nil && !existed {
-			o.Ungroup = r.cluster.mayUngroup(d, s, r.kind.id(key))
+		s, err := d.snapshot(ctx) // shared, so a stalled director is waited for once and not for each object
+		if err != nil {
+			return dryRunResult{}, err
+		}
+		if !existed {
+			o.Ungroup = r.transfers.mayUngroup(d, s, r.kind.id(key))
 		}
 		if err := r.kind.checkRename(ctx, d, key, r.putOptions(ctx, d, key, owner, o)); err != nil {
 			return dryRunResult{}, err
 		}
 		result, err := r.kind.dryRun(ctx, d, key, plan.toSpec(d.name), o)
-		result.warnings = append(result.warnings, r.loopWarnings(ctx, d, plan)...)
-		return result, err
+		result.warnings = append(result.warnings, r.kind.rules.warnings(r.conflicts, s, r.planned(plan))...)
+		return result, r.kind.rules.dropDeferred(s, key, err)
 	})
 	r.missingSecrets(schemaType, plan, results.values()).addErrors(&resp.Diagnostics, r.unableTo("Plan"))
 	r.dryRunWarnings(schemaType, plan, results.values()).addWarnings(&resp.Diagnostics, r.kind.title+mayBeUnintended,
 		"")
 	conflict, other := splitConflicts(results.errs())
-	if r.kind.specKind == spec.KindVirtualServer {
-		r.cluster.leaveOutPlannedServers(ctx, key, conflict)
-	}
 	r.addErrors(&resp.Diagnostics, schemaType, plan, "Plan", other)
-	if _, judged := r.fitPlannedService(plan); !judged {
-		r.errorDiagnostics(schemaType, plan, conflict).addWarnings(&resp.Diagnostics, r.kind.title+
+	if !decided {
+		errorDiagnostics(schemaType, plan.configPointer, conflict).addWarnings(&resp.Diagnostics, r.kind.title+
 			" Conflicts With Another Object", conflictHint)
 	}
 }
 
-// checkPlannedService reports why a real server does not fit its service as this plan changes it, and whether it does.
-func (r *clusterResource[Spec, State, M]) checkPlannedService(resp *resource.ModifyPlanResponse, schemaType attr.Type,
-	plan M,
-) bool {
-	errs, _ := r.fitPlannedService(plan)
-	for _, e := range errs {
-		resp.Diagnostics.AddAttributeError(attributePath(schemaType, e.Pointer), r.unableTo("Plan"), e.Detail)
-	}
-	return errs == nil
+// planned describes a model to the rules that compare the objects of a plan.
+func (r *clusterResource[Spec, State, M]) planned(m M) plannedObject[Spec] {
+	return plannedObject[Spec]{id: r.kind.id(m.key()), typeName: r.kind.typeName, directors: m.placement().directorNames(),
+		spec: m.toSpec, pointer: m.configPointer}
 }
 
-// leaveOutPlannedServers removes conflicts of a service with real servers that belong to a resource. These are planned
-// after the service, and their own plan says whether they fit.
-func (c *cluster) leaveOutPlannedServers(ctx context.Context, service string, conflicts map[string]error) {
-	for name, err := range conflicts {
-		answer, ok := errors.AsType[*client.Error](err)
-		directors, _ := c.find([]string{name})
-		if !ok || len(directors) == 0 {
-			continue
-		}
-		s, err := directors[0].snapshot(ctx)
-		if err != nil {
-			continue
-		}
-		answer.Problem.Errors = slices.DeleteFunc(answer.Problem.Errors, func(e spec.FieldError) bool {
-			server, is := strings.CutPrefix(e.Pointer, spec.PointerToServers)
-			return is && (s.Ownerships.Get(spec.KindRealServer, service+"/"+server).Owner != "" ||
-				s.Ownerships.Get(spec.KindRealServerGroup, service).Owner != "")
-		})
-		if len(answer.Problem.Errors) == 0 {
-			delete(conflicts, name)
-		}
+// addPlanned records an object that is fully known, and reports its conflicts with those planned before.
+func (r *clusterResource[Spec, State, M]) addPlanned(resp *resource.ModifyPlanResponse, m M) {
+	if specKnown(resp.Plan) {
+		r.addPlanErrors(resp, r.kind.rules.add(r.conflicts, r.planned(m)))
+	}
+}
+
+func (r *clusterResource[Spec, State, M]) addPlanErrors(resp *resource.ModifyPlanResponse, errs spec.FieldErrors) {
+	for _, e := range errs {
+		resp.Diagnostics.AddAttributeError(attributePath(resp.Plan.Schema.Type(), e.Pointer), r.unableTo("Plan"), e.Detail)
 	}
 }
 
@@ -291,4 +269,27 @@ func (r *clusterResource[Spec, State, M]) renamedDirectors(ctx context.Context, 
 		}
 	}
 	return directors
+}
+
+// warnOfImpact says what clients will notice of a planned change. inPlace is false for a replacement.
+func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, diags *diag.Diagnostics, m M, targets []*director,
+	inPlace bool,
+) {
+	if r.kind.drains != nil {
+		stays := map[string]bool{}
+		for _, key := range r.kind.drains(m.key(), m.toSpec("")) {
+			stays[key] = true
+		}
+		for name, v := range r.kind.readAll(ctx, targets, m.key()) {
+			r.drains.add(name, slices.DeleteFunc(r.kind.drains(m.key(), v), func(key string) bool { return stays[key] })...)
+		}
+		r.drains.warn(ctx, diags)
+	}
+	if r.kind.impact != nil && inPlace {
+		want := map[string]Spec{}
+		for _, d := range targets {
+			want[d.name] = m.toSpec(d.name)
+		}
+		diags.Append(r.kind.impact(ctx, r.cluster, m.key(), want)...)
+	}
 }

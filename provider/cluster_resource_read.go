@@ -26,7 +26,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		return
 	}
 	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.key())
-	if r.cluster == nil {
+	if r.providerRun == nil {
 		resp.Diagnostics.AddWarning(r.unableTo("Read"), "The provider's directors are not known before the apply: "+
 			"the state is taken as it is.")
 		return
@@ -98,13 +98,10 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		m.prepareImport(actual, r.cluster.directorNames())
 		m.placement().setDirectors(slices.Sorted(maps.Keys(actual)))
 	}
-	shown := func() {}
+	shown := m.ignorable().get() // null for an import
 	if len(actual) > 0 {
-		weight := weightOf(m)
 		m.fromSpecs(actual)
-		if resp.Private != nil && !imported {
-			shown = showOtherWeight(ctx, &resp.Diagnostics, resp.Private, m, weight, seen.values())
-		}
+		shown = m.ignorable().refresh(ctx, &resp.Diagnostics, resp.Private, shown, actual)
 		r.followRename(m, seen.values())
 		r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.key())
 	}
@@ -119,8 +116,8 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		default:
 			statuses[name] = &directorStatus{state: inSync}
 			o.kernelDrift = append(r.nameDrift(cmp.Or(o.key, key), m.key()), o.kernelDrift...)
-			if drift := describeDrift(o, m.toSpec(name)); drift != "" {
-				statuses[name] = &directorStatus{state: drifted, drift: drift}
+			if text := describeDrift(o.spec, m.toSpec(name), o.kernelDrift); text != "" {
+				statuses[name] = &directorStatus{state: drifted, drift: text}
 			}
 		}
 	}
@@ -140,7 +137,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		maps.DeleteFunc(statuses, func(name string, _ *directorStatus) bool { _, there := actual[name]; return !there })
 	}
 	m.placement().setStatuses(statuses)
-	shown()
+	m.ignorable().set(shown)
 	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
 }
 

@@ -20,10 +20,12 @@ import (
 func (r *clusterResource[Spec, State, M]) addErrors(diags *diag.Diagnostics, schemaType attr.Type, m M, verb string,
 	failed map[string]error,
 ) {
-	r.errorDiagnostics(schemaType, m, failed).addErrors(diags, r.unableTo(verb))
+	errorDiagnostics(schemaType, m.configPointer, failed).addErrors(diags, r.unableTo(verb))
 }
 
-func (r *clusterResource[Spec, State, M]) errorDiagnostics(schemaType attr.Type, m M,
+// errorDiagnostics returns the failures of directors. pointer says where a field that a director names is in the
+// configuration.
+func errorDiagnostics(schemaType attr.Type, pointer func(director, field string) string,
 	failed map[string]error,
 ) directorDiagnostics {
 	var c directorDiagnostics
@@ -34,7 +36,7 @@ func (r *clusterResource[Spec, State, M]) errorDiagnostics(schemaType attr.Type,
 		case ok && len(answer.Problem.Errors) > 0:
 			for _, e := range answer.Problem.Errors {
 				e.Detail += versionHint(answer)
-				c.addField(director, schemaType, m.configPointer(director, e.Pointer), e)
+				c.addField(director, schemaType, pointer(director, e.Pointer), e)
 			}
 		case ok:
 			c.add(director, path.Empty(), answer.Reason()+versionHint(answer))

@@ -37,7 +37,7 @@ func dnsCheckAttribute() schema.Attribute {
 	}
 }
 
-func dnsCheckSpec(o types.Object) *spec.DNSCheck {
+func dnsCheckSpec(o, _ types.Object) *spec.DNSCheck {
 	v := spec.DefaultDNSCheck()
 	v.Address = parseAddress(attribute[iptypes.IPAddress](o, "address"))
 	v.Port = intPointer(attribute[types.Int64](o, "port"))

@@ -100,9 +100,9 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 	server := key.String()
 	directors, _ := a.cluster.find(names)
 	// Terraform invokes an action for several servers at the same time. Each counts on those that are out already.
-	a.cluster.drains.Lock()
+	a.cluster.drainLock.Lock()
 	if !a.enoughRemain(ctx, &resp.Diagnostics, directors, key, intOr(m.MinRemaining, 0)) {
-		a.cluster.drains.Unlock()
+		a.cluster.drainLock.Unlock()
 		return
 	}
 	done := inParallel(ctx, directors, func(ctx context.Context, d *director) (string, error) {
@@ -116,7 +116,7 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 		return fmt.Sprintf("%s gives %s no new connections; %d are left", d.name, server,
 			object.Status.ActiveConnections), nil
 	})
-	a.cluster.drains.Unlock()
+	a.cluster.drainLock.Unlock()
 	for _, director := range slices.Sorted(maps.Keys(done.values())) {
 		resp.SendProgress(action.InvokeProgressEvent{Message: done.values()[director]})
 	}
@@ -165,7 +165,7 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 ) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	const tellEvery = 10 * time.Second
+	const connectionPoll, tellEvery = 500 * time.Millisecond, 10 * time.Second
 	for told := time.Now(); ; {
 		left := inParallel(context.WithoutCancel(ctx), directors, func(ctx context.Context, d *director) (uint64, error) {
 			object, err := d.client.RealServers().Get(ctx, server)
@@ -193,7 +193,7 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(drainPoll):
+		case <-time.After(connectionPoll):
 		}
 	}
 }

@@ -13,16 +13,16 @@ import (
 )
 
 // describeDrift returns the drift of an object on one director as one line, "weight=9, want 1", or "".
-func describeDrift[Spec any](seen observation[Spec], want Spec) string {
-	parts := diffSpecs(seen.spec, want)
-	for _, d := range seen.kernelDrift {
+func describeDrift[Spec any](actual, want Spec, kernel []spec.Drift) string {
+	parts := diffSpecs(actual, want)
+	for _, d := range kernel {
 		parts = append(parts, fmt.Sprintf("%s=%s, want %s", d.Field, d.Actual, d.Want))
 	}
 	return strings.Join(parts, "; ")
 }
 
 // diffSpecs lists the fields in which two specs differ, sorted by name.
-func diffSpecs(actual, want any) []string {
+func diffSpecs[Spec any](actual, want Spec) []string {
 	return diffValues("", jsonTree(actual), jsonTree(want))
 }
 

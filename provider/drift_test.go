@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 func TestDriftNamesEachFieldThatDiffers(t *testing.T) {
 	t.Parallel()
 	base := spec.DefaultVirtualServer()
-	base.Address, base.Port, base.ForwardingMethod = addressOf("192.0.2.100"), 80, spec.NAT
+	base.Address, base.Port, base.ForwardingMethod = netip.MustParseAddr("192.0.2.100"), 80, spec.NAT
 	check := spec.DefaultHealthCheck()
 	check.TCP = &spec.TCPCheck{}
 	checked, slower, http := base, base, base
@@ -43,9 +44,7 @@ func TestDriftNamesEachFieldThatDiffers(t *testing.T) {
 		"in both of them": {other, base, []spec.Drift{{Field: "exists", Actual: "no", Want: "yes"}},
 			"port=8080, want 80; scheduler=rr, want wlc; exists=no, want yes"},
 	} {
-		if diff := cmp.Diff(test.text,
-			describeDrift(observation[spec.VirtualServer]{spec: test.actual, kernelDrift: test.kernel},
-				test.want)); diff != "" {
+		if diff := cmp.Diff(test.text, describeDrift(test.actual, test.want, test.kernel)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
@@ -83,7 +82,7 @@ func TestValuesThatAllDirectorsAgreeOnAreMerged(t *testing.T) {
 func TestOptionalFieldThatAllDirectorsLackIsRemoved(t *testing.T) {
 	t.Parallel()
 	bare := spec.VRRPInstance{VirtualRouterID: 1, Interface: "eth0", Priority: 100,
-		AdvertisementInterval: spec.Duration(time.Second), VirtualAddresses: prefixesOf("192.0.2.1/32")}
+		AdvertisementInterval: spec.Duration(time.Second), VirtualAddresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/32")}}
 	want := bare
 	want.TrackScripts = map[string]spec.Track{"gateway": {Weight: -60}}
 	if diff := cmp.Diff(bare.TrackScripts,

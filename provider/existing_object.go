@@ -26,7 +26,7 @@ func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, re
 		if err != nil {
 			continue
 		}
-		if _, exists := r.kind.find(s, id.key); exists && !r.cluster.mayCreate(d, s, id) {
+		if _, exists := r.kind.find(s, id.key); exists && !r.transfers.mayCreate(d, s, id) {
 			on = append(on, d.name)
 		}
 	}
@@ -37,34 +37,6 @@ func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, re
 				"changes nothing of it.\n\n%s",
 			r.kind.specKind, id.key, strings.Join(slices.Sorted(slices.Values(on)), ", "), r.importBlock(id.key)))
 	}
-}
-
-// mayCreate reports whether a create may take over an object that the director has already.
-func (c *cluster) mayCreate(d *director, s *spec.Snapshot, id objectID) bool {
-	service, _, _ := strings.Cut(id.key, "/")
-	if id.kind == spec.KindRealServerGroup && !s.VirtualServers[service].RealServerGroup {
-		for address := range s.VirtualServers[service].RealServers {
-			if !c.mayCreate(d, s, objectID{spec.KindRealServer, joinKey(service, address)}) {
-				return false
-			}
-		}
-		return true
-	}
-	return s.Ownerships.Get(id.kind, id.key).Released || c.mayUngroup(d, s, id) ||
-		c.plannedTransfers.awaitTransfer(d.name, id)
-}
-
-// mayUngroup reports whether a real server may be created by itself although a group owns all servers of its virtual
-// server.
-func (c *cluster) mayUngroup(d *director, s *spec.Snapshot, id objectID) bool {
-	service, _, _ := strings.Cut(id.key, "/")
-	if id.kind != spec.KindRealServer || !s.VirtualServers[service].RealServerGroup {
-		return false
-	}
-	group := objectID{spec.KindRealServerGroup, service}
-	// Once the apply is under way, the director decides.
-	return c.hasWritten() || s.Ownerships.Get(group.kind, group.key).Released ||
-		c.plannedTransfers.awaitTransfer(d.name, group)
 }
 
 // addExistsError reports an object that the directors have already, how it differs, and how to import it.
@@ -117,4 +89,32 @@ func (r *clusterResource[Spec, State, M]) importBlock(key string) string {
 // resourceLabel returns a resource name made from the key of an object.
 func resourceLabel(key string) string {
 	return strings.NewReplacer(".", "_", "/", "_", ":", "_", "[", "", "]", "").Replace(key)
+}
+
+// mayCreate reports whether a create may take over an object that the director has already.
+func (p *plannedTransfers) mayCreate(d *director, s *spec.Snapshot, id objectID) bool {
+	service, _, _ := strings.Cut(id.key, "/")
+	if id.kind == spec.KindRealServerGroup && !s.VirtualServers[service].RealServerGroup {
+		for address := range s.VirtualServers[service].RealServers {
+			if !p.mayCreate(d, s, objectID{spec.KindRealServer, joinKey(service, address)}) {
+				return false
+			}
+		}
+		return true
+	}
+	return s.Ownerships.Get(id.kind, id.key).Released || p.mayUngroup(d, s, id) ||
+		p.awaitTransfer(d.name, id)
+}
+
+// mayUngroup reports whether a real server may be created by itself although a group owns all servers of its virtual
+// server.
+func (p *plannedTransfers) mayUngroup(d *director, s *spec.Snapshot, id objectID) bool {
+	service, _, _ := strings.Cut(id.key, "/")
+	if id.kind != spec.KindRealServer || !s.VirtualServers[service].RealServerGroup {
+		return false
+	}
+	group := objectID{spec.KindRealServerGroup, service}
+	// Once the apply is under way, the director decides.
+	return p.cluster.hasWritten() || s.Ownerships.Get(group.kind, group.key).Released ||
+		p.awaitTransfer(d.name, group)
 }

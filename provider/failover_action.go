@@ -129,8 +129,8 @@ func (a *failoverAction) leaveAddress(ctx context.Context, m failoverModel, resp
 	if errs != nil {
 		return
 	}
-	a.cluster.failovers.Lock()
-	defer a.cluster.failovers.Unlock()
+	a.cluster.failoverLock.Lock()
+	defer a.cluster.failoverLock.Unlock()
 	directors, _ := a.cluster.find(names)
 	failed := map[string]error{}
 	for _, d := range directors {

@@ -14,7 +14,7 @@ var healthCheckType = nestedType(func() schema.Attribute { return healthCheckAtt
 
 func healthCheckAttribute(description string) schema.Attribute {
 	check := spec.DefaultHealthCheck()
-	return schema.SingleNestedAttribute{
+	a := schema.SingleNestedAttribute{
 		Optional:            true,
 		MarkdownDescription: description,
 		Attributes: map[string]schema.Attribute{
@@ -30,13 +30,6 @@ func healthCheckAttribute(description string) schema.Attribute {
 			"flap_damping": boolAttribute(false, "Whether a server that fails again and again stays out for longer: "+
 				"each time more than 3 in an hour doubles the passes in a row that bring it in, up to 32 "+
 				"times `rise`."),
-			"tcp":  tcpCheckAttribute(),
-			"http": httpCheckAttribute(),
-			"dns":  dnsCheckAttribute(),
-			"grpc": grpcCheckAttribute(),
-			"smtp": smtpCheckAttribute(),
-			"udp":  udpCheckAttribute(),
-			"ping": pingCheckAttribute(),
 			"source": schema.StringAttribute{
 				Optional: true,
 				MarkdownDescription: "IP address that the packets of all kinds but `script` come from, or network " +
@@ -48,9 +41,12 @@ func healthCheckAttribute(description string) schema.Attribute {
 				MarkdownDescription: "Mark that the packets of all kinds but `script` bear, for the directors' " +
 					"firewall and routing rules (`ip rule add fwmark …`): 1 to 4294967295. Left out, they have none.",
 			},
-			"script": scriptCheckAttribute(),
 		},
 	}
+	for name, p := range probes {
+		a.Attributes[name] = p.schema()
+	}
+	return a
 }
 
 // checkTimeoutAttribute is the timeout of a health check. Its default is shorter than the interval, which leaves a
@@ -83,32 +79,10 @@ func healthCheckSpec(o, config types.Object) *spec.HealthCheck {
 	v.FlapDamping = boolOr(attribute[types.Bool](o, "flap_damping"), false)
 	v.Source = attribute[types.String](o, "source").ValueString()
 	v.FirewallMark = int64(intOr(attribute[types.Int64](o, "firewall_mark"), 0))
-	// An unknown probe counts as present: it may be the one that makes the check valid.
-	if tcp := attribute[types.Object](o, "tcp"); !tcp.IsNull() {
-		v.TCP = tcpCheckSpec(tcp)
-	}
-	if http := attribute[types.Object](o, "http"); !http.IsNull() {
-		v.HTTP = httpCheckSpec(http, attribute[types.Object](config, "http"))
-	}
-	if dns := attribute[types.Object](o, "dns"); !dns.IsNull() {
-		v.DNS = dnsCheckSpec(dns)
-	}
-	if grpc := attribute[types.Object](o, "grpc"); !grpc.IsNull() {
-		v.GRPC = grpcCheckSpec(grpc, attribute[types.Object](config, "grpc"))
-	}
-	if smtp := attribute[types.Object](o, "smtp"); !smtp.IsNull() {
-		v.SMTP = smtpCheckSpec(smtp, attribute[types.Object](config, "smtp"))
-	}
-	if udp := attribute[types.Object](o, "udp"); !udp.IsNull() {
-		v.UDP = udpCheckSpec(udp)
-	}
-	if ping := attribute[types.Object](o, "ping"); !ping.IsNull() {
-		v.Ping = pingCheckSpec(ping)
-	}
-	if script := attribute[types.Object](o, "script"); !script.IsNull() {
-		v.Script = &spec.ScriptCheck{
-			Name:          attribute[types.String](script, "name").ValueString(),
-			DynamicWeight: boolOr(attribute[types.Bool](script, "dynamic_weight"), false),
+	for name, p := range probes {
+		// An unknown probe counts as present: it may be the one that makes the check valid.
+		if given := attribute[types.Object](o, name); !given.IsNull() {
+			p.toSpec(&v, given, attribute[types.Object](config, name))
 		}
 	}
 	return &v
@@ -129,36 +103,8 @@ func healthCheckValue(v *spec.HealthCheck, prior types.Object) types.Object {
 		"source":        stringValue(v.Source, prior, "source"),
 		"firewall_mark": intValue(int(v.FirewallMark), attribute[types.Int64](prior, "firewall_mark")),
 	}
-	for name, of := range healthCheckType().AttrTypes {
-		if kind, is := of.(types.ObjectType); is {
-			all[name] = types.ObjectNull(kind.AttrTypes)
-		}
-	}
-	if v.TCP != nil {
-		all["tcp"] = tcpCheckValue(*v.TCP, attribute[types.Object](prior, "tcp"))
-	}
-	if v.HTTP != nil {
-		all["http"] = httpCheckValue(*v.HTTP, attribute[types.Object](prior, "http"))
-	}
-	if v.DNS != nil {
-		all["dns"] = dnsCheckValue(*v.DNS, attribute[types.Object](prior, "dns"))
-	}
-	if v.GRPC != nil {
-		all["grpc"] = grpcCheckValue(*v.GRPC, attribute[types.Object](prior, "grpc"))
-	}
-	if v.SMTP != nil {
-		all["smtp"] = smtpCheckValue(*v.SMTP, attribute[types.Object](prior, "smtp"))
-	}
-	if v.UDP != nil {
-		all["udp"] = udpCheckValue(*v.UDP, attribute[types.Object](prior, "udp"))
-	}
-	if v.Ping != nil {
-		all["ping"] = pingCheckValue(*v.Ping)
-	}
-	if v.Script != nil {
-		all["script"] = types.ObjectValueMust(scriptCheckType().AttrTypes, map[string]attr.Value{
-			"name": types.StringValue(v.Script.Name), "dynamic_weight": types.BoolValue(v.Script.DynamicWeight),
-		})
+	for name, p := range probes {
+		all[name] = p.fromSpec(v, attribute[types.Object](prior, name))
 	}
 	return types.ObjectValueMust(healthCheckType().AttrTypes, all)
 }
@@ -179,3 +125,16 @@ func scriptCheckAttribute() schema.Attribute {
 }
 
 var scriptCheckType = nestedType(scriptCheckAttribute)
+
+func scriptCheckSpec(o, _ types.Object) *spec.ScriptCheck {
+	return &spec.ScriptCheck{
+		Name:          attribute[types.String](o, "name").ValueString(),
+		DynamicWeight: boolOr(attribute[types.Bool](o, "dynamic_weight"), false),
+	}
+}
+
+func scriptCheckValue(v spec.ScriptCheck, _ types.Object) types.Object {
+	return types.ObjectValueMust(scriptCheckType().AttrTypes, map[string]attr.Value{
+		"name": types.StringValue(v.Name), "dynamic_weight": types.BoolValue(v.DynamicWeight),
+	})
+}

@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -21,6 +22,8 @@ type identity struct {
 	parts func(key string) (map[string]any, error)
 	// seed is the state of an import whose parts are no attributes. Terraform refuses an empty state.
 	seed map[string]attr.Value
+	// only is the ID of a kind that has exactly one object, or "".
+	only string
 }
 
 // seedState puts into an empty state what Read needs to find the object.
@@ -47,12 +50,13 @@ func byName(of string) identity {
 }
 
 // byID is the identity of an object that each director has one of. Its key is no attribute.
-func byID(of string) identity {
+func byID(of, id string) identity {
 	return identity{
 		attributes: map[string]identityschema.Attribute{
-			"id": identityschema.StringAttribute{RequiredForImport: true, Description: "Id of the " + of + "."},
+			"id": identityschema.StringAttribute{RequiredForImport: true, Description: "Id of the " + of + ": `" + id + "`."},
 		},
 		parts: func(key string) (map[string]any, error) { return map[string]any{"id": key}, nil },
+		only:  id,
 		seed: map[string]attr.Value{"director_status": types.MapValueMust(directorStatusType(),
 			map[string]attr.Value{})},
 	}
@@ -125,6 +129,9 @@ func (r *clusterResource[Spec, State, M]) ImportState(ctx context.Context, req r
 				parts[name] = value.ValueInt64()
 			}
 		}
+	}
+	if only := r.kind.identity.only; only != "" && parts["id"] != only {
+		err = fmt.Errorf("%q is not their id: a director has one such object, and its id is %q", parts["id"], only)
 	}
 	if err != nil {
 		resp.Diagnostics.AddError(r.unableTo("Import"), err.Error())

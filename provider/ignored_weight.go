@@ -9,131 +9,126 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/types"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Somebody else may set the weight of a real server, such as a program that follows its load. Its configuration then has
-// ignore_changes = [weight], and each director keeps the weight that it has.
+// ignorableAttribute is a number that another program may set on each director, such as a weight that follows the load.
+// If the configuration lists it in ignore_changes, each director keeps its own value.
 //
-// Terraform does not tell a provider what is ignored. It has the provider validate the configuration as it is written,
-// and then plans with the weight of the state in its place. So the two differ where the weight is ignored, as long as the
-// state has another weight than the configuration whenever any director has.
+// Terraform does not tell a provider what is ignored. It validates the configuration as written, then plans with the
+// state's value in its place. The two differ when the attribute is ignored, provided that the state differs from the
+// configuration whenever any director does.
+type ignorableAttribute[Spec any] struct {
+	// name is the key in the private state that has the last applied value while a director has another.
+	name string
+	// value points into the model.
+	value *types.Int64
+	// of reads the number from a spec.
+	of func(Spec) int
+	// keep makes the model use these values, by director.
+	keep func(map[string]int)
+}
 
-// privateWeight is the key of the private state for the weight that was last asked for, while a director has another one.
-const privateWeight = "weight"
-
-// writtenWeights has the weights of real servers as configurations have them, by key, and which are ignored.
-type writtenWeights struct {
+// ignoredChanges detects ignore_changes by comparing validated values with planned ones.
+type ignoredChanges struct {
 	mu      sync.Mutex
-	written map[string]types.Int64
-	ignored map[string]bool
+	written map[objectID]types.Int64
+	ignored map[objectID]bool
 }
 
-// note remembers a weight that is validated.
-func (w *writtenWeights) note(m *realServerModel) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.written == nil {
-		w.written, w.ignored = map[string]types.Int64{}, map[string]bool{}
+func (c *ignoredChanges) validated(id objectID, value types.Int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.written == nil {
+		c.written, c.ignored = map[objectID]types.Int64{}, map[objectID]bool{}
 	}
-	w.written[m.key()] = m.Weight
+	c.written[id] = value
 }
 
-// compare finds out whether Terraform plans a real server with another weight than it has validated.
-func (w *writtenWeights) compare(config any) {
-	m, is := config.(*realServerModel)
-	if !is {
-		return
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if written, known := w.written[m.key()]; known {
-		w.ignored[m.key()] = !written.Equal(m.Weight)
+func (c *ignoredChanges) planned(id objectID, value types.Int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if written, known := c.written[id]; known {
+		c.ignored[id] = !written.Equal(value)
 	}
 }
 
-func (w *writtenWeights) ignores(key string) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.ignored[key]
+func (c *ignoredChanges) has(id objectID) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.ignored[id]
 }
 
-// keepIgnoredWeight has a planned real server keep the weights that the directors have, if the configuration ignores them.
-func (r *clusterResource[Spec, State, M]) keepIgnoredWeight(ctx context.Context, m M, directors []*director) bool {
-	server, is := any(m).(*realServerModel)
-	if !is || !r.cluster.writtenWeights.ignores(m.key()) {
+// keepIgnored reports whether the configuration ignores the attribute. If so, the model takes the directors' values.
+func (r *clusterResource[Spec, State, M]) keepIgnored(ctx context.Context, m M, directors []*director) bool {
+	a := m.ignorable()
+	if a == nil || !r.ignored.has(r.kind.id(m.key())) {
 		return false
 	}
-	server.ownWeights = map[string]int{}
-	for _, d := range directors {
-		if seen, err := r.kind.read(ctx, d, m.key()); err == nil && seen.exists {
-			if v, ok := any(seen.spec).(spec.RealServer); ok {
-				server.ownWeights[d.name] = v.Weight
-			}
-		}
+	values := map[string]int{}
+	for name, v := range r.kind.readAll(ctx, directors, m.key()) {
+		values[name] = a.of(v)
 	}
+	a.keep(values)
 	return true
 }
 
-// differsInWeightAlone reports whether a real server that drifts on a director is as planned but for an ignored weight.
-func (r *clusterResource[Spec, State, M]) differsInWeightAlone(ctx context.Context, m M, name string) bool {
+// isAsPlanned reports whether a director has the object as the model asks for it.
+func (r *clusterResource[Spec, State, M]) isAsPlanned(ctx context.Context, m M, name string) bool {
 	d, known := r.cluster.directors[name]
 	if !known {
 		return false
 	}
 	seen, err := r.kind.read(ctx, d, m.key())
-	return err == nil && seen.exists && describeDrift(seen, m.toSpec(name)) == ""
+	return err == nil && seen.exists && describeDrift(seen.spec, m.toSpec(name), seen.kernelDrift) == ""
 }
 
-// showOtherWeight sets the weight in the state to one that differs from what was asked for, if any director has another one.
-// It returns the weight that the directors' status is about.
-func showOtherWeight[Spec any](ctx context.Context, diags *diag.Diagnostics, private privateState, model any,
-	before types.Int64, seen map[string]observation[Spec],
-) (shown func()) {
-	m, is := model.(*realServerModel)
-	if !is || before.IsNull() {
-		return func() {}
+// get returns the value, or null if the model has no such attribute.
+func (a *ignorableAttribute[Spec]) get() types.Int64 {
+	if a == nil {
+		return types.Int64Null()
 	}
-	asked, err := strconv.Atoi(readPrivate(ctx, private, privateWeight))
+	return *a.value
+}
+
+// set sets the value if the model has such an attribute.
+func (a *ignorableAttribute[Spec]) set(value types.Int64) {
+	if a != nil {
+		*a.value = value
+	}
+}
+
+// forgetApplied removes the last applied value from the private state.
+func (a *ignorableAttribute[Spec]) forgetApplied(ctx context.Context, diags *diag.Diagnostics, p privateState) {
+	if a != nil && readPrivate(ctx, p, a.name) != "" {
+		writePrivate(ctx, diags, p, a.name, "")
+	}
+}
+
+// refresh sets the attribute to the value that drift is measured against. It returns the value for the state, which
+// differs from the last applied one if that of any director does. before is the value in the prior state.
+func (a *ignorableAttribute[Spec]) refresh(ctx context.Context, diags *diag.Diagnostics, p privateState, before types.Int64,
+	actual map[string]Spec,
+) types.Int64 {
+	if before.IsNull() {
+		return a.get()
+	}
+	applied, err := strconv.Atoi(readPrivate(ctx, p, a.name))
 	if err != nil {
-		asked = int(before.ValueInt64())
+		applied = int(before.ValueInt64())
 	}
 	var others []int
-	agreed := true
-	for _, name := range slices.Sorted(maps.Keys(seen)) {
-		v, ok := any(seen[name].spec).(spec.RealServer)
-		if !ok || !seen[name].exists {
-			continue
-		}
-		if v.Weight != asked {
-			others = append(others, v.Weight)
-		} else {
-			agreed = false
+	for _, name := range slices.Sorted(maps.Keys(actual)) {
+		if value := a.of(actual[name]); value != applied {
+			others = append(others, value)
 		}
 	}
-	agreed = agreed && len(slices.Compact(slices.Clone(others))) == 1
-	switch {
-	case len(others) == 0:
-		if err == nil {
-			writePrivate(ctx, diags, private, privateWeight, "")
-		}
-		m.Weight = types.Int64Value(int64(asked))
-		return func() {}
-	case err != nil:
-		writePrivate(ctx, diags, private, privateWeight, strconv.Itoa(asked))
+	if agreed := len(others) == len(actual) && slices.Min(others) == slices.Max(others); !agreed {
+		a.set(types.Int64Value(int64(applied)))
 	}
-	if agreed {
-		return func() {}
+	if len(others) == 0 {
+		a.forgetApplied(ctx, diags, p)
+		return a.get()
 	}
-	m.Weight = types.Int64Value(int64(asked))
-	return func() { m.Weight = types.Int64Value(int64(others[0])) }
-}
-
-// weightOf returns the weight of a real server; null for other objects.
-func weightOf(model any) types.Int64 {
-	if m, is := model.(*realServerModel); is {
-		return m.Weight
-	}
-	return types.Int64Null()
+	writePrivate(ctx, diags, p, a.name, strconv.Itoa(applied))
+	return types.Int64Value(int64(others[0]))
 }

@@ -17,6 +17,7 @@ import (
 )
 
 type ipvsSettingsModel struct {
+	modelDefaults[spec.IPVSSettings]
 	placementModel
 	meantModel
 	ConnectionSync     types.Object   `tfsdk:"connection_sync"`
@@ -29,7 +30,7 @@ type ipvsSettingsModel struct {
 func ipvsSettingsKind() objectKind[spec.IPVSSettings, spec.IPVSSettingsState] {
 	return objectKind[spec.IPVSSettings, spec.IPVSSettingsState]{
 		specKind: spec.KindIPVSSettings, typeName: "lvs_ipvs_settings", title: "IPVS Settings",
-		identity:   byID("IPVS settings: `" + spec.IPVSSettingsKey + "`"),
+		identity:   byID("IPVS settings", spec.IPVSSettingsKey),
 		collection: (*client.Client).IPVSSettings,
 		find: func(s *spec.Snapshot, _ string) (spec.IPVSSettings, bool) {
 			if s.IPVSSettings == nil {
@@ -43,6 +44,7 @@ func ipvsSettingsKind() objectKind[spec.IPVSSettings, spec.IPVSSettingsState] {
 			}
 			return []string{spec.IPVSSettingsKey}
 		},
+		rules:   ipvsSettingsRules,
 		rollout: backupsFirst[spec.IPVSSettings](carriesAnything),
 	}
 }
@@ -157,8 +159,6 @@ func (m *ipvsSettingsModel) targetDirectors(all []string) ([]string, bool, spec.
 	named := slices.Sorted(maps.Keys(m.interfaces()))
 	return targets, known, append(errs, unknownDirectors("/connection_sync/interfaces", named, all)...)
 }
-
-func (m *ipvsSettingsModel) setComputed() {}
 
 // prepareImport sets the common interface to the one that most directors have.
 func (m *ipvsSettingsModel) prepareImport(actual map[string]spec.IPVSSettings, _ []string) {

@@ -2,7 +2,6 @@ package provider
 
 import (
 	"context"
-	"fmt"
 	"maps"
 
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
@@ -21,18 +20,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-type ipvsSettingsResource struct {
-	clusterResource[spec.IPVSSettings, spec.IPVSSettingsState, *ipvsSettingsModel]
-}
-
+// newIPVSSettingsResource returns the resource lvs_ipvs_settings.
 func newIPVSSettingsResource() resource.Resource {
-	r := &ipvsSettingsResource{}
-	r.kind, r.model = ipvsSettingsKind(), func() *ipvsSettingsModel { return &ipvsSettingsModel{} }
-	return r
+	return newClusterResource(ipvsSettingsKind(), ipvsSettingsSchema, func() *ipvsSettingsModel { return &ipvsSettingsModel{} })
 }
 
-func (*ipvsSettingsResource) Schema(ctx context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
-	resp.Schema = schema.Schema{
+func ipvsSettingsSchema(ctx context.Context) schema.Schema {
+	return schema.Schema{
 		MarkdownDescription: "Settings of the directors' machines that belong to IPVS: connection sync, timeouts and " +
 			"sysctls. A director has one such object. What is left out is left alone; what is taken out, or " +
 			"destroyed, becomes what it was before.",
@@ -184,21 +178,4 @@ func ipvsSysctlsAttribute() schema.Attribute {
 				"forwards ignores router advertisements, unless its interface has `accept_ra = 2`."),
 		},
 	}
-}
-
-// ImportState accepts the only id that there is.
-func (r *ipvsSettingsResource) ImportState(ctx context.Context, req resource.ImportStateRequest,
-	resp *resource.ImportStateResponse,
-) {
-	id := req.ID
-	if id == "" {
-		resp.Diagnostics.Append(req.Identity.GetAttribute(ctx, path.Root("id"), &id)...)
-	}
-	if id != spec.IPVSSettingsKey {
-		resp.Diagnostics.AddError(r.unableTo("Import"),
-			fmt.Sprintf("%q is not their id: a director has one such object, and its id is %q", id,
-				spec.IPVSSettingsKey))
-		return
-	}
-	r.clusterResource.ImportState(ctx, req, resp)
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -38,10 +40,15 @@ type objectKind[Spec, State any] struct {
 	alternative string
 	// updateOptions are sent with every update, to make the resource the owner of the object.
 	updateOptions client.PutOptions
-	// drains reports whether a deleted object stays until its connections have ended.
-	drains bool
-	// nameAttribute is the attribute whose change may be another name for the same object; see renames.go. "" is none.
-	nameAttribute string
+	// drains returns the keys of the real servers that a delete of the object drains. It is nil for kinds that are
+	// deleted at once.
+	drains func(key string, v Spec) []string
+	// naming is set for kinds that can be renamed in place.
+	naming naming[Spec]
+	// rules check the object against the other objects of the same plan.
+	rules conflictRules[Spec]
+	// impact warns of what clients will notice of a planned update. want has the specs by director. It may be nil.
+	impact func(ctx context.Context, c *cluster, key string, want map[string]Spec) diag.Diagnostics
 }
 
 // namedKind returns a kind whose objects a snapshot has by their names. what is one of them in a sentence.
@@ -59,6 +66,14 @@ func namedKind[Spec, State any, V interface{ Desired() Spec }](kind spec.Kind, t
 }
 
 func (k objectKind[Spec, State]) id(key string) objectID { return objectID{k.specKind, key} }
+
+// serversOf returns the keys of the real servers that a delete of an object drains.
+func (k objectKind[Spec, State]) serversOf(key string, v Spec) []string {
+	if k.drains == nil {
+		return nil
+	}
+	return k.drains(key, v)
+}
 
 // observation is what one director has of an object.
 type observation[Spec any] struct {
@@ -85,7 +100,7 @@ func (k objectKind[Spec, State]) read(ctx context.Context, d *director, key stri
 		return observation[Spec]{}, err
 	}
 	v, exists := k.find(snapshot, key)
-	if !exists && k.drains {
+	if !exists && k.drains != nil {
 		return k.readDraining(ctx, d, key)
 	}
 	seen := observation[Spec]{spec: v, exists: exists, kernelDrift: kernelDrift(snapshot, k.specKind, key)}
@@ -138,10 +153,6 @@ type dryRunResult struct {
 func (k objectKind[Spec, State]) dryRun(ctx context.Context, d *director, key string, v Spec,
 	o client.PutOptions,
 ) (r dryRunResult, err error) {
-	// The shared snapshot comes first: a stalled director is waited for once and not for each object.
-	if _, err := d.snapshot(ctx); err != nil {
-		return r, err
-	}
 	if k.fit == nil || spec.SecretsLeftOut(&v) != nil { // only the director knows its secrets
 		o.DryRun = true
 		object, err := k.collection(d.client).Put(ctx, d.keyOf(k.id(key)), v, o)

@@ -20,10 +20,10 @@ func pingCheckAttribute() schema.Attribute {
 	}
 }
 
-func pingCheckSpec(o types.Object) *spec.PingCheck {
+func pingCheckSpec(o, _ types.Object) *spec.PingCheck {
 	return &spec.PingCheck{Address: parseAddress(attribute[iptypes.IPAddress](o, "address"))}
 }
 
-func pingCheckValue(v spec.PingCheck) types.Object {
+func pingCheckValue(v spec.PingCheck, _ types.Object) types.Object {
 	return types.ObjectValueMust(pingCheckType().AttrTypes, map[string]attr.Value{"address": addressOrNull(v.Address)})
 }

@@ -13,11 +13,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A plan says in one line what clients may notice of it: connections that have to end, and addresses that move.
-
 // leavingServers collects the real servers that a plan takes away. Terraform plans one resource at a time and does not say
 // which is the last, so the first one waits a moment for the others, and speaks for all.
 type leavingServers struct {
+	cluster   *cluster
+	transfers *plannedTransfers
+
 	mu sync.Mutex
 	// from has the directors that lose a server, by its key.
 	from map[string][]string
@@ -34,6 +35,11 @@ const (
 	// maxQuietWait bounds how long a plan waits in all.
 	maxQuietWait = time.Second
 )
+
+// newLeavingServers returns an empty collection.
+func newLeavingServers(c *cluster, transfers *plannedTransfers) *leavingServers {
+	return &leavingServers{cluster: c, transfers: transfers}
+}
 
 // add records servers that a director loses.
 func (l *leavingServers) add(director string, servers ...string) {
@@ -80,11 +86,11 @@ func (l *leavingServers) collect(ctx context.Context) map[string][]string {
 	return all
 }
 
-// warnOfDrains says how many connections have to end before the servers that a plan takes away are gone. Servers that pass
+// warn says how many connections have to end before the servers that a plan takes away are gone. Servers that pass
 // to another resource stay.
-func (c *cluster) warnOfDrains(ctx context.Context, diags *diag.Diagnostics) {
-	leaving := c.leaving.collect(ctx)
-	if len(leaving) == 0 || c.hasWritten() {
+func (l *leavingServers) warn(ctx context.Context, diags *diag.Diagnostics) {
+	leaving := l.collect(ctx)
+	if len(leaving) == 0 || l.cluster.hasWritten() {
 		return
 	}
 	names := map[string]bool{}
@@ -93,7 +99,7 @@ func (c *cluster) warnOfDrains(ctx context.Context, diags *diag.Diagnostics) {
 			names[name] = true
 		}
 	}
-	directors, _ := c.find(slices.Sorted(maps.Keys(names)))
+	directors, _ := l.cluster.find(slices.Sorted(maps.Keys(names)))
 	seen := inParallel(ctx, directors, func(ctx context.Context, d *director) (*spec.Status, error) {
 		return d.client.Status(ctx)
 	}).values() // what a director does not tell is left out: the plan is none the worse for it
@@ -105,7 +111,7 @@ func (c *cluster) warnOfDrains(ctx context.Context, diags *diag.Diagnostics) {
 				most = max(most, connectionsOf(status, key))
 			}
 		}
-		if most > 0 && !c.plannedTransfers.awaitTransfer(from[0], objectID{spec.KindRealServer, key},
+		if most > 0 && !l.transfers.awaitTransfer(from[0], objectID{spec.KindRealServer, key},
 			objectID{spec.KindRealServerGroup, nameIn(key)}) {
 			servers, connections = servers+1, connections+most
 		}
@@ -138,52 +144,21 @@ func count[N int | uint64](n N, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// planDrains records the real servers that leave with an object of a director.
-func (c *cluster) planDrains(director string, id objectID, object any) {
-	switch id.kind {
-	case spec.KindRealServer:
-		c.leaving.add(director, id.key)
-	case spec.KindRealServerGroup:
-		for _, address := range serversOf(object) {
-			c.leaving.add(director, joinKey(id.key, address))
-		}
-	}
+// sameVirtualRouter reports whether other routers see one virtual router in two instances.
+func sameVirtualRouter(a, b spec.VRRPInstance) bool {
+	return a.Interface == b.Interface && a.VirtualRouterID == b.VirtualRouterID && a.Family() == b.Family()
 }
 
-// planShrunkGroup records the real servers that a changed group leaves out.
-func (r *clusterResource[Spec, State, M]) planShrunkGroup(ctx context.Context, m M, directors []*director) {
-	group, is := any(m).(*realServerGroupModel)
-	if !is {
-		return
-	}
-	stay := group.toSpec("").Servers
-	for _, d := range directors {
-		seen, err := r.kind.read(ctx, d, m.key())
-		if err != nil {
-			continue
-		}
-		for _, address := range serversOf(any(&seen.spec)) {
-			if _, stays := stay[address]; !stays {
-				r.cluster.leaving.add(d.name, joinKey(nameIn(m.key()), address))
-			}
-		}
-	}
-}
-
-// warnOfHandover says that a changed VRRP instance gives its addresses to another director, or takes them away for a while.
-func (r *clusterResource[Spec, State, M]) warnOfHandover(ctx context.Context, diags *diag.Diagnostics, m M) {
-	plan, is := any(m).(*vrrpInstanceModel)
-	if !is {
-		return
-	}
+// failoverImpact warns of an update that moves the VIPs to another director or takes them down for an election.
+func failoverImpact(ctx context.Context, c *cluster, key string, want map[string]spec.VRRPInstance) (diags diag.Diagnostics) {
 	var active string
 	before, after := map[string]int{}, map[string]int{} // priorities
-	for name, d := range r.cluster.directors {
+	for name, d := range c.directors {
 		s, err := d.snapshot(ctx)
 		if err != nil {
 			continue
 		}
-		instance, exists := s.VRRPInstances[d.keyOf(objectID{spec.KindVRRPInstance, plan.key()})]
+		instance, exists := s.VRRPInstances[d.keyOf(objectID{spec.KindVRRPInstance, key})]
 		if !exists {
 			continue
 		}
@@ -191,27 +166,27 @@ func (r *clusterResource[Spec, State, M]) warnOfHandover(ctx context.Context, di
 			active = name
 		}
 		before[name] = instance.Status.EffectivePriority
-		if slices.Contains(plan.placement().directorNames(), name) {
-			after[name] = before[name] + plan.toSpec(name).Priority - instance.Spec.Priority
+		will, stays := want[name]
+		if stays {
+			after[name] = before[name] + will.Priority - instance.Spec.Priority
 		}
-		will := plan.toSpec(name)
-		if active == name && after[name] != 0 && (will.Interface != instance.Spec.Interface ||
-			will.VirtualRouterID != instance.Spec.VirtualRouterID || will.Family() != instance.Spec.Family()) {
+		if active == name && after[name] != 0 && !sameVirtualRouter(will, instance.Spec) {
 			away := spec.ActiveDownInterval(will.Version, will.Priority, will.AdvertisementInterval.Std())
-			diags.AddWarning(fmt.Sprintf("VRRP Instance %s Is Away For About %s", plan.key(), away.Round(100*time.Millisecond)),
+			diags.AddWarning(fmt.Sprintf("VRRP Instance %s Is Away For About %s", key, away.Round(100*time.Millisecond)),
 				"With another virtual_router_id or interface it starts anew, on "+name+" as before.")
-			return
+			return diags
 		}
 	}
 	next := best(after, active)
 	if active == "" || next == "" || next == active || best(before, active) != active {
-		return
+		return diags
 	}
-	if _, stays := after[active]; stays && !plan.toSpec(next).Preempt {
-		return
+	if _, stays := after[active]; stays && !want[next].Preempt {
+		return diags
 	}
-	diags.AddWarning(fmt.Sprintf("VRRP Instance %s Hands Its Addresses Over Once", plan.key()),
+	diags.AddWarning(fmt.Sprintf("VRRP Instance %s Hands Its Addresses Over Once", key),
 		fmt.Sprintf("%s becomes active in the place of %s.", next, active))
+	return diags
 }
 
 // best returns the director with the highest priority; of several, the active one.

@@ -23,7 +23,7 @@ func (r *clusterResource[Spec, State, M]) sendNotes(ctx context.Context, resp *r
 	d *director, notes ...spec.PlanNoteRequest,
 ) {
 	for _, n := range notes {
-		switch err := r.cluster.sendNote(ctx, d, n); {
+		switch err := r.transfers.sendNote(ctx, d, n); {
 		case err == nil || !n.Keeps:
 		case client.IsStatus(err, http.StatusConflict): // another resource owns it, so the destroy leaves it alone
 		case client.IsStatus(err, http.StatusNotFound) && !n.Destroys: // it was deleted since the snapshot
@@ -33,24 +33,6 @@ func (r *clusterResource[Spec, State, M]) sendNotes(ctx context.Context, resp *r
 			return
 		}
 	}
-}
-
-func (c *cluster) sendNote(ctx context.Context, d *director, n spec.PlanNoteRequest) error {
-	s, err := d.snapshot(ctx)
-	if err != nil {
-		return err
-	}
-	n.Plan, n.Run, n.Workspace = c.planID(), c.origin.Run, c.origin.Workspace
-	var response spec.PlanNoteResponse
-	if s.PlanNotes {
-		response, err = d.client.AddPlanNote(ctx, n)
-	} else {
-		response, err = sendTransfer(ctx, d, s, n)
-	}
-	if response.Transferred {
-		c.plannedTransfers.addTransferred(d.name, objectID{n.Kind, n.Key})
-	}
-	return err
 }
 
 // sendTransfer translates a note for an agent that has only POST /v1/transfers.
@@ -67,4 +49,23 @@ func sendTransfer(ctx context.Context, d *director, s *spec.Snapshot, n spec.Pla
 		err = d.client.PlanTransfer(ctx, t)
 	}
 	return response, err
+}
+
+// sendNote stores a note of this plan on a director.
+func (p *plannedTransfers) sendNote(ctx context.Context, d *director, n spec.PlanNoteRequest) error {
+	s, err := d.snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	n.Plan, n.Run, n.Workspace = p.cluster.planID(), p.cluster.origin.Run, p.cluster.origin.Workspace
+	var response spec.PlanNoteResponse
+	if s.PlanNotes {
+		response, err = d.client.AddPlanNote(ctx, n)
+	} else {
+		response, err = sendTransfer(ctx, d, s, n)
+	}
+	if response.Transferred {
+		p.addTransferred(d.name, objectID{n.Kind, n.Key})
+	}
+	return err
 }

@@ -2,72 +2,13 @@ package provider
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
+	"strings"
 	"sync"
-
-	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
-
-// addPlanned records a planned object for the checks of others, once it is fully known, and reports its conflicts with
-// those planned before.
-func (r *clusterResource[Spec, State, M]) addPlanned(resp *resource.ModifyPlanResponse, m M) {
-	if !specKnown(resp.Plan) {
-		return
-	}
-	var errs spec.FieldErrors
-	switch m := any(m).(type) {
-	case *virtualServerModel:
-		errs = append(r.cluster.plannedServices.add(m.key(),
-			plannedService{m.toSpec(""), m.placement().directorNames()}), r.cluster.plannedSync.addVirtualServer(m)...)
-		errs = append(errs, r.cluster.plannedNames.add(r.kind.specKind, m.key(), m.placement().directorNames())...)
-		errs = append(errs, r.addFollowerOf(m)...)
-	case *checkScriptModel:
-		errs = r.cluster.plannedNames.add(r.kind.specKind, m.key(), m.placement().directorNames())
-	case *vrrpInstanceModel:
-		errs = r.cluster.plannedInstances.add(m)
-		r.cluster.plannedFollows.addInstance(m.key(), m.placement().directorNames())
-	case *realServerModel:
-		errs = append(r.cluster.plannedSync.addRealServer(m),
-			r.cluster.plannedServices.setServerResource(m.VirtualServer.ValueString(), r.kind.typeName)...)
-	case *realServerGroupModel:
-		errs = r.cluster.plannedServices.setServerResource(m.key(), r.kind.typeName)
-	case *ipvsSettingsModel:
-		errs = r.cluster.plannedSync.addSettings(m)
-	}
-	errs = append(errs, r.planAnycast(m)...)
-	for _, e := range append(errs, r.addNames(m)...) {
-		resp.Diagnostics.AddAttributeError(attributePath(resp.Plan.Schema.Type(), e.Pointer), r.unableTo("Plan"),
-			e.Detail)
-	}
-}
-
-// fitPlannedService checks a planned real server against its planned service. judged is false if this plan does not
-// have the service, or not yet.
-func (r *clusterResource[Spec, State, M]) fitPlannedService(m M) (errs spec.FieldErrors, judged bool) {
-	var name string
-	var fit func(spec.VirtualServer) spec.FieldErrors
-	switch m := any(m).(type) {
-	case *realServerModel:
-		name = m.VirtualServer.ValueString()
-		fit = func(v spec.VirtualServer) spec.FieldErrors { return v.Admit(m.addressPort(), m.toSpec("")) }
-	case *realServerGroupModel:
-		name, fit = m.key(), m.fitService
-	default:
-		return nil, false
-	}
-	service, ok := r.cluster.plannedServices.get(name)
-	if !ok {
-		return nil, false
-	}
-	if absent := without(m.placement().directorNames(), service.directors); len(absent) > 0 {
-		errs = append(errs, spec.FieldError{Pointer: "/directors", Detail: fmt.Sprintf(
-			"virtual server %q is not on %s: write directors = lvs_virtual_server.….directors, with the name of "+
-				"that resource", name, joinNames(absent))})
-	}
-	return append(errs, fit(service.spec)...), true
-}
 
 // plannedServices records the virtual servers of the current plan. A real server that refers to one is planned after
 // it. It has to fit the planned service, and a director only knows the present one.
@@ -132,6 +73,61 @@ func (p *plannedServices) setServerResource(service, resource string) spec.Field
 	return nil
 }
 
+// addServers records a resource that has real servers of a virtual server.
+func addServers[Spec any](p *plannedObjects, o plannedObject[Spec]) spec.FieldErrors {
+	service := nameIn(o.id.key)
+	return append(p.services.setServerResource(service, o.typeName),
+		o.refersTo(p, "/virtual_server", spec.KindVirtualServer, service)...)
+}
+
+// fit checks real servers on these directors against their planned service. decided is false if the plan does not have
+// the service yet.
+func (p *plannedServices) fit(name string, directors []string,
+	admit func(spec.VirtualServer) spec.FieldErrors,
+) (errs spec.FieldErrors, decided bool) {
+	service, ok := p.get(name)
+	if !ok {
+		return nil, false
+	}
+	if absent := without(directors, service.directors); len(absent) > 0 {
+		errs = append(errs, spec.FieldError{Pointer: "/directors", Detail: fmt.Sprintf(
+			"virtual server %q is not on %s: write directors = lvs_virtual_server.….directors, with the name of "+
+				"that resource", name, joinNames(absent))})
+	}
+	return append(errs, admit(service.spec)...), true
+}
+
+// concernsOwnedServer reports whether a conflict of a service is with a real server that has a resource. Terraform plans
+// that resource after the service, and its plan decides whether the two fit.
+func concernsOwnedServer(s *spec.Snapshot, service string, conflict spec.FieldError) bool {
+	server, is := strings.CutPrefix(conflict.Pointer, spec.PointerToServers)
+	return is && (s.Ownerships.Get(spec.KindRealServer, joinKey(service, server)).Owner != "" ||
+		s.Ownerships.Get(spec.KindRealServerGroup, service).Owner != "")
+}
+
+// loopWarnings warns of planned real servers that are a director of their virtual server, unless that follows a VRRP
+// instance. Later plans pass on the director's own warning.
+func (p *plannedServices) loopWarnings(s *spec.Snapshot, service, pointer string,
+	servers map[string]spec.RealServer,
+) (warnings spec.FieldErrors) {
+	planned, ok := p.get(service)
+	if !ok || len(planned.directors) < 2 {
+		return nil
+	}
+	byAddress := map[netip.AddrPort]spec.RealServer{}
+	for address, server := range servers {
+		if parsed, err := netip.ParseAddrPort(address); err == nil {
+			byAddress[parsed] = server
+		}
+	}
+	for _, server := range planned.spec.ReturnsTo(s.Addresses, byAddress) {
+		warnings = append(warnings, spec.FieldError{Pointer: pointer, Detail: fmt.Sprintf("%s is this director itself: "+
+			"while another one is active, this one balances what it is sent once more, and some connections go in a "+
+			"circle. Set follow = lvs_vrrp_instance.….name on the virtual server %q", server, service)})
+	}
+	return warnings
+}
+
 // plannedInstances records the VRRP instances of the current plan, by director. The directors do not know new ones yet,
 // so they cannot report conflicts between two of them.
 type plannedInstances struct {
@@ -140,24 +136,24 @@ type plannedInstances struct {
 }
 
 // add records an instance, and reports its conflicts with those planned before.
-func (p *plannedInstances) add(m *vrrpInstanceModel) (errs spec.FieldErrors) {
+func (p *plannedInstances) add(o plannedObject[spec.VRRPInstance]) (errs spec.FieldErrors) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byDirector == nil {
 		p.byDirector = map[string]map[string]spec.VRRPInstance{}
 	}
-	for _, director := range m.placement().directorNames() {
+	for _, director := range o.directors {
 		if p.byDirector[director] == nil {
 			p.byDirector[director] = map[string]spec.VRRPInstance{}
 		}
-		planned, v := spec.Desired{VRRPInstances: p.byDirector[director]}, m.toSpec(director)
-		for _, e := range planned.FitVRRPInstance(m.key(), v).Conflicts {
-			e.Pointer = m.configPointer(director, e.Pointer)
+		planned, v := spec.Desired{VRRPInstances: p.byDirector[director]}, o.spec(director)
+		for _, e := range planned.FitVRRPInstance(o.id.key, v).Conflicts {
+			e.Pointer = o.pointer(director, e.Pointer)
 			if !slices.Contains(errs, e) {
 				errs = append(errs, e)
 			}
 		}
-		p.byDirector[director][m.key()] = v
+		p.byDirector[director][o.id.key] = v
 	}
 	return errs
 }
@@ -170,30 +166,33 @@ type plannedSync struct {
 }
 
 // addSettings records planned IPVS settings, and reports planned servers that rule out connection sync.
-func (p *plannedSync) addSettings(m *ipvsSettingsModel) (errs spec.FieldErrors) {
-	return p.update(m.placement().directorNames(), func(director string, d *spec.Desired) spec.FieldErrors {
-		v := m.toSpec(director)
+func (p *plannedSync) addSettings(o plannedObject[spec.IPVSSettings]) (errs spec.FieldErrors) {
+	return p.update(o.directors, func(director string, d *spec.Desired) spec.FieldErrors {
+		v := o.spec(director)
 		d.IPVSSettings = &v
 		return d.FitIPVSSettings(v).Conflicts
 	})
 }
 
 // addVirtualServer records a planned service, and reports a sorry server that rules out planned connection sync.
-func (p *plannedSync) addVirtualServer(m *virtualServerModel) (errs spec.FieldErrors) {
-	v := m.toSpec("")
-	alone := spec.Desired{VirtualServers: map[string]spec.VirtualServer{m.key(): v}}
-	return p.update(m.placement().directorNames(), func(_ string, d *spec.Desired) spec.FieldErrors {
-		d.VirtualServers[m.key()] = v
+func (p *plannedSync) addVirtualServer(o plannedObject[spec.VirtualServer]) (errs spec.FieldErrors) {
+	v := o.spec("")
+	alone := spec.Desired{VirtualServers: map[string]spec.VirtualServer{o.id.key: v}}
+	return p.update(o.directors, func(_ string, d *spec.Desired) spec.FieldErrors {
+		d.VirtualServers[o.id.key] = v
 		return syncConflicts(d.IPVSSettings, alone, "/sorry_server")
 	})
 }
 
 // addRealServer records a planned real server, and reports that it rules out planned connection sync. Its service is
 // planned before it, if at all.
-func (p *plannedSync) addRealServer(m *realServerModel) (errs spec.FieldErrors) {
-	key := spec.ServerKey{VirtualServer: m.VirtualServer.ValueString(), Address: m.addressPort()}
-	return p.update(m.placement().directorNames(), func(_ string, d *spec.Desired) spec.FieldErrors {
-		d.RealServers.Put(key, m.toSpec(""))
+func (p *plannedSync) addRealServer(o plannedObject[spec.RealServer]) (errs spec.FieldErrors) {
+	key, err := spec.ParseServerKey(o.id.key)
+	if err != nil {
+		return spec.FieldErrors{{Pointer: "/address", Detail: err.Error()}}
+	}
+	return p.update(o.directors, func(_ string, d *spec.Desired) spec.FieldErrors {
+		d.RealServers.Put(key, o.spec(""))
 		service, ok := d.VirtualServers[key.VirtualServer]
 		if !ok {
 			return nil

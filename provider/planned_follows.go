@@ -1,14 +1,9 @@
 package provider
 
 import (
-	"context"
 	"fmt"
-	"net/netip"
 	"slices"
 	"sync"
-
-	"github.com/hashicorp/terraform-plugin-framework/path"
-	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -76,15 +71,15 @@ func (p *plannedFollows) addFollower(service string, f follower) (absent []strin
 	return absent, true
 }
 
-// addFollowerOf checks that a planned virtual server finds the instance that it follows.
-func (r *clusterResource[Spec, State, M]) addFollowerOf(m *virtualServerModel) spec.FieldErrors {
-	instance := stringOr(m.Follow, "")
+// addFollower checks that a planned virtual server finds the instance that it follows.
+func (p *plannedObjects) addFollower(service string, f follower) spec.FieldErrors {
+	instance := f.instance
 	if instance == "" {
 		return nil
 	}
-	absent, deleted := r.cluster.plannedFollows.addFollower(m.key(), follower{instance, m.placement().directorNames()})
+	absent, deleted := p.follows.addFollower(service, f)
 	switch {
-	case len(absent) == 0 || deleted && r.staysElsewhere(instance, absent):
+	case len(absent) == 0 || deleted && p.staysElsewhere(instance, absent):
 		return nil
 	case deleted:
 		return spec.FieldErrors{{Pointer: "/follow", Detail: followsDeleted(instance)}}
@@ -99,58 +94,19 @@ func followsDeleted(instance string) string {
 		"more: follow another instance, by reference (lvs_vrrp_instance.….name), or none", instance)
 }
 
-// planInstanceRemoval reports virtual servers that go on following an instance which the plan deletes.
-func (r *clusterResource[Spec, State, M]) planInstanceRemoval(resp *resource.ModifyPlanResponse, name string,
-	directors []string,
-) {
-	if r.kind.specKind != spec.KindVRRPInstance {
-		return
+// removeInstance reports virtual servers that still follow an instance which the plan deletes.
+func (p *plannedObjects) removeInstance(name string, directors []string) spec.FieldErrors {
+	followers := p.follows.removeInstance(name, directors)
+	if len(followers) == 0 || p.staysElsewhere(name, directors) {
+		return nil
 	}
-	followers := r.cluster.plannedFollows.removeInstance(name, directors)
-	if len(followers) == 0 || r.staysElsewhere(name, directors) {
-		return
-	}
-	resp.Diagnostics.AddAttributeError(path.Root("name"), r.unableTo("Plan"),
-		fmt.Sprintf("virtual server %s: %s", joinNames(followers), followsDeleted(name)))
+	return spec.FieldErrors{{Pointer: "/name",
+		Detail: fmt.Sprintf("virtual server %s: %s", joinNames(followers), followsDeleted(name))}}
 }
 
 // staysElsewhere reports whether the instance passes to another resource of the same plan, and so is not deleted.
-func (r *clusterResource[Spec, State, M]) staysElsewhere(instance string, directors []string) bool {
+func (p *plannedObjects) staysElsewhere(instance string, directors []string) bool {
 	return !slices.ContainsFunc(directors, func(d string) bool {
-		return !r.cluster.plannedTransfers.awaitTransfer(d, objectID{spec.KindVRRPInstance, instance})
+		return !p.transfers.awaitTransfer(d, objectID{spec.KindVRRPInstance, instance})
 	})
-}
-
-// loopWarnings warns of planned real servers that are a director of their virtual server, unless that follows a VRRP
-// instance. Later plans pass on what the director itself says.
-func (r *clusterResource[Spec, State, M]) loopWarnings(ctx context.Context, d *director, m M) spec.FieldErrors {
-	var service, pointer string
-	var servers map[netip.AddrPort]spec.RealServer
-	switch m := any(m).(type) {
-	case *realServerModel:
-		service, pointer = m.VirtualServer.ValueString(), "/address"
-		servers = map[netip.AddrPort]spec.RealServer{m.addressPort(): m.toSpec("")}
-	case *realServerGroupModel:
-		service, pointer = m.key(), "/servers"
-		servers = map[netip.AddrPort]spec.RealServer{}
-		for address, server := range m.toSpec("").Servers {
-			if parsed, err := netip.ParseAddrPort(address); err == nil {
-				servers[parsed] = server
-			}
-		}
-	}
-	planned, ok := r.cluster.plannedServices.get(service)
-	if !ok || len(planned.directors) < 2 {
-		return nil
-	}
-	s, err := d.snapshot(ctx)
-	var warnings spec.FieldErrors
-	if err == nil { // otherwise another step reports it
-		for _, server := range planned.spec.ReturnsTo(s.Addresses, servers) {
-			warnings = append(warnings, spec.FieldError{Pointer: pointer, Detail: fmt.Sprintf("%s is this director itself: "+
-				"while another one is active, this one balances what it is sent once more, and some connections go in a "+
-				"circle. Set follow = lvs_vrrp_instance.….name on the virtual server %q", server, service)})
-		}
-	}
-	return warnings
 }

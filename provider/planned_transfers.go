@@ -13,6 +13,8 @@ import (
 // is renamed, a list grows at its front, a virtual server gets another name. For clients it is the same object, so it
 // has to stay in service. Terraform may plan either resource first.
 type plannedTransfers struct {
+	cluster *cluster
+
 	mu         sync.Mutex
 	byDirector map[string]*directorTransfers
 	// changed is closed and replaced whenever another transfer is found.
@@ -57,12 +59,13 @@ type formerOwner struct {
 // maxTransferWait is how long a plan waits in all for resources that give objects away.
 const maxTransferWait = time.Second
 
-func newPlannedTransfers() *plannedTransfers {
-	return &plannedTransfers{byDirector: map[string]*directorTransfers{},
+// newPlannedTransfers returns the transfers of a plan that has not begun.
+func newPlannedTransfers(c *cluster) *plannedTransfers {
+	return &plannedTransfers{cluster: c, byDirector: map[string]*directorTransfers{},
 		changed: make(chan struct{})}
 }
 
-// addLeaving records that the plan destroys the resource of an object on a director. servers are those of a group. It
+// addLeaving records that the plan destroys the resource of an object on a director. servers are the keys of its real servers. It
 // returns the transfers that this completes.
 func (p *plannedTransfers) addLeaving(director string, id objectID, owner, endpoint string,
 	servers []string,
@@ -70,10 +73,11 @@ func (p *plannedTransfers) addLeaving(director string, id objectID, owner, endpo
 	return p.update(director, func(e *directorTransfers) []objectID {
 		e.leaving[id] = formerOwner{id: owner}
 		ids := []objectID{id}
-		for _, address := range servers {
-			server := objectID{spec.KindRealServer, joinKey(id.key, address)}
-			e.leaving[server] = formerOwner{owner, true}
-			ids = append(ids, server)
+		for _, key := range servers {
+			if server := (objectID{spec.KindRealServer, key}); server != id {
+				e.leaving[server] = formerOwner{owner, true}
+				ids = append(ids, server)
+			}
 		}
 		if endpoint != "" {
 			e.formerNames[endpoint] = id.key
@@ -138,12 +142,15 @@ func (p *plannedTransfers) update(director string,
 	return found
 }
 
-// addRename records that a virtual server gets another name in place. Its real servers may pass from one resource to another
-// meanwhile. It returns the transfers that this completes.
-func (p *plannedTransfers) addRename(director, former, name string) []spec.PlanNoteRequest {
+// addRename records that an object is renamed in place, and returns the transfers that this completes. Only the real
+// servers of a virtual server can be affected, because their keys contain its name.
+func (p *plannedTransfers) addRename(director string, former objectID, name string) []spec.PlanNoteRequest {
+	if former.kind != spec.KindVirtualServer {
+		return nil
+	}
 	return p.update(director, func(e *directorTransfers) []objectID {
-		e.renamedTo[former] = name
-		return e.leavingWith(former)
+		e.renamedTo[former.key] = name
+		return e.leavingWith(former.key)
 	})
 }
 

@@ -182,7 +182,9 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 		return
 	}
 	c.announcePatience = cmp.Or(p.announcePatience, defaultAnnouncePatience)
-	resp.ResourceData, resp.DataSourceData, resp.ActionData, resp.ListResourceData = c, c, c, c
+	run := newProviderRun(c)
+	resp.ResourceData, resp.ListResourceData = run, run
+	resp.DataSourceData, resp.ActionData = c, c
 }
 
 func (*lvsProvider) Resources(context.Context) []func() resource.Resource {
@@ -208,12 +210,12 @@ func (*lvsProvider) DataSources(context.Context) []func() datasource.DataSource 
 	}
 }
 
-func (*lvsProvider) Functions(context.Context) []func() function.Function {
+func (p *lvsProvider) Functions(ctx context.Context) []func() function.Function {
 	return []func() function.Function{
 		newVirtualMACFunction,
 		newActiveDownIntervalFunction,
 		newParseServiceFunction,
-		newStrictFunction,
+		newStrictFunction(p.Resources(ctx)),
 	}
 }
 
@@ -224,15 +226,9 @@ func (*lvsProvider) Actions(context.Context) []func() action.Action {
 	}
 }
 
-func (*lvsProvider) ListResources(context.Context) []func() fwlist.ListResource {
-	return []func() fwlist.ListResource{
-		asListResource(newVRRPInstanceResource),
-		asListResource(newVirtualServerResource),
-		asListResource(newRealServerResource),
-		asListResource(newRealServerGroupResource),
-		asListResource(newCheckScriptResource),
-		asListResource(newIPVSSettingsResource),
-		asListResource(newBGPPeerResource),
-		asListResource(newAnycastAddressResource),
+func (p *lvsProvider) ListResources(ctx context.Context) (all []func() fwlist.ListResource) {
+	for _, newResource := range p.Resources(ctx) {
+		all = append(all, asListResource(newResource))
 	}
+	return all
 }

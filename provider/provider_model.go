@@ -101,7 +101,7 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 		return nil, err
 	}
 	c := &cluster{directors: map[string]*director{}, onUnreachable: unreachableIsError,
-		adoptExisting: m.AdoptExisting.ValueBool(), origin: newOrigin(), plannedTransfers: newPlannedTransfers()}
+		adoptExisting: m.AdoptExisting.ValueBool(), origin: newOrigin()}
 	if !m.OnUnreachable.IsNull() {
 		c.onUnreachable = unreachablePolicy(m.OnUnreachable.ValueString())
 	}

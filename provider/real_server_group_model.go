@@ -8,6 +8,7 @@ import (
 )
 
 type realServerGroupModel struct {
+	modelDefaults[spec.RealServerGroup]
 	placementModel
 	timeoutsModel
 	VirtualServer types.String `tfsdk:"virtual_server"`
@@ -32,11 +33,20 @@ func realServerGroupKind() objectKind[spec.RealServerGroup, spec.RealServerGroup
 			return desiredOf(s).FitRealServerGroup(key, v)
 		},
 		warnings: realServerGroupWarnings,
+		rules:    realServerGroupRules,
 		rollout:  backupsFirst[spec.RealServerGroup](carriesService),
-		drains:   true, alternative: "lvs_real_server",
-		nameAttribute: "virtual_server",
+		drains: func(service string, v spec.RealServerGroup) (keys []string) {
+			for address := range v.Servers {
+				keys = append(keys, joinKey(service, address))
+			}
+			return keys
+		},
+		alternative: "lvs_real_server",
+		naming:      naming[spec.RealServerGroup]{attribute: "virtual_server", parent: spec.KindVirtualServer},
 	}
 }
+
+func (m *realServerGroupModel) setName(name string) { m.VirtualServer = types.StringValue(name) }
 
 func (m *realServerGroupModel) key() string { return m.VirtualServer.ValueString() }
 
@@ -49,8 +59,6 @@ func (m *realServerGroupModel) fromSpecs(actual map[string]spec.RealServerGroup)
 	m.Servers.Dynamic = encodeServers(mergeAgreed(m.toSpec(""), actual), m.Servers.Dynamic)
 }
 
-func (m *realServerGroupModel) directorsToValidate() []string { return []string{""} }
-
 func (m *realServerGroupModel) validate(string) spec.FieldErrors {
 	var errs spec.FieldErrors
 	for _, e := range spec.ValidateName(m.key()) {
@@ -61,16 +69,4 @@ func (m *realServerGroupModel) validate(string) spec.FieldErrors {
 		return append(errs, unreadable...)
 	}
 	return append(errs, v.Validate()...)
-}
-
-func (m *realServerGroupModel) configPointer(_, pointer string) string { return pointer }
-
-func (m *realServerGroupModel) setComputed() {}
-
-func (m *realServerGroupModel) prepareImport(map[string]spec.RealServerGroup, []string) {}
-
-// fitService reports which servers conflict with their planned service.
-func (m *realServerGroupModel) fitService(service spec.VirtualServer) spec.FieldErrors {
-	planned := spec.Desired{VirtualServers: map[string]spec.VirtualServer{m.key(): service}}
-	return planned.FitRealServerGroup(m.key(), m.toSpec("")).Conflicts
 }

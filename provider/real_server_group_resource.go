@@ -8,22 +8,15 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-type realServerGroupResource struct {
-	clusterResource[spec.RealServerGroup, spec.RealServerGroupStatus, *realServerGroupModel]
-}
-
+// newRealServerGroupResource returns the resource lvs_real_server_group.
 func newRealServerGroupResource() resource.Resource {
-	r := &realServerGroupResource{}
-	r.kind, r.model = realServerGroupKind(), func() *realServerGroupModel { return &realServerGroupModel{} }
-	return r
+	return newClusterResource(realServerGroupKind(), realServerGroupSchema, func() *realServerGroupModel { return &realServerGroupModel{} })
 }
 
-func (*realServerGroupResource) Schema(ctx context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
-	resp.Schema = schema.Schema{
+func realServerGroupSchema(ctx context.Context) schema.Schema {
+	return schema.Schema{
 		MarkdownDescription: "All real servers of a virtual server in one resource, for pools that are large: " +
 			"Terraform's own cost grows with the square of the number of resources. The group owns every real server " +
 			"of its virtual server: `lvs_real_server` beside it is an error.",

@@ -14,6 +14,7 @@ import (
 )
 
 type realServerModel struct {
+	modelDefaults[spec.RealServer]
 	placementModel
 	timeoutsModel
 	VirtualServer    types.String         `tfsdk:"virtual_server"`
@@ -32,7 +33,7 @@ type realServerModel struct {
 
 	// configHealthCheck is the configuration's health_check, whose secrets are null in a plan and a state.
 	configHealthCheck types.Object
-	// ownWeights are the weights that directors keep; see ignored_weight.go.
+	// ownWeights are the weights that directors keep if the configuration ignores changes to them.
 	ownWeights map[string]int
 }
 
@@ -61,10 +62,13 @@ func realServerKind() objectKind[spec.RealServer, spec.RealServerStatus] {
 			}
 			return beside.FitRealServer(k, v)
 		},
-		warnings: realServerWarnings,
-		rollout:  backupsFirst[spec.RealServer](carriesServer),
-		drains:   true, alternative: "lvs_real_server_group",
-		updateOptions: client.PutOptions{Ungroup: true}, nameAttribute: "virtual_server",
+		warnings:      realServerWarnings,
+		rules:         realServerRules,
+		rollout:       backupsFirst[spec.RealServer](carriesServer),
+		drains:        func(key string, _ spec.RealServer) []string { return []string{key} },
+		alternative:   "lvs_real_server_group",
+		updateOptions: client.PutOptions{Ungroup: true},
+		naming:        naming[spec.RealServer]{attribute: "virtual_server", parent: spec.KindVirtualServer},
 	}
 }
 
@@ -89,6 +93,8 @@ func desiredOf(s *spec.Snapshot) spec.Desired {
 	}
 	return d
 }
+
+func (m *realServerModel) setName(name string) { m.VirtualServer = types.StringValue(name) }
 
 func (m *realServerModel) key() string {
 	return spec.ServerKey{VirtualServer: m.VirtualServer.ValueString(), Address: m.addressPort()}.String()
@@ -135,8 +141,6 @@ func (m *realServerModel) fromSpecs(actual map[string]spec.RealServer) {
 	m.LowerThreshold = types.Int64Value(int64(v.LowerThreshold))
 }
 
-func (m *realServerModel) directorsToValidate() []string { return []string{""} }
-
 func (m *realServerModel) validate(string) spec.FieldErrors {
 	var errs spec.FieldErrors
 	for _, e := range spec.ValidateName(m.VirtualServer.ValueString()) {
@@ -156,8 +160,11 @@ func (m *realServerModel) validate(string) spec.FieldErrors {
 	return append(errs, v.Validate(server)...)
 }
 
-func (m *realServerModel) configPointer(_, pointer string) string { return pointer }
-
-func (m *realServerModel) setComputed() {}
-
-func (m *realServerModel) prepareImport(map[string]spec.RealServer, []string) {}
+func (m *realServerModel) ignorable() *ignorableAttribute[spec.RealServer] {
+	return &ignorableAttribute[spec.RealServer]{
+		name:  "weight",
+		value: &m.Weight,
+		of:    func(v spec.RealServer) int { return v.Weight },
+		keep:  func(weights map[string]int) { m.ownWeights = weights },
+	}
+}

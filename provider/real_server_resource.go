@@ -14,18 +14,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-type realServerResource struct {
-	clusterResource[spec.RealServer, spec.RealServerStatus, *realServerModel]
-}
-
+// newRealServerResource returns the resource lvs_real_server.
 func newRealServerResource() resource.Resource {
-	r := &realServerResource{}
-	r.kind, r.model = realServerKind(), func() *realServerModel { return &realServerModel{} }
-	return r
+	return newClusterResource(realServerKind(), realServerSchema, func() *realServerModel { return &realServerModel{} })
 }
 
-func (*realServerResource) Schema(ctx context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
-	resp.Schema = schema.Schema{
+func realServerSchema(ctx context.Context) schema.Schema {
+	s := schema.Schema{
 		MarkdownDescription: "A server behind a virtual server. Its service, address and port are what it is: " +
 			"another one is another server, so each of them forces replacement.",
 		Attributes: map[string]schema.Attribute{
@@ -55,7 +50,8 @@ func (*realServerResource) Schema(ctx context.Context, _ resource.SchemaRequest,
 			"director_status": directorStatusAttribute(),
 		},
 	}
-	maps.Copy(resp.Schema.Attributes, serverAttributes())
+	maps.Copy(s.Attributes, serverAttributes())
+	return s
 }
 
 // serverAttributes returns the attributes of a real server that are not its key. A server in a group has the same ones.

@@ -20,15 +20,29 @@ import (
 // A virtual server's real servers have its name in their keys, and follow. A director knows an object by the id of its
 // resource as well: so the next apply finishes a rename that did not reach all directors.
 
-// renamable is a model whose object may get another name.
-type renamable interface{ setName(name string) }
+// naming says how objects of a kind are renamed in place.
+type naming[Spec any] struct {
+	// attribute holds the name. It is "" for kinds that cannot be renamed.
+	attribute string
+	// parent is set if the name is that of another object. This one then follows a rename of that one.
+	parent spec.Kind
+	// same reports whether the kernel and the network see one object in two specs. Kinds without a parent need it.
+	same func(a, b Spec) bool
+	// endpoint identifies an object in the kernel, so that a new resource can take it over under a new name. It may be nil.
+	endpoint func(Spec) string
+	// needs lists the attributes that must be known before a plan can compare two objects.
+	needs []string
+}
 
-func (m *virtualServerModel) setName(name string)   { m.Name = types.StringValue(name) }
-func (m *vrrpInstanceModel) setName(name string)    { m.Name = types.StringValue(name) }
-func (m *anycastAddressModel) setName(name string)  { m.Name = types.StringValue(name) }
-func (m *bgpPeerModel) setName(name string)         { m.Name = types.StringValue(name) }
-func (m *realServerModel) setName(name string)      { m.VirtualServer = types.StringValue(name) }
-func (m *realServerGroupModel) setName(name string) { m.VirtualServer = types.StringValue(name) }
+// ownName reports whether the object has a name of its own that can change.
+func (n naming[Spec]) ownName() bool { return n.attribute != "" && n.parent == "" }
+
+func (r *clusterResource[Spec, State, M]) endpointOf(m M) string {
+	if r.kind.naming.endpoint == nil {
+		return ""
+	}
+	return r.kind.naming.endpoint(m.toSpec(""))
+}
 
 // nameIn returns the name in a key: that of the virtual server for web/192.0.2.21:80.
 func nameIn(key string) string {
@@ -40,15 +54,15 @@ func nameIn(key string) string {
 func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, prior, plan M, directors []*director,
 	o owner,
 ) bool {
-	if r.kind.specKind == spec.KindRealServer || r.kind.specKind == spec.KindRealServerGroup {
+	if parent := r.kind.naming.parent; parent != "" {
 		before, after := nameIn(prior.key()), nameIn(plan.key())
 		if strings.TrimPrefix(prior.key(), before) != strings.TrimPrefix(plan.key(), after) {
-			return false // another server
+			return false // another object of the same parent
 		}
-		if r.cluster.plannedRenames.has(objectID{spec.KindVirtualServer, before}, after) {
+		if r.conflicts.isRenamed(objectID{parent, before}, after) {
 			return true
 		}
-		for _, d := range directors { // its virtual server got the name before
+		for _, d := range directors { // an earlier apply renamed the parent
 			s, err := d.snapshot(ctx)
 			if err != nil || r.ownedKey(s, prior.key(), o) != plan.key() {
 				return false
@@ -56,7 +70,9 @@ func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, pr
 		}
 		return len(directors) > 0
 	}
-	return sameToOthers(prior, plan, plan.placement().directorNames())
+	return !slices.ContainsFunc(directors, func(d *director) bool {
+		return !r.kind.naming.same(prior.toSpec(d.name), plan.toSpec(d.name))
+	})
 }
 
 // checkNameIsFree reports another object that has the planned name. It may be about to lose it, but Terraform knows no order
@@ -75,7 +91,7 @@ func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, r
 		}
 	}
 	if on != nil {
-		resp.Diagnostics.AddAttributeError(path.Root(r.kind.nameAttribute), r.unableTo("Plan"), fmt.Sprintf("another %s has the "+
+		resp.Diagnostics.AddAttributeError(path.Root(r.kind.naming.attribute), r.unableTo("Plan"), fmt.Sprintf("another %s has the "+
 			"name %q on %s: rename or delete that one in an apply before this, or use another name", r.kind.specKind, plan.key(),
 			joinNames(on)))
 	}
@@ -86,7 +102,7 @@ func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, r
 func (r *clusterResource[Spec, State, M]) planRename(ctx context.Context, resp *resource.ModifyPlanResponse, prior, plan M,
 	directors []*director,
 ) bool {
-	if r.kind.nameAttribute == "" {
+	if r.kind.naming.attribute == "" {
 		return prior.key() == plan.key()
 	}
 	o := ensureOwner(ctx, &resp.Diagnostics, resp.Private)
@@ -94,56 +110,31 @@ func (r *clusterResource[Spec, State, M]) planRename(ctx context.Context, resp *
 		return false
 	}
 	r.followNames(ctx, directors, plan, prior.key(), o)
-	if r.kind.nameAttribute != "name" {
+	if !r.kind.naming.ownName() {
 		return true
 	}
 	if prior.key() != plan.key() {
 		r.checkNameIsFree(ctx, resp, prior, plan, directors, o)
 	}
-	r.cluster.plannedRenames.add(r.kind.id(prior.key()), plan.key())
+	r.conflicts.addRename(r.kind.id(prior.key()), plan.key())
 	for _, d := range directors {
 		former := r.kind.id(d.keyOf(r.kind.id(plan.key())))
-		r.cluster.plannedRenames.add(former, plan.key())
-		if former.kind == spec.KindVirtualServer && former.key != plan.key() {
-			r.sendNotes(ctx, resp, plan, d, r.cluster.plannedTransfers.addRename(d.name, former.key, plan.key())...)
+		r.conflicts.addRename(former, plan.key())
+		if former.key != plan.key() {
+			r.sendNotes(ctx, resp, plan, d, r.transfers.addRename(d.name, former, plan.key())...)
 		}
 	}
 	return true
-}
-
-// sameToOthers reports whether the kernel and other machines know two objects by the same: the endpoint of a virtual
-// server, interface, family and id of a virtual router, the addresses that are announced, or that of a router.
-func sameToOthers(prior, plan any, directors []string) bool {
-	switch plan := plan.(type) {
-	case *virtualServerModel:
-		return endpointOf(prior) == endpointOf(plan)
-	case *vrrpInstanceModel:
-		prior, _ := prior.(*vrrpInstanceModel)
-		for _, name := range directors {
-			was, is := prior.toSpec(name), plan.toSpec(name)
-			if was.Interface != is.Interface || was.VirtualRouterID != is.VirtualRouterID || was.Family() != is.Family() {
-				return false
-			}
-		}
-		return true
-	case *anycastAddressModel:
-		prior, _ := prior.(*anycastAddressModel)
-		return slices.Equal(prior.toSpec("").Addresses, plan.toSpec("").Addresses)
-	case *bgpPeerModel:
-		prior, _ := prior.(*bgpPeerModel)
-		return parseAddress(prior.Address) == parseAddress(plan.Address)
-	}
-	return false
 }
 
 // requireReplacement plans another object in the place of one with another name.
 func (r *clusterResource[Spec, State, M]) requireReplacement(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse,
 ) {
-	if r.kind.nameAttribute == "" || req.State.Raw.IsNull() || req.Plan.Raw.IsNull() {
+	if r.kind.naming.attribute == "" || req.State.Raw.IsNull() || req.Plan.Raw.IsNull() {
 		return
 	}
-	at := path.Root(r.kind.nameAttribute)
+	at := path.Root(r.kind.naming.attribute)
 	var before, after types.String
 	resp.Diagnostics.Append(req.State.GetAttribute(ctx, at, &before)...)
 	resp.Diagnostics.Append(req.Plan.GetAttribute(ctx, at, &after)...)
@@ -156,10 +147,7 @@ func (r *clusterResource[Spec, State, M]) requireReplacement(ctx context.Context
 // object without an owner is recognized by its former name.
 func (r *clusterResource[Spec, State, M]) ownedKey(s *spec.Snapshot, key string, o owner) string {
 	name, address, _ := strings.Cut(key, "/")
-	named := r.kind.specKind
-	if r.kind.nameAttribute == "virtual_server" {
-		named = spec.KindVirtualServer
-	}
+	named := cmp.Or(r.kind.naming.parent, r.kind.specKind)
 	unowned := []string{o.formerKey}
 	for scope, all := range s.Ownerships {
 		kind, other, _ := strings.Cut(scope, " ")
@@ -184,7 +172,7 @@ func (r *clusterResource[Spec, State, M]) ownedKey(s *spec.Snapshot, key string,
 func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, directors []*director, m M, former string,
 	o owner,
 ) {
-	if r.kind.nameAttribute == "" {
+	if r.kind.naming.attribute == "" {
 		return
 	}
 	id := r.kind.id(m.key())
@@ -240,7 +228,7 @@ func (d *director) renamed(id objectID) {
 // rename gives an object its name on a director that has it under another one.
 func (k objectKind[Spec, State]) rename(ctx context.Context, d *director, key string, o client.PutOptions) error {
 	id := k.id(key)
-	if k.nameAttribute != "name" || d.keyOf(id) == key {
+	if !k.naming.ownName() || d.keyOf(id) == key {
 		return nil
 	}
 	if err := k.collection(d.client).Rename(ctx, d.keyOf(id), key, renamingOwner(o), false); err != nil {
@@ -260,7 +248,7 @@ func renamingOwner(o client.PutOptions) string {
 
 // checkRename asks a director whether an object can get its name.
 func (k objectKind[Spec, State]) checkRename(ctx context.Context, d *director, key string, o client.PutOptions) error {
-	if former := d.keyOf(k.id(key)); k.nameAttribute == "name" && former != key {
+	if former := d.keyOf(k.id(key)); k.naming.ownName() && former != key {
 		return k.collection(d.client).Rename(ctx, former, key, renamingOwner(o), true)
 	}
 	return nil
@@ -271,7 +259,7 @@ func (r *clusterResource[Spec, State, M]) readNamed(ctx context.Context, d *dire
 	o owner,
 ) (observation[Spec], error) {
 	seen, err := r.kind.read(ctx, d, key)
-	if err != nil || seen.exists || r.kind.nameAttribute == "" {
+	if err != nil || seen.exists || r.kind.naming.attribute == "" {
 		return seen, err
 	}
 	s, err := d.snapshot(ctx)
@@ -290,7 +278,6 @@ func (r *clusterResource[Spec, State, M]) readNamed(ctx context.Context, d *dire
 // followRename sets the name in the state to the one that all directors have given the object. Where some have not, it is
 // drift.
 func (r *clusterResource[Spec, State, M]) followRename(m M, seen map[string]observation[Spec]) {
-	named, can := any(m).(renamable)
 	another := ""
 	for _, o := range seen {
 		if !o.exists {
@@ -301,8 +288,8 @@ func (r *clusterResource[Spec, State, M]) followRename(m M, seen map[string]obse
 		}
 		another = o.key
 	}
-	if can && another != "" {
-		named.setName(nameIn(another))
+	if another != "" {
+		m.setName(nameIn(another))
 	}
 }
 
@@ -311,7 +298,7 @@ func (r *clusterResource[Spec, State, M]) nameDrift(on, want string) []spec.Drif
 	if on == "" || on == want {
 		return nil
 	}
-	return []spec.Drift{{Kind: r.kind.specKind, Name: want, Field: r.kind.nameAttribute, Actual: nameIn(on),
+	return []spec.Drift{{Kind: r.kind.specKind, Name: want, Field: r.kind.naming.attribute, Actual: nameIn(on),
 		Want: nameIn(want)}}
 }
 
@@ -334,16 +321,17 @@ func (p *plannedRenames) lock() func() {
 	return p.mu.Unlock
 }
 
-func (p *plannedRenames) has(id objectID, name string) bool {
-	defer p.lock()()
-	return p.to[id] == name
+// isRenamed reports whether the plan gives an object this name.
+func (p *plannedObjects) isRenamed(id objectID, name string) bool {
+	defer p.renames.lock()()
+	return p.renames.to[id] == name
 }
 
-// add remembers another name for an object.
-func (p *plannedRenames) add(id objectID, name string) {
-	defer p.lock()()
+// addRename records the name that the plan gives an object.
+func (p *plannedObjects) addRename(id objectID, name string) {
+	defer p.renames.lock()()
 	if id.key != name {
-		p.to[id] = name
+		p.renames.to[id] = name
 	}
 }
 
@@ -376,39 +364,10 @@ func (p *plannedRenames) addReference(from, pointer string, to objectID) spec.Fi
 
 func referenceTo(kind spec.Kind) string { return "lvs_" + string(kind) + ".….name" }
 
-// addNames remembers the name of a planned object and those that it refers to, and reports references that would be left
-// behind.
-func (r *clusterResource[Spec, State, M]) addNames(m M) (errs spec.FieldErrors) {
-	refer := func(pointer string, kind spec.Kind, name string) {
-		errs = append(errs, r.cluster.plannedRenames.addReference(r.kind.typeName+" "+m.key(), pointer, objectID{kind, name})...)
-	}
-	switch m := any(m).(type) {
-	case *virtualServerModel:
-		errs = r.cluster.plannedRenames.addObject(objectID{spec.KindVirtualServer, m.key()})
-		refer("/follow", spec.KindVRRPInstance, stringOr(m.Follow, ""))
-	case *vrrpInstanceModel:
-		errs = r.cluster.plannedRenames.addObject(objectID{spec.KindVRRPInstance, m.key()})
-		for name := range m.TrackVirtualServers.Elements() {
-			refer("/track_virtual_servers", spec.KindVirtualServer, name)
-		}
-	case *anycastAddressModel:
-		errs = r.cluster.plannedRenames.addObject(objectID{spec.KindAnycastAddress, m.key()})
-		for _, name := range stringSet(m.Peers) {
-			refer("/peers", spec.KindBGPPeer, name)
-		}
-		for _, name := range stringSet(m.TrackVirtualServers) {
-			refer("/track_virtual_servers", spec.KindVirtualServer, name)
-		}
-	case *bgpPeerModel:
-		errs = r.cluster.plannedRenames.addObject(objectID{spec.KindBGPPeer, m.key()})
-	case *realServerModel:
-		refer("/virtual_server", spec.KindVirtualServer, m.VirtualServer.ValueString())
-	case *realServerGroupModel:
-		refer("/virtual_server", spec.KindVirtualServer, m.key())
-	case *ipvsSettingsModel:
-		if sync := m.toSpec("").ConnectionSync; sync != nil {
-			refer("/connection_sync", spec.KindVRRPInstance, sync.Follow)
-		}
+// refersTo records the names that an attribute of an object refers to, and reports those that the plan changes.
+func (o plannedObject[Spec]) refersTo(p *plannedObjects, pointer string, kind spec.Kind, names ...string) (errs spec.FieldErrors) {
+	for _, name := range names {
+		errs = append(errs, p.renames.addReference(o.typeName+" "+o.id.key, pointer, objectID{kind, name})...)
 	}
 	return errs
 }

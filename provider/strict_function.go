@@ -15,9 +15,12 @@ import (
 )
 
 // strictFunction finds names that a nested attribute does not have. Terraform drops them before a provider sees them.
-type strictFunction struct{}
+type strictFunction struct{ resources []func() resource.Resource }
 
-func newStrictFunction() function.Function { return strictFunction{} }
+// newStrictFunction returns the constructor of the function strict, which knows the schemas of these resources.
+func newStrictFunction(resources []func() resource.Resource) func() function.Function {
+	return func() function.Function { return strictFunction{resources} }
+}
 
 func (strictFunction) Metadata(_ context.Context, _ function.MetadataRequest, resp *function.MetadataResponse) {
 	resp.Name = "strict"
@@ -38,13 +41,13 @@ func (strictFunction) Definition(_ context.Context, _ function.DefinitionRequest
 	}
 }
 
-func (strictFunction) Run(ctx context.Context, req function.RunRequest, resp *function.RunResponse) {
+func (f strictFunction) Run(ctx context.Context, req function.RunRequest, resp *function.RunResponse) {
 	var at string
 	var value types.Dynamic
 	if resp.Error = req.Arguments.Get(ctx, &at, &value); resp.Error != nil {
 		return
 	}
-	of, err := typeOfAttribute(ctx, at)
+	of, err := f.typeOfAttribute(ctx, at)
 	if err != nil {
 		resp.Error = function.NewArgumentFuncError(0, err.Error())
 		return
@@ -57,10 +60,10 @@ func (strictFunction) Run(ctx context.Context, req function.RunRequest, resp *fu
 }
 
 // typeOfAttribute returns the type of an attribute such as lvs_virtual_server.health_check.
-func typeOfAttribute(ctx context.Context, at string) (attr.Type, error) {
+func (f strictFunction) typeOfAttribute(ctx context.Context, at string) (attr.Type, error) {
 	kind, names, _ := strings.Cut(at, ".")
 	schemas := map[string]attr.Type{}
-	for _, newResource := range (&lvsProvider{}).Resources(ctx) {
+	for _, newResource := range f.resources {
 		r := newResource()
 		var named resource.MetadataResponse
 		var described resource.SchemaResponse
@@ -84,9 +87,7 @@ func typeOfAttribute(ctx context.Context, at string) (attr.Type, error) {
 
 // attributesOf returns the attributes of an object type, or of the elements of a list or a map of objects.
 func attributesOf(of attr.Type) map[string]attr.Type {
-	if shaped, ok := of.(interface{ shape() attr.Type }); ok {
-		of = shaped.shape()
-	}
+	of = shapeOf(of)
 	if all, ok := of.(attr.TypeWithElementType); ok {
 		return attributesOf(all.ElementType())
 	}
@@ -101,9 +102,7 @@ func unknownNames(at string, v attr.Value, of attr.Type) (said []string) {
 	if isNullOrUnknown(v) {
 		return nil
 	}
-	if shaped, ok := of.(interface{ shape() attr.Type }); ok {
-		of = shaped.shape()
-	}
+	of = shapeOf(of)
 	if object, ok := of.(attr.TypeWithAttributeTypes); ok {
 		attributes := object.AttributeTypes()
 		given, _ := mapElements(v)

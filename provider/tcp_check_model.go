@@ -33,7 +33,7 @@ func tcpCheckAttribute() schema.Attribute {
 	}
 }
 
-func tcpCheckSpec(o types.Object) *spec.TCPCheck {
+func tcpCheckSpec(o, _ types.Object) *spec.TCPCheck {
 	return &spec.TCPCheck{
 		Address: parseAddress(attribute[iptypes.IPAddress](o, "address")),
 		Port:    intPointer(attribute[types.Int64](o, "port")),

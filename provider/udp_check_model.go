@@ -43,7 +43,7 @@ func udpCheckAttribute() schema.Attribute {
 	}
 }
 
-func udpCheckSpec(o types.Object) *spec.UDPCheck {
+func udpCheckSpec(o, _ types.Object) *spec.UDPCheck {
 	return &spec.UDPCheck{
 		Address:   parseAddress(attribute[iptypes.IPAddress](o, "address")),
 		Port:      intPointer(attribute[types.Int64](o, "port")),

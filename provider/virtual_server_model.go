@@ -10,6 +10,7 @@ import (
 )
 
 type virtualServerModel struct {
+	modelDefaults[spec.VirtualServer]
 	placementModel
 	meantModel
 	timeoutsModel
@@ -46,9 +47,17 @@ func virtualServerKind() objectKind[spec.VirtualServer, spec.VirtualServerStatus
 		func(s *spec.Snapshot) map[string]spec.VirtualServerSnapshot { return s.VirtualServers })
 	k.warnings = virtualServerWarnings
 	k.rollout = backupsFirst[spec.VirtualServer](carriesService)
-	k.nameAttribute = "name"
+	k.naming = naming[spec.VirtualServer]{
+		attribute: "name",
+		same:      func(a, b spec.VirtualServer) bool { return a.Endpoint() == b.Endpoint() },
+		endpoint:  func(v spec.VirtualServer) string { return v.Endpoint() },
+		needs:     []string{"address", "port", "protocol", "firewall_mark", "family"},
+	}
+	k.rules = virtualServerRules
 	return k
 }
+
+func (m *virtualServerModel) setName(name string) { m.Name = types.StringValue(name) }
 
 func (m *virtualServerModel) key() string { return m.Name.ValueString() }
 
@@ -122,8 +131,6 @@ func (m *virtualServerModel) specToValidate() spec.VirtualServer {
 	return v
 }
 
-func (m *virtualServerModel) directorsToValidate() []string { return []string{""} }
-
 func (m *virtualServerModel) validate(string) spec.FieldErrors {
 	v := m.specToValidate()
 	return append(spec.ValidateName(m.key()), v.Validate()...)
@@ -132,7 +139,3 @@ func (m *virtualServerModel) validate(string) spec.FieldErrors {
 func (m *virtualServerModel) configPointer(_, pointer string) string {
 	return webhookPointer(m.Notify, pointer)
 }
-
-func (m *virtualServerModel) setComputed() {}
-
-func (m *virtualServerModel) prepareImport(map[string]spec.VirtualServer, []string) {}

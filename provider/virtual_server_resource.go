@@ -13,19 +13,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-type virtualServerResource struct {
-	clusterResource[spec.VirtualServer, spec.VirtualServerStatus, *virtualServerModel]
-}
-
+// newVirtualServerResource returns the resource lvs_virtual_server.
 func newVirtualServerResource() resource.Resource {
-	r := &virtualServerResource{}
-	r.kind, r.model = virtualServerKind(), func() *virtualServerModel { return &virtualServerModel{} }
-	return r
+	return newClusterResource(virtualServerKind(), virtualServerSchema, func() *virtualServerModel { return &virtualServerModel{} })
 }
 
-func (*virtualServerResource) Schema(ctx context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
+func virtualServerSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultVirtualServer()
-	resp.Schema = schema.Schema{
+	return schema.Schema{
 		MarkdownDescription: "A service of the directors: an address and port, and how connections to it are spread " +
 			"over real servers (`lvs_real_server`) by the kernel's IPVS.",
 		Attributes: map[string]schema.Attribute{

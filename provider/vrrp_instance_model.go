@@ -18,6 +18,7 @@ import (
 )
 
 type vrrpInstanceModel struct {
+	modelDefaults[spec.VRRPInstance]
 	placementModel
 	meantModel
 	timeoutsModel
@@ -55,9 +56,13 @@ func vrrpInstanceKind() objectKind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.warnings = vrrpInstanceWarnings
 	k.failure = vrrpInstanceFailure
 	k.rollout = planRollout
-	k.nameAttribute = "name"
+	k.naming = naming[spec.VRRPInstance]{attribute: "name", same: sameVirtualRouter}
+	k.impact = failoverImpact
+	k.rules = vrrpInstanceRules
 	return k
 }
+
+func (m *vrrpInstanceModel) setName(name string) { m.Name = types.StringValue(name) }
 
 func (m *vrrpInstanceModel) key() string { return m.Name.ValueString() }
 
@@ -262,8 +267,6 @@ func (m *vrrpInstanceModel) configWarnings() (warnings spec.FieldErrors) {
 	}
 	return warnings
 }
-
-func (m *vrrpInstanceModel) setComputed() {}
 
 // prepareImport makes a member of each director that has the instance, unless the provider has one director only.
 func (m *vrrpInstanceModel) prepareImport(actual map[string]spec.VRRPInstance, all []string) {

@@ -16,19 +16,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-type vrrpInstanceResource struct {
-	clusterResource[spec.VRRPInstance, spec.VRRPInstanceStatus, *vrrpInstanceModel]
-}
-
+// newVRRPInstanceResource returns the resource lvs_vrrp_instance.
 func newVRRPInstanceResource() resource.Resource {
-	r := &vrrpInstanceResource{}
-	r.kind, r.model = vrrpInstanceKind(), func() *vrrpInstanceModel { return &vrrpInstanceModel{} }
-	return r
+	return newClusterResource(vrrpInstanceKind(), vrrpInstanceSchema, func() *vrrpInstanceModel { return &vrrpInstanceModel{} })
 }
 
-func (*vrrpInstanceResource) Schema(ctx context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
+func vrrpInstanceSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultVRRPInstance()
-	resp.Schema = schema.Schema{
+	s := schema.Schema{
 		MarkdownDescription: "A virtual router (VRRP, RFC 9568): addresses that are on exactly one of several " +
 			"directors. It is one object for all of them, so its addresses and its id cannot differ between " +
 			"two directors.",
@@ -116,7 +111,8 @@ func (*vrrpInstanceResource) Schema(ctx context.Context, _ resource.SchemaReques
 				"this one, and stay so"),
 		},
 	}
-	addProtocolAttributes(resp.Schema.Attributes)
+	addProtocolAttributes(s.Attributes)
+	return s
 }
 
 func membersAttribute() schema.Attribute {
