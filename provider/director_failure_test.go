@@ -15,6 +15,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/tfjsonpath"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
 func TestCreateThatFailsAnywhereLeavesNothing(t *testing.T) {
@@ -47,7 +49,7 @@ func TestUpdateThatFailsOnOneDirectorIsFinishedByTheNext(t *testing.T) {
 				ExpectError: errorWith("On d2: no answer from")},
 			resource.TestStep{
 				PreConfig: func() {
-					if diff := cmp.Diff(jsonTree(o.updated), jsonTree(o.desired(d1))); diff != "" {
+					if diff := cmp.Diff(drift.JSONTree(o.updated), drift.JSONTree(o.desired(d1))); diff != "" {
 						t.Errorf("d1 (-want +got):\n%s", diff)
 					}
 					d2.setFault(nil)
@@ -55,8 +57,8 @@ func TestUpdateThatFailsOnOneDirectorIsFinishedByTheNext(t *testing.T) {
 				Config: update,
 				ConfigPlanChecks: planChecks(
 					plancheck.ExpectResourceAction(o.address, plancheck.ResourceActionUpdate),
-					valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, inSync},
-					valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, drifted},
+					valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, placement.InSync},
+					valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, placement.Drifted},
 				),
 			},
 			resource.TestStep{Config: update, ConfigPlanChecks: noChanges()},
@@ -98,24 +100,24 @@ func TestUnreachableDirectorIsSkippedWithOnUnreachableWarn(t *testing.T) {
 		d2.setFault(hangUp)
 		runSteps(t,
 			resource.TestStep{Config: block + o.config,
-				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d1", inSync),
-					expectStatus(o, "d2", notApplied)}},
+				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d1", placement.InSync),
+					expectStatus(o, "d2", placement.NotApplied)}},
 			// The object still lacks the change: a read that finds the director down again must not forget that.
 			resource.TestStep{Config: block + o.config, ConfigPlanChecks: noChanges(),
-				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d2", notApplied)}},
+				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d2", placement.NotApplied)}},
 			resource.TestStep{
 				Config: update,
 				ConfigPlanChecks: planChecks(plancheck.ExpectUnknownValue(o.address,
 					tfjsonpath.New("director_status").AtMapKey("d2"))),
-				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d1", inSync),
-					expectStatus(o, "d2", notApplied)},
+				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d1", placement.InSync),
+					expectStatus(o, "d2", placement.NotApplied)},
 			},
 			resource.TestStep{
 				PreConfig: func() { d2.setFault(nil) }, Config: update,
 				ConfigPlanChecks: planChecks(valueBeforePlan{o.address, []string{"director_status", "d2", "state"},
-					missing}),
-				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d1", inSync),
-					expectStatus(o, "d2", inSync)},
+					placement.Missing}),
+				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d1", placement.InSync),
+					expectStatus(o, "d2", placement.InSync)},
 			},
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUp) }, Config: update, ConfigPlanChecks: noChanges()},
 			// It is gone from the only director that answers, and may exist on the other one.

@@ -12,6 +12,8 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
 const goodSettings = `resource "lvs_ipvs_settings" "test" {
@@ -56,7 +58,7 @@ func hasStored(d *testDirector, document string) resource.TestCheckFunc {
 		if err := spec.Decode([]byte(document), &want); err != nil {
 			return err
 		}
-		if diff := cmp.Diff(jsonTree(want), jsonTree(d.store.Desired().IPVSSettings)); diff != "" {
+		if diff := cmp.Diff(drift.JSONTree(want), drift.JSONTree(d.store.Desired().IPVSSettings)); diff != "" {
 			return fmt.Errorf("%s (-want +got):\n%s", d.name, diff)
 		}
 		return nil
@@ -122,7 +124,7 @@ func TestDriftOfTheMachineIsShownAtItsDirector(t *testing.T) {
 			Config: config, ConfigPlanChecks: planChecks(
 				valueBeforePlan{"lvs_ipvs_settings.test", []string{"director_status", "d2", "drift"},
 					"connection_sync.master=stopped, want running; sysctls.conntrack=true, want false"},
-				valueBeforePlan{"lvs_ipvs_settings.test", []string{"director_status", "d1", "state"}, inSync},
+				valueBeforePlan{"lvs_ipvs_settings.test", []string{"director_status", "d1", "state"}, placement.InSync},
 			),
 		},
 		resource.TestStep{Config: config, ConfigPlanChecks: noChanges()},

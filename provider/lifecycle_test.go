@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
 func TestObjectIsCreatedKeptAndDestroyed(t *testing.T) {
@@ -25,8 +26,8 @@ func TestObjectIsCreatedKeptAndDestroyed(t *testing.T) {
 			resource.TestStep{
 				Config:           block + o.config,
 				ConfigPlanChecks: planChecks(plancheck.ExpectResourceAction(o.address, plancheck.ResourceActionCreate)),
-				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d1", inSync),
-					expectStatus(o, "d2", inSync)},
+				ConfigStateChecks: []statecheck.StateCheck{expectStatus(o, "d1", placement.InSync),
+					expectStatus(o, "d2", placement.InSync)},
 				Check: func(*terraform.State) error {
 					if o.desired(d1) == nil || o.desired(d2) == nil {
 						return fmt.Errorf("on d1: %v, on d2: %v", o.desired(d1), o.desired(d2))
@@ -111,8 +112,8 @@ func TestDirectorThatDiesAfterPreflightIsAnErrorWithOnUnreachableWarn(t *testing
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUpOnWrites) }, Config: update,
 				ExpectError: errorWith("On d2: no answer from")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update, ConfigPlanChecks: planChecks(
-				valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, inSync},
-				valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, drifted},
+				valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, placement.InSync},
+				valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, placement.Drifted},
 			)},
 			resource.TestStep{Config: update, ConfigPlanChecks: noChanges()},
 		)
@@ -143,7 +144,7 @@ func TestDirectorThatAnswersAWriteWithGarbageIsFinishedByTheNext(t *testing.T) {
 				ExpectError: errorWith("On d2: the answer is not that of lvs-agent")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update,
 				ConfigPlanChecks: planChecks(valueBeforePlan{o.address, []string{"director_status", "d2", "state"},
-					drifted})},
+					placement.Drifted})},
 			resource.TestStep{Config: update, ConfigPlanChecks: noChanges()},
 		)
 	})

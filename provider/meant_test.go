@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
 func TestWarningsAreAnsweredByWhatIsMeant(t *testing.T) {
@@ -37,7 +38,7 @@ resource "lvs_ipvs_settings" "test" {
 		d.setState("web", spec.InstanceBackup)
 	}
 	plan := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
-	words := []string{meantEqualPriority, meantLoneSyncGroup, meantOtherRouters, meantConnReuseMode, meantAddressAbsent}
+	words := []string{lifecycle.MeantEqualPriority, lifecycle.MeantLoneSyncGroup, lifecycle.MeantOtherRouters, lifecycle.MeantConnReuseMode, lifecycle.MeantAddressAbsent}
 	for _, word := range words {
 		if !strings.Contains(plan, `If that is meant, set meant = ["`+word+`"].`) {
 			t.Errorf("no warning names the answer %s:\n%s", word, plan)

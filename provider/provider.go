@@ -25,6 +25,16 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/actions"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/anycast"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/checkscript"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/datasources"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/functions"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vrrp"
 )
 
 // defaultAnnouncePatience is how long a changed director may take to announce an address again.
@@ -34,7 +44,7 @@ type lvsProvider struct {
 	version string
 	// callTimeout bounds one call to a director; 0 means the client's default.
 	callTimeout time.Duration
-	// announcePatience is that of a cluster; 0 means the default.
+	// AnnouncePatience is that of a cluster; 0 means the default.
 	announcePatience time.Duration
 }
 
@@ -135,9 +145,9 @@ func (*lvsProvider) ValidateConfig(ctx context.Context, req provider.ValidateCon
 		wrong(path.Root("directors"), summary,
 			`There are none: write directors = { d1 = { endpoint = "https://192.0.2.11:8443" } }.`)
 	}
-	switch value := unreachablePolicy(m.OnUnreachable.ValueString()); {
+	switch value := cluster.UnreachablePolicy(m.OnUnreachable.ValueString()); {
 	case m.OnUnreachable.IsNull() || m.OnUnreachable.IsUnknown():
-	case value != unreachableIsError && value != unreachableIsWarning:
+	case value != cluster.UnreachableIsError && value != cluster.UnreachableIsWarning:
 		wrong(path.Root("on_unreachable"), summary, `Use "error" or "warn".`)
 	}
 	check := func(at path.Path, a access) {
@@ -181,54 +191,54 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 		resp.Diagnostics.AddError("Unable to Configure Provider", err.Error())
 		return
 	}
-	c.announcePatience = cmp.Or(p.announcePatience, defaultAnnouncePatience)
-	run := newProviderRun(c)
+	c.AnnouncePatience = cmp.Or(p.announcePatience, defaultAnnouncePatience)
+	run := lifecycle.NewRun(c)
 	resp.ResourceData, resp.ListResourceData = run, run
 	resp.DataSourceData, resp.ActionData = c, c
 }
 
 func (*lvsProvider) Resources(context.Context) []func() resource.Resource {
 	return []func() resource.Resource{
-		newVRRPInstanceResource,
-		newVirtualServerResource,
-		newRealServerResource,
-		newRealServerGroupResource,
-		newCheckScriptResource,
-		newIPVSSettingsResource,
-		newBGPPeerResource,
-		newAnycastAddressResource,
+		vrrp.NewInstanceResource,
+		ipvs.NewVirtualServerResource,
+		ipvs.NewRealServerResource,
+		ipvs.NewGroupResource,
+		checkscript.NewResource,
+		ipvssettings.NewResource,
+		anycast.NewPeerResource,
+		anycast.NewAddressResource,
 	}
 }
 
 func (*lvsProvider) DataSources(context.Context) []func() datasource.DataSource {
 	return []func() datasource.DataSource{
-		newDirectorDataSource,
-		newDirectorsDataSource,
-		newVRRPInstanceDataSource,
-		newVirtualServerDataSource,
-		newIPVSTableDataSource,
+		datasources.NewDirector,
+		datasources.NewDirectors,
+		datasources.NewVRRPInstance,
+		datasources.NewVirtualServer,
+		datasources.NewIPVSTable,
 	}
 }
 
 func (p *lvsProvider) Functions(ctx context.Context) []func() function.Function {
 	return []func() function.Function{
-		newVirtualMACFunction,
-		newActiveDownIntervalFunction,
-		newParseServiceFunction,
-		newStrictFunction(p.Resources(ctx)),
+		functions.NewVirtualMAC,
+		functions.NewActiveDownInterval,
+		functions.NewParseService,
+		functions.NewStrict(p.Resources(ctx)),
 	}
 }
 
 func (*lvsProvider) Actions(context.Context) []func() action.Action {
 	return []func() action.Action{
-		newFailoverAction,
-		newDrainAction,
+		actions.NewFailover,
+		actions.NewDrain,
 	}
 }
 
 func (p *lvsProvider) ListResources(ctx context.Context) (all []func() fwlist.ListResource) {
 	for _, newResource := range p.Resources(ctx) {
-		all = append(all, asListResource(newResource))
+		all = append(all, lifecycle.AsListResource(newResource))
 	}
 	return all
 }

@@ -7,6 +7,9 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
 // defaultDirector is the name of the only director of a provider with an endpoint.
@@ -57,7 +60,7 @@ func (t fileOrPEM) read(readFile func(string) ([]byte, error)) ([]byte, error) {
 	return data, nil
 }
 
-// isUnknown reports whether a director's access depends on an unknown value. What its own entry lacks comes from common.
+// IsUnknown reports whether a director's access depends on an unknown value. What its own entry lacks comes from common.
 func (a access) isUnknown(common access) bool {
 	token := a.Token
 	if token.IsNull() {
@@ -81,8 +84,8 @@ func (t fileOrPEM) isNull() bool { return t.file.IsNull() && t.pem.IsNull() }
 
 // director returns the entry of a director.
 func (m providerModel) director(name string) access {
-	of := func(attribute string) types.String {
-		v, _ := entry(m.Directors, name).Attributes()[attribute].(types.String)
+	of := func(field string) types.String {
+		v, _ := attribute.Entry(m.Directors, name).Attributes()[field].(types.String)
 		return v
 	}
 	return access{
@@ -96,26 +99,26 @@ func (m providerModel) director(name string) access {
 // cluster returns the directors of a fully known configuration. settings are what all of their clients have in common.
 func (m providerModel) cluster(lookup func(string) (string, bool), readFile func(string) ([]byte, error),
 	settings client.Config,
-) (*cluster, error) {
+) (*cluster.Cluster, error) {
 	if err := m.fillFromEnvironment(lookup); err != nil {
 		return nil, err
 	}
-	c := &cluster{directors: map[string]*director{}, onUnreachable: unreachableIsError,
-		adoptExisting: m.AdoptExisting.ValueBool(), origin: newOrigin()}
+	c := &cluster.Cluster{Directors: map[string]*cluster.Director{}, OnUnreachable: cluster.UnreachableIsError,
+		AdoptExisting: m.AdoptExisting.ValueBool(), Origin: ownership.NewOrigin()}
 	if !m.OnUnreachable.IsNull() {
-		c.onUnreachable = unreachablePolicy(m.OnUnreachable.ValueString())
+		c.OnUnreachable = cluster.UnreachablePolicy(m.OnUnreachable.ValueString())
 	}
-	if c.onUnreachable != unreachableIsError && c.onUnreachable != unreachableIsWarning {
+	if c.OnUnreachable != cluster.UnreachableIsError && c.OnUnreachable != cluster.UnreachableIsWarning {
 		return nil, fmt.Errorf(`on_unreachable (LVS_ON_UNREACHABLE) is %q: use "error" or "warn"`,
-			string(c.onUnreachable))
+			string(c.OnUnreachable))
 	}
 	entries, err := m.entries(lookup)
 	if err != nil {
 		return nil, err
 	}
 	for name, own := range entries {
-		if entry(m.Directors, name).IsUnknown() || own.isUnknown(m.access) {
-			c.directors[name] = newUndeterminedDirector(name)
+		if attribute.Entry(m.Directors, name).IsUnknown() || own.isUnknown(m.access) {
+			c.Directors[name] = cluster.NewUndeterminedDirector(name)
 			continue
 		}
 		config, err := own.config(name, m.access, readFile)
@@ -127,10 +130,10 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 		if err != nil {
 			return nil, err
 		}
-		c.directors[name] = newDirector(one)
+		c.Directors[name] = cluster.NewDirector(one)
 	}
 	if len(entries) > 1 || len(m.Directors.Elements()) > 0 { // a lone endpoint says nothing of others
-		c.introduce()
+		c.Introduce()
 	}
 	return c, nil
 }

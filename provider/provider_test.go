@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
 
 func TestInvalidProviderBlockIsAnError(t *testing.T) {
@@ -103,16 +104,16 @@ func TestEverySettingHasAnEnvironmentVariable(t *testing.T) {
 		OnUnreachable: types.StringValue("error")}
 	for name, tt := range map[string]struct {
 		value       string
-		of          func(*cluster) any
+		of          func(*cluster.Cluster) any
 		want, given any
 	}{
-		"endpoint": {d2, func(c *cluster) any { return c.directors[defaultDirector].client.Endpoint() }, d2, d1},
-		"directors": {"d1=" + d1 + ", d2=" + d2, func(c *cluster) any {
-			return fmt.Sprint(c.directorNames(), c.directors[c.directorNames()[0]].partners)
+		"endpoint": {d2, func(c *cluster.Cluster) any { return c.Directors[defaultDirector].Client.Endpoint() }, d2, d1},
+		"directors": {"d1=" + d1 + ", d2=" + d2, func(c *cluster.Cluster) any {
+			return fmt.Sprint(c.DirectorNames(), c.Directors[c.DirectorNames()[0]].Partners)
 		}, "[d1 d2] map[d2:" + d2 + "]", "[default] map[]"},
-		"adopt_existing": {"true", func(c *cluster) any { return c.adoptExisting }, true, false},
-		"on_unreachable": {"warn", func(c *cluster) any { return c.onUnreachable }, unreachableIsWarning,
-			unreachableIsError},
+		"adopt_existing": {"true", func(c *cluster.Cluster) any { return c.AdoptExisting }, true, false},
+		"on_unreachable": {"warn", func(c *cluster.Cluster) any { return c.OnUnreachable }, cluster.UnreachableIsWarning,
+			cluster.UnreachableIsError},
 	} {
 		lookup := environment("LVS_ENDPOINT", d1, "LVS_"+strings.ToUpper(name), tt.value)
 		for want, m := range map[any]providerModel{tt.want: {}, tt.given: own} {

@@ -28,6 +28,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
 const agentToken = "a-token-for-tests-only"
@@ -162,7 +163,7 @@ func TestProviderWorksWithRealAgents(t *testing.T) {
 		resource.TestStep{
 			PreConfig:        func() { d2.start(t) },
 			Config:           config,
-			ConfigPlanChecks: planChecks(valueBeforePlan{server, []string{"director_status", "d2", "state"}, missing}),
+			ConfigPlanChecks: planChecks(valueBeforePlan{server, []string{"director_status", "d2", "state"}, placement.Missing}),
 		},
 		resource.TestStep{Config: config, ConfigPlanChecks: noChanges()},
 	)

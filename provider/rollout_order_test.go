@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
 // routeTrafficTo gives all directors an instance with the address of the tested service, and makes it active on one of
@@ -74,7 +75,7 @@ func TestBackupIsChangedFirst(t *testing.T) {
 						return nil
 					}
 					if o.kind == spec.KindVRRPInstance {
-						want = append(want, want[0]) // the end of its hold: see cluster_resource_rollout_test.go
+						want = append(want, want[0]) // the end of its hold: see vrrp_rollout_test.go
 					}
 					if diff := cmp.Diff(want, writeOrder(t, d1.log)); diff != "" {
 						return fmt.Errorf("the order of writes (-want +got):\n%s", diff)
@@ -125,8 +126,8 @@ func TestActiveDirectorIsNotTouchedWhenTheBackupFails(t *testing.T) {
 				},
 				Config: update, ConfigPlanChecks: planChecks(
 					plancheck.ExpectResourceAction(o.address, plancheck.ResourceActionUpdate),
-					valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, inSync},
-					valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, inSync},
+					valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, placement.InSync},
+					valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, placement.InSync},
 				),
 			},
 			resource.TestStep{Config: update, ConfigPlanChecks: noChanges()},

@@ -1,0 +1,166 @@
+package actions
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework-validators/actionvalidator"
+	"github.com/hashicorp/terraform-plugin-framework-validators/setvalidator"
+	"github.com/hashicorp/terraform-plugin-framework/action"
+	"github.com/hashicorp/terraform-plugin-framework/action/schema"
+	"github.com/hashicorp/terraform-plugin-framework/path"
+	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+type failoverAction struct{ clusterAction }
+
+// NewFailover returns the action lvs_failover.
+func NewFailover() action.Action {
+	return &failoverAction{clusterAction{typeName: "lvs_failover", verb: "Fail Over"}}
+}
+
+type failoverModel struct {
+	VRRPInstance   types.String `tfsdk:"vrrp_instance"`
+	AnycastAddress types.String `tfsdk:"anycast_address"`
+	Directors      types.Set    `tfsdk:"directors"`
+	Undo           types.Bool   `tfsdk:"undo"`
+}
+
+func (*failoverAction) Schema(_ context.Context, _ action.SchemaRequest, resp *action.SchemaResponse) {
+	resp.Schema = schema.Schema{
+		MarkdownDescription: "Has the active director of a virtual router hand over without a gap and stay away " +
+			"until the other one leaves, or this is undone. Or has directors leave an anycast address to the others.",
+		Attributes: map[string]schema.Attribute{
+			"vrrp_instance": schema.StringAttribute{Optional: true, MarkdownDescription: "Name of the VRRP instance. " +
+				"Its sync group goes with it."},
+			"anycast_address": schema.StringAttribute{Optional: true, MarkdownDescription: "Instead of `vrrp_instance`: name " +
+				"of the anycast address."},
+			"directors": schema.SetAttribute{ElementType: types.StringType, Optional: true,
+				Validators: []validator.Set{setvalidator.SizeAtLeast(1)},
+				MarkdownDescription: "With `anycast_address`: names of the directors that leave it to the others. All announce " +
+					"it, so there is no default."},
+			"undo": schema.BoolAttribute{Optional: true, MarkdownDescription: "Whether the directors that stay away " +
+				"take part again instead. The default is `false`."},
+		},
+	}
+}
+
+// ConfigValidators has an action be about one object. That of an anycast address needs directors.
+func (*failoverAction) ConfigValidators(context.Context) []action.ConfigValidator {
+	instance, address := path.MatchRoot("vrrp_instance"), path.MatchRoot("anycast_address")
+	return []action.ConfigValidator{
+		actionvalidator.ExactlyOneOf(instance, address),
+		actionvalidator.RequiredTogether(address, path.MatchRoot("directors")),
+	}
+}
+
+func (a *failoverAction) Invoke(ctx context.Context, req action.InvokeRequest, resp *action.InvokeResponse) {
+	var m failoverModel
+	resp.Diagnostics.Append(req.Config.Get(ctx, &m)...)
+	if resp.Diagnostics.HasError() || !a.ready(&resp.Diagnostics) {
+		return
+	}
+	if !m.AnycastAddress.IsNull() {
+		a.leaveAddress(ctx, m, resp)
+		return
+	}
+	name := m.VRRPInstance.ValueString()
+	directors, _ := a.cluster.Find(a.cluster.DirectorNames())
+	seen := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (*spec.Snapshot, error) {
+		return d.Client.Snapshot(ctx)
+	})
+	a.addErrors(&resp.Diagnostics, seen.Errs(), len(seen.Values()))
+	if resp.Diagnostics.HasError() {
+		return
+	}
+	concerned := directorsWith(seen.Values(), func(s *spec.Snapshot) bool {
+		status := s.VRRPInstances[name].Status
+		return m.Undo.ValueBool() && status.Failover || !m.Undo.ValueBool() && status.State == spec.InstanceActive
+	})
+	switch {
+	case len(directorsWith(seen.Values(), func(s *spec.Snapshot) bool {
+		_, has := s.VRRPInstances[name]
+		return has
+	})) == 0:
+		resp.Diagnostics.AddError("Unable to Fail Over",
+			fmt.Sprintf("no director that answers has a VRRP instance %q", name))
+		return
+	case len(concerned) == 0 && !m.Undo.ValueBool():
+		resp.Diagnostics.AddError("Unable to Fail Over",
+			fmt.Sprintf("no director that answers is active in VRRP instance %q, so there is nothing to hand over",
+				name))
+		return
+	case len(concerned) > 1 && !m.Undo.ValueBool():
+		resp.Diagnostics.AddError("Unable to Fail Over",
+			fmt.Sprintf("%s are active in VRRP instance %q: they do not hear one another, or are about to; see "+
+				"that they do", diagnostic.JoinNames(concerned), name))
+		return
+	}
+	from, _ := a.cluster.Find(concerned)
+	done := cluster.InParallel(ctx, from, func(ctx context.Context, d *cluster.Director) (string, error) {
+		if m.Undo.ValueBool() {
+			return fmt.Sprintf("%s takes part in %s again", d.Name, name), d.Client.EndFailover(ctx, name)
+		}
+		object, err := d.Client.Failover(ctx, name)
+		if err != nil {
+			return "", err
+		}
+		return fmt.Sprintf("%s handed %s over to %s", d.Name, name, object.Status.ActiveRouter), nil
+	})
+	for _, director := range slices.Sorted(maps.Keys(done.Values())) {
+		resp.SendProgress(action.InvokeProgressEvent{Message: done.Values()[director]})
+	}
+	a.addErrors(&resp.Diagnostics, done.Errs(), 0)
+}
+
+// leaveAddress has directors leave an anycast address to the others, or announce it again. They do so one after another, so
+// that the last one that announces it knows that it is the last, and refuses.
+func (a *failoverAction) leaveAddress(ctx context.Context, m failoverModel, resp *action.InvokeResponse) {
+	name := m.AnycastAddress.ValueString()
+	where := placement.Model{Directors: m.Directors}
+	names, _, errs := where.TargetDirectors(a.cluster.DirectorNames())
+	for _, e := range errs {
+		resp.Diagnostics.AddAttributeError(path.Root("directors"), "Unable to "+a.verb, e.Detail)
+	}
+	if errs != nil {
+		return
+	}
+	a.cluster.FailoverLock.Lock()
+	defer a.cluster.FailoverLock.Unlock()
+	directors, _ := a.cluster.Find(names)
+	failed := map[string]error{}
+	for _, d := range directors {
+		done := cluster.InParallel(ctx, []*cluster.Director{d}, func(ctx context.Context, d *cluster.Director) (string, error) {
+			if m.Undo.ValueBool() {
+				return fmt.Sprintf("%s announces %s again as soon as it can serve it", d.Name, name),
+					d.Client.EndFailoverAnycast(ctx, name)
+			}
+			_, err := d.Client.FailoverAnycast(ctx, name)
+			return fmt.Sprintf("%s leaves %s to other directors", d.Name, name), err
+		})
+		maps.Copy(failed, done.Errs())
+		for _, message := range done.Values() {
+			resp.SendProgress(action.InvokeProgressEvent{Message: message})
+		}
+	}
+	a.addErrors(&resp.Diagnostics, failed, len(directors)-len(failed))
+}
+
+// directorsWith returns the names of the directors whose snapshot matches, sorted.
+func directorsWith(seen map[string]*spec.Snapshot, so func(*spec.Snapshot) bool) []string {
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(seen)) {
+		if so(seen[name]) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

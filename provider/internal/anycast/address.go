@@ -1,0 +1,53 @@
+// Package anycast implements the resources lvs_anycast_address and lvs_bgp_peer.
+package anycast
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+)
+
+// NewAddressResource returns the resource lvs_anycast_address.
+func NewAddressResource() resource.Resource {
+	return lifecycle.NewResource(anycastAddressKind(), anycastAddressSchema, func() *anycastAddressModel { return &anycastAddressModel{} })
+}
+
+func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddressState] {
+	k := lifecycle.NamedKind(spec.KindAnycastAddress, "lvs_anycast_address", "Anycast Address", "anycast address", (*client.Client).AnycastAddresses,
+		func(s *spec.Snapshot) map[string]spec.Object[spec.AnycastAddress, spec.AnycastAddressState] {
+			return s.AnycastAddresses
+		})
+	k.Warnings = anycastAddressWarnings
+	k.Failure = anycastAddressFailure
+	k.Rollout = oneAtATime[spec.AnycastAddress](func(_ *spec.Snapshot, key string) []string { return []string{key} })
+	k.Naming = lifecycle.Naming[spec.AnycastAddress]{
+		Attribute: "name",
+		Same:      func(a, b spec.AnycastAddress) bool { return slices.Equal(a.Addresses, b.Addresses) },
+	}
+	k.Rules = conflicts.AnycastAddress
+	return k
+}
+
+// anycastAddressWarnings says why a director does not announce an address, and another one may.
+func anycastAddressWarnings(s *spec.Snapshot, name string) []lifecycle.ReadWarning {
+	is := s.AnycastAddresses[name].Status
+	if is.State == "" || is.State == spec.AnycastAdvertised || is.Waits {
+		return nil
+	}
+	return []lifecycle.ReadWarning{{Text: fmt.Sprintf("its state is %s: %s.", is.State, is.Reason)}}
+}
+
+// anycastAddressFailure says why nobody reaches a director at an address.
+func anycastAddressFailure(s *spec.Snapshot, name string) (why, consequence string) {
+	is := s.AnycastAddresses[name].Status
+	if is.State == "" || is.State.Serves() || !is.IsTrouble() {
+		return "", ""
+	}
+	return fmt.Sprintf("%s is not announced: %s", name, is.Reason), ". No router sends connections to a director."
+}

@@ -1,0 +1,53 @@
+package anycast
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+)
+
+// NewPeerResource returns the resource lvs_bgp_peer.
+func NewPeerResource() resource.Resource {
+	return lifecycle.NewResource(bgpPeerKind(), bgpPeerSchema, func() *bgpPeerModel { return &bgpPeerModel{} })
+}
+
+// announcedTo returns the anycast addresses that a director announces to a BGP peer.
+func announcedTo(s *spec.Snapshot, peer string) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(s.AnycastAddresses)) {
+		if slices.Contains(s.AnycastAddresses[name].Spec.Peers, peer) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func bgpPeerKind() lifecycle.Kind[spec.BGPPeer, spec.BGPPeerState] {
+	k := lifecycle.NamedKind(spec.KindBGPPeer, "lvs_bgp_peer", "BGP Peer", "BGP peer", (*client.Client).BGPPeers,
+		func(s *spec.Snapshot) map[string]spec.Object[spec.BGPPeer, spec.BGPPeerState] { return s.BGPPeers })
+	k.Warnings = bgpPeerWarnings
+	k.Rollout = oneAtATime[spec.BGPPeer](announcedTo)
+	k.Naming = lifecycle.Naming[spec.BGPPeer]{
+		Attribute: "name",
+		Same:      func(a, b spec.BGPPeer) bool { return a.Address == b.Address },
+		Needs:     []string{"address"},
+	}
+	return k
+}
+
+// bgpPeerWarnings says why a director has no session with a peer, or what is wrong with it. Without an address there is
+// none to have.
+func bgpPeerWarnings(s *spec.Snapshot, name string) []lifecycle.ReadWarning {
+	is := s.BGPPeers[name].Status
+	switch {
+	case is.Reason == "" || is.State == spec.PeerConnecting || len(announcedTo(s, name)) == 0:
+		return nil
+	case is.State == spec.PeerEstablished:
+		return []lifecycle.ReadWarning{{Text: is.Reason + "."}}
+	}
+	return []lifecycle.ReadWarning{{Text: "there is no BGP session: " + is.Reason + "."}}
+}

@@ -1,0 +1,233 @@
+package anycast
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
+	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
+	"github.com/hashicorp/terraform-plugin-framework-validators/mapvalidator"
+	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+type bgpPeerModel struct {
+	lifecycle.Defaults[spec.BGPPeer]
+	placement.Model
+	lifecycle.TimeoutsModel
+	Name              types.String         `tfsdk:"name"`
+	Address           iptypes.IPAddress    `tfsdk:"address"`
+	RemoteAS          types.Int64          `tfsdk:"remote_as"`
+	LocalAS           types.Int64          `tfsdk:"local_as"`
+	HoldTime          timetypes.GoDuration `tfsdk:"hold_time"`
+	BFD               types.Object         `tfsdk:"bfd"`
+	GracefulRestart   timetypes.GoDuration `tfsdk:"graceful_restart"`
+	PasswordWO        types.String         `tfsdk:"password_wo"`
+	PasswordWOVersion types.Int64          `tfsdk:"password_wo_version"`
+	SourceAddresses   types.Map            `tfsdk:"source_addresses"`
+	RouterIDs         types.Map            `tfsdk:"router_ids"`
+
+	// password is that of the configuration. It is null in a plan and a state.
+	password spec.Secret
+}
+
+func (m *bgpPeerModel) SetName(name string) { m.Name = types.StringValue(name) }
+
+func (m *bgpPeerModel) Key() string { return m.Name.ValueString() }
+
+func (m *bgpPeerModel) CopyWriteOnly(config *bgpPeerModel) {
+	m.password = attribute.StringOr[spec.Secret](config.PasswordWO, "")
+}
+
+func (m *bgpPeerModel) ToSpec(director string) spec.BGPPeer {
+	v := spec.DefaultBGPPeer()
+	v.Address = attribute.ParseAddress(m.Address)
+	v.RemoteAS, v.LocalAS = int64(attribute.IntOr(m.RemoteAS, 1)), int64(attribute.IntOr(m.LocalAS, 1))
+	v.HoldTime = attribute.DurationOr(m.HoldTime, v.HoldTime, v.HoldTime)
+	if o := m.BFD; !o.IsNull() {
+		bfd := spec.DefaultBFD()
+		bfd.Interval = attribute.DurationOr(attribute.Get[timetypes.GoDuration](o, "interval"), bfd.Interval, bfd.Interval)
+		bfd.Multiplier = attribute.IntOr(attribute.Get[types.Int64](o, "multiplier"), bfd.Multiplier)
+		v.BFD = &bfd
+	}
+	v.GracefulRestart = attribute.DurationOr(m.GracefulRestart, 0, 0)
+	v.Password, v.PasswordVersion = m.password, attribute.IntOr(m.PasswordWOVersion, 0)
+	v.SourceAddress, v.RouterID = addressOn(m.SourceAddresses, director), addressOn(m.RouterIDs, director)
+	return v
+}
+
+// addressOn returns the address of a director in a map.
+func addressOn(of types.Map, director string) netip.Addr {
+	a, _ := netip.ParseAddr(attribute.StringOf(of.Elements()[director])) // invalid ones are reported by the attribute
+	return a
+}
+
+func (m *bgpPeerModel) FromSpecs(actual map[string]spec.BGPPeer) {
+	sources, ids := map[string]netip.Addr{}, map[string]netip.Addr{}
+	common := map[string]spec.BGPPeer{}
+	for name, v := range actual {
+		sources[name], ids[name] = v.SourceAddress, v.RouterID
+		v.SourceAddress, v.RouterID = netip.Addr{}, netip.Addr{}
+		common[name] = v
+	}
+	shared := m.ToSpec("")
+	shared.SourceAddress, shared.RouterID = netip.Addr{}, netip.Addr{}
+	v := drift.MergeAgreed(shared, common)
+	m.Address = attribute.AddressValue(v.Address, m.Address)
+	m.RemoteAS, m.LocalAS = types.Int64Value(v.RemoteAS), types.Int64Value(v.LocalAS)
+	m.HoldTime = attribute.DurationValue(v.HoldTime)
+	m.BFD = types.ObjectNull(bfdType().AttrTypes)
+	if v.BFD != nil {
+		m.BFD = types.ObjectValueMust(bfdType().AttrTypes, map[string]attr.Value{
+			"interval": attribute.DurationValue(v.BFD.Interval), "multiplier": types.Int64Value(int64(v.BFD.Multiplier)),
+		})
+	}
+	m.GracefulRestart = timetypes.NewGoDurationNull()
+	if v.GracefulRestart != 0 {
+		m.GracefulRestart = attribute.DurationValue(v.GracefulRestart)
+	}
+	m.PasswordWO, m.PasswordWOVersion = types.StringNull(), attribute.IntValue(v.PasswordVersion, m.PasswordWOVersion)
+	m.SourceAddresses, m.RouterIDs = addressesOn(sources, m.SourceAddresses), addressesOn(ids, m.RouterIDs)
+}
+
+// addressesOn returns the addresses of directors. Those that stand in prior and are not on a director any more are left
+// out.
+func addressesOn(actual map[string]netip.Addr, prior types.Map) types.Map {
+	values := map[string]attr.Value{}
+	for name, v := range prior.Elements() {
+		if _, known := actual[name]; !known {
+			values[name] = v // that director was not read
+		}
+	}
+	for name, a := range actual {
+		if a.IsValid() {
+			values[name] = iptypes.NewIPAddressValue(a.String())
+			if addressOn(prior, name) == a {
+				values[name] = prior.Elements()[name]
+			}
+		}
+	}
+	if len(values) == 0 && prior.IsNull() {
+		return types.MapNull(iptypes.IPAddressType{})
+	}
+	return types.MapValueMust(iptypes.IPAddressType{}, values)
+}
+
+// DirectorsToValidate returns any director, and those with addresses of their own.
+func (m *bgpPeerModel) DirectorsToValidate() []string {
+	own := maps.Clone(m.SourceAddresses.Elements())
+	if own == nil {
+		own = map[string]attr.Value{}
+	}
+	maps.Copy(own, m.RouterIDs.Elements())
+	return append([]string{""}, slices.Sorted(maps.Keys(own))...)
+}
+
+func (m *bgpPeerModel) Validate(director string) spec.FieldErrors {
+	v := m.ToSpec(director)
+	if m.BFD.IsUnknown() {
+		bfd := spec.DefaultBFD()
+		v.BFD = &bfd
+	}
+	return append(spec.ValidateName(m.Key()), v.Validate()...)
+}
+
+func (m *bgpPeerModel) ConfigPointer(director, pointer string) string {
+	switch {
+	case pointer == "/password":
+		return pointer + "_wo"
+	case director == "":
+	case pointer == "/source_address":
+		return "/source_addresses/" + director
+	case pointer == "/router_id":
+		return "/router_ids/" + director
+	}
+	return pointer
+}
+
+// TargetDirectors also reports unknown directors in source_addresses and router_ids.
+func (m *bgpPeerModel) TargetDirectors(all []string) ([]string, bool, spec.FieldErrors) {
+	targets, known, errs := m.Model.TargetDirectors(all)
+	if known {
+		for at, of := range map[string]types.Map{"/source_addresses": m.SourceAddresses, "/router_ids": m.RouterIDs} {
+			errs = append(errs, placement.UnknownDirectors(at, slices.Sorted(maps.Keys(of.Elements())), all)...)
+		}
+	}
+	return targets, known, errs
+}
+
+func bgpPeerSchema(ctx context.Context) schema.Schema {
+	d := spec.DefaultBGPPeer()
+	return schema.Schema{
+		MarkdownDescription: "A router to which directors announce addresses by BGP, so that it spreads connections over " +
+			"all of them: see `lvs_anycast_address`. The directors call the router, and take no routes from it.",
+		Attributes: map[string]schema.Attribute{
+			"name": attribute.MutableName("BGP peer", "Another name changes in place, and the sessions go on. With another `address` at "+
+				"the same time it is another object, and forces replacement."),
+			"address": schema.StringAttribute{
+				CustomType:    iptypes.IPAddressType{},
+				Required:      true,
+				PlanModifiers: []planmodifier.String{attribute.UseStateForEqualAddress()},
+				MarkdownDescription: "Address of the router on a network that the directors are on. It hears of addresses " +
+					"of the same family: for both, make two peers.",
+			},
+			"remote_as": schema.Int64Attribute{Required: true,
+				MarkdownDescription: "Number of the router's autonomous system, 1 to 4294967295."},
+			"local_as": schema.Int64Attribute{Required: true,
+				MarkdownDescription: "Number of the directors' autonomous system, the same as the router's or another one."},
+			"hold_time": attribute.Duration(d.HoldTime, "After so long without a message the other side counts as gone: "+
+				"whole seconds, `3s` to `18h12m15s`."),
+			"bfd": bfdAttribute(),
+			"graceful_restart": attribute.OptionalDuration("How long the router keeps the routes of an agent that ends " +
+				"without a word, such as one that is upgraded or has crashed, while the kernel goes on forwarding: whole " +
+				"seconds, such as `20s`. It needs `bfd`, which notices that a whole director is gone. Left out, an upgrade " +
+				"withdraws the director for a moment."),
+			"password_wo": attribute.Secret("Key of at most 80 bytes that both sides sign TCP segments with (RFC 2385).",
+				"password_wo_version"),
+			"password_wo_version": attribute.SecretVersion("password_wo"),
+			"source_addresses": directorAddressesAttribute("Address that the session of single directors comes from, by " +
+				"the director's name. Left out, it is the one on the way to the router."),
+			"router_ids": directorAddressesAttribute("BGP identifier of single directors, by the director's name, written " +
+				"as an IPv4 address. Left out, it is the address of a session, or a number of its own over IPv6."),
+			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
+			"directors":       placement.DirectorsAttribute(),
+			"director_status": placement.StatusAttribute(),
+		},
+	}
+}
+
+func directorAddressesAttribute(description string) schema.Attribute {
+	return schema.MapAttribute{
+		ElementType: iptypes.IPAddressType{},
+		Optional:    true,
+		// The framework does not call the validation of an element's type.
+		Validators:          []validator.Map{mapvalidator.ValueStringsAre(attribute.IsAddress{})},
+		MarkdownDescription: description,
+	}
+}
+
+var bfdType = attribute.NestedType(bfdAttribute)
+
+func bfdAttribute() schema.Attribute {
+	d := spec.DefaultBFD()
+	return schema.SingleNestedAttribute{
+		Optional: true,
+		MarkdownDescription: "Bidirectional forwarding detection (RFC 5880): both sides notice within a moment that the " +
+			"way between them is cut, and not after `hold_time`. The router needs it, too. `{}` has the defaults.",
+		Attributes: map[string]schema.Attribute{
+			"interval":   attribute.Duration(d.Interval, "Time between two packets: `10ms` to `10s`."),
+			"multiplier": attribute.Int(d.Multiplier, "How many packets may be missed, 2 to 50."),
+		},
+	}
+}

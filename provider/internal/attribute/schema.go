@@ -1,0 +1,138 @@
+// Package attribute builds schema attributes and converts between Terraform values and Go values. Readers return a
+// fallback for null and unknown values. Writers keep the spelling of the prior value, so that a refresh shows no change.
+package attribute
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
+	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/booldefault"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/int64default"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringdefault"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringplanmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// NestedType returns the type of a nested attribute, or of its elements if it is a list or a map, so that the schema is
+// the only place that lists the attributes. The type is built once, because a large plan needs it for every object.
+func NestedType(nested func() schema.Attribute) func() types.ObjectType {
+	return sync.OnceValue(func() types.ObjectType {
+		of := nested().GetType()
+		if all, ok := of.(attr.TypeWithElementType); ok {
+			of = all.ElementType()
+		}
+		return of.(types.ObjectType)
+	})
+}
+
+// ObjectType returns the type of an object with these attributes. It is for an attribute whose default is such an
+// object: NestedType would need the default, and the default needs the type.
+func ObjectType(attributes func() map[string]schema.Attribute) func() types.ObjectType {
+	return sync.OnceValue(func() types.ObjectType {
+		return schema.SingleNestedAttribute{Attributes: attributes()}.GetType().(types.ObjectType)
+	})
+}
+
+// Name is the name of an object. Another name forces replacement.
+func Name(of string) schema.Attribute {
+	a := MutableName(of, "Another name is another object: it forces replacement.")
+	a.PlanModifiers = []planmodifier.String{stringplanmodifier.RequiresReplace()}
+	return a
+}
+
+// MutableName is the name of an object that keeps its place in the kernel under another name.
+func MutableName(of, change string) schema.StringAttribute {
+	return schema.StringAttribute{
+		Required: true,
+		MarkdownDescription: "Name of the " + of + ", the same on all directors: 1 to 63 of `A-Z`, `a-z`, `0-9`, `_`, " +
+			"`.` and `-`, beginning and ending with a letter or digit. No two names may differ in case alone. " + change,
+	}
+}
+
+// String is a string with a default.
+func String(def, description string) schema.Attribute {
+	return schema.StringAttribute{
+		Optional:            true,
+		Computed:            true,
+		Default:             stringdefault.StaticString(def),
+		MarkdownDescription: description + " The default is `" + def + "`.",
+	}
+}
+
+// Int is an integer with a default.
+func Int(def int, description string) schema.Attribute {
+	return schema.Int64Attribute{
+		Optional:            true,
+		Computed:            true,
+		Default:             int64default.StaticInt64(int64(def)),
+		MarkdownDescription: description + fmt.Sprintf(" The default is `%d`.", def),
+	}
+}
+
+// Bool is a boolean with a default.
+func Bool(def bool, description string) schema.Attribute {
+	return schema.BoolAttribute{
+		Optional:            true,
+		Computed:            true,
+		Default:             booldefault.StaticBool(def),
+		MarkdownDescription: description + fmt.Sprintf(" The default is `%t`.", def),
+	}
+}
+
+// Duration is a duration with a default.
+func Duration(def spec.Duration, description string) schema.Attribute {
+	return schema.StringAttribute{
+		CustomType:          timetypes.GoDurationType{},
+		Optional:            true,
+		Computed:            true,
+		Default:             stringdefault.StaticString(def.String()),
+		PlanModifiers:       []planmodifier.String{UseStateForEqualDuration()},
+		MarkdownDescription: description + " The default is `" + def.String() + "`.",
+	}
+}
+
+// OptionalBool is a boolean without a default: the director leaves an omitted one alone.
+func OptionalBool(description string) schema.Attribute {
+	return schema.BoolAttribute{Optional: true, MarkdownDescription: description}
+}
+
+// OptionalDuration is a duration without a default.
+func OptionalDuration(description string) schema.Attribute {
+	return schema.StringAttribute{
+		CustomType:          timetypes.GoDurationType{},
+		Optional:            true,
+		PlanModifiers:       []planmodifier.String{UseStateForEqualDuration()},
+		MarkdownDescription: description,
+	}
+}
+
+// Secret is a write-only string. version is the name of the attribute that shows a change of it.
+func Secret(description, version string) schema.Attribute {
+	return schema.StringAttribute{
+		Optional:  true,
+		Sensitive: true,
+		WriteOnly: true,
+		MarkdownDescription: description + " It is in no plan, no state and no answer of a director: another one is " +
+			"only noticed along with another `" + version + "`. Left out, the directors keep the one that they have, " +
+			"as long as `" + version + "` stays the same.",
+	}
+}
+
+// SecretVersion is the number that shows a change of a secret.
+func SecretVersion(secret string) schema.Attribute {
+	return schema.Int64Attribute{
+		Optional: true,
+		MarkdownDescription: "A number of your own that goes with `" + secret + "`: change it whenever you change " +
+			"that. Another number without `" + secret + "` removes it.",
+	}
+}
+
+// CodeList returns words as Markdown code, separated by commas.
+func CodeList(all []string) string { return "`" + strings.Join(all, "`, `") + "`" }

@@ -1,0 +1,52 @@
+// Package checkscript implements the resource lvs_check_script.
+package checkscript
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+)
+
+// NewResource returns the resource lvs_check_script.
+func NewResource() resource.Resource {
+	return lifecycle.NewResource(checkScriptKind(), checkScriptSchema, func() *checkScriptModel { return &checkScriptModel{} })
+}
+
+func checkScriptKind() lifecycle.Kind[spec.CheckScript, spec.CheckScriptStatus] {
+	k := lifecycle.NamedKind(spec.KindCheckScript, "lvs_check_script", "Check Script", "check script", (*client.Client).CheckScripts,
+		func(s *spec.Snapshot) map[string]spec.Object[spec.CheckScript, spec.CheckScriptState] {
+			return s.CheckScripts
+		})
+	k.Failure = checkScriptFailure
+	k.Rollout = rollout.AllAtOnce[spec.CheckScript]
+	k.Rules = conflicts.CheckScript
+	return k
+}
+
+// checkScriptFailure says why a check script fails, and which VRRP instances cannot be active because of it.
+func checkScriptFailure(s *spec.Snapshot, name string) (why, consequence string) {
+	script := s.CheckScripts[name].Status
+	if script.Passing || script.Reason == "" || script.Reason == spec.NotCheckedYet {
+		return "", ""
+	}
+	var nowhere []string
+	for _, instance := range slices.Sorted(maps.Keys(s.VRRPInstances)) {
+		if track, ok := s.VRRPInstances[instance].Spec.TrackScripts[name]; ok && track.Weight == 0 && !track.Inverse {
+			nowhere = append(nowhere, instance)
+		}
+	}
+	if nowhere != nil {
+		consequence = fmt.Sprintf(". No director can be active for %s, which it is tracked by with a weight of 0: "+
+			"the addresses are nowhere. With a weight below 0 the best director keeps them.", diagnostic.JoinNames(nowhere))
+	}
+	return fmt.Sprintf("%s fails: %s", name, script.Reason), consequence
+}

@@ -1,0 +1,77 @@
+// Package cluster holds the directors of a provider block. It calls them in parallel, and shares one snapshot of each
+// among all resources.
+package cluster
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+)
+
+// UnreachablePolicy says what a plan or an apply does when a director does not answer.
+type UnreachablePolicy string
+
+// The values of on_unreachable.
+const (
+	UnreachableIsError   UnreachablePolicy = "error"
+	UnreachableIsWarning UnreachablePolicy = "warn"
+)
+
+// Cluster is the directors of one provider block.
+type Cluster struct {
+	Directors     map[string]*Director
+	OnUnreachable UnreachablePolicy
+	AdoptExisting bool
+	Origin        client.Origin
+	// AnnouncePatience is how long a director may take to announce an address again.
+	AnnouncePatience time.Duration
+	// DrainLock is held while an action decides on a drain.
+	DrainLock sync.Mutex
+	// FailoverLock is held while directors leave an anycast address, since each counts on the others.
+	FailoverLock sync.Mutex
+
+	warned struct {
+		mu    sync.Mutex
+		texts map[string]bool
+	}
+}
+
+// DirectorNames returns the names of all directors, sorted.
+func (c *Cluster) DirectorNames() []string { return slices.Sorted(maps.Keys(c.Directors)) }
+
+// Find returns the directors with these names, and the names that the cluster does not have.
+func (c *Cluster) Find(names []string) (directors []*Director, unknown []string) {
+	for _, name := range names {
+		if d, ok := c.Directors[name]; ok {
+			directors = append(directors, d)
+		} else {
+			unknown = append(unknown, name)
+		}
+	}
+	return directors, unknown
+}
+
+// HasWritten reports whether this provider instance has written anything. If so, Terraform is applying: a plan has an
+// instance of its own, which writes nothing.
+func (c *Cluster) HasWritten() bool {
+	for _, d := range c.Directors {
+		d.mu.Lock()
+		wrote := len(d.written) > 0
+		d.mu.Unlock()
+		if wrote {
+			return true
+		}
+	}
+	return false
+}
+
+// Without returns the names that are not in other.
+func Without(names, other []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(other, name) })
+}
+
+// PlanID returns the ID of the plan that this provider instance makes.
+func (c *Cluster) PlanID() string { return c.Origin.Replan }

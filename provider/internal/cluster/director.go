@@ -1,0 +1,99 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Director is one director of a cluster. It keeps one snapshot, which serves all reads of this provider instance.
+type Director struct {
+	Name   string
+	Client *client.Client // nil while its endpoint or credentials are unknown
+	// Partners are the others of the cluster; nil where Terraform knows no cluster. told is done once it knows them.
+	Partners spec.Partners
+	told     sync.Once
+
+	mu      sync.Mutex
+	hasRead bool
+	read    *spec.Snapshot
+	readErr error
+	// etag and readAt are the ETag and the time of the last snapshot.
+	etag   string
+	readAt time.Time
+	// written holds what this provider instance has written since the snapshot: a spec, or nil for a deleted object.
+	written map[ObjectID]any
+	// names has the keys of objects that are to get another one, by that.
+	names map[ObjectID]string
+}
+
+// NewDirector returns the director that a client connects to.
+func NewDirector(c *client.Client) *Director {
+	d := &Director{Client: c, written: map[ObjectID]any{}, names: map[ObjectID]string{}}
+	if c != nil {
+		d.Name = c.Name()
+	}
+	return d
+}
+
+// Snapshot returns the director's snapshot, which it reads once. Callers that come meanwhile wait for that answer and
+// share it, failures included: five hundred resources must not wait five hundred times for a dead director.
+func (d *Director) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.Determined() {
+		return nil, UndeterminedError{d.Name}
+	}
+	if !d.hasRead {
+		d.read, d.etag, d.readErr = d.Client.SnapshotIfChanged(ctx, "")
+		d.readAt = time.Now()
+		// A canceled read says nothing about the director, so the next caller reads again.
+		d.hasRead = !errors.Is(d.readErr, context.Canceled)
+	}
+	return d.read, d.readErr
+}
+
+// maxSnapshotAge is how old a snapshot may be for FreshSnapshot after a write.
+const maxSnapshotAge = time.Second
+
+// FreshSnapshot returns a snapshot for decisions about what changes during an apply, such as which director is active.
+// Before the first write it is the shared snapshot. After that, an old one is read again if the director has a newer
+// one.
+func (d *Director) FreshSnapshot(ctx context.Context) (*spec.Snapshot, error) {
+	if s, err := d.Snapshot(ctx); err != nil {
+		return s, err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.written) == 0 || time.Since(d.readAt) < maxSnapshotAge {
+		return d.read, nil
+	}
+	s, etag, err := d.Client.SnapshotIfChanged(ctx, d.etag)
+	if err != nil {
+		return nil, err
+	}
+	if s != nil {
+		d.read, d.etag = s, etag
+	}
+	d.readAt = time.Now()
+	return d.read, nil
+}
+
+// RecordWrite remembers a written value, so that a later read does not return the snapshot's older one.
+func (d *Director) RecordWrite(id ObjectID, value any) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.written[id] = value
+}
+
+// FindWrite returns the value that RecordWrite stored for an object.
+func (d *Director) FindWrite(id ObjectID) (value any, ok bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	value, ok = d.written[id]
+	return value, ok
+}

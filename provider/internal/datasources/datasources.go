@@ -1,0 +1,88 @@
+// Package datasources implements the data sources, which report the live state of the directors.
+package datasources
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/datasource"
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+)
+
+// clusterDataSource implements what all data sources share. They show the present state, so they ask the directors anew
+// each time and do not use the shared snapshot.
+type clusterDataSource struct {
+	// TypeName is the type name of the data source. title is its name in summaries of diagnostics.
+	typeName, title string
+	cluster         *cluster.Cluster
+}
+
+func (o *clusterDataSource) Metadata(_ context.Context, _ datasource.MetadataRequest,
+	resp *datasource.MetadataResponse,
+) {
+	resp.TypeName = o.typeName
+}
+
+func (o *clusterDataSource) Configure(_ context.Context, req datasource.ConfigureRequest,
+	_ *datasource.ConfigureResponse,
+) {
+	o.cluster, _ = req.ProviderData.(*cluster.Cluster) // nil before the provider is configured
+}
+
+// ready reports whether the provider is configured, and adds an error if not.
+func (o *clusterDataSource) ready(diags *diag.Diagnostics) bool {
+	if o.cluster == nil {
+		diags.AddError("Unable to Read "+o.title, "the provider has no directors: its configuration depends on "+
+			"something that is not known before the apply")
+	}
+	return o.cluster != nil
+}
+
+// readDirectors asks directors. Where on_unreachable allows it, a director that does not answer is left out with a
+// warning. Any other failure is an error.
+func readDirectors[T any](ctx context.Context, o *clusterDataSource, diags *diag.Diagnostics, names []string,
+	ask func(*client.Client, context.Context) (T, error),
+) map[string]T {
+	directors, unknown := o.cluster.Find(names)
+	for _, name := range unknown {
+		diags.AddError("Unable to Read "+o.title,
+			fmt.Sprintf("%q is not a director of the provider: use one of %s", name,
+				diagnostic.JoinNames(o.cluster.DirectorNames())))
+	}
+	asked := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (T, error) { return ask(d.Client, ctx) })
+	failed := asked.Errs()
+	for _, name := range slices.Sorted(maps.Keys(failed)) {
+		switch err := failed[name]; {
+		case cluster.IsUndetermined(err):
+			diags.AddWarning("Director Is Not Known Yet", err.Error()+": it is left out")
+		case !client.IsUnreachable(err):
+			diags.AddError("Unable to Read "+o.title, err.Error())
+		case o.cluster.OnUnreachable == cluster.UnreachableIsWarning:
+			diags.AddWarning("Director Unreachable", fmt.Sprintf("director %s: %s", name, diagnostic.UnreachableText(err)))
+		default:
+			diags.AddError("Unable to Read "+o.title, err.Error()+diagnostic.OnUnreachableHint)
+		}
+	}
+	return asked.Values()
+}
+
+// addNotFound adds an error that no director has the object.
+func (o *clusterDataSource) addNotFound(diags *diag.Diagnostics, name string) {
+	if !diags.HasError() {
+		diags.AddError("Unable to Read "+o.title, fmt.Sprintf("no director that answers has a %s %q", o.title, name))
+	}
+}
+
+// stringPointer returns nil for "".
+func stringPointer(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}

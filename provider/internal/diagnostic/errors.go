@@ -1,0 +1,58 @@
+package diagnostic
+
+import (
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/path"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+)
+
+// FromErrors returns the failures of directors. pointer says where a field that a director names is in the
+// configuration.
+func FromErrors(schemaType attr.Type, pointer func(director, field string) string,
+	failed map[string]error,
+) List {
+	var c List
+	for _, director := range slices.Sorted(maps.Keys(failed)) {
+		err := failed[director]
+		answer, ok := errors.AsType[*client.Error](err)
+		switch {
+		case ok && len(answer.Problem.Errors) > 0:
+			for _, e := range answer.Problem.Errors {
+				e.Detail += versionHint(answer)
+				c.AddField(director, schemaType, pointer(director, e.Pointer), e)
+			}
+		case ok:
+			c.Add(director, path.Empty(), answer.Reason()+versionHint(answer))
+		case client.IsUnreachable(err):
+			c.Add(director, path.Empty(), UnreachableText(err)+OnUnreachableHint)
+		default:
+			c.Add("", path.Empty(), err.Error())
+		}
+	}
+	return c
+}
+
+// OnUnreachableHint follows the error about an unreachable director.
+const OnUnreachableHint = ` To go on without it, set on_unreachable = "warn" in the provider, or LVS_ON_UNREACHABLE=warn.`
+
+// UnreachableText returns the reason in an error for which client.IsUnreachable is true.
+func UnreachableText(err error) string {
+	gone, _ := errors.AsType[*client.UnreachableError](err)
+	return gone.Reason()
+}
+
+// versionHint explains a request that an agent does not understand. A provider sends only what an agent of its own
+// version knows.
+func versionHint(answer *client.Error) string {
+	p := answer.Problem
+	if p.Type == "" || p.Status != http.StatusBadRequest && p.Status != http.StatusNotFound {
+		return ""
+	}
+	return ". Its agent is of another version than this provider: upgrade lvs-agent there"
+}

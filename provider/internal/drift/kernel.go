@@ -1,0 +1,62 @@
+package drift
+
+import (
+	"fmt"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// InKernel returns the drift of one object. A destination in the kernel that nobody asked for has no real server, so
+// it is drift of its virtual server.
+func InKernel(s *spec.Snapshot, k spec.Kind, key string) []spec.Drift {
+	var found []spec.Drift
+	switch k {
+	case spec.KindRealServerGroup:
+		found = groupOwnerDrift(s, key)
+	case spec.KindRealServer:
+		found = serverOwnerDrift(s, key)
+	}
+	if s.Ownerships.Get(k, key).Released { // an apply was interrupted while it moved the object
+		found = append(found, spec.Drift{Kind: k, Name: key, Field: "managed", Actual: "false", Want: "true"})
+	}
+	for _, d := range s.Drift {
+		of, name := d.Kind, d.Name
+		if d.Kind == spec.KindRealServer {
+			if _, known := s.VirtualServers[d.Name].RealServers[d.Server]; known {
+				name = d.Name + "/" + d.Server
+				if k == spec.KindRealServerGroup {
+					of, name, d.Field = k, d.Name, d.Server+" "+d.Field
+				}
+			} else {
+				of, d.Field = spec.KindVirtualServer, "real_server "+d.Server+" "+d.Field
+			}
+		}
+		if of == k && name == key {
+			found = append(found, d)
+		}
+	}
+	return found
+}
+
+// OwnerField is the field that drifts if a real server belongs to another type of resource.
+const OwnerField = "owner"
+
+// groupOwnerDrift returns the drift of a group whose servers are still owned one by one.
+func groupOwnerDrift(s *spec.Snapshot, service string) []spec.Drift {
+	v := s.VirtualServers[service]
+	if v.RealServerGroup || len(v.RealServers) == 0 {
+		return nil
+	}
+	return []spec.Drift{{Kind: spec.KindRealServerGroup, Name: service, Field: OwnerField,
+		Actual: fmt.Sprintf("each of %d servers by itself", len(v.RealServers)), Want: "the group"}}
+}
+
+// serverOwnerDrift returns the drift of a real server that belongs to a group.
+func serverOwnerDrift(s *spec.Snapshot, key string) []spec.Drift {
+	k, err := spec.ParseServerKey(key)
+	if service := s.VirtualServers[k.VirtualServer]; err != nil || !service.RealServerGroup {
+		return nil
+	}
+	return []spec.Drift{{Kind: spec.KindRealServer, Name: key, Field: OwnerField, Actual: "the group of all servers",
+		Want: "itself"}}
+}

@@ -1,0 +1,72 @@
+// Package drift compares what a director has with what the state says, field by field.
+package drift
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Describe returns the drift of an object on one director as one line, "weight=9, want 1", or "".
+func Describe[Spec any](actual, want Spec, kernel []spec.Drift) string {
+	parts := Diff(actual, want)
+	for _, d := range kernel {
+		parts = append(parts, fmt.Sprintf("%s=%s, want %s", d.Field, d.Actual, d.Want))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Diff lists the fields in which two specs differ, sorted by name.
+func Diff[Spec any](actual, want Spec) []string {
+	return diffValues("", JSONTree(actual), JSONTree(want))
+}
+
+func diffValues(at string, actual, want any) []string {
+	a, aIsObject := actual.(map[string]any)
+	w, wIsObject := want.(map[string]any)
+	if !aIsObject && !wIsObject {
+		if reflect.DeepEqual(actual, want) {
+			return nil
+		}
+		return []string{fmt.Sprintf("%s=%s, want %s", at, FormatValue(actual), FormatValue(want))}
+	}
+	if at != "" {
+		// Only one side has the object: name it, and not each of its fields.
+		if !aIsObject {
+			return []string{fmt.Sprintf("%s=%s, want it set", at, FormatValue(actual))}
+		}
+		if !wIsObject {
+			return []string{fmt.Sprintf("%s=set, want %s", at, FormatValue(want))}
+		}
+		at += "."
+	}
+	fields := maps.Clone(a)
+	maps.Copy(fields, w)
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		parts = append(parts, diffValues(at+name, a[name], w[name])...)
+	}
+	return parts
+}
+
+// FormatValue formats a part of a JSONTree for a drift message.
+func FormatValue(v any) string {
+	switch v := v.(type) {
+	case nil:
+		return "none"
+	case string:
+		return v
+	case []any:
+		parts := make([]string, len(v))
+		for i := range v {
+			parts[i] = FormatValue(v[i])
+		}
+		return "[" + strings.Join(parts, " ") + "]"
+	default:
+		return fmt.Sprint(v)
+	}
+}

@@ -1,0 +1,54 @@
+package healthcheck
+
+import (
+	"context"
+
+	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+)
+
+// checkTimeoutAttribute is the timeout of a health check. Its default is shorter than the interval, which leaves a
+// pause between two checks.
+func checkTimeoutAttribute(usual spec.Duration) schema.Attribute {
+	return schema.StringAttribute{
+		CustomType:    timetypes.GoDurationType{},
+		Optional:      true,
+		Computed:      true, // planned from the interval when omitted, so it is never unknown alone
+		PlanModifiers: []planmodifier.String{checkTimeoutFromInterval{}, attribute.UseStateForEqualDuration()},
+		MarkdownDescription: "A check without an answer by then has failed: more than `0s`, less than `interval`. " +
+			"The default is `" + usual.String() +
+			"`, or half of `interval` where that is `1s` or less.",
+	}
+}
+
+// checkTimeoutFromInterval plans an omitted timeout from the interval beside it.
+type checkTimeoutFromInterval struct{}
+
+func (checkTimeoutFromInterval) Description(context.Context) string {
+	return "The default is 1s, or half of an interval that is not longer."
+}
+
+func (d checkTimeoutFromInterval) MarkdownDescription(ctx context.Context) string {
+	return d.Description(ctx)
+}
+
+func (checkTimeoutFromInterval) PlanModifyString(ctx context.Context, req planmodifier.StringRequest,
+	resp *planmodifier.StringResponse,
+) {
+	if !req.ConfigValue.IsNull() {
+		return
+	}
+	var interval timetypes.GoDuration
+	resp.Diagnostics.Append(req.Plan.GetAttribute(ctx, req.Path.ParentPath().AtName("interval"), &interval)...)
+	if interval.IsUnknown() {
+		resp.PlanValue = types.StringUnknown()
+		return
+	}
+	usual := spec.DefaultHealthCheck().Interval
+	resp.PlanValue = types.StringValue(spec.DefaultCheckTimeout(attribute.DurationOr(interval, usual, usual)).String())
+}

@@ -1,0 +1,82 @@
+package ipvs
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+type realServerGroupModel struct {
+	lifecycle.Defaults[spec.RealServerGroup]
+	placement.Model
+	lifecycle.TimeoutsModel
+	VirtualServer types.String `tfsdk:"virtual_server"`
+	Servers       serversValue `tfsdk:"servers"`
+}
+
+func (m *realServerGroupModel) SetName(name string) { m.VirtualServer = types.StringValue(name) }
+
+func (m *realServerGroupModel) Key() string { return m.VirtualServer.ValueString() }
+
+func (m *realServerGroupModel) ToSpec(string) spec.RealServerGroup {
+	v, _ := decodeServers(m.Servers.Dynamic) // validate reports its errors
+	return v
+}
+
+func (m *realServerGroupModel) FromSpecs(actual map[string]spec.RealServerGroup) {
+	m.Servers.Dynamic = encodeServers(drift.MergeAgreed(m.ToSpec(""), actual), m.Servers.Dynamic)
+}
+
+func (m *realServerGroupModel) Validate(string) spec.FieldErrors {
+	var errs spec.FieldErrors
+	for _, e := range spec.ValidateName(m.Key()) {
+		errs = append(errs, spec.FieldError{Pointer: "/virtual_server", Detail: e.Detail})
+	}
+	v, unreadable := decodeServers(m.Servers.Dynamic)
+	if unreadable != nil {
+		return append(errs, unreadable...)
+	}
+	return append(errs, v.Validate()...)
+}
+
+func realServerGroupSchema(ctx context.Context) schema.Schema {
+	return schema.Schema{
+		MarkdownDescription: "All real servers of a virtual server in one resource, for pools that are large: " +
+			"Terraform's own cost grows with the square of the number of resources. The group owns every real server " +
+			"of its virtual server: `lvs_real_server` beside it is an error.",
+		Attributes: map[string]schema.Attribute{
+			"virtual_server": schema.StringAttribute{
+				Required: true,
+				MarkdownDescription: "Name of the virtual server. Refer to it, `lvs_virtual_server.web.name`, so " +
+					"that Terraform knows the order, and the group follows in place when the virtual server gets another name. " +
+					"Another virtual server forces replacement.",
+			},
+			"servers": schema.DynamicAttribute{
+				CustomType:    serversType{},
+				Required:      true,
+				PlanModifiers: []planmodifier.Dynamic{useStateForEqualServers{}},
+				MarkdownDescription: "The real servers, a map by `address:port` in canonical form: `192.0.2.21:80`, " +
+					"`[2001:db8::1]:80`. Each has the attributes of [`lvs_real_server`](real_server.md) that are not " +
+					"its key, all of them optional, with the same defaults: " + serverAttributeNames() +
+					". Those that are taken out drain.",
+			},
+			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
+			"directors":       placement.DirectorsAttribute(),
+			"director_status": placement.StatusAttribute(),
+		},
+	}
+}
+
+func serverAttributeNames() string {
+	return attribute.CodeList(slices.Sorted(maps.Keys(serverAttributes())))
+}

@@ -1,0 +1,59 @@
+package ipvs
+
+import (
+	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
+	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+)
+
+var persistenceType = attribute.NestedType(persistenceAttribute)
+
+func persistenceAttribute() schema.Attribute {
+	d := spec.DefaultPersistence()
+	return schema.SingleNestedAttribute{
+		Optional: true,
+		MarkdownDescription: "Keeps a client with its real server: what it connects to next goes there, too. Without " +
+			"it each connection goes where the scheduler sends it. `{}` has all defaults.",
+		Attributes: map[string]schema.Attribute{
+			"timeout": attribute.Duration(d.Timeout, "How long a client stays with its server after its last "+
+				"connection: whole seconds, `1s` to `744h`."),
+			"prefix_length": schema.Int64Attribute{
+				Optional: true,
+				MarkdownDescription: "Clients whose addresses agree in so many bits count as one: 1 to 32, for IPv6 " +
+					"to 128. Left out, each address is a client of its own.",
+			},
+			"engine": schema.StringAttribute{
+				Optional: true,
+				MarkdownDescription: "What tells clients apart beside their addresses: `sip`, for UDP alone, goes by " +
+					"the Call-ID. Left out, nothing does.",
+			},
+		},
+	}
+}
+
+// persistenceSpec reads the attribute; nil if it is null. An unknown one counts as present.
+func persistenceSpec(o types.Object) *spec.Persistence {
+	if o.IsNull() {
+		return nil
+	}
+	v := spec.DefaultPersistence()
+	v.Timeout = attribute.DurationOr(attribute.Get[timetypes.GoDuration](o, "timeout"), v.Timeout, v.Timeout)
+	v.PrefixLength = attribute.IntOr(attribute.Get[types.Int64](o, "prefix_length"), 0)
+	v.Engine = attribute.StringOr(attribute.Get[types.String](o, "engine"), "")
+	return &v
+}
+
+func persistenceValue(v *spec.Persistence, prior types.Object) types.Object {
+	if v == nil {
+		return types.ObjectNull(persistenceType().AttrTypes)
+	}
+	return types.ObjectValueMust(persistenceType().AttrTypes, map[string]attr.Value{
+		"timeout":       attribute.DurationValue(v.Timeout),
+		"prefix_length": attribute.IntOrNull(v.PrefixLength, attribute.Get[types.Int64](prior, "prefix_length")),
+		"engine":        attribute.StringValue(v.Engine, prior, "engine"),
+	})
+}

@@ -1,0 +1,112 @@
+package ipvs
+
+import (
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/resource/identityschema"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+)
+
+// NewRealServerResource returns the resource lvs_real_server.
+func NewRealServerResource() resource.Resource {
+	return lifecycle.NewResource(realServerKind(), realServerSchema, func() *realServerModel { return &realServerModel{} })
+}
+
+// serverKeys returns the keys of the real servers that belong to no group.
+func serverKeys(s *spec.Snapshot) (keys []string) {
+	for name, service := range s.VirtualServers {
+		if service.RealServerGroup {
+			continue
+		}
+		for server := range service.RealServers {
+			keys = append(keys, name+"/"+server)
+		}
+	}
+	return keys
+}
+
+// byServer is the identity of a real server.
+func byServer() lifecycle.Identity {
+	return lifecycle.Identity{
+		Attributes: map[string]identityschema.Attribute{
+			"virtual_server": identityschema.StringAttribute{RequiredForImport: true,
+				Description: "Name of the virtual server."},
+			"address": identityschema.StringAttribute{RequiredForImport: true,
+				Description: "IP address of the server."},
+			"port": identityschema.Int64Attribute{RequiredForImport: true,
+				Description: "Port of the server."},
+		},
+		Parts: func(key string) (map[string]any, error) {
+			k, err := spec.ParseServerKey(key)
+			return map[string]any{"virtual_server": k.VirtualServer, "address": k.Address.Addr().String(),
+				"port": int64(k.Address.Port())}, err
+		},
+	}
+}
+
+func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
+	return lifecycle.Kind[spec.RealServer, spec.RealServerStatus]{
+		SpecKind: spec.KindRealServer, TypeName: "lvs_real_server", Title: "Real Server",
+		Identity:   byServer(),
+		Keys:       serverKeys,
+		Collection: (*client.Client).RealServers,
+		Find: func(s *spec.Snapshot, key string) (spec.RealServer, bool) {
+			k, err := spec.ParseServerKey(key)
+			if err != nil {
+				return spec.RealServer{}, false
+			}
+			v, ok := s.VirtualServers[k.VirtualServer].RealServers[k.Address.String()]
+			return v.Spec, ok
+		},
+		Fit: func(s *spec.Snapshot, key string, v spec.RealServer, o client.PutOptions) spec.Fit {
+			k, err := spec.ParseServerKey(key)
+			if err != nil {
+				return spec.Fit{}
+			}
+			beside := desiredOf(s)
+			if o.Ungroup {
+				beside, _ = beside.DissolveGroup(k.VirtualServer, false)
+			}
+			return beside.FitRealServer(k, v)
+		},
+		Warnings:      realServerWarnings,
+		Rules:         conflicts.RealServer,
+		Rollout:       rollout.BackupsFirst[spec.RealServer](carriesServer),
+		Drains:        func(key string, _ spec.RealServer) []string { return []string{key} },
+		Alternative:   "lvs_real_server_group",
+		UpdateOptions: client.PutOptions{Ungroup: true},
+		Naming:        lifecycle.Naming[spec.RealServer]{Attribute: "virtual_server", Parent: spec.KindVirtualServer},
+	}
+}
+
+// desiredOf returns the objects of a director that a real server may conflict with.
+func desiredOf(s *spec.Snapshot) spec.Desired {
+	d := spec.Desired{
+		VirtualServers: make(map[string]spec.VirtualServer, len(s.VirtualServers)),
+		CheckScripts:   make(map[string]spec.CheckScript, len(s.CheckScripts)),
+		Groups:         map[string]spec.Owned{},
+	}
+	for name, v := range s.VirtualServers {
+		d.VirtualServers[name] = v.Spec
+		if v.RealServerGroup {
+			d.Groups[name] = spec.Owned{}
+		}
+	}
+	for name, v := range s.CheckScripts {
+		d.CheckScripts[name] = v.Spec
+	}
+	if s.IPVSSettings != nil {
+		d.IPVSSettings = &s.IPVSSettings.Spec
+	}
+	return d
+}
+
+// carriesServer reports whether the real server's service has its traffic on the director.
+func carriesServer(s *spec.Snapshot, key string) bool {
+	k, err := spec.ParseServerKey(key)
+	return err == nil && carriesService(s, k.VirtualServer)
+}

@@ -1,0 +1,38 @@
+// Package ipvs implements the resources lvs_virtual_server, lvs_real_server and lvs_real_server_group.
+package ipvs
+
+import (
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+)
+
+// NewVirtualServerResource returns the resource lvs_virtual_server.
+func NewVirtualServerResource() resource.Resource {
+	return lifecycle.NewResource(virtualServerKind(), virtualServerSchema, func() *virtualServerModel { return &virtualServerModel{} })
+}
+
+// carriesService reports whether an instance that is active on the director has the service's address.
+func carriesService(s *spec.Snapshot, name string) bool {
+	service, ok := s.VirtualServers[name]
+	return ok && rollout.CarriesAddress(s, service.Spec.Address)
+}
+
+func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerStatus] {
+	k := lifecycle.NamedKind(spec.KindVirtualServer, "lvs_virtual_server", "Virtual Server", "virtual server", (*client.Client).VirtualServers,
+		func(s *spec.Snapshot) map[string]spec.VirtualServerSnapshot { return s.VirtualServers })
+	k.Warnings = virtualServerWarnings
+	k.Rollout = rollout.BackupsFirst[spec.VirtualServer](carriesService)
+	k.Naming = lifecycle.Naming[spec.VirtualServer]{
+		Attribute: "name",
+		Same:      func(a, b spec.VirtualServer) bool { return a.Endpoint() == b.Endpoint() },
+		Endpoint:  func(v spec.VirtualServer) string { return v.Endpoint() },
+		Needs:     []string{"address", "port", "protocol", "firewall_mark", "family"},
+	}
+	k.Rules = conflicts.VirtualServer
+	return k
+}

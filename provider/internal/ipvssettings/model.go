@@ -1,0 +1,162 @@
+package ipvssettings
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+type settingsModel struct {
+	lifecycle.Defaults[spec.IPVSSettings]
+	placement.Model
+	lifecycle.MeantModel
+	ConnectionSync          types.Object   `tfsdk:"connection_sync"`
+	ConnectionTimeouts      types.Object   `tfsdk:"connection_timeouts"`
+	Sysctls                 types.Object   `tfsdk:"sysctls"`
+	Timeouts                types.Object   `tfsdk:"timeouts"`
+	FormerOperationTimeouts timeouts.Value `tfsdk:"operation_timeouts"`
+}
+
+// Key is a constant, because each director has one such object.
+func (m *settingsModel) Key() string { return spec.IPVSSettingsKey }
+
+// ToSpec returns the settings for a director, with the interface that it may have of its own.
+func (m *settingsModel) ToSpec(director string) spec.IPVSSettings {
+	v := spec.IPVSSettings{ConnectionSync: connectionSyncSpec(m.ConnectionSync),
+		Timeouts: ipvsTimeoutsSpec(m.ConnectionTimeouts), Sysctls: ipvsSysctlsSpec(m.Sysctls)}
+	if m.hasFormerTimeouts() {
+		v.Timeouts = ipvsTimeoutsSpec(m.Timeouts)
+	}
+	if own, ok := m.interfaces()[director]; ok && v.ConnectionSync != nil {
+		v.ConnectionSync.Interface = own
+	}
+	return v
+}
+
+// interfaces returns the interfaces of directors that differ from the common one, by director.
+func (m *settingsModel) interfaces() map[string]string {
+	own := map[string]string{}
+	for name, v := range attribute.Get[types.Map](m.ConnectionSync, "interfaces").Elements() {
+		own[name] = attribute.StringOf(v)
+	}
+	return own
+}
+
+// FromSpecs sets the attributes from the values that all directors agree on, and the interfaces of single directors.
+func (m *settingsModel) FromSpecs(actual map[string]spec.IPVSSettings) {
+	shared := m.ToSpec("")
+	own := m.interfaces()
+	common := map[string]spec.IPVSSettings{}
+	for name, v := range actual {
+		if _, has := own[name]; has && v.ConnectionSync != nil && shared.ConnectionSync != nil {
+			own[name] = v.ConnectionSync.Interface
+			of := *v.ConnectionSync
+			of.Interface = shared.ConnectionSync.Interface
+			v.ConnectionSync = &of
+		}
+		common[name] = v
+	}
+	v := drift.MergeAgreed(shared, common)
+	m.ConnectionSync = connectionSyncValue(v.ConnectionSync, own, m.ConnectionSync)
+	if m.hasFormerTimeouts() {
+		m.Timeouts = formerTimeoutsValue(v.Timeouts, m.Timeouts)
+	} else {
+		m.ConnectionTimeouts = ipvsTimeoutsValue(v.Timeouts)
+	}
+	m.Sysctls = ipvsSysctlsValue(v.Sysctls)
+}
+
+// DirectorsToValidate returns any director, and those with an interface of their own.
+func (m *settingsModel) DirectorsToValidate() []string {
+	return append([]string{""}, slices.Sorted(maps.Keys(m.interfaces()))...)
+}
+
+func (m *settingsModel) Validate(director string) spec.FieldErrors {
+	v := m.ToSpec(director)
+	return v.Validate()
+}
+
+// ConfigWarnings reports a setting that another one takes the effect from (ip_vs_in in the kernel's ip_vs_core.c).
+func (m *settingsModel) ConfigWarnings() spec.FieldErrors {
+	v := ipvsSysctlsSpec(m.Sysctls)
+	if m.IsMeant(lifecycle.MeantConnReuseMode) || v == nil || v.ConnReuseMode == nil || *v.ConnReuseMode != 0 || v.ExpireNodestConn == nil || !*v.ExpireNodestConn {
+		return nil
+	}
+	return spec.FieldErrors{{Pointer: "/sysctls", Detail: "sysctls.conn_reuse_mode = 0 keeps a client that uses its " +
+		"port again with a real server of weight 0, whatever expire_nodest_conn says: use 1, the kernel's own." + lifecycle.HowToAnswer(lifecycle.MeantConnReuseMode)}}
+}
+
+// ConfigPointer leads to interfaces for a director that is listed there.
+func (m *settingsModel) ConfigPointer(director, pointer string) string {
+	if _, own := m.interfaces()[director]; own && pointer == "/connection_sync/interface" {
+		return "/connection_sync/interfaces/" + director
+	}
+	if of, isTimeout := strings.CutPrefix(pointer, "/timeouts/"); isTimeout && !m.hasFormerTimeouts() {
+		return "/connection_timeouts/" + of
+	}
+	return pointer
+}
+
+// TargetDirectors also reports unknown directors in interfaces.
+func (m *settingsModel) TargetDirectors(all []string) ([]string, bool, spec.FieldErrors) {
+	targets, known, errs := m.Model.TargetDirectors(all)
+	if !known {
+		return targets, known, errs
+	}
+	named := slices.Sorted(maps.Keys(m.interfaces()))
+	return targets, known, append(errs, placement.UnknownDirectors("/connection_sync/interfaces", named, all)...)
+}
+
+// PrepareImport sets the common interface to the one that most directors have.
+func (m *settingsModel) PrepareImport(actual map[string]spec.IPVSSettings, _ []string) {
+	count, most := map[string]int{}, ""
+	for _, name := range slices.Sorted(maps.Keys(actual)) {
+		if s := actual[name].ConnectionSync; s != nil {
+			count[s.Interface]++
+			if count[s.Interface] > count[most] {
+				most = s.Interface
+			}
+		}
+	}
+	if most == "" {
+		return
+	}
+	shared, own := spec.DefaultConnectionSync(), map[string]string{}
+	shared.Interface = most
+	for name, v := range actual {
+		if s := v.ConnectionSync; s != nil && s.Interface != most {
+			own[name] = s.Interface
+		}
+	}
+	m.ConnectionSync = connectionSyncValue(&shared, own, m.ConnectionSync)
+}
+
+func ipvsSettingsSchema(ctx context.Context) schema.Schema {
+	return schema.Schema{
+		MarkdownDescription: "Settings of the directors' machines that belong to IPVS: connection sync, timeouts and " +
+			"sysctls. A director has one such object. What is left out is left alone; what is taken out, or " +
+			"destroyed, becomes what it was before.",
+		Attributes: map[string]schema.Attribute{
+			"connection_sync":     connectionSyncAttribute(),
+			"connection_timeouts": connectionTimeoutsAttribute(),
+			"sysctls":             ipvsSysctlsAttribute(),
+			"timeouts":            ipvsSettingsTimeoutsAttribute(ctx),
+			"operation_timeouts":  formerOperationTimeoutsAttribute(ctx),
+			"directors":           placement.DirectorsAttribute(),
+			"director_status":     placement.StatusAttribute(),
+			"meant": lifecycle.MeantAttribute(lifecycle.MeantConnReuseMode, "`conn_reuse_mode = 0` takes the effect from "+
+				"`expire_nodest_conn`"),
+		},
+	}
+}

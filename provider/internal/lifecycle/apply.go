@@ -1,0 +1,102 @@
+package lifecycle
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+// preflight asks all directors by a dry run whether they accept the change, before any is written to. It returns those
+// that do, and the names of unreachable ones that the plan allows to skip.
+func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *diag.Diagnostics, schemaType attr.Type,
+	m M,
+	verb string,
+	targets []*cluster.Director, options func(*cluster.Director) client.PutOptions,
+) (ready []*cluster.Director, skipped []string) {
+	key := m.Key()
+	down := r.unreachableDirectors(ctx, targets)
+	asked := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
+		if err := down[d.Name]; err != nil {
+			return struct{}{}, err
+		}
+		o := options(d)
+		o.DryRun = true
+		if err := r.kind.checkRename(ctx, d, key, o); err != nil {
+			return struct{}{}, err
+		}
+		object, err := r.kind.Collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), m.ToSpec(d.Name), o)
+		if err == nil && len(object.Unresolved) > 0 {
+			err = refusal(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
+		}
+		return struct{}{}, err
+	})
+	failed := map[string]error{}
+	var taken []*cluster.Director
+	for _, d := range targets {
+		switch err := asked[d.Name].Err; {
+		case err == nil:
+			ready = append(ready, d)
+		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning &&
+			m.Placement().StatusUnknown(d.Name):
+			diags.AddWarning("Director Unreachable",
+				fmt.Sprintf("director %s was left out: %s", d.Name, diagnostic.UnreachableText(err)))
+			skipped = append(skipped, d.Name)
+		case client.IsStatus(err, http.StatusPreconditionFailed):
+			taken = append(taken, d)
+		default:
+			failed[d.Name] = err
+		}
+	}
+	r.addErrors(diags, schemaType, m, verb, failed)
+	if len(taken) > 0 {
+		r.addExistsError(ctx, diags, m, verb, taken)
+	}
+	if len(ready) == 0 && !diags.HasError() {
+		diags.AddError(r.unableTo(verb), "no director of this object answers, so nothing was changed")
+	}
+	return ready, skipped
+}
+
+// setWritten sets the model from the directors' answers, and returns the status of the object on each.
+func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spec,
+	skipped []string,
+) map[string]*placement.Status {
+	if len(written) > 0 {
+		m.FromSpecs(written)
+	}
+	statuses := map[string]*placement.Status{}
+	for name := range written {
+		statuses[name] = &placement.Status{State: placement.InSync}
+	}
+	for _, name := range skipped {
+		statuses[name] = &placement.Status{State: placement.NotApplied}
+	}
+	m.Placement().SetStatuses(statuses)
+	return statuses
+}
+
+func (r *clusterResource[Spec, State, M]) putTo(m M, o ownership.Owner,
+	options client.PutOptions,
+) func(context.Context, *cluster.Director) (Spec, error) {
+	return func(ctx context.Context, d *cluster.Director) (Spec, error) {
+		return r.kind.put(ctx, d, m.Key(), m.ToSpec(d.Name), r.putOptions(ctx, d, m.Key(), o, options))
+	}
+}
+
+// putOptions adds the identity of the resource to the options of a write.
+func (r *clusterResource[Spec, State, M]) putOptions(ctx context.Context, d *cluster.Director, key string, o ownership.Owner,
+	options client.PutOptions,
+) client.PutOptions {
+	options.Owner, options.Origin = o.ID, r.cluster.Origin
+	options.Adopt = r.cluster.AdoptExisting || r.actingID(ctx, d, key, o) != o.ID
+	return options
+}

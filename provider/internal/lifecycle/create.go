@@ -1,0 +1,161 @@
+package lifecycle
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+)
+
+// Create makes the object on all directors or on none. An error with a state would taint the resource, and the next
+// apply would destroy the object on the directors that have it.
+func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resource.CreateRequest,
+	resp *resource.CreateResponse,
+) {
+	m, config := r.model(), r.model()
+	resp.Diagnostics.Append(req.Plan.Get(ctx, m)...)
+	resp.Diagnostics.Append(req.Config.Get(ctx, config)...)
+	if resp.Diagnostics.HasError() || !r.ready(&resp.Diagnostics, "Create") {
+		return
+	}
+	copyWriteOnly(m, config)
+	ctx, _, end := r.withTimeout(ctx, &resp.Diagnostics, m, "Create", timeouts.Value.Create)
+	defer end()
+	schemaType := req.Plan.Schema.Type()
+	targets, _ := r.cluster.Find(m.Placement().DirectorNames())
+	key := m.Key()
+
+	// Ask all directors before any is written to.
+	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
+	options := client.PutOptions{CreateOnly: !r.cluster.AdoptExisting, IdempotencyKey: rand.Text(),
+		Creates: ownership.FingerprintOf(ctx, req.Config)}
+	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, "Create", targets,
+		func(d *cluster.Director) client.PutOptions { return r.putOptions(ctx, d, key, o, options) })
+	if resp.Diagnostics.HasError() {
+		return
+	}
+
+	// Write to all of them, and undo it if one fails.
+	written := cluster.InParallel(ctx, ready, r.putTo(m, o, options))
+	if failed := written.Errs(); len(failed) > 0 || len(ready) == 0 {
+		r.addErrors(&resp.Diagnostics, schemaType, m, "Create", failed)
+		if !r.cluster.AdoptExisting {
+			r.rollBack(ctx, &resp.Diagnostics, m, o, ready, failed)
+		}
+		return
+	}
+
+	// Store what the directors have answered.
+	r.setWritten(m, written.Values(), skipped)
+	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
+	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
+}
+
+// warnOfExisting warns of a planned create of an object that directors have already, unless the plan passes it on. It
+// is no error at plan: a resource that is planned later, another configuration and a lost state all look the same to
+// the provider. The apply refuses the create before it changes anything.
+func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, resp *resource.ModifyPlanResponse, m M,
+	directors []*cluster.Director,
+) {
+	id := r.kind.id(m.Key())
+	var on []string
+	for _, d := range directors {
+		s, err := d.Snapshot(ctx)
+		if err != nil {
+			continue
+		}
+		if _, exists := r.kind.Find(s, id.Key); exists && !r.transfers.MayCreate(d, s, id) {
+			on = append(on, d.Name)
+		}
+	}
+	if on != nil {
+		// Terraform merges warnings of the same summary, so each object has its own.
+		resp.Diagnostics.AddWarning(fmt.Sprintf("%s %s Exists Already", r.kind.Title, id.Key), fmt.Sprintf(
+			"%s %q is on %s already. Unless this plan destroys the resource that has it, the apply refuses it, and "+
+				"changes nothing of it.\n\n%s",
+			r.kind.SpecKind, id.Key, strings.Join(slices.Sorted(slices.Values(on)), ", "), r.importBlock(id.Key)))
+	}
+}
+
+// addExistsError reports an object that the directors have already, how it differs, and how to import it.
+func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, diags *diag.Diagnostics, m M, verb string,
+	taken []*cluster.Director,
+) {
+	rivals := cluster.InParallel(ctx, taken, func(ctx context.Context, d *cluster.Director) (bool, error) {
+		seen, err := r.kind.read(ctx, d, m.Key())
+		return slices.ContainsFunc(seen.kernelDrift, func(d spec.Drift) bool { return d.Field == drift.OwnerField }), err
+	}).Values()
+	found := cluster.InParallel(ctx, taken, func(ctx context.Context, d *cluster.Director) (string, error) {
+		object, err := r.kind.Collection(d.Client).Get(ctx, m.Key())
+		if err != nil {
+			return "", err
+		}
+		if parts := drift.Diff(object.Spec, m.ToSpec(d.Name)); len(parts) > 0 {
+			return strings.Join(parts, "; "), nil
+		}
+		return "the same as here", nil
+	})
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s %q exists already, and this resource did not make it:\n", r.kind.SpecKind, m.Key())
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		what := found[name].Value
+		if err := found[name].Err; err != nil {
+			what = err.Error()
+		}
+		fmt.Fprintf(&text, "  on %s: %s\n", name, what)
+	}
+	text.WriteString("\nTwo owners would undo each other's changes. ")
+	if verb == "Create" {
+		text.WriteString(r.importBlock(m.Key()))
+		if slices.Contains(slices.Collect(maps.Values(rivals)), true) {
+			fmt.Fprintf(&text, "What is %[1]s of this configuration goes out of the state in the same "+
+				"apply:\n\nremoved {\n  from = %[1]s.NAME\n  lifecycle {\n    destroy = false\n  }\n}\n\n",
+				r.kind.Alternative)
+		}
+	}
+	text.WriteString("With adopt_existing = true in the provider it is taken over, too, and overwritten.")
+	diags.AddError(r.unableTo(verb), text.String())
+}
+
+// importBlock returns the text that tells how to import an object.
+func (r *clusterResource[Spec, State, M]) importBlock(key string) string {
+	return fmt.Sprintf("If it belongs to no other configuration, take it over: add this block, with the address of "+
+		"this resource, and apply again.\n\nimport {\n  to = %s.%s\n  id = %q\n}\n\n",
+		r.kind.TypeName, resourceLabel(key), key)
+}
+
+// resourceLabel returns a resource name made from the key of an object.
+func resourceLabel(key string) string {
+	return strings.NewReplacer(".", "_", "/", "_", ":", "_", "[", "", "]", "").Replace(key)
+}
+
+// rollBack deletes what this create made, also after the user has interrupted it. An object that was there before, or
+// has changed since, has another ETag and stays.
+func (r *clusterResource[Spec, State, M]) rollBack(ctx context.Context, diags *diag.Diagnostics, m M, o ownership.Owner,
+	tried []*cluster.Director, failed map[string]error,
+) {
+	mine := slices.DeleteFunc(slices.Clone(tried), func(d *cluster.Director) bool {
+		return client.IsStatus(failed[d.Name], http.StatusPreconditionFailed)
+	})
+	undone := cluster.InParallel(context.WithoutCancel(ctx), mine, func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
+		return r.kind.delete(ctx, d, m.Key(),
+			client.DeleteOptions{IfMatch: spec.ETag(m.ToSpec(d.Name)), Owner: o.ID, Undo: true})
+	})
+	for _, name := range slices.Sorted(maps.Keys(undone.Errs())) {
+		diags.AddError(r.unableTo("Undo")+" Creation",
+			fmt.Sprintf("it may have been left on director %s: delete or import it there (%v)", name, undone[name].Err))
+	}
+}

@@ -1,0 +1,167 @@
+package lifecycle
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/private"
+)
+
+// Delete deletes the object on every director that answers. A repeated destroy finishes the rest.
+func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resource.DeleteRequest,
+	resp *resource.DeleteResponse,
+) {
+	m := r.model()
+	resp.Diagnostics.Append(req.State.Get(ctx, m)...)
+	if resp.Diagnostics.HasError() || !r.ready(&resp.Diagnostics, "Delete") {
+		return
+	}
+	ctx, limit, end := r.withTimeout(ctx, &resp.Diagnostics, m, "Delete", timeouts.Value.Delete)
+	defer end()
+
+	// Find the directors that have the object.
+	o, plan := ownership.Read(ctx, req.Private), private.Get(ctx, req.Private, privatePlan)
+	recreated := private.Get(ctx, req.Private, privateCreates) == m.Key()
+	targets, _ := r.cluster.Find(m.Placement().DirectorNames())
+	targets = append(targets, r.renamedDirectors(ctx, m, o)...)
+	r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, m, nil, o)
+
+	// Delete it on all that answer.
+	down := r.unreachableDirectors(ctx, targets)
+	r.followNames(ctx, targets, m, m.Key(), o)
+	removed := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
+		o, err := o, down[d.Name]
+		if err == nil && o.ID == "" && plan != "" {
+			o, err = r.taintedOwner(ctx, d, m.Key(), plan, recreated)
+		}
+		if err != nil {
+			return "", err
+		}
+		return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Plan: plan})
+	})
+	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
+	failed := r.warnOfUnreachable(&resp.Diagnostics, removed.Errs(), "it stays there")
+
+	// Wait for connections that drain.
+	leaving := slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return removed[d.Name].Err != nil })
+	maps.Copy(failed, r.awaitGone(ctx, m, leaving, limit))
+	r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Delete", failed)
+}
+
+// keptExplanations says why a destroy leaves an object in service, and how to delete it.
+var keptExplanations = map[spec.KeptReason]string{
+	spec.KeptOtherOwner: "Another Terraform resource owns it: that resource imported, adopted or replaced it, or this " +
+		"state is older than the last apply. If no configuration manages it, import it and destroy it again.",
+	spec.KeptUnknownPlan: "A saved plan moves it to another resource, and Terraform does not report which plan it is " +
+		"applying. If this configuration no longer has the object, import it and destroy it again.",
+	spec.KeptHasServers: "It still has real servers of other Terraform resources. The director deletes it when the " +
+		"last of them is destroyed.",
+}
+
+// warnOfKept reports an object that outlasts its resource, unless the plan gives it to another one. kept has the
+// reason of each director.
+func (r *clusterResource[Spec, State, M]) warnOfKept(diags *diag.Diagnostics, key, summary string,
+	kept map[string]spec.KeptReason,
+) {
+	directors := map[spec.KeptReason][]string{}
+	for _, name := range slices.Sorted(maps.Keys(kept)) {
+		if reason := kept[name]; reason != "" && reason != spec.KeptTransferred {
+			directors[reason] = append(directors[reason], name)
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(directors)) {
+		explanation, known := keptExplanations[reason]
+		if !known {
+			explanation = fmt.Sprintf("The agent gives the reason %q.", reason)
+		}
+		// Terraform merges warnings with the same summary, so the summary names the object.
+		diags.AddWarning(fmt.Sprintf("%s %s %s", r.kind.Title, key, summary),
+			fmt.Sprintf("%s %q stays in service on %s. %s", r.kind.SpecKind, key, diagnostic.JoinNames(directors[reason]), explanation))
+	}
+}
+
+// awaitGone waits until a deleted object is gone from the directors, or serves again for another resource, and returns
+// the failures. The context ends the wait; limit is for the message.
+func (r *clusterResource[Spec, State, M]) awaitGone(ctx context.Context, m M, directors []*cluster.Director,
+	limit time.Duration,
+) map[string]error {
+	if r.kind.Drains == nil {
+		return nil
+	}
+	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
+		return struct{}{}, r.kind.awaitGone(ctx, d, m.Key(), limit)
+	}).Errs()
+}
+
+// destroy deletes the object of a resource from a director, and returns why the director kept it.
+func (r *clusterResource[Spec, State, M]) destroy(ctx context.Context, d *cluster.Director, key string, o ownership.Owner,
+	options client.DeleteOptions,
+) (spec.KeptReason, error) {
+	options.Owner, options.Origin = r.actingID(ctx, d, key, o), r.cluster.Origin
+	if options.Plan == r.cluster.PlanID() {
+		options.Plan = spec.AnyPlan // Terraform planned this again during the apply, and dropped the original ID
+	}
+	return r.kind.delete(ctx, d, d.KeyOf(r.kind.id(key)), options)
+}
+
+// taintedOwner returns the owner to destroy a tainted resource with, since Terraform drops its private state.
+// recreated says that the replacement has the same key.
+func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *cluster.Director, key, plan string,
+	recreated bool,
+) (ownership.Owner, error) {
+	s, err := d.FreshSnapshot(ctx)
+	if err != nil {
+		return ownership.Owner{}, err
+	}
+	o := ownership.Owner{ID: cmp.Or(s.Ownerships.Get(r.kind.SpecKind, key).Owner, rand.Text())}
+	if recreated && !s.PlanNotes {
+		// If this fails, the object is deleted and created again.
+		_ = d.Client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: plan, Kind: r.kind.SpecKind, Key: key, Owner: o.ID})
+	}
+	return o, nil
+}
+
+// drainPoll is how often a director is asked whether an object is gone.
+const drainPoll = 500 * time.Millisecond
+
+func (k Kind[Spec, State]) awaitGone(ctx context.Context, d *cluster.Director, key string, limit time.Duration) error {
+	last := ""
+	for {
+		object, err := k.Collection(d.Client).Get(ctx, key)
+		if err == nil {
+			status, leaves := any(object.Status).(interface{ Leaving() string })
+			if !leaves || status.Leaving() == "" {
+				return nil
+			}
+			last = " (" + status.Leaving() + ")"
+		}
+		switch {
+		case client.IsStatus(err, http.StatusNotFound):
+			return nil
+		case ctx.Err() != nil:
+			return fmt.Errorf("director %s: %s %q was not gone after %s%s: destroy it again to wait on, or raise "+
+				"timeouts.delete", d.Name, k.SpecKind, key, limit, last)
+		case err != nil:
+			return err
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(drainPoll):
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package lifecycle
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+)
+
+// warnOfUnreachable turns failures of unreachable directors into warnings where on_unreachable says so, and returns the
+// others.
+func (r *clusterResource[Spec, State, M]) warnOfUnreachable(diags *diag.Diagnostics, failed map[string]error,
+	consequence string,
+) map[string]error {
+	if r.cluster.OnUnreachable != cluster.UnreachableIsWarning {
+		return failed
+	}
+	hard := map[string]error{}
+	for _, name := range slices.Sorted(maps.Keys(failed)) {
+		if !client.IsUnreachable(failed[name]) {
+			hard[name] = failed[name]
+			continue
+		}
+		diags.AddWarning("Director Unreachable",
+			fmt.Sprintf("director %s: %s, because there is %s", name, consequence, diagnostic.UnreachableText(failed[name])))
+	}
+	return hard
+}
+
+// unreachableDirectors returns the directors that cannot be asked yet, and those that do not answer, where on_unreachable
+// makes that a warning. The shared
+// snapshot answers for all objects: waiting for a stalled director once is enough.
+func (r *clusterResource[Spec, State, M]) unreachableDirectors(ctx context.Context,
+	targets []*cluster.Director,
+) map[string]error {
+	down := map[string]error{}
+	for _, d := range targets {
+		if !d.Determined() {
+			down[d.Name] = cluster.UndeterminedError{Director: d.Name}
+		}
+	}
+	if r.cluster.OnUnreachable != cluster.UnreachableIsWarning {
+		return down
+	}
+	asked := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (*spec.Snapshot, error) {
+		return d.Snapshot(ctx)
+	})
+	for name, err := range asked.Errs() {
+		if client.IsUnreachable(err) {
+			down[name] = err
+		}
+	}
+	return down
+}
+
+// warnOfRemovedDirectors warns of directors that have the object and are no longer in the provider's configuration. The
+// object stays on them.
+func (r *clusterResource[Spec, State, M]) warnOfRemovedDirectors(ctx context.Context, diags *diag.Diagnostics, prior M,
+	names []string, o ownership.Owner,
+) {
+	_, gone := r.cluster.Find(cluster.Without(prior.Placement().DirectorNames(), names))
+	if len(gone) > len(r.renamedDirectors(ctx, prior, o)) {
+		diags.AddWarning(r.kind.Title+" Stays On A Director",
+			fmt.Sprintf("The provider has no director %s any more, so %s %q stays as it is there, in service. To "+
+				"have it removed, put the director back, apply with directors that leave it out, and take it out then.",
+				diagnostic.JoinNames(gone), r.kind.SpecKind, prior.Key()))
+	}
+}
+
+// renamedDirectors returns the directors that have the object under a name that the provider did not have at the last
+// apply.
+func (r *clusterResource[Spec, State, M]) renamedDirectors(ctx context.Context, prior M,
+	o ownership.Owner,
+) (directors []*cluster.Director) {
+	before := prior.Placement().DirectorNames()
+	if _, gone := r.cluster.Find(before); len(gone) == 0 {
+		return nil
+	}
+	others, _ := r.cluster.Find(cluster.Without(r.cluster.DirectorNames(), before))
+	for _, d := range others {
+		s, err := d.Snapshot(ctx)
+		if err != nil {
+			continue
+		}
+		is := s.Ownerships.Get(r.kind.SpecKind, prior.Key())
+		if _, exists := r.kind.Find(s, prior.Key()); exists && (o.Owns(is) || is.Owner == "") {
+			directors = append(directors, d)
+		}
+	}
+	return directors
+}

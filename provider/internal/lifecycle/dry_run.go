@@ -1,0 +1,151 @@
+package lifecycle
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+)
+
+// dryRun reports at plan what a director would refuse at apply.
+func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *resource.ModifyPlanResponse,
+	config tfsdk.Config, plan M, existed bool, targets []*cluster.Director,
+) {
+	schemaType := config.Schema.Type()
+	if !specKnown(resp.Plan) {
+		return
+	}
+	errs, decided := r.kind.Rules.Check(r.conflicts, r.planned(plan))
+	if errs != nil {
+		r.addPlanErrors(resp, errs)
+		return
+	}
+	key := plan.Key()
+	owner, options := ownership.Read(ctx, resp.Private), r.kind.UpdateOptions
+	if !existed { // any ID will do for a new owner, and the notes of this plan count
+		options = client.PutOptions{Owner: r.cluster.PlanID(), Creates: ownership.FingerprintOf(ctx, config),
+			Origin: client.Origin{Workspace: r.cluster.Origin.Workspace}}
+	}
+	results := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (dryRunResult, error) {
+		o := options
+		s, err := d.Snapshot(ctx) // shared, so a stalled director is waited for once and not for each object
+		if err != nil {
+			return dryRunResult{}, err
+		}
+		if !existed {
+			o.Ungroup = r.transfers.MayUngroup(d, s, r.kind.id(key))
+		}
+		if err := r.kind.checkRename(ctx, d, key, r.putOptions(ctx, d, key, owner, o)); err != nil {
+			return dryRunResult{}, err
+		}
+		result, err := r.kind.dryRun(ctx, d, key, plan.ToSpec(d.Name), o)
+		result.warnings = append(result.warnings, r.kind.Rules.Warnings(r.conflicts, s, r.planned(plan))...)
+		return result, r.kind.Rules.DropDeferred(s, key, err)
+	})
+	r.missingSecrets(schemaType, plan, results.Values()).AddErrors(&resp.Diagnostics, r.unableTo("Plan"))
+	r.dryRunWarnings(schemaType, plan, results.Values()).AddWarnings(&resp.Diagnostics, r.kind.Title+mayBeUnintended,
+		"")
+	conflict, other := splitConflicts(results.Errs())
+	r.addErrors(&resp.Diagnostics, schemaType, plan, "Plan", other)
+	if !decided {
+		diagnostic.FromErrors(schemaType, plan.ConfigPointer, conflict).AddWarnings(&resp.Diagnostics, r.kind.Title+
+			" Conflicts With Another Object", conflictHint)
+	}
+}
+
+const conflictHint = " The apply fails here unless it changes that object first."
+
+// dryRunWarnings returns the warnings of a dry run, at the attributes that the directors named.
+func (r *clusterResource[Spec, State, M]) dryRunWarnings(schemaType attr.Type, m M,
+	said map[string]dryRunResult,
+) diagnostic.List {
+	var c diagnostic.List
+	for _, director := range slices.Sorted(maps.Keys(said)) {
+		for _, e := range said[director].warnings {
+			c.AddField(director, schemaType, m.ConfigPointer(director, e.Pointer), e)
+		}
+	}
+	return c
+}
+
+// missingSecrets returns omitted secrets that one director can keep and another one, which is new to the object, does
+// not have.
+func (r *clusterResource[Spec, State, M]) missingSecrets(schemaType attr.Type, m M,
+	said map[string]dryRunResult,
+) diagnostic.List {
+	var c diagnostic.List
+	for _, director := range slices.Sorted(maps.Keys(said)) {
+		for _, at := range slices.Sorted(maps.Keys(said[director].secrets)) {
+			kept := func(other string) bool { return said[other].secrets[at] == spec.SecretKept }
+			others := slices.DeleteFunc(slices.Sorted(maps.Keys(said)), func(other string) bool { return !kept(other) })
+			if said[director].secrets[at] == spec.SecretNone && len(others) > 0 {
+				c.AddField(director, schemaType, m.ConfigPointer(director, at), spec.FieldError{Pointer: at,
+					Detail: fmt.Sprintf("this director has no %[1]s that it could keep, and %[2]s has one: give %[1]s",
+						at[strings.LastIndex(at, "/")+1:], diagnostic.JoinNames(others))})
+			}
+		}
+	}
+	return c
+}
+
+// splitConflicts separates conflicts with other objects of a director from other failures. During a plan a conflict is
+// no error yet, because the other objects may be about to change.
+func splitConflicts(failed map[string]error) (conflict, other map[string]error) {
+	conflict, other = map[string]error{}, map[string]error{}
+	for director, err := range failed {
+		if client.IsStatus(err, http.StatusConflict) {
+			conflict[director] = err
+		} else {
+			other[director] = err
+		}
+	}
+	return conflict, other
+}
+
+// refusal returns the error of a director that refuses fields.
+func refusal(director string, status int, errs spec.FieldErrors) error {
+	return &client.Error{Director: director, Op: "check",
+		Problem: spec.Problem{Status: status, Detail: errs.Error(), Errors: errs}}
+}
+
+// dryRunResult is what a director answers to a dry run.
+type dryRunResult struct {
+	warnings spec.FieldErrors
+	// secrets says what becomes of omitted secrets, by JSON pointer.
+	secrets map[string]spec.SecretFate
+}
+
+// dryRun reports what a director would answer to an object. An unresolved reference is no error, because the same apply
+// may create its target.
+func (k Kind[Spec, State]) dryRun(ctx context.Context, d *cluster.Director, key string, v Spec,
+	o client.PutOptions,
+) (r dryRunResult, err error) {
+	if k.Fit == nil || spec.SecretsLeftOut(&v) != nil { // only the director knows its secrets
+		o.DryRun = true
+		object, err := k.Collection(d.Client).Put(ctx, d.KeyOf(k.id(key)), v, o)
+		if err != nil {
+			return r, err
+		}
+		return dryRunResult{object.Warnings, object.Secrets}, nil
+	}
+	s, err := d.FreshSnapshot(ctx)
+	if err != nil {
+		return r, err
+	}
+	if conflicts := k.Fit(s, d.KeyOf(k.id(key)), v, o).Conflicts; conflicts != nil {
+		return r, refusal(d.Name, http.StatusConflict, conflicts)
+	}
+	return r, nil
+}

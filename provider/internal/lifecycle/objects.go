@@ -1,0 +1,103 @@
+package lifecycle
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+)
+
+// observation is what one director has of an object.
+type observation[Spec any] struct {
+	spec   Spec
+	exists bool
+	// InKernel lists the differences between the director's kernel and its desired state.
+	kernelDrift []spec.Drift
+	// key is the object's key on the director, if that is another one; see renames.go.
+	key string
+	// warnings, failure and consequence are those of Kind.
+	warnings             []ReadWarning
+	failure, consequence string
+}
+
+// read returns the object from the director's snapshot, or as this provider instance has written it since.
+func (k Kind[Spec, State]) read(ctx context.Context, d *cluster.Director, key string) (observation[Spec], error) {
+	key = d.KeyOf(k.id(key))
+	if value, ok := d.FindWrite(k.id(key)); ok {
+		v, exists := value.(Spec)
+		return observation[Spec]{spec: v, exists: exists}, nil
+	}
+	snapshot, err := d.Snapshot(ctx)
+	if err != nil {
+		return observation[Spec]{}, err
+	}
+	v, exists := k.Find(snapshot, key)
+	if !exists && k.Drains != nil {
+		return k.readDraining(ctx, d, key)
+	}
+	seen := observation[Spec]{spec: v, exists: exists, kernelDrift: drift.InKernel(snapshot, k.SpecKind, key)}
+	if k.Warnings != nil {
+		seen.warnings = k.Warnings(snapshot, key)
+	}
+	if k.Failure != nil {
+		seen.failure, seen.consequence = k.Failure(snapshot, key)
+	}
+	return seen, nil
+}
+
+// readAll returns the specs of the directors that answer and have the object, by name.
+func (k Kind[Spec, State]) readAll(ctx context.Context, directors []*cluster.Director, key string) map[string]Spec {
+	return existingSpecs(cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (observation[Spec], error) {
+		return k.read(ctx, d, key)
+	}).Values())
+}
+
+func existingSpecs[Spec any](seen map[string]observation[Spec]) map[string]Spec {
+	specs := map[string]Spec{}
+	for name, o := range seen {
+		if o.exists {
+			specs[name] = o.spec
+		}
+	}
+	return specs
+}
+
+// readDraining returns a deleted object that waits for its connections to end. It counts as existing: an interrupted
+// destroy has to go on waiting, and a resource that wants the object can still take it back.
+func (k Kind[Spec, State]) readDraining(ctx context.Context, d *cluster.Director, key string) (observation[Spec], error) {
+	object, err := k.Collection(d.Client).Get(ctx, key)
+	if client.IsStatus(err, http.StatusNotFound) {
+		return observation[Spec]{}, nil
+	}
+	leaving := spec.Drift{Kind: k.SpecKind, Name: key, Field: "leaving", Actual: "true", Want: "false"}
+	return observation[Spec]{spec: object.Spec, exists: err == nil, kernelDrift: []spec.Drift{leaving}}, err
+}
+
+// put writes an object and returns it as the director has stored it. An object that has another name there gets this one
+// first.
+func (k Kind[Spec, State]) put(ctx context.Context, d *cluster.Director, key string, v Spec,
+	o client.PutOptions,
+) (Spec, error) {
+	if err := k.rename(ctx, d, key, o); err != nil {
+		return v, err
+	}
+	object, err := k.Collection(d.Client).Put(ctx, key, v, o)
+	if err != nil {
+		return v, err
+	}
+	d.RecordWrite(k.id(key), object.Spec)
+	d.TellPartners(ctx)
+	return object.Spec, nil
+}
+
+// delete deletes an object, or returns why the director kept it. A missing one is a success.
+func (k Kind[Spec, State]) delete(ctx context.Context, d *cluster.Director, key string, o client.DeleteOptions) (spec.KeptReason, error) {
+	kept, err := k.Collection(d.Client).Destroy(ctx, key, o)
+	if err == nil {
+		d.RecordWrite(k.id(key), nil)
+	}
+	return kept, err
+}

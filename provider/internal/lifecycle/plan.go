@@ -1,0 +1,188 @@
+package lifecycle
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+	"github.com/hashicorp/terraform-plugin-go/tftypes"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/private"
+)
+
+// ModifyPlan plans the object as in sync on every director that the configuration names, so that any drift shows as a
+// difference. If there is something to change, it asks the directors by a dry run whether they accept it.
+func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse,
+) {
+	if r.Run == nil { // the provider's configuration is not known yet
+		r.requireReplacement(ctx, req, resp)
+		return
+	}
+	private.Set(ctx, &resp.Diagnostics, resp.Private, privatePlan, r.cluster.PlanID())
+	if req.Plan.Raw.IsNull() {
+		r.planDestroy(ctx, req, resp)
+		return
+	}
+
+	// Read the configuration, the plan and the prior state.
+	config, plan := r.model(), r.model()
+	resp.Diagnostics.Append(req.Config.Get(ctx, config)...)
+	resp.Diagnostics.Append(req.Plan.Get(ctx, plan)...)
+	var prior M // nil for a create
+	existed := !req.State.Raw.IsNull()
+	if existed {
+		prior = r.model()
+		resp.Diagnostics.Append(req.State.Get(ctx, prior)...)
+	}
+	if resp.Diagnostics.HasError() {
+		return
+	}
+	copyWriteOnly(plan, config)
+	plan.SetComputed()
+
+	// Find the directors that the configuration names.
+	names, known, errs := config.TargetDirectors(r.cluster.DirectorNames())
+	r.addPlanErrors(resp, errs)
+	if !known || errs != nil {
+		r.requireReplacement(ctx, req, resp)
+		resp.Diagnostics.Append(resp.Plan.Set(ctx, plan)...)
+		return
+	}
+	targets, _ := r.cluster.Find(names)
+	plan.Placement().SetDirectors(names)
+	if existed {
+		r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, prior, names, ownership.Read(ctx, req.Private))
+	}
+
+	// Plan the object as in sync everywhere. A director that does not answer keeps its status, so that it alone makes
+	// no difference.
+	down := r.unreachableDirectors(ctx, targets)
+	r.cluster.AddDirectorWarnings(&resp.Diagnostics, targets)
+	if a := config.Ignorable(); a != nil {
+		r.ignored.planned(r.kind.id(config.Key()), *a.Value)
+	}
+	ignores := existed && r.keepIgnored(ctx, plan, targets)
+	expected := map[string]*placement.Status{}
+	for _, name := range names {
+		expected[name] = &placement.Status{State: placement.InSync}
+		switch err := down[name]; {
+		case cluster.IsUndetermined(err):
+			expected[name] = nil // the apply writes there, whatever it has
+		case err != nil && existed, ignores && r.isAsPlanned(ctx, plan, name):
+			expected[name] = prior.Placement().StatusOn(name)
+		}
+	}
+	plan.Placement().SetStatuses(expected)
+	if !existed {
+		plan.Placement().DirectorStatus = types.MapUnknown(placement.StatusType()) // it would say in_sync in eight lines
+	}
+	resp.Diagnostics.Append(resp.Plan.Set(ctx, plan)...)
+
+	// Find out whether another name is the same object, and tell the directors which ones pass from one resource to
+	// another.
+	renames := existed && r.kind.identityKnown(resp.Plan) && r.planRename(ctx, resp, prior, plan, targets)
+	if existed && !renames {
+		r.requireReplacement(ctx, req, resp)
+	}
+	r.planOwnership(ctx, req, resp, prior, plan, names, renames)
+	if resp.Diagnostics.HasError() || resp.Plan.Raw.Equal(req.State.Raw) {
+		errs, _ := r.kind.Rules.Check(r.conflicts, r.planned(plan))
+		r.addPlanErrors(resp, errs)
+		r.addPlanned(resp, plan)
+		return
+	}
+
+	if existed && !r.cluster.HasWritten() {
+		r.warnOfImpact(ctx, &resp.Diagnostics, plan, targets, renames)
+	}
+
+	// There is something to change. Only the apply can tell whether directors that do not answer get the change.
+	if existed && (len(down) > 0 || ignores) {
+		for _, name := range names {
+			if _, isDown := down[name]; isDown || ignores {
+				expected[name] = nil
+			}
+		}
+		plan.Placement().SetStatuses(expected)
+		resp.Diagnostics.Append(resp.Plan.Set(ctx, plan)...)
+	}
+
+	// Ask the other directors whether they accept it. Write-only values are in the configuration alone, so all of it
+	// has to be known.
+	if req.Config.Raw.IsFullyKnown() {
+		if existed && !renames && prior.Key() != plan.Key() {
+			return // a replacement: Terraform plans it again, as a create
+		}
+		r.dryRun(ctx, resp, req.Config, plan, existed, slices.DeleteFunc(targets, func(d *cluster.Director) bool {
+			_, isDown := down[d.Name]
+			return isDown
+		}))
+	}
+	r.addPlanned(resp, plan)
+}
+
+// planned describes a model to the rules that compare the objects of a plan.
+func (r *clusterResource[Spec, State, M]) planned(m M) conflicts.Object[Spec] {
+	return conflicts.Object[Spec]{ID: r.kind.id(m.Key()), TypeName: r.kind.TypeName, Directors: m.Placement().DirectorNames(),
+		Spec: m.ToSpec, Pointer: m.ConfigPointer}
+}
+
+// addPlanned records an object that is fully known, and reports its conflicts with those planned before.
+func (r *clusterResource[Spec, State, M]) addPlanned(resp *resource.ModifyPlanResponse, m M) {
+	if specKnown(resp.Plan) {
+		r.addPlanErrors(resp, r.kind.Rules.Add(r.conflicts, r.planned(m)))
+	}
+}
+
+func (r *clusterResource[Spec, State, M]) addPlanErrors(resp *resource.ModifyPlanResponse, errs spec.FieldErrors) {
+	for _, e := range errs {
+		resp.Diagnostics.AddAttributeError(attribute.Path(resp.Plan.Schema.Type(), e.Pointer), r.unableTo("Plan"), e.Detail)
+	}
+}
+
+// specKnown reports whether all attributes are known that go into a spec.
+func specKnown(plan tfsdk.Plan) bool {
+	attributes := map[string]tftypes.Value{}
+	if err := plan.Raw.As(&attributes); err != nil {
+		return false
+	}
+	for name, v := range attributes {
+		if name != "director_status" && !v.IsFullyKnown() {
+			return false
+		}
+	}
+	return true
+}
+
+// warnOfImpact says what clients will notice of a planned change. inPlace is false for a replacement.
+func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, diags *diag.Diagnostics, m M, targets []*cluster.Director,
+	inPlace bool,
+) {
+	if r.kind.Drains != nil {
+		stays := map[string]bool{}
+		for _, key := range r.kind.Drains(m.Key(), m.ToSpec("")) {
+			stays[key] = true
+		}
+		for name, v := range r.kind.readAll(ctx, targets, m.Key()) {
+			r.drains.Add(name, slices.DeleteFunc(r.kind.Drains(m.Key(), v), func(key string) bool { return stays[key] })...)
+		}
+		r.drains.Warn(ctx, diags)
+	}
+	if r.kind.Impact != nil && inPlace {
+		want := map[string]Spec{}
+		for _, d := range targets {
+			want[d.Name] = m.ToSpec(d.Name)
+		}
+		diags.Append(r.kind.Impact(ctx, r.cluster, m.Key(), want)...)
+	}
+}

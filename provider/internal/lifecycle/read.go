@@ -1,0 +1,184 @@
+package lifecycle
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+	"github.com/hashicorp/terraform-plugin-framework/path"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+// Read compares every director with the state. A value that all directors agree on becomes the attribute's. Where one
+// differs, its director_status says how.
+func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource.ReadRequest,
+	resp *resource.ReadResponse,
+) {
+	m := r.model()
+	resp.Diagnostics.Append(req.State.Get(ctx, m)...)
+	if resp.Diagnostics.HasError() {
+		return
+	}
+	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
+	if r.Run == nil {
+		resp.Diagnostics.AddWarning(r.unableTo("Read"), "The provider's directors are not known before the apply: "+
+			"the state is taken as it is.")
+		return
+	}
+
+	// Ask the directors of the object. An import does not say which these are, so it asks all.
+	imported := m.Placement().Directors.IsNull()
+	names := m.Placement().DirectorNames()
+	if imported {
+		names = r.cluster.DirectorNames()
+	}
+	targets, gone := r.cluster.Find(names)
+	key, o := m.Key(), ownership.Owner{}
+	if req.Private != nil { // a list result has no private state
+		o = ownership.Read(ctx, req.Private)
+	}
+	seen := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (observation[Spec], error) {
+		if imported {
+			return r.kind.read(ctx, d, key)
+		}
+		return r.readNamed(ctx, d, key, o)
+	})
+
+	// Separate failures from directors that on_unreachable allows to be absent.
+	statuses, failed := map[string]*placement.Status{}, map[string]error{}
+	for name, err := range seen.Errs() {
+		if cluster.IsUndetermined(err) {
+			statuses[name] = &placement.Status{State: placement.Unreachable} // so that the apply finds something to do there
+			continue
+		}
+		if !client.IsUnreachable(err) || r.cluster.OnUnreachable == cluster.UnreachableIsError {
+			failed[name] = err
+			continue
+		}
+		statuses[name] = &placement.Status{State: placement.Unreachable}
+		if before := m.Placement().StatusOn(name); before != nil && before.State == placement.NotApplied {
+			statuses[name] = before // it still lacks the last change
+		}
+	}
+	r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Read", failed)
+	if resp.Diagnostics.HasError() {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(statuses)) {
+		if cluster.IsUndetermined(seen[name].Err) {
+			continue
+		}
+		resp.Diagnostics.AddWarning("Director Unreachable",
+			fmt.Sprintf("director %s: %s", name, diagnostic.UnreachableText(seen[name].Err)))
+	}
+
+	// Warn of what no plan can repair.
+	r.addReadWarnings(&resp.Diagnostics, m, seen.Values())
+	if len(statuses) == 0 { // otherwise the object may work on a director that does not answer
+		r.addFailureWarning(&resp.Diagnostics, seen.Values())
+	}
+
+	// Set the attributes from what the directors have.
+	actual := existingSpecs(seen.Values())
+	if len(actual) == 0 && len(statuses) == 0 && len(gone) == 0 {
+		resp.State.RemoveResource(ctx)
+		return
+	}
+	if imported {
+		if len(actual) == 0 {
+			resp.State.RemoveResource(ctx) // Terraform reports that there is nothing to import
+			return
+		}
+		m.PrepareImport(actual, r.cluster.DirectorNames())
+		m.Placement().SetDirectors(slices.Sorted(maps.Keys(actual)))
+	}
+	shown := m.Ignorable().get() // null for an import
+	if len(actual) > 0 {
+		m.FromSpecs(actual)
+		shown = m.Ignorable().refresh(ctx, &resp.Diagnostics, resp.Private, shown, actual)
+		r.followRename(m, seen.Values())
+		r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
+	}
+
+	// Compare each director with these attributes.
+	for name, o := range seen.Values() {
+		switch {
+		case !o.exists && imported:
+			// The object is not on this director, and an import asks for it on none in particular.
+		case !o.exists:
+			statuses[name] = &placement.Status{State: placement.Missing}
+		default:
+			statuses[name] = &placement.Status{State: placement.InSync}
+			o.kernelDrift = append(r.nameDrift(cmp.Or(o.key, key), m.Key()), o.kernelDrift...)
+			if text := drift.Describe(o.spec, m.ToSpec(name), o.kernelDrift); text != "" {
+				statuses[name] = &placement.Status{State: placement.Drifted, Drift: text}
+			}
+		}
+	}
+	for _, name := range gone {
+		statuses[name] = m.Placement().StatusOn(name)
+	}
+
+	// Make sure that the resource has an owner id. An import takes ownership at its first write.
+	if resp.Private != nil { // a list result has no private state
+		o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
+		if imported {
+			o.ImportedFrom = ownership.CurrentOwners(ctx, targets, r.kind.id(m.Key()))
+			o.Save(ctx, &resp.Diagnostics, resp.Private)
+		}
+	}
+	if imported {
+		maps.DeleteFunc(statuses, func(name string, _ *placement.Status) bool { _, there := actual[name]; return !there })
+	}
+	m.Placement().SetStatuses(statuses)
+	m.Ignorable().set(shown)
+	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
+}
+
+// addReadWarnings adds the warnings that the snapshots led to.
+func (r *clusterResource[Spec, State, M]) addReadWarnings(diags *diag.Diagnostics, m M,
+	seen map[string]observation[Spec],
+) {
+	var c diagnostic.List
+	for _, name := range slices.Sorted(maps.Keys(seen)) {
+		var texts []string
+		for _, w := range unanswered(m, seen[name].warnings) {
+			texts = append(texts, w.String())
+		}
+		if texts != nil {
+			c.Add(name, path.Empty(), strings.Join(texts, " "))
+		}
+	}
+	c.AddWarnings(diags, r.kind.Title+" Is Not As Usual", "")
+}
+
+// addFailureWarning warns of an object that fails on every director that has it. A single director cannot tell, because
+// it knows only itself.
+func (r *clusterResource[Spec, State, M]) addFailureWarning(diags *diag.Diagnostics,
+	seen map[string]observation[Spec],
+) {
+	var c diagnostic.List
+	var consequence string
+	for _, name := range slices.Sorted(maps.Keys(seen)) {
+		switch o := seen[name]; {
+		case !o.exists:
+		case o.failure == "":
+			return
+		default:
+			c.Add(name, path.Empty(), o.failure)
+			consequence = o.consequence
+		}
+	}
+	c.AddWarnings(diags, r.kind.Title+" Fails On Every Director", consequence)
+}

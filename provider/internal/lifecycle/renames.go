@@ -1,0 +1,264 @@
+package lifecycle
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework/path"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+)
+
+// Naming says how objects of a kind are renamed in place. The kernel, routers and clients do not see names, so a rename
+// costs no traffic. A director also knows an object by its owner, so the next apply finishes a partial rename.
+type Naming[Spec any] struct {
+	// Attribute holds the name. It is "" for kinds that cannot be renamed.
+	Attribute string
+	// Parent is set if the name is that of another object. This one then follows a rename of that one.
+	Parent spec.Kind
+	// Same reports whether the kernel and the network see one object in two specs. Kinds without a parent need it.
+	Same func(a, b Spec) bool
+	// Endpoint identifies an object in the kernel, so that a new resource can take it over under a new name. It may be nil.
+	Endpoint func(Spec) string
+	// Needs lists the attributes that must be known before a plan can compare two objects.
+	Needs []string
+}
+
+// ownName reports whether the object has a name of its own that can change.
+func (n Naming[Spec]) ownName() bool { return n.Attribute != "" && n.Parent == "" }
+
+func (r *clusterResource[Spec, State, M]) endpointOf(m M) string {
+	if r.kind.Naming.Endpoint == nil {
+		return ""
+	}
+	return r.kind.Naming.Endpoint(m.ToSpec(""))
+}
+
+// renamesInPlace reports whether a planned object is the prior one under another name.
+func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, prior, plan M, directors []*cluster.Director,
+	o ownership.Owner,
+) bool {
+	if parent := r.kind.Naming.Parent; parent != "" {
+		before, after := cluster.NameIn(prior.Key()), cluster.NameIn(plan.Key())
+		if strings.TrimPrefix(prior.Key(), before) != strings.TrimPrefix(plan.Key(), after) {
+			return false // another object of the same parent
+		}
+		if r.conflicts.IsRenamed(cluster.ObjectID{Kind: parent, Key: before}, after) {
+			return true
+		}
+		for _, d := range directors { // an earlier apply renamed the parent
+			s, err := d.Snapshot(ctx)
+			if err != nil || r.ownedKey(s, prior.Key(), o) != plan.Key() {
+				return false
+			}
+		}
+		return len(directors) > 0
+	}
+	return !slices.ContainsFunc(directors, func(d *cluster.Director) bool {
+		return !r.kind.Naming.Same(prior.ToSpec(d.Name), plan.ToSpec(d.Name))
+	})
+}
+
+// checkNameIsFree reports another object that has the planned name. It may be about to lose it, but Terraform knows no order
+// for the two.
+func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, resp *resource.ModifyPlanResponse, prior, plan M,
+	directors []*cluster.Director, o ownership.Owner,
+) {
+	var on []string
+	for _, d := range directors {
+		s, err := d.Snapshot(ctx)
+		if err != nil {
+			continue // another step reports it, or the director may be skipped
+		}
+		if _, taken := r.kind.Find(s, plan.Key()); taken && r.ownedKey(s, prior.Key(), o) != plan.Key() {
+			on = append(on, d.Name)
+		}
+	}
+	if on != nil {
+		resp.Diagnostics.AddAttributeError(path.Root(r.kind.Naming.Attribute), r.unableTo("Plan"), fmt.Sprintf("another %s has the "+
+			"name %q on %s: rename or delete that one in an apply before this, or use another name", r.kind.SpecKind, plan.Key(),
+			diagnostic.JoinNames(on)))
+	}
+}
+
+// planRename reports whether the plan changes an object in place, under any name. It remembers another name for the objects
+// that refer to this one.
+func (r *clusterResource[Spec, State, M]) planRename(ctx context.Context, resp *resource.ModifyPlanResponse, prior, plan M,
+	directors []*cluster.Director,
+) bool {
+	if r.kind.Naming.Attribute == "" {
+		return prior.Key() == plan.Key()
+	}
+	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
+	if prior.Key() != plan.Key() && !r.renamesInPlace(ctx, prior, plan, directors, o) {
+		return false
+	}
+	r.followNames(ctx, directors, plan, prior.Key(), o)
+	if !r.kind.Naming.ownName() {
+		return true
+	}
+	if prior.Key() != plan.Key() {
+		r.checkNameIsFree(ctx, resp, prior, plan, directors, o)
+	}
+	r.conflicts.AddRename(r.kind.id(prior.Key()), plan.Key())
+	for _, d := range directors {
+		former := r.kind.id(d.KeyOf(r.kind.id(plan.Key())))
+		r.conflicts.AddRename(former, plan.Key())
+		if former.Key != plan.Key() {
+			r.sendNotes(ctx, resp, plan, d, r.transfers.AddRename(d.Name, former, plan.Key())...)
+		}
+	}
+	return true
+}
+
+// requireReplacement plans another object in the place of one with another name.
+func (r *clusterResource[Spec, State, M]) requireReplacement(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse,
+) {
+	if r.kind.Naming.Attribute == "" || req.State.Raw.IsNull() || req.Plan.Raw.IsNull() {
+		return
+	}
+	at := path.Root(r.kind.Naming.Attribute)
+	var before, after types.String
+	resp.Diagnostics.Append(req.State.GetAttribute(ctx, at, &before)...)
+	resp.Diagnostics.Append(req.Plan.GetAttribute(ctx, at, &after)...)
+	if !before.Equal(after) {
+		resp.RequiresReplace.Append(at)
+	}
+}
+
+// ownedKey returns the key that the object of a resource has on a director, or "". key is the one in the state. An
+// object without an owner is recognized by its former name.
+func (r *clusterResource[Spec, State, M]) ownedKey(s *spec.Snapshot, key string, o ownership.Owner) string {
+	name, address, _ := strings.Cut(key, "/")
+	named := cmp.Or(r.kind.Naming.Parent, r.kind.SpecKind)
+	unowned := []string{o.FormerKey}
+	for scope, all := range s.Ownerships {
+		kind, other, _ := strings.Cut(scope, " ")
+		if spec.Kind(kind) == named && all[""].Formerly == name {
+			unowned = append(unowned, cluster.JoinKey(other, address))
+		}
+		if spec.Kind(kind) == r.kind.SpecKind && o.Owns(all[address]) {
+			if _, exists := r.kind.Find(s, cluster.JoinKey(other, address)); exists {
+				return cluster.JoinKey(other, address)
+			}
+		}
+	}
+	for _, key := range unowned {
+		if _, exists := r.kind.Find(s, key); exists && s.OwnershipOf(r.kind.SpecKind, key).Owner == "" {
+			return key
+		}
+	}
+	return ""
+}
+
+// followNames notes under which keys directors have an object that is to get the key of m. former is the one in the state.
+func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, directors []*cluster.Director, m M, former string,
+	o ownership.Owner,
+) {
+	if r.kind.Naming.Attribute == "" {
+		return
+	}
+	id := r.kind.id(m.Key())
+	for _, d := range directors {
+		s, err := d.Snapshot(ctx)
+		if err != nil {
+			continue
+		}
+		key := id.Key
+		if _, there := r.kind.Find(s, key); !there {
+			if owned := r.ownedKey(s, key, o); owned != "" {
+				key = owned
+			} else if _, there := r.kind.Find(s, former); there && s.Ownerships.Get(id.Kind, former).Owner == "" {
+				key = former
+			}
+		}
+		d.SetKey(id, key)
+	}
+}
+
+// rename gives an object its name on a director that has it under another one.
+func (k Kind[Spec, State]) rename(ctx context.Context, d *cluster.Director, key string, o client.PutOptions) error {
+	id := k.id(key)
+	if !k.Naming.ownName() || d.KeyOf(id) == key {
+		return nil
+	}
+	if err := k.Collection(d.Client).Rename(ctx, d.KeyOf(id), key, renamingOwner(o), false); err != nil {
+		return err
+	}
+	d.Renamed(id)
+	return nil
+}
+
+// renamingOwner returns the owner that an object must have to be renamed; "" is any.
+func renamingOwner(o client.PutOptions) string {
+	if o.Adopt {
+		return ""
+	}
+	return o.Owner
+}
+
+// checkRename asks a director whether an object can get its name.
+func (k Kind[Spec, State]) checkRename(ctx context.Context, d *cluster.Director, key string, o client.PutOptions) error {
+	if former := d.KeyOf(k.id(key)); k.Naming.ownName() && former != key {
+		return k.Collection(d.Client).Rename(ctx, former, key, renamingOwner(o), true)
+	}
+	return nil
+}
+
+// readNamed returns the object of a resource from a director, also if it has another name there.
+func (r *clusterResource[Spec, State, M]) readNamed(ctx context.Context, d *cluster.Director, key string,
+	o ownership.Owner,
+) (observation[Spec], error) {
+	seen, err := r.kind.read(ctx, d, key)
+	if err != nil || seen.exists || r.kind.Naming.Attribute == "" {
+		return seen, err
+	}
+	s, err := d.Snapshot(ctx)
+	if err != nil {
+		return seen, err
+	}
+	another := r.ownedKey(s, key, o)
+	if another == "" {
+		return seen, nil
+	}
+	seen, err = r.kind.read(ctx, d, another)
+	seen.key = another
+	return seen, err
+}
+
+// followRename sets the name in the state to the one that all directors have given the object. Where some have not, it is
+// drift.
+func (r *clusterResource[Spec, State, M]) followRename(m M, seen map[string]observation[Spec]) {
+	another := ""
+	for _, o := range seen {
+		if !o.exists {
+			continue
+		}
+		if o.key == "" || another != "" && o.key != another {
+			return
+		}
+		another = o.key
+	}
+	if another != "" {
+		m.SetName(cluster.NameIn(another))
+	}
+}
+
+// nameDrift returns the drift of an object that has another name on a director.
+func (r *clusterResource[Spec, State, M]) nameDrift(on, want string) []spec.Drift {
+	if on == "" || on == want {
+		return nil
+	}
+	return []spec.Drift{{Kind: r.kind.SpecKind, Name: want, Field: r.kind.Naming.Attribute, Actual: cluster.NameIn(on),
+		Want: cluster.NameIn(want)}}
+}

@@ -1,0 +1,24 @@
+package lifecycle
+
+import (
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+)
+
+// Run is what the resources of one provider instance share. Terraform starts an instance for each plan and each
+// apply, and presents one resource at a time, so anything that concerns two resources is collected here.
+type Run struct {
+	cluster   *cluster.Cluster
+	transfers *ownership.Transfers
+	conflicts *conflicts.Plan
+	drains    *impact.Drains
+	ignored   ignoredChanges
+}
+
+// NewRun returns the data that the provider configures its resources with.
+func NewRun(c *cluster.Cluster) *Run {
+	transfers := ownership.NewTransfers(c)
+	return &Run{cluster: c, transfers: transfers, conflicts: conflicts.NewPlan(transfers), drains: impact.NewDrains(c, transfers)}
+}

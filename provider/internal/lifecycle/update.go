@@ -1,0 +1,145 @@
+package lifecycle
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+)
+
+// Update changes the object on every director, and the state records which of them have the change.
+func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resource.UpdateRequest,
+	resp *resource.UpdateResponse,
+) {
+	m, config, prior := r.model(), r.model(), r.model()
+	resp.Diagnostics.Append(req.Plan.Get(ctx, m)...)
+	resp.Diagnostics.Append(req.Config.Get(ctx, config)...)
+	resp.Diagnostics.Append(req.State.Get(ctx, prior)...)
+	if resp.Diagnostics.HasError() || !r.ready(&resp.Diagnostics, "Update") {
+		return
+	}
+	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
+	copyWriteOnly(m, config)
+	ctx, _, end := r.withTimeout(ctx, &resp.Diagnostics, m, "Update", timeouts.Value.Update)
+	defer end()
+
+	// Find the directors that had the object, and those that are to have it.
+	schemaType := req.Plan.Schema.Type()
+	names, before := m.Placement().DirectorNames(), prior.Placement().DirectorNames()
+	targets, _ := r.cluster.Find(names)
+	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
+	for _, d := range r.renamedDirectors(ctx, prior, o) {
+		before = append(before, d.Name)
+	}
+	r.followNames(ctx, targets, m, prior.Key(), o)
+	planned := m.Ignorable().get()
+	ignores := r.keepIgnored(ctx, m, targets)
+
+	// Ask all directors before any is written to.
+	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, "Update", targets,
+		func(d *cluster.Director) client.PutOptions {
+			// The object is new to this director, so one of that name belongs to somebody else.
+			if !slices.Contains(before, d.Name) && !r.cluster.AdoptExisting {
+				return r.putOptions(ctx, d, m.Key(), o, client.PutOptions{CreateOnly: true})
+			}
+			return r.putOptions(ctx, d, m.Key(), o, r.kind.UpdateOptions)
+		})
+	if resp.Diagnostics.HasError() {
+		return
+	}
+
+	// Write to the directors in their order, and delete the object where it is no longer wanted.
+	former, _ := r.cluster.Find(cluster.Without(before, names))
+	r.followNames(ctx, former, m, prior.Key(), o)
+	result := r.rollOut(ctx, m, prior, o, ready, former, skipped)
+	resp.Diagnostics.Append(result.Warnings...)
+	written, removed := result.Written, result.Removed
+	failed := written.Errs()
+	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", failed)
+	if len(failed) > 0 && len(written.Values()) == 0 {
+		return // the state stays as it was
+	}
+	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
+	remain := r.warnOfUnreachable(&resp.Diagnostics, removed.Errs(), "it stays there")
+	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", remain)
+
+	// Record how far the change went: the next apply finishes it.
+	statuses := r.setWritten(m, written.Values(), skipped)
+	for _, d := range ready {
+		if _, done := statuses[d.Name]; !done {
+			statuses[d.Name] = r.statusAfterFailure(ctx, d, m) // it failed, or was not asked because another one had
+		}
+	}
+	for _, d := range former {
+		if _, bad := remain[d.Name]; bad || !removed.Has(d.Name) {
+			statuses[d.Name] = prior.Placement().StatusOn(d.Name)
+			names = append(names, d.Name)
+		}
+	}
+	if len(written.Values()) == len(names) {
+		o = ownership.Owner{ID: o.ID} // every director knows the resource by its own ID and key
+	} else if prior.Key() != m.Key() {
+		o.FormerKey = prior.Key()
+	}
+	o.Save(ctx, &resp.Diagnostics, resp.Private)
+	m.Placement().SetDirectors(names)
+	m.Placement().SetStatuses(statuses)
+	if ignores {
+		m.Ignorable().set(planned)
+	} else {
+		m.Ignorable().forgetApplied(ctx, &resp.Diagnostics, resp.Private)
+	}
+	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
+}
+
+// rollOut writes a change to the directors that keep the object and deletes it from the former ones, as the strategy of
+// its kind says. skipped are the unreachable directors that keep the prior spec.
+func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, m, prior M, o ownership.Owner, keep, former []*cluster.Director,
+	skipped []string,
+) rollout.Result[Spec] {
+	change := rollout.Change[Spec]{
+		Cluster: r.cluster, ID: r.kind.id(m.Key()), Keep: keep, Drop: former, Want: m.ToSpec, Skipped: map[string]Spec{},
+		Current: func(ctx context.Context) map[string]Spec {
+			return r.kind.readAll(ctx, slices.Concat(keep, former), m.Key())
+		},
+	}
+	for _, name := range skipped {
+		change.Skipped[name] = prior.ToSpec(name)
+	}
+	return rollout.Run(ctx, r.kind.Rollout(ctx, change), rollout.Writer[Spec]{
+		Put: func(ctx context.Context, d *cluster.Director, hold time.Duration) (Spec, error) {
+			options := r.kind.UpdateOptions
+			options.Hold = hold
+			return r.putTo(m, o, options)(ctx, d)
+		},
+		Delete: func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
+			return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Cascade: true, Plan: spec.AnyPlan})
+		},
+	})
+}
+
+// statusAfterFailure reads how the object is on a director that failed to change it.
+func (r *clusterResource[Spec, State, M]) statusAfterFailure(ctx context.Context, d *cluster.Director, m M) *placement.Status {
+	key := d.KeyOf(r.kind.id(m.Key()))
+	object, err := r.kind.Collection(d.Client).Get(context.WithoutCancel(ctx), key)
+	switch {
+	case client.IsStatus(err, http.StatusNotFound):
+		return &placement.Status{State: placement.Missing}
+	case err != nil:
+		return &placement.Status{State: placement.Unreachable}
+	}
+	text := drift.Describe(object.Spec, m.ToSpec(d.Name), r.nameDrift(key, m.Key()))
+	return &placement.Status{State: placement.Drifted, Drift: cmp.Or(text, "stored, but not applied")}
+}

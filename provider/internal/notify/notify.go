@@ -1,0 +1,169 @@
+// Package notify implements the notify attribute: the programs and webhooks that receive the events of an object.
+package notify
+
+import (
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
+	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/setdefault"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+)
+
+var hookType = attribute.NestedType(func() schema.Attribute { return Attribute("", nil, "") })
+
+var webhookType = attribute.NestedType(webhookAttribute)
+
+// Attribute is the hooks that are told when an object changes between these states.
+func Attribute(of string, states []string, style string) schema.Attribute {
+	d := spec.DefaultHook()
+	return schema.MapNestedAttribute{
+		Optional: true,
+		MarkdownDescription: "Hooks that every director tells of each change of state of " + of + ", by a name of " +
+			"your own: each is a `command` or a `webhook`. Each is told in order and at least once. See the guide " +
+			"[Hooks](../guides/hooks.md).",
+		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
+			"command": schema.ListAttribute{
+				ElementType: types.StringType,
+				Optional:    true,
+				MarkdownDescription: "Absolute path of a program on the directors, and its arguments. It runs as " +
+					"check scripts do: without a shell, inside the agent's `scripts.directory` unless the agent's file " +
+					"names it, and nobody but its owner may be able to write to it.",
+			},
+			"style":   attribute.String(string(d.Style), style),
+			"webhook": webhookAttribute(),
+			"states": schema.SetAttribute{
+				ElementType: types.StringType,
+				Optional:    true,
+				Computed:    true,
+				Default:     setdefault.StaticValue(attribute.StringSetValue(nil)),
+				MarkdownDescription: "Only what comes to be in one of these states is told: of " + attribute.CodeList(states) +
+					". Left out, or empty, all is told.",
+			},
+			"timeout": attribute.Duration(d.Timeout, "After this the program and all that it started are killed, or "+
+				"the web server has not answered: `100ms` to `5m`."),
+		}},
+	}
+}
+
+func webhookAttribute() schema.Attribute {
+	attributes := map[string]schema.Attribute{
+		"url": schema.StringAttribute{
+			Required: true,
+			MarkdownDescription: "Where to, `http` or `https`. It is in the state and in answers of the " +
+				"directors, so it is no place for a secret.",
+		},
+		"secret_wo": attribute.Secret("Key that notifications are signed with, as [Standard "+
+			"Webhooks](https://www.standardwebhooks.com) says: at least 24 bytes of text, or `whsec_` and base64.",
+			"secret_wo_version"),
+		"secret_wo_version": attribute.SecretVersion("secret_wo"),
+		"ca_cert_pem": schema.StringAttribute{
+			Optional: true,
+			MarkdownDescription: "Certificates of the authorities that may have signed the server's, in PEM. " +
+				"Left out, they are those of the directors' systems.",
+		},
+	}
+	attribute.AddFormerSecret(attributes, "secret")
+	return schema.SingleNestedAttribute{
+		Optional:            true,
+		MarkdownDescription: "Instead of a `command`: a web server that is told by POST.",
+		Attributes:          attributes,
+	}
+}
+
+// Spec reads the attribute. secrets are those of the configuration, by the hook's name.
+func Spec(of types.Map, secrets map[string]spec.Secret) map[string]spec.Hook {
+	var all map[string]spec.Hook
+	for name := range of.Elements() {
+		if all == nil {
+			all = map[string]spec.Hook{}
+		}
+		o := attribute.Entry(of, name)
+		v := spec.DefaultHook()
+		command := attribute.Get[types.List](o, "command")
+		v.Command = attribute.StringList(command)
+		if command.IsUnknown() {
+			v.Command = []string{"/"} // any valid command will do until it is known
+		}
+		v.Style = attribute.StringOr(attribute.Get[types.String](o, "style"), v.Style)
+		v.Webhook = webhookSpec(attribute.Get[types.Object](o, "webhook"), secrets[name])
+		v.States = attribute.StringSet(attribute.Get[types.Set](o, "states"))
+		v.Timeout = attribute.DurationOr(attribute.Get[timetypes.GoDuration](o, "timeout"), v.Timeout, v.Timeout)
+		all[name] = v
+	}
+	return all
+}
+
+// webhookSpec reads the attribute; nil if it is null. An unknown webhook counts as present.
+func webhookSpec(o types.Object, secret spec.Secret) *spec.Webhook {
+	if o.IsNull() {
+		return nil
+	}
+	return &spec.Webhook{
+		URL:    attribute.Get[types.String](o, "url").ValueString(),
+		Secret: secret,
+		SecretVersion: attribute.ReadSecretVersion(attribute.Get[types.Int64](o, "secret_wo_version"),
+			attribute.Get[types.Int64](o, "secret_version")),
+		CACertPEM: attribute.Get[types.String](o, "ca_cert_pem").ValueString(),
+	}
+}
+
+// WebhookSecrets returns the secrets in a configuration's hooks, by the hook's name.
+func WebhookSecrets(of types.Map) map[string]spec.Secret {
+	all := map[string]spec.Secret{}
+	for name := range of.Elements() {
+		webhook := attribute.Get[types.Object](attribute.Entry(of, name), "webhook")
+		all[name] = attribute.StringOr(attribute.Get[types.String](webhook, "secret_wo"),
+			attribute.StringOr[spec.Secret](attribute.Get[types.String](webhook, "secret"), ""))
+	}
+	return all
+}
+
+// WebhookPointer returns where the secret of a hook stands in the configuration. Other pointers stay as they are.
+func WebhookPointer(notify types.Map, pointer string) string {
+	name, isHook := strings.CutPrefix(pointer, "/notify/")
+	name, isSecret := strings.CutSuffix(name, "/webhook/secret")
+	webhook := attribute.Get[types.Object](attribute.Entry(notify, name), "webhook")
+	if isHook && isSecret && attribute.Get[types.String](webhook, "secret").IsNull() &&
+		attribute.Get[types.Int64](webhook, "secret_version").IsNull() {
+		return pointer + "_wo"
+	}
+	return pointer
+}
+
+// Value returns the attribute. Without hooks it is null, or an empty map if prior is one.
+func Value(hooks map[string]spec.Hook, prior types.Map) types.Map {
+	if len(hooks) == 0 && prior.IsNull() {
+		return types.MapNull(hookType())
+	}
+	values := map[string]attr.Value{}
+	for name, v := range hooks {
+		old := attribute.Entry(prior, name)
+		values[name] = types.ObjectValueMust(hookType().AttrTypes, map[string]attr.Value{
+			"command": attribute.StringListValue(v.Command, attribute.Get[types.List](old, "command")),
+			"style":   types.StringValue(string(v.Style)),
+			"webhook": webhookValue(v.Webhook, attribute.Get[types.Object](old, "webhook")),
+			"states":  attribute.StringSetValue(v.States),
+			"timeout": attribute.DurationValue(v.Timeout),
+		})
+	}
+	return types.MapValueMust(hookType(), values)
+}
+
+func webhookValue(v *spec.Webhook, prior types.Object) types.Object {
+	if v == nil {
+		return types.ObjectNull(webhookType().AttrTypes)
+	}
+	version, former := attribute.SecretVersionValues(v.SecretVersion, attribute.Get[types.Int64](prior, "secret_wo_version"),
+		attribute.Get[types.Int64](prior, "secret_version"))
+	return types.ObjectValueMust(webhookType().AttrTypes, map[string]attr.Value{
+		"url":       types.StringValue(v.URL),
+		"secret_wo": types.StringNull(), "secret_wo_version": version,
+		"secret": types.StringNull(), "secret_version": former,
+		"ca_cert_pem": attribute.StringValue(v.CACertPEM, prior, "ca_cert_pem"),
+	})
+}

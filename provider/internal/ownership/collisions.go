@@ -1,0 +1,68 @@
+package ownership
+
+import (
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+)
+
+// CollisionNotes returns a note for each object of a director that a create would take over. exists says whether the
+// director has an object with the same key.
+func CollisionNotes(s *spec.Snapshot, created cluster.ObjectID, exists bool, endpoint string, by Heir) (notes []spec.PlanNoteRequest) {
+	for _, id := range collisions(s, created, exists, endpoint) {
+		notes = append(notes, NewNote(id, spec.PlanIntent{Keeps: true, Creates: by.Creates,
+			Ungroup: id.Kind == spec.KindRealServerGroup && id.Kind != created.Kind}))
+	}
+	return notes
+}
+
+func collisions(s *spec.Snapshot, id cluster.ObjectID, exists bool, endpoint string) (ids []cluster.ObjectID) {
+	switch service := s.VirtualServers[cluster.NameIn(id.Key)]; {
+	case id.Kind == spec.KindRealServer && service.RealServerGroup:
+		ids = append(ids, cluster.ObjectID{Kind: spec.KindRealServerGroup, Key: cluster.NameIn(id.Key)})
+	case id.Kind == spec.KindRealServerGroup && !service.RealServerGroup:
+		for address := range service.RealServers {
+			ids = append(ids, cluster.ObjectID{Kind: spec.KindRealServer, Key: cluster.JoinKey(id.Key, address)})
+		}
+		return ids
+	case id.Kind == spec.KindVirtualServer && !exists:
+		for name, other := range s.VirtualServers {
+			if other.Spec.Endpoint() == endpoint {
+				ids = append(ids, cluster.ObjectID{Kind: id.Kind, Key: name})
+			}
+		}
+	}
+	if exists {
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+// MayCreate reports whether a create may take over an object that the director has already.
+func (p *Transfers) MayCreate(d *cluster.Director, s *spec.Snapshot, id cluster.ObjectID) bool {
+	service, _, _ := strings.Cut(id.Key, "/")
+	if id.Kind == spec.KindRealServerGroup && !s.VirtualServers[service].RealServerGroup {
+		for address := range s.VirtualServers[service].RealServers {
+			if !p.MayCreate(d, s, cluster.ObjectID{Kind: spec.KindRealServer, Key: cluster.JoinKey(service, address)}) {
+				return false
+			}
+		}
+		return true
+	}
+	return s.Ownerships.Get(id.Kind, id.Key).Released || p.MayUngroup(d, s, id) ||
+		p.AwaitTransfer(d.Name, id)
+}
+
+// MayUngroup reports whether a real server may be created by itself although a group owns all servers of its virtual
+// server.
+func (p *Transfers) MayUngroup(d *cluster.Director, s *spec.Snapshot, id cluster.ObjectID) bool {
+	service, _, _ := strings.Cut(id.Key, "/")
+	if id.Kind != spec.KindRealServer || !s.VirtualServers[service].RealServerGroup {
+		return false
+	}
+	group := cluster.ObjectID{Kind: spec.KindRealServerGroup, Key: service}
+	// Once the apply is under way, the director decides.
+	return p.cluster.HasWritten() || s.Ownerships.Get(group.Kind, group.Key).Released ||
+		p.AwaitTransfer(d.Name, group)
+}

@@ -1,0 +1,95 @@
+// Package rollout applies one change to several directors in a safe order. A Strategy plans the steps, and Run executes
+// them. See docs/decisions/change-order.md.
+package rollout
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+)
+
+// Plan is the sequence in which one change reaches the directors.
+type Plan struct {
+	Steps []Step
+	// Uninterruptible ignores Ctrl-C and the resource's timeout. It is for changes that are worst when half done.
+	Uninterruptible bool
+	Warnings        diag.Diagnostics
+}
+
+// Step changes some directors in parallel. The next step starts when all of them have succeeded.
+type Step struct {
+	Directors []*cluster.Director
+	// Deletes removes the object instead of writing it.
+	Deletes bool
+	// Hold keeps a director from becoming active for this long, or until a later step writes to it.
+	Hold time.Duration
+	// Before and after are optional checks around the change on each director. An error stops the rollout.
+	Before, After func(context.Context, *cluster.Director) error
+}
+
+// Writer changes the object on one director.
+type Writer[Spec any] struct {
+	Put    func(ctx context.Context, d *cluster.Director, hold time.Duration) (Spec, error)
+	Delete func(context.Context, *cluster.Director) (spec.KeptReason, error)
+}
+
+// Result says how far a rollout got. A director that it did not reach has no outcome.
+type Result[Spec any] struct {
+	Written  cluster.Outcomes[Spec]
+	Removed  cluster.Outcomes[spec.KeptReason]
+	Warnings diag.Diagnostics
+}
+
+// Run runs the steps of a plan until one fails.
+func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] {
+	if plan.Uninterruptible {
+		ctx = context.WithoutCancel(ctx)
+	}
+	result := Result[Spec]{Written: cluster.Outcomes[Spec]{}, Removed: cluster.Outcomes[spec.KeptReason]{}, Warnings: plan.Warnings}
+	holds := map[string]time.Duration{}
+	for _, step := range plan.Steps {
+		if step.Deletes {
+			maps.Copy(result.Removed, runStep(ctx, step, w.Delete))
+		} else {
+			maps.Copy(result.Written, runStep(ctx, step, func(ctx context.Context, d *cluster.Director) (Spec, error) {
+				return w.Put(ctx, d, step.Hold)
+			}))
+		}
+		for _, d := range step.Directors {
+			holds[d.Name] = step.Hold
+		}
+		if len(result.Written.Errs())+len(result.Removed.Errs()) > 0 {
+			break
+		}
+	}
+	maps.DeleteFunc(holds, func(name string, hold time.Duration) bool { return hold == 0 || result.Written[name].Err != nil })
+	if held := slices.Sorted(maps.Keys(holds)); held != nil {
+		result.Warnings.AddWarning("Backups Are Held Back",
+			fmt.Sprintf("%s: the change is made there, but not on the active director, whose adverts are no "+
+				"longer heard there. Apply again within %s: until then they take no role, and after that they "+
+				"become active beside it.", diagnostic.JoinNames(held), holds[held[0]].Round(time.Second)))
+	}
+	return result
+}
+
+func runStep[T any](ctx context.Context, step Step, change func(context.Context, *cluster.Director) (T, error)) cluster.Outcomes[T] {
+	return cluster.InParallel(ctx, step.Directors, func(ctx context.Context, d *cluster.Director) (value T, err error) {
+		if step.Before != nil {
+			if err := step.Before(ctx, d); err != nil {
+				return value, err
+			}
+		}
+		if value, err = change(ctx, d); err != nil || step.After == nil {
+			return value, err
+		}
+		return value, step.After(ctx, d)
+	})
+}

@@ -1,0 +1,121 @@
+package vrrp
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
+	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/notify"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+var memberType = attribute.NestedType(membersAttribute)
+
+func memberValue(priority int, own types.String, unicastAddress iptypes.IPAddress) attr.Value {
+	return types.ObjectValueMust(memberType().AttrTypes, map[string]attr.Value{
+		"priority": types.Int64Value(int64(priority)), "interface": own, "unicast_address": unicastAddress,
+	})
+}
+
+func (m *instanceModel) DirectorsToValidate() []string {
+	if members := slices.Sorted(maps.Keys(m.Members.Elements())); len(members) > 0 {
+		return members
+	}
+	return []string{""}
+}
+
+// ConfigPointer leads to the member of a director for priority, interface and addresses, if they stand there.
+func (m *instanceModel) ConfigPointer(director, pointer string) string {
+	pointer = notify.WebhookPointer(m.Notify, m.authPassPointer(pointer))
+	member := "/members/" + director
+	if at, found := m.locateUnicast(director, pointer); found && !m.Members.IsNull() && director != "" {
+		return at
+	}
+	switch {
+	case m.Members.IsNull() || director == "":
+	case pointer == "/priority":
+		return member + pointer
+	case pointer == "/interface":
+		if own := attribute.Get[types.String](attribute.Entry(m.Members, director), "interface"); !own.IsNull() {
+			return member + pointer
+		}
+	}
+	return pointer
+}
+
+// TargetDirectors returns the members.
+func (m *instanceModel) TargetDirectors(all []string) ([]string, bool, spec.FieldErrors) {
+	switch {
+	case m.Members.IsUnknown():
+		return nil, false, nil
+	case m.Members.IsNull() && len(all) == 1:
+		return all, true, nil
+	case m.Members.IsNull():
+		return nil, true, spec.FieldErrors{{Pointer: "/members", Detail: fmt.Sprintf(
+			"the provider has %d directors, so each that takes part needs its priority: members = { %s = { priority "+
+				"= 150 }, … }", len(all), all[0])}}
+	case len(m.Members.Elements()) == 0:
+		return nil, true, spec.FieldErrors{{Pointer: "/members", Detail: "there are none: name the directors that " +
+			"take part, one of " + strings.Join(all, ", ")}}
+	}
+	names := slices.Sorted(maps.Keys(m.Members.Elements()))
+	return names, true, placement.UnknownDirectors("/members", names, all)
+}
+
+// PrepareImport makes a member of each director that has the instance, unless the provider has one director only.
+func (m *instanceModel) PrepareImport(actual map[string]spec.VRRPInstance, all []string) {
+	m.Members = types.MapNull(memberType())
+	if len(all) == 1 {
+		return
+	}
+	interfaces := map[string]int{}
+	for _, name := range slices.Sorted(maps.Keys(actual)) {
+		of := actual[name].Interface
+		interfaces[of]++
+		if interfaces[of] > interfaces[m.Interface.ValueString()] {
+			m.Interface = types.StringValue(of)
+		}
+	}
+	members := map[string]attr.Value{}
+	for name, v := range actual {
+		own := types.StringNull()
+		if v.Interface != m.Interface.ValueString() {
+			own = types.StringValue(v.Interface)
+		}
+		members[name] = memberValue(v.Priority, own, attribute.AddressValue(v.UnicastSource, iptypes.NewIPAddressNull()))
+	}
+	m.Members = types.MapValueMust(memberType(), members)
+}
+
+func membersAttribute() schema.Attribute {
+	return schema.MapNestedAttribute{
+		Optional: true,
+		MarkdownDescription: "The directors that take part, by name. Required when the provider has more than one " +
+			"director; whoever is not named has nothing to do with the virtual router.",
+		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
+			"priority": attribute.Int(spec.DefaultVRRPInstance().Priority, "1 to 254: the director with the highest "+
+				"priority among those that are alive becomes active. Give each its own. 255 is for the owner of the "+
+				"virtual addresses: its interface has them as its own, which stay there, and it is active whenever "+
+				"it is alive."),
+			"interface": schema.StringAttribute{
+				Optional: true,
+				MarkdownDescription: "Network interface on this director, where it differs from the instance's " +
+					"`interface`.",
+			},
+			"unicast_address": schema.StringAttribute{
+				CustomType: iptypes.IPAddressType{},
+				Optional:   true,
+				MarkdownDescription: "With `unicast`: address of the interface that this director's adverts come " +
+					"from, and at which the others reach it.",
+			},
+		}},
+	}
+}

@@ -1,0 +1,280 @@
+package vrrp
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+
+	"github.com/hashicorp/terraform-plugin-framework-nettypes/cidrtypes"
+	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
+	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
+	"github.com/hashicorp/terraform-plugin-framework-validators/listvalidator"
+	"github.com/hashicorp/terraform-plugin-framework-validators/stringvalidator"
+	"github.com/hashicorp/terraform-plugin-framework/attr"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/notify"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+type instanceModel struct {
+	lifecycle.Defaults[spec.VRRPInstance]
+	placement.Model
+	lifecycle.MeantModel
+	lifecycle.TimeoutsModel
+	protocolModel
+	Name                  types.String         `tfsdk:"name"`
+	VirtualRouterID       types.Int64          `tfsdk:"virtual_router_id"`
+	Interface             types.String         `tfsdk:"interface"`
+	Priority              types.Int64          `tfsdk:"priority"`
+	Preempt               types.Bool           `tfsdk:"preempt"`
+	PreemptDelay          timetypes.GoDuration `tfsdk:"preempt_delay"`
+	AdvertisementInterval timetypes.GoDuration `tfsdk:"advertisement_interval"`
+	VirtualAddresses      types.List           `tfsdk:"virtual_addresses"`
+	VirtualMAC            types.Bool           `tfsdk:"virtual_mac"`
+	AcceptMode            types.Bool           `tfsdk:"accept_mode"`
+	AddressOptions        types.Map            `tfsdk:"address_options"`
+	ExcludedAddresses     types.List           `tfsdk:"excluded_addresses"`
+	VirtualRoutes         types.List           `tfsdk:"virtual_routes"`
+	GARP                  types.Object         `tfsdk:"garp"`
+	Members               types.Map            `tfsdk:"members"`
+	SyncGroup             types.String         `tfsdk:"sync_group"`
+	TrackScripts          types.Map            `tfsdk:"track_scripts"`
+	TrackInterfaces       types.Map            `tfsdk:"track_interfaces"`
+	TrackVirtualServers   types.Map            `tfsdk:"track_virtual_servers"`
+	Notify                types.Map            `tfsdk:"notify"`
+
+	// WebhookSecrets has the secrets of the configuration's notify. They are null in a plan and a state.
+	webhookSecrets map[string]spec.Secret
+}
+
+func (m *instanceModel) SetName(name string) { m.Name = types.StringValue(name) }
+
+func (m *instanceModel) Key() string { return m.Name.ValueString() }
+
+// CopyWriteOnly copies the values that Terraform passes in the configuration alone.
+func (m *instanceModel) CopyWriteOnly(config *instanceModel) {
+	m.copyAuthPass(config.protocolModel)
+	m.webhookSecrets = notify.WebhookSecrets(config.Notify)
+}
+
+// ToSpec returns the instance for a director, with the member's own priority and interface.
+func (m *instanceModel) ToSpec(director string) spec.VRRPInstance {
+	v := m.sharedSpec()
+	v.Priority = attribute.IntOr(m.Priority, spec.DefaultPriority)
+	if !m.Members.IsNull() {
+		member := attribute.Entry(m.Members, director)
+		v.Priority = attribute.IntOr(attribute.Get[types.Int64](member, "priority"), spec.DefaultPriority)
+		v.Interface = attribute.StringOr(attribute.Get[types.String](member, "interface"), v.Interface)
+	}
+	m.unicastToSpec(&v, director)
+	return v
+}
+
+// sharedSpec returns what all members have in common.
+func (m *instanceModel) sharedSpec() spec.VRRPInstance {
+	v := spec.DefaultVRRPInstance()
+	v.VirtualRouterID = attribute.IntOr(m.VirtualRouterID, 0)
+	v.Interface = m.Interface.ValueString()
+	v.Preempt = attribute.BoolOr(m.Preempt, v.Preempt)
+	v.PreemptDelay = attribute.DurationOr(m.PreemptDelay, v.PreemptDelay, v.PreemptDelay)
+	v.AdvertisementInterval = attribute.DurationOr(m.AdvertisementInterval, v.AdvertisementInterval, v.AdvertisementInterval)
+	for _, element := range m.VirtualAddresses.Elements() {
+		prefix, err := netip.ParsePrefix(attribute.StringOf(element))
+		if err != nil {
+			prefix = netip.Prefix{} // invalid, which its type reports
+		}
+		v.VirtualAddresses = append(v.VirtualAddresses, prefix)
+	}
+	v.AcceptMode = attribute.BoolOr(m.AcceptMode, v.AcceptMode)
+	v.VirtualMAC = attribute.BoolOr(m.VirtualMAC, v.VirtualMAC)
+	m.protocolToSpec(&v)
+	v.AddressOptions = addressOptionsSpec(m.AddressOptions)
+	v.ExcludedAddresses = excludedAddressesSpec(m.ExcludedAddresses)
+	v.VirtualRoutes = virtualRoutesSpec(m.VirtualRoutes)
+	v.GARP = garpSpec(m.GARP)
+	v.SyncGroup = m.SyncGroup.ValueString()
+	v.TrackScripts = tracksSpec(m.TrackScripts)
+	v.TrackInterfaces = tracksSpec(m.TrackInterfaces)
+	v.TrackVirtualServers = tracksSpec(m.TrackVirtualServers)
+	v.Notify = notify.Spec(m.Notify, m.webhookSecrets)
+	return v
+}
+
+// FromSpecs sets the attributes from the values that all directors agree on, and the members from those of single
+// directors.
+func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
+	if m.Members.IsNull() {
+		for _, v := range actual { // without members there is one director
+			if !m.Priority.IsNull() || v.Priority != spec.DefaultPriority {
+				m.Priority = types.Int64Value(int64(v.Priority))
+			}
+			m.Interface = types.StringValue(v.Interface)
+		}
+	}
+	common := map[string]spec.VRRPInstance{}
+	members := maps.Clone(m.Members.Elements())
+	for name, v := range actual {
+		if _, ok := members[name]; ok {
+			own := attribute.Get[types.String](attribute.Entry(m.Members, name), "interface")
+			if !own.IsNull() {
+				own, v.Interface = types.StringValue(v.Interface), m.Interface.ValueString()
+			}
+			members[name] = memberValue(v.Priority, own,
+				attribute.AddressValue(v.UnicastSource, attribute.Get[iptypes.IPAddress](attribute.Entry(m.Members, name), "unicast_address")))
+		}
+		v.Priority, v.UnicastSource, v.UnicastPeers = 0, netip.Addr{}, nil
+		common[name] = v
+	}
+	if !m.Members.IsNull() {
+		m.Members = types.MapValueMust(memberType(), members)
+	}
+
+	v := m.sharedSpec()
+	v.Priority = 0
+	v = drift.MergeAgreed(v, common)
+	m.VirtualRouterID = types.Int64Value(int64(v.VirtualRouterID))
+	if v.Interface != "" || !m.Interface.IsNull() {
+		m.Interface = types.StringValue(v.Interface)
+	}
+	m.protocolFromSpec(v)
+	m.unicastFromSpecs(actual)
+	m.additionalPeersFromSpecs(actual)
+	m.Preempt = types.BoolValue(v.Preempt)
+	m.PreemptDelay = attribute.DurationValue(v.PreemptDelay)
+	m.AdvertisementInterval = attribute.DurationValue(v.AdvertisementInterval)
+	addresses := make([]attr.Value, len(v.VirtualAddresses))
+	for i, prefix := range v.VirtualAddresses {
+		addresses[i] = cidrtypes.NewIPPrefixValue(prefix.String())
+	}
+	m.VirtualAddresses = types.ListValueMust(cidrtypes.IPPrefixType{}, addresses)
+	m.AcceptMode = types.BoolValue(v.AcceptMode)
+	m.VirtualMAC = types.BoolValue(v.VirtualMAC)
+	m.AddressOptions = addressOptionsValue(v.AddressOptions, m.AddressOptions)
+	m.ExcludedAddresses = excludedAddressesValue(v.ExcludedAddresses, m.ExcludedAddresses)
+	m.VirtualRoutes = virtualRoutesValue(v.VirtualRoutes, m.VirtualRoutes)
+	m.GARP = garpValue(v.GARP)
+	m.SyncGroup = types.StringNull()
+	if v.SyncGroup != "" {
+		m.SyncGroup = types.StringValue(v.SyncGroup)
+	}
+	m.TrackScripts = tracksValue(v.TrackScripts, m.TrackScripts)
+	m.TrackInterfaces = tracksValue(v.TrackInterfaces, m.TrackInterfaces)
+	m.TrackVirtualServers = tracksValue(v.TrackVirtualServers, m.TrackVirtualServers)
+	m.Notify = notify.Value(v.Notify, m.Notify)
+}
+
+func (m *instanceModel) Validate(director string) spec.FieldErrors {
+	v := m.ToSpec(director)
+	if m.SyncGroup.IsUnknown() {
+		v.SyncGroup = "unknown" // so that rules which need a sync group do not fail
+	}
+	errs := append(spec.ValidateName(m.Key()), m.validateUnicast(director, v.Validate())...)
+	if !m.Members.IsNull() && !m.Priority.IsNull() {
+		errs = append(errs,
+			spec.FieldError{Pointer: "/members", Detail: "priority stands at the top and members are given: a " +
+				"priority at the top is for one director without members"})
+	}
+	return errs
+}
+
+func instanceSchema(ctx context.Context) schema.Schema {
+	d := spec.DefaultVRRPInstance()
+	s := schema.Schema{
+		MarkdownDescription: "A virtual router (VRRP, RFC 9568): addresses that are on exactly one of several " +
+			"directors. It is one object for all of them, so its addresses and its id cannot differ between " +
+			"two directors.",
+		Attributes: map[string]schema.Attribute{
+			"name": attribute.MutableName("VRRP instance", "Another name changes in place, and each director keeps its "+
+				"role. With another `virtual_router_id` or `interface` at the same time it is another virtual router, and "+
+				"forces replacement."),
+			"virtual_router_id": schema.Int64Attribute{
+				Required: true,
+				MarkdownDescription: "VRID, 1 to 255: the same on every router of the virtual router, and used by " +
+					"one virtual router only on a network, or by one of IPv4 and one of IPv6. Most examples of VRRP " +
+					"use `51`: choose one that nobody else on the network has.",
+			},
+			"interface": schema.StringAttribute{
+				Optional: true,
+				MarkdownDescription: "Network interface of the directors that adverts are sent from, such as `eth0`. " +
+					"It has the virtual addresses, too, unless `address_options` names another one. A member may " +
+					"override it; a member that does not needs it.",
+			},
+			"priority": schema.Int64Attribute{
+				Optional: true,
+				MarkdownDescription: "Priority of the director, 1 to 255, where the provider has only one and " +
+					"`members` is left out; the default there is `100`. With `members` each has its own.",
+			},
+			"preempt": attribute.Bool(d.Preempt,
+				"Whether a director takes over from an active one of lower priority. An active director yields to a "+
+					"higher priority in any case."),
+			"preempt_delay": attribute.Duration(d.PreemptDelay,
+				"How long an active director of lower priority is left alone, from when it is first heard: `0s` to "+
+					"`1000s`. One that stops or dies is replaced without delay."),
+			"advertisement_interval": attribute.Duration(d.AdvertisementInterval,
+				"Time between two adverts: `10ms` to `40.95s` in steps of `10ms`, in version 2 `1s` to `255s` in "+
+					"whole seconds. Takeover after a crash takes a little over three of them."),
+			"virtual_addresses": schema.ListAttribute{
+				ElementType:   cidrtypes.IPPrefixType{},
+				Required:      true,
+				PlanModifiers: []planmodifier.List{attribute.UseStateForEqualPrefix()},
+				// The framework does not call the validation of an element's type.
+				Validators: []validator.List{listvalidator.ValueStringsAre(attribute.IsPrefix{})},
+				MarkdownDescription: "Addresses with prefix length, such as `192.0.2.100/24`, that are on the active " +
+					"director: 1 to 255, in the order in which adverts carry them, all IPv4 or all IPv6. The first " +
+					"IPv6 address is link-local, such as `fe80::33/64`. With `unicast` the list may be empty: then " +
+					"programs of `notify` move addresses, as in clouds.",
+			},
+			"virtual_mac": attribute.Bool(d.VirtualMAC,
+				"Whether the addresses have the virtual router's own MAC, `00:00:5e:00:01:VRID` for IPv4 and "+
+					"`00:00:5e:00:02:VRID` for IPv6, instead of the director's. What neighbours have learnt then "+
+					"stays right in a takeover, which brings up an interface that has the addresses already. The "+
+					"network must let directors send from more than one MAC: many hypervisors and clouds do not."),
+			"accept_mode": attribute.Bool(d.AcceptMode,
+				"Whether the active director takes packets to the virtual addresses, as one that has services on "+
+					"them must (RFC 9568's Accept_Mode, whose default there is `false`). With `false`, of version 3 "+
+					"alone, they are dropped, but for neighbour discovery; an owner (priority 255) takes them "+
+					"in any case."),
+			"address_options":    addressOptionsAttribute(),
+			"excluded_addresses": excludedAddressesAttribute(),
+			"virtual_routes":     virtualRoutesAttribute(),
+			"garp":               garpAttribute(),
+			"members":            membersAttribute(),
+			"sync_group": schema.StringAttribute{
+				Optional:   true,
+				Validators: []validator.String{stringvalidator.LengthAtLeast(1)},
+				MarkdownDescription: "Name that instances share which are active together or not at all: 1 to 63 of " +
+					"`A-Z`, `a-z`, `0-9`, `_`, `.` and `-`. A group exists while an instance names it.",
+			},
+			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "its last runs exited with 0, or "+
+				"its process runs"),
+			"track_interfaces": trackAttribute("Network interfaces of the directors",
+				"it is up and has a carrier"),
+			"track_virtual_servers": trackAttribute("Virtual servers (`lvs_virtual_server`)", "its state is `up`"),
+			"notify": notify.Attribute("the instance", spec.InstanceStates(), "What a program is given after its own "+
+				"arguments: `event`, nothing, for the notification is its input as JSON; `keepalived`, as its notify "+
+				"scripts are, `INSTANCE name MASTER 150`; `keepalived_group`, of an instance in a sync group, `GROUP "+
+				"group MASTER 0`. The states there are `MASTER`, `BACKUP`, `FAULT` and `STOP`."),
+			"timeouts": lifecycle.TimeoutsAttribute(ctx),
+			"directors": schema.SetAttribute{
+				ElementType: types.StringType,
+				Computed:    true,
+				MarkdownDescription: "Names of the directors that have this instance: its members. Others can refer " +
+					"to it: `directors = lvs_vrrp_instance.web.directors`.",
+			},
+			"director_status": placement.StatusAttribute(),
+			"meant": lifecycle.MeantAttribute(lifecycle.MeantEqualPriority, "members have the same priority", lifecycle.MeantLoneSyncGroup, "no other "+
+				"instance has the `sync_group` yet", lifecycle.MeantOtherRouters, "routers of others on the network are at odds with "+
+				"this one, and stay so"),
+		},
+	}
+	addProtocolAttributes(s.Attributes)
+	return s
+}

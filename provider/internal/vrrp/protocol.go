@@ -1,0 +1,106 @@
+package vrrp
+
+import (
+	"maps"
+
+	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
+	"github.com/hashicorp/terraform-plugin-framework-validators/listvalidator"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringdefault"
+	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
+)
+
+// protocolModel holds the attributes that describe adverts: their version, their authentication and how they are sent.
+type protocolModel struct {
+	Version               types.Int64  `tfsdk:"version"`
+	ChecksumCompatibility types.String `tfsdk:"checksum_compatibility"`
+	AuthPassWO            types.String `tfsdk:"auth_pass_wo"`
+	AuthPassWOVersion     types.Int64  `tfsdk:"auth_pass_wo_version"`
+	AuthPass              types.String `tfsdk:"auth_pass"`
+	AuthPassVersion       types.Int64  `tfsdk:"auth_pass_version"`
+	Unicast               types.Bool   `tfsdk:"unicast"`
+	AdditionalPeers       types.List   `tfsdk:"additional_unicast_peers"`
+	UnicastTTL            types.Int64  `tfsdk:"unicast_ttl"`
+	UnicastMinimumTTL     types.Int64  `tfsdk:"unicast_minimum_ttl"`
+
+	// configAuthPass is the password of the configuration. It is null in a plan and a state.
+	configAuthPass spec.Secret
+}
+
+func addProtocolAttributes(attributes map[string]schema.Attribute) {
+	d := spec.DefaultVRRPInstance()
+	maps.Copy(attributes, map[string]schema.Attribute{
+		"version": attribute.Int(d.Version, "Version of VRRP: `3` (RFC 9568), or `2` (RFC 3768, IPv4 only) beside "+
+			"routers that know no other. An instance speaks one of them; an interval of version 2 is whole seconds."),
+		"checksum_compatibility": schema.StringAttribute{
+			Optional: true,
+			Computed: true,
+			Default:  stringdefault.StaticString(string(d.ChecksumCompatibility)),
+			MarkdownDescription: "Checksum of the IPv4 adverts of version 3 that are sent: `rfc9568`, or `rfc5798`, " +
+				"with a pseudo-header, which is what keepalived takes unless told otherwise. Both are understood. " +
+				"The default is `rfc9568`.",
+		},
+		"auth_pass_wo": attribute.Secret("Version 2 only: password of at most 8 bytes that adverts carry in clear "+
+			"(authentication type PASS). Authentication by AH, which RFC 3768 took out of VRRP, is not spoken.",
+			"auth_pass_wo_version"),
+		"auth_pass_wo_version": attribute.SecretVersion("auth_pass_wo"),
+		"unicast": attribute.Bool(false, "Whether adverts go to the other members, each at its `unicast_address`, and "+
+			"not to a multicast group: for networks that do not carry multicast. Adverts of anybody else are "+
+			"dropped, but for `additional_unicast_peers`."),
+		"additional_unicast_peers": schema.ListAttribute{
+			ElementType:   iptypes.IPAddressType{},
+			Optional:      true,
+			PlanModifiers: []planmodifier.List{attribute.UseStateForEqualAddress()},
+			// The framework does not call the validation of an element's type.
+			Validators: []validator.List{listvalidator.ValueStringsAre(attribute.IsAddress{})},
+			MarkdownDescription: "With `unicast`: addresses of routers that are no members, such as a director that " +
+				"keepalived still runs on. Every member speaks with them as with the others.",
+		},
+		"unicast_ttl": attribute.Int(d.UnicastTTL, "TTL or hop limit of unicast adverts that are sent, 1 to 255."),
+		"unicast_minimum_ttl": schema.Int64Attribute{
+			Optional: true,
+			MarkdownDescription: "Least TTL or hop limit that unicast adverts may arrive with, 1 to 255. Left out, " +
+				"it is `unicast_ttl`: no router may be between. Lower it by one for each that is.",
+		},
+	})
+	attribute.AddFormerSecret(attributes, "auth_pass")
+}
+
+// copyAuthPass copies the password from the configuration.
+func (m *protocolModel) copyAuthPass(config protocolModel) {
+	m.configAuthPass = attribute.StringOr(config.AuthPassWO, attribute.StringOr[spec.Secret](config.AuthPass, ""))
+}
+
+// authPassPointer returns where the password stands in the configuration.
+func (m *protocolModel) authPassPointer(pointer string) string {
+	if pointer == "/auth_pass" && m.AuthPass.IsNull() && m.AuthPassVersion.IsNull() {
+		return pointer + "_wo"
+	}
+	return pointer
+}
+
+// protocolToSpec sets the fields of the protocol in a spec.
+func (m *protocolModel) protocolToSpec(v *spec.VRRPInstance) {
+	v.Version = attribute.IntOr(m.Version, v.Version)
+	v.ChecksumCompatibility = attribute.StringOr(m.ChecksumCompatibility, v.ChecksumCompatibility)
+	v.AuthPass = m.configAuthPass
+	v.AuthPassVersion = attribute.ReadSecretVersion(m.AuthPassWOVersion, m.AuthPassVersion)
+	v.UnicastTTL = attribute.IntOr(m.UnicastTTL, v.UnicastTTL)
+	v.UnicastMinimumTTL = attribute.IntOr(m.UnicastMinimumTTL, 0)
+}
+
+// protocolFromSpec sets the attributes of the protocol from a spec.
+func (m *protocolModel) protocolFromSpec(v spec.VRRPInstance) {
+	m.Version = types.Int64Value(int64(v.Version))
+	m.ChecksumCompatibility = types.StringValue(string(v.ChecksumCompatibility))
+	m.AuthPass, m.AuthPassWO = types.StringNull(), types.StringNull()
+	m.AuthPassWOVersion, m.AuthPassVersion = attribute.SecretVersionValues(v.AuthPassVersion, m.AuthPassWOVersion,
+		m.AuthPassVersion)
+	m.UnicastTTL = types.Int64Value(int64(v.UnicastTTL))
+	m.UnicastMinimumTTL = attribute.IntValue(v.UnicastMinimumTTL, m.UnicastMinimumTTL)
+}

@@ -1,0 +1,35 @@
+// Package vrrp implements the resource lvs_vrrp_instance.
+package vrrp
+
+import (
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
+)
+
+// NewInstanceResource returns the resource lvs_vrrp_instance.
+func NewInstanceResource() resource.Resource {
+	return lifecycle.NewResource(instanceKind(), instanceSchema, func() *instanceModel { return &instanceModel{} })
+}
+
+// sameVirtualRouter reports whether other routers see one virtual router in two instances.
+func sameVirtualRouter(a, b spec.VRRPInstance) bool {
+	return a.Interface == b.Interface && a.VirtualRouterID == b.VirtualRouterID && a.Family() == b.Family()
+}
+
+func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
+	k := lifecycle.NamedKind(spec.KindVRRPInstance, "lvs_vrrp_instance", "VRRP Instance", "VRRP instance", (*client.Client).VRRPInstances,
+		func(s *spec.Snapshot) map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState] {
+			return s.VRRPInstances
+		})
+	k.Warnings = instanceWarnings
+	k.Failure = instanceFailure
+	k.Rollout = planRollout
+	k.Naming = lifecycle.Naming[spec.VRRPInstance]{Attribute: "name", Same: sameVirtualRouter}
+	k.Impact = failoverImpact
+	k.Rules = conflicts.VRRPInstance
+	return k
+}

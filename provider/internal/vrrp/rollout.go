@@ -1,0 +1,103 @@
+package vrrp
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+)
+
+const (
+	// holdMargin is added to a hold, because the directors also need time to apply the change.
+	holdMargin = 30 * time.Second
+	// electionMargin is added to the length of an election, for busy hosts.
+	electionMargin = 5 * time.Second
+	// electionPoll is how often a director is asked whether it is active.
+	electionPoll = 200 * time.Millisecond
+)
+
+// planRollout changes the backups first. It holds them if they would stop hearing the active director.
+func planRollout(ctx context.Context, c rollout.Change[spec.VRRPInstance]) rollout.Plan {
+	before, after := c.Current(ctx), map[string]spec.VRRPInstance{}
+	for _, d := range c.Keep {
+		after[d.Name] = c.Want(d.Name)
+	}
+
+	idle, active := c.ByTraffic(ctx, carriesInstance)
+	plan := c.InBatches(rollout.ActiveLast(idle, active)...)
+	if len(c.Keep)+len(c.Drop) > 1 && causesSplitBrain(before, after) {
+		plan = planWithHold(c, idle, active)
+	}
+	if causesSplitBrain(c.Skipped, after) {
+		plan.Warnings.AddWarning("Two Directors May Be Active",
+			fmt.Sprintf("%s was left out, and no longer hears the others, nor they it. If it is alive, it is active "+
+				"beside them until it has the change, too.", diagnostic.JoinNames(slices.Sorted(maps.Keys(c.Skipped)))))
+	}
+	return plan
+}
+
+// planWithHold plans a change that separates the active director from its backups until all have it. The backups get
+// it first, with a hold that prevents a split brain. The hold ends once the active director has the change and is
+// active again. If the provider dies, the hold expires on the directors.
+func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.Director) rollout.Plan {
+	batches := rollout.ActiveLast(idle, active)
+	backups, last := slices.Concat(batches[:len(batches)-1]...), batches[len(batches)-1]
+	const lowestPriority = 1
+	v := c.Want(last[0].Name)
+	election := spec.ActiveDownInterval(v.Version, lowestPriority, v.AdvertisementInterval.Std())
+
+	return rollout.Plan{Uninterruptible: true, Steps: []rollout.Step{
+		{Directors: backups, Hold: 2*election + holdMargin},
+		c.DropStep(),
+		{Directors: last, After: func(ctx context.Context, d *cluster.Director) error {
+			if slices.Contains(active, d) {
+				awaitActive(ctx, d, c.ID.Key, election+electionMargin)
+			}
+			return nil // if it is not active by now, the backups have to take part
+		}},
+		{Directors: backups},
+	}}
+}
+
+// awaitActive waits until a director is active in an instance, fails to answer, or the limit is reached.
+func awaitActive(ctx context.Context, d *cluster.Director, name string, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for {
+		object, err := d.Client.VRRPInstances().Get(ctx, name)
+		if err != nil || object.Status.State == spec.InstanceActive {
+			return
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(electionPoll):
+		}
+	}
+}
+
+// causesSplitBrain reports whether a director with its new spec and another one with its old spec would not hear each
+// other. An instance that moves to another interface leaves its network, so it counts as well.
+func causesSplitBrain(before, after map[string]spec.VRRPInstance) bool {
+	for name, is := range before {
+		for other, willBe := range after {
+			switch {
+			case name != other && (!is.Hears(&willBe) || !willBe.Hears(&is)),
+				name == other && is.Interface != willBe.Interface:
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// carriesInstance reports whether the director is active in a virtual router.
+func carriesInstance(s *spec.Snapshot, name string) bool {
+	return s.VRRPInstances[name].Status.State == spec.InstanceActive
+}

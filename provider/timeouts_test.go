@@ -1,0 +1,65 @@
+package provider
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
+	"github.com/hashicorp/terraform-plugin-testing/plancheck"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+// stallOnWrites does not answer requests that change something, for longer than a test waits.
+func stallOnWrites(w http.ResponseWriter, r *http.Request) bool {
+	if r.Method == http.MethodGet || r.URL.Query().Get("dry_run") == "true" {
+		return false
+	}
+	select {
+	case <-r.Context().Done():
+	case <-time.After(5 * time.Second):
+	}
+	return hangUp(w, r)
+}
+
+func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
+	testmark.Long(t)
+	t.Parallel()
+	eachKind(t, func(t *testing.T, o objectCase, d1, d2 *testDirector, block string) {
+		const attribute = "timeouts"
+		config := block +
+			strings.Replace(o.config, "{\n", "{\n  "+attribute+" = { create = \"1s\", update = \"1s\", delete "+
+				"= \"1s\" }\n", 1)
+		update := strings.Replace(config, o.update[0], o.update[1], 1)
+		d2.setFault(stallOnWrites)
+		runSteps(t,
+			resource.TestStep{Config: config,
+				ExpectError: errorWith("It took longer than 1s: see what the other errors say, or raise " + attribute +
+					".")},
+			resource.TestStep{
+				PreConfig: func() {
+					if o.desired(d1) != nil {
+						t.Error("what was made on d1 is still there")
+					}
+					d2.setFault(nil)
+				},
+				Config:           config,
+				ConfigPlanChecks: planChecks(plancheck.ExpectResourceAction(o.address, plancheck.ResourceActionCreate)),
+			},
+			resource.TestStep{Config: config, ConfigPlanChecks: noChanges()},
+			resource.TestStep{PreConfig: func() { d2.setFault(stallOnWrites) }, Config: update,
+				ExpectError: errorWith("On d2: no answer from")},
+			resource.TestStep{
+				PreConfig: func() { d2.setFault(nil) }, Config: update,
+				ConfigPlanChecks: planChecks(valueBeforePlan{o.address, []string{"director_status", "d2", "state"},
+					placement.Drifted}),
+			},
+			resource.TestStep{PreConfig: func() { d2.setFault(stallOnWrites) }, Config: update, Destroy: true,
+				ExpectError: errorWith("It took longer than 1s")},
+			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update, Destroy: true},
+		)
+	})
+}
