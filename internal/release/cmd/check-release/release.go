@@ -85,6 +85,7 @@ func (r *release) check(provider, agent []string, sboms bool) {
 	for _, platform := range agent {
 		folder := fmt.Sprintf("lvs-agent_%s_%s", r.version, platform)
 		files := []string{folder + "/LICENSE", folder + "/CHANGELOG.md", folder + "/packaging/lvs-agent.service",
+			folder + "/packaging/lvs-agent-hide-keys.path", folder + "/packaging/lvs-agent-hide-keys.service",
 			folder + "/packaging/lvs-agent.sysusers"}
 		r.checkArchive(folder+".tar.gz", platform, untar, files, folder+"/lvs-agent", sboms)
 	}

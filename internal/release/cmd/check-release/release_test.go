@@ -31,6 +31,7 @@ func files(t *testing.T, program []byte) fstest.MapFS {
 		zipName: {Data: zipped(t, map[string][]byte{"LICENSE": nil, "terraform-provider-lvs_v1.2.3": program})},
 		folder + ".tar.gz": {Data: tarred(t, folder, map[string][]byte{
 			"LICENSE": nil, "CHANGELOG.md": nil, "packaging/lvs-agent.service": nil,
+			"packaging/lvs-agent-hide-keys.path": nil, "packaging/lvs-agent-hide-keys.service": nil,
 			"packaging/lvs-agent.sysusers": nil, "lvs-agent": program,
 		})},
 	}
