@@ -54,6 +54,96 @@ linters:
               desc: the provider knows the agent by its API alone
             - pkg: github.com/lvs-director/terraform-provider-lvs/internal/lab
               desc: internal/lab is for tests
+        # The layers of the provider: DESIGN.md, "The provider". A package that is not listed is in the top layer.
+        provider-layer-1:
+          list-mode: lax
+          files: ["**/provider/internal/{attribute,drift,private}/**", "!$test"]
+          deny: &upward
+            - pkg: github.com/lvs-director/terraform-provider-lvs/provider
+              desc: a package of the provider imports only lower layers
+        provider-layer-2:
+          list-mode: lax
+          files: ["**/provider/internal/{diagnostic,healthcheck,notify,placement}/**", "!$test"]
+          allow:
+            - &attribute github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute$
+            - &drift github.com/lvs-director/terraform-provider-lvs/provider/internal/drift$
+            - &private github.com/lvs-director/terraform-provider-lvs/provider/internal/private$
+          deny: *upward
+        provider-layer-3:
+          list-mode: lax
+          files: ["**/provider/internal/cluster/**", "!$test"]
+          allow:
+            - *attribute
+            - *drift
+            - *private
+            - &diagnostic github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic$
+            - &healthcheck github.com/lvs-director/terraform-provider-lvs/provider/internal/healthcheck$
+            - &notify github.com/lvs-director/terraform-provider-lvs/provider/internal/notify$
+            - &placement github.com/lvs-director/terraform-provider-lvs/provider/internal/placement$
+          deny: *upward
+        provider-layer-4:
+          list-mode: lax
+          files: ["**/provider/internal/{ownership,rollout}/**", "!$test"]
+          allow:
+            - *attribute
+            - *drift
+            - *private
+            - *diagnostic
+            - *healthcheck
+            - *notify
+            - *placement
+            - &cluster github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster$
+          deny: *upward
+        provider-layer-5:
+          list-mode: lax
+          files: ["**/provider/internal/{conflicts,impact}/**", "!$test"]
+          allow:
+            - *attribute
+            - *drift
+            - *private
+            - *diagnostic
+            - *healthcheck
+            - *notify
+            - *placement
+            - *cluster
+            - &ownership github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership$
+            - &rollout github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout$
+          deny: *upward
+        provider-layer-6:
+          list-mode: lax
+          files: ["**/provider/internal/lifecycle/**", "!$test"]
+          allow:
+            - *attribute
+            - *drift
+            - *private
+            - *diagnostic
+            - *healthcheck
+            - *notify
+            - *placement
+            - *cluster
+            - *ownership
+            - *rollout
+            - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
+            - &impact github.com/lvs-director/terraform-provider-lvs/provider/internal/impact$
+          deny: *upward
+        provider-layer-7:
+          list-mode: lax
+          files: ["**/provider/internal/**", "!$test"]
+          allow:
+            - *attribute
+            - *drift
+            - *private
+            - *diagnostic
+            - *healthcheck
+            - *notify
+            - *placement
+            - *cluster
+            - *ownership
+            - *rollout
+            - *conflicts
+            - *impact
+            - &lifecycle github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle$
+          deny: *upward
         agent:
           files: ["**/agent/**", "!$test"]
           deny:
@@ -127,6 +217,8 @@ linters:
       forbid:
         - pattern: ^log\.(Fatal|Panic|Print).*$
           msg: use log/slog, and return errors
+        - pattern: ^spec\.(Kind)?(VRRP|VirtualServer|RealServer|CheckScript|IPVS|BGP|Anycast)
+          msg: lifecycle knows no concrete kind; add a field to lifecycle.Kind
     sloglint:
       # The guide "Logs" explains each one.
       allowed-keys:
@@ -160,6 +252,10 @@ linters:
         - name: var-naming
   exclusions:
     rules:
+      - path-except: provider/internal/lifecycle/
+        text: lifecycle knows no concrete kind
+      - path: _test\.go
+        text: lifecycle knows no concrete kind
       - path: _test\.go
         linters: [bodyclose, unparam, sloglint]
 

@@ -119,7 +119,7 @@ func TestNamesChangeInPlace(t *testing.T) {
 // rename gives a virtual server another name as another client would.
 func (d *testDirector) rename(service, name string) {
 	if _, err := d.store.Update(func(is spec.Desired) ([]spec.Change, error) {
-		return is.Rename(service, name), nil
+		return spec.VirtualServerKind.Rename(is, service, name), nil
 	}); err != nil {
 		panic(err) // the test named a service that is not there
 	}

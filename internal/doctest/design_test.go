@@ -30,7 +30,7 @@ func TestDesignNamesWhatThereIs(t *testing.T) {
 		}
 		path = filepath.ToSlash(strings.TrimPrefix(path, root))
 		paths = append(paths, path)
-		if folder, _ := filepath.Split(path); d != nil && d.IsDir() && (folder == "/agent/" || folder == "/internal/") {
+		if folder, _ := filepath.Split(path); d != nil && d.IsDir() && slices.Contains([]string{"/agent/", "/internal/", "/provider/internal/"}, folder) {
 			packages = append(packages, path)
 		}
 		return err
@@ -53,6 +53,9 @@ func TestDesignNamesWhatThereIs(t *testing.T) {
 		if page != root+"/DESIGN.md" {
 			continue
 		}
+		packages = slices.DeleteFunc(packages, func(p string) bool { // the provider's are in a table
+			return strings.HasPrefix(p, "/provider/") && strings.Contains(string(text), "`"+p[1:]+"`")
+		})
 		for _, match := range listedFolder.FindAllStringSubmatch(string(text), -1) {
 			folder := "/" + match[2]
 			if match[1] != "" {
