@@ -26,4 +26,5 @@ type TB interface {
 	Errorf(format string, args ...any)
 	Fatalf(format string, args ...any)
 	Failed() bool
+	TempDir() string
 }

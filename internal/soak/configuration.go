@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 )
 
 //go:embed terraform
@@ -38,7 +38,8 @@ type wanted struct {
 	Listed []int          `json:"listed"` // ports of servers that Terraform counts
 }
 
-func newConfiguration(on *lab.Host, k *clock, p Programs, dir string, agent director.Agent) (*configuration, error) {
+func newConfiguration(on *fixture.Site, k *clock, p Programs) (*configuration, error) {
+	dir := on.SharedDir
 	files, err := fs.Sub(terraformFiles, "terraform")
 	if err != nil {
 		return nil, err
@@ -52,8 +53,8 @@ func newConfiguration(on *lab.Host, k *clock, p Programs, dir string, agent dire
 		variables: filepath.Join(dir, "wanted.tfvars.json"),
 		wanted:    wanted{Keyed: map[string]int{"a": 2001, "b": 2002, "c": 2003}, Listed: []int{3001, 3002, 3003}},
 	}
-	c.terraform, err = director.DevelopTerraform(on, p.Terraform, p.Provider, source, filepath.Join(dir, "terraform-work"),
-		map[string]string{"token": agent.Token, "ca_cert_file": agent.CA.File()})
+	c.terraform, err = director.DevelopTerraform(on.Client, p.Terraform, p.Provider, source, filepath.Join(dir, "terraform-work"),
+		on.TerraformVariables())
 	return c, err
 }
 

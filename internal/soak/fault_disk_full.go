@@ -14,10 +14,10 @@ func diskFull() fault {
 		name: "disk-full", says: "the disk with the agent's state is full", hosts: directors(), part: "disk",
 		least: time.Second, most: 8 * time.Second, logs: []string{"no space left on device", "disk"},
 		begin: func(_ context.Context, s *site, host string) error {
-			return fill(filepath.Join(s.directors[host].disk, "fill"))
+			return fill(filepath.Join(s.directors[host].StateDir(), "fill"))
 		},
 		end: func(_ context.Context, s *site, host string) error {
-			return os.Remove(filepath.Join(s.directors[host].disk, "fill"))
+			return os.Remove(filepath.Join(s.directors[host].StateDir(), "fill"))
 		},
 	}
 }

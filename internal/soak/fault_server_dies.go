@@ -11,10 +11,9 @@ func serverDies() fault {
 		part:  "server",
 		least: 100 * time.Millisecond, most: 6 * time.Second, effect: absent, recovers: detection,
 		begin: func(_ context.Context, s *site, host string) error {
-			s.servers[host].stop()
-			return nil
+			return s.servers[host].Stop()
 		},
-		end: func(ctx context.Context, s *site, host string) error { return s.servers[host].start(ctx) },
+		end: func(ctx context.Context, s *site, host string) error { return s.servers[host].Start(ctx) },
 	}
 }
 

@@ -6,15 +6,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
@@ -87,13 +85,13 @@ func (r virtualRouter) realServers() []string {
 	return []string{"192.0.2.21:80", "192.0.2.22:80"}
 }
 
-// site is a pair of directors with all that is around it.
+// site is the state of a run: the shared fixture indexed by host name, the load on it, and the fault history.
 type site struct {
-	network    *lab.Network
+	pair       *fixture.Pair
 	hosts      map[string]*lab.Host
 	directors  map[string]*node
 	keepalived *keepalived
-	servers    map[string]*server
+	servers    map[string]*fixture.Server
 	probes     map[string]*traffic.Probe
 	terraform  *configuration
 
@@ -106,13 +104,11 @@ type site struct {
 
 	tasks sync.WaitGroup
 	stop  context.CancelFunc
-	disks []string // to be unmounted
 }
 
-// node is an agent whose state has a small disk of its own.
+// node is a director and the client that keeps writing to it.
 type node struct {
 	*director.Director
-	disk string
 	*writer
 }
 
@@ -124,7 +120,7 @@ type Programs struct {
 // build makes the site in the folder and returns when it serves.
 func build(ctx context.Context, p Programs, dir string, progress func(string, ...any)) (_ *site, err error) {
 	s := &site{
-		hosts: map[string]*lab.Host{}, directors: map[string]*node{}, servers: map[string]*server{},
+		hosts: map[string]*lab.Host{}, directors: map[string]*node{}, servers: map[string]*fixture.Server{},
 		probes: map[string]*traffic.Probe{},
 		clock:  &clock{}, progress: progress, largest: map[string]resources{},
 	}
@@ -141,28 +137,18 @@ func build(ctx context.Context, p Programs, dir string, progress func(string, ..
 			progress("%v", err)
 		}
 	})
-	if s.network, err = lab.NewNetwork(ctx); err != nil {
+	if err := s.addHosts(ctx, p.Agent, dir); err != nil {
 		return nil, err
 	}
-	for name, last := range map[string]string{client: "1", d1: "11", d2: "12", third: "13", rs1: "21", rs2: "22"} {
-		s.hosts[name], err = s.network.AddHost(name, netip.MustParsePrefix("192.0.2."+last+"/24"),
-			netip.MustParsePrefix("2001:db8::"+last+"/64"))
-		if err != nil {
+	for name, d := range s.directors {
+		if err := s.startAgent(ctx, name); err != nil {
+			return nil, err
+		}
+		if err := configure(ctx, name, d.Director); err != nil {
 			return nil, err
 		}
 	}
-	for _, name := range []string{rs1, rs2} {
-		s.servers[name] = &server{host: s.hosts[name]}
-		for _, r := range virtualRouters() {
-			if err := s.hosts[name].RealServerDR(r.address.Addr()); err != nil {
-				return nil, err
-			}
-		}
-		if err := s.servers[name].start(running); err != nil {
-			return nil, err
-		}
-	}
-	if err := s.installDirectors(ctx, p, dir); err != nil {
+	if s.terraform, err = newConfiguration(s.pair.Site, s.clock, p); err != nil {
 		return nil, err
 	}
 	s.keepalived = &keepalived{host: s.hosts[third]}
@@ -184,40 +170,26 @@ func build(ctx context.Context, p Programs, dir string, progress func(string, ..
 // probeInterval is between two requests of the client to one service.
 const probeInterval = 250 * time.Millisecond
 
-func (s *site) installDirectors(ctx context.Context, p Programs, dir string) error {
-	shared, err := lab.MakeFolder() // Terraform runs outside of the guest
+// addHosts creates the pair and keepalived's host.
+func (s *site) addHosts(ctx context.Context, agent, dir string) (err error) {
+	var vips []netip.Addr
+	for _, r := range virtualRouters() {
+		vips = append(vips, r.address.Addr())
+	}
+	s.pair, err = fixture.NewPair(ctx, fixture.Config{
+		Binary: agent, Dir: dir, IPv6: true, StateDiskMiB: 2, Options: "resync_interval = \"1s\"\nstartup_hold = \"2s\"\n",
+	}, vips...)
 	if err != nil {
 		return err
 	}
-	ca, err := lab.NewCA(shared)
-	if err != nil {
-		return err
+	s.hosts[client] = s.pair.Client
+	for _, d := range s.pair.Directors {
+		s.hosts[d.Host.Name()], s.directors[d.Host.Name()] = d.Host, &node{Director: d, writer: newWriter(d)}
 	}
-	installed := director.Agent{Binary: p.Agent, Dir: dir, CA: ca, Token: "secret", Options: "resync_interval = " +
-		"\"1s\"\nstartup_hold = \"2s\"\n"}
-	for name, address := range map[string]string{d1: "192.0.2.11", d2: "192.0.2.12"} {
-		disk := filepath.Join(dir, name, "state")
-		if err := os.MkdirAll(disk, 0o700); err != nil {
-			return err
-		}
-		if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=2m,mode=0700"); err != nil {
-			return fmt.Errorf("make a disk for %s: %w", name, err)
-		}
-		s.disks = append(s.disks, disk)
-		d, err := installed.Install(s.hosts[name], netip.MustParseAddr(address))
-		if err != nil {
-			return err
-		}
-		s.directors[name] = &node{Director: d, disk: disk}
-		if err := s.startAgent(ctx, name); err != nil {
-			return err
-		}
-		if err := configure(ctx, name, d); err != nil {
-			return err
-		}
-		s.directors[name].writer = newWriter(d)
+	for _, rs := range s.pair.Servers {
+		s.hosts[rs.Host.Name()], s.servers[rs.Host.Name()] = rs.Host, rs
 	}
-	s.terraform, err = newConfiguration(s.hosts[client], s.clock, p, shared, installed)
+	s.hosts[third], err = s.pair.AddHost(third, 13)
 	return err
 }
 
@@ -268,24 +240,14 @@ func configure(ctx context.Context, name string, d *director.Director) error {
 		`{"address":"192.0.2.100","port":81,"scheduler":"wrr","forwarding_method":"nat"}`)
 }
 
-// close ends all that runs and removes the network.
+// close stops the clients and removes the fixture.
 func (s *site) close() error {
-	var errs []error
-	for _, d := range s.directors {
-		errs = append(errs, d.Kill())
-	}
 	s.stop()
 	s.tasks.Wait()
-	for _, server := range s.servers {
-		server.stop()
+	if s.pair == nil {
+		return nil
 	}
-	if s.network != nil {
-		errs = append(errs, s.network.Close())
-	}
-	for _, disk := range s.disks {
-		errs = append(errs, syscall.Unmount(disk, syscall.MNT_DETACH))
-	}
-	return errors.Join(errs...)
+	return s.pair.Close()
 }
 
 // run runs commands on a host, one after the other.

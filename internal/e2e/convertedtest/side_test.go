@@ -189,18 +189,7 @@ func newConvertedSide(t *testing.T, s *sample, scripts string) *side {
 		Options: programPath.ReplaceAllString(s.result.Programs, scripts+"/$1")}
 	var endpoints []string
 	for i, d := range w.directors {
-		installed, err := agent.Install(d.host, s.addresses(firstDirector + i)["eth0"][0].Addr())
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if err := installed.Kill(); err != nil {
-				t.Error(err)
-			}
-			if t.Failed() {
-				t.Logf("log of %s:\n%s", d.name, installed.Log())
-			}
-		})
+		installed := agent.Director(t, d.host, s.addresses(firstDirector + i)["eth0"][0].Addr().String())
 		d.program = agentProgram{installed}
 		endpoints = append(endpoints, fmt.Sprintf("%s=%q", d.name, installed.Endpoint))
 	}

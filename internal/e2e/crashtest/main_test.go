@@ -9,6 +9,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 )
 
 func TestMain(m *testing.M) {
@@ -28,11 +29,5 @@ func install(t *testing.T, dir string) *director.Director {
 // installWith does the same with options in agent.hcl.
 func installWith(t *testing.T, dir, options string) *director.Director {
 	t.Helper()
-	ca, err := lab.NewCA(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	host := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
-	return director.Agent{Binary: lab.Program("lvs-agent"), Dir: dir, CA: ca, Token: "secret",
-		Options: options}.Director(t, host, "192.0.2.11")
+	return fixture.MustSite(t, fixture.Config{Dir: dir, Options: options}, 1).Directors[0]
 }

@@ -29,19 +29,19 @@ type cause struct {
 	compares bool
 }
 
-func d1(p *pair) *director.Director { return p.d1 }
-func d2(p *pair) *director.Director { return p.d2 }
+func d1(p *pair) *director.Director { return p.D1 }
+func d2(p *pair) *director.Director { return p.D2 }
 
 // Every cause is found where it is, and nothing else. A healthy pair has none.
 func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 	p := newPair(t)
-	t.Setenv("LVS_TOKEN", "secret")
-	t.Setenv("LVS_CA_CERT_FILE", p.dir+"/ca.pem")
-	for _, d := range []*director.Director{p.d1, p.d2} {
+	t.Setenv("LVS_TOKEN", p.Agent.Token)
+	t.Setenv("LVS_CA_CERT_FILE", p.Agent.CA.File())
+	for _, d := range p.Directors {
 		t.Run("healthy "+d.Host.Name(), func(t *testing.T) {
-			partner := p.d2
-			if d == p.d2 {
-				partner = p.d1
+			partner := p.D2
+			if d == p.D2 {
+				partner = p.D1
 			}
 			if diff := cmp.Diff(doctor.Report{Director: d.Host.Name(), Findings: []doctor.Finding{}},
 				p.examine(t, d, "--partner", partner.Endpoint)); diff != "" {
@@ -63,7 +63,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 			}()
 			var arguments []string
 			if c.compares {
-				arguments = []string{"--partner", p.d2.Endpoint}
+				arguments = []string{"--partner", p.D2.Endpoint}
 			}
 			report := p.examine(t, c.on(p), arguments...)
 			name, _, _ := strings.Cut(c.name, ":")

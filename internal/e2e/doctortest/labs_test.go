@@ -68,20 +68,20 @@ func onDirector(d func(*pair) *director.Director, script, undo string) func(*tes
 
 func deadAgent(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	if err := p.d1.Kill(); err != nil {
+	if err := p.D1.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	return func() { p.d1.MustStart(t) }
+	return func() { p.D1.MustStart(t) }
 }
 
 // service adds a virtual server with real servers to d1.
 func service(t *testing.T, p *pair, name, text string, servers ...string) (undo func()) {
 	t.Helper()
-	put(t, p.d1, "virtual-servers/"+name, text)
+	put(t, p.D1, "virtual-servers/"+name, text)
 	for _, server := range servers {
-		put(t, p.d1, "virtual-servers/"+name+"/real-servers/"+server, `{}`)
+		put(t, p.D1, "virtual-servers/"+name+"/real-servers/"+server, `{}`)
 	}
-	return func() { p.d1.MustCall(t, http.MethodDelete, "/v1/virtual-servers/"+name+"?cascade=true", "") }
+	return func() { p.D1.MustCall(t, http.MethodDelete, "/v1/virtual-servers/"+name+"?cascade=true", "") }
 }
 
 func nat(t *testing.T, p *pair) (undo func()) {
@@ -95,9 +95,9 @@ func redirectingNAT(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	const set = "sysctl -qw net.ipv4.ip_forward=%[1]d net.ipv6.conf.all.forwarding=%[1]d net.ipv4.conf.eth0.send_redirects=%[1]d"
 	undoNAT := nat(t, p)
-	shell(t, p.d1.Host, fmt.Sprintf(set, 1))
+	shell(t, p.D1.Host, fmt.Sprintf(set, 1))
 	return func() {
-		shell(t, p.d1.Host, fmt.Sprintf(set, 0))
+		shell(t, p.D1.Host, fmt.Sprintf(set, 0))
 		undoNAT()
 	}
 }
@@ -116,7 +116,7 @@ func closedPort(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	undo = service(t, p, "closed", `{"address":"192.0.2.100","port":9,"forwarding_method":"dr","health_check":{"interval":"1s","timeout":"900ms","tcp":{}}}`, "192.0.2.21:9")
 	lab.Eventually(t, "the server was checked", func() bool {
-		return !strings.Contains(p.d1.MustCall(t, http.MethodGet, "/v1/virtual-servers/closed", ""), "not checked yet")
+		return !strings.Contains(p.D1.MustCall(t, http.MethodGet, "/v1/virtual-servers/closed", ""), "not checked yet")
 	})
 	return undo
 }
@@ -125,14 +125,14 @@ func closedPort(t *testing.T, p *pair) (undo func()) {
 // packets, as machines with containers do: what it gets for an address that it lacks goes on to the active director.
 func serverWithoutAddresses(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	shell(t, p.rs1, `
+	shell(t, p.RS1.Host, `
 		sysctl -qw net.ipv4.ip_forward=1
 		ip address del 192.0.2.100/32 dev lo
 		ip address del 2001:db8::100/128 dev lo
 		ip link set tunnel4 down
 		ip link set tunnel6 down`)
 	return func() {
-		shell(t, p.rs1, `
+		shell(t, p.RS1.Host, `
 			sysctl -qw net.ipv4.ip_forward=0
 			ip address add 192.0.2.100/32 dev lo
 			ip address add 2001:db8::100/128 dev lo
@@ -145,23 +145,23 @@ func serverWithoutAddresses(t *testing.T, p *pair) (undo func()) {
 func talkativeServer(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	const set = "sysctl -qw net.ipv4.conf.all.arp_ignore=%[1]d net.ipv4.conf.eth0.arp_ignore=%[1]d; ip address %s 2001:db8::100/128 dev eth0"
-	shell(t, p.rs1, fmt.Sprintf(set, 0, "add")+" nodad")
-	return func() { shell(t, p.rs1, fmt.Sprintf(set, 1, "del")) }
+	shell(t, p.RS1.Host, fmt.Sprintf(set, 0, "add")+" nodad")
+	return func() { shell(t, p.RS1.Host, fmt.Sprintf(set, 1, "del")) }
 }
 
 func largeSegments(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	p.announceSegmentSize(t, p.rs1, 1460)
-	return func() { p.announceSegmentSize(t, p.rs1, 1400) }
+	p.announceSegmentSize(t, p.RS1.Host, 1460)
+	return func() { p.announceSegmentSize(t, p.RS1.Host, 1400) }
 }
 
 // configured changes the instances of d2. Undo makes both directors forget what they have seen meanwhile.
 func (p *pair) configured(t *testing.T, name, text string) (undo func()) {
 	t.Helper()
-	put(t, p.d2, "vrrp-instances/"+name, text)
-	becomesActive(t, p.d2, name)
+	put(t, p.D2, "vrrp-instances/"+name, text)
+	becomesActive(t, p.D2, name)
 	return func() {
-		for _, d := range []*director.Director{p.d2, p.d1} {
+		for _, d := range []*director.Director{p.D2, p.D1} {
 			for _, priority := range []int{p.priority(d) + 1, p.priority(d)} {
 				put(t, d, "vrrp-instances/"+name, fmt.Sprintf(map[string]string{"web4": instance4, "web6": instance6}[name], priority))
 			}
@@ -187,7 +187,7 @@ func firewall(chain string, of func(*pair) *director.Director) func(*testing.T, 
 	return func(t *testing.T, p *pair) (undo func()) {
 		t.Helper()
 		shell(t, of(p).Host, "iptables-legacy -I "+chain+" -p 112 -j DROP")
-		becomesActive(t, p.d2, "web4")
+		becomesActive(t, p.D2, "web4")
 		return func() { shell(t, of(p).Host, "iptables-legacy -D "+chain+" -p 112 -j DROP") }
 	}
 }
@@ -196,26 +196,26 @@ func firewall(chain string, of func(*pair) *director.Director) func(*testing.T, 
 // the virtual address.
 func defaultRouteElsewhere(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	shell(t, p.d1.Host, `
+	shell(t, p.D1.Host, `
 		ip link add eth1 type dummy
 		ip address add 198.51.100.11/24 dev eth1
 		ip link set eth1 up
 		ip route add default via 198.51.100.1
 		sysctl -qw net.ipv4.conf.eth0.rp_filter=1`)
-	shell(t, p.client, `
+	shell(t, p.Client, `
 		ip address add 203.0.113.9/32 dev lo
 		busybox ping -c 1 -W 1 -I 203.0.113.9 192.0.2.100 >/dev/null && exit 1
 		ip address del 203.0.113.9/32 dev lo`)
-	return func() { shell(t, p.d1.Host, "ip link del eth1; sysctl -qw net.ipv4.conf.eth0.rp_filter=0") }
+	return func() { shell(t, p.D1.Host, "ip link del eth1; sysctl -qw net.ipv4.conf.eth0.rp_filter=0") }
 }
 
 func silentDirector(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	put(t, p.d1, "vrrp-instances/single", `{"virtual_router_id":60,"interface":"eth0","virtual_addresses":["192.0.2.110/32"]}`)
-	shell(t, p.d1.Host, "sysctl -qw net.ipv4.conf.eth0.arp_ignore=2")
+	put(t, p.D1, "vrrp-instances/single", `{"virtual_router_id":60,"interface":"eth0","virtual_addresses":["192.0.2.110/32"]}`)
+	shell(t, p.D1.Host, "sysctl -qw net.ipv4.conf.eth0.arp_ignore=2")
 	return func() {
-		shell(t, p.d1.Host, "sysctl -qw net.ipv4.conf.eth0.arp_ignore=0")
-		p.d1.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/single", "")
+		shell(t, p.D1.Host, "sysctl -qw net.ipv4.conf.eth0.arp_ignore=0")
+		p.D1.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/single", "")
 	}
 }
 
@@ -224,13 +224,13 @@ func manyConnections(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	const limit, flows = "/proc/sys/net/netfilter/nf_conntrack_max", 2000
 	const rule = "OUTPUT -m conntrack --ctstate INVALID -j ACCEPT"
-	shell(t, p.d1.Host, "iptables-legacy -I "+rule)
+	shell(t, p.D1.Host, "iptables-legacy -I "+rule)
 	before, err := os.ReadFile(limit)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for port := range flows {
-		conn, err := p.d1.Host.DialContext(t.Context(), "udp", fmt.Sprintf("192.0.2.1:%d", 10000+port))
+		conn, err := p.D1.Host.DialContext(t.Context(), "udp", fmt.Sprintf("192.0.2.1:%d", 10000+port))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -240,7 +240,7 @@ func manyConnections(t *testing.T, p *pair) (undo func()) {
 	write(t, limit, fmt.Appendf(nil, "%d", flows*21/20))
 	return func() {
 		write(t, limit, before)
-		shell(t, p.d1.Host, "iptables-legacy -D "+rule)
+		shell(t, p.D1.Host, "iptables-legacy -D "+rule)
 	}
 }
 
@@ -262,8 +262,8 @@ func certificate(begins, ends time.Duration) func(*testing.T, *pair) func() {
 			t.Fatal(err)
 		}
 		files := map[string][]byte{
-			filepath.Join(p.dir, "d1.pem"):     pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-			filepath.Join(p.dir, "d1-key.pem"): pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}),
+			filepath.Join(p.Agent.Dir, "d1.pem"):     pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
+			filepath.Join(p.Agent.Dir, "d1-key.pem"): pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}),
 		}
 		before := map[string][]byte{}
 		for file, content := range files {
@@ -277,7 +277,7 @@ func certificate(begins, ends time.Duration) func(*testing.T, *pair) func() {
 				write(t, file, content)
 			}
 			lab.Eventually(t, "the API has its certificate again", func() bool {
-				_, _, err := p.d1.Call(t.Context(), http.MethodGet, "/readyz", "")
+				_, _, err := p.D1.Call(t.Context(), http.MethodGet, "/readyz", "")
 				return err == nil
 			})
 		}
@@ -286,7 +286,7 @@ func certificate(begins, ends time.Duration) func(*testing.T, *pair) func() {
 
 func fullDisk(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	file := p.file(p.d1, "state/fill")
+	file := p.file(p.D1, "state/fill")
 	var disk unix.Statfs_t
 	if err := unix.Statfs(filepath.Dir(file), &disk); err != nil {
 		t.Fatal(err)
@@ -305,7 +305,7 @@ func secondAgent(t *testing.T, p *pair) (undo func()) {
 	dir := t.TempDir()
 	socket := filepath.Join(dir, "api")
 	write(t, filepath.Join(dir, "agent.hcl"), fmt.Appendf(nil, "listen = %q\nstate_dir = %q\n", "unix://"+socket, dir))
-	agent := p.d1.Host.Command(t.Context(), lab.Program("lvs-agent"), "run", "--config", filepath.Join(dir, "agent.hcl"))
+	agent := p.D1.Host.Command(t.Context(), lab.Program("lvs-agent"), "run", "--config", filepath.Join(dir, "agent.hcl"))
 	if err := agent.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -323,7 +323,7 @@ func secondAgent(t *testing.T, p *pair) (undo func()) {
 // keepalived has one of the virtual addresses on d1.
 func keepalived(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	k, err := p.d1.Host.StartKeepalived(t.Context(), `vrrp_instance forgotten {
+	k, err := p.D1.Host.StartKeepalived(t.Context(), `vrrp_instance forgotten {
 		state MASTER
 		interface eth0
 		virtual_router_id 99
@@ -381,7 +381,7 @@ func missingScheduler(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	undoService := service(t, p, "hashed", `{"address":"192.0.2.100","port":82,"scheduler":"mh","forwarding_method":"nat"}`)
 	undoModules := withoutModules(t, "ip_vs_mh")
-	shell(t, p.d1.Host, "until ipvsadm -D -t 192.0.2.100:82 && rmmod ip_vs_mh; do :; done")
+	shell(t, p.D1.Host, "until ipvsadm -D -t 192.0.2.100:82 && rmmod ip_vs_mh; do :; done")
 	return func() {
 		undoModules()
 		undoService()
@@ -391,17 +391,17 @@ func missingScheduler(t *testing.T, p *pair) (undo func()) {
 func missingIPVS(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	undoModules := withoutModules(t, "ip_vs")
-	for _, d := range []*director.Director{p.d1, p.d2} { // each sees to its own table
+	for _, d := range p.Directors { // each sees to its own table
 		if err := d.Kill(); err != nil {
 			t.Fatal(err)
 		}
 		shell(t, d.Host, "ipvsadm -C")
 	}
-	shell(t, p.d1.Host, "rmmod $(sed -n 's/^\\(ip_vs_[a-z]*\\) .*/\\1/p' /proc/modules) ip_vs")
-	p.d1.MustStart(t)
-	p.d2.MustStart(t)
+	shell(t, p.D1.Host, "rmmod $(sed -n 's/^\\(ip_vs_[a-z]*\\) .*/\\1/p' /proc/modules) ip_vs")
+	p.D1.MustStart(t)
+	p.D2.MustStart(t)
 	return func() {
 		undoModules()
-		shell(t, p.d1.Host, "modprobe ip_vs")
+		shell(t, p.D1.Host, "modprobe ip_vs")
 	}
 }

@@ -16,49 +16,26 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 // pair is a healthy site: two directors with a virtual router for IPv4 and one for IPv6, and two real servers that they
 // reach by direct routing and through each kind of tunnel. d1 is active.
-type pair struct {
-	client, rs1, rs2 *lab.Host
-	d1, d2           *director.Director
-	dir              string
-}
-
-const directorOptions = `resync_interval = "1s"`
+type pair struct{ *fixture.Pair }
 
 func newPair(t *testing.T) *pair {
 	t.Helper()
-	network := lab.Start(t)
-	host := func(name string, number int) *lab.Host {
-		return network.Host(t, name, fmt.Sprintf("192.0.2.%d/24", number), fmt.Sprintf("2001:db8::%d/64", number))
-	}
-	p := &pair{client: host("c", 1), rs1: host("rs1", 21), rs2: host("rs2", 22), dir: t.TempDir()}
-	for number, rs := range map[int]*lab.Host{21: p.rs1, 22: p.rs2} {
-		p.serve(t, rs, number)
-	}
-	ca, err := lab.NewCA(p.dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	// A disk of its own, that can be filled.
-	disk := filepath.Join(p.dir, "d1/state")
-	run(t, nil, "mkdir", "-p", disk)
-	run(t, nil, "mount", "-t", "tmpfs", "-o", "size=16m,mode=0700", "tmpfs", disk)
-	t.Cleanup(func() { run(t, nil, "umount", disk) })
-	agent := director.Agent{Binary: lab.Program("lvs-agent"), Dir: p.dir, CA: ca, Token: "secret", Options: directorOptions}
-	for number, d := range map[int]**director.Director{11: &p.d1, 12: &p.d2} {
-		h := host(fmt.Sprintf("d%d", number-10), number)
+	p := &pair{fixture.MustPair(t, fixture.Config{IPv6: true, StateDiskMiB: 16, Options: `resync_interval = "1s"`},
+		netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8::100"))}
+	p.addTunnels(t, p.RS1.Host, 21)
+	p.addTunnels(t, p.RS2.Host, 22)
+	for _, d := range p.Directors {
 		for _, setting := range []string{"all.send_redirects", "eth0.send_redirects"} {
-			if err := h.SetSysctl("net.ipv4.conf."+setting, "0"); err != nil {
+			if err := d.Host.SetSysctl("net.ipv4.conf."+setting, "0"); err != nil {
 				t.Fatal(err)
 			}
 		}
-		*d = agent.Director(t, h, fmt.Sprintf("192.0.2.%d", number))
-	}
-	for _, d := range []*director.Director{p.d1, p.d2} {
 		d.MustStart(t)
 		p.configure(t, d)
 	}
@@ -70,21 +47,15 @@ func newPair(t *testing.T) *pair {
 func (p *pair) settle(t *testing.T) {
 	t.Helper()
 	lab.Eventually(t, "d1 alone is active, and all servers are up", func() bool {
-		one, two := status(t, p.d1), status(t, p.d2)
+		one, two := status(t, p.D1), status(t, p.D2)
 		return strings.Count(one, `"state":"active"`) == 2 && strings.Count(two, `"state":"backup"`) == 2 &&
 			strings.Count(one, `"healthy":true`) == 12 && strings.Count(two, `"healthy":true`) == 12
 	})
 }
 
-// serve makes a host a real server of all services: by direct routing of the addresses .100 and ::100, and through tunnels
-// of .101 and ::101.
-func (p *pair) serve(t *testing.T, rs *lab.Host, number int) {
+// addTunnels makes a real server accept tunneled traffic for the VIPs .101 and ::101.
+func (p *pair) addTunnels(t *testing.T, rs *lab.Host, number int) {
 	t.Helper()
-	for _, vip := range []string{"192.0.2.100", "2001:db8::100"} {
-		if err := rs.RealServerDR(netip.MustParseAddr(vip)); err != nil {
-			t.Fatal(err)
-		}
-	}
 	shell(t, rs, fmt.Sprintf(`
 		ip link add tunnel4 type ipip local 192.0.2.%[1]d
 		ip link add tunnel6 type ip6tnl mode any local 2001:db8::%[1]d
@@ -98,7 +69,7 @@ func (p *pair) serve(t *testing.T, rs *lab.Host, number int) {
 		ip fou add port 6080 gue
 		sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.tunnel4.rp_filter=0 net.ipv4.conf.gre4.rp_filter=0`, number))
 	p.announceSegmentSize(t, rs, 1400)
-	for _, port := range []uint16{80, 81, 82} {
+	for _, port := range []uint16{81, 82} {
 		traffic.ServeWeb(t, rs, port)
 	}
 }
@@ -138,7 +109,7 @@ func (p *pair) configure(t *testing.T, d *director.Director) {
 }
 
 func (p *pair) priority(d *director.Director) int {
-	if d == p.d1 {
+	if d == p.D1 {
 		return 150
 	}
 	return 100
@@ -162,7 +133,7 @@ func (p *pair) examine(t *testing.T, d *director.Director, arguments ...string) 
 
 // file returns a file of a director's agent.
 func (p *pair) file(d *director.Director, name string) string {
-	return filepath.Join(p.dir, d.Host.Name(), name)
+	return filepath.Join(p.Agent.Dir, d.Host.Name(), name)
 }
 
 func put(t *testing.T, d *director.Director, path, body string) {
@@ -186,16 +157,10 @@ func becomesActive(t *testing.T, d *director.Director, instance string) {
 // shell runs a script on a host. It ends with the first command that fails.
 func shell(t *testing.T, h *lab.Host, script string) { t.Helper(); run(t, h, "sh", "-ec", script) }
 
-// run runs a command on a host, or on the machine of all hosts where that is nil.
+// run runs a command on a host.
 func run(t *testing.T, h *lab.Host, argv ...string) {
 	t.Helper()
-	command := exec.Command
-	if h != nil {
-		command = func(name string, arguments ...string) *exec.Cmd {
-			return h.Command(context.WithoutCancel(t.Context()), append([]string{name}, arguments...)...)
-		}
-	}
-	if output, err := command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
+	if output, err := h.Command(context.WithoutCancel(t.Context()), argv...).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", strings.Join(argv, " "), err, output)
 	}
 }

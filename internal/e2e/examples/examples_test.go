@@ -24,8 +24,8 @@ import (
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		build func(*testing.T, *site) // the rest of the network
-		check func(*testing.T, *site)
+		build func(*testing.T, *deployment) // the rest of the network
+		check func(*testing.T, *deployment)
 		vips  []string
 	}{
 		"ha-pair-dr":      {webServers, checkTakeover, []string{vip}},
@@ -46,9 +46,9 @@ func TestExamples(t *testing.T) {
 				testmark.Long(t)
 			}
 			t.Parallel()
-			s := newSite(t, name, map[string]string{"ports": fmt.Sprint(ports)})
+			s := newDeployment(t, name, map[string]string{"ports": fmt.Sprint(ports)})
 			tt.build(t, s)
-			s.start(t, s.directors()...)
+			s.MustStart(t)
 			if text, err := os.ReadFile(filepath.Join(folder, name, "main.tf")); err != nil {
 				t.Fatal(err)
 			} else if strings.Contains(string(text), "\nmodule ") {
@@ -61,7 +61,7 @@ func TestExamples(t *testing.T) {
 			}
 			tt.check(t, s)
 			s.terraform(t, "destroy", "-auto-approve", "-refresh=false") // the plan has just refreshed the state
-			for _, d := range s.directors() {
+			for _, d := range s.Directors {
 				if got := table(t, d); got != "" {
 					t.Errorf("left in the table of %s:\n%s", d.Host.Name(), got)
 				}
@@ -80,13 +80,13 @@ const (
 	service = vip + ":80"
 )
 
-func webServers(t *testing.T, s *site) {
+func webServers(t *testing.T, s *deployment) {
 	web(t, s.Network, "rs1", "192.0.2.21/24", []uint16{80}, vip)
 	web(t, s.Network, "rs2", "192.0.2.22/24", []uint16{80}, vip)
 }
 
-func webServersOnDirectors(t *testing.T, s *site) {
-	for _, d := range s.directors() {
+func webServersOnDirectors(t *testing.T, s *deployment) {
+	for _, d := range s.Directors {
 		if err := d.Host.RealServerDR(netip.MustParseAddr(vip)); err != nil {
 			t.Fatal(err)
 		}
@@ -95,7 +95,7 @@ func webServersOnDirectors(t *testing.T, s *site) {
 }
 
 // checkOnlyTheActiveOneBalances moves the role. Nothing fails, because no connection goes in a circle.
-func checkOnlyTheActiveOneBalances(t *testing.T, s *site) {
+func checkOnlyTheActiveOneBalances(t *testing.T, s *deployment) {
 	const servers = "-A -t 192.0.2.100:80 -s rr\n-a -t 192.0.2.100:80 -r 192.0.2.11:80 -g -w 1\n" +
 		"-a -t 192.0.2.100:80 -r 192.0.2.12:80 -g -w 1\n"
 	balances := func(active, backup *director.Director) {
@@ -103,34 +103,34 @@ func checkOnlyTheActiveOneBalances(t *testing.T, s *site) {
 		lab.Eventually(t, active.Host.Name()+" alone balances", func() bool {
 			return table(t, active) == servers && table(t, backup) == ""
 		})
-		answers, err := traffic.Ask(t.Context(), s.client, netip.MustParseAddrPort(service), 100)
+		answers, err := traffic.Ask(t.Context(), s.Client, netip.MustParseAddrPort(service), 100)
 		if err != nil || answers["d1"] == 0 || answers["d2"] == 0 {
 			t.Errorf("%v answered: %v", answers, err)
 		}
 	}
-	balances(s.d1, s.d2)
-	failover(t, s.d1, "web")
-	balances(s.d2, s.d1)
+	balances(s.D1, s.D2)
+	failover(t, s.D1, "web")
+	balances(s.D2, s.D1)
 }
 
-func checkTakeover(t *testing.T, s *site) {
-	wantActive(t, s.d1, s.d2, vip)
+func checkTakeover(t *testing.T, s *deployment) {
+	wantActive(t, s.D1, s.D2, vip)
 	s.wantAnswers(t, service, "rs1", "rs2")
-	if err := s.d1.Host.Cut(); err != nil {
+	if err := s.D1.Host.Cut(); err != nil {
 		t.Fatal(err)
 	}
-	lab.Eventually(t, "d2 has the address", func() bool { return has(t, s.d2, vip) })
+	lab.Eventually(t, "d2 has the address", func() bool { return has(t, s.D2, vip) })
 	s.wantAnswers(t, service, "rs1", "rs2")
-	if err := s.d1.Host.Restore(); err != nil {
+	if err := s.D1.Host.Restore(); err != nil {
 		t.Fatal(err)
 	}
-	wantActive(t, s.d1, s.d2, vip)
+	wantActive(t, s.D1, s.D2, vip)
 }
 
 // addInsideNetwork adds a network behind the directors, with two real servers that answer on these ports.
-func addInsideNetwork(t *testing.T, s *site, ports ...uint16) {
+func addInsideNetwork(t *testing.T, s *deployment, ports ...uint16) {
 	network := lab.Start(t)
-	for i, d := range s.directors() {
+	for i, d := range s.Directors {
 		if err := d.Host.PlugInto(network, "eth1",
 			netip.MustParsePrefix(fmt.Sprintf("10.0.0.1%d/24", i+1))); err != nil {
 			t.Fatal(err)
@@ -142,53 +142,53 @@ func addInsideNetwork(t *testing.T, s *site, ports ...uint16) {
 	}
 }
 
-func insideServers(t *testing.T, s *site) { addInsideNetwork(t, s, 8080) }
+func insideServers(t *testing.T, s *deployment) { addInsideNetwork(t, s, 8080) }
 
-func checkNAT(t *testing.T, s *site) {
-	wantActive(t, s.d1, s.d2, vip, "10.0.0.1")
+func checkNAT(t *testing.T, s *deployment) {
+	wantActive(t, s.D1, s.D2, vip, "10.0.0.1")
 	s.wantAnswers(t, service, "rs1", "rs2")
-	failover(t, s.d1, "web-outside")
-	wantActive(t, s.d2, s.d1, vip, "10.0.0.1")
+	failover(t, s.D1, "web-outside")
+	wantActive(t, s.D2, s.D1, vip, "10.0.0.1")
 	s.wantAnswers(t, service, "rs1", "rs2")
 }
 
-func masterMasterServers(t *testing.T, s *site) {
+func masterMasterServers(t *testing.T, s *deployment) {
 	web(t, s.Network, "rs1", "192.0.2.21/24", []uint16{80}, vip, "192.0.2.101")
 	web(t, s.Network, "rs2", "192.0.2.22/24", []uint16{80}, vip, "192.0.2.101")
 }
 
-func checkMasterMaster(t *testing.T, s *site) {
-	wantActive(t, s.d1, s.d2, vip)
-	wantActive(t, s.d2, s.d1, "192.0.2.101")
+func checkMasterMaster(t *testing.T, s *deployment) {
+	wantActive(t, s.D1, s.D2, vip)
+	wantActive(t, s.D2, s.D1, "192.0.2.101")
 	both := func() {
 		s.wantAnswers(t, service, "rs1", "rs2")
 		s.wantAnswers(t, "192.0.2.101:80", "rs1", "rs2")
 	}
 	both()
-	if err := s.d2.Host.Cut(); err != nil {
+	if err := s.D2.Host.Cut(); err != nil {
 		t.Fatal(err)
 	}
-	lab.Eventually(t, "d1 has both addresses", func() bool { return has(t, s.d1, vip) && has(t, s.d1, "192.0.2.101") })
+	lab.Eventually(t, "d1 has both addresses", func() bool { return has(t, s.D1, vip) && has(t, s.D1, "192.0.2.101") })
 	both()
-	if err := s.d2.Host.Restore(); err != nil {
+	if err := s.D2.Host.Restore(); err != nil {
 		t.Fatal(err)
 	}
-	wantActive(t, s.d2, s.d1, "192.0.2.101")
+	wantActive(t, s.D2, s.D1, "192.0.2.101")
 }
 
-func checkBothAnswer(t *testing.T, s *site) { s.wantAnswers(t, service, "rs1", "rs2") }
+func checkBothAnswer(t *testing.T, s *deployment) { s.wantAnswers(t, service, "rs1", "rs2") }
 
 // tunnelServers puts the real servers behind a router.
-func tunnelServers(t *testing.T, s *site) {
+func tunnelServers(t *testing.T, s *deployment) {
 	network := lab.Start(t)
-	router := s.Host(t, "router", "192.0.2.2/24")
+	router := s.Network.Host(t, "router", "192.0.2.2/24")
 	if err := router.PlugInto(network, "eth1", netip.MustParsePrefix("198.51.100.1/24")); err != nil {
 		t.Fatal(err)
 	}
 	if err := router.SetSysctl("net.ipv4.ip_forward", "1"); err != nil {
 		t.Fatal(err)
 	}
-	for _, d := range s.directors() {
+	for _, d := range s.Directors {
 		if err := d.Host.AddDefaultRoute(netip.MustParseAddr("192.0.2.2")); err != nil {
 			t.Fatal(err)
 		}
@@ -208,21 +208,21 @@ func tunnelServers(t *testing.T, s *site) {
 
 const vip6 = "2001:db8::100"
 
-func servers6(t *testing.T, s *site) {
+func servers6(t *testing.T, s *deployment) {
 	web(t, s.Network, "rs1", "2001:db8::21/64", []uint16{80}, vip6)
 	web(t, s.Network, "rs2", "2001:db8::22/64", []uint16{80}, vip6)
 }
 
-func checkIPv6(t *testing.T, s *site) {
-	wantActive(t, s.d1, s.d2, vip6, "fe80::33")
+func checkIPv6(t *testing.T, s *deployment) {
+	wantActive(t, s.D1, s.D2, vip6, "fe80::33")
 	s.wantAnswers(t, "["+vip6+"]:80", "rs1", "rs2")
-	failover(t, s.d1, "web")
-	wantActive(t, s.d2, s.d1, vip6, "fe80::33")
+	failover(t, s.D1, "web")
+	wantActive(t, s.D2, s.D1, vip6, "fe80::33")
 	s.wantAnswers(t, "["+vip6+"]:80", "rs1", "rs2")
 }
 
-func markedServers(t *testing.T, s *site) {
-	for _, d := range s.directors() {
+func markedServers(t *testing.T, s *deployment) {
+	for _, d := range s.Directors {
 		run(t, d.Host, "iptables-legacy-restore", "--noflush", filepath.Join(folder, "fwmark", "directors.rules"))
 	}
 	web(t, s.Network, "rs1", "192.0.2.21/24", []uint16{80, 443}, vip)
@@ -230,7 +230,7 @@ func markedServers(t *testing.T, s *site) {
 }
 
 // checkOneServiceOfTwoPorts checks that persistence covers both ports: a client reaches the same server on either.
-func checkOneServiceOfTwoPorts(t *testing.T, s *site) {
+func checkOneServiceOfTwoPorts(t *testing.T, s *deployment) {
 	first := s.firstToAnswer(t, service)
 	for _, target := range []string{vip + ":443", service, vip + ":443"} {
 		if got := s.firstToAnswer(t, target); got != first {
@@ -239,7 +239,7 @@ func checkOneServiceOfTwoPorts(t *testing.T, s *site) {
 	}
 }
 
-func sorryServers(t *testing.T, s *site) {
+func sorryServers(t *testing.T, s *deployment) {
 	s.servers = []*lab.Host{
 		web(t, s.Network, "rs1", "192.0.2.21/24", []uint16{80}, vip),
 		web(t, s.Network, "rs2", "192.0.2.22/24", []uint16{80}, vip),
@@ -247,7 +247,7 @@ func sorryServers(t *testing.T, s *site) {
 	web(t, s.Network, "sorry", "192.0.2.99/24", []uint16{80}, vip)
 }
 
-func checkSorryServer(t *testing.T, s *site) {
+func checkSorryServer(t *testing.T, s *deployment) {
 	s.wantAnswers(t, service, "rs1", "rs2")
 	// The servers fail as if somebody pulled their cables.
 	for _, h := range s.servers {
@@ -256,7 +256,7 @@ func checkSorryServer(t *testing.T, s *site) {
 		}
 	}
 	lab.Eventually(t, "d1 has the sorry server", func() bool {
-		return strings.Contains(table(t, s.d1), "-r 192.0.2.99:80 -g -w 1\n")
+		return strings.Contains(table(t, s.D1), "-r 192.0.2.99:80 -g -w 1\n")
 	})
 	s.wantAnswers(t, service, "sorry")
 	for _, h := range s.servers {
@@ -265,7 +265,7 @@ func checkSorryServer(t *testing.T, s *site) {
 		}
 	}
 	lab.Eventually(t, "d1 has the servers back", func() bool {
-		got := table(t, s.d1)
+		got := table(t, s.D1)
 		return strings.Contains(got, "-r 192.0.2.21:80 -g -w 1\n") &&
 			strings.Contains(got, "-r 192.0.2.22:80 -g -w 1\n")
 	})
@@ -273,7 +273,7 @@ func checkSorryServer(t *testing.T, s *site) {
 }
 
 // nameServers adds name servers that answer every question with their names. Health checks use their own addresses.
-func nameServers(t *testing.T, s *site) {
+func nameServers(t *testing.T, s *deployment) {
 	for i := 1; i <= 2; i++ {
 		own := fmt.Sprintf("192.0.2.2%d", i)
 		h := web(t, s.Network, fmt.Sprintf("rs%d", i), own+"/24", nil, vip)
@@ -318,9 +318,9 @@ func (n nameServer) Run(ctx context.Context) error {
 
 // checkEachPacketIsScheduled checks that requests from the same port go to the servers in turn. The kernel keeps no
 // connections for them.
-func checkEachPacketIsScheduled(t *testing.T, s *site) {
-	wantActive(t, s.d1, s.d2, vip)
-	socket, err := s.client.DialContext(t.Context(), "udp", vip+":53")
+func checkEachPacketIsScheduled(t *testing.T, s *deployment) {
+	wantActive(t, s.D1, s.D2, vip)
+	socket, err := s.Client.DialContext(t.Context(), "udp", vip+":53")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -334,14 +334,14 @@ func checkEachPacketIsScheduled(t *testing.T, s *site) {
 		}
 		return answers["rs1"] > 1 && answers["rs2"] > 1
 	})
-	if connections, err := s.d1.Host.Output(t.Context(), "ipvsadm", "-Lnc"); err != nil ||
+	if connections, err := s.D1.Host.Output(t.Context(), "ipvsadm", "-Lnc"); err != nil ||
 		strings.Contains(connections, "UDP") {
 		t.Errorf("the kernel remembers connections (%v):\n%s", err, connections)
 	}
 }
 
 // databaseServers adds two servers, of which the first is the writer: it alone answers on Patroni's port.
-func databaseServers(t *testing.T, s *site) {
+func databaseServers(t *testing.T, s *deployment) {
 	s.servers = []*lab.Host{
 		web(t, s.Network, "rs1", "192.0.2.21/24", []uint16{5432}, vip),
 		web(t, s.Network, "rs2", "192.0.2.22/24", []uint16{5432}, vip),
@@ -349,13 +349,13 @@ func databaseServers(t *testing.T, s *site) {
 	s.stopWriter = traffic.ServeWeb(t, s.servers[0], 8008)
 }
 
-func checkWriterIsFollowed(t *testing.T, s *site) {
+func checkWriterIsFollowed(t *testing.T, s *deployment) {
 	const writer = vip + ":5432"
 	s.wantAnswers(t, writer, "rs1")
 	s.stopWriter()
 	traffic.ServeWeb(t, s.servers[1], 8008)
 	lab.Eventually(t, "d1 has the second server alone", func() bool {
-		got := table(t, s.d1)
+		got := table(t, s.D1)
 		return strings.Contains(got, "-r 192.0.2.22:5432 ") && !strings.Contains(got, "-r 192.0.2.21:5432 ")
 	})
 	s.wantAnswers(t, writer, "rs2")
@@ -364,7 +364,7 @@ func checkWriterIsFollowed(t *testing.T, s *site) {
 // The ports of the large pool. The first is that of its variables.tf. There are fewer than there: a guest is slow.
 const firstPort, ports = 9000, 50
 
-func manyServers(t *testing.T, s *site) {
+func manyServers(t *testing.T, s *deployment) {
 	all := make([]uint16, ports)
 	for i := range all {
 		all[i] = firstPort + uint16(i)
@@ -372,8 +372,8 @@ func manyServers(t *testing.T, s *site) {
 	addInsideNetwork(t, s, all...)
 }
 
-func checkAllAreInTheTable(t *testing.T, s *site) {
-	for _, d := range s.directors() {
+func checkAllAreInTheTable(t *testing.T, s *deployment) {
+	for _, d := range s.Directors {
 		lab.Eventually(t, d.Host.Name()+" has all servers with their weight", func() bool {
 			return strings.Count(table(t, d), " -m -w 1\n") == 2*ports
 		})

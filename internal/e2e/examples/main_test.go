@@ -18,6 +18,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
@@ -34,40 +35,28 @@ func TestMain(m *testing.M) {
 	lab.Main(m, lab.NeedIPVS, lab.NeedIPVSAdm, lab.NeedKeepalived, lab.NeedIptables)
 }
 
-// site is a client and two directors on a switch: the network that the examples describe.
-type site struct {
-	*lab.Network
-	client *lab.Host
-	d1, d2 *director.Director
-	agent  director.Agent
-	tf     *director.Terraform
+// deployment is the shared fixture with one example installed on the client.
+type deployment struct {
+	*fixture.Pair
+	tf *director.Terraform
 	// servers are those that a check cuts off.
 	servers []*lab.Host
 	// stopWriter ends what says that the first server is the writer of a database.
 	stopWriter func()
 }
 
-// newSite makes the network, and installs the agents and the example with these variables. It starts no agent.
-func newSite(t *testing.T, example string, variables map[string]string) *site {
+// newDeployment makes the network, and installs the agents and the example with these variables. It starts no agent.
+func newDeployment(t *testing.T, example string, variables map[string]string) *deployment {
 	t.Helper()
-	network := lab.Start(t)
-	s := &site{Network: network, client: network.Host(t, "c", "192.0.2.1/24", "2001:db8::1/64")}
-	dir := lab.Folder(t)
-	ca, err := lab.NewCA(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.agent = director.Agent{Binary: lab.Program("lvs-agent"), Dir: t.TempDir(), CA: ca, Token: "secret"}
-	s.d1 = s.director(t, "d1", "192.0.2.11", "2001:db8::11")
-	s.d2 = s.director(t, "d2", "192.0.2.12", "2001:db8::12")
+	s := &deployment{Pair: fixture.MustPair(t, fixture.Config{IPv6: true})}
 	terraform, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := map[string]string{"token": s.agent.Token, "ca_cert_file": ca.File()}
+	all := s.TerraformVariables()
 	maps.Copy(all, variables)
-	s.tf, err = director.DevelopTerraform(s.client, terraform, lab.Program("terraform-provider-lvs"),
-		filepath.Join(folder, example), dir, all)
+	s.tf, err = director.DevelopTerraform(s.Client, terraform, lab.Program("terraform-provider-lvs"),
+		filepath.Join(folder, example), s.SharedDir, all)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,13 +64,6 @@ func newSite(t *testing.T, example string, variables map[string]string) *site {
 }
 
 const folder = "../../../examples"
-
-func (s *site) director(t *testing.T, name, address, address6 string) *director.Director {
-	t.Helper()
-	return s.agent.Director(t, s.Host(t, name, address+"/24", address6+"/64"), address)
-}
-
-func (s *site) directors() []*director.Director { return []*director.Director{s.d1, s.d2} }
 
 // web adds a host that answers HTTP with its name on these ports. It is a real server of the virtual addresses by
 // direct routing.
@@ -99,16 +81,8 @@ func web(t *testing.T, n *lab.Network, name, address string, ports []uint16, vip
 	return h
 }
 
-// start runs the agents.
-func (s *site) start(t *testing.T, directors ...*director.Director) {
-	t.Helper()
-	for _, d := range directors {
-		d.MustStart(t)
-	}
-}
-
 // terraform runs a command that has to succeed.
-func (s *site) terraform(t *testing.T, arguments ...string) {
+func (s *deployment) terraform(t *testing.T, arguments ...string) {
 	t.Helper()
 	if output, err := s.tf.Run(t.Context(), arguments...); err != nil {
 		t.Fatalf("terraform %v: %v\n%s", arguments, err, output)
@@ -116,18 +90,18 @@ func (s *site) terraform(t *testing.T, arguments ...string) {
 }
 
 // wantHealthy checks that doctor finds nothing wrong with the directors.
-func (s *site) wantHealthy(t *testing.T) {
+func (s *deployment) wantHealthy(t *testing.T) {
 	t.Helper()
-	for _, d := range s.directors() {
-		file := filepath.Join(s.agent.Dir, d.Host.Name(), "agent.hcl")
-		if said, err := d.Host.Output(t.Context(), s.agent.Binary, "doctor", "--config", file); err != nil {
+	for _, d := range s.Directors {
+		file := filepath.Join(s.Agent.Dir, d.Host.Name(), "agent.hcl")
+		if said, err := d.Host.Output(t.Context(), s.Agent.Binary, "doctor", "--config", file); err != nil {
 			t.Errorf("%v\n%s", err, said)
 		}
 	}
 }
 
 // wantNoChanges checks that a plan finds no changes.
-func (s *site) wantNoChanges(t *testing.T) {
+func (s *deployment) wantNoChanges(t *testing.T) {
 	t.Helper()
 	changes, plan, err := s.tf.HasChanges(t.Context())
 	if err != nil || changes {
@@ -136,9 +110,9 @@ func (s *site) wantNoChanges(t *testing.T) {
 }
 
 // wantAnswers sends requests from the client until each of these servers has answered. No other server may answer.
-func (s *site) wantAnswers(t *testing.T, target string, names ...string) {
+func (s *deployment) wantAnswers(t *testing.T, target string, names ...string) {
 	t.Helper()
-	probe := traffic.NewProbe(s.client, netip.MustParseAddrPort(target), 50*time.Millisecond)
+	probe := traffic.NewProbe(s.Client, netip.MustParseAddrPort(target), 50*time.Millisecond)
 	stop := lab.Background(t, probe.Run)
 	defer stop()
 	lab.Eventually(t, fmt.Sprintf("%s is answered by %v", target, names), func() bool {
@@ -153,9 +127,9 @@ func (s *site) wantAnswers(t *testing.T, target string, names ...string) {
 }
 
 // firstToAnswer sends requests from the client until a server answers, and returns its name.
-func (s *site) firstToAnswer(t *testing.T, target string) string {
+func (s *deployment) firstToAnswer(t *testing.T, target string) string {
 	t.Helper()
-	probe := traffic.NewProbe(s.client, netip.MustParseAddrPort(target), 50*time.Millisecond)
+	probe := traffic.NewProbe(s.Client, netip.MustParseAddrPort(target), 50*time.Millisecond)
 	stop := lab.Background(t, probe.Run)
 	defer stop()
 	lab.Eventually(t, target+" is answered", func() bool { return len(probe.Answers()) > 0 })

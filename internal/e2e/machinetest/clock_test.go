@@ -13,6 +13,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
@@ -23,15 +24,12 @@ var vip = netip.MustParsePrefix("192.0.2.100/24")
 // hour after a step back.
 func TestWallClockStepChangesNoRole(t *testing.T) {
 	testmark.Long(t)
-	network := lab.Start(t)
-	agent := newAgent(t)
-	directors := map[int]*director.Director{} // by priority
-	for priority, own := range map[int]string{150: "192.0.2.11", 100: "192.0.2.12"} {
-		host := network.Host(t, fmt.Sprint("p", priority), own+"/24")
-		d := start(t, agent, host, own)
+	p := fixture.MustPair(t, fixture.Config{})
+	directors := map[int]*director.Director{150: p.D1, 100: p.D2} // by priority
+	for priority, d := range directors {
+		d.MustStart(t)
 		d.MustCall(t, http.MethodPut, "/v1/vrrp-instances/web", fmt.Sprintf(
 			`{"virtual_router_id":51,"interface":"eth0","priority":%d,"virtual_addresses":[%q]}`, priority, vip))
-		directors[priority] = d
 	}
 	d1, d2 := directors[150], directors[100]
 	lab.Eventually(t, "d1 has the address alone", func() bool { return holds(t, d1) && !holds(t, d2) })

@@ -6,16 +6,15 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 )
 
 // The kernel unloads ip_vs only when it has no services. A module that is loaded again has another netlink family, and
 // an empty table.
 func TestUnloadedModuleIsLoadedAndItsTableRestored(t *testing.T) {
-	const own = "192.0.2.11"
-	host := lab.Start(t).Host(t, "director", own+"/24")
-	agent := newAgent(t)
-	agent.Options = `resync_interval = "1s"`
-	d := start(t, agent, host, own)
+	d := fixture.MustSite(t, fixture.Config{Options: `resync_interval = "1s"`}, 1).Directors[0]
+	d.MustStart(t)
+	host := d.Host
 	d.MustCall(t, http.MethodPut, "/v1/virtual-servers/web",
 		`{"address":"192.0.2.100","port":80,"protocol":"tcp","scheduler":"wlc","forwarding_method":"dr"}`)
 	d.MustCall(t, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{"weight":5}`)

@@ -44,10 +44,10 @@ func causes() []cause {
 	}
 }
 
-func d1(p *pair) *director.Director { return p.d1 }
-func d2(p *pair) *director.Director { return p.d2 }
-func rs1(p *pair) *lab.Host         { return p.rs1 }
-func rs2(p *pair) *lab.Host         { return p.rs2 }
+func d1(p *pair) *director.Director { return p.D1 }
+func d2(p *pair) *director.Director { return p.D2 }
+func rs1(p *pair) *lab.Host         { return p.RS1.Host }
+func rs2(p *pair) *lab.Host         { return p.RS2.Host }
 
 // The dashboard has data. Each alert fires for its cause, is over after it, and does not fire in a healthy hour.
 func TestMonitoring(t *testing.T) {
@@ -123,14 +123,14 @@ func killed(of func(*pair) *director.Director) func(*testing.T, *pair) func() {
 // lostState gives d2 a damaged state. An agent with one serves, and is never ready.
 func lostState(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	if err := p.d2.Kill(); err != nil {
+	if err := p.D2.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	dir := filepath.Join(p.dir, "d2")
+	dir := filepath.Join(p.Agent.Dir, "d2")
 	state := filepath.Join(dir, "state", "state.db")
 	before := read(t, state)
 	write(t, state, "damaged")
-	agent := p.d2.Host.Command(context.WithoutCancel(t.Context()), lab.Program("lvs-agent"), "run", "--config", filepath.Join(dir, "agent.hcl"))
+	agent := p.D2.Host.Command(context.WithoutCancel(t.Context()), lab.Program("lvs-agent"), "run", "--config", filepath.Join(dir, "agent.hcl"))
 	if err := agent.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -140,14 +140,14 @@ func lostState(t *testing.T, p *pair) (undo func()) {
 		}
 		_ = agent.Wait()
 		write(t, state, before)
-		p.d2.MustStart(t)
+		p.D2.MustStart(t)
 	}
 }
 
 func deafDirector(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	shell(t, p.d2, "iptables-legacy -I INPUT -p 112 -j DROP")
-	return func() { shell(t, p.d2, "iptables-legacy -D INPUT -p 112 -j DROP") }
+	shell(t, p.D2, "iptables-legacy -I INPUT -p 112 -j DROP")
+	return func() { shell(t, p.D2, "iptables-legacy -D INPUT -p 112 -j DROP") }
 }
 
 func unplugged(servers ...func(*pair) *lab.Host) func(*testing.T, *pair) func() {
@@ -171,20 +171,20 @@ func unplugged(servers ...func(*pair) *lab.Host) func(*testing.T, *pair) func() 
 func changedWeight(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	const set = "ipvsadm -e -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w "
-	shell(t, p.d1, set+"9")
-	return func() { shell(t, p.d1, set+"1") }
+	shell(t, p.D1, set+"9")
+	return func() { shell(t, p.D1, set+"1") }
 }
 
 func stoppedSync(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	shell(t, p.d2, "ipvsadm --stop-daemon master; ipvsadm --stop-daemon backup")
-	return func() { p.d2.MustCall(t, http.MethodPut, "/v1/ipvs-settings", settings) }
+	shell(t, p.D2, "ipvsadm --stop-daemon master; ipvsadm --stop-daemon backup")
+	return func() { p.D2.MustCall(t, http.MethodPut, "/v1/ipvs-settings", settings) }
 }
 
 func endingCertificate(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	issue := func(begins, ends time.Duration) {
-		if _, _, err := p.ca.IssueFor("d1", begins, ends, netip.MustParseAddr("192.0.2.11")); err != nil {
+		if _, _, err := p.Agent.CA.IssueFor("d1", begins, ends, netip.MustParseAddr("192.0.2.11")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -200,9 +200,9 @@ func busyDirector(t *testing.T, p *pair) (undo func()) {
 	go func() {
 		defer close(ended)
 		for {
-			_ = syscall.Kill(p.d1.PID(), syscall.SIGSTOP)
+			_ = syscall.Kill(p.D1.PID(), syscall.SIGSTOP)
 			time.Sleep(time.Second)
-			_ = syscall.Kill(p.d1.PID(), syscall.SIGCONT)
+			_ = syscall.Kill(p.D1.PID(), syscall.SIGCONT)
 			select {
 			case <-stop:
 				return
@@ -216,12 +216,12 @@ func busyDirector(t *testing.T, p *pair) (undo func()) {
 func flappingRole(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	for range 3 {
-		for _, d := range []*director.Director{p.d1, p.d2} {
+		for _, d := range p.Directors {
 			d.MustCall(t, http.MethodPost, "/v1/vrrp-instances/web/failover", "")
 		}
 	}
 	return func() {
-		for _, d := range []*director.Director{p.d1, p.d2} {
+		for _, d := range p.Directors {
 			d.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/web/failover", "")
 		}
 	}

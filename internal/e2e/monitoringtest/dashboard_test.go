@@ -86,7 +86,7 @@ var labelValues = regexp.MustCompile(`^label_values\((.*), (\w+)\)$`)
 // sendBrokenAdvert sends an advert that ends before its address. The directors drop it.
 func sendBrokenAdvert(t *testing.T, p *pair) {
 	t.Helper()
-	err := p.rs1.Do(func() error {
+	err := p.RS1.Host.Do(func() error {
 		conn, err := (&net.ListenConfig{}).ListenPacket(context.Background(), "ip4:112", "192.0.2.21")
 		if err != nil {
 			return err

@@ -26,19 +26,19 @@ const rounds = 240
 func healthyHour(t *testing.T, p *pair) {
 	asker := p.asker(t)
 	happens := map[int]func(){
-		60:  func() { p.d1.MustCall(t, http.MethodPost, "/v1/vrrp-instances/web/failover", "") },
-		90:  func() { p.d1.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/web/failover", "") },
+		60:  func() { p.D1.MustCall(t, http.MethodPost, "/v1/vrrp-instances/web/failover", "") },
+		90:  func() { p.D1.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/web/failover", "") },
 		120: func() { p.cutServer(t) },
 		124: func() { p.restoreServer(t) },
-		180: func() { upgrade(t, p.d2) },
+		180: func() { upgrade(t, p.D2) },
 	}
 	hour := recording{}
 	for round := range rounds {
-		hour.add(t, asker, p.d1, round)
+		hour.add(t, asker, p.Agent.Token, p.D1, round)
 		if happen, ok := happens[round]; ok {
 			happen() // between two answers, when what they say fits least
 		}
-		hour.add(t, asker, p.d2, round)
+		hour.add(t, asker, p.Agent.Token, p.D2, round)
 	}
 	file := filepath.Join(t.TempDir(), "hour.yml")
 	write(t, file, hour.test(t))
@@ -47,17 +47,17 @@ func healthyHour(t *testing.T, p *pair) {
 
 func (p *pair) cutServer(t *testing.T) {
 	t.Helper()
-	if err := p.rs2.Cut(); err != nil {
+	if err := p.RS2.Host.Cut(); err != nil {
 		t.Fatal(err)
 	}
 	lab.Eventually(t, "the server has failed", func() bool {
-		return strings.Contains(status(t, p.d1), `"healthy":false`) && strings.Contains(status(t, p.d2), `"healthy":false`)
+		return strings.Contains(status(t, p.D1), `"healthy":false`) && strings.Contains(status(t, p.D2), `"healthy":false`)
 	})
 }
 
 func (p *pair) restoreServer(t *testing.T) {
 	t.Helper()
-	if err := p.rs2.Restore(); err != nil {
+	if err := p.RS2.Host.Restore(); err != nil {
 		t.Fatal(err)
 	}
 	p.settle(t)
@@ -77,14 +77,14 @@ type recording map[string]*[rounds]string
 func (p *pair) asker(t *testing.T) *http.Client {
 	t.Helper()
 	trusted := x509.NewCertPool()
-	trusted.AppendCertsFromPEM([]byte(read(t, p.ca.File())))
-	transport := &http.Transport{DialContext: p.monitor.DialContext, TLSClientConfig: &tls.Config{RootCAs: trusted}}
+	trusted.AppendCertsFromPEM([]byte(read(t, p.Agent.CA.File())))
+	transport := &http.Transport{DialContext: p.Client.DialContext, TLSClientConfig: &tls.Config{RootCAs: trusted}}
 	t.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{Transport: transport, Timeout: lab.Patience}
 }
 
 // add records what a director answers to Prometheus.
-func (r recording) add(t *testing.T, asker *http.Client, d *director.Director, round int) {
+func (r recording) add(t *testing.T, asker *http.Client, token string, d *director.Director, round int) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, d.Endpoint+"/metrics", nil)
 	if err != nil {

@@ -12,31 +12,19 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 )
 
-const token = "secret"
-
-// pair is a healthy site: two directors, of which d1 is active, two real servers, and a host for Prometheus.
+// pair is the shared fixture with d1 active and Prometheus on the client.
 type pair struct {
-	monitor, rs1, rs2 *lab.Host
-	d1, d2            *director.Director
-	ca                *lab.CA
-	dir               string
+	*fixture.Pair
 	*prometheus
 }
 
 func newPair(t *testing.T) *pair {
 	t.Helper()
-	network := lab.Start(t)
-	host := func(name string, number int) *lab.Host {
-		return network.Host(t, name, fmt.Sprintf("192.0.2.%d/24", number))
-	}
-	p := &pair{monitor: host("monitor", 5), rs1: host("rs1", 21), rs2: host("rs2", 22), dir: t.TempDir()}
-	for _, rs := range []*lab.Host{p.rs1, p.rs2} {
-		serve(t, rs)
-	}
-	scripts := filepath.Join(p.dir, "scripts")
+	dir := t.TempDir()
+	scripts := filepath.Join(dir, "scripts")
 	if err := os.Mkdir(scripts, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -45,17 +33,9 @@ func newPair(t *testing.T) *pair {
 			t.Fatal(err)
 		}
 	}
-	var err error
-	if p.ca, err = lab.NewCA(p.dir); err != nil {
-		t.Fatal(err)
-	}
-	agent := director.Agent{Binary: lab.Program("lvs-agent"), Dir: p.dir, CA: p.ca, Token: token, Options: fmt.Sprintf(
-		"resync_interval = \"1s\"\ndrift_policy = \"report\"\nscripts {\n  directory = %q\n  user = \"root\"\n}\n", scripts)}
-	for number, d := range map[int]**director.Director{11: &p.d1, 12: &p.d2} {
-		h := host(fmt.Sprintf("d%d", number-10), number)
-		*d = agent.Director(t, h, fmt.Sprintf("192.0.2.%d", number))
-	}
-	for _, d := range []*director.Director{p.d1, p.d2} {
+	options := fmt.Sprintf("resync_interval = \"1s\"\ndrift_policy = \"report\"\nscripts {\n  directory = %q\n  user = \"root\"\n}\n", scripts)
+	p := &pair{Pair: fixture.MustPair(t, fixture.Config{Dir: dir, Options: options}, netip.MustParseAddr("192.0.2.100"))}
+	for _, d := range p.Directors {
 		d.MustStart(t)
 		p.configure(t, d)
 	}
@@ -66,20 +46,11 @@ func newPair(t *testing.T) *pair {
 // watch starts Prometheus.
 func (p *pair) watch(t *testing.T) {
 	t.Helper()
-	tokenFile := filepath.Join(p.dir, "token")
-	write(t, tokenFile, token)
-	p.prometheus = startPrometheus(t, p.monitor, map[string]string{
-		"/etc/prometheus/lvs-ca.pem": p.ca.File(), "/etc/prometheus/lvs-token": tokenFile,
+	tokenFile := filepath.Join(p.Agent.Dir, "token")
+	write(t, tokenFile, p.Agent.Token)
+	p.prometheus = startPrometheus(t, p.Client, map[string]string{
+		"/etc/prometheus/lvs-ca.pem": p.Agent.CA.File(), "/etc/prometheus/lvs-token": tokenFile,
 	})
-}
-
-// serve makes a host a real server by direct routing.
-func serve(t *testing.T, rs *lab.Host) {
-	t.Helper()
-	if err := rs.RealServerDR(netip.MustParseAddr("192.0.2.100")); err != nil {
-		t.Fatal(err)
-	}
-	traffic.ServeWeb(t, rs, 80)
 }
 
 // A machine that others use, too, may be held up for a second or two. That is no reason for anything here to change.
@@ -87,8 +58,8 @@ const check = `{"interval":"1s","timeout":"900ms","fall":3,"rise":1,"tcp":{}}`
 
 func (p *pair) configure(t *testing.T, d *director.Director) {
 	t.Helper()
-	priority := map[*director.Director]int{p.d1: 150, p.d2: 100}[d]
-	program := func(name string) string { return filepath.Join(p.dir, "scripts", name) }
+	priority := map[*director.Director]int{p.D1: 150, p.D2: 100}[d]
+	program := func(name string) string { return filepath.Join(p.Agent.Dir, "scripts", name) }
 	for _, object := range []struct{ path, text string }{
 		{"ipvs-settings", settings},
 		{"check-scripts/gateway", fmt.Sprintf(`{"command":[%q,%q],"interval":"3s","fall":2,"rise":1}`, program("gateway"), p.noGateway(d))},
@@ -106,14 +77,14 @@ const settings = `{"connection_sync":{"interface":"eth0"}}`
 
 // noGateway is a file. While it is there, the check script of the director fails.
 func (p *pair) noGateway(d *director.Director) string {
-	return filepath.Join(p.dir, "no-gateway-"+d.Host.Name())
+	return filepath.Join(p.Agent.Dir, "no-gateway-"+d.Host.Name())
 }
 
 // settle waits until d1 alone is active and all servers are up.
 func (p *pair) settle(t *testing.T) {
 	t.Helper()
 	lab.Eventually(t, "d1 alone is active, and all servers are up", func() bool {
-		one, two := status(t, p.d1), status(t, p.d2)
+		one, two := status(t, p.D1), status(t, p.D2)
 		return strings.Contains(one, `"state":"active"`) && strings.Contains(two, `"state":"backup"`) &&
 			strings.Count(one, `"healthy":true`) == 2 && strings.Count(two, `"healthy":true`) == 2
 	})

@@ -18,26 +18,26 @@ import (
 func TestConnectionsOutliveChangesRestartsAndADrain(t *testing.T) {
 	const connections, changes = 200, 100
 	p := newPair(t)
-	for _, rs := range p.rs {
+	for _, rs := range p.Servers {
 		serveEcho(t, rs.Host)
 	}
-	put(t, p.d1, "/v1/vrrp-instances/web",
+	put(t, p.D1, "/v1/vrrp-instances/web",
 		fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","virtual_addresses":[%q]}`, vip))
-	lab.Eventually(t, "d1 holds the VIP", func() bool { return holds(t, p.d1) })
+	lab.Eventually(t, "d1 holds the VIP", func() bool { return holds(t, p.D1) })
 	service := func(scheduler string) {
-		put(t, p.d1, "/v1/virtual-servers/echo",
+		put(t, p.D1, "/v1/virtual-servers/echo",
 			fmt.Sprintf(`{"address":"192.0.2.100","port":7,"scheduler":%q,"forwarding_method":"dr",
 			"drain_timeout":"10m","health_check":{"interval":"500ms","timeout":"400ms","fall":3,"tcp":{}}}`, scheduler))
 	}
 	server := func(address string, weight int) {
-		put(t, p.d1, serverPath(address), fmt.Sprintf(`{"weight":%d}`, weight))
+		put(t, p.D1, serverPath(address), fmt.Sprintf(`{"weight":%d}`, weight))
 	}
 	service("rr")
 	server("192.0.2.21:7", 1)
 	server("192.0.2.22:7", 1)
-	lab.Eventually(t, "both servers are in", func() bool { return strings.Count(table(t, p.d1), " -w 1\n") == 2 })
+	lab.Eventually(t, "both servers are in", func() bool { return strings.Count(table(t, p.D1), " -w 1\n") == 2 })
 
-	clients := connect(t, p.client, connections)
+	clients := connect(t, p.Client, connections)
 	for i := range changes {
 		switch schedulers := []string{"wrr", "lc", "wlc", "sh", "sed", "mh", "rr"}; i % 4 {
 		case 0:
@@ -47,32 +47,32 @@ func TestConnectionsOutliveChangesRestartsAndADrain(t *testing.T) {
 		case 2:
 			server("192.0.2.23:7", i) // nobody answers there
 		case 3:
-			remove(t, p.d1, "192.0.2.23:7")
+			remove(t, p.D1, "192.0.2.23:7")
 		}
 		switch i {
 		case changes / 3:
-			if err := p.d1.Kill(); err != nil {
+			if err := p.D1.Kill(); err != nil {
 				t.Fatal(err)
 			}
-			p.d1.MustStart(t)
+			p.D1.MustStart(t)
 		case changes / 2:
-			if err := p.d1.Stop(); err != nil {
+			if err := p.D1.Stop(); err != nil {
 				t.Fatal(err)
 			}
-			p.d1.MustStart(t)
+			p.D1.MustStart(t)
 		case 2 * changes / 3:
-			remove(t, p.d1, "192.0.2.22:7")
+			remove(t, p.D1, "192.0.2.22:7")
 		}
 	}
-	if got := table(t, p.d1); !strings.Contains(got, "192.0.2.22:7 -g -w 0\n") {
+	if got := table(t, p.D1); !strings.Contains(got, "192.0.2.22:7 -g -w 0\n") {
 		t.Errorf("the server that drains is not in the table with weight 0:\n%s", got)
 	}
 	wantAnswers(t, clients)
 
 	clients.Close()
 	lab.Eventually(t, "the server is drained and gone", func() bool {
-		status, _ := call(t, p.d1, http.MethodGet, serverPath("192.0.2.22:7"), "")
-		return status == http.StatusNotFound && !strings.Contains(table(t, p.d1), "192.0.2.22:7")
+		status, _ := call(t, p.D1, http.MethodGet, serverPath("192.0.2.22:7"), "")
+		return status == http.StatusNotFound && !strings.Contains(table(t, p.D1), "192.0.2.22:7")
 	})
 }
 

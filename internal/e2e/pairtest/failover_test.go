@@ -14,7 +14,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
@@ -24,27 +23,27 @@ const writesMetric = "lvs_ipvs_writes_total"
 func TestBackupTakesOverAfterKillAndCut(t *testing.T) {
 	p := newPair(t)
 	p.configure(t, "")
-	want := table(t, p.d2)
-	probe := traffic.NewProbe(p.client, netip.AddrPortFrom(vip.Addr(), 80), 10*time.Millisecond)
+	want := table(t, p.D2)
+	probe := traffic.NewProbe(p.Client, netip.AddrPortFrom(vip.Addr(), 80), 10*time.Millisecond)
 	probing, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- probe.Run(probing) }()
 	waitForAnswers(t, probe)
 	probe.Reset()
 
-	if err := p.d1.Kill(); err != nil {
+	if err := p.D1.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.d1.Host.Cut(); err != nil {
+	if err := p.D1.Host.Cut(); err != nil {
 		t.Fatal(err)
 	}
-	lab.Eventually(t, "d2 holds the VIP", func() bool { return holds(t, p.d2) })
+	lab.Eventually(t, "d2 holds the VIP", func() bool { return holds(t, p.D2) })
 	waitForAnswers(t, probe)
 	stop()
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
-	if diff := cmp.Diff(want, table(t, p.d2)); diff != "" {
+	if diff := cmp.Diff(want, table(t, p.D2)); diff != "" {
 		t.Errorf("d2's table changed (-before +after):\n%s", diff)
 	}
 	// 3 × 200 ms + 156/256 × 200 ms = 722 ms. The wide bound only catches a takeover that failed.
@@ -53,32 +52,32 @@ func TestBackupTakesOverAfterKillAndCut(t *testing.T) {
 	}
 	t.Logf("largest gap %s, theoretical Active_Down_Interval 722ms", probe.Gap())
 
-	p.d1.MustStart(t)
-	if err := p.d1.Host.Restore(); err != nil {
+	p.D1.MustStart(t)
+	if err := p.D1.Host.Restore(); err != nil {
 		t.Fatal(err)
 	}
-	p.wantActive(t, p.d1, p.d2)
+	p.wantActive(t, p.D1, p.D2)
 }
 
 func TestRestartAfterKillChangesNothing(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
-	_, specs := call(t, p.d1, http.MethodGet, "/v1/virtual-servers/web/real-servers/192.0.2.22:80", "")
-	before := table(t, p.d1)
-	if err := p.d1.Kill(); err != nil {
+	_, specs := call(t, p.D1, http.MethodGet, "/v1/virtual-servers/web/real-servers/192.0.2.22:80", "")
+	before := table(t, p.D1)
+	if err := p.D1.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(before, table(t, p.d1)); diff != "" {
+	if diff := cmp.Diff(before, table(t, p.D1)); diff != "" {
 		t.Errorf("the crash changed the table (-before +after):\n%s", diff)
 	}
-	p.d1.MustStart(t)
-	p.wantActive(t, p.d1, p.d2)
-	wantTable(t, p.d1, 1, 3)
-	if got := metric(t, p.d1, writesMetric); got != "0" {
+	p.D1.MustStart(t)
+	p.wantActive(t, p.D1, p.D2)
+	wantTable(t, p.D1, 1, 3)
+	if got := metric(t, p.D1, writesMetric); got != "0" {
 		t.Errorf("%s writes to the kernel's table after the restart, want 0", got)
 	}
-	if _, after := call(t, p.d1, http.MethodGet, "/v1/virtual-servers/web/real-servers/192.0.2.22:80",
+	if _, after := call(t, p.D1, http.MethodGet, "/v1/virtual-servers/web/real-servers/192.0.2.22:80",
 		""); !strings.HasPrefix(after, `{"spec":{"weight":3}`) {
 		t.Errorf("after the restart %s, before %s", after, specs)
 	}
@@ -88,22 +87,26 @@ func TestStopHandsOverAtOnceAndLeavesTheTable(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
-	if err := p.d1.Stop(); err != nil {
+	if err := p.D1.Stop(); err != nil {
 		t.Fatal(err)
 	}
-	p.wantActive(t, p.d2, p.d1)
-	wantTable(t, p.d1, 1, 3)
+	p.wantActive(t, p.D2, p.D1)
+	wantTable(t, p.D1, 1, 3)
 }
 
 func TestUnhealthyServerGetsWeightZeroAndComesBack(t *testing.T) {
 	p := newPair(t)
 	p.configure(t, "")
-	p.rs[1].stop()
-	for _, d := range []*director.Director{p.d1, p.d2} {
+	if err := p.RS2.Stop(); err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range p.Directors {
 		wantTable(t, d, 1, 0)
 	}
-	p.rs[1].start(t)
-	for _, d := range []*director.Director{p.d1, p.d2} {
+	if err := p.RS2.Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range p.Directors {
 		wantTable(t, d, 1, 3)
 	}
 }
@@ -112,14 +115,14 @@ func TestRepeatedPutWritesNothing(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
-	before := metric(t, p.d1, writesMetric)
-	put(t, p.d1, "/v1/virtual-servers/web/real-servers/192.0.2.22:80", `{"weight":3}`)
-	if after := metric(t, p.d1, writesMetric); after != before {
+	before := metric(t, p.D1, writesMetric)
+	put(t, p.D1, "/v1/virtual-servers/web/real-servers/192.0.2.22:80", `{"weight":3}`)
+	if after := metric(t, p.D1, writesMetric); after != before {
 		t.Errorf("%s went from %s to %s", writesMetric, before, after)
 	}
-	put(t, p.d1, "/v1/virtual-servers/web/real-servers/192.0.2.22:80", `{"weight":4}`)
-	wantTable(t, p.d1, 1, 4)
-	if after := metric(t, p.d1, writesMetric); after == before {
+	put(t, p.D1, "/v1/virtual-servers/web/real-servers/192.0.2.22:80", `{"weight":4}`)
+	wantTable(t, p.D1, 1, 4)
+	if after := metric(t, p.D1, writesMetric); after == before {
 		t.Errorf("%s stayed at %s over a change", writesMetric, before)
 	}
 }
@@ -128,15 +131,15 @@ func TestForeignServicesAreLeftAlone(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	foreign := "-A -u 192.0.2.11:53 -s rr\n"
-	if _, err := p.d1.Host.Output(t.Context(), "ipvsadm", "-A", "-u", "192.0.2.11:53", "-s", "rr"); err != nil {
+	if _, err := p.D1.Host.Output(t.Context(), "ipvsadm", "-A", "-u", "192.0.2.11:53", "-s", "rr"); err != nil {
 		t.Fatal(err)
 	}
-	put(t, p.d1, "/v1/virtual-servers/web", `{"address":"192.0.2.100","port":80,"forwarding_method":"nat"}`)
-	if status, answer := call(t, p.d1, http.MethodDelete, "/v1/virtual-servers/web",
+	put(t, p.D1, "/v1/virtual-servers/web", `{"address":"192.0.2.100","port":80,"forwarding_method":"nat"}`)
+	if status, answer := call(t, p.D1, http.MethodDelete, "/v1/virtual-servers/web",
 		""); status != http.StatusNoContent {
 		t.Fatalf("DELETE answered %d: %s", status, answer)
 	}
-	if got := table(t, p.d1); got != foreign {
+	if got := table(t, p.D1); got != foreign {
 		t.Errorf("the table is\n%s, want\n%s", got, foreign)
 	}
 }
@@ -144,12 +147,12 @@ func TestForeignServicesAreLeftAlone(t *testing.T) {
 func TestDriftIsRepaired(t *testing.T) {
 	p := newPair(t)
 	p.configure(t, "")
-	if _, err := p.d1.Host.Output(t.Context(), "ipvsadm", "-e", "-t", "192.0.2.100:80", "-r", "192.0.2.22:80", "-g",
+	if _, err := p.D1.Host.Output(t.Context(), "ipvsadm", "-e", "-t", "192.0.2.100:80", "-r", "192.0.2.22:80", "-g",
 		"-w", "9"); err != nil {
 		t.Fatal(err)
 	}
-	wantTable(t, p.d1, 1, 3)
-	if got := metric(t, p.d1, `lvs_ipvs_drift_total{field="weight"}`); got != "1" {
+	wantTable(t, p.D1, 1, 3)
+	if got := metric(t, p.D1, `lvs_ipvs_drift_total{field="weight"}`); got != "1" {
 		t.Errorf("drift of weight was counted %s times, want once", got)
 	}
 }
@@ -159,9 +162,9 @@ func TestTrackedScriptMovesTheRole(t *testing.T) {
 	p := newPair(t)
 	dir := t.TempDir()
 	flag := filepath.Join(dir, "gateway-is-down")
-	for _, d := range []*director.Director{p.d1, p.d2} {
+	for _, d := range p.Directors {
 		// Only d1 checks the flag. The script of d2 checks a file that never exists.
-		path := map[bool]string{true: flag, false: flag + "-of-d2"}[d == p.d1]
+		path := map[bool]string{true: flag, false: flag + "-of-d2"}[d == p.D1]
 		put(t, d, "/v1/check-scripts/gateway", fmt.Sprintf(`{"command":[%q,%q],"interval":"1s","fall":1,"rise":1}`,
 			p.script(t, "gateway", "#!/bin/sh\n[ ! -e \"$1\" ]\n"), path))
 	}
@@ -169,11 +172,11 @@ func TestTrackedScriptMovesTheRole(t *testing.T) {
 	if err := os.WriteFile(flag, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p.wantActive(t, p.d2, p.d1)
+	p.wantActive(t, p.D2, p.D1)
 	if err := os.Remove(flag); err != nil {
 		t.Fatal(err)
 	}
-	p.wantActive(t, p.d1, p.d2)
+	p.wantActive(t, p.D1, p.D2)
 }
 
 func TestInlineScriptRunsWithinItsLimits(t *testing.T) {
@@ -185,11 +188,11 @@ func TestInlineScriptRunsWithinItsLimits(t *testing.T) {
 			`without capabilities; used more processor time than the 1s of scripts.cpu_time)"`,
 	} {
 		body := fmt.Sprintf(`{"content":%q,"interval":"20s"}`, content)
-		if status, answer := call(t, p.d1, http.MethodPut, "/v1/check-scripts/text", body); status >= 300 {
+		if status, answer := call(t, p.D1, http.MethodPut, "/v1/check-scripts/text", body); status >= 300 {
 			t.Fatal(status, answer)
 		}
 		lab.Eventually(t, "the script has run: "+content, func() bool {
-			_, answer := call(t, p.d1, http.MethodGet, "/v1/check-scripts/text", "")
+			_, answer := call(t, p.D1, http.MethodGet, "/v1/check-scripts/text", "")
 			return strings.Contains(answer, want)
 		})
 	}
@@ -224,13 +227,13 @@ func TestFeaturesThatTheMachineLacksAreRefused(t *testing.T) {
 		},
 	} {
 		for _, query := range []string{"", "?dry_run=true"} {
-			if status, answer := call(t, p.d1, http.MethodPut, tt.path+query,
+			if status, answer := call(t, p.D1, http.MethodPut, tt.path+query,
 				tt.body); status != http.StatusUnprocessableEntity || !strings.Contains(answer, tt.want) {
 				t.Errorf("%s (%s): answered %d %s, want 422 with %s", name, query, status, answer, tt.want)
 			}
 		}
 	}
-	if _, answer := call(t, p.d1, http.MethodGet, "/v1/snapshot", ""); !strings.Contains(answer, `"revision":0`) {
+	if _, answer := call(t, p.D1, http.MethodGet, "/v1/snapshot", ""); !strings.Contains(answer, `"revision":0`) {
 		t.Errorf("something was stored: %s", answer)
 	}
 }
@@ -238,7 +241,7 @@ func TestFeaturesThatTheMachineLacksAreRefused(t *testing.T) {
 func TestWrongTokenIsRefused(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
-	status, answer, err := p.d1.CallAs(t.Context(), "wrong", http.MethodGet, "/v1/status", "")
+	status, answer, err := p.D1.CallAs(t.Context(), "wrong", http.MethodGet, "/v1/status", "")
 	if err != nil || status != http.StatusUnauthorized {
 		t.Errorf("a wrong token was answered %d: %s (%v)", status, answer, err)
 	}

@@ -26,19 +26,19 @@ func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := newPair(t)
 			for key, value := range map[string]string{"ip_local_port_range": "40000 40499", "tcp_tw_reuse": "1"} {
-				if err := p.client.SetSysctl("net.ipv4."+key, value); err != nil {
+				if err := p.Client.SetSysctl("net.ipv4."+key, value); err != nil {
 					t.Fatal(err)
 				}
 			}
 			p.serveOnDirectors(t, settings)
-			wantFollowed(t, p.d1, p.d2)
-			open := connect(t, p.client, 20)
+			wantFollowed(t, p.D1, p.D2)
+			open := connect(t, p.Client, 20)
 			p.wantNewConnections(t)
 			for _, move := range []struct {
 				method         string // of the failover of d1
 				active, backup *director.Director
-			}{{http.MethodPost, p.d2, p.d1}, {http.MethodDelete, p.d1, p.d2}} {
-				if status, answer := call(t, p.d1, move.method, "/v1/vrrp-instances/web/failover", ""); status >= http.StatusBadRequest {
+			}{{http.MethodPost, p.D2, p.D1}, {http.MethodDelete, p.D1, p.D2}} {
+				if status, answer := call(t, p.D1, move.method, "/v1/vrrp-instances/web/failover", ""); status >= http.StatusBadRequest {
 					t.Fatalf("%s of the failover answered %d: %s", move.method, status, answer)
 				}
 				wantFollowed(t, move.active, move.backup)
@@ -47,11 +47,11 @@ func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
 			}
 
 			const warning = "real server 192.0.2.11:80 is this director itself"
-			if _, status := call(t, p.d1, http.MethodGet, "/v1/status", ""); strings.Contains(status, warning) {
+			if _, status := call(t, p.D1, http.MethodGet, "/v1/status", ""); strings.Contains(status, warning) {
 				t.Errorf("a warning without reason: %s", status)
 			}
-			put(t, p.d1, "/v1/virtual-servers/web", strings.Replace(fmt.Sprintf(follower, 80), `"follow":"web",`, "", 1))
-			if _, status := call(t, p.d1, http.MethodGet, "/v1/status", ""); !strings.Contains(status, warning) {
+			put(t, p.D1, "/v1/virtual-servers/web", strings.Replace(fmt.Sprintf(follower, 80), `"follow":"web",`, "", 1))
+			if _, status := call(t, p.D1, http.MethodGet, "/v1/status", ""); !strings.Contains(status, warning) {
 				t.Errorf("no warning of a service that does not follow: %s", status)
 			}
 		})
@@ -65,7 +65,7 @@ const follower = `{"address":"192.0.2.100","port":%d,"scheduler":"rr","forwardin
 // wantNewConnections checks that both directors answer, and that no connection fails.
 func (p *pair) wantNewConnections(t *testing.T) {
 	t.Helper()
-	answers, err := traffic.Ask(t.Context(), p.client, netip.AddrPortFrom(vip.Addr(), 80), 200)
+	answers, err := traffic.Ask(t.Context(), p.Client, netip.AddrPortFrom(vip.Addr(), 80), 200)
 	if err != nil || answers["d1"] == 0 || answers["d2"] == 0 {
 		t.Errorf("%v answered: %v", answers, err)
 	}
@@ -74,12 +74,12 @@ func (p *pair) wantNewConnections(t *testing.T) {
 // serveOnDirectors makes both directors real servers of two services that follow the instance web.
 func (p *pair) serveOnDirectors(t *testing.T, settings string) {
 	t.Helper()
-	for priority, d := range map[int]*director.Director{150: p.d1, 100: p.d2} {
+	for priority, d := range map[int]*director.Director{150: p.D1, 100: p.D2} {
 		if err := d.Host.RealServerDR(vip.Addr()); err != nil {
 			t.Fatal(err)
 		}
 		serveEcho(t, d.Host)
-		(&server{Host: d.Host}).start(t)
+		traffic.ServeWeb(t, d.Host, 80)
 		put(t, d, "/v1/vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,
 			"virtual_addresses":[%q]}`, priority, vip))
 		put(t, d, "/v1/ipvs-settings", settings)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 )
 
 func TestMain(m *testing.M) {
@@ -26,63 +26,28 @@ func TestMain(m *testing.M) {
 
 var vip = netip.MustParsePrefix("192.0.2.100/24")
 
-// pair is a client, two directors and two real servers on a switch.
+// pair is the shared fixture with running agents that may execute scripts.
 type pair struct {
-	client *lab.Host
-	d1, d2 *director.Director
-	rs     [2]*server
-	// scripts is the folder that both directors run scripts from.
-	scripts string
-	agent   director.Agent
-}
-
-// server is a real server whose web server can be stopped and started again.
-type server struct {
-	*lab.Host
-	stop func()
+	*fixture.Pair
+	scripts string // the agents' script directory
 }
 
 func newPair(t *testing.T) *pair {
 	t.Helper()
 	dir := t.TempDir()
-	network := lab.Start(t)
-	p := &pair{client: network.Host(t, "c", "192.0.2.1/24")}
-	ca, err := lab.NewCA(lab.Folder(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.scripts = filepath.Join(dir, "scripts")
+	p := &pair{scripts: filepath.Join(dir, "scripts")}
 	if err := os.Mkdir(p.scripts, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	agent := director.Agent{
-		Binary: lab.Program("lvs-agent"), Dir: dir, CA: ca, Token: "secret",
-		Options: fmt.Sprintf("resync_interval = \"1s\"\nscripts {\n  directory = %q\n  user = \"root\"\n  "+
-			"allow_inline = true\n  cpu_time = \"1s\"\n}", p.scripts),
-	}
-	p.agent = agent
-	p.d1 = p.director(t, agent, network.Host(t, "d1", "192.0.2.11/24"), "192.0.2.11")
-	p.d2 = p.director(t, agent, network.Host(t, "d2", "192.0.2.12/24"), "192.0.2.12")
-	for i, name := range []string{"rs1", "rs2"} {
-		p.rs[i] = &server{Host: network.Host(t, name, fmt.Sprintf("192.0.2.2%d/24", i+1))}
-		if err := p.rs[i].RealServerDR(vip.Addr()); err != nil {
-			t.Fatal(err)
-		}
-		p.rs[i].start(t)
-	}
+	p.Pair = fixture.MustPair(t, fixture.Config{Dir: dir, Options: fmt.Sprintf(`resync_interval = "1s"
+scripts {
+  directory = %q
+  user = "root"
+  allow_inline = true
+  cpu_time = "1s"
+}`, p.scripts)}, vip.Addr())
+	p.MustStart(t)
 	return p
-}
-
-func (p *pair) director(t *testing.T, agent director.Agent, h *lab.Host, address string) *director.Director {
-	t.Helper()
-	d := agent.Director(t, h, address)
-	d.MustStart(t)
-	return d
-}
-
-func (s *server) start(t *testing.T) {
-	t.Helper()
-	s.stop = traffic.ServeWeb(t, s.Host, 80)
 }
 
 // put sends a spec that must be accepted.
@@ -106,7 +71,7 @@ func call(t *testing.T, d *director.Director, method, path, body string) (status
 // configure configures the service and the virtual router on both directors. d1 has the higher priority.
 func (p *pair) configure(t *testing.T, instanceOptions string) {
 	t.Helper()
-	for priority, d := range map[int]*director.Director{150: p.d1, 100: p.d2} {
+	for priority, d := range map[int]*director.Director{150: p.D1, 100: p.D2} {
 		put(t, d, "/v1/virtual-servers/web",
 			`{"address":"192.0.2.100","port":80,"scheduler":"wrr","forwarding_method":"dr",
 			"health_check":{"interval":"500ms","timeout":"400ms","fall":3,"tcp":{}}}`)
@@ -115,8 +80,8 @@ func (p *pair) configure(t *testing.T, instanceOptions string) {
 		put(t, d, "/v1/vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,
 			"advertisement_interval":"200ms","virtual_addresses":[%q]%s}`, priority, vip, instanceOptions))
 	}
-	p.wantActive(t, p.d1, p.d2)
-	for _, d := range []*director.Director{p.d1, p.d2} {
+	p.wantActive(t, p.D1, p.D2)
+	for _, d := range p.Directors {
 		wantTable(t, d, 1, 3)
 	}
 }

@@ -50,8 +50,8 @@ func TestSettingsFollowTheRoleAndArePutBack(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
-	before := settings(t, p.d1)
-	for _, d := range []*director.Director{p.d1, p.d2} {
+	before := settings(t, p.D1)
+	for _, d := range p.Directors {
 		put(t, d, "/v1/ipvs-settings",
 			`{"connection_sync":{"interface":"eth0","follow":"web"},"timeouts":{"tcp":"1h"},`+
 				`"sysctls":{"conntrack":true,"ip_forward":true}}`)
@@ -62,37 +62,37 @@ func TestSettingsFollowTheRoleAndArePutBack(t *testing.T) {
 			return syncDaemon(t, active) == "master" && syncDaemon(t, backup) == "backup"
 		})
 	}
-	follow("at first", p.d1, p.d2)
-	during := settings(t, p.d1)
+	follow("at first", p.D1, p.D2)
+	during := settings(t, p.D1)
 	if !strings.Contains(during, "Timeout (tcp tcpfin udp): 3600 120 300") ||
 		!strings.Contains(during, "conntrack = 1") || !strings.Contains(during, "ip_forward = 1") {
 		t.Errorf("d1's machine has\n%s", during)
 	}
 
-	if err := p.d1.Kill(); err != nil {
+	if err := p.D1.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	p.d1.MustStart(t)
-	p.wantActive(t, p.d1, p.d2)
-	if diff := cmp.Diff(during, settings(t, p.d1)); diff != "" {
+	p.D1.MustStart(t)
+	p.wantActive(t, p.D1, p.D2)
+	if diff := cmp.Diff(during, settings(t, p.D1)); diff != "" {
 		t.Errorf("the restart changed (-before +after):\n%s", diff)
 	}
 
-	if status, answer := call(t, p.d1, http.MethodPost, "/v1/vrrp-instances/web/failover",
+	if status, answer := call(t, p.D1, http.MethodPost, "/v1/vrrp-instances/web/failover",
 		""); status != http.StatusOK {
 		t.Fatalf("failover answered %d: %s", status, answer)
 	}
-	follow("after the failover", p.d2, p.d1)
+	follow("after the failover", p.D2, p.D1)
 
-	if err := p.d1.Kill(); err != nil {
+	if err := p.D1.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(p.agent.Dir, "d1", "agent.hcl")
-	if _, err := p.d1.Host.Output(t.Context(), lab.Program("lvs-agent"), "release", "--ipvs", "--config",
+	file := filepath.Join(p.Agent.Dir, "d1", "agent.hcl")
+	if _, err := p.D1.Host.Output(t.Context(), lab.Program("lvs-agent"), "release", "--ipvs", "--config",
 		file); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(before, settings(t, p.d1)); diff != "" {
+	if diff := cmp.Diff(before, settings(t, p.D1)); diff != "" {
 		t.Errorf("what the dead agent left (-before +after):\n%s", diff)
 	}
 }

@@ -22,9 +22,8 @@ func (p *pair) terraform(t *testing.T) *director.Terraform {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tf, err := director.InstallTerraform(p.client, binary, lab.Program("terraform-provider-lvs"), "../../../examples/ha-pair-dr",
-		lab.Folder(t),
-		map[string]string{"token": p.agent.Token, "ca_cert_file": p.agent.CA.File()})
+	tf, err := director.InstallTerraform(p.Client, binary, lab.Program("terraform-provider-lvs"), "../../../examples/ha-pair-dr",
+		p.SharedDir, p.TerraformVariables())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,19 +50,19 @@ func TestChangeThatStopsAdvertsNeverMakesTwoActives(t *testing.T) {
 	p := newPair(t)
 	tf := p.terraform(t)
 	apply(t, tf)
-	p.wantActive(t, p.d1, p.d2)
+	p.wantActive(t, p.D1, p.D2)
 	watching, stop := context.WithCancel(t.Context())
 	both := make(chan int)
 	go func() { both <- p.countBothActive(watching) }()
 
 	apply(t, tf, "virtual_router_id=52")
-	p.wantActive(t, p.d1, p.d2)
+	p.wantActive(t, p.D1, p.D2)
 	time.Sleep(5 * time.Second) // a backup that hears nobody takes over after less than 4 s
 	stop()
 	if n := <-both; n > 0 {
 		t.Errorf("both directors held the VIP %d times", n)
 	}
-	p.wantActive(t, p.d1, p.d2)
+	p.wantActive(t, p.D1, p.D2)
 }
 
 // A hold keeps a backup from taking over during a change that takes long, as when Terraform dies in the middle. There
@@ -81,23 +80,23 @@ func TestHeldBackupStaysOutHoweverLongTheRestTakes(t *testing.T) {
 	watching, stop := context.WithCancel(t.Context())
 	both := make(chan int)
 	go func() { both <- p.countBothActive(watching) }()
-	put(t, p.d2, path+"?hold=1m", instance(52, 100))
+	put(t, p.D2, path+"?hold=1m", instance(52, 100))
 	time.Sleep(3 * time.Second) // without the hold it would take over after 722 ms
-	put(t, p.d1, path, instance(52, 150))
-	lab.Eventually(t, "d1 is active again", func() bool { return holds(t, p.d1) })
-	put(t, p.d2, path, instance(52, 100))
+	put(t, p.D1, path, instance(52, 150))
+	lab.Eventually(t, "d1 is active again", func() bool { return holds(t, p.D1) })
+	put(t, p.D2, path, instance(52, 100))
 	stop()
 	if n := <-both; n > 0 {
 		t.Errorf("both directors held the VIP %d times", n)
 	}
-	p.wantActive(t, p.d1, p.d2)
+	p.wantActive(t, p.D1, p.D2)
 
 	// Without the hold there are two. This also shows that countBothActive sees them.
 	watching, stop = context.WithCancel(t.Context())
 	defer stop()
 	go func() { both <- p.countBothActive(watching) }()
-	put(t, p.d2, path, instance(53, 100))
-	lab.Eventually(t, "d2 is active, too", func() bool { return holds(t, p.d2) })
+	put(t, p.D2, path, instance(53, 100))
+	lab.Eventually(t, "d2 is active, too", func() bool { return holds(t, p.D2) })
 	time.Sleep(time.Second)
 	stop()
 	if n := <-both; n == 0 {
@@ -112,7 +111,7 @@ func (p *pair) countBothActive(ctx context.Context) (n int) {
 		return err == nil && slices.Contains(addresses, vip)
 	}
 	for ctx.Err() == nil {
-		if has(p.d1) && has(p.d2) && has(p.d1) {
+		if has(p.D1) && has(p.D2) && has(p.D1) {
 			n++
 		}
 		time.Sleep(2 * time.Millisecond)

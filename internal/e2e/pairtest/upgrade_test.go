@@ -19,53 +19,53 @@ func TestUpgradeChangesNothingInTheKernel(t *testing.T) {
 	testmark.Long(t)
 	const connections, upgrades = 50, 3
 	p := newPair(t)
-	serveEcho(t, p.rs[0].Host)
-	serveEcho(t, p.rs[1].Host)
-	put(t, p.d1, "/v1/vrrp-instances/web",
+	serveEcho(t, p.RS1.Host)
+	serveEcho(t, p.RS2.Host)
+	put(t, p.D1, "/v1/vrrp-instances/web",
 		fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","virtual_addresses":[%q]}`, vip))
-	put(t, p.d1, "/v1/ipvs-settings", `{"connection_sync":{"interface":"eth0","sync_id":7}}`)
-	put(t, p.d1, "/v1/virtual-servers/echo",
+	put(t, p.D1, "/v1/ipvs-settings", `{"connection_sync":{"interface":"eth0","sync_id":7}}`)
+	put(t, p.D1, "/v1/virtual-servers/echo",
 		`{"address":"192.0.2.100","port":7,"scheduler":"rr","forwarding_method":"dr","initial_state":"up",
 		"drain_timeout":"10m","health_check":{"interval":"500ms","timeout":"400ms","fall":2,"tcp":{}}}`)
 	for _, address := range []string{"192.0.2.21:7", "192.0.2.22:7", "192.0.2.23:7"} { // nobody answers at the last
-		put(t, p.d1, serverPath(address), `{"weight":1}`)
+		put(t, p.D1, serverPath(address), `{"weight":1}`)
 	}
-	lab.Eventually(t, "d1 holds the VIP", func() bool { return holds(t, p.d1) })
+	lab.Eventually(t, "d1 holds the VIP", func() bool { return holds(t, p.D1) })
 	lab.Eventually(t, "the dead server is out", func() bool {
-		return strings.Contains(table(t, p.d1), "192.0.2.23:7 -g -w 0\n")
+		return strings.Contains(table(t, p.D1), "192.0.2.23:7 -g -w 0\n")
 	})
-	clients := connect(t, p.client, connections)
-	remove(t, p.d1, "192.0.2.22:7")
+	clients := connect(t, p.Client, connections)
+	remove(t, p.D1, "192.0.2.22:7")
 	daemons := func() string {
-		text, err := p.d1.Host.Output(t.Context(), "ipvsadm", "--list", "--daemon")
+		text, err := p.D1.Host.Output(t.Context(), "ipvsadm", "--list", "--daemon")
 		if err != nil {
 			t.Fatal(err)
 		}
 		return text
 	}
-	lab.Eventually(t, "one drains", func() bool { return strings.Contains(table(t, p.d1), "192.0.2.22:7 -g -w 0\n") })
-	before, sync, pid := table(t, p.d1), daemons(), p.d1.PID()
+	lab.Eventually(t, "one drains", func() bool { return strings.Contains(table(t, p.D1), "192.0.2.22:7 -g -w 0\n") })
+	before, sync, pid := table(t, p.D1), daemons(), p.D1.PID()
 	for range upgrades {
-		upgrade(t, p.d1)
-		if diff := cmp.Diff(before+sync, table(t, p.d1)+daemons()); diff != "" {
+		upgrade(t, p.D1)
+		if diff := cmp.Diff(before+sync, table(t, p.D1)+daemons()); diff != "" {
 			t.Fatalf("the kernel has something else (-before +after):\n%s", diff)
 		}
-		if got := metric(t, p.d1, writesMetric); got != "0" {
+		if got := metric(t, p.D1, writesMetric); got != "0" {
 			t.Errorf("the agent that took over wrote %s times", got)
 		}
 	}
-	if p.d1.PID() == pid {
+	if p.D1.PID() == pid {
 		t.Error("the upgrade left the same process running")
 	}
 	wantAnswers(t, clients)
 	clients.Close()
 	lab.Eventually(t, "the server is drained and gone", func() bool {
-		return !strings.Contains(table(t, p.d1), "192.0.2.22:7")
+		return !strings.Contains(table(t, p.D1), "192.0.2.22:7")
 	})
-	if err := p.d1.Stop(); err != nil {
+	if err := p.D1.Stop(); err != nil {
 		t.Error(err)
 	}
-	if holds(t, p.d1) {
+	if holds(t, p.D1) {
 		t.Error("the agent stopped and kept the VIP")
 	}
 }

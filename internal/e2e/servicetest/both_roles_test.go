@@ -127,18 +127,7 @@ while [ "$(pid)" = "$before" ] || ! systemctl is-active lvs-agent; do sleep 0.1;
 func newBothRoles(t *testing.T) *bothRoles {
 	t.Helper()
 	network := lab.Start(t)
-	b := &bothRoles{migration{pair: &pair{}}, netip.AddrPortFrom(virtualAddress, 7)}
-	for i, name := range []string{"d1", "d2"} {
-		m, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		b.running = append(b.running, m)
-	}
-	b.d1, b.d2 = b.running[0], b.running[1]
-	if err := machine.PowerOn(t.Context(), b.running...); err != nil {
-		t.Fatal(err)
-	}
+	b := &bothRoles{migration{pair: bootPair(t, network, nil)}, netip.AddrPortFrom(virtualAddress, 7)}
 	defer b.logJournals(t)
 	b.install(t)
 	for _, m := range b.running {

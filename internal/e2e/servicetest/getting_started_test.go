@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/netip"
 	"regexp"
 	"runtime"
 	"slices"
@@ -26,18 +25,7 @@ func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	network := lab.Start(t)
-	p := &pair{}
-	for i, name := range []string{"d1", "d2"} {
-		m, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		p.running = append(p.running, m)
-	}
-	p.d1, p.d2 = p.running[0], p.running[1]
-	if err := machine.PowerOn(t.Context(), p.running...); err != nil {
-		t.Fatal(err)
-	}
+	p := bootPair(t, network, nil)
 	defer p.logJournals(t)
 	for _, m := range p.running {
 		installFile(t, m, packageWith(t, "1.0.0", "", ""), fmt.Sprintf("/root/lvs-agent_1.0.0_%s.deb", runtime.GOARCH), 0o644)

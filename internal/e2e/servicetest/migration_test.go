@@ -58,18 +58,7 @@ const connectionCount = 10
 func newMigration(t *testing.T) *migration {
 	t.Helper()
 	network := lab.Start(t)
-	m := &migration{pair: &pair{}, tables: map[*machine.Machine]string{}}
-	for i, name := range []string{"d1", "d2"} {
-		d, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		m.running = append(m.running, d)
-	}
-	m.d1, m.d2 = m.running[0], m.running[1]
-	if err := machine.PowerOn(t.Context(), m.running...); err != nil {
-		t.Fatal(err)
-	}
+	m := &migration{pair: bootPair(t, network, nil), tables: map[*machine.Machine]string{}}
 	for _, d := range m.running {
 		installFile(t, d, filepath.Join(migrationExample, d.Name(), "keepalived.conf"), "/etc/keepalived/keepalived.conf", 0o644)
 		shell(t, d, "systemctl enable --now keepalived")

@@ -28,25 +28,34 @@ type pair struct {
 
 var virtualAddress = netip.MustParseAddr("192.0.2.100")
 
+// bootPair boots two VMs with no agent installed. Unless management is nil, each has a second interface on it.
+func bootPair(t *testing.T, network, management *lab.Network) *pair {
+	t.Helper()
+	p := &pair{}
+	for i, name := range []string{"d1", "d2"} {
+		m, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if management != nil {
+			m.PlugInto(management, netip.MustParsePrefix(fmt.Sprintf("198.51.100.%d/24", 11+i)))
+		}
+		p.running = append(p.running, m)
+	}
+	p.d1, p.d2 = p.running[0], p.running[1]
+	if err := machine.PowerOn(t.Context(), p.running...); err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
 // newPair returns a pair that serves. The agent of d1 has the released version.
 func newPair(t *testing.T) *pair {
 	t.Helper()
 	go func() { _, _ = builtPackage() }() // install waits for it
 	program, tree := releasedTree(t)
 	network, management := lab.Start(t), lab.Start(t)
-	add := func(name string, number int) *machine.Machine {
-		m, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", number)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		m.PlugInto(management, netip.MustParsePrefix(fmt.Sprintf("198.51.100.%d/24", number)))
-		return m
-	}
-	p := &pair{d1: add("d1", 11), d2: add("d2", 12)}
-	p.running = []*machine.Machine{p.d1, p.d2}
-	if err := machine.PowerOn(t.Context(), p.running...); err != nil {
-		t.Fatal(err)
-	}
+	p := bootPair(t, network, management)
 	defer p.logJournals(t)
 	p.install(t, program, tree)
 	p.startClient(t, network)

@@ -3,7 +3,6 @@ package servicetest
 import (
 	"encoding/json"
 	"fmt"
-	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -26,17 +25,7 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	network := lab.Start(t)
-	var directors []*machine.Machine
-	for i, name := range []string{"d1", "d2"} {
-		d, err := machine.Add(network, name, netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", 11+i)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		directors = append(directors, d)
-	}
-	if err := machine.PowerOn(t.Context(), directors...); err != nil {
-		t.Fatal(err)
-	}
+	directors := bootPair(t, network, nil).running
 	for _, d := range directors {
 		installFile(t, d, lab.Program("lvs-agent"), "/usr/bin/lvs-agent", 0o755)
 		installPackaging(t, d, "../../..")

@@ -152,6 +152,9 @@ func isRunning(pid int) bool {
 	return err == nil && !strings.HasPrefix(state, "Z")
 }
 
+// StateDir returns the agent's state_dir.
+func (d *Director) StateDir() string { return filepath.Join(d.dir, "state") }
+
 func (d *Director) configFile() string { return filepath.Join(d.dir, "agent.hcl") }
 func (d *Director) logFile() string    { return filepath.Join(d.dir, "log") }
 

@@ -20,6 +20,7 @@ type client struct {
 	conn   *tls.Conn
 	answer *bufio.Reader
 	host   string
+	token  string
 }
 
 func (p *pair) dial(ctx context.Context, endpoint string) (*client, error) {
@@ -29,13 +30,13 @@ func (p *pair) dial(ctx context.Context, endpoint string) (*client, error) {
 		return nil, err
 	}
 	conn := tls.Client(plain, p.tls)
-	return &client{conn: conn, answer: bufio.NewReader(conn), host: host}, conn.HandshakeContext(ctx)
+	return &client{conn: conn, answer: bufio.NewReader(conn), host: host, token: p.Agent.Token}, conn.HandshakeContext(ctx)
 }
 
 // request returns the text of a request. Each line of header ends with CR LF.
 func (c *client) request(method, path, body, header string) []byte {
 	return fmt.Appendf(nil, "%s %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n%sContent-Length: %d\r\n\r\n%s",
-		method, path, c.host, token, header, len(body), body)
+		method, path, c.host, c.token, header, len(body), body)
 }
 
 // do sends a request, reads the answer to its end, and returns its ETag.

@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -23,14 +24,11 @@ const (
 	interval       = 100 * time.Millisecond
 	activePriority = 150
 	backupPriority = 100
-	token          = "bench"
 )
 
-// pair is two directors, and the clients' host.
+// pair is the shared fixture with d1 active and its adverts recorded.
 type pair struct {
-	*bench.Site
-	ca      *lab.CA
-	d1, d2  *director.Director // d1 is active
+	*fixture.Pair
 	adverts *adverts
 	tls     *tls.Config
 }
@@ -38,7 +36,7 @@ type pair struct {
 // newPair starts two directors with the same virtual routers and virtual servers, and returns when d1 is active.
 func newPair(ctx context.Context, s settings, dir string) (_ *pair, err error) {
 	p := &pair{}
-	if p.Site, err = bench.NewSite(ctx); err != nil {
+	if p.Pair, err = bench.NewPair(ctx, s.agent, dir); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -46,27 +44,17 @@ func newPair(ctx context.Context, s settings, dir string) (_ *pair, err error) {
 			err = errors.Join(err, p.close())
 		}
 	}()
-	if p.adverts, err = receiveAdverts(p.H1); err != nil {
+	if p.adverts, err = receiveAdverts(p.D1.Host); err != nil {
 		return nil, err
 	}
-	if p.ca, err = lab.NewCA(dir); err != nil {
-		return nil, err
-	}
-	if p.tls, err = clientTLS(p.ca); err != nil {
-		return nil, err
-	}
-	all := director.Agent{Binary: s.agent, Dir: dir, CA: p.ca, Token: token}
-	if p.d1, err = all.Install(p.H1, bench.Address1()); err != nil {
-		return nil, err
-	}
-	if p.d2, err = all.Install(p.H2, bench.Address2()); err != nil {
+	if p.tls, err = clientTLS(p.Agent.CA); err != nil {
 		return nil, err
 	}
 	for _, d := range []struct {
 		*director.Director
 		priority int
-	}{{p.d1, activePriority}, {p.d2, backupPriority}} {
-		if err := bench.WriteState(filepath.Join(dir, d.Host.Name(), "state", "state.db"), desired(s)); err != nil {
+	}{{p.D1, activePriority}, {p.D2, backupPriority}} {
+		if err := bench.WriteState(filepath.Join(d.StateDir(), "state.db"), desired(s)); err != nil {
 			return nil, err
 		}
 		if err := d.Start(ctx); err != nil {
@@ -118,12 +106,4 @@ func clientTLS(ca *lab.CA) (*tls.Config, error) {
 		NextProtos: []string{"http/1.1"}}, nil
 }
 
-func (p *pair) close() error {
-	var errs []error
-	for _, d := range []*director.Director{p.d1, p.d2} {
-		if d != nil {
-			errs = append(errs, d.Stop())
-		}
-	}
-	return errors.Join(append(errs, p.Close())...)
-}
+func (p *pair) close() error { return errors.Join(p.D1.Stop(), p.D2.Stop(), p.Close()) }

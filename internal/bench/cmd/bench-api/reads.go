@@ -23,7 +23,7 @@ func measureReads(ctx context.Context, s settings, p *pair, r *bench.Report) (er
 		return err
 	}
 	p.adverts.reset()
-	ours, err := p.read(ctx, s, p.d1.Endpoint)
+	ours, err := p.read(ctx, s, p.D1.Endpoint)
 	if err != nil {
 		return err
 	}
@@ -72,9 +72,9 @@ func (p *pair) read(ctx context.Context, s settings, endpoint string) (reading, 
 
 // startPlainServer starts the server beside the agent, on the same host.
 func (p *pair) startPlainServer(ctx context.Context) (endpoint string, stop func() error, err error) {
-	cert, key, err := p.ca.Issue("plain", bench.Address1())
+	cert, key, err := p.Agent.CA.Issue("plain", bench.Address1())
 	if err != nil {
 		return "", nil, err
 	}
-	return startPlainServer(ctx, p.H1, plainServer{cert: cert, key: key, listen: bench.Address1().String() + ":8444"})
+	return startPlainServer(ctx, p.D1.Host, plainServer{cert: cert, key: key, listen: bench.Address1().String() + ":8444"})
 }

@@ -38,7 +38,7 @@ func measureWrites(ctx context.Context, s settings, p *pair, r *bench.Report) er
 // write returns how long each write took, in order; a rate of 0 is as fast as possible.
 func (p *pair) write(ctx context.Context, s settings, rate float64) ([]time.Duration, error) {
 	took := make([][]time.Duration, s.writers)
-	err := p.runClients(ctx, p.d1.Endpoint, s.writers, s.duration,
+	err := p.runClients(ctx, p.D1.Endpoint, s.writers, s.duration,
 		func(ctx context.Context, number int, c *client, began time.Time) error {
 			for n := number; ctx.Err() == nil; n += s.writers {
 				due := time.Now()

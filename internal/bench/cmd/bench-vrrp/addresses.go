@@ -80,7 +80,7 @@ func addressTakeovers(ctx context.Context, s settings, dir string, virtualMAC bo
 		}
 		took = append(took, one)
 	}
-	return took, errors.Join(p.d1.stop(), p.d2.stop())
+	return took, errors.Join(p.preferred.stop(), p.other.stop())
 }
 
 func (p *pair) addressTakeover(ctx context.Context, v virtualRouters, client *sweeper) (time.Duration, error) {
@@ -93,7 +93,7 @@ func (p *pair) addressTakeover(ctx context.Context, v virtualRouters, client *sw
 	if _, err := client.waitForAll(ctx); err != nil {
 		return 0, err
 	}
-	if err := p.H1.Isolate(); err != nil {
+	if err := p.D1.Host.Isolate(); err != nil {
 		return 0, err
 	}
 	time.Sleep(10 * pingInterval) // answers that were on their way have arrived
@@ -106,7 +106,7 @@ func (p *pair) addressTakeover(ctx context.Context, v virtualRouters, client *sw
 	if err != nil {
 		return 0, err
 	}
-	return last.Sub(begun.at), p.H1.Restore()
+	return last.Sub(begun.at), p.D1.Host.Restore()
 }
 
 // body returns the request body that configures a virtual router.

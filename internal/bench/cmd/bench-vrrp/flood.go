@@ -74,7 +74,7 @@ func measureFlood(ctx context.Context, s settings, dir string, r *bench.Report) 
 				if seen[p], err = p.runFloods(ctx, s, v); err != nil {
 					return err
 				}
-				if err := errors.Join(p.d1.stop(), p.d2.stop()); err != nil {
+				if err := errors.Join(p.preferred.stop(), p.other.stop()); err != nil {
 					return err
 				}
 			}
@@ -112,7 +112,7 @@ func addFloodResult(r *bench.Report, ours, theirs floodResult) {
 
 // runFloods runs all floods, first on idle cores and then on busy ones.
 func (p *pair) runFloods(ctx context.Context, s settings, v virtualRouters) (all []floodResult, err error) {
-	host, err := p.AddHost("flooder", netip.PrefixFrom(flooder(), 16))
+	host, err := p.Network.AddHost("flooder", netip.PrefixFrom(flooder(), 16))
 	if err != nil {
 		return nil, err
 	}

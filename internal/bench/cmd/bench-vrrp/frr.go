@@ -16,13 +16,13 @@ type frr struct {
 }
 
 // newFRRPair returns a pair with FRR on both directors, for a single virtual router.
-func newFRRPair(ctx context.Context, v virtualRouters) (*pair, error) {
-	p, err := newPair(ctx, "FRR")
+func newFRRPair(ctx context.Context, dir string, v virtualRouters) (*pair, error) {
+	p, err := newPair(ctx, "FRR", "", dir)
 	if err != nil {
 		return nil, err
 	}
-	p.d1 = &frr{host: p.H1, interval: v.interval.Milliseconds(), priority: preferredPriority}
-	p.d2 = &frr{host: p.H2, interval: v.interval.Milliseconds(), priority: otherPriority}
+	p.preferred = &frr{host: p.D1.Host, interval: v.interval.Milliseconds(), priority: preferredPriority}
+	p.other = &frr{host: p.D2.Host, interval: v.interval.Milliseconds(), priority: otherPriority}
 	return p, nil
 }
 

@@ -54,13 +54,13 @@ func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters
 				processor[role][i].Program, memory[role][i].Program, files[role][i].Program = p.name, p.name, p.name
 			}
 			for range costPeriods {
-				before := [2]bench.Usage{bench.UsageOf(p.d1.group()), bench.UsageOf(p.d2.group())}
+				before := [2]bench.Usage{bench.UsageOf(p.preferred.group()), bench.UsageOf(p.other.group())}
 				select {
 				case <-time.After(s.cpu / costPeriods):
 				case <-ctx.Done():
 					return context.Cause(ctx)
 				}
-				for role, d := range []program{p.d1, p.d2} {
+				for role, d := range []program{p.preferred, p.other} {
 					used := bench.UsageOf(d.group())
 					processor[role][i].Values = append(processor[role][i].Values,
 						(used.Time-before[role].Time).Seconds()/(s.cpu/costPeriods).Seconds())
@@ -68,7 +68,7 @@ func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters
 					files[role][i].Values = append(files[role][i].Values, float64(used.Files))
 				}
 			}
-			if err := errors.Join(p.d1.stop(), p.d2.stop()); err != nil {
+			if err := errors.Join(p.preferred.stop(), p.other.stop()); err != nil {
 				return err
 			}
 		}
@@ -78,7 +78,7 @@ func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters
 			r.Add(what+": memory", bench.Bytes, bench.Bound{Below: memoryBound}, memory[role][:]...)
 			r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files[role][:]...)
 		}
-		if a, ok := ours.d1.(*agent); ok && len(a.puts) >= 2*medianPuts {
+		if a, ok := ours.preferred.(*agent); ok && len(a.puts) >= 2*medianPuts {
 			r.Add("  a PUT of one of the first of them", bench.Seconds, bench.Bound{}, bench.Ours(bench.In(a.puts[:medianPuts]...)...))
 			r.Add("  a PUT of one of the last", bench.Seconds, bench.Bound{},
 				bench.Ours(bench.In(a.puts[len(a.puts)-medianPuts:]...)...))
@@ -93,7 +93,7 @@ const medianPuts = 25
 // startInTurn starts the preferred program, and the other one when the first is active for all virtual routers, so that
 // no election interferes.
 func (p *pair) startInTurn(ctx context.Context, v virtualRouters) error {
-	for _, d := range []program{p.d1, p.d2} {
+	for _, d := range []program{p.preferred, p.other} {
 		if err := d.start(ctx); err != nil {
 			return err
 		}
@@ -162,7 +162,7 @@ func measureUnderLoad(ctx context.Context, s settings, dir string, v virtualRout
 				}
 				late = after.Since(before)
 			}
-			if err := errors.Join(p.d1.stop(), p.d2.stop()); err != nil {
+			if err := errors.Join(p.preferred.stop(), p.other.stop()); err != nil {
 				return err
 			}
 		}
@@ -177,7 +177,7 @@ func measureUnderLoad(ctx context.Context, s settings, dir string, v virtualRout
 
 // lateness returns how late the adverts of the preferred program have been so far. Only an agent measures it.
 func (p *pair) lateness(ctx context.Context) (bench.Histogram, error) {
-	a, ok := p.d1.(*agent)
+	a, ok := p.preferred.(*agent)
 	if !ok {
 		return bench.Histogram{}, nil
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 )
 
 const (
@@ -38,10 +38,10 @@ type program interface {
 
 // pair is two directors with the same program, and a client that watches them.
 type pair struct {
-	*bench.Site
-	name   string  // of the program
-	d1, d2 program // d1 has the higher priority
-	wire   *wire
+	*fixture.Pair
+	name             string  // of the program
+	preferred, other program // on D1 and D2
+	wire             *wire
 }
 
 // virtualRouters are those of both directors, numbered from 1 on.
@@ -63,9 +63,9 @@ func (v virtualRouters) String() string {
 }
 
 // newPair makes the network with a client that watches adverts. The caller adds the programs.
-func newPair(ctx context.Context, name string) (_ *pair, err error) {
+func newPair(ctx context.Context, name, binary, dir string) (_ *pair, err error) {
 	p := &pair{name: name}
-	if p.Site, err = bench.NewSite(ctx); err != nil {
+	if p.Pair, err = bench.NewPair(ctx, binary, dir); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -80,8 +80,8 @@ func newPair(ctx context.Context, name string) (_ *pair, err error) {
 // startTogether starts both programs at the same time, as after a power failure.
 func (p *pair) startTogether(ctx context.Context) error {
 	both, ctx := errgroup.WithContext(ctx)
-	both.Go(func() error { return p.d1.start(ctx) })
-	both.Go(func() error { return p.d2.start(ctx) })
+	both.Go(func() error { return p.preferred.start(ctx) })
+	both.Go(func() error { return p.other.start(ctx) })
 	return both.Wait()
 }
 
@@ -95,33 +95,13 @@ func (p *pair) close() error {
 
 // newAgentPair returns a pair with lvs-agent on both directors.
 func newAgentPair(ctx context.Context, binary, dir string, v virtualRouters) (*pair, error) {
-	p, err := newPair(ctx, bench.Agent)
+	p, err := newPair(ctx, bench.Agent, binary, dir)
 	if err != nil {
 		return nil, err
 	}
-	if dir, err = os.MkdirTemp(dir, "agents-"); err == nil {
-		err = p.installAgents(binary, dir, v)
-	}
-	if err != nil {
-		return nil, errors.Join(err, p.close())
-	}
+	p.preferred = &agent{Director: p.D1, routers: v, priority: preferredPriority}
+	p.other = &agent{Director: p.D2, routers: v, priority: otherPriority}
 	return p, nil
-}
-
-func (p *pair) installAgents(binary, dir string, v virtualRouters) error {
-	ca, err := lab.NewCA(dir)
-	if err != nil {
-		return err
-	}
-	all := director.Agent{Binary: binary, Dir: dir, CA: ca, Token: "bench"}
-	one, err := all.Install(p.H1, bench.Address1())
-	if err != nil {
-		return err
-	}
-	two, err := all.Install(p.H2, bench.Address2())
-	p.d1, p.d2 = &agent{Director: one, routers: v, priority: preferredPriority}, &agent{Director: two, routers: v,
-		priority: otherPriority}
-	return err
 }
 
 type agent struct {
@@ -162,12 +142,12 @@ func (a *agent) stop() error { return a.Stop() }
 func (a *agent) group() int  { return a.PID() }
 
 // newKeepalivedPair returns a pair with the installed keepalived on both directors.
-func newKeepalivedPair(ctx context.Context, v virtualRouters) (*pair, error) {
-	p, err := newPair(ctx, "keepalived")
+func newKeepalivedPair(ctx context.Context, dir string, v virtualRouters) (*pair, error) {
+	p, err := newPair(ctx, "keepalived", "", dir)
 	if err != nil {
 		return nil, err
 	}
-	p.d1, p.d2 = &keepalived{host: p.H1, routers: v, priority: preferredPriority}, &keepalived{host: p.H2, routers: v,
+	p.preferred, p.other = &keepalived{host: p.D1.Host, routers: v, priority: preferredPriority}, &keepalived{host: p.D2.Host, routers: v,
 		priority: otherPriority}
 	return p, nil
 }
@@ -203,7 +183,7 @@ func comparePairs(ctx context.Context, s settings, dir string, v virtualRouters,
 		return err
 	}
 	defer func() { err = errors.Join(err, ours.close()) }()
-	theirs, err := newKeepalivedPair(ctx, v)
+	theirs, err := newKeepalivedPair(ctx, dir, v)
 	if err != nil {
 		return err
 	}

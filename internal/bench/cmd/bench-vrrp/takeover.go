@@ -88,7 +88,7 @@ func competitors(ctx context.Context, s settings, dir, how string, v virtualRout
 	if how == failover {
 		return all, err
 	}
-	add(newKeepalivedPair(ctx, v))
+	add(newKeepalivedPair(ctx, dir, v))
 	if how != cut {
 		return all, err
 	}
@@ -96,7 +96,7 @@ func competitors(ctx context.Context, s settings, dir, how string, v virtualRout
 		fmt.Fprintln(os.Stderr, "without FRR:", missing)
 		return all, err
 	}
-	add(newFRRPair(ctx, v))
+	add(newFRRPair(ctx, dir, v))
 	return all, err
 }
 
@@ -173,14 +173,14 @@ func (p *pair) takeoverOnce(ctx context.Context, client *pinger, how string,
 func (p *pair) leave(ctx context.Context, how string) (comeBack func() error, err error) {
 	switch how {
 	case stop:
-		return func() error { return p.d1.start(ctx) }, p.d1.stop()
+		return func() error { return p.preferred.start(ctx) }, p.preferred.stop()
 	case failover:
-		a, ok := p.d1.(*agent)
+		a, ok := p.preferred.(*agent)
 		if !ok {
 			return nil, errors.New("only an agent can be asked to hand over")
 		}
 		return func() error { return a.failover(ctx, http.MethodDelete) }, a.failover(ctx, http.MethodPost)
 	default:
-		return p.H1.Restore, p.H1.Isolate()
+		return p.D1.Host.Restore, p.D1.Host.Isolate()
 	}
 }

@@ -15,7 +15,7 @@ func measureUpgrade(ctx context.Context, s settings, dir string, r *bench.Report
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, p.d1.stop(), p.d2.stop(), p.close()) }()
+	defer func() { err = errors.Join(err, p.preferred.stop(), p.other.stop(), p.close()) }()
 	if err := p.startInTurn(ctx, v); err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func measureUpgrade(ctx context.Context, s settings, dir string, r *bench.Report
 
 // upgrade replaces the preferred agent's process, and returns when the new process advertises steadily.
 func (p *pair) upgrade(ctx context.Context) error {
-	active, ok := p.d1.(*agent)
+	active, ok := p.preferred.(*agent)
 	if !ok {
 		return errors.New("only an agent can be upgraded in place")
 	}

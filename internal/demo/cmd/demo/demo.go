@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -25,7 +24,6 @@ var (
 )
 
 const (
-	subnet           = "192.0.2."
 	advertisement    = time.Second
 	backupPriority   = 100
 	probeInterval    = 20 * time.Millisecond
@@ -38,14 +36,11 @@ const (
 type demo struct {
 	*progress
 	dir, agent, provider, example, terraform string
-	shared                                   string // the folder of Terraform, which may run outside of the guest
 
-	network *lab.Network
-	client  *lab.Host
-	d1, d2  *director.Director
-	tf      *director.Terraform
-	probe   *traffic.Probe
-	tasks   sync.WaitGroup
+	*fixture.Pair // nil until the first step
+	tf            *director.Terraform
+	probe         *traffic.Probe
+	tasks         sync.WaitGroup
 }
 
 func (d *demo) run(ctx context.Context) (err error) {
@@ -79,72 +74,30 @@ func (d *demo) run(ctx context.Context) (err error) {
 
 // close ends what runs and removes the network, in whatever state the demo is.
 func (d *demo) close(cancel context.CancelFunc) error {
-	var errs []error
-	for _, node := range []*director.Director{d.d1, d.d2} {
-		if node != nil {
-			errs = append(errs, node.Kill())
-		}
-	}
 	cancel()
 	d.tasks.Wait()
-	if d.network != nil {
-		errs = append(errs, d.network.Close())
+	if d.Pair == nil {
+		return nil
 	}
-	return errors.Join(errs...)
+	return d.Close()
 }
 
 func (d *demo) build(ctx context.Context) (_ string, err error) {
-	if d.network, err = lab.NewNetwork(ctx); err != nil {
+	if d.Pair, err = fixture.NewPair(ctx, fixture.Config{Binary: d.agent, Dir: d.dir}, vip.Addr()); err != nil {
 		return "", err
 	}
-	host := func(name, last string) (h *lab.Host) {
-		if err == nil {
-			h, err = d.network.AddHost(name, netip.MustParsePrefix(subnet+last+"/24"))
-		}
-		return h
-	}
-	d.client = host("c", "1")
-	h1, h2 := host("d1", "11"), host("d2", "12")
-	servers := []*lab.Host{host("rs1", "21"), host("rs2", "22")}
-	if err != nil {
-		return "", err
-	}
-	for _, server := range servers {
-		if err := server.RealServerDR(vip.Addr()); err != nil {
-			return "", err
-		}
-		web, err := traffic.ListenWeb(ctx, server, netip.AddrPortFrom(netip.IPv4Unspecified(), 80))
-		if err != nil {
-			return "", err
-		}
-		d.tasks.Go(func() { _ = web.Run(ctx) })
-	}
-	ca, err := lab.NewCA(d.shared)
-	if err != nil {
-		return "", err
-	}
-	token := rand.Text()
-	installed := director.Agent{Binary: d.agent, Dir: d.dir, CA: ca, Token: token}
-	if d.d1, err = installed.Install(h1, netip.MustParseAddr(subnet+"11")); err != nil {
-		return "", err
-	}
-	if d.d2, err = installed.Install(h2, netip.MustParseAddr(subnet+"12")); err != nil {
-		return "", err
-	}
-	d.tf, err = director.InstallTerraform(d.client, d.terraform, d.provider, d.example, d.shared, map[string]string{
-		"token": token, "ca_cert_file": ca.File(),
-	})
-	d.probe = traffic.NewProbe(d.client, service, probeInterval)
+	d.tf, err = director.InstallTerraform(d.Client, d.terraform, d.provider, d.example, d.SharedDir, d.TerraformVariables())
+	d.probe = traffic.NewProbe(d.Client, service, probeInterval)
 	return "192.0.2.0/24; direct routing, so the real servers have the VIP on lo", err
 }
 
 func (d *demo) startAgents(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	if err := errors.Join(d.d1.Start(ctx), d.d2.Start(ctx)); err != nil {
+	if err := errors.Join(d.D1.Start(ctx), d.D2.Start(ctx)); err != nil {
 		return "", err
 	}
-	return d.d1.Endpoint + ", " + d.d2.Endpoint, nil
+	return d.D1.Endpoint + ", " + d.D2.Endpoint, nil
 }
 
 func (d *demo) apply(ctx context.Context) (string, error) {
@@ -175,21 +128,21 @@ func (d *demo) ask(ctx context.Context) (string, error) {
 }
 
 func (d *demo) tables(ctx context.Context) (string, error) {
-	first, err := d.table(ctx, d.d1)
+	first, err := d.table(ctx, d.D1)
 	if err != nil {
 		return "", err
 	}
-	second, err := d.table(ctx, d.d2)
+	second, err := d.table(ctx, d.D2)
 	if err != nil {
 		return "", err
 	}
 	if first != second {
 		return "", fmt.Errorf("the tables differ:\n%s\n%s", first, second)
 	}
-	if err := d.checkActive(d.d1, d.d2); err != nil {
+	if err := d.checkActive(d.D1, d.D2); err != nil {
 		return "", err
 	}
-	listing, err := d.d1.Host.Output(ctx, "ipvsadm", "-Ln")
+	listing, err := d.D1.Host.Output(ctx, "ipvsadm", "-Ln")
 	return "the same; d1 holds " + vip.Addr().String() + "\n" + listing, err
 }
 
@@ -216,23 +169,23 @@ func (d *demo) applyAgain(ctx context.Context) (string, error) {
 }
 
 func (d *demo) failover(ctx context.Context) (string, error) {
-	want, err := d.table(ctx, d.d2)
+	want, err := d.table(ctx, d.D2)
 	if err != nil {
 		return "", err
 	}
 	d.probe.Reset()
-	if err := errors.Join(d.d1.Kill(), d.d1.Host.Cut()); err != nil {
+	if err := errors.Join(d.D1.Kill(), d.D1.Host.Cut()); err != nil {
 		return "", err
 	}
-	if err := d.waitUntil(ctx, "d2 holds the VIP", func() (bool, error) { return holds(d.d2) }); err != nil {
-		return "", fmt.Errorf("%w\n%s", err, d.d2.Log())
+	if err := d.waitUntil(ctx, "d2 holds the VIP", func() (bool, error) { return holds(d.D2) }); err != nil {
+		return "", fmt.Errorf("%w\n%s", err, d.D2.Log())
 	}
 	answering, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	if err := d.probe.WaitForAnswers(answering, 5); err != nil {
 		return "", err
 	}
-	got, err := d.table(ctx, d.d2)
+	got, err := d.table(ctx, d.D2)
 	if err != nil {
 		return "", err
 	}
@@ -251,34 +204,34 @@ func (d *demo) failover(ctx context.Context) (string, error) {
 }
 
 func (d *demo) restart(ctx context.Context) (string, error) {
-	before, err := d.table(ctx, d.d2)
+	before, err := d.table(ctx, d.D2)
 	if err != nil {
 		return "", err
 	}
-	specs, err := d.specs(ctx, d.d2)
+	specs, err := d.specs(ctx, d.D2)
 	if err != nil {
 		return "", err
 	}
 	starting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	if err := errors.Join(d.d2.Kill(), d.d2.Start(starting)); err != nil {
+	if err := errors.Join(d.D2.Kill(), d.D2.Start(starting)); err != nil {
 		return "", err
 	}
 	if err := d.waitUntil(ctx, "d2 has checked both servers", func() (bool, error) {
-		_, status, err := d.d2.Call(ctx, "GET", "/v1/status", "")
+		_, status, err := d.D2.Call(ctx, "GET", "/v1/status", "")
 		return strings.Count(status, `"healthy":true`) == 2, err
 	}); err != nil {
 		return "", err
 	}
-	after, err := d.table(ctx, d.d2)
+	after, err := d.table(ctx, d.D2)
 	if err != nil {
 		return "", err
 	}
-	again, err := d.specs(ctx, d.d2)
+	again, err := d.specs(ctx, d.D2)
 	if err != nil {
 		return "", err
 	}
-	writes, err := d.d2.Metric(ctx, writesMetric)
+	writes, err := d.D2.Metric(ctx, writesMetric)
 	if err != nil {
 		return "", err
 	}
@@ -314,22 +267,22 @@ func (d *demo) specs(ctx context.Context, node *director.Director) (string, erro
 }
 
 func (d *demo) comeBack(ctx context.Context) (string, error) {
-	want, err := d.table(ctx, d.d2)
+	want, err := d.table(ctx, d.D2)
 	if err != nil {
 		return "", err
 	}
 	starting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	if err := errors.Join(d.d1.Start(starting), d.d1.Host.Restore()); err != nil {
+	if err := errors.Join(d.D1.Start(starting), d.D1.Host.Restore()); err != nil {
 		return "", err
 	}
 	if err := d.waitUntil(ctx, "d1 takes its role back", func() (bool, error) {
-		return d.checkActive(d.d1, d.d2) == nil, nil
+		return d.checkActive(d.D1, d.D2) == nil, nil
 	}); err != nil {
-		return "", fmt.Errorf("%w\n%s", err, d.d1.Log())
+		return "", fmt.Errorf("%w\n%s", err, d.D1.Log())
 	}
 	if err := d.waitUntil(ctx, "d1 has the same table as d2", func() (bool, error) {
-		got, err := d.table(ctx, d.d1)
+		got, err := d.table(ctx, d.D1)
 		return got == want, err
 	}); err != nil {
 		return "", err
@@ -338,7 +291,7 @@ func (d *demo) comeBack(ctx context.Context) (string, error) {
 }
 
 func (d *demo) drift(ctx context.Context) (string, error) {
-	status, answer, err := d.d2.Call(ctx, "PUT", "/v1/virtual-servers/web/real-servers/192.0.2.22:80", `{"weight":9}`)
+	status, answer, err := d.D2.Call(ctx, "PUT", "/v1/virtual-servers/web/real-servers/192.0.2.22:80", `{"weight":9}`)
 	if err != nil || status != 200 {
 		return "", fmt.Errorf("PUT answered %d %s: %w", status, answer, err)
 	}
@@ -368,7 +321,7 @@ func (d *demo) destroy(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%w\n%s", err, output)
 	}
-	for _, node := range []*director.Director{d.d1, d.d2} {
+	for _, node := range d.Directors {
 		table, err := d.table(ctx, node)
 		if err != nil {
 			return "", err
@@ -381,7 +334,7 @@ func (d *demo) destroy(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("%s has the VIP: %t, and in its table:\n%s", node.Host.Name(), held, table)
 		}
 	}
-	if err := errors.Join(d.d1.Stop(), d.d2.Stop()); err != nil {
+	if err := errors.Join(d.D1.Stop(), d.D2.Stop()); err != nil {
 		return "", err
 	}
 	return line(output, "Destroy complete") + " Tables and addresses are empty.", nil
@@ -394,8 +347,8 @@ func (d *demo) table(ctx context.Context, node *director.Director) (string, erro
 
 // writes returns how often each director has written to its kernel's IPVS table.
 func (d *demo) writes(ctx context.Context) (string, error) {
-	first, err1 := d.d1.Metric(ctx, writesMetric)
-	second, err2 := d.d2.Metric(ctx, writesMetric)
+	first, err1 := d.D1.Metric(ctx, writesMetric)
+	second, err2 := d.D2.Metric(ctx, writesMetric)
 	return first + ", " + second, errors.Join(err1, err2)
 }
 

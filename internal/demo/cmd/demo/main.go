@@ -53,11 +53,6 @@ func show(ctx context.Context) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	shared, err := lab.MakeFolder()
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(shared) }()
 	root, err := os.Getwd()
 	if err != nil {
 		return err
@@ -69,7 +64,6 @@ func show(ctx context.Context) error {
 	d := &demo{
 		progress:  &progress{out: os.Stdout},
 		dir:       dir,
-		shared:    shared,
 		agent:     filepath.Join(root, "bin", "lvs-agent"),
 		provider:  filepath.Join(root, "bin", "terraform-provider-lvs"),
 		example:   filepath.Join(root, "examples", "ha-pair-dr"),

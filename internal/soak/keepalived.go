@@ -2,36 +2,9 @@ package soak
 
 import (
 	"context"
-	"net/netip"
-	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
-
-// server is a real server, whose web server can be stopped and started.
-type server struct {
-	host *lab.Host
-	end  context.CancelFunc
-	runs sync.WaitGroup
-}
-
-func (s *server) start(ctx context.Context) error {
-	web, err := traffic.ListenWeb(ctx, s.host, netip.MustParseAddrPort("[::]:80"))
-	if err != nil {
-		return err
-	}
-	ctx, s.end = context.WithCancel(context.WithoutCancel(ctx))
-	s.runs.Go(func() { _ = web.Run(ctx) }) // what fails shows in what the directors think of it
-	return nil
-}
-
-func (s *server) stop() {
-	if s.end != nil {
-		s.end()
-	}
-	s.runs.Wait()
-}
 
 // keepalived is the third router of "web", with the least priority. It balances, too.
 type keepalived struct {
