@@ -13,7 +13,14 @@ const Patience = 2 * time.Minute
 // Eventually waits until a condition holds, or fails the test.
 func Eventually(t TB, what string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(Patience); !condition(); time.Sleep(20 * time.Millisecond) {
+	Poll(t, 20*time.Millisecond, what, condition)
+}
+
+// Poll is Eventually with a given pause between attempts. Use it for a long wait on an expensive condition, which would
+// otherwise keep a guest's only CPU busy.
+func Poll(t TB, pause time.Duration, what string, condition func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(Patience); !condition(); time.Sleep(pause) {
 		if time.Now().After(deadline) {
 			t.Fatalf("waited %s in vain until %s", Patience, what)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // round is longer than the interval between two adverts of any sample, so each picture has the adverts of who is active.
-const round = 1500 * time.Millisecond
+const round = 2500 * time.Millisecond
 
 // quick is the sample that says most in little time. The others are in a group of their own.
 const quick = "balancing"
@@ -128,7 +128,11 @@ func (c *comparison) wantSame(t *testing.T, when string, shows func(string) bool
 	var before [2]string
 	began := time.Now()
 	for {
-		c.pictures(t) // forgets earlier adverts
+		c.each(func(w *side) {
+			for _, d := range w.directors {
+				d.adverts.take() // discard those from before this round
+			}
+		})
 		time.Sleep(round)
 		now := c.pictures(t)
 		if now == before && now[0] == now[1] && shows(now[0]) {

@@ -61,15 +61,18 @@ func (d *node) picture(t *testing.T, follows bool) string {
 
 // tableLines returns what IPVS has in this thread's namespace: services and servers, sync daemons and timeouts.
 func tableLines(ctx context.Context) (lines []string, err error) {
-	for _, arguments := range [][]string{{"-Sn"}, {"-L", "--daemon"}, {"-L", "--timeout"}} {
-		// Started from this thread, it is on the host without a program in between.
-		text, err := exec.CommandContext(ctx, "ipvsadm", arguments...).Output()
-		if err != nil {
-			return nil, fmt.Errorf("ipvsadm %v: %w", arguments, err)
-		}
-		for line := range strings.Lines(string(text)) {
-			lines = append(lines, strings.TrimSpace(line))
-		}
+	// Starting a process is slow in a guest, so one ipvsadm runs all three commands. It inherits this thread's namespace.
+	cmd := exec.CommandContext(ctx, "ipvsadm", "--restore")
+	cmd.Stdin = strings.NewReader("-S -n\n-L --daemon\n-L --timeout\n")
+	text, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("ipvsadm: %w", err)
+	}
+	if !bytes.Contains(text, []byte("Timeout")) {
+		return nil, fmt.Errorf("ipvsadm did not run all commands: %q", text)
+	}
+	for line := range strings.Lines(string(text)) {
+		lines = append(lines, strings.TrimSpace(line))
 	}
 	return lines, nil
 }

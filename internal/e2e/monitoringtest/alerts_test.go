@@ -49,6 +49,9 @@ func d2(p *pair) *director.Director { return p.D2 }
 func rs1(p *pair) *lab.Host         { return p.RS1.Host }
 func rs2(p *pair) *lab.Host         { return p.RS2.Host }
 
+// alertPoll is half the interval at which Prometheus evaluates the rules here.
+const alertPoll = 15 * time.Second / speed / 2
+
 // The dashboard has data. Each alert fires for its cause, is over after it, and does not fire in a healthy hour.
 func TestMonitoring(t *testing.T) {
 	p := newPair(t)
@@ -66,10 +69,10 @@ func TestMonitoring(t *testing.T) {
 			defer func() {
 				undo()
 				p.settle(t)
-				lab.Eventually(t, "that is over", func() bool { return !slices.ContainsFunc(c.alerts, fires) })
+				lab.Poll(t, alertPoll, "that is over", func() bool { return !slices.ContainsFunc(c.alerts, fires) })
 			}()
 			for _, alert := range c.alerts {
-				lab.Eventually(t, alert+" fires", func() bool { return fires(alert) })
+				lab.Poll(t, alertPoll, alert+" fires", func() bool { return fires(alert) })
 			}
 		})
 	}

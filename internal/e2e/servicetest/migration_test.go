@@ -152,9 +152,10 @@ func (m *migration) waitForHolder(t *testing.T, name string) {
 	m.eventually(t, "the address is on "+name+" alone", func() bool { return slices.Equal(m.holders(t), []string{name}) })
 }
 
+// eventually polls slowly, because each attempt starts several processes in a VM.
 func (m *migration) eventually(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(recoveryTimeout); !is(); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(recoveryTimeout); !is(); time.Sleep(time.Second) {
 		if time.Now().After(deadline) {
 			t.Fatalf("after %s it is not so that %s", recoveryTimeout, what)
 		}

@@ -27,6 +27,11 @@ echo force-unsafe-io >root/etc/dpkg/dpkg.cfg.d/lab
 systemctl --quiet --root="$PWD/root" mask \
 	modprobe@{configfs,dm_mod,drm,efi_pstore,fuse,loop}.service sys-{fs-fuse-connections,kernel-config,kernel-debug,kernel-tracing}.mount \
 	apt-daily{,-upgrade}.timer getty-static.service console-getty.service getty@tty1.service systemd-{pstore,repart}.service
+# Generators run at every boot and daemon-reload, where they take most of the time. These have nothing to generate here.
+mkdir -p root/etc/systemd/system-generators
+for name in cryptsetup debug getty gpt-auto hibernate-resume integritysetup rc-local run system-update veritysetup; do
+	ln -s /dev/null "root/etc/systemd/system-generators/systemd-$name-generator"
+done
 cat >root/etc/systemd/system/systemd-udev-trigger.service.d/lab.conf <<'END'
 [Service]
 ExecStart=

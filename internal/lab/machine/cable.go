@@ -88,7 +88,8 @@ func (m *Machine) setup() []byte {
 		for _, a := range c.addresses {
 			fmt.Fprintf(&script, "Address=%s\n", a)
 		}
-		script.WriteString("END\n")
+		// No lab router sends advertisements, and waiting for one delays network-online.target by over ten seconds.
+		script.WriteString("IPv6AcceptRA=no\nEND\n")
 	}
 	return []byte(script.String())
 }
