@@ -1,0 +1,121 @@
+package rollout
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster/clustertest"
+)
+
+func startDirectors(t *testing.T, names ...string) (directors []*cluster.Director) {
+	t.Helper()
+	for _, name := range names {
+		directors = append(directors, cluster.NewDirector(clustertest.Start(t, name, nil).Client))
+	}
+	return directors
+}
+
+func TestRolloutStopsAtTheFirstFailure(t *testing.T) {
+	t.Parallel()
+	d := startDirectors(t, "backup", "former", "active")
+	all := []string{"hold backup", "delete former", "before active", "put active", "after active", "put backup"}
+	for failing, held := range map[string]bool{
+		"hold backup": false, "delete former": true, "before active": true, "put active": true, "after active": true,
+		"put backup": false, "nothing": false,
+	} {
+		var calls []string
+		call := func(verb string) func(context.Context, *cluster.Director) error {
+			return func(_ context.Context, d *cluster.Director) error {
+				calls = append(calls, verb+" "+d.Name)
+				if verb+" "+d.Name == failing {
+					return errors.New("rejected")
+				}
+				return nil
+			}
+		}
+		result := Run(t.Context(), Plan{Steps: []Step{
+			{Directors: d[:1], Hold: time.Minute},
+			{Directors: d[1:2], Deletes: true},
+			{Directors: d[2:], Before: call("before"), After: call("after")},
+			{Directors: d[:1]},
+		}}, Writer[int]{
+			Put: func(ctx context.Context, d *cluster.Director, hold time.Duration) (int, error) {
+				if hold > 0 {
+					return 0, call("hold")(ctx, d)
+				}
+				return 0, call("put")(ctx, d)
+			},
+			Delete: func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
+				return "", call("delete")(ctx, d)
+			},
+		})
+
+		want, failures := all, 0
+		if i := slices.Index(all, failing); i >= 0 {
+			want, failures = all[:i+1], 1
+		}
+		if diff := cmp.Diff(want, calls); diff != "" {
+			t.Errorf("%s fails: calls (-want +got):\n%s", failing, diff)
+		}
+		if n := len(result.Written.Errs()) + len(result.Removed.Errs()); n != failures {
+			t.Errorf("%s fails: %d errors, want %d", failing, n, failures)
+		}
+		if warned := len(result.Warnings) > 0; warned != held {
+			t.Errorf("%s fails: warning of a held backup is %t, want %t", failing, warned, held)
+		}
+	}
+}
+
+func TestOnlyAnUninterruptibleRolloutSurvivesCancellation(t *testing.T) {
+	t.Parallel()
+	d := startDirectors(t, "d1", "d2")
+	for uninterruptible, want := range map[bool]int{false: 1, true: 2} {
+		ctx, cancel := context.WithCancel(t.Context())
+		result := Run(ctx, Plan{Uninterruptible: uninterruptible, Steps: []Step{{Directors: d[:1]}, {Directors: d[1:]}}},
+			Writer[int]{Put: func(ctx context.Context, _ *cluster.Director, _ time.Duration) (int, error) {
+				defer cancel()
+				return 0, ctx.Err()
+			}})
+		if got := len(result.Written.Values()); got != want {
+			t.Errorf("uninterruptible = %t: %d directors have the change, want %d", uninterruptible, got, want)
+		}
+	}
+}
+
+func TestDirectorsWithTrafficAreChangedLast(t *testing.T) {
+	t.Parallel()
+	directors := startDirectors(t, "a", "b", "c", "x")
+	names := map[*spec.Snapshot]string{}
+	for _, d := range directors {
+		s, err := d.Snapshot(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		names[s] = d.Name
+	}
+	for carrying, want := range map[string]string{"a": "bc a -x", "ac": "b ac -x", "abc": "a bc -x", "": "a b c -x"} {
+		strategy := BackupsFirst[int](func(s *spec.Snapshot, _ string) bool { return strings.Contains(carrying, names[s]) })
+		var steps []string
+		for _, step := range strategy(t.Context(), Change[int]{Keep: directors[:3], Drop: directors[3:]}).Steps {
+			text := ""
+			if step.Deletes {
+				text = "-"
+			}
+			for _, d := range step.Directors {
+				text += d.Name
+			}
+			steps = append(steps, text)
+		}
+		if got := strings.Join(steps, " "); got != want {
+			t.Errorf("traffic on %q: steps %q, want %q", carrying, got, want)
+		}
+	}
+}
