@@ -162,7 +162,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal
-          files: ["**/agent/*/*.go", "!**/agent/balance/*.go", "!**/agent/ipvssettings/*.go", "!**/agent/check/*.go", "!**/agent/hook/*.go", "!$test"]
+          files: ["**/agent/*/*.go", "!**/agent/balance/*.go", "!**/agent/{ipvssettings,tune,flood}/*.go", "!**/agent/check/*.go", "!**/agent/hook/*.go", "!$test"]
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent/
               desc: parts of the agent meet through interfaces that the consumer declares

@@ -55,6 +55,11 @@ type Config struct {
 	// EndsConnections reports whether the kernel ends the connections of a server at once that is taken out of the table
 	// (net.ipv4.vs.expire_nodest_conn); nil means that it does not.
 	EndsConnections func() bool
+
+	// Health is used if Checks is nil.
+	//
+	// Deprecated: Use Checks.
+	Health Checks
 }
 
 // Balancer keeps the kernel's table equal to what the desired services and their checks ask for. Its
@@ -118,6 +123,7 @@ type Balancer struct {
 
 // New returns a Balancer that does nothing yet.
 func New(c Config) *Balancer {
+	c.applyDeprecated()
 	if c.DriftPolicy == "" {
 		c.DriftPolicy = drift.Repair
 	}

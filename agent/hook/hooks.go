@@ -62,6 +62,15 @@ type Config struct {
 	Notifier Notifier
 	// Log gets the beginning and end of failures. It may be nil.
 	Log *slog.Logger
+
+	// Queue is used if Store is nil.
+	//
+	// Deprecated: Use Store.
+	Queue NotificationStore
+	// Teller is used if Notifier is nil.
+	//
+	// Deprecated: Use Notifier.
+	Teller Teller
 }
 
 // Hooks sends events to all hooks of a director.
@@ -78,6 +87,7 @@ type Hooks struct {
 
 // New returns Hooks that have not read any events.
 func New(c Config) *Hooks {
+	c.applyDeprecated()
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}

@@ -88,6 +88,15 @@ type Config struct {
 	Collectors []prometheus.Collector
 	Version    string
 	Log        *slog.Logger
+
+	// Doubts is used if DryRunWarnings is nil.
+	//
+	// Deprecated: Use DryRunWarnings.
+	Doubts func(v any) spec.FieldErrors
+	// Objects is used if MaxObjects is nil.
+	//
+	// Deprecated: Use MaxObjects.
+	Objects func() int
 }
 
 // api holds what the handlers share.
@@ -124,6 +133,7 @@ func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() 
 
 // Routes returns the API without authentication.
 func Routes(c Config) http.Handler {
+	c.applyDeprecated()
 	mux := http.NewServeMux()
 	a := &api{store: c.Store, director: c.Director, routers: c.Routers, waiters: newWaiters(), events: c.Events,
 		partners: c.Partners, dryRunWarnings: c.DryRunWarnings, log: c.Log, maxObjects: c.MaxObjects}

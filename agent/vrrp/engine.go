@@ -47,6 +47,15 @@ type Config struct {
 	Roles func(active map[string]bool)
 	// Publish gets events about instances. It may be nil, and must not block.
 	Publish func(...spec.Event)
+
+	// Acceptance is used if PacketFilter is nil.
+	//
+	// Deprecated: Use PacketFilter.
+	Acceptance Acceptance
+	// Traces is used if Timestamps is nil.
+	//
+	// Deprecated: Use Timestamps.
+	Traces *Timestamps
 }
 
 // Engine runs all VRRP instances of a director.
@@ -100,6 +109,7 @@ type instance struct {
 
 // NewEngine returns an engine without instances. It does nothing before Run.
 func NewEngine(c Config) *Engine {
+	c.applyDeprecated()
 	if c.Changed == nil {
 		c.Changed = func() {}
 	}
