@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -79,9 +80,9 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 		{"eth2", spec.IPv4}: {announcements: newAnnouncementListener(elsewhere)},
 	}
 	now := realtime.Now()
-	r.router.step(r.loop, now, Startup{})
+	r.router.step(r.loop, now, election.Startup{})
 	due, _ := r.router.machine.Deadline()
-	r.router.step(r.loop, due, Timer{})
+	r.router.step(r.loop, due, election.Timer{})
 	if w := r.router.desired.Load(); !w.active || w.quiet {
 		t.Fatalf("it did not become active: %+v", w)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -64,7 +65,7 @@ type view struct {
 }
 
 type routerView struct {
-	Parameters          Parameters
+	Parameters          election.Parameters
 	Fault, Hold, Group  string
 	GroupSize           int
 	Addresses           []string

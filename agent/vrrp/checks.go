@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -53,15 +54,15 @@ func (p *port) handleDatagram(logs logQueue, now time.Duration, b []byte) {
 
 // acceptDatagram checks a datagram with the listener's VRID. An advert that passes all checks is kept for the machine
 // loop.
-func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d packet.Datagram) DropReason {
+func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d packet.Datagram) packet.DropReason {
 	foreign := to.isForeign(d, &p.addressBuffer)
 	switch drop := to.transport.checkPath(d, to.own.Primary); {
 	case drop != packet.Accepted && foreign:
-		return DropUnknownVRID // that router may use the id, for example with unicast
+		return packet.DropUnknownVRID // that router may use the id, for example with unicast
 	case drop != packet.Accepted:
 		return drop
 	case foreign && !to.transport.virtualMAC:
-		return DropForeign
+		return packet.DropForeign
 	}
 	parsed, checksum, drop := packet.ParseInto(d.Message, to.own.Version, d.Source, d.Destination,
 		len(to.addresses) == 0, p.addressBuffer)
@@ -72,10 +73,10 @@ func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d 
 	if drop := to.transport.checkPacket(parsed, to.own); drop != packet.Accepted {
 		return drop
 	}
-	advert := Advert{Source: d.Source, Priority: parsed.Priority, Interval: parsed.Interval}
+	advert := election.Advert{Source: d.Source, Priority: parsed.Priority, Interval: parsed.Interval}
 	empty := to.latest.n == 0
 	if !to.latest.add(receivedAdvert{advert, now}) {
-		return DropBacklog
+		return packet.DropBacklog
 	}
 	if empty {
 		p.withAdverts = append(p.withAdverts, to)
@@ -103,11 +104,11 @@ func (to *listener) isForeign(d packet.Datagram, room *[]netip.Addr) bool {
 }
 
 // recordAdvert counts an accepted advert and reports what does not match our configuration.
-func (to *listener) recordAdvert(logs logQueue, now time.Duration, source netip.Addr, p Packet, checksum Checksum) {
+func (to *listener) recordAdvert(logs logQueue, now time.Duration, source netip.Addr, p packet.Packet, checksum packet.Checksum) {
 	to.router.received.Add(1)
-	if checksum == ChecksumPseudoHeader && source.Is4() {
+	if checksum == packet.ChecksumPseudoHeader && source.Is4() {
 		level := slog.LevelWarn
-		if to.transport.checksum == ChecksumPseudoHeader {
+		if to.transport.checksum == packet.ChecksumPseudoHeader {
 			level = slog.LevelDebug // we send the same kind
 		}
 		to.reportMismatch(logs, now, MismatchPseudoHeader, source, level)
@@ -166,9 +167,9 @@ func sameSet(a, b []netip.Addr) bool {
 
 // dropLogEntry logs a drop as a warning. An unknown VRID is only a debug message: other virtual routers may use the
 // network.
-func dropLogEntry(log *slog.Logger, drop DropReason, m Mismatch, source netip.Addr) logEntry {
+func dropLogEntry(log *slog.Logger, drop packet.DropReason, m Mismatch, source netip.Addr) logEntry {
 	level := slog.LevelWarn
-	if drop == DropUnknownVRID {
+	if drop == packet.DropUnknownVRID {
 		level = slog.LevelDebug
 	}
 	n := logEntry{log: log, level: level, message: "adverts are dropped",
@@ -182,8 +183,8 @@ func dropLogEntry(log *slog.Logger, drop DropReason, m Mismatch, source netip.Ad
 // transport says how the adverts of an instance are encoded and sent, and which ones it accepts.
 type transport struct {
 	family         spec.Family
-	checksum       Checksum
-	authentication Authentication
+	checksum       packet.Checksum
+	authentication packet.Authentication
 	// peers are the unicast peers. Without any, adverts go to the multicast group.
 	peers []netip.Addr
 	// ttl is used for sending. Received adverts need minimumTTL.
@@ -196,7 +197,7 @@ type transport struct {
 func transportOf(v spec.VRRPInstance) transport {
 	t := transport{
 		family:         v.Family(),
-		checksum:       ChecksumMessage,
+		checksum:       packet.ChecksumMessage,
 		authentication: packet.PasswordAuthentication(string(v.AuthPass)),
 		peers:          v.UnicastPeers,
 		ttl:            packet.MaxTTL,
@@ -204,7 +205,7 @@ func transportOf(v spec.VRRPInstance) transport {
 		virtualMAC:     v.VirtualMAC,
 	}
 	if v.ChecksumCompatibility == spec.ChecksumRFC5798 {
-		t.checksum = ChecksumPseudoHeader
+		t.checksum = packet.ChecksumPseudoHeader
 	}
 	if v.Unicasts() {
 		t.ttl = uint8(v.UnicastTTL)
@@ -219,78 +220,78 @@ func (t *transport) equal(other *transport) bool {
 }
 
 // checkPath checks TTL, destination and source of a datagram. own is the instance's address.
-func (t *transport) checkPath(d packet.Datagram, own netip.Addr) DropReason {
+func (t *transport) checkPath(d packet.Datagram, own netip.Addr) packet.DropReason {
 	switch {
 	case d.TTL < t.minimumTTL:
-		return DropTTL
+		return packet.DropTTL
 	case len(t.peers) == 0 && d.Destination != packet.MulticastGroup(t.family),
 		len(t.peers) > 0 && d.Destination != own:
-		return DropDestination
+		return packet.DropDestination
 	case d.Source == own:
-		return DropOwn
+		return packet.DropOwn
 	case len(t.peers) > 0 && !slices.Contains(t.peers, d.Source):
-		return DropPeer
+		return packet.DropPeer
 	}
 	return packet.Accepted
 }
 
 // dropReasonWithoutRouter returns why a datagram without a listener is dropped.
-func dropReasonWithoutRouter(d packet.Datagram) DropReason {
+func dropReasonWithoutRouter(d packet.Datagram) packet.DropReason {
 	switch {
 	case d.TTL != packet.MaxTTL:
-		return DropTTL
+		return packet.DropTTL
 	case len(d.Message) < packet.HeaderLen:
-		return DropLength
+		return packet.DropLength
 	}
-	return DropUnknownVRID
+	return packet.DropUnknownVRID
 }
 
 // checkPacket checks a parsed advert against the instance's configuration. Version 2 drops adverts with another
 // interval, and all adverts if the instance owns the addresses (RFC 3768 §7.1). Version 3 accepts both (RFC 9568
 // §7.1).
-func (t *transport) checkPacket(p Packet, own Parameters) DropReason {
-	if p.Version != Version2 {
+func (t *transport) checkPacket(p packet.Packet, own election.Parameters) packet.DropReason {
+	if p.Version != packet.Version2 {
 		return packet.Accepted
 	}
 	switch {
 	case !t.authentication.Matches(p.Authentication):
-		return DropAuthentication
+		return packet.DropAuthentication
 	case own.Priority == packet.PriorityOwner:
-		return DropOwner
+		return packet.DropOwner
 	case p.Interval != own.Interval:
-		return DropInterval
+		return packet.DropInterval
 	}
 	return packet.Accepted
 }
 
 const numDropReasons = 17
 
-func dropReasons() [numDropReasons]DropReason {
-	return [...]DropReason{
-		DropIPHeader,
-		DropTTL,
-		DropDestination,
-		DropOwn,
-		DropPeer,
-		DropVersion,
-		DropLength,
-		DropType,
-		DropChecksum,
-		DropCount,
-		DropInterval,
-		DropAddress,
-		DropUnknownVRID,
-		DropForeign,
-		DropAuthentication,
-		DropOwner,
-		DropBacklog,
+func dropReasons() [numDropReasons]packet.DropReason {
+	return [...]packet.DropReason{
+		packet.DropIPHeader,
+		packet.DropTTL,
+		packet.DropDestination,
+		packet.DropOwn,
+		packet.DropPeer,
+		packet.DropVersion,
+		packet.DropLength,
+		packet.DropType,
+		packet.DropChecksum,
+		packet.DropCount,
+		packet.DropInterval,
+		packet.DropAddress,
+		packet.DropUnknownVRID,
+		packet.DropForeign,
+		packet.DropAuthentication,
+		packet.DropOwner,
+		packet.DropBacklog,
 	}
 }
 
 // dropCounts counts drops by reason. Readers of a port write it, any goroutine may read it.
 type dropCounts [numDropReasons]atomic.Uint64
 
-func (c *dropCounts) add(r DropReason) {
+func (c *dropCounts) add(r packet.DropReason) {
 	reasons := dropReasons()
 	if i := slices.Index(reasons[:], r); i >= 0 {
 		c[i].Add(1)

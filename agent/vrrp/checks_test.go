@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -42,7 +43,7 @@ func newLoopFixture() *loopFixture {
 	return made
 }
 
-func (r *loopFixture) configure(p Parameters) {
+func (r *loopFixture) configure(p election.Parameters) {
 	r.router.apply(r.loop, 0, instanceInput{params: p, port: r.port, transport: r.transport,
 		addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24"), netip.MustParsePrefix("192.0.2.7/24")}})
 }
@@ -77,12 +78,12 @@ func (r *loopFixture) seen() seen {
 func TestPort_AcceptsOrDropsDatagrams(t *testing.T) {
 	t.Parallel()
 	const before, after = 3*second + 609375*time.Microsecond, 4*second + 609375*time.Microsecond
-	sample := func(change func(*Packet)) []byte {
+	sample := func(change func(*packet.Packet)) []byte {
 		p := samplePacket()
 		change(&p)
 		return datagramFrom(addr("192.0.2.12"), p)
 	}
-	same := func(*Packet) {}
+	same := func(*packet.Packet) {}
 	patched := func(change func(b []byte)) []byte {
 		b := sample(same)
 		change(b)
@@ -106,16 +107,16 @@ func TestPort_AcceptsOrDropsDatagrams(t *testing.T) {
 			seen{Drops: count("checksum"), Oddities: count("checksum"), Deadline: before}},
 		"5 too short to say whose": {patched(func(b []byte) { b[3] = packet.IPv4HeaderLen + 1 }),
 			seen{Others: count("length"), Deadline: before}},
-		"11 another VRID": {sample(func(p *Packet) { p.VirtualRouterID = 52 }),
+		"11 another VRID": {sample(func(p *packet.Packet) { p.VirtualRouterID = 52 }),
 			seen{Others: count("unknown_vrid"), Deadline: before}},
-		"16 another interval": {sample(func(p *Packet) { p.Interval = 2 * second }),
-			seen{Accepted: 1, Oddities: count("interval"), Deadline: second + ActiveDownInterval(100, 2*second)}},
-		"19 other addresses": {sample(func(p *Packet) { p.Addresses = p.Addresses[:1] }),
+		"16 another interval": {sample(func(p *packet.Packet) { p.Interval = 2 * second }),
+			seen{Accepted: 1, Oddities: count("interval"), Deadline: second + election.ActiveDownInterval(100, 2*second)}},
+		"19 other addresses": {sample(func(p *packet.Packet) { p.Addresses = p.Addresses[:1] }),
 			seen{Accepted: 1, Oddities: count("address_list"), Deadline: after}},
-		"19 other addresses alone": {sample(func(p *Packet) { p.Addresses = []netip.Addr{addr("192.0.2.9")} }),
+		"19 other addresses alone": {sample(func(p *packet.Packet) { p.Addresses = []netip.Addr{addr("192.0.2.9")} }),
 			seen{Drops: count("foreign"), Oddities: count("virtual_router_id"), Deadline: before}},
 		"31 the same in another order": {
-			sample(func(p *Packet) { p.Addresses[0], p.Addresses[1] = p.Addresses[1], p.Addresses[0] }),
+			sample(func(p *packet.Packet) { p.Addresses[0], p.Addresses[1] = p.Addresses[1], p.Addresses[0] }),
 			seen{Accepted: 1, Deadline: after},
 		},
 		"23 our own": {datagramFrom(own(0).Primary, samplePacket()),
@@ -232,7 +233,7 @@ func wired(source string, change func(*spec.VRRPInstance)) *loopFixture {
 	}
 	r := newVirtualRouter("web", v, log, func(*virtualRouter, error) {}, new(atomic.Int64))
 	p := newPort(interfaceFamily{"eth0", v.Family()}, 2, &outbox{}, log)
-	r.apply(l, 0, instanceInput{port: p, transport: transportOf(v), addresses: v.VirtualAddresses, params: Parameters{
+	r.apply(l, 0, instanceInput{port: p, transport: transportOf(v), addresses: v.VirtualAddresses, params: election.Parameters{
 		Version:  uint8(v.Version),
 		Primary:  addr(source),
 		Priority: uint8(v.Priority),
@@ -270,69 +271,69 @@ func movedByHooks(v *spec.VRRPInstance) { toPeers(v); v.VirtualAddresses = nil }
 
 func TestTransport_AcceptsOrDropsDatagrams(t *testing.T) {
 	t.Parallel()
-	v2 := func(change func(*Packet)) Packet { p := samplePacket2(); change(&p); return p }
-	pass := func(kind AuthenticationType, data string) Packet {
-		return v2(func(p *Packet) { p.Authentication.Type = kind; copy(p.Authentication.Data[:], data) })
+	v2 := func(change func(*packet.Packet)) packet.Packet { p := samplePacket2(); change(&p); return p }
+	pass := func(kind packet.AuthenticationType, data string) packet.Packet {
+		return v2(func(p *packet.Packet) { p.Authentication.Type = kind; copy(p.Authentication.Data[:], data) })
 	}
-	multicast := func(p Packet) []byte { return datagramFrom(addr("192.0.2.12"), p) }
+	multicast := func(p packet.Packet) []byte { return datagramFrom(addr("192.0.2.12"), p) }
 	foreign, foreign2 := samplePacket(), samplePacket2()
 	foreign.Addresses, foreign2.Addresses = []netip.Addr{addr("192.0.2.9")}, []netip.Addr{addr("192.0.2.9")}
 	empty := samplePacket()
 	empty.Addresses = nil
 	patched := func(b []byte, at int, value byte) []byte { b[at] = value; return b }
-	sent := func(source, destination string, ttl uint8, p Packet) []byte {
+	sent := func(source, destination string, ttl uint8, p packet.Packet) []byte {
 		return packet.AppendDatagram(nil, addr(source), addr(destination), ttl, p, 0)
 	}
 	for name, test := range map[string]struct {
 		instance func(*spec.VRRPInstance)
 		datagram []byte
-		want     DropReason
+		want     packet.DropReason
 	}{
-		"3 version 3 for 2":                {version2, multicast(samplePacket()), DropVersion},
-		"3 version 2 for 3":                {func(*spec.VRRPInstance) {}, multicast(samplePacket2()), DropVersion},
+		"3 version 3 for 2":                {version2, multicast(samplePacket()), packet.DropVersion},
+		"3 version 2 for 3":                {func(*spec.VRRPInstance) {}, multicast(samplePacket2()), packet.DropVersion},
 		"7 version 2":                      {version2, multicast(samplePacket2()), packet.Accepted},
-		"13 version 2, and we are owner":   {func(v *spec.VRRPInstance) { v.Version, v.Priority = 2, 255 }, multicast(samplePacket2()), DropOwner},
-		"14 password for none":             {version2, multicast(pass(1, "s3cret")), DropAuthentication},
-		"14 unknown type for none":         {version2, multicast(pass(7, "")), DropAuthentication},
-		"14 AH for none":                   {version2, multicast(pass(2, "")), DropAuthentication},
+		"13 version 2, and we are owner":   {func(v *spec.VRRPInstance) { v.Version, v.Priority = 2, 255 }, multicast(samplePacket2()), packet.DropOwner},
+		"14 password for none":             {version2, multicast(pass(1, "s3cret")), packet.DropAuthentication},
+		"14 unknown type for none":         {version2, multicast(pass(7, "")), packet.DropAuthentication},
+		"14 AH for none":                   {version2, multicast(pass(2, "")), packet.DropAuthentication},
 		"14 data without type is ignored":  {version2, multicast(pass(0, "whatever")), packet.Accepted},
 		"14 the password":                  {secured, multicast(pass(1, "s3cret")), packet.Accepted},
-		"14 another password":              {secured, multicast(pass(1, "S3cret")), DropAuthentication},
-		"14 a longer password":             {secured, multicast(pass(1, "s3cret!")), DropAuthentication},
-		"14 the password without its type": {secured, multicast(pass(0, "s3cret")), DropAuthentication},
-		"14 none for a password":           {secured, multicast(samplePacket2()), DropAuthentication},
-		"15 another interval":              {version2, multicast(v2(func(p *Packet) { p.Interval = 2 * second })), DropInterval},
-		"19 other addresses in version 2":  {version2, multicast(v2(func(p *Packet) { p.Addresses = p.Addresses[:1] })), packet.Accepted},
+		"14 another password":              {secured, multicast(pass(1, "S3cret")), packet.DropAuthentication},
+		"14 a longer password":             {secured, multicast(pass(1, "s3cret!")), packet.DropAuthentication},
+		"14 the password without its type": {secured, multicast(pass(0, "s3cret")), packet.DropAuthentication},
+		"14 none for a password":           {secured, multicast(samplePacket2()), packet.DropAuthentication},
+		"15 another interval":              {version2, multicast(v2(func(p *packet.Packet) { p.Interval = 2 * second })), packet.DropInterval},
+		"19 other addresses in version 2":  {version2, multicast(v2(func(p *packet.Packet) { p.Addresses = p.Addresses[:1] })), packet.Accepted},
 
-		"18 no address, and we have one":  {toPeers, sent("192.0.2.12", "192.0.2.11", 255, empty), DropCount},
+		"18 no address, and we have one":  {toPeers, sent("192.0.2.12", "192.0.2.11", 255, empty), packet.DropCount},
 		"18 no address, and we have none": {movedByHooks, sent("192.0.2.12", "192.0.2.11", 255, empty), packet.Accepted},
-		"19 an address, and we have none": {movedByHooks, sent("192.0.2.12", "192.0.2.11", 255, samplePacket()), DropForeign},
+		"19 an address, and we have none": {movedByHooks, sent("192.0.2.12", "192.0.2.11", 255, samplePacket()), packet.DropForeign},
 
-		"19 another virtual router":                 {func(*spec.VRRPInstance) {}, multicast(foreign), DropForeign},
-		"19 another virtual router of version 2":    {func(*spec.VRRPInstance) {}, multicast(foreign2), DropForeign},
+		"19 another virtual router":                 {func(*spec.VRRPInstance) {}, multicast(foreign), packet.DropForeign},
+		"19 another virtual router of version 2":    {func(*spec.VRRPInstance) {}, multicast(foreign2), packet.DropForeign},
 		"19 another virtual router with our MAC":    {func(v *spec.VRRPInstance) { v.VirtualMAC = true }, multicast(foreign), packet.Accepted},
-		"19 another virtual router, and we unicast": {toPeers, multicast(foreign), DropUnknownVRID},
+		"19 another virtual router, and we unicast": {toPeers, multicast(foreign), packet.DropUnknownVRID},
 
 		"10 IPv6":                  {inIPv6, datagramFrom(addr("fe80::c"), samplePacket6()), packet.Accepted},
-		"10 IPv6, message alone":   {inIPv6, sealed6(datagramFrom(addr("fe80::c"), samplePacket6())), DropChecksum},
-		"2 IPv6, hop limit 254":    {inIPv6, patched(datagramFrom(addr("fe80::c"), samplePacket6()), 7, 254), DropTTL},
-		"2 IPv6, hop limit 0":      {inIPv6, patched(datagramFrom(addr("fe80::c"), samplePacket6()), 7, 0), DropTTL},
-		"26 IPv6, to all nodes":    {inIPv6, sent("fe80::c", "ff02::1", 255, samplePacket6()), DropDestination},
-		"23 IPv6, our own":         {inIPv6, datagramFrom(addr("fe80::7f"), samplePacket6()), DropOwn},
-		"20 IPv6, first is global": {inIPv6, datagramFrom(addr("fe80::c"), Packet{Version: 3, VirtualRouterID: 51, Priority: 1, Interval: second, Addresses: []netip.Addr{addr("2001:db8::100")}}), DropAddress},
+		"10 IPv6, message alone":   {inIPv6, sealed6(datagramFrom(addr("fe80::c"), samplePacket6())), packet.DropChecksum},
+		"2 IPv6, hop limit 254":    {inIPv6, patched(datagramFrom(addr("fe80::c"), samplePacket6()), 7, 254), packet.DropTTL},
+		"2 IPv6, hop limit 0":      {inIPv6, patched(datagramFrom(addr("fe80::c"), samplePacket6()), 7, 0), packet.DropTTL},
+		"26 IPv6, to all nodes":    {inIPv6, sent("fe80::c", "ff02::1", 255, samplePacket6()), packet.DropDestination},
+		"23 IPv6, our own":         {inIPv6, datagramFrom(addr("fe80::7f"), samplePacket6()), packet.DropOwn},
+		"20 IPv6, first is global": {inIPv6, datagramFrom(addr("fe80::c"), packet.Packet{Version: 3, VirtualRouterID: 51, Priority: 1, Interval: second, Addresses: []netip.Addr{addr("2001:db8::100")}}), packet.DropAddress},
 
-		"26 unicast for multicast":       {func(*spec.VRRPInstance) {}, sent("192.0.2.12", "192.0.2.11", 255, samplePacket()), DropDestination},
-		"26 multicast for unicast":       {toPeers, multicast(samplePacket()), DropDestination},
+		"26 unicast for multicast":       {func(*spec.VRRPInstance) {}, sent("192.0.2.12", "192.0.2.11", 255, samplePacket()), packet.DropDestination},
+		"26 multicast for unicast":       {toPeers, multicast(samplePacket()), packet.DropDestination},
 		"26 unicast":                     {toPeers, sent("192.0.2.13", "192.0.2.11", 255, samplePacket()), packet.Accepted},
-		"26 unicast to somebody else":    {toPeers, sent("192.0.2.12", "192.0.2.13", 255, samplePacket()), DropDestination},
-		"26 unicast from a stranger":     {toPeers, sent("192.0.2.14", "192.0.2.11", 255, samplePacket()), DropPeer},
-		"1 unicast from behind a router": {toPeers, sent("192.0.2.12", "192.0.2.11", 254, samplePacket()), DropTTL},
+		"26 unicast to somebody else":    {toPeers, sent("192.0.2.12", "192.0.2.13", 255, samplePacket()), packet.DropDestination},
+		"26 unicast from a stranger":     {toPeers, sent("192.0.2.14", "192.0.2.11", 255, samplePacket()), packet.DropPeer},
+		"1 unicast from behind a router": {toPeers, sent("192.0.2.12", "192.0.2.11", 254, samplePacket()), packet.DropTTL},
 		"1 unicast over one router, as told": {func(v *spec.VRRPInstance) { toPeers(v); v.UnicastMinimumTTL = 254 },
 			sent("192.0.2.12", "192.0.2.11", 254, samplePacket()), packet.Accepted},
 		"1 unicast over two routers": {func(v *spec.VRRPInstance) { toPeers(v); v.UnicastMinimumTTL = 254 },
-			sent("192.0.2.12", "192.0.2.11", 253, samplePacket()), DropTTL},
+			sent("192.0.2.12", "192.0.2.11", 253, samplePacket()), packet.DropTTL},
 		"9 unicast with pseudo-header": {toPeers,
-			packet.AppendDatagram(nil, addr("192.0.2.12"), addr("192.0.2.11"), 255, samplePacket(), ChecksumPseudoHeader), packet.Accepted},
+			packet.AppendDatagram(nil, addr("192.0.2.12"), addr("192.0.2.11"), 255, samplePacket(), packet.ChecksumPseudoHeader), packet.Accepted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -358,8 +359,8 @@ func TestTransport_AcceptsOrDropsDatagrams(t *testing.T) {
 // sealed6 replaces the checksum of an IPv6 datagram with one that omits the pseudo-header.
 func sealed6(b []byte) []byte {
 	d, _ := packet.ParseDatagram(b)
-	p, _, _ := Parse(d.Message, Version3, d.Source, d.Destination)
-	return p.AppendTo(b[:packet.IPv6HeaderLen], addr("192.0.2.12"), packet.MulticastGroup(spec.IPv4), ChecksumMessage)
+	p, _, _ := packet.Parse(d.Message, packet.Version3, d.Source, d.Destination)
+	return p.AppendTo(b[:packet.IPv6HeaderLen], addr("192.0.2.12"), packet.MulticastGroup(spec.IPv4), packet.ChecksumMessage)
 }
 
 func TestTransport_32_SendsAdvertsAsConfigured(t *testing.T) {
@@ -369,19 +370,19 @@ func TestTransport_32_SendsAdvertsAsConfigured(t *testing.T) {
 		instance func(*spec.VRRPInstance)
 		want     []string
 		ttl      uint8
-		checksum Checksum
+		checksum packet.Checksum
 	}{
-		"multicast":                 {"192.0.2.11", func(*spec.VRRPInstance) {}, []string{"224.0.0.18"}, 255, ChecksumMessage},
-		"multicast is never routed": {"192.0.2.11", func(v *spec.VRRPInstance) { v.UnicastTTL = 64 }, []string{"224.0.0.18"}, 255, ChecksumMessage},
+		"multicast":                 {"192.0.2.11", func(*spec.VRRPInstance) {}, []string{"224.0.0.18"}, 255, packet.ChecksumMessage},
+		"multicast is never routed": {"192.0.2.11", func(v *spec.VRRPInstance) { v.UnicastTTL = 64 }, []string{"224.0.0.18"}, 255, packet.ChecksumMessage},
 		"as RFC 5798 was read": {"192.0.2.11", func(v *spec.VRRPInstance) { v.ChecksumCompatibility = spec.ChecksumRFC5798 },
-			[]string{"224.0.0.18"}, 255, ChecksumPseudoHeader},
-		"version 2": {"192.0.2.11", secured, []string{"224.0.0.18"}, 255, ChecksumMessage},
-		"IPv6":      {"fe80::b", inIPv6, []string{"ff02::12"}, 255, ChecksumPseudoHeader},
-		"unicast":   {"192.0.2.11", toPeers, []string{"192.0.2.12", "192.0.2.13"}, 255, ChecksumMessage},
+			[]string{"224.0.0.18"}, 255, packet.ChecksumPseudoHeader},
+		"version 2": {"192.0.2.11", secured, []string{"224.0.0.18"}, 255, packet.ChecksumMessage},
+		"IPv6":      {"fe80::b", inIPv6, []string{"ff02::12"}, 255, packet.ChecksumPseudoHeader},
+		"unicast":   {"192.0.2.11", toPeers, []string{"192.0.2.12", "192.0.2.13"}, 255, packet.ChecksumMessage},
 		"unicast with another TTL": {"192.0.2.11", func(v *spec.VRRPInstance) { toPeers(v); v.UnicastTTL = 64 },
-			[]string{"192.0.2.12", "192.0.2.13"}, 64, ChecksumMessage},
+			[]string{"192.0.2.12", "192.0.2.13"}, 64, packet.ChecksumMessage},
 		"unicast as RFC 5798 was read": {"192.0.2.11", func(v *spec.VRRPInstance) { toPeers(v); v.ChecksumCompatibility = spec.ChecksumRFC5798 },
-			[]string{"192.0.2.12", "192.0.2.13"}, 255, ChecksumPseudoHeader},
+			[]string{"192.0.2.12", "192.0.2.13"}, 255, packet.ChecksumPseudoHeader},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -395,7 +396,7 @@ func TestTransport_32_SendsAdvertsAsConfigured(t *testing.T) {
 					t.Errorf("%+v, drop %q", d, drop)
 				}
 				got = append(got, d.Destination.String())
-				p, checksum, drop := Parse(d.Message, r.router.machine.Parameters().Version, d.Source, d.Destination)
+				p, checksum, drop := packet.Parse(d.Message, r.router.machine.Parameters().Version, d.Source, d.Destination)
 				if drop != packet.Accepted || checksum != test.checksum ||
 					!r.router.transport.authentication.Matches(p.Authentication) {
 					t.Errorf("%+v with checksum %d, drop %q", p, checksum, drop)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -104,3 +105,25 @@ type noServices struct{}
 func (noServices) Service(string) (up, known bool) { return false, false }
 
 func (noServices) Awaited([]netip.Addr) ([]string, bool) { return nil, false }
+
+// Network opens sockets for adverts.
+type Network interface {
+	// Open returns a connection for one address family that has joined the VRRP group on the interface. It may block;
+	// the machine loop does not call it.
+	Open(iface string, index int, family spec.Family) (Conn, error)
+	// OpenVirtual returns a connection that sends to the group from a virtual MAC, through the parent interface. While
+	// the virtual interface is up, only this connection receives adverts that other routers send from the same MAC.
+	// beside is the connection on the parent.
+	OpenVirtual(l spec.VirtualLink, parent, index int, family spec.Family, beside Conn) (Conn, error)
+	// Announcements returns the addresses that other machines announce on the interface, or nil if they cannot be
+	// received.
+	Announcements(iface string, index int, family spec.Family) (Announcements, error)
+	// AwaitStation returns when another station was heard on the interface, or ctx has ended.
+	AwaitStation(ctx context.Context, iface string, index int) error
+}
+
+// Conn sends and receives complete IP datagrams without blocking.
+type Conn socket.Conn
+
+// Announcements yields the addresses in other hosts' gratuitous ARP and unsolicited neighbor advertisements.
+type Announcements socket.Announcements

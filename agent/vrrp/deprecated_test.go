@@ -43,6 +43,9 @@ func TestDeprecatedNames(t *testing.T) {
 	}
 
 	m := MachineOf(MachineState{State: spec.InstanceBackup, Interval: spec.Duration(second), Grouped: true, Ready: true, FailedOver: true})
+	if !m.Aside() || m.Remember() != m.Snapshot() {
+		t.Errorf("Aside returned %t and Remember %+v", m.Aside(), m.Remember())
+	}
 	for _, step := range []struct {
 		event Event
 		want  spec.InstanceState
@@ -50,8 +53,8 @@ func TestDeprecatedNames(t *testing.T) {
 		{TakePart{}, spec.InstanceBackup}, {Together{}, spec.InstanceActive},
 		{Yield{}, spec.InstanceBackup}, {HandOver{}, spec.InstanceInitialize},
 	} {
-		if m.Step(0, step.event); m.State() != step.want || m.FailedOver() {
-			t.Errorf("after %T: state %s, failed over %t, want %s", step.event, m.State(), m.FailedOver(), step.want)
+		if m.Step(0, step.event); m.State() != step.want || m.Aside() {
+			t.Errorf("after %T: state %s, failed over %t, want %s", step.event, m.State(), m.Aside(), step.want)
 		}
 	}
 }

@@ -1,7 +1,8 @@
 // Package vrrp implements VRRP version 3 (RFC 9568) and version 2 (RFC 3768) for the instances of a director.
 //
 // This package is the engine. It builds on four internal packages: packet (the codec), election (the pure state
-// machine), socket (network I/O) and realtime (threads).
+// machine), socket (network I/O) and realtime (threads). The api_*.go files export parts of them as types of this
+// package, so that the internal ones can change without breaking importers.
 //
 // An advert passes these files, in this order:
 //

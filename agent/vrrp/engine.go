@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -253,7 +254,7 @@ func (e *Engine) stopInstance(inst *instance) {
 	l, r := e.loop, inst.router
 	l.Post(func() {
 		r.fault = ""
-		r.step(l, realtime.Now(), Shutdown{})
+		r.step(l, realtime.Now(), election.Shutdown{})
 		l.removeRouter(r)
 	})
 	l.Flush()
@@ -546,4 +547,4 @@ func (e *Engine) Drops() map[string]map[string]uint64 {
 }
 
 // Lateness returns how late adverts were sent since NewEngine.
-func (e *Engine) Lateness() Lateness { return e.lateness.Snapshot() }
+func (e *Engine) Lateness() Lateness { return Lateness(e.lateness.Snapshot()) }

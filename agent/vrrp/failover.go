@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -57,7 +58,7 @@ func (e *Engine) EndFailover(name string) error {
 	}
 	l.Post(func() {
 		for _, r := range routers {
-			r.step(l, realtime.Now(), EndFailover{})
+			r.step(l, realtime.Now(), election.EndFailover{})
 		}
 	})
 	l.Flush()
@@ -78,7 +79,7 @@ func (e *Engine) running(name string) (*machineLoop, []*virtualRouter, *addressR
 // failover is called on the machine loop. The outcome gets the state at the end of the failover.
 func (r *virtualRouter) failover(l *machineLoop, outcome chan<- spec.InstanceState) {
 	r.outcomes = append(r.outcomes, outcome)
-	r.step(l, realtime.Now(), Failover{})
+	r.step(l, realtime.Now(), election.Failover{})
 }
 
 // reportFailoverOutcome tells callers of Engine.Failover when the failover has ended.

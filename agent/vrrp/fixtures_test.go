@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -16,9 +17,9 @@ const (
 )
 
 // own has the address 192.0.2.127: compared as signed bytes, 192.0.2.128 would be lower.
-func own(priority uint8) Parameters {
-	return Parameters{
-		Version:  Version3,
+func own(priority uint8) election.Parameters {
+	return election.Parameters{
+		Version:  packet.Version3,
 		Primary:  addr("192.0.2.127"),
 		Priority: priority,
 		Interval: second,
@@ -30,24 +31,24 @@ var equalAddrs = cmpopts.EquateComparable(netip.Addr{})
 
 func addr(s string) netip.Addr { return netip.MustParseAddr(s) }
 
-func samplePacket() Packet {
-	return Packet{Version: 3, VirtualRouterID: 51, Priority: 150, Interval: time.Second,
+func samplePacket() packet.Packet {
+	return packet.Packet{Version: 3, VirtualRouterID: 51, Priority: 150, Interval: time.Second,
 		Addresses: []netip.Addr{addr("192.0.2.100"), addr("192.0.2.7")}}
 }
 
-func samplePacket2() Packet {
+func samplePacket2() packet.Packet {
 	p := samplePacket()
-	p.Version = Version2
+	p.Version = packet.Version2
 	return p
 }
 
-func samplePacket6() Packet {
+func samplePacket6() packet.Packet {
 	p := samplePacket()
 	p.Addresses = []netip.Addr{addr("fe80::51"), addr("2001:db8::100")}
 	return p
 }
 
 // datagramFrom returns a multicast advert with its IP header.
-func datagramFrom(source netip.Addr, p Packet) []byte {
-	return packet.AppendDatagram(nil, source, packet.MulticastGroup(spec.FamilyOf(source)), 255, p, ChecksumMessage)
+func datagramFrom(source netip.Addr, p packet.Packet) []byte {
+	return packet.AppendDatagram(nil, source, packet.MulticastGroup(spec.FamilyOf(source)), 255, p, packet.ChecksumMessage)
 }

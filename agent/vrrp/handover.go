@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -63,7 +64,7 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 			in.hold, in.params.Hold = "", false
 		}
 		r := e.newRouter(name, inst)
-		was.Machine = was.Machine.AfterPause(h.At.Std(), now)
+		was.Machine = MachineState(election.MachineState(was.Machine).AfterPause(h.At.Std(), now))
 		r.restore(was)
 		inst.router, inst.current = r, in
 		taken = append(taken, r)
@@ -96,7 +97,7 @@ func (e *Engine) finishTakeOver(taken []*virtualRouter, h Handover) {
 
 // restore sets the state from another process. It is called before other goroutines know the router.
 func (r *virtualRouter) restore(was InstanceHandover) {
-	r.machine = RestoreMachine(was.Machine)
+	r.machine = election.RestoreMachine(election.MachineState(was.Machine))
 	w := *r.desired.Load()
 	w.active = was.Machine.HasAddresses
 	r.desired.Store(&w)
@@ -133,7 +134,7 @@ func (e *Engine) Suspend() (Handover, error) {
 		for _, r := range l.routers {
 			r.suspend(l.now)
 			h.Instances[r.name()] = InstanceHandover{
-				Machine:   r.machine.Snapshot(),
+				Machine:   MachineState(r.machine.Snapshot()),
 				Shown:     *r.state.Load(),
 				Announced: announced[r],
 			}
@@ -159,7 +160,7 @@ func (e *Engine) Continue() {
 		l.suspended = false
 		now := realtime.Now()
 		for _, r := range l.routers {
-			r.machine = RestoreMachine(r.machine.Snapshot().AfterPause(r.repeater.suspendedAt, now))
+			r.machine = election.RestoreMachine(r.machine.Snapshot().AfterPause(r.repeater.suspendedAt, now))
 		}
 	})
 	e.reconciler.resume()

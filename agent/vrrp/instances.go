@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -14,7 +15,7 @@ import (
 
 // instanceInput is everything that a virtual router is told about its instance.
 type instanceInput struct {
-	params    Parameters
+	params    election.Parameters
 	addresses []netip.Prefix
 	// placedVIPs are the virtual and the excluded addresses with their interfaces.
 	placedVIPs []placedVIP
@@ -133,7 +134,7 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 // inputFor works out what an instance should do with its interface as it is.
 func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	in := instanceInput{
-		params: Parameters{
+		params: election.Parameters{
 			Version:  uint8(inst.spec.Version),
 			Primary:  f.primary,
 			Interval: inst.spec.AdvertisementInterval.Std(),

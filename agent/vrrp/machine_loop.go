@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -26,7 +27,7 @@ type machineLoop struct {
 	ports         []*port
 	routers       []*virtualRouter
 	groups        syncGroups
-	groupMachines []*Machine // scratch space for election.DecideGroup
+	groupMachines []*election.Machine // scratch space for election.DecideGroup
 	stopping      bool
 	// pendingReleases counts the virtual routers that keep their addresses until the new active router has announced
 	// them.
@@ -122,7 +123,7 @@ func (l *machineLoop) fireTimers(share time.Duration) (sent bool) {
 			continue
 		}
 		before := r.sent.Load()
-		r.step(l, now, Timer{})
+		r.step(l, now, election.Timer{})
 		if r.sent.Load() != before {
 			l.lateness.Observe(max(realtime.Now()-deadline, 0))
 			sent = true
@@ -184,7 +185,7 @@ func (l *machineLoop) stop() {
 	l.stopping = true
 	for _, r := range l.routers {
 		r.fault = ""
-		r.step(l, realtime.Now(), GracefulShutdown{})
+		r.step(l, realtime.Now(), election.GracefulShutdown{})
 	}
 }
 
@@ -206,8 +207,8 @@ func (l *machineLoop) finished() bool {
 
 // removeRouter is called on the thread.
 func (l *machineLoop) removeRouter(r *virtualRouter) {
-	r.moveListener(r.port, nil, nil, Parameters{})
-	r.moveListener(r.virtualPort, nil, nil, Parameters{})
+	r.moveListener(r.port, nil, nil, election.Parameters{})
+	r.moveListener(r.virtualPort, nil, nil, election.Parameters{})
 	l.groups.move(r, "")
 	l.routers = slices.DeleteFunc(l.routers, func(o *virtualRouter) bool { return o == r })
 	l.updateBatchPause()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -70,17 +71,17 @@ func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *machi
 }
 
 // activeAt returns an active machine whose next advert is due at that time.
-func activeAt(interval, due time.Duration) *Machine {
-	m := NewMachine(Parameters{
-		Version:  Version3,
+func activeAt(interval, due time.Duration) *election.Machine {
+	m := election.NewMachine(election.Parameters{
+		Version:  packet.Version3,
 		Primary:  netip.MustParseAddr("192.0.2.11"),
 		Priority: 100,
 		Interval: interval,
 		Preempt:  true,
 	})
-	start := due - interval - ActiveDownInterval(100, interval)
-	m.Step(start, Startup{})
-	m.Step(due-interval, Timer{})
+	start := due - interval - election.ActiveDownInterval(100, interval)
+	m.Step(start, election.Startup{})
+	m.Step(due-interval, election.Timer{})
 	return m
 }
 
@@ -131,10 +132,10 @@ func TestMachineLoop_47_BackupDoesNotTakeOverEarly(t *testing.T) {
 	t.Parallel()
 	const interval = 16 * time.Second
 	l, listener := crowd(t, interval, -ms, 0)
-	backup := NewMachine(
-		Parameters{Primary: netip.MustParseAddr("192.0.2.11"), Priority: 100, Interval: interval, Preempt: true},
+	backup := election.NewMachine(
+		election.Parameters{Primary: netip.MustParseAddr("192.0.2.11"), Priority: 100, Interval: interval, Preempt: true},
 	)
-	backup.Step(l.now-ActiveDownInterval(100, interval)+900*ms, Startup{})
+	backup.Step(l.now-election.ActiveDownInterval(100, interval)+900*ms, election.Startup{})
 	l.routers[1].machine = backup
 	l.runOnce()
 	if got := heardBy(t, listener); !bytes.Equal(got, []byte{1}) {
@@ -161,8 +162,8 @@ func TestMachineLoop_SendingAndReceivingDoNotAllocate(t *testing.T) {
 
 	advert := bytes.Clone(l.out)
 	copy(advert[12:], []byte{192, 0, 2, 12}) // the source in the IPv4 header: another router
-	r.machine = NewMachine(r.machine.Parameters())
-	r.machine.Step(l.now, Startup{})
+	r.machine = election.NewMachine(r.machine.Parameters())
+	r.machine.Step(l.now, election.Startup{})
 	p := l.ports[0]
 	hear := func() {
 		if err := listener.Send(advert); err != nil {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
 // Mismatch is a difference between another router's adverts and our configuration. The adverts may have been accepted
@@ -31,13 +33,13 @@ const (
 	// MismatchAuthentication: the password or authentication type differs. Such adverts are dropped (RFC 3768 §7.1).
 	MismatchAuthentication Mismatch = "authentication"
 	// The others have the names of the reasons for which their adverts are dropped.
-	MismatchTTL          Mismatch = Mismatch(DropTTL)
-	MismatchDestination  Mismatch = Mismatch(DropDestination)
-	MismatchOwnAddress   Mismatch = Mismatch(DropOwn)
-	MismatchPeer         Mismatch = Mismatch(DropPeer)
-	MismatchChecksum     Mismatch = Mismatch(DropChecksum)
-	MismatchNoAddress    Mismatch = Mismatch(DropCount)
-	MismatchFirstAddress Mismatch = Mismatch(DropAddress)
+	MismatchTTL          Mismatch = Mismatch(packet.DropTTL)
+	MismatchDestination  Mismatch = Mismatch(packet.DropDestination)
+	MismatchOwnAddress   Mismatch = Mismatch(packet.DropOwn)
+	MismatchPeer         Mismatch = Mismatch(packet.DropPeer)
+	MismatchChecksum     Mismatch = Mismatch(packet.DropChecksum)
+	MismatchNoAddress    Mismatch = Mismatch(packet.DropCount)
+	MismatchFirstAddress Mismatch = Mismatch(packet.DropAddress)
 )
 
 const numMismatches = 14
@@ -65,19 +67,19 @@ func allMismatches() [numMismatches]Mismatch {
 //
 // A drop is a mismatch if the sender may be active for the same virtual router: nothing else would report that split
 // brain. Malformed datagrams, unknown VRIDs and floods are not mismatches.
-func mismatchOf(drop DropReason) Mismatch {
+func mismatchOf(drop packet.DropReason) Mismatch {
 	switch drop {
-	case DropForeign:
+	case packet.DropForeign:
 		return MismatchVirtualRouterID
-	case DropVersion:
+	case packet.DropVersion:
 		return MismatchVersion
-	case DropAuthentication:
+	case packet.DropAuthentication:
 		return MismatchAuthentication
-	case DropInterval:
+	case packet.DropInterval:
 		return MismatchInterval
-	case DropOwner:
+	case packet.DropOwner:
 		return MismatchTwoOwners
-	case DropTTL, DropDestination, DropOwn, DropPeer, DropChecksum, DropCount, DropAddress:
+	case packet.DropTTL, packet.DropDestination, packet.DropOwn, packet.DropPeer, packet.DropChecksum, packet.DropCount, packet.DropAddress:
 		return Mismatch(drop)
 	}
 	return ""

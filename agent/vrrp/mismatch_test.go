@@ -16,25 +16,25 @@ import (
 
 func TestMismatch_DropsBecauseOfConfigurationAreCounted(t *testing.T) {
 	t.Parallel()
-	got := map[DropReason]Mismatch{}
+	got := map[packet.DropReason]Mismatch{}
 	for _, reason := range dropReasons() {
 		if o := mismatchOf(reason); o != "" {
 			got[reason] = o
 		}
 	}
-	want := map[DropReason]Mismatch{
-		DropForeign:        MismatchVirtualRouterID,
-		DropVersion:        MismatchVersion,
-		DropAuthentication: MismatchAuthentication,
-		DropInterval:       MismatchInterval,
-		DropOwner:          MismatchTwoOwners,
-		DropTTL:            MismatchTTL,
-		DropDestination:    MismatchDestination,
-		DropOwn:            MismatchOwnAddress,
-		DropPeer:           MismatchPeer,
-		DropChecksum:       MismatchChecksum,
-		DropCount:          MismatchNoAddress,
-		DropAddress:        MismatchFirstAddress,
+	want := map[packet.DropReason]Mismatch{
+		packet.DropForeign:        MismatchVirtualRouterID,
+		packet.DropVersion:        MismatchVersion,
+		packet.DropAuthentication: MismatchAuthentication,
+		packet.DropInterval:       MismatchInterval,
+		packet.DropOwner:          MismatchTwoOwners,
+		packet.DropTTL:            MismatchTTL,
+		packet.DropDestination:    MismatchDestination,
+		packet.DropOwn:            MismatchOwnAddress,
+		packet.DropPeer:           MismatchPeer,
+		packet.DropChecksum:       MismatchChecksum,
+		packet.DropCount:          MismatchNoAddress,
+		packet.DropAddress:        MismatchFirstAddress,
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
@@ -46,7 +46,7 @@ func TestMismatch_DropsBecauseOfConfigurationAreCounted(t *testing.T) {
 	}
 	var counts mismatchCounts
 	counts.add(MismatchVersion)
-	counts.add(mismatchOf(DropLength))
+	counts.add(mismatchOf(packet.DropLength))
 	if diff := cmp.Diff(map[string]uint64{"version": 1}, counts.counts()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -61,7 +61,7 @@ func TestMismatch_9_WarnsOfPseudoHeaderChecksumsUnlessWeSendThem(t *testing.T) {
 		packet.MulticastGroup(spec.IPv4),
 		255,
 		samplePacket(),
-		ChecksumPseudoHeader,
+		packet.ChecksumPseudoHeader,
 	)
 	for compatibility, warns := range map[spec.ChecksumCompatibility]bool{spec.ChecksumRFC9568: true, spec.ChecksumRFC5798: false} {
 		r := wired("192.0.2.11", func(v *spec.VRRPInstance) { v.ChecksumCompatibility = compatibility })

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
 )
@@ -161,7 +162,7 @@ type port struct {
 // changes.
 type listener struct {
 	router    *virtualRouter
-	own       Parameters
+	own       election.Parameters
 	transport transport
 	addresses []netip.Addr
 	*listenerState
@@ -170,7 +171,7 @@ type listener struct {
 // listenerState outlives a change of the listener. The port's lock protects it.
 type listenerState struct {
 	latest latestAdverts
-	last   Advert // the last one that the machine loop was woken for
+	last   election.Advert // the last one that the machine loop was woken for
 	limit  rateLimit
 }
 
@@ -278,7 +279,7 @@ type routerAdvert struct {
 
 // receivedAdvert is an advert and the time at which it was read.
 type receivedAdvert struct {
-	Advert
+	election.Advert
 	at time.Duration
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -75,14 +77,14 @@ func waiting(t *testing.T, garbage int) (l *machineLoop, e *receiver, r *virtual
 	const interval = time.Second
 	l, e, other := hearingLoop(t, interval, time.Hour)
 	r = l.routers[0]
-	r.machine = NewMachine(r.machine.Parameters())
-	r.machine.Step(realtime.Now()-ActiveDownInterval(100, interval)-ms, Startup{})
+	r.machine = election.NewMachine(r.machine.Parameters())
+	r.machine.Step(realtime.Now()-election.ActiveDownInterval(100, interval)-ms, election.Startup{})
 	for range garbage {
 		if err := other.Send([]byte("not even an advert")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	p := Packet{Version: Version3, VirtualRouterID: r.vrid, Priority: 150, Interval: interval, Addresses: r.addresses}
+	p := packet.Packet{Version: packet.Version3, VirtualRouterID: r.vrid, Priority: 150, Interval: interval, Addresses: r.addresses}
 	if err := other.Send(datagramFrom(addr("192.0.2.12"), p)); err != nil {
 		t.Fatal(err)
 	}
@@ -179,8 +181,8 @@ func TestReceiver_FloodForOneRouterDropsNoAdvertsOfOthers(t *testing.T) {
 	l, e, other := hearingLoop(t, time.Second, time.Hour, time.Hour)
 	send := func(vrid uint8, source string) {
 		t.Helper()
-		p := Packet{
-			Version:         Version3,
+		p := packet.Packet{
+			Version:         packet.Version3,
 			VirtualRouterID: vrid,
 			Priority:        1,
 			Interval:        time.Second,
@@ -212,8 +214,8 @@ func TestReceiver_RepeatedAdvertsDoNotWakeTheMachineLoop(t *testing.T) {
 	t.Parallel()
 	l, e, r := waiting(t, 0)
 	p := l.ports[0]
-	advert := Packet{
-		Version:         Version3,
+	advert := packet.Packet{
+		Version:         packet.Version3,
 		VirtualRouterID: r.vrid,
 		Priority:        150,
 		Interval:        time.Second,
@@ -274,7 +276,7 @@ func TestLatestAdverts_KeepsTheLastAdvertOfEachSender(t *testing.T) {
 	t.Parallel()
 	said := func(sender int, priority uint8) receivedAdvert {
 		return receivedAdvert{
-			Advert{Source: addr(fmt.Sprintf("192.0.2.%d", sender)), Priority: priority, Interval: time.Second},
+			election.Advert{Source: addr(fmt.Sprintf("192.0.2.%d", sender)), Priority: priority, Interval: time.Second},
 			time.Hour,
 		}
 	}

@@ -3,6 +3,7 @@ package vrrp
 import (
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -17,13 +18,13 @@ type rivalry struct {
 }
 
 // step is called with each event and the state after it. It reports whether a rivalry has ended.
-func (r *rivalry) step(now time.Duration, ev Event, state spec.InstanceState, interval time.Duration) bool {
+func (r *rivalry) step(now time.Duration, ev election.Event, state spec.InstanceState, interval time.Duration) bool {
 	if active := state == spec.InstanceActive; active != r.active {
 		*r = rivalry{active: active, since: now}
 		return false
 	}
 	// A router that was just preempted sends a last advert, and its hooks run before ours.
-	if a, heard := ev.(Advert); heard && r.active && now-r.since > interval {
+	if a, heard := ev.(election.Advert); heard && r.active && now-r.since > interval {
 		r.ends = now + 2*max(a.Interval, interval)
 		return false
 	}

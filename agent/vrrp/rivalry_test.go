@@ -4,12 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func TestRivalry_EndsWhenTheOtherRouterIsSilent(t *testing.T) {
 	t.Parallel()
-	advert := Advert{Priority: 100, Interval: time.Second}
+	advert := election.Advert{Priority: 100, Interval: time.Second}
 	for name, test := range map[string]struct {
 		adverts []time.Duration
 		state   spec.InstanceState // after the last of them
@@ -25,7 +26,7 @@ func TestRivalry_EndsWhenTheOtherRouterIsSilent(t *testing.T) {
 			t.Parallel()
 			var r rivalry
 			var ended []time.Duration
-			r.step(0, Timer{}, spec.InstanceActive, time.Second)
+			r.step(0, election.Timer{}, spec.InstanceActive, time.Second)
 			left := test.adverts
 			state := spec.InstanceActive
 			for now := time.Duration(0); now < 20*time.Second; now += 100 * time.Millisecond {
@@ -38,7 +39,7 @@ func TestRivalry_EndsWhenTheOtherRouterIsSilent(t *testing.T) {
 					}
 					continue
 				}
-				if r.step(now, Timer{}, state, time.Second) {
+				if r.step(now, election.Timer{}, state, time.Second) {
 					ended = append(ended, now)
 				}
 			}

@@ -44,7 +44,7 @@ func (s *standingAdverts) add(r *virtualRouter, deadline time.Duration) bool {
 	return true
 }
 
-func (s *standingAdverts) addTo(r *virtualRouter, deadline time.Duration, conn Conn, to netip.Addr, advert Packet) bool {
+func (s *standingAdverts) addTo(r *virtualRouter, deadline time.Duration, conn Conn, to netip.Addr, advert packet.Packet) bool {
 	c, ok := conn.(socket.Preparer)
 	if !ok {
 		return false

@@ -87,14 +87,14 @@ func (l *machineLoop) stepSyncGroup(r *virtualRouter, now time.Duration) {
 	for _, m := range members {
 		l.groupMachines = append(l.groupMachines, m.machine)
 	}
-	var ev Event
+	var ev election.Event
 	switch election.DecideGroup(l.groupMachines) {
 	case election.KeepStates:
 		return
 	case election.ActivateAll:
-		ev = GroupActivate{}
+		ev = election.GroupActivate{}
 	case election.YieldAll:
-		ev = GroupYield{}
+		ev = election.GroupYield{}
 	}
 	for _, m := range members {
 		m.stepMachine(l, now, ev)

@@ -48,7 +48,7 @@ func TestAlignSyncGroups_MembersGetTheSameFaultAndPriority(t *testing.T) {
 			t.Parallel()
 			inputs := map[string]*instanceInput{}
 			for name, m := range test.before {
-				inputs[name] = &instanceInput{group: m.group, fault: m.reason, params: Parameters{Priority: m.priority}}
+				inputs[name] = &instanceInput{group: m.group, fault: m.reason, params: election.Parameters{Priority: m.priority}}
 			}
 			alignSyncGroups(inputs)
 			after := map[string]member{}
@@ -94,7 +94,7 @@ func TestAlignSyncGroups_FirstMemberDecidesTies(t *testing.T) {
 	}
 	alignSyncGroups(map[string]*instanceInput{"a": alone, "b": first, "c": second, "d": {params: own(100)}})
 	if alone.params.TieDelay != 0 || first.params.TieDelay != 0 ||
-		second.params.TieDelay != ActiveDownInterval(100, own(100).Interval) {
+		second.params.TieDelay != election.ActiveDownInterval(100, own(100).Interval) {
 		t.Errorf("alone %s, first %s, second %s", alone.params.TieDelay, first.params.TieDelay, second.params.TieDelay)
 	}
 }
@@ -132,7 +132,7 @@ type cluster struct {
 }
 
 type member struct {
-	machines     []*Machine
+	machines     []*election.Machine
 	inbox        [][]flight // by segment
 	stalledUntil time.Duration
 }
@@ -145,7 +145,7 @@ const longestInterval = 200 * ms
 // flight is an advert in transit.
 type flight struct {
 	at     time.Duration
-	advert Advert
+	advert election.Advert
 }
 
 func playGroup(seed uint64, trace *strings.Builder) error {
@@ -155,7 +155,7 @@ func playGroup(seed uint64, trace *strings.Builder) error {
 	for i := range 2 + c.rand.IntN(2) {
 		c.directors = append(
 			c.directors,
-			&member{machines: make([]*Machine, segments), inbox: make([][]flight, segments)},
+			&member{machines: make([]*election.Machine, segments), inbox: make([][]flight, segments)},
 		)
 		c.boot(i)
 	}
@@ -184,7 +184,7 @@ func (c *cluster) boot(i int) {
 	d := c.directors[i]
 	for s := range d.machines {
 		d.inbox[s] = nil
-		p := Parameters{
+		p := election.Parameters{
 			Primary: netip.AddrFrom4([4]byte{192, 0, 2, byte(1 + c.rand.IntN(2)*100 + i)}), Priority: uint8(250 - 60*i),
 			Interval: longestInterval, Preempt: true, Grouped: true,
 		}
@@ -192,9 +192,9 @@ func (c *cluster) boot(i int) {
 			p.Priority = 100
 		}
 		p.TieDelay = election.TieDelay(p, s)
-		d.machines[s] = NewMachine(p)
+		d.machines[s] = election.NewMachine(p)
 	}
-	c.tell(i, Startup{})
+	c.tell(i, election.Startup{})
 }
 
 // disturb causes one random problem for a segment or a director.
@@ -212,11 +212,11 @@ func (c *cluster) disturb() {
 	case 4:
 		c.directors[i].stalledUntil = c.now + time.Duration(c.rand.Int64N(int64(8*longestInterval)))
 	case 5:
-		c.tell(i, Fault{}) // a fault of one member is one of all
+		c.tell(i, election.Fault{}) // a fault of one member is one of all
 	case 6:
-		c.tell(i, Startup{})
+		c.tell(i, election.Startup{})
 	case 7:
-		c.tell(i, Failover{})
+		c.tell(i, election.Failover{})
 	case 8:
 		c.say("director %d crashes and comes back", i)
 		c.boot(i)
@@ -237,8 +237,8 @@ func (c *cluster) calm() {
 	}
 	for i, d := range c.directors {
 		d.stalledUntil = c.now
-		c.tell(i, EndFailover{})
-		c.tell(i, Startup{})
+		c.tell(i, election.EndFailover{})
+		c.tell(i, election.Startup{})
 	}
 }
 
@@ -267,29 +267,29 @@ func (c *cluster) round(i int, d *member) {
 		}
 		d.inbox[s] = append(later, d.inbox[s]...)
 		if deadline, pending := m.Deadline(); pending && deadline <= c.now {
-			c.step(i, s, Timer{})
+			c.step(i, s, election.Timer{})
 		}
 	}
 }
 
-func (c *cluster) tell(i int, ev Event) {
+func (c *cluster) tell(i int, ev election.Event) {
 	for s := range c.directors[i].machines {
 		c.step(i, s, ev)
 	}
 }
 
 // step is virtualRouter.step.
-func (c *cluster) step(i, s int, ev Event) {
+func (c *cluster) step(i, s int, ev election.Event) {
 	c.stepAlone(i, s, ev)
 	machines := c.directors[i].machines
 	switch election.DecideGroup(machines) {
 	case election.ActivateAll:
 		for s := range machines {
-			c.stepAlone(i, s, GroupActivate{})
+			c.stepAlone(i, s, election.GroupActivate{})
 		}
 	case election.YieldAll:
 		for s := range machines {
-			c.stepAlone(i, s, GroupYield{})
+			c.stepAlone(i, s, election.GroupYield{})
 		}
 	}
 	active, following := 0, 0
@@ -306,11 +306,11 @@ func (c *cluster) step(i, s int, ev Event) {
 	}
 }
 
-func (c *cluster) stepAlone(i, s int, ev Event) {
+func (c *cluster) stepAlone(i, s int, ev election.Event) {
 	m := c.directors[i].machines[s]
 	before := m.State()
 	for _, action := range m.Step(c.now, ev) {
-		if send, ok := action.(SendAdvert); ok {
+		if send, ok := action.(election.SendAdvert); ok {
 			p := m.Parameters()
 			for to, d := range c.directors {
 				if to == i || c.cut[[3]int{s, i, to}] || c.rand.Float64() < c.loss {
@@ -326,12 +326,12 @@ func (c *cluster) stepAlone(i, s int, ev Event) {
 						lag = time.Duration(c.rand.IntN(3)) * tick
 					}
 					d.inbox[s] = append(d.inbox[s], flight{at: c.now + lag,
-						advert: Advert{Source: p.Primary, Priority: send.Priority, Interval: p.Interval}})
+						advert: election.Advert{Source: p.Primary, Priority: send.Priority, Interval: p.Interval}})
 				}
 			}
 		}
 	}
-	if _, dull := ev.(Advert); !dull || before != m.State() {
+	if _, dull := ev.(election.Advert); !dull || before != m.State() {
 		c.say("director %d, segment %d: %T: %s -> %s", i, s, ev, before, m.State())
 	}
 }

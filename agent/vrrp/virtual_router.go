@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -25,7 +26,7 @@ type virtualRouter struct {
 	// publish is called on other goroutines. It may be nil.
 	publish func(...spec.Event)
 
-	machine     *Machine
+	machine     *election.Machine
 	port        *port // nil until the interface was there
 	virtualPort *port // of the interface with the virtual MAC, or nil
 	addresses   []netip.Addr
@@ -88,8 +89,8 @@ func newVirtualRouter(
 		family:           v.Family(),
 		vrid:             uint8(v.VirtualRouterID),
 		onAddressFailure: tellFailure,
-		machine: NewMachine(
-			Parameters{Version: uint8(v.Version), Priority: uint8(v.Priority), Interval: v.AdvertisementInterval.Std()},
+		machine: election.NewMachine(
+			election.Parameters{Version: uint8(v.Version), Priority: uint8(v.Priority), Interval: v.AdvertisementInterval.Std()},
 		),
 		limit: rateLimit{},
 
@@ -105,21 +106,21 @@ func newVirtualRouter(
 
 // step passes an event to the state machine, carries out the actions, and then lets the sync group follow. Adverts are
 // sent here; everything else is left to other goroutines.
-func (r *virtualRouter) step(l *machineLoop, now time.Duration, ev Event) {
+func (r *virtualRouter) step(l *machineLoop, now time.Duration, ev election.Event) {
 	r.stepMachine(l, now, ev)
 	l.stepSyncGroup(r, now)
 }
 
 // stepMachine is step without the sync group.
-func (r *virtualRouter) stepMachine(l *machineLoop, now time.Duration, ev Event) {
+func (r *virtualRouter) stepMachine(l *machineLoop, now time.Duration, ev election.Event) {
 	for _, action := range r.machine.Step(now, ev) {
 		switch action := action.(type) {
-		case SendAdvert:
+		case election.SendAdvert:
 			r.send(l, action.Priority)
 			if action.Priority == packet.PriorityStop {
 				r.stopAnnouncing(l)
 			}
-		case Acquire:
+		case election.Acquire:
 			r.becameActive.Add(1)
 			r.pendingRelease = nil
 			w := *r.desired.Load()
@@ -127,11 +128,11 @@ func (r *virtualRouter) stepMachine(l *machineLoop, now time.Duration, ev Event)
 			w.announcements++
 			r.desired.Store(&w)
 			l.reconciler.wake()
-		case Announce:
+		case election.Announce:
 			r.announce(l)
-		case Release:
+		case election.Release:
 			r.releaseAddresses(l)
-		case ReleaseAfterTakeover:
+		case election.ReleaseAfterTakeover:
 			r.releaseAfterTakeover(l, now)
 		}
 	}
@@ -183,9 +184,9 @@ func (r *virtualRouter) groupPort() *port {
 }
 
 // advert returns an advert.
-func (r *virtualRouter) advert(priority uint8) Packet {
+func (r *virtualRouter) advert(priority uint8) packet.Packet {
 	p := r.machine.Parameters()
-	return Packet{
+	return packet.Packet{
 		Version:         p.Version,
 		VirtualRouterID: r.vrid,
 		Priority:        priority,
@@ -195,11 +196,11 @@ func (r *virtualRouter) advert(priority uint8) Packet {
 	}
 }
 
-func (r *virtualRouter) appendAdvert(b []byte, destination netip.Addr, advert Packet) []byte {
+func (r *virtualRouter) appendAdvert(b []byte, destination netip.Addr, advert packet.Packet) []byte {
 	return packet.AppendDatagram(b, r.machine.Parameters().Primary, destination, r.transport.ttl, advert, r.transport.checksum)
 }
 
-func (r *virtualRouter) sendTo(l *machineLoop, conn Conn, destination netip.Addr, advert Packet) {
+func (r *virtualRouter) sendTo(l *machineLoop, conn Conn, destination netip.Addr, advert packet.Packet) {
 	l.out = r.appendAdvert(l.out[:0], destination, advert)
 	if err := conn.Send(l.out); err != nil {
 		r.unsent.Add(1)
@@ -305,12 +306,12 @@ func (r *virtualRouter) apply(l *machineLoop, now time.Duration, in instanceInpu
 	r.fault, r.hold = in.fault, in.hold
 	r.groupSize = in.groupSize
 	l.groups.move(r, in.group)
-	r.step(l, now, Configure{Parameters: in.params})
+	r.step(l, now, election.Configure{Parameters: in.params})
 	l.updateBatchPause()
 	if in.fault != "" {
-		r.step(l, now, Fault{})
+		r.step(l, now, election.Fault{})
 	} else {
-		r.step(l, now, Startup{})
+		r.step(l, now, election.Startup{})
 	}
 }
 
@@ -333,7 +334,7 @@ func (r *virtualRouter) changesAdverts(in instanceInput) bool {
 
 // moveListener moves the router from one port to another; both may be nil. The listener state stays if the port does.
 // Another router may have taken the VRID on the old port.
-func (r *virtualRouter) moveListener(from, to *port, h *listenerState, own Parameters) *listenerState {
+func (r *virtualRouter) moveListener(from, to *port, h *listenerState, own election.Parameters) *listenerState {
 	if from != to {
 		h = &listenerState{limit: rateLimit{}}
 		if from != nil && from.routers[r.vrid] == r {
@@ -361,7 +362,7 @@ func (r *virtualRouter) resumeAfterKill(now time.Duration) {
 		r.lastAdvert.Store(0)
 		return
 	}
-	r.machine.Step(now, Resume{})
+	r.machine.Step(now, election.Resume{})
 	w := *r.desired.Load()
 	w.active = true
 	r.desired.Store(&w)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -47,8 +48,8 @@ func TestVirtualRouter_ResumesOnlyWithinActiveDownInterval(t *testing.T) {
 		resumes bool
 	}{
 		"just now":                     {now - time.Millisecond, true},
-		"just in time":                 {now - ActiveDownInterval(100, time.Second) + 1, true},
-		"just too late":                {now - ActiveDownInterval(100, time.Second), false},
+		"just in time":                 {now - election.ActiveDownInterval(100, time.Second) + 1, true},
+		"just too late":                {now - election.ActiveDownInterval(100, time.Second), false},
 		"was not active":               {0, false},
 		"of another boot, in the time": {now + 1, false},
 	} {

@@ -14,8 +14,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Announcements implements Network.
-func (RawNetwork) Announcements(iface string, index int, family spec.Family) (Announcements, error) {
+// OpenAnnouncements listens for the addresses that other hosts announce on the interface.
+func OpenAnnouncements(iface string, index int, family spec.Family) (Announcements, error) {
 	if family == spec.IPv6 {
 		return openNeighbourAdverts(iface, index)
 	}

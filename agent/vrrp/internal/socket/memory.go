@@ -1,7 +1,6 @@
 package socket
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -11,9 +10,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// MemoryNetwork is a network inside the process. Connections of the same family to interfaces of the same name receive
-// one another's adverts. An engine with a MemoryNetwork of its own is alone. It needs no privileges.
-type MemoryNetwork struct {
+// Memory is a network inside the process. Connections of the same family to interfaces of the same name receive
+// one another's adverts. It needs no privileges.
+type Memory struct {
 	mu    sync.Mutex
 	conns map[segment][]*memoryConn
 }
@@ -24,13 +23,13 @@ type segment struct {
 	family spec.Family
 }
 
-// NewMemoryNetwork returns an empty network.
-func NewMemoryNetwork() *MemoryNetwork {
-	return &MemoryNetwork{conns: map[segment][]*memoryConn{}}
+// NewMemory returns an empty network.
+func NewMemory() *Memory {
+	return &Memory{conns: map[segment][]*memoryConn{}}
 }
 
-// Open implements Network. It ignores the index.
-func (n *MemoryNetwork) Open(iface string, _ int, family spec.Family) (Conn, error) {
+// Open returns a new connection to the interface.
+func (n *Memory) Open(iface string, family spec.Family) (Conn, error) {
 	// A socket pair, because the engine polls file descriptors.
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -43,31 +42,8 @@ func (n *MemoryNetwork) Open(iface string, _ int, family spec.Family) (Conn, err
 	return c, nil
 }
 
-// OpenVirtual implements Network.
-func (n *MemoryNetwork) OpenVirtual(l spec.VirtualLink, _, _ int, family spec.Family, beside Conn) (Conn, error) {
-	c, err := n.Open(l.Name, 0, family)
-	if err != nil {
-		return nil, err
-	}
-	return virtualMemoryConn{c, beside}, nil
-}
-
-// Announcements implements Network. There are none in memory.
-func (*MemoryNetwork) Announcements(string, int, spec.Family) (Announcements, error) { return nil, nil }
-
-// AwaitStation implements Network. Memory forwards at once.
-func (*MemoryNetwork) AwaitStation(context.Context, string, int) error { return nil }
-
-// virtualMemoryConn sends through its parent.
-type virtualMemoryConn struct {
-	Conn
-	parent Conn
-}
-
-func (c virtualMemoryConn) Send(datagram []byte) error { return c.parent.Send(datagram) }
-
 type memoryConn struct {
-	network       *MemoryNetwork
+	network       *Memory
 	on            segment
 	outlet, inlet int
 }

@@ -13,12 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// RawNetwork is the real network. Each interface and family has two raw sockets, one to receive and one to send. It
-// needs CAP_NET_RAW.
-type RawNetwork struct{}
-
-// Open implements Network.
-func (RawNetwork) Open(iface string, index int, family spec.Family) (_ Conn, err error) {
+// Open returns a connection of two raw sockets that has joined the VRRP group on the interface.
+func Open(iface string, index int, family spec.Family) (_ Conn, err error) {
 	domain, in, out := unix.AF_INET, receivingIPv4, sendingIPv4
 	if family == spec.IPv6 {
 		domain, in, out = unix.AF_INET6, receivingIPv6, sendingIPv6

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// AwaitStation implements Network. Frames of the switch itself, such as those of the spanning tree, do not count: they
-// come before it forwards.
-func (RawNetwork) AwaitStation(ctx context.Context, iface string, index int) error {
+// AwaitStation returns when the interface receives a frame from another host, or ctx is done. The switch's own
+// frames, such as spanning tree BPDUs, do not count: it sends them before it forwards.
+func AwaitStation(ctx context.Context, iface string, index int) error {
 	return awaitFrame(ctx, iface, index, []bpf.Instruction{
 		bpf.LoadExtension{Num: bpf.ExtType},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.PACKET_OUTGOING, SkipTrue: 4},

@@ -15,12 +15,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// OpenVirtual implements Network.
+// OpenVirtual returns a connection that sends to the VRRP group from a virtual MAC.
 //
 // It sends complete Ethernet frames through the parent interface, because the virtual one is still down when the first
 // advert is due. It also receives frames: only the private macvlan gets those with its own MAC as source
 // (macvlan_handle_frame), so a socket on the parent would not receive another active router.
-func (RawNetwork) OpenVirtual(l spec.VirtualLink, parent, index int, family spec.Family, _ Conn) (Conn, error) {
+func OpenVirtual(l spec.VirtualLink, parent, index int, family spec.Family) (Conn, error) {
 	mac, err := net.ParseMAC(l.MAC)
 	if err != nil || len(mac) != 6 {
 		return nil, fmt.Errorf("open a packet socket for VRRP on %s: %q is not a MAC", l.Name, l.MAC)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"os"
 	"time"
 
@@ -15,21 +14,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
-// ObservedAdvert is an advert that an Observer captured.
-type ObservedAdvert struct {
-	packet.Packet
-	Source, Destination netip.Addr
-	Checksum            packet.Checksum
-	// Sent is set if this machine has sent it.
-	Sent bool
-}
+// Capture receives the VRRP datagrams that any program sends or receives on an interface.
+type Capture struct{ file *os.File }
 
-// Observer hears the adverts that an interface receives and those that it sends, of any program.
-type Observer struct{ file *os.File }
-
-// Observe begins to listen on an interface. It needs CAP_NET_RAW, sends nothing, and joins no group: what others
+// OpenCapture begins to listen on an interface. It needs CAP_NET_RAW, sends nothing, and joins no group: what others
 // multicast arrives only where a program of this machine has joined.
-func Observe(iface string) (*Observer, error) {
+func OpenCapture(iface string) (*Capture, error) {
 	link, err := net.InterfaceByName(iface)
 	if err != nil {
 		return nil, fmt.Errorf("look up %s: %w", iface, err)
@@ -47,7 +37,7 @@ func Observe(iface string) (*Observer, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("prepare the packet socket on %s: %w", iface, err), unix.Close(fd))
 	}
-	return &Observer{os.NewFile(uintptr(fd), "adverts on "+iface)}, nil
+	return &Capture{os.NewFile(uintptr(fd), "adverts on "+iface)}, nil
 }
 
 // onlyVRRP passes datagrams of either family whose protocol is VRRP.
@@ -65,13 +55,13 @@ func onlyVRRP() []bpf.Instruction {
 	}
 }
 
-// Next returns the next valid advert of either version. It returns the context's error when that ends.
-func (o *Observer) Next(ctx context.Context) (ObservedAdvert, error) {
-	stop := context.AfterFunc(ctx, func() { _ = o.file.SetReadDeadline(time.Unix(1, 0)) }) // Read ends
+// Next returns the next datagram and whether this host sent it, or the context's error.
+func (c *Capture) Next(ctx context.Context) (datagram []byte, sent bool, err error) {
+	stop := context.AfterFunc(ctx, func() { _ = c.file.SetReadDeadline(time.Unix(1, 0)) }) // Read ends
 	defer stop()
-	raw, err := o.file.SyscallConn()
+	raw, err := c.file.SyscallConn()
 	if err != nil {
-		return ObservedAdvert{}, err
+		return nil, false, err
 	}
 	var room [1 << 16]byte
 	for {
@@ -82,28 +72,17 @@ func (o *Observer) Next(ctx context.Context) (ObservedAdvert, error) {
 			return !errors.Is(err, unix.EAGAIN)
 		})
 		if ctx.Err() != nil {
-			return ObservedAdvert{}, ctx.Err()
+			return nil, false, ctx.Err()
 		}
 		if err := errors.Join(waited, err); err != nil && !errors.Is(err, unix.EINTR) {
-			return ObservedAdvert{}, fmt.Errorf("read adverts: %w", err)
+			return nil, false, fmt.Errorf("read adverts: %w", err)
 		}
-		if a, ok := advertOf(room[:max(n, 0)]); ok {
+		if n > 0 {
 			link, _ := from.(*unix.SockaddrLinklayer)
-			a.Sent = link != nil && link.Pkttype == unix.PACKET_OUTGOING
-			return a, nil
+			return room[:n], link != nil && link.Pkttype == unix.PACKET_OUTGOING, nil
 		}
 	}
-}
-
-// advertOf parses a datagram with an advert of either version.
-func advertOf(b []byte) (a ObservedAdvert, ok bool) {
-	d, reason := packet.ParseDatagram(b)
-	if reason != packet.Accepted || len(d.Message) == 0 {
-		return ObservedAdvert{}, false
-	}
-	p, checksum, reason := packet.ParseInto(d.Message, d.Message[0]>>4, d.Source, d.Destination, true, nil)
-	return ObservedAdvert{Packet: p, Source: d.Source, Destination: d.Destination, Checksum: checksum}, reason == packet.Accepted
 }
 
 // Close ends listening.
-func (o *Observer) Close() error { return o.file.Close() }
+func (c *Capture) Close() error { return c.file.Close() }
