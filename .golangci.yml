@@ -223,7 +223,7 @@ linters:
       # The guide "Logs" explains each one.
       allowed-keys:
         [instance, virtual_server, real_server, check_script, anycast_address, bgp_peer, hook, from, to, priority, active_router, drain, took,
-         reason, error, remedy, audit, kind, old, new, caller, source, request, method, path, status, doing, field,
+         reason, error, remedy, code, audit, kind, old, new, caller, source, request, method, path, status, doing, field,
          actual, want, drift_policy, oddity, interface, virtual_router_id, addresses, name, version, dataplane,
          revision, listener, address, tls, limit, program, pid, settings, command, writes, state, message, lines,
          within, notifications, ago, bytes, partners]

@@ -2,12 +2,12 @@ package agent
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // clients returns the scopes of client certificates by their names; nil if the agent's file names none.
@@ -37,27 +37,38 @@ func (a *Agent) clientsRemoved(c config.Config) error {
 	if clients(c) != nil || clients(a.config) == nil && !a.clientsListed.Load() {
 		return nil
 	}
-	return errors.New("auth.clients was removed, so the certificates that it listed are rejected: restore it and reload, " +
-		"or run lvs-agent upgrade to give every certificate from the client CA write access")
+	return errors.New(clientsRemovedWarning.String())
+}
+
+var clientsRemovedWarning = spec.Warning{
+	Code: spec.WarningClientsRemoved, Object: spec.Subject{Name: "auth.clients"},
+	Message: "auth.clients was removed, so the certificates that it listed are rejected",
+	Fix:     "restore it and reload, or run lvs-agent upgrade to give every certificate from the client CA write access",
 }
 
 // accessWarnings returns where access control differs from what the files on disk specify.
-func (a *Agent) accessWarnings() (all []string) {
+func (a *Agent) accessWarnings() (all spec.Warnings) {
 	c := *a.reloaded.Load()
-	err := a.clientsRemoved(c)
 	if failure := a.loadFailure.Load(); failure != nil {
-		all = append(all, strings.ReplaceAll((*failure).Error(), "\n", "; "))
+		all = append(all, spec.Warning{Code: spec.WarningReloadFailed, Message: strings.ReplaceAll((*failure).Error(), "\n", "; ")})
+	}
+	if a.clientsRemoved(c) != nil {
+		all = append(all, clientsRemovedWarning)
 	}
 	for _, l := range a.listeners {
-		err = errors.Join(err, l.fileErrors())
-	}
-	if err != nil {
-		all = append(all, strings.Split(err.Error(), "\n")...)
+		if err := l.fileErrors(); err != nil {
+			for line := range strings.SplitSeq(err.Error(), "\n") {
+				all = append(all, spec.Warning{Code: spec.WarningCredentialsUnusable, Object: spec.Subject{Name: l.address}, Message: line})
+			}
+		}
 	}
 	for _, name := range a.config.Changed(c) {
 		block, _, _ := strings.Cut(name, ".")
 		if !config.Reloadable(name) && slices.Contains([]string{"auth", "tls", "scripts"}, block) {
-			all = append(all, fmt.Sprintf("%s has changed, but its previous value still applies: run lvs-agent upgrade", name))
+			all = append(all, spec.Warning{
+				Code: spec.WarningSettingPending, Object: spec.Subject{Name: name},
+				Message: name + " has changed, but its previous value still applies", Fix: "run lvs-agent upgrade",
+			})
 		}
 	}
 	return all

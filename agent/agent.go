@@ -167,7 +167,7 @@ func (a *Agent) listen() error {
 	live := web.NewLive(a.partners.cluster, httpapi.UntilShutdown)
 	a.routes = live.Handler(httpapi.Routes(httpapi.Config{
 		Store: a.store, Degraded: a.store.Degraded(), Director: a, Routers: routers{a.engine}, Anycast: anycast{a},
-		DryRunWarnings: a.dryRunWarnings, Facts: a.plane.facts, Warnings: a.publicWarnings, Table: a.balancer.Table, Events: a.events,
+		SpecWarnings: a.dryRunWarnings, Facts: a.plane.facts, Warnings: a.publicWarnings, Table: a.balancer.Table, Events: a.events,
 		Partners: a.partners, MaxObjects: func() int { return a.reloaded.Load().Limits.Objects },
 		Collectors: []prometheus.Collector{counters}, Version: a.version, Log: a.log,
 	}))

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -70,8 +71,8 @@ func warnOfLoops(d spec.Desired, services map[string]spec.VirtualServerStatus, o
 		return
 	}
 	for name, service := range services {
-		if warning := d.LoopWarning(name, on.Addresses); warning != "" {
-			service.Warnings = append(service.Warnings, warning)
+		if loops := d.LoopWarnings(name, on.Addresses); loops != nil {
+			service.WarningFields = slices.Concat(service.WarningDetails, loops).Fields()
 			services[name] = service
 		}
 	}

@@ -48,17 +48,17 @@ func (a *Agent) setPrograms(c config.Config) {
 	}
 	a.plane.programs.SetGrants(grants(c))
 	for _, warning := range a.programWarnings() {
-		a.log.Warn(warning)
+		a.logWarning(warning)
 	}
 }
 
-// programWarnings returns the program blocks that cannot work. Only authenticated clients see them.
-func (a *Agent) programWarnings() (all []string) {
+// programWarnings returns the program blocks that cannot work.
+func (a *Agent) programWarnings() (all spec.Warnings) {
 	if a.plane.programs == nil {
 		return nil
 	}
 	for _, err := range a.plane.programs.GrantErrors() {
-		all = append(all, err.Error())
+		all = append(all, spec.Warning{Code: spec.WarningProgramUnusable, Message: err.Error()})
 	}
 	return all
 }

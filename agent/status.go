@@ -51,7 +51,6 @@ func (a *Agent) status(ctx context.Context, events spec.EventsStatus, services m
 	settings, settingsDrift := a.settings.Status(ctx)
 	peers, anycast := a.announcer.Status()
 	status := spec.Status{
-		Warnings:       slices.Concat(a.Warnings(), a.authorityWarnings(), a.programWarnings()),
 		Name:           a.config.Name,
 		Version:        a.version,
 		Dataplane:      a.config.Dataplane,
@@ -68,7 +67,7 @@ func (a *Agent) status(ctx context.Context, events spec.EventsStatus, services m
 		Drift:          slices.Concat(drift, settingsDrift, repairedLately(a.events)),
 	}
 	a.addVirtualAddresses(status.VRRPInstances)
-	a.addMachineWarnings(&status)
+	a.addWarnings(&status)
 	if err := a.store.Degraded(); err != nil {
 		status.Degraded = err.Error()
 	}

@@ -57,11 +57,10 @@ func (a *Agent) checkHooks(notify map[string]spec.Hook) spec.FieldErrors {
 	return errs
 }
 
-// dryRunWarnings reports the fields of an object that this machine can have, but will probably not do well. They are
-// warnings of a plan.
-func (a *Agent) dryRunWarnings(v any) spec.FieldErrors {
+// dryRunWarnings reports the fields of an object that this host supports, but probably not well.
+func (a *Agent) dryRunWarnings(v any) spec.Warnings {
 	if v, ok := v.(spec.VRRPInstance); ok && a.plane.wakeupLatency != nil {
-		return a.plane.wakeupLatency.Warnings(v)
+		return a.plane.wakeupLatency.IntervalWarnings(v)
 	}
 	return nil
 }

@@ -3,9 +3,9 @@ package agent
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -23,37 +23,77 @@ const (
 	warningRepeat   = 24 * time.Hour
 )
 
-// Warnings returns problems that do not stop the director, each with its remedy.
-func (a *Agent) Warnings() []string {
-	return slices.Concat(a.publicWarnings(), a.accessWarnings(), exposedKeyWarnings())
+// audience is who may see a warning. Each audience also sees the warnings of those before it.
+type audience int
+
+const (
+	audiencePublic   audience = iota // /readyz, without authentication
+	audienceLocal                    // systemctl status, which every local user can run
+	audienceOperator                 // the status and the log
+)
+
+// warningSources lists everything that warns about the agent itself.
+var warningSources = []struct {
+	audience audience
+	collect  func(*Agent) spec.Warnings
+}{
+	{audiencePublic, (*Agent).storeWarnings},
+	{audiencePublic, (*Agent).listenerWarnings},
+	{audiencePublic, (*Agent).certificateWarnings},
+	{audienceLocal, (*Agent).accessWarnings},
+	{audienceLocal, (*Agent).exposedKeyWarnings},
+	{audienceOperator, (*Agent).caKeyWarnings},
+	{audienceOperator, (*Agent).programWarnings},
 }
 
-// publicWarnings returns the warnings that /readyz shows without authentication.
-func (a *Agent) publicWarnings() (all []string) {
-	if err := a.store.Unwritable(); err != nil {
-		all = append(all, "no change can be stored: "+err.Error())
-	}
-	for _, l := range a.listeners {
-		if err := l.closed(); err != nil {
-			all = append(all, err.Error())
-		}
-	}
-	return append(all, a.certificateWarnings()...)
-}
-
-// certificateWarnings returns warnings of certificates that expire soon.
-func (a *Agent) certificateWarnings() (all []string) {
-	for _, c := range tlsFiles(a.config).Certificates() {
-		if warning := c.Warning(time.Now()); warning != "" {
-			all = append(all, warning)
+// warningsFor runs only the sources that an audience may see, so that unauthenticated requests stay cheap.
+func (a *Agent) warningsFor(to audience) (all spec.Warnings) {
+	for _, source := range warningSources {
+		if source.audience <= to {
+			all = append(all, source.collect(a)...)
 		}
 	}
 	return all
 }
 
-// authorityWarnings returns a warning if the agent could read the key of the CA, which it does not need. Only
-// authenticated clients see it.
-func (a *Agent) authorityWarnings() []string {
+// Warnings returns the warnings that any local user may see, as text. Status has all of them, with their codes.
+func (a *Agent) Warnings() []string { return a.warningsFor(audienceLocal).Strings() }
+
+func (a *Agent) publicWarnings() []string { return a.warningsFor(audiencePublic).Strings() }
+
+// addWarnings completes a status with the warnings about the agent, its host and its virtual servers.
+func (a *Agent) addWarnings(s *spec.Status) {
+	all := a.warningsFor(audienceOperator)
+	if interfaces := a.addLoopWarnings(s); interfaces != nil {
+		host := doctor.Director{Desired: a.store.Desired(), Status: *s, StateDir: a.config.StateDir}
+		host.Status.Facts.Interfaces = interfaces
+		all = append(all, doctor.HostWarnings(&host)...)
+	}
+	s.WarningFields = all.Fields()
+}
+
+func (a *Agent) storeWarnings() spec.Warnings {
+	if err := a.store.Unwritable(); err != nil {
+		return spec.Warnings{{Code: spec.WarningStateUnwritable, Message: "no change can be stored: " + err.Error()}}
+	}
+	return nil
+}
+
+func (a *Agent) listenerWarnings() (all spec.Warnings) {
+	for _, l := range a.listeners {
+		if err := l.closed(); err != nil {
+			all = append(all, spec.Warning{Code: spec.WarningListenerClosed, Object: spec.Subject{Name: l.address}, Message: err.Error()})
+		}
+	}
+	return all
+}
+
+func (a *Agent) certificateWarnings() spec.Warnings {
+	return spec.CertificateWarnings(tlsFiles(a.config).Certificates(), time.Now())
+}
+
+// caKeyWarnings warns if the agent can read the CA's key, which it does not need.
+func (a *Agent) caKeyWarnings() spec.Warnings {
 	files := tlsFiles(a.config)
 	if files.ClientCA == "" {
 		return nil
@@ -62,44 +102,40 @@ func (a *Agent) authorityWarnings() []string {
 	if unix.Access(key, unix.R_OK) != nil {
 		return nil
 	}
-	remedy := "keep it on another machine"
+	fix := "keep it on another machine"
 	if os.Geteuid() != 0 {
-		remedy = "chown root: " + key + ", or " + remedy
+		fix = "chown root: " + key + ", or " + fix
 	}
-	return []string{fmt.Sprintf("the agent can read %s: whoever took it over could sign certificates for all directors: %s", key, remedy)}
+	return spec.Warnings{{
+		Code: spec.WarningCAKeyReadable, Object: spec.Subject{Name: key}, Fix: fix,
+		Message: fmt.Sprintf("the agent can read %s: whoever took it over could sign certificates for all directors", key),
+	}}
 }
 
 // exposedKeyWarnings returns a warning for each file that the unit should hide from the service but no longer does. A
 // hidden file appears empty.
-func exposedKeyWarnings() (all []string) {
+func (*Agent) exposedKeyWarnings() (all spec.Warnings) {
 	for _, path := range filepath.SplitList(os.Getenv("LVS_HIDDEN_FILES")) {
 		if info, err := os.Stat(path); err == nil && info.Size() > 0 {
-			all = append(all, path+" is visible to programs that the service runs as root: run lvs-agent hide-keys")
+			all = append(all, spec.Warning{
+				Code: spec.WarningKeyExposed, Object: spec.Subject{Name: path},
+				Message: path + " is visible to programs that the service runs as root", Fix: "run lvs-agent hide-keys",
+			})
 		}
 	}
 	return all
 }
 
-// addMachineWarnings adds to a status what is wrong with this machine for what the director is to do.
-func (a *Agent) addMachineWarnings(s *spec.Status) {
-	interfaces := a.addLoopWarnings(s)
-	if interfaces == nil {
-		return
-	}
-	with := *s
-	with.Facts.Interfaces = interfaces
-	s.Warnings = append(s.Warnings,
-		doctor.Warnings(&doctor.Director{Desired: a.store.Desired(), Status: with, StateDir: a.config.StateDir})...)
-}
-
-// logWarnings logs the warnings of certificates, keys and programs, each once a day. Listeners log their own errors.
+// logWarnings logs each warning in the director's status, at most once a day.
 func (a *Agent) logWarnings(ctx context.Context) {
-	logged := map[string]time.Time{}
+	logged := map[spec.Warning]time.Time{}
 	for {
-		for _, warning := range slices.Concat(a.certificateWarnings(), a.authorityWarnings(), a.programWarnings()) {
-			if time.Since(logged[warning]) >= warningRepeat {
-				logged[warning] = time.Now()
-				a.log.Warn(warning)
+		maps.DeleteFunc(logged, func(_ spec.Warning, at time.Time) bool { return time.Since(at) >= warningRepeat })
+		// Omit the virtual servers: reading the IPVS table is expensive.
+		for _, w := range a.status(ctx, spec.EventsStatus{}, nil, spec.IPVSStatus{}, nil).WarningDetails {
+			if _, recent := logged[w]; !recent {
+				logged[w] = time.Now()
+				a.logWarning(w)
 			}
 		}
 		if !sleep(ctx, warningInterval) {
@@ -107,3 +143,5 @@ func (a *Agent) logWarnings(ctx context.Context) {
 		}
 	}
 }
+
+func (a *Agent) logWarning(w spec.Warning) { a.log.Warn(w.String(), "code", string(w.Code)) }

@@ -134,6 +134,6 @@ func (d *testDirector) setAddresses(own ...netip.Addr) {
 func (d *testDirector) setServiceWarning(text string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.serviceWarnings = []string{text}
+	d.serviceWarnings = spec.Warnings{{Code: spec.WarningForwardingLoop, Message: text}}
 	d.events.Publish(spec.Event{Type: spec.EventStateChanged})
 }

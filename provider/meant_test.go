@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
 func TestWarningsAreAnsweredByWhatIsMeant(t *testing.T) {
@@ -38,7 +37,7 @@ resource "lvs_ipvs_settings" "test" {
 		d.setState("web", spec.InstanceBackup)
 	}
 	plan := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
-	words := []string{lifecycle.MeantEqualPriority, lifecycle.MeantLoneSyncGroup, lifecycle.MeantOtherRouters, lifecycle.MeantConnReuseMode, lifecycle.MeantAddressAbsent}
+	words := []string{"equal_priority", "lone_sync_group", "other_routers", "conn_reuse_mode", "address_elsewhere"}
 	for _, word := range words {
 		if !strings.Contains(plan, `If that is meant, set meant = ["`+word+`"].`) {
 			t.Errorf("no warning names the answer %s:\n%s", word, plan)

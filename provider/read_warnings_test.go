@@ -114,7 +114,7 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 func TestPlanShowsWarningsOfADirector(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	directors["d2"].setPlanWarning(spec.FieldError{Pointer: "/advertisement_interval", Detail: "this director has " +
+	directors["d2"].setPlanWarning(spec.Warning{Code: spec.WarningIntervalTooShort, Pointer: "/advertisement_interval", Message: "this director has " +
 		"woken up to 36ms late"})
 	directors["d1"].ownWarnings = []string{"net.ipv4.ip_forward: it is 0"}
 	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_vrrp_instance", providerBlock(directors))

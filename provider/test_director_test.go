@@ -46,12 +46,12 @@ type testDirector struct {
 	warning    string
 	// addresses are the machine's own, and serviceWarnings those of virtual servers.
 	addresses       []netip.Addr
-	serviceWarnings []string
-	ownWarnings     []string // of the director itself
+	serviceWarnings spec.Warnings
+	ownWarnings     []string // of the director itself, without codes as from an older agent
 	foreign         map[string]spec.KernelService
 	servers         map[string]spec.RealServerStatus // by address
 	refusal         spec.FieldErrors
-	planWarning     spec.FieldErrors
+	planWarning     spec.Warnings
 	fault           func(w http.ResponseWriter, r *http.Request) (handled bool)
 	answered        func() // after each request
 	requests        []string
@@ -67,7 +67,7 @@ func newDirectors(t *testing.T, names ...string) map[string]*testDirector {
 		d := &testDirector{name: name, foreign: map[string]spec.KernelService{}, store: store.InMemory(),
 			events: event.New(1, 0), log: all}
 		api := httpapi.Handler(httpapi.Config{
-			Store: d.store, Director: d, Routers: testRouters{d}, Anycast: testRouters{d}, Table: d.ipvsTable, DryRunWarnings: d.planWarnings,
+			Store: d.store, Director: d, Routers: testRouters{d}, Anycast: testRouters{d}, Table: d.ipvsTable, SpecWarnings: d.planWarnings,
 			Events: d.events, Version: "test", Log: slog.New(slog.DiscardHandler),
 		})
 		d.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -98,16 +98,16 @@ func (d *testDirector) Check(context.Context, any) spec.FieldErrors {
 }
 
 // planWarnings returns the warning that the test has set.
-func (d *testDirector) planWarnings(any) spec.FieldErrors {
+func (d *testDirector) planWarnings(any) spec.Warnings {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.planWarning
 }
 
-func (d *testDirector) setPlanWarning(errs ...spec.FieldError) {
+func (d *testDirector) setPlanWarning(warnings ...spec.Warning) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.planWarning = errs
+	d.planWarning = warnings
 }
 
 // Apply repairs all drift, and finishes drains unless the test keeps connections open.
@@ -157,14 +157,14 @@ func (d *testDirector) Status(context.Context) spec.Status {
 			Failover: name == d.failedOver, Reason: faults[state], EffectivePriority: d.priority}}
 		if d.warning != "" {
 			instances[name] = spec.VRRPInstanceStatus{VRRPInstanceState: instances[name].VRRPInstanceState,
-				Warnings: []string{d.warning}}
+				WarningFields: spec.Warnings{{Code: spec.WarningOtherRouters, Message: d.warning}}.Fields()}
 		}
 	}
 	services := map[string]spec.VirtualServerStatus{}
 	desired := d.store.Desired()
 	for name := range desired.VirtualServers {
 		services[name] = spec.VirtualServerStatus{RealServers: map[string]spec.RealServerStatus{},
-			Warnings: d.serviceWarnings}
+			WarningFields: d.serviceWarnings.Fields()}
 	}
 	for key := range desired.RealServers.All() {
 		services[key.VirtualServer].RealServers[key.Address.String()] = d.servers[key.Address.String()]
@@ -184,7 +184,7 @@ func (d *testDirector) Status(context.Context) spec.Status {
 	for name := range desired.BGPPeers {
 		anycast.BGPPeers[name] = spec.BGPPeerState{State: spec.PeerEstablished}
 	}
-	return spec.Status{Name: d.name, Version: "test", Dataplane: "memory", AnycastStatus: anycast, Warnings: d.ownWarnings, VRRPInstances: instances, Addresses: d.addresses,
+	return spec.Status{Name: d.name, Version: "test", Dataplane: "memory", AnycastStatus: anycast, WarningFields: spec.WarningFields{Warnings: d.ownWarnings}, VRRPInstances: instances, Addresses: d.addresses,
 		VirtualServers: services, CheckScripts: maps.Clone(d.scripts), Drift: slices.Clone(d.drift)}
 }
 

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func addressesTaken() Cause {
@@ -19,7 +21,7 @@ func addressesTaken() Cause {
 		Name:    "addresses_taken",
 		Symptom: "virtual addresses are gone for a moment after an update or a change of the network: systemd-networkd or NetworkManager took them off the interface",
 		Remedy:  "`KeepConfiguration=static` for the interface in systemd-networkd; with NetworkManager `lvs-agent failover` before such a change",
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			for _, iface := range slices.Sorted(maps.Keys(d.carriers())) {
 				i, err := net.InterfaceByName(iface)
 				if err != nil {
@@ -31,18 +33,18 @@ func addressesTaken() Cause {
 				}
 				if file != "" {
 					more := "/etc/systemd/network/" + filepath.Base(file) + ".d"
-					all = append(all, Finding{
-						Where: file,
-						Cause: fmt.Sprintf("by it systemd-networkd manages %s, and takes the virtual addresses off when it is restarted, as updates do", iface),
-						Remedy: fmt.Sprintf(`mkdir -p %s && printf '[Network]\nKeepConfiguration=static\n' >%s/lvs-agent.conf, which counts from its next start on`,
+					all = append(all, spec.Warning{
+						Object:  spec.Subject{Name: file},
+						Message: fmt.Sprintf("by it systemd-networkd manages %s, and takes the virtual addresses off when it is restarted, as updates do", iface),
+						Fix: fmt.Sprintf(`mkdir -p %s && printf '[Network]\nKeepConfiguration=static\n' >%s/lvs-agent.conf, which counts from its next start on`,
 							more, more),
 					})
 				}
 				if instance := d.restoredOn(iface); instance != "" && networkManagerHas("/", i.Index) {
-					all = append(all, Finding{
-						Where:  iface,
-						Cause:  "NetworkManager manages it, and takes virtual addresses off whenever it activates its connection: some had to be put back",
-						Remedy: fmt.Sprintf("before such a change give the role to the other director: lvs-agent failover %s", instance),
+					all = append(all, spec.Warning{
+						Object:  spec.Subject{Name: iface},
+						Message: "NetworkManager manages it, and takes virtual addresses off whenever it activates its connection: some had to be put back",
+						Fix:     fmt.Sprintf("before such a change give the role to the other director: lvs-agent failover %s", instance),
 					})
 				}
 			}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io/fs"
 	"syscall"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func agentDown() Cause {
@@ -12,28 +14,28 @@ func agentDown() Cause {
 		Name:    "agent_down",
 		Symptom: "the agent does not run, would not start again, or leaves the kernel alone",
 		Remedy:  "what the finding says; then `systemctl enable --now lvs-agent`",
-		find: func(_ context.Context, d *Director) ([]Finding, error) {
-			f := Finding{Where: "lvs-agent"}
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
+			f := spec.Warning{Object: spec.Subject{Name: "lvs-agent"}}
 			switch {
 			case d.Down != nil && d.Unstartable != nil:
-				f.Cause = "it does not answer, and would not start: " + d.Unstartable.Error()
-				f.Remedy = "mend that, then systemctl enable --now lvs-agent"
+				f.Message = "it does not answer, and would not start: " + d.Unstartable.Error()
+				f.Fix = "mend that, then systemctl enable --now lvs-agent"
 			case d.Unstartable != nil:
-				f.Cause = "it runs, and would not start again: " + d.Unstartable.Error()
-				f.Remedy = "mend that before the next restart; lvs-agent validate says whether it is done"
+				f.Message = "it runs, and would not start again: " + d.Unstartable.Error()
+				f.Fix = "mend that before the next restart; lvs-agent validate says whether it is done"
 			case errors.Is(d.Down, fs.ErrNotExist) || errors.Is(d.Down, syscall.ECONNREFUSED):
-				f.Cause = "it does not run"
-				f.Remedy = "systemctl enable --now lvs-agent; if it ends again, journalctl -u lvs-agent says why"
+				f.Message = "it does not run"
+				f.Fix = "systemctl enable --now lvs-agent; if it ends again, journalctl -u lvs-agent says why"
 			case d.Down != nil:
-				f.Cause = "it does not answer: " + d.Down.Error()
-				f.Remedy = "journalctl -u lvs-agent says what it does"
+				f.Message = "it does not answer: " + d.Down.Error()
+				f.Fix = "journalctl -u lvs-agent says what it does"
 			case d.Status.Degraded != "":
-				f.Cause = "it changes nothing in the kernel and takes part in no election: " + d.Status.Degraded
-				f.Remedy = "lvs-agent restore --from BACKUP; without a backup, restore --empty and terraform apply right after it"
+				f.Message = "it changes nothing in the kernel and takes part in no election: " + d.Status.Degraded
+				f.Fix = "lvs-agent restore --from BACKUP; without a backup, restore --empty and terraform apply right after it"
 			default:
 				return nil, nil
 			}
-			return []Finding{f}, nil
+			return spec.Warnings{f}, nil
 		},
 	}
 }

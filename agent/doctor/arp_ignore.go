@@ -22,7 +22,7 @@ func arpIgnore() Cause {
 		Symptom: "the active director has the address, and nobody on its network finds it; or a backup answers for it, too",
 		Remedy:  "on directors `arp_ignore = 0`, or 1, which is needed where directors are real servers, too",
 		Free:    true,
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			carriers, own := d.carriers(), d.ownAddresses()
 			for _, iface := range slices.Sorted(maps.Keys(carriers)) {
 				value, err := interfaceSetting(iface, "arp_ignore")
@@ -30,18 +30,18 @@ func arpIgnore() Cause {
 					return all, err
 				}
 				for _, p := range carriers[iface] {
-					f := Finding{Where: fmt.Sprintf("net.ipv4.conf.%s.arp_ignore", iface)}
+					f := spec.Warning{Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.arp_ignore", iface)}}
 					on, here := own[p.Addr()]
 					switch {
 					case !p.Addr().Is4():
 						continue
 					case value == arpSilent || value == arpSameNetwork && p.IsSingleIP():
-						f.Cause = fmt.Sprintf("it is %d, or that of all is, so that nobody is told who has %s", value, p.Addr())
-						f.Remedy = persistently(iface, "arp_ignore=1")
+						f.Message = fmt.Sprintf("it is %d, or that of all is, so that nobody is told who has %s", value, p.Addr())
+						f.Fix = persistently(iface, "arp_ignore=1")
 					case value == 0 && here && on != iface && d.isBackupFor(p.Addr()):
-						f.Cause = fmt.Sprintf("it is 0, and %s is on %s: this director is a backup, and answers all the same when somebody asks who has the address",
+						f.Message = fmt.Sprintf("it is 0, and %s is on %s: this director is a backup, and answers all the same when somebody asks who has the address",
 							p.Addr(), on)
-						f.Remedy = persistently(iface, "arp_ignore=1", "arp_announce=2")
+						f.Fix = persistently(iface, "arp_ignore=1", "arp_announce=2")
 					default:
 						continue
 					}

@@ -12,16 +12,8 @@ func certificateEnds() Cause {
 		Name:    "certificate_ends",
 		Symptom: "Terraform soon reaches no director, or reaches none already: the certificate ends",
 		Remedy:  "`lvs-agent renew`, if `lvs-agent init` made it",
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
-			for _, c := range d.Status.Certificates {
-				if when := spec.EndsSoon(c.Begins, c.Ends, time.Now()); when != "" {
-					all = append(all, Finding{
-						Where: c.File, Cause: "the certificate " + when + ", and clients refuse it from then on",
-						Remedy: "renew it, with lvs-agent renew if lvs-agent init made it",
-					})
-				}
-			}
-			return all, nil
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
+			return spec.CertificateWarnings(d.Status.Certificates, time.Now()), nil
 		},
 	}
 }

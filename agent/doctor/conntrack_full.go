@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
@@ -15,7 +16,7 @@ func conntrackFull() Cause {
 		Symptom: "new connections fail now and then, and the kernel's log has `nf_conntrack: table full`",
 		Remedy:  "a higher `net.netfilter.nf_conntrack_max`",
 		Free:    true,
-		find: func(context.Context, *Director) ([]Finding, error) {
+		find: func(context.Context, *Director) (spec.Warnings, error) {
 			most, err := sysctl.Named("net.netfilter.nf_conntrack_max").Int()
 			if errors.Is(err, fs.ErrNotExist) {
 				return nil, nil // the firewall tracks no connections
@@ -24,10 +25,10 @@ func conntrackFull() Cause {
 			if err := errors.Join(err, errUsed); err != nil || used < most-most/10 {
 				return nil, err
 			}
-			return []Finding{{
-				Where:  "net.netfilter.nf_conntrack_max",
-				Cause:  fmt.Sprintf("it is %d, and more than nine tenths of that are in use: at the limit the kernel drops what begins a connection", most),
-				Remedy: fmt.Sprintf("sysctl -w net.netfilter.nf_conntrack_max=%d, and the same in a file in /etc/sysctl.d", 2*most),
+			return spec.Warnings{{
+				Object:  spec.Subject{Name: "net.netfilter.nf_conntrack_max"},
+				Message: fmt.Sprintf("it is %d, and more than nine tenths of that are in use: at the limit the kernel drops what begins a connection", most),
+				Fix:     fmt.Sprintf("sysctl -w net.netfilter.nf_conntrack_max=%d, and the same in a file in /etc/sysctl.d", 2*most),
 			}}, nil
 		},
 	}

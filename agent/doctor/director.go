@@ -32,7 +32,7 @@ type Director struct {
 	Partners func(context.Context) ([]*spec.Snapshot, error)
 
 	// found is what causes before this one have found.
-	found []Finding
+	found spec.Warnings
 	// These take time, and several causes want them. They look when they are first called.
 	adverts func() (adverts, error)
 	holders func() ([]holder, error)
@@ -73,9 +73,9 @@ func DesiredOf(s *spec.Snapshot) spec.Desired {
 	return d
 }
 
-// hasFound reports whether one of the causes was found before.
-func (d *Director) hasFound(names ...string) bool {
-	return slices.ContainsFunc(d.found, func(f Finding) bool { return slices.Contains(names, f.Name) })
+// hasFound reports whether an earlier cause has found a problem with one of the codes.
+func (d *Director) hasFound(codes ...spec.WarningCode) bool {
+	return slices.ContainsFunc(d.found, func(w spec.Warning) bool { return slices.Contains(codes, w.Code) })
 }
 
 // active reports whether an instance is active here.

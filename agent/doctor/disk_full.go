@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // A disk is nearly full when less is left than both: a twentieth of it, and plenty for the agent.
@@ -21,7 +23,7 @@ func diskFull() Cause {
 		Symptom: "changes are refused with 507, or soon will be: the disk is full",
 		Remedy:  "make room: `journalctl --vacuum-size=500M`, `apt clean`",
 		Free:    true,
-		find: func(_ context.Context, d *Director) ([]Finding, error) {
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			var disk unix.Statfs_t
 			switch err := unix.Statfs(d.StateDir, &disk); {
 			case errors.Is(err, unix.ENOENT):
@@ -38,10 +40,10 @@ func diskFull() Cause {
 			default:
 				return nil, nil
 			}
-			return []Finding{{
-				Where:  d.StateDir,
-				Cause:  fmt.Sprintf("its disk has hardly any %s left, and without any no change can be stored", what),
-				Remedy: "delete what is not needed: journalctl --vacuum-size=500M, apt clean",
+			return spec.Warnings{{
+				Object:  spec.Subject{Name: d.StateDir},
+				Message: fmt.Sprintf("its disk has hardly any %s left, and without any no change can be stored", what),
+				Fix:     "delete what is not needed: journalctl --vacuum-size=500M, apt clean",
 			}}, nil
 		},
 	}

@@ -6,11 +6,14 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Cause is something that goes wrong.
@@ -23,7 +26,16 @@ type Cause struct {
 	Free bool
 	// find looks. An error says why it could not. A free cause's texts have nothing in them that changes all the time,
 	// because clients are told of each change.
-	find func(context.Context, *Director) ([]Finding, error)
+	find func(context.Context, *Director) (spec.Warnings, error)
+}
+
+// warnings looks for the cause. Its name is the code of each warning that has no other.
+func (c Cause) warnings(ctx context.Context, d *Director) (spec.Warnings, error) {
+	found, err := c.find(ctx, d)
+	for i, w := range found {
+		found[i].Code = cmp.Or(w.Code, spec.WarningCode(c.Name))
+	}
+	return found, err
 }
 
 // Causes lists every cause. One that explains others comes before them.
@@ -56,9 +68,11 @@ func Causes() []Cause {
 	}
 }
 
-// Finding is a cause that was found.
+// Finding is a warning as a Report presents it.
 type Finding struct {
-	Name string `json:"name"`
+	// Name is that of the Cause. Code differs from it for a cause that passes on the agent's warnings.
+	Name string           `json:"name"`
+	Code spec.WarningCode `json:"code"`
 	// Where is the object, setting, file or machine that has it.
 	Where string `json:"where"`
 	Cause string `json:"cause"`
@@ -69,11 +83,6 @@ type Finding struct {
 // String returns the finding as the agent's warnings are written.
 func (f Finding) String() string {
 	return strings.TrimSuffix(f.Where+": "+f.Cause+": "+f.Remedy, ": ")
-}
-
-// explains reports whether a warning of the agent is about the same.
-func (f Finding) explains(warning string) bool {
-	return strings.Contains(warning, f.Where) && strings.Contains(warning, f.Remedy)
 }
 
 // Unseen is a cause that could not be looked for.
@@ -122,34 +131,37 @@ func Examine(ctx context.Context, look func(context.Context) *Director) Report {
 }
 
 func examine(ctx context.Context, d *Director, causes []Cause) Report {
-	report := Report{Director: d.Status.Name}
+	report := Report{Director: d.Status.Name, Findings: []Finding{}}
 	for _, c := range causes {
-		found, err := c.find(ctx, d)
-		for _, f := range found {
-			f.Name = c.Name
-			d.found = append(d.found, f)
+		found, err := c.warnings(ctx, d)
+		d.found = append(d.found, found...)
+		for _, w := range found {
+			report.Findings = append(report.Findings, Finding{Name: c.Name, Code: w.Code, Where: w.Object.String(), Cause: w.Message, Remedy: w.Fix})
 		}
 		if err != nil {
 			report.Unseen = append(report.Unseen, Unseen{Name: c.Name, Reason: err.Error()})
 		}
 	}
-	report.Findings = append([]Finding{}, d.found...)
 	return report
 }
 
-// Warnings returns the findings of all free causes that the director's warnings do not have yet, as text. It sends
-// nothing and does not wait.
-func Warnings(d *Director) (all []string) {
+// HostWarnings returns what the free causes find, except for problems that the status already reports. It sends nothing
+// and does not wait.
+func HostWarnings(d *Director) (all spec.Warnings) {
+	known := d.Status.WarningsOf(spec.Subject{})
 	for _, c := range Causes() {
 		if !c.Free {
 			continue
 		}
-		found, _ := c.find(context.Background(), d) // who asks the doctor is told what cannot be looked at
-		for _, f := range found {
-			if !slices.ContainsFunc(d.Status.Warnings, f.explains) {
-				all = append(all, f.String())
+		found, _ := c.warnings(context.Background(), d) // Examine reports what cannot be checked
+		for _, w := range found {
+			if !known.Contains(w) {
+				all = append(all, w.Qualified())
 			}
 		}
 	}
 	return all
 }
+
+// Warnings returns HostWarnings as text.
+func Warnings(d *Director) []string { return HostWarnings(d).Strings() }

@@ -46,6 +46,23 @@ func TestWarningsOfTheAgentAreNotSaidTwice(t *testing.T) {
 	}
 }
 
+func TestWarningsOfTheAgentAreMatchedByCodeAndObject(t *testing.T) {
+	t.Parallel()
+	d := director()
+	reworded := HostWarnings(d)[0]
+	similar := reworded
+	reworded.Message, reworded.Fix = "other words", ""
+	similar.Code = spec.WarningReloadFailed
+	d.Status.WarningFields = spec.Warnings{reworded, similar}.Fields()
+	var found []string
+	for _, f := range examine(t.Context(), d.prepare(t.Context()), []Cause{forwardingOff(), otherWarning()}).Findings {
+		found = append(found, f.Name+" "+string(f.Code))
+	}
+	if diff := cmp.Diff([]string{"forwarding_off forwarding_off", "warning reload_failed"}, found); diff != "" {
+		t.Errorf("findings (-want +got):\n%s", diff)
+	}
+}
+
 func TestWhatDirectorsMayHaveOfTheirOwnIsNoDifference(t *testing.T) {
 	t.Parallel()
 	of := func(iface string, priority, vrid int, forward bool) spec.Desired {

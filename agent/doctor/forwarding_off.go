@@ -13,7 +13,7 @@ func forwardingOff() Cause {
 		Symptom: "with `nat`, connections are opened and nothing comes back: this machine does not forward the answers",
 		Remedy:  "in `lvs_ipvs_settings` `sysctls = { ip_forward = true }`, for IPv6 `ipv6_forward = true`",
 		Free:    true,
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			for _, kind := range []struct {
 				family             spec.Family
 				setting, attribute string
@@ -28,10 +28,10 @@ func forwardingOff() Cause {
 					return method == spec.NAT && spec.FamilyOf(key.Address.Addr()) == kind.family
 				})
 				if ok {
-					all = append(all, Finding{
-						Where:  kind.setting,
-						Cause:  fmt.Sprintf("it is 0, so that no client hears what real servers with forwarding_method nat answer, such as %s", server),
-						Remedy: fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", kind.attribute),
+					all = append(all, spec.Warning{
+						Object:  spec.Subject{Name: kind.setting},
+						Message: fmt.Sprintf("it is 0, so that no client hears what real servers with forwarding_method nat answer, such as %s", server),
+						Fix:     fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", kind.attribute),
 					})
 				}
 			}

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func keepalivedRuns() Cause {
@@ -14,7 +16,7 @@ func keepalivedRuns() Cause {
 		Name:    "keepalived_runs",
 		Symptom: "addresses and services come and go after the migration: keepalived still runs on this machine, or has started again with it",
 		Remedy:  "`systemctl disable keepalived`, then `systemctl kill --signal=KILL keepalived`, which leaves addresses and services in place",
-		find: func(_ context.Context, d *Director) ([]Finding, error) {
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			running, err := processesHere("keepalived")
 			if err != nil || len(running) == 0 {
 				return nil, err
@@ -28,10 +30,10 @@ func keepalivedRuns() Cause {
 			if err != nil || address == "" {
 				return nil, err
 			}
-			return []Finding{{
-				Where:  file,
-				Cause:  fmt.Sprintf("by it keepalived runs on this machine and has %s, too: it and the agent undo what the other does", address),
-				Remedy: "systemctl disable keepalived, then systemctl kill --signal=KILL keepalived, which leaves addresses and services in place",
+			return spec.Warnings{{
+				Object:  spec.Subject{Name: file},
+				Message: fmt.Sprintf("by it keepalived runs on this machine and has %s, too: it and the agent undo what the other does", address),
+				Fix:     "systemctl disable keepalived, then systemctl kill --signal=KILL keepalived, which leaves addresses and services in place",
 			}}, nil
 		},
 	}

@@ -8,17 +8,21 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// otherWarning has what the agent itself says and no cause before it has found.
+// otherWarning reports the agent's warnings that no earlier cause has found.
 func otherWarning() Cause {
 	return Cause{
 		Name:    "warning",
 		Symptom: "the agent warns of something else, or something is out of service",
 		Remedy:  "what the finding says",
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
-			for _, w := range d.Status.Warnings {
-				if !slices.ContainsFunc(d.found, func(f Finding) bool { return f.explains(w) }) {
-					all = append(all, Finding{Where: "lvs-agent", Cause: w})
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+			for _, w := range d.Status.AllWarnings() {
+				if d.found.Contains(w) {
+					continue
 				}
+				if w.Object.Kind == "" {
+					w.Object.Name = "lvs-agent" // the message names the file or setting
+				}
+				all = append(all, w)
 			}
 			if !d.hasFound("ipvs_missing", "scheduler_missing", "agent_down") {
 				all = append(all, d.outOfService()...)
@@ -29,23 +33,23 @@ func otherWarning() Cause {
 }
 
 // outOfService finds objects that do not do what they are there for.
-func (d *Director) outOfService() (all []Finding) {
+func (d *Director) outOfService() (all spec.Warnings) {
 	for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
 		if v := d.Status.VRRPInstances[name]; v.State == spec.InstanceFault {
-			all = append(all, Finding{Where: "VRRP instance " + name, Cause: "it is in fault: " + v.Reason})
+			all = append(all, spec.Warning{Code: spec.WarningInstanceFault, Object: spec.KindVRRPInstance.Named(name),
+				Message: "it is in fault: " + v.Reason})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Status.VirtualServers)) {
 		v := d.Status.VirtualServers[name]
 		if v.State == spec.ServiceDegraded {
-			all = append(all, Finding{Where: "virtual server " + name, Cause: "it is not as it was asked for: " + v.Reason})
-		}
-		for _, warning := range v.Warnings {
-			all = append(all, Finding{Where: "virtual server " + name, Cause: warning})
+			all = append(all, spec.Warning{Code: spec.WarningServiceDegraded, Object: spec.KindVirtualServer.Named(name),
+				Message: "it is not as it was asked for: " + v.Reason})
 		}
 		for _, address := range slices.Sorted(maps.Keys(v.RealServers)) {
 			if s := v.RealServers[address]; !s.Healthy && s.Drain == nil && s.Reason != spec.NotCheckedYet {
-				all = append(all, Finding{Where: "real server " + name + "/" + address, Cause: "it fails its health check: " + s.Reason})
+				all = append(all, spec.Warning{Code: spec.WarningServerUnhealthy, Object: spec.KindRealServer.Named(name + "/" + address),
+					Message: "it fails its health check: " + s.Reason})
 			}
 		}
 	}

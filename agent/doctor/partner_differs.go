@@ -14,7 +14,7 @@ func partnerDiffers() Cause {
 		Name:    "partner_differs",
 		Symptom: "something works until the role changes: the other director has another version or other objects",
 		Remedy:  "upgrade the older one; `terraform apply` with both among the provider's directors",
-		find: func(ctx context.Context, d *Director) (all []Finding, _ error) {
+		find: func(ctx context.Context, d *Director) (all spec.Warnings, _ error) {
 			if len(d.Desired.VRRPInstances) == 0 {
 				return nil, nil // it is alone
 			}
@@ -22,17 +22,17 @@ func partnerDiffers() Cause {
 			for _, p := range partners {
 				where := "director " + p.Name
 				if p.Version != d.Status.Version {
-					all = append(all, Finding{
-						Where:  where,
-						Cause:  fmt.Sprintf("it runs lvs-agent %s, and this one %s", p.Version, d.Status.Version),
-						Remedy: "upgrade the older one; that interrupts nothing",
+					all = append(all, spec.Warning{
+						Object:  spec.Subject{Name: where},
+						Message: fmt.Sprintf("it runs lvs-agent %s, and this one %s", p.Version, d.Status.Version),
+						Fix:     "upgrade the older one; that interrupts nothing",
 					})
 				}
 				if odd := differences(d.Desired, DesiredOf(p)); len(odd) > 0 {
-					all = append(all, Finding{
-						Where:  where,
-						Cause:  "it was asked for something else than this one: " + listed(odd),
-						Remedy: "terraform plan, with both among the provider's directors, says what differs; terraform apply mends it",
+					all = append(all, spec.Warning{
+						Object:  spec.Subject{Name: where},
+						Message: "it was asked for something else than this one: " + listed(odd),
+						Fix:     "terraform plan, with both among the provider's directors, says what differs; terraform apply mends it",
 					})
 				}
 			}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/prometheus/procfs"
 	"github.com/vishvananda/netlink"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func reversePathFilter() Cause {
@@ -18,7 +20,7 @@ func reversePathFilter() Cause {
 		Name:    "rp_filter",
 		Symptom: "clients of the own network are served, those behind a router are not: `rp_filter` drops their packets",
 		Remedy:  "on directors `rp_filter = 2` for the interface, or the default route by the interface of the virtual addresses",
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			dropped, err := reversePathDrops()
 			if err != nil || dropped == 0 {
 				return nil, err
@@ -40,11 +42,11 @@ func reversePathFilter() Cause {
 					return all, err
 				}
 				if elsewhere != "" {
-					all = append(all, Finding{
-						Where: fmt.Sprintf("net.ipv4.conf.%s.rp_filter", iface),
-						Cause: fmt.Sprintf("it is 1, or that of all is, and the default route leaves by %s: what clients behind a router send to virtual addresses on %s is dropped",
+					all = append(all, spec.Warning{
+						Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.rp_filter", iface)},
+						Message: fmt.Sprintf("it is 1, or that of all is, and the default route leaves by %s: what clients behind a router send to virtual addresses on %s is dropped",
 							elsewhere, iface),
-						Remedy: fmt.Sprintf("sysctl -w net.ipv4.conf.%s.rp_filter=2, and the same in a file in /etc/sysctl.d", strings.ReplaceAll(iface, ".", "/")),
+						Fix: fmt.Sprintf("sysctl -w net.ipv4.conf.%s.rp_filter=2, and the same in a file in /etc/sysctl.d", strings.ReplaceAll(iface, ".", "/")),
 					})
 				}
 			}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func schedulerMissing() Cause {
@@ -12,17 +14,17 @@ func schedulerMissing() Cause {
 		Name:    "scheduler_missing",
 		Symptom: "a virtual server is not in the kernel's table: its scheduler has no module",
 		Remedy:  "install the module `ip_vs_NAME`, or use another `scheduler`",
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			has := d.Status.Facts.Schedulers
 			if has == nil || d.hasFound("ipvs_missing") {
 				return nil, nil
 			}
 			for _, name := range slices.Sorted(maps.Keys(d.Desired.VirtualServers)) {
 				if v := d.Desired.VirtualServers[name]; !slices.Contains(has, v.Scheduler) {
-					all = append(all, Finding{
-						Where:  "virtual server " + name,
-						Cause:  fmt.Sprintf("this kernel has no scheduler %s, and so not the virtual server", v.Scheduler),
-						Remedy: fmt.Sprintf("install the kernel's package that has the module ip_vs_%s, or use another scheduler", v.Scheduler),
+					all = append(all, spec.Warning{
+						Object:  spec.KindVirtualServer.Named(name),
+						Message: fmt.Sprintf("this kernel has no scheduler %s, and so not the virtual server", v.Scheduler),
+						Fix:     fmt.Sprintf("install the kernel's package that has the module ip_vs_%s, or use another scheduler", v.Scheduler),
 					})
 				}
 			}

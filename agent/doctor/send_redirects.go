@@ -16,7 +16,7 @@ func sendRedirects() Cause {
 		Symptom: "with `nat`, and real servers on the network of the virtual address, connections hang after a while: the real servers were told of a way past the director",
 		Remedy:  "on directors `send_redirects = 0`, for the interface and for `all`",
 		Free:    true,
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			carriers := d.carriers()
 			for _, iface := range slices.Sorted(maps.Keys(carriers)) {
 				on, err := interfaceSetting(iface, "send_redirects")
@@ -33,11 +33,11 @@ func sendRedirects() Cause {
 						slices.ContainsFunc(d.Status.Facts.Interfaces[iface].Addresses, func(p netip.Prefix) bool { return p.Contains(server) })
 				})
 				if ok {
-					all = append(all, Finding{
-						Where: fmt.Sprintf("net.ipv4.conf.%s.send_redirects", iface),
-						Cause: fmt.Sprintf("it is 1, or that of all is, and real server %s is on the network of its virtual address: it is told to answer clients past this director, and they do not know such answers",
+					all = append(all, spec.Warning{
+						Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.send_redirects", iface)},
+						Message: fmt.Sprintf("it is 1, or that of all is, and real server %s is on the network of its virtual address: it is told to answer clients past this director, and they do not know such answers",
 							server),
-						Remedy: persistently(iface, "send_redirects=0"),
+						Fix: persistently(iface, "send_redirects=0"),
 					})
 				}
 			}

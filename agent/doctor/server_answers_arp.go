@@ -13,7 +13,7 @@ func serverAnswersARP() Cause {
 		Name:    "server_answers_arp",
 		Symptom: "with `dr`, some clients always reach the same real server, and nobody while it is down: it answers when somebody asks who has the virtual address",
 		Remedy:  "on the real server `arp_ignore = 1` and `arp_announce = 2` for `all`; IPv6 addresses on `lo`; then `ip neigh flush to 192.0.2.100` on the clients' router",
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			holders, err := d.holders()
 			if err != nil {
 				return nil, err
@@ -33,10 +33,10 @@ func serverAnswersARP() Cause {
 				if h.address.Is6() {
 					remedy = fmt.Sprintf("on it, move the address to lo, whose IPv6 addresses nobody is told of: ip address add %s/128 dev lo, then take it off the other interface", h.address)
 				}
-				all = append(all, Finding{
-					Where:  "real server " + h.server.String(),
-					Cause:  fmt.Sprintf("it says that it has %s when somebody asks, so that some clients reach it past the director", h.address),
-					Remedy: fmt.Sprintf("%s; then ip neigh flush to %s on the clients' router", remedy, h.address),
+				all = append(all, spec.Warning{
+					Object:  spec.KindRealServer.Named(h.server.String()),
+					Message: fmt.Sprintf("it says that it has %s when somebody asks, so that some clients reach it past the director", h.address),
+					Fix:     fmt.Sprintf("%s; then ip neigh flush to %s on the clients' router", remedy, h.address),
 				})
 			}
 			return all, nil

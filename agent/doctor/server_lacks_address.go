@@ -14,7 +14,7 @@ func serverLacksAddress() Cause {
 		Name:    "server_lacks_address",
 		Symptom: "with `dr` or `tunnel`, all checks pass and a share of the connections hangs: a real server does not take packets to the virtual address",
 		Remedy:  "on the real server `arp_ignore = 1` and `arp_announce = 2`, then `ip address add 192.0.2.100/32 dev lo`; for a tunnel, its interface up and `rp_filter = 0`",
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			answers, err := d.answers()
 			if err != nil {
 				return nil, err
@@ -27,32 +27,32 @@ func serverLacksAddress() Cause {
 			var silent []string
 			for _, a := range answers {
 				at := a.at.Addr()
-				f := Finding{Where: "real server " + a.key.String()}
+				f := spec.Warning{Object: spec.KindRealServer.Named(a.key.String())}
 				switch {
 				case !a.alive:
 					silent = append(silent, a.key.String())
 					continue
 				case a.router.IsValid():
-					f.Cause = fmt.Sprintf("it is behind the router %s, and direct routing ends at a router: packets to %s come back from there", a.router, at)
-					f.Remedy = "put it on a network of the director, or use forwarding_method tunnel"
+					f.Message = fmt.Sprintf("it is behind the router %s, and direct routing ends at a router: packets to %s come back from there", a.router, at)
+					f.Fix = "put it on a network of the director, or use forwarding_method tunnel"
 				case a.refused && a.listens:
-					f.Cause = fmt.Sprintf("it has %s, and nothing listens there on port %d: clients are refused", at, a.at.Port())
-					f.Remedy = "have its program listen on every address, or on this one as well"
+					f.Message = fmt.Sprintf("it has %s, and nothing listens there on port %d: clients are refused", at, a.at.Port())
+					f.Fix = "have its program listen on every address, or on this one as well"
 				case a.answered || !a.asked():
 					continue
 				case a.method == spec.Tunnel:
-					f.Cause = fmt.Sprintf("it answers on its own address, and not on %s through the tunnel, where clients reach it", at)
-					f.Remedy = fmt.Sprintf("on it, see that the tunnel's interface is up and has %s/%d, and that rp_filter is 0 for it and for all", at, at.BitLen())
+					f.Message = fmt.Sprintf("it answers on its own address, and not on %s through the tunnel, where clients reach it", at)
+					f.Fix = fmt.Sprintf("on it, see that the tunnel's interface is up and has %s/%d, and that rp_filter is 0 for it and for all", at, at.BitLen())
 				case at.Is6():
-					f.Cause = fmt.Sprintf("it answers on its own address, and not on %s, where clients reach it: it lacks the address, or its firewall drops the packets", at)
-					f.Remedy = fmt.Sprintf("on it, ip address add %s/128 dev lo, and have it again after a reboot", at)
+					f.Message = fmt.Sprintf("it answers on its own address, and not on %s, where clients reach it: it lacks the address, or its firewall drops the packets", at)
+					f.Fix = fmt.Sprintf("on it, ip address add %s/128 dev lo, and have it again after a reboot", at)
 				default:
-					f.Cause = fmt.Sprintf("it answers on its own address, and not on %s, where clients reach it: it lacks the address, or its firewall drops the packets", at)
+					f.Message = fmt.Sprintf("it answers on its own address, and not on %s, where clients reach it: it lacks the address, or its firewall drops the packets", at)
 					// In this order, or it answers ARP for the address meanwhile.
-					f.Remedy = fmt.Sprintf("on it, first sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2, then ip address add %s/32 dev lo, and have both again after a reboot", at)
+					f.Fix = fmt.Sprintf("on it, first sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2, then ip address add %s/32 dev lo, and have both again after a reboot", at)
 				}
 				// The address is missing for all services on it, and is named once.
-				if problem := (missing{a.key.Address.Addr(), f.Cause}); !named[problem] {
+				if problem := (missing{a.key.Address.Addr(), f.Message}); !named[problem] {
 					named[problem] = true
 					all = append(all, f)
 				}

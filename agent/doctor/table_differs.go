@@ -22,7 +22,7 @@ func tableDiffers() Cause {
 		Name:    "table_differs",
 		Symptom: "the kernel's IPVS table is not what `lvs-agent status` reports",
 		Remedy:  "run the agent in the host's network namespace, and stop other programs that write the table",
-		find: func(ctx context.Context, d *Director) ([]Finding, error) {
+		find: func(ctx context.Context, d *Director) (spec.Warnings, error) {
 			if d.Now == nil || d.Status.Dataplane != "kernel" || !d.Status.IPVS.Available || len(d.Desired.VirtualServers) == 0 {
 				return nil, nil
 			}
@@ -47,7 +47,7 @@ func tableDiffers() Cause {
 
 // compareTable compares a table that was read between d.Status and after. It skips services that changed meanwhile, as
 // in a slow start, and those that the agent already reports as degraded, on standby or drifted.
-func (d *Director) compareTable(table map[spec.Identity]mobyipvs.Service, after *spec.Status) (all []Finding) {
+func (d *Director) compareTable(table map[spec.Identity]mobyipvs.Service, after *spec.Status) (all spec.Warnings) {
 	drifted := map[string]bool{}
 	for _, drift := range slices.Concat(d.Status.Drift, after.Drift) {
 		if drift.Repaired.IsZero() && (drift.Kind == spec.KindVirtualServer || drift.Kind == spec.KindRealServer) {
@@ -63,10 +63,10 @@ func (d *Director) compareTable(table map[spec.Identity]mobyipvs.Service, after 
 			continue
 		}
 		if difference := d.firstDifference(name, table); difference != "" {
-			all = append(all, Finding{
-				Where:  "virtual server " + name,
-				Cause:  "the kernel's table differs from the agent's status: " + difference,
-				Remedy: "compare ipvsadm -Ln with lvs-agent status; check that the agent runs in this network namespace and that no other program writes the table",
+			all = append(all, spec.Warning{
+				Object:  spec.KindVirtualServer.Named(name),
+				Message: "the kernel's table differs from the agent's status: " + difference,
+				Fix:     "compare ipvsadm -Ln with lvs-agent status; check that the agent runs in this network namespace and that no other program writes the table",
 			})
 		}
 	}

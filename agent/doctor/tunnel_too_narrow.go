@@ -13,7 +13,7 @@ func tunnelTooNarrow() Cause {
 		Name:    "tunnel_too_narrow",
 		Symptom: "with `tunnel`, short requests work and uploads hang: full packets do not fit once they are wrapped",
 		Remedy:  "on the real servers `iptables -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss 1440`",
-		find: func(_ context.Context, d *Director) (all []Finding, _ error) {
+		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			answers, err := d.answers()
 			if err != nil {
 				return nil, err
@@ -39,16 +39,16 @@ func tunnelTooNarrow() Cause {
 				}
 				one := sizeOf{a.key.Address.Addr(), spec.FamilyOf(a.at.Addr())}
 				if size, named := smallest[one]; !named {
-					at[one], all = len(all), append(all, Finding{})
+					at[one], all = len(all), append(all, spec.Warning{})
 				} else if size <= fits {
 					continue
 				}
 				smallest[one] = fits
-				all[at[one]] = Finding{
-					Where: "real server " + a.key.String(),
-					Cause: fmt.Sprintf("it lets clients send %d bytes in a packet, and %d fit on the way to it, whose MTU is %d and of which the tunnel takes %d",
+				all[at[one]] = spec.Warning{
+					Object: spec.KindRealServer.Named(a.key.String()),
+					Message: fmt.Sprintf("it lets clients send %d bytes in a packet, and %d fit on the way to it, whose MTU is %d and of which the tunnel takes %d",
 						a.segmentSize, fits, a.room, wrapping),
-					Remedy: fmt.Sprintf("on it, %s -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss %d, and again after a reboot",
+					Fix: fmt.Sprintf("on it, %s -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss %d, and again after a reboot",
 						firewall, fits),
 				}
 			}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func twoAgents() Cause {
@@ -12,16 +14,16 @@ func twoAgents() Cause {
 		Name:    "two_agents",
 		Symptom: "services and addresses come and go: two agents run on this machine, and each undoes what the other does",
 		Remedy:  "stop one of them",
-		find: func(context.Context, *Director) ([]Finding, error) {
+		find: func(context.Context, *Director) (spec.Warnings, error) {
 			running, err := agentsHere()
 			if err != nil || len(running) < 2 {
 				return nil, err
 			}
-			return []Finding{{
-				Where: "this machine",
-				Cause: fmt.Sprintf("the processes %s are agents, and each undoes what the others do to the same services and addresses",
+			return spec.Warnings{{
+				Object: spec.Subject{Name: "this machine"},
+				Message: fmt.Sprintf("the processes %s are agents, and each undoes what the others do to the same services and addresses",
 					strings.Join(running, " and ")),
-				Remedy: fmt.Sprintf("systemctl status %s says to which service each belongs: disable all but one", strings.Join(running, " ")),
+				Fix: fmt.Sprintf("systemctl status %s says to which service each belongs: disable all but one", strings.Join(running, " ")),
 			}}, nil
 		},
 	}

@@ -15,7 +15,7 @@ func udpFlowsStay() Cause {
 		Symptom: "UDP clients that keep their port have no answer for minutes after their real server went",
 		Remedy:  "`sysctls = { expire_nodest_conn = true }` in `lvs_ipvs_settings`; `one_packet = true` where each request is one packet",
 		Free:    true,
-		find: func(_ context.Context, d *Director) ([]Finding, error) {
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			const setting = "net.ipv4.vs.expire_nodest_conn"
 			if expires, known := d.Status.IPVSSettings.Sysctls[setting]; !known || expires != 0 {
 				return nil, nil
@@ -25,11 +25,11 @@ func udpFlowsStay() Cause {
 				if v.Protocol != spec.UDP || v.OnePacket || len(d.Desired.RealServers[name]) < 2 {
 					continue
 				}
-				return []Finding{{
-					Where: setting,
-					Cause: fmt.Sprintf("it is 0: when a real server of a UDP service such as %s goes, its clients that keep their port have no answer for up to %s",
+				return spec.Warnings{{
+					Object: spec.Subject{Name: setting},
+					Message: fmt.Sprintf("it is 0: when a real server of a UDP service such as %s goes, its clients that keep their port have no answer for up to %s",
 						name, d.Status.IPVSSettings.Timeouts.UDP),
-					Remedy: "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings, or one_packet = true on the virtual server if each request is one packet",
+					Fix: "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings, or one_packet = true on the virtual server if each request is one packet",
 				}}, nil
 			}
 			return nil, nil

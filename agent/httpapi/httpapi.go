@@ -68,11 +68,15 @@ type Config struct {
 	Anycast Failovers
 	// Events has the latest events. It may be nil.
 	Events Events
-	// DryRunWarnings returns what this machine can do and probably not well. v is as for Director.Check. It may be nil.
+	// SpecWarnings returns the warnings of a dry run that depend on this host. v is as for Director.Check. It may be nil.
+	SpecWarnings func(v any) spec.Warnings
+	// DryRunWarnings is SpecWarnings without codes.
+	//
+	// Deprecated: Use SpecWarnings.
 	DryRunWarnings func(v any) spec.FieldErrors
 	// Facts returns facts about the machine. It may be nil.
 	Facts func() (spec.Facts, error)
-	// Warnings returns problems that do not keep the director from its work. It may be nil.
+	// Warnings returns the lines that /readyz shows without authentication. It may be nil.
 	Warnings func() []string
 	// Table returns the kernel's IPVS table. It may be nil.
 	Table func(context.Context) (spec.IPVSTable, error)
@@ -91,7 +95,7 @@ type Config struct {
 
 	// Doubts is used if DryRunWarnings is nil.
 	//
-	// Deprecated: Use DryRunWarnings.
+	// Deprecated: Use SpecWarnings.
 	Doubts func(v any) spec.FieldErrors
 	// Objects is used if MaxObjects is nil.
 	//
@@ -109,8 +113,8 @@ type api struct {
 	// capacity is used within Store.Update alone.
 	capacity       capacity
 	events         Events
-	partners       Partners                     // may be nil
-	dryRunWarnings func(v any) spec.FieldErrors // may be nil
+	partners       Partners                  // may be nil
+	dryRunWarnings func(v any) spec.Warnings // may be nil
 	log            *slog.Logger
 
 	snapshots snapshotCache
@@ -136,7 +140,7 @@ func Routes(c Config) http.Handler {
 	c.applyDeprecated()
 	mux := http.NewServeMux()
 	a := &api{store: c.Store, director: c.Director, routers: c.Routers, waiters: newWaiters(), events: c.Events,
-		partners: c.Partners, dryRunWarnings: c.DryRunWarnings, log: c.Log, maxObjects: c.MaxObjects}
+		partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects}
 	h := humago.New(mux, humaConfig(c.Version))
 
 	registerObjects(h, a)

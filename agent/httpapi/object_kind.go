@@ -188,13 +188,15 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	answer := k.answer(a.director.StatusOf(ctx, k.Kind, key), status, key, v)
 	answer.Body.Unresolved = unresolved
 	if r.dryRun {
-		answer.Body.Secrets, answer.Body.Warnings = secrets, spec.Removals(secrets)
+		warnings := spec.Removals(secrets)
 		if a.dryRunWarnings != nil {
-			answer.Body.Warnings = append(answer.Body.Warnings, a.dryRunWarnings(v)...)
+			warnings = append(warnings, a.dryRunWarnings(v)...)
 		}
-		if overCapacity != nil { // a warning, because others may be deleted first
-			answer.Body.Warnings = append(answer.Body.Warnings, spec.FieldError{Detail: overCapacity.Error()})
+		if overCapacity != nil { // only a warning, because the apply may delete other objects first
+			warnings = append(warnings, spec.Warning{Code: spec.WarningObjectLimit, Message: overCapacity.Error()})
 		}
+		answer.Body.Secrets = secrets
+		answer.Body.SetWarnings(warnings.About(k.Kind.Named(key)))
 	}
 	return answer, nil
 }

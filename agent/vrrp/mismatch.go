@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Mismatch is a difference between another router's adverts and our configuration. The adverts may have been accepted
@@ -85,39 +86,59 @@ func mismatchOf(drop packet.DropReason) Mismatch {
 	return ""
 }
 
-// remedy tells the user what a mismatch leads to and how to correct it.
+// remedy is explain as one text, for the log and for events.
 func (o Mismatch) remedy() string {
+	message, fix := o.explain()
+	return spec.Warning{Message: message, Fix: fix}.String()
+}
+
+// explain returns what a mismatch leads to and how to fix it.
+func (o Mismatch) explain() (message, fix string) {
 	switch o {
 	case MismatchPseudoHeader:
-		return `another router has IPv4 checksums cover a pseudo-header, as keepalived does; it may drop ours, and then both are active: set checksum_compatibility = "rfc5798" as long as it takes part`
+		return "another router has IPv4 checksums cover a pseudo-header, as keepalived does; it may drop ours, and then both are active",
+			`set checksum_compatibility = "rfc5798" as long as it takes part`
 	case MismatchVirtualRouterID:
-		return "another virtual router on this network has the same virtual_router_id for other addresses: give one of them an id that nobody uses there; until then its adverts are ignored, but with virtual_mac the lower priority yields, because both have one MAC; if the two are meant to be one virtual router, give both the same virtual_addresses"
+		return "another virtual router on this network has the same virtual_router_id for other addresses",
+			"give one of them an id that nobody uses there; until then its adverts are ignored, but with virtual_mac the lower priority yields, because both have one MAC; if the two are meant to be one virtual router, give both the same virtual_addresses"
 	case MismatchAddresses:
-		return "another router has other virtual_addresses: give both the same; keepalived up to 2.3.2 drops adverts with another list, and then both are active"
+		return "another router has other virtual_addresses",
+			"give both the same; keepalived up to 2.3.2 drops adverts with another list, and then both are active"
 	case MismatchInterval:
-		return "another router has another advertisement_interval: give both the same; in version 2 its adverts are dropped, and then both are active"
+		return "another router has another advertisement_interval",
+			"give both the same; in version 2 its adverts are dropped, and then both are active"
 	case MismatchTwoOwners:
-		return "another router has priority 255, too: only one can own the virtual addresses"
+		return "another router has priority 255, too",
+			"only one can own the virtual addresses"
 	case MismatchVersion:
-		return "another router speaks another version of VRRP; its adverts are dropped, and then both are active: set version to the same"
+		return "another router speaks another version of VRRP; its adverts are dropped, and then both are active",
+			"set version to the same"
 	case MismatchAuthentication:
-		return "another router has another auth_pass, or none; its adverts are dropped, and then both are active: give both the same"
+		return "another router has another auth_pass, or none; its adverts are dropped, and then both are active",
+			"give both the same"
 	case MismatchTTL:
-		return "another router's adverts arrive with a lower TTL or hop limit than is taken, and are dropped, so that both may be active: have it send with 255 (keepalived: unicast_ttl 255), or, with unicast over routers, set unicast_minimum_ttl"
+		return "another router's adverts arrive with a lower TTL or hop limit than is taken, and are dropped, so that both may be active",
+			"have it send with 255 (keepalived: unicast_ttl 255), or, with unicast over routers, set unicast_minimum_ttl"
 	case MismatchDestination:
-		return "another router sends its adverts elsewhere, to the multicast group or to another address of this director; they are dropped, and both may be active: use multicast on both or unicast on both, and there name the unicast_address that this director has"
+		return "another router sends its adverts elsewhere, to the multicast group or to another address of this director; they are dropped, and both may be active",
+			"use multicast on both or unicast on both, and there name the unicast_address that this director has"
 	case MismatchOwnAddress:
-		return "adverts come from this director's own address, and are dropped: another machine has the address, too, and both may be active, or the network sends adverts back; give each director its own address"
+		return "adverts come from this director's own address, and are dropped",
+			"another machine has the address, too, and both may be active, or the network sends adverts back; give each director its own address"
 	case MismatchPeer:
-		return "a router that is no unicast peer sends adverts; they are dropped, and both may be active: make it a member, or name it in additional_unicast_peers, or stop it"
+		return "a router that is no unicast peer sends adverts; they are dropped, and both may be active",
+			"make it a member, or name it in additional_unicast_peers, or stop it"
 	case MismatchChecksum:
-		return "another router's adverts have a wrong checksum and are dropped, so that both may be active: with keepalived remove old_unicast_checksum; otherwise something on the way damages them"
+		return "another router's adverts have a wrong checksum and are dropped, so that both may be active",
+			"with keepalived remove old_unicast_checksum; otherwise something on the way damages them"
 	case MismatchNoAddress:
-		return "another router's adverts carry no address and are dropped, so that both may be active: have them carry the same virtual_addresses (keepalived: virtual_ipaddress instead of virtual_ipaddress_excluded)"
+		return "another router's adverts carry no address and are dropped, so that both may be active",
+			"have them carry the same virtual_addresses (keepalived: virtual_ipaddress instead of virtual_ipaddress_excluded)"
 	case MismatchFirstAddress:
-		return "another router's adverts do not begin with a link-local address and are dropped, so that both may be active: put the link-local address first there, as in virtual_addresses"
+		return "another router's adverts do not begin with a link-local address and are dropped, so that both may be active",
+			"put the link-local address first there, as in virtual_addresses"
 	}
-	return ""
+	return "", ""
 }
 
 // mismatchCounts counts adverts by mismatch. Readers of a port write it, any goroutine may read it.
@@ -171,11 +192,14 @@ func (c *mismatchCounts) clearWarnings() {
 	}
 }
 
-// warnings returns the texts for the user.
-func (c *mismatchCounts) warnings(now time.Duration) (all []string) {
+// warnings returns the current mismatches.
+func (c *mismatchCounts) warnings(now time.Duration) (all spec.Warnings) {
 	for i, o := range allMismatches() {
 		if last := time.Duration(c[i].warned.Load()); last != 0 && now-last < warningLifetime {
-			all = append(all, fmt.Sprintf("%s (%s): %s", o, c[i].source.Load(), o.remedy()))
+			message, fix := o.explain()
+			all = append(all, spec.Warning{
+				Code: spec.WarningOtherRouters, Message: fmt.Sprintf("%s (%s): %s", o, c[i].source.Load(), message), Fix: fix,
+			})
 		}
 	}
 	return all

@@ -72,13 +72,13 @@ func TestMismatch_9_WarnsOfPseudoHeaderChecksumsUnlessWeSendThem(t *testing.T) {
 		}
 		said := <-r.notes
 		told := said.level == slog.LevelWarn && strings.Contains(fmt.Sprint(said.attrs), "rfc5798")
-		shown := slices.ContainsFunc(r.router.mismatches.warnings(2*second), func(w string) bool {
+		shown := slices.ContainsFunc(r.router.mismatches.warnings(2*second).Strings(), func(w string) bool {
 			return strings.Contains(w, `set checksum_compatibility = "rfc5798"`)
 		})
 		if told != warns || shown != warns {
 			t.Errorf("%s: logged %s %v, shown: %t", compatibility, said.level, said.attrs, shown)
 		}
-		if got := r.router.mismatches.warnings(second + warningLifetime); got != nil {
+		if got := r.router.mismatches.warnings(second + warningLifetime).Strings(); got != nil {
 			t.Errorf("%s: still shown when it is over: %q", compatibility, got)
 		}
 	}

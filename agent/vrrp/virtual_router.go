@@ -478,7 +478,7 @@ func (r *virtualRouter) status() spec.VRRPInstanceStatus {
 		Drops:             r.drops.counts(),
 		AdvertsUnsent:     r.unsent.Load(),
 		Oddities:          r.mismatches.counts(),
-		Warnings:          r.mismatches.warnings(realtime.Now()),
+		WarningFields:     r.mismatches.warnings(realtime.Now()).About(spec.KindVRRPInstance.Named(r.name())).Fields(),
 		AddressesRestored: r.restoredAddresses.Load(),
 		AddressesEvicted:  r.evictedAddresses.Load(),
 	}

@@ -168,9 +168,6 @@ func problems(c spec.Cluster) []problem {
 			if v.State == spec.InstanceFault {
 				l.add(signBad, d.Name, fmt.Sprintf("VRRP instance %s is in fault: %s", name, v.Reason))
 			}
-			for _, w := range v.Warnings {
-				l.add(signWarn, d.Name, fmt.Sprintf("VRRP instance %s: %s", name, w))
-			}
 		}
 		for _, kind := range spec.ObjectKinds() {
 			l.addConditions(d.Name, kind.Conditions(*d.Status))
@@ -189,8 +186,11 @@ func problems(c spec.Cluster) []problem {
 					object(drift), drift.Field, drift.Actual, drift.Want))
 			}
 		}
-		for _, w := range d.Status.Warnings {
-			l.add(signWarn, d.Name, w)
+		for _, w := range d.Status.AllWarnings() {
+			if w.Object.Kind != "" {
+				w = w.Qualified()
+			}
+			l.add(signWarn, d.Name, w.String())
 		}
 	}
 	slices.SortStableFunc(l.all, func(a, b problem) int { return cmp.Compare(a.Sign, b.Sign) }) // bad before warn
@@ -258,9 +258,6 @@ func (l *list) addService(director, name string, v spec.VirtualServerStatus) {
 			len(v.RealServers), ill[0], v.RealServers[ill[0]].Reason))
 	case v.State == spec.ServiceDown:
 		l.add(signBad, director, fmt.Sprintf("virtual server %s is down: it has too few real servers", name))
-	}
-	for _, w := range v.Warnings {
-		l.add(signWarn, director, fmt.Sprintf("virtual server %s: %s", name, w))
 	}
 }
 

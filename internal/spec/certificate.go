@@ -31,11 +31,18 @@ func EndsSoon(begins, ends, now time.Time) string {
 	return ""
 }
 
-// Warning says what to do about a certificate that ends soon, and returns "" for others.
-func (c Certificate) Warning(now time.Time) string {
-	when := EndsSoon(c.Begins, c.Ends, now)
-	if when == "" {
-		return ""
+// RenewCertificate is the fix for an expiring certificate.
+const RenewCertificate = "renew it, with lvs-agent renew if lvs-agent init made it"
+
+// CertificateWarnings reports the certificates that have expired or expire soon.
+func CertificateWarnings(certificates []Certificate, now time.Time) (all Warnings) {
+	for _, c := range certificates {
+		if when := EndsSoon(c.Begins, c.Ends, now); when != "" {
+			all = append(all, Warning{
+				Code: WarningCertificateEnds, Object: Subject{Name: c.File}, Fix: RenewCertificate,
+				Message: fmt.Sprintf("the certificate %s %s, and clients refuse it from then on", c.File, when),
+			})
+		}
 	}
-	return fmt.Sprintf("the certificate %s %s, and clients refuse it from then on: renew it, with lvs-agent renew if lvs-agent init made it", c.File, when)
+	return all
 }

@@ -74,35 +74,36 @@ func (v *VirtualServer) ReturnsTo(own []netip.Addr, servers map[netip.AddrPort]R
 	return found
 }
 
-// MayLoop reports whether LoopWarning could say something on a director with some addresses.
+// MayLoop reports whether LoopWarnings could report anything, whatever the director's addresses.
 func (d Desired) MayLoop(virtualServer string) bool {
 	return d.VirtualServers[virtualServer].Follow == "" && len(d.RealServers[virtualServer]) > 0 && len(d.VRRPInstances) > 0
 }
 
-// LoopWarning says that connections of a virtual server may go round between directors, as one with these addresses
-// sees it. It is "" where they do not, and on a director whose VRRP instances do not have the service's address: that
-// one may be alone.
-func (d Desired) LoopWarning(virtualServer string, own []netip.Addr) string {
+// LoopWarnings reports that connections to a virtual server may loop between directors, as seen by the director with
+// these addresses. A director whose VRRP instances lack the VIP gets no warning, because it may be the only one.
+func (d Desired) LoopWarnings(virtualServer string, own []netip.Addr) Warnings {
 	v := d.VirtualServers[virtualServer]
 	servers := v.ReturnsTo(own, d.RealServers[virtualServer])
 	if len(servers) == 0 {
-		return ""
+		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
 		if instance := d.VRRPInstances[name]; v.FirewallMark != 0 || instance.has(v.Address) {
-			return loopText(servers, name)
+			return Warnings{loopWarning(virtualServer, servers, name)}
 		}
 	}
-	return ""
+	return nil
 }
 
-// loopText says what is wrong with real servers that are directors, and how to mend it.
-func loopText(servers []netip.AddrPort, instance string) string {
+func loopWarning(virtualServer string, servers []netip.AddrPort, instance string) Warning {
 	names := make([]string, len(servers))
 	for i, s := range servers {
 		names[i] = s.String()
 	}
-	return fmt.Sprintf("real server %s is this director itself: while another director is active, this one balances "+
-		"what it is sent once more, and some connections go in a circle; set follow = %q on the virtual server",
-		strings.Join(names, ", "), instance)
+	return Warning{
+		Code: WarningForwardingLoop, Object: KindVirtualServer.Named(virtualServer),
+		Message: fmt.Sprintf("real server %s is this director itself: while another director is active, this one balances "+
+			"what it is sent once more, and some connections go in a circle", strings.Join(names, ", ")),
+		Fix: fmt.Sprintf("set follow = %q on the virtual server", instance),
+	}
 }

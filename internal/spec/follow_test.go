@@ -2,6 +2,7 @@ package spec
 
 import (
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -47,7 +48,7 @@ func TestLoopWarning(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := state(tt.change)
-			if diff := cmp.Diff(tt.want, d.LoopWarning("web", d.OwnAddresses(interfaces))); diff != "" {
+			if diff := cmp.Diff(tt.want, strings.Join(d.LoopWarnings("web", d.OwnAddresses(interfaces)).Strings(), "\n")); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})

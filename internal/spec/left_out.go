@@ -78,14 +78,17 @@ func (l LeftOut) Keep(before any, all bool) (fates map[string]SecretFate, missin
 	return fates, missing
 }
 
-// Removals names the secrets that a request removes because it leaves them out.
-func Removals(fates map[string]SecretFate) (errs FieldErrors) {
+// Removals warns about the secrets that a request removes by omitting them.
+func Removals(fates map[string]SecretFate) (all Warnings) {
 	for _, at := range slices.Sorted(maps.Keys(fates)) {
 		if fates[at] == SecretRemoved {
-			errs.add(at, "it is not given, so the director removes it: give %s unless that is meant", path.Base(at))
+			all = append(all, Warning{
+				Code: WarningSecretRemoved, Pointer: at, Message: "it is not given, so the director removes it",
+				Fix: "give " + path.Base(at) + " unless that is meant",
+			})
 		}
 	}
-	return errs
+	return all
 }
 
 // under moves secrets below a prefix.

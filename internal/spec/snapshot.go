@@ -5,7 +5,7 @@ import "strings"
 // NewSnapshot combines a director's desired state and status.
 func NewSnapshot(d Desired, s Status) Snapshot {
 	snapshot := Snapshot{
-		Name: s.Name, Version: s.Version, Revision: d.Revision, Drift: s.UnrepairedDrift(), Warnings: s.Warnings,
+		Name: s.Name, Version: s.Version, Revision: d.Revision, Drift: s.UnrepairedDrift(), WarningFields: s.WarningFields,
 		Ownerships: d.OwnershipReports(), PlanNotes: true, Addresses: s.Addresses,
 	}
 	for _, k := range kinds {
@@ -21,13 +21,13 @@ func NewObject[Spec, State any](v Spec, state State) Object[Spec, State] {
 
 func instanceEntry(v VRRPInstance, s VRRPInstanceStatus) Object[VRRPInstance, VRRPInstanceState] {
 	entry := NewObject(v, s.VRRPInstanceState)
-	entry.Warnings = fieldless(s.Warnings)
+	entry.SetWarnings(s.WarningsOf(Subject{}))
 	return entry
 }
 
 func serviceEntry(v VirtualServer, s VirtualServerStatus) VirtualServerSnapshot {
 	entry := NewObject(v, s.VirtualServerState)
-	entry.Warnings = fieldless(s.Warnings)
+	entry.SetWarnings(s.WarningsOf(Subject{}))
 	return VirtualServerSnapshot{Object: entry, RealServers: map[string]Object[RealServer, RealServerState]{}}
 }
 
@@ -95,12 +95,4 @@ func (s *Snapshot) groupKeys() (keys []string) {
 		}
 	}
 	return keys
-}
-
-// fieldless returns warnings that are about no field in particular.
-func fieldless(warnings []string) (all FieldErrors) {
-	for _, warning := range warnings {
-		all = append(all, FieldError{Detail: warning})
-	}
-	return all
 }

@@ -14,8 +14,9 @@ type Object[Spec, State any] struct {
 	ETag   string `json:"etag" doc:"strong entity tag of the canonical spec, quotes included"`
 	// Unresolved is answered by a dry run alone.
 	Unresolved FieldErrors `json:"unresolved,omitempty" doc:"dry run: references to objects that do not exist yet"`
-	// Warnings are answered by a dry run, and are in a snapshot.
-	Warnings FieldErrors `json:"warnings,omitempty" doc:"dry run: what this machine could do, and probably not well; snapshot: what is wrong beside the object, such as another router that is at odds with a VRRP instance"`
+	// Warnings and WarningDetails are set in a dry run and in a snapshot. Use SetWarnings and WarningsOf.
+	Warnings       FieldErrors `json:"warnings,omitempty" doc:"warning_details as text"`
+	WarningDetails Warnings    `json:"warning_details,omitempty" doc:"dry run: likely mistakes in the request; snapshot: problems of the running object"`
 	// Secrets are answered by a dry run alone.
 	Secrets map[string]SecretFate `json:"secrets,omitempty" doc:"dry run: what becomes of the secrets that the request leaves out, by JSON pointer: kept, removed, or none, where there is nothing to keep"`
 }
@@ -35,9 +36,9 @@ type Snapshot struct {
 	IPVSSettings   *Object[IPVSSettings, IPVSSettingsState]           `json:"ipvs_settings,omitzero"`
 	Drift          []Drift                                            `json:"drift"`
 	Ownerships     OwnershipReports                                   `json:"ownerships" doc:"to which Terraform resources the objects belong: by kind and name, and then, of real servers, by address:port"`
-	Warnings       []string                                           `json:"warnings,omitempty" doc:"what should be mended on this machine, each with how"`
-	Addresses      []netip.Addr                                       `json:"addresses,omitempty" doc:"addresses of this machine alone: no virtual ones, and none of loopback interfaces"`
-	PlanNotes      bool                                               `json:"plan_notes,omitzero" doc:"the agent has the route /v1/plan-notes"`
+	WarningFields
+	Addresses []netip.Addr `json:"addresses,omitempty" doc:"addresses of this machine alone: no virtual ones, and none of loopback interfaces"`
+	PlanNotes bool         `json:"plan_notes,omitzero" doc:"the agent has the route /v1/plan-notes"`
 	// Partners is nil from an agent that cannot be told.
 	Partners Partners `json:"partners,omitzero" doc:"where the other directors are, as Terraform has said: endpoints by name"`
 	AnycastObjects
@@ -53,11 +54,11 @@ type VirtualServerSnapshot struct {
 
 // Status is what is happening on a director now.
 type Status struct {
-	Name           string                         `json:"name"`
-	Version        string                         `json:"version"`
-	Dataplane      string                         `json:"dataplane" enum:"kernel,memory"`
-	Degraded       string                         `json:"degraded,omitempty" doc:"why the agent cannot tell what is wanted: it touches nothing, takes part in no election and accepts no change"`
-	Warnings       []string                       `json:"warnings,omitempty" doc:"what is wrong with the director although it does its work, each with how to mend it"`
+	Name      string `json:"name"`
+	Version   string `json:"version"`
+	Dataplane string `json:"dataplane" enum:"kernel,memory"`
+	Degraded  string `json:"degraded,omitempty" doc:"why the agent cannot tell what is wanted: it touches nothing, takes part in no election and accepts no change"`
+	WarningFields
 	Certificates   []Certificate                  `json:"certificates,omitempty" doc:"those that the API's listener needs"`
 	IPVS           IPVSStatus                     `json:"ipvs"`
 	Facts          Facts                          `json:"facts" doc:"of the machine; empty with the memory data plane"`
@@ -129,7 +130,7 @@ type VRRPInstanceStatus struct {
 	AddressesEvicted  uint64            `json:"addresses_evicted,omitzero" doc:"virtual addresses that were on an interface while the instance was not active, and were taken off"`
 	Drops             map[string]uint64 `json:"drops,omitempty" doc:"adverts that were dropped, by reason"`
 	Oddities          map[string]uint64 `json:"oddities,omitempty" doc:"adverts, taken or dropped, that show another router's configuration to be at odds with this one: checksum_rfc5798, virtual_router_id, address_list, interval, two_owners, version, authentication, ttl, destination, own, peer, checksum, count, address"`
-	Warnings          []string          `json:"warnings,omitempty" doc:"those oddities of the last hour that should be mended, each with the other router, what it leads to and how to mend it"`
+	WarningFields
 }
 
 // VirtualServerState is the state of a service: up while its servers that are up reach its quorum.
@@ -154,7 +155,7 @@ type VirtualServerStatus struct {
 	Identity    Identity                    `json:"identity" doc:"what the kernel knows the service by"`
 	Traffic     Traffic                     `json:"traffic" doc:"what the kernel counts, servers that are gone included"`
 	RealServers map[string]RealServerStatus `json:"real_servers"`
-	Warnings    []string                    `json:"warnings,omitempty" doc:"what should be mended, each with what it leads to and how to mend it"`
+	WarningFields
 }
 
 // RealServerState is the state of a real server: the weight is the one in the kernel's table, 0 when

@@ -28,19 +28,17 @@ func (s Status) Troubles() string {
 	if !s.IPVS.Available {
 		all = append(all, "no IPVS")
 	}
-	faults, warnings := 0, len(s.Warnings)
+	faults := 0
 	for _, v := range s.VRRPInstances {
 		if v.State == InstanceFault {
 			faults++
 		}
-		warnings += len(v.Warnings)
 	}
 	down, unhealthy := 0, 0
 	for _, v := range s.VirtualServers {
 		if v.State != ServiceUp {
 			down++
 		}
-		warnings += len(v.Warnings)
 		for _, r := range v.RealServers {
 			if !r.Healthy && r.Drain == nil && r.Reason != NotCheckedYet {
 				unhealthy++
@@ -67,7 +65,7 @@ func (s Status) Troubles() string {
 		count(problems, k.oneProblem, k.manyProblems)
 	}
 	count(len(s.UnrepairedDrift()), "difference to what was asked for", "differences to what was asked for")
-	count(warnings, "warning", "warnings")
+	count(len(s.AllWarnings()), "warning", "warnings")
 	return strings.Join(all, ", ")
 }
 

@@ -26,7 +26,7 @@ func TestTroublesAreCounted(t *testing.T) {
 	ill := Status{
 		Degraded: "the disk is broken",
 		VRRPInstances: map[string]VRRPInstanceStatus{
-			"web": {VRRPInstanceState: VRRPInstanceState{State: InstanceFault}, Warnings: []string{"a stranger"}},
+			"web": {VRRPInstanceState: VRRPInstanceState{State: InstanceFault}, WarningFields: WarningFields{Warnings: []string{"a stranger"}}},
 		},
 		VirtualServers: map[string]VirtualServerStatus{
 			"web":  {VirtualServerState: VirtualServerState{State: ServiceDown}},
@@ -46,7 +46,7 @@ func TestVerdictSaysWhatIsWrongWithACluster(t *testing.T) {
 	t.Parallel()
 	is := func(name string, state InstanceState, warnings ...string) ClusterDirector {
 		return ClusterDirector{Name: name, Status: &Status{
-			IPVS: IPVSStatus{Available: true}, Warnings: warnings,
+			IPVS: IPVSStatus{Available: true}, WarningFields: WarningFields{Warnings: warnings},
 			VRRPInstances: map[string]VRRPInstanceStatus{"web": {VRRPInstanceState: VRRPInstanceState{State: state}}},
 		}}
 	}

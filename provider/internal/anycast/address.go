@@ -35,12 +35,15 @@ func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddres
 }
 
 // anycastAddressWarnings says why a director does not announce an address, and another one may.
-func anycastAddressWarnings(s *spec.Snapshot, name string) []lifecycle.ReadWarning {
+func anycastAddressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	is := s.AnycastAddresses[name].Status
 	if is.State == "" || is.State == spec.AnycastAdvertised || is.Waits {
 		return nil
 	}
-	return []lifecycle.ReadWarning{{Text: fmt.Sprintf("its state is %s: %s.", is.State, is.Reason)}}
+	return spec.Warnings{{
+		Code: spec.WarningAnycastNotAdvertised, Object: spec.KindAnycastAddress.Named(name),
+		Message: fmt.Sprintf("its state is %s: %s", is.State, is.Reason),
+	}}
 }
 
 // anycastAddressFailure says why nobody reaches a director at an address.

@@ -41,13 +41,13 @@ func bgpPeerKind() lifecycle.Kind[spec.BGPPeer, spec.BGPPeerState] {
 
 // bgpPeerWarnings says why a director has no session with a peer, or what is wrong with it. Without an address there is
 // none to have.
-func bgpPeerWarnings(s *spec.Snapshot, name string) []lifecycle.ReadWarning {
+func bgpPeerWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	is := s.BGPPeers[name].Status
 	switch {
 	case is.Reason == "" || is.State == spec.PeerConnecting || len(announcedTo(s, name)) == 0:
 		return nil
-	case is.State == spec.PeerEstablished:
-		return []lifecycle.ReadWarning{{Text: is.Reason + "."}}
+	case is.State != spec.PeerEstablished:
+		is.Reason = "there is no BGP session: " + is.Reason
 	}
-	return []lifecycle.ReadWarning{{Text: "there is no BGP session: " + is.Reason + "."}}
+	return spec.Warnings{{Code: spec.WarningBGPSession, Object: spec.KindBGPPeer.Named(name), Message: is.Reason}}
 }

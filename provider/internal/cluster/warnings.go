@@ -12,26 +12,34 @@ import (
 // AddDirectorWarnings passes on the warnings of the directors, as far as their snapshots were read. Each is reported
 // once by this provider instance.
 func (c *Cluster) AddDirectorWarnings(diags *diag.Diagnostics, directors []*Director) {
-	say := func(summary, text string) { c.warnOnce(diags, summary, text) }
 	c.warnOfUndetermined(diags)
-	for _, text := range versionWarnings(directors) {
-		say("Directors Have Different Versions", text)
+	for _, w := range versionWarnings(directors) {
+		c.warnOnce(diags, "Directors Have Different Versions", w.String()+".")
 	}
 	for _, d := range directors {
-		for _, text := range d.warnings() {
-			say("Director Has A Warning", fmt.Sprintf("director %s: %s", d.Name, text))
+		for _, w := range d.warnings() {
+			c.warnOnce(diags, "Director Has A Warning", fmt.Sprintf("director %s: %s", d.Name, w))
 		}
-		if !d.Determined() {
-			continue
-		}
-		if own := d.Client.Certificate(); own != nil {
-			if when := spec.EndsSoon(own.NotBefore, own.NotAfter, time.Now()); when != "" {
-				say("Client Certificate Ends",
-					fmt.Sprintf("The provider's client certificate %s, and directors refuse it from then on: renew "+
-						"it, with lvs-agent renew if lvs-agent init made it.", when))
-			}
+		for _, w := range d.clientCertificateWarnings() {
+			c.warnOnce(diags, "Client Certificate Ends", w.String()+".")
 		}
 	}
+}
+
+// clientCertificateWarnings warns if the certificate that the provider presents to the director expires soon.
+func (d *Director) clientCertificateWarnings() spec.Warnings {
+	if !d.Determined() || d.Client.Certificate() == nil {
+		return nil
+	}
+	own := d.Client.Certificate()
+	when := spec.EndsSoon(own.NotBefore, own.NotAfter, time.Now())
+	if when == "" {
+		return nil
+	}
+	return spec.Warnings{{
+		Code: spec.WarningClientCertificateEnds, Fix: spec.RenewCertificate,
+		Message: fmt.Sprintf("The provider's client certificate %s, and directors refuse it from then on", when),
+	}}
 }
 
 // warnOnce adds a warning unless this provider instance has given it before.
@@ -49,7 +57,7 @@ func (c *Cluster) warnOnce(diags *diag.Diagnostics, summary, text string) {
 
 // versionWarnings returns a warning for each director whose agent has another version than that of the first one, as far
 // as their snapshots were read.
-func versionWarnings(directors []*Director) (all []string) {
+func versionWarnings(directors []*Director) (all spec.Warnings) {
 	var name, version string
 	for _, d := range directors {
 		d.mu.Lock()
@@ -60,19 +68,22 @@ func versionWarnings(directors []*Director) (all []string) {
 		case version == "":
 			name, version = d.Name, read.Version
 		case read.Version != version:
-			all = append(all, fmt.Sprintf("Director %s runs lvs-agent %s, and %s %s: upgrade the older one, which "+
-				"interrupts nothing.", d.Name, read.Version, name, version))
+			all = append(all, spec.Warning{
+				Code:    spec.WarningVersionMismatch,
+				Message: fmt.Sprintf("Director %s runs lvs-agent %s, and %s %s", d.Name, read.Version, name, version),
+				Fix:     "upgrade the older one, which interrupts nothing",
+			})
 		}
 	}
 	return all
 }
 
 // warnings returns the warnings of the last snapshot, if there is one.
-func (d *Director) warnings() []string {
+func (d *Director) warnings() spec.Warnings {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.read == nil {
 		return nil
 	}
-	return d.read.Warnings
+	return d.read.WarningsOf(spec.Subject{})
 }

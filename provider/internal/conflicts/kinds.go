@@ -37,7 +37,7 @@ var RealServer = Rules[spec.RealServer]{
 			return v.Admit(key.Address, o.Spec(""))
 		})
 	},
-	warn: func(p *Plan, s *spec.Snapshot, o Object[spec.RealServer]) spec.FieldErrors {
+	warn: func(p *Plan, s *spec.Snapshot, o Object[spec.RealServer]) spec.Warnings {
 		service, address, _ := strings.Cut(o.ID.Key, "/")
 		return p.services.loopWarnings(s, service, "/address", map[string]spec.RealServer{address: o.Spec("")})
 	},
@@ -52,7 +52,7 @@ var RealServerGroup = Rules[spec.RealServerGroup]{
 			return planned.FitRealServerGroup(o.ID.Key, o.Spec("")).Conflicts
 		})
 	},
-	warn: func(p *Plan, s *spec.Snapshot, o Object[spec.RealServerGroup]) spec.FieldErrors {
+	warn: func(p *Plan, s *spec.Snapshot, o Object[spec.RealServerGroup]) spec.Warnings {
 		return p.services.loopWarnings(s, o.ID.Key, "/servers", o.Spec("").Servers)
 	},
 }

@@ -48,7 +48,7 @@ type Rules[Spec any] struct {
 	onAdd    func(*Plan, Object[Spec]) spec.FieldErrors
 	onRemove func(p *Plan, key string, directors []string) spec.FieldErrors
 	fit      func(*Plan, Object[Spec]) (errs spec.FieldErrors, decided bool)
-	warn     func(*Plan, *spec.Snapshot, Object[Spec]) spec.FieldErrors
+	warn     func(*Plan, *spec.Snapshot, Object[Spec]) spec.Warnings
 	deferred func(s *spec.Snapshot, key string, conflict spec.FieldError) bool
 }
 
@@ -78,7 +78,7 @@ func (r Rules[Spec]) Check(p *Plan, o Object[Spec]) (errs spec.FieldErrors, deci
 }
 
 // Warnings returns what the director with this snapshot will warn of once the plan is applied.
-func (r Rules[Spec]) Warnings(p *Plan, s *spec.Snapshot, o Object[Spec]) spec.FieldErrors {
+func (r Rules[Spec]) Warnings(p *Plan, s *spec.Snapshot, o Object[Spec]) spec.Warnings {
 	if r.warn == nil {
 		return nil
 	}

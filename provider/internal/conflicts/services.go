@@ -110,7 +110,7 @@ func concernsOwnedServer(s *spec.Snapshot, service string, conflict spec.FieldEr
 // instance. Later plans pass on the director's own warning.
 func (p *plannedServices) loopWarnings(s *spec.Snapshot, service, pointer string,
 	servers map[string]spec.RealServer,
-) (warnings spec.FieldErrors) {
+) (warnings spec.Warnings) {
 	planned, ok := p.get(service)
 	if !ok || len(planned.directors) < 2 {
 		return nil
@@ -122,9 +122,11 @@ func (p *plannedServices) loopWarnings(s *spec.Snapshot, service, pointer string
 		}
 	}
 	for _, server := range planned.spec.ReturnsTo(s.Addresses, byAddress) {
-		warnings = append(warnings, spec.FieldError{Pointer: pointer, Detail: fmt.Sprintf("%s is this director itself: "+
-			"while another one is active, this one balances what it is sent once more, and some connections go in a "+
-			"circle. Set follow = lvs_vrrp_instance.….name on the virtual server %q", server, service)})
+		warnings = append(warnings, spec.Warning{
+			Code: spec.WarningForwardingLoop, Object: spec.KindVirtualServer.Named(service), Pointer: pointer,
+			Message: fmt.Sprintf("%s is this director itself: as a backup it balances forwarded packets again, so some connections loop", server),
+			Fix:     fmt.Sprintf("set follow = lvs_vrrp_instance.….name on the virtual server %q", service),
+		})
 	}
 	return warnings
 }

@@ -26,6 +26,7 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 	k := lifecycle.NamedKind(spec.KindVirtualServer, "lvs_virtual_server", "Virtual Server", "virtual server", (*client.Client).VirtualServers,
 		func(s *spec.Snapshot) map[string]spec.VirtualServerSnapshot { return s.VirtualServers })
 	k.Warnings = virtualServerWarnings
+	k.Suppressible = suppressible
 	k.Rollout = rollout.BackupsFirst[spec.VirtualServer](carriesService)
 	k.Naming = lifecycle.Naming[spec.VirtualServer]{
 		Attribute: "name",

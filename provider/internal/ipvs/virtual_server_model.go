@@ -232,8 +232,7 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),
-			"meant": lifecycle.MeantAttribute(lifecycle.MeantAddressAbsent, "no VRRP instance has the address, which comes to the directors in "+
-				"another way"),
+			"meant":           suppressible.Attribute(),
 		},
 	}
 }

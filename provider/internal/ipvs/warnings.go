@@ -11,7 +11,7 @@ import (
 )
 
 // realServerWarnings says that a real server is in maintenance.
-func realServerWarnings(s *spec.Snapshot, key string) []lifecycle.ReadWarning {
+func realServerWarnings(s *spec.Snapshot, key string) spec.Warnings {
 	k, err := spec.ParseServerKey(key)
 	if err != nil {
 		return nil
@@ -20,15 +20,15 @@ func realServerWarnings(s *spec.Snapshot, key string) []lifecycle.ReadWarning {
 	if !inMaintenance(server.Status) {
 		return nil
 	}
-	return []lifecycle.ReadWarning{{Text: maintenanceText(s, k.VirtualServer, k.Address.String())}}
+	return spec.Warnings{maintenanceWarning(s, k.VirtualServer, k.Address.String())}
 }
 
 // realServerGroupWarnings says which servers of a group are in maintenance.
-func realServerGroupWarnings(s *spec.Snapshot, service string) (all []lifecycle.ReadWarning) {
+func realServerGroupWarnings(s *spec.Snapshot, service string) (all spec.Warnings) {
 	servers := s.VirtualServers[service].RealServers
 	for _, address := range slices.Sorted(maps.Keys(servers)) {
 		if inMaintenance(servers[address].Status) {
-			all = append(all, lifecycle.ReadWarning{Text: maintenanceText(s, service, address)})
+			all = append(all, maintenanceWarning(s, service, address))
 		}
 	}
 	return all
@@ -38,42 +38,42 @@ func inMaintenance(s spec.RealServerState) bool {
 	return s.Drain != nil && s.Drain.Kind == spec.DrainMaintenance
 }
 
-func maintenanceText(s *spec.Snapshot, service, address string) string {
+func maintenanceWarning(s *spec.Snapshot, service, address string) spec.Warning {
 	v := s.VirtualServers[service].Spec
-	return fmt.Sprintf("%s is in maintenance and gets no new connections%s: lvs-agent drain --undo %s %s ends that.",
-		address, v.StillComing(), service, address)
+	return spec.Warning{
+		Code: spec.WarningServerInMaintenance, Object: spec.KindRealServer.Named(service + "/" + address),
+		Message: fmt.Sprintf("%s is in maintenance and gets no new connections%s", address, v.StillComing()),
+		Fix:     fmt.Sprintf("lvs-agent drain --undo %s %s ends that", service, address),
+	}
 }
 
-// virtualServerWarnings says what a director warns of, and that no VRRP instance has the address of a service.
-func virtualServerWarnings(s *spec.Snapshot, name string) (all []lifecycle.ReadWarning) {
-	for _, warning := range s.VirtualServers[name].Warnings {
-		all = append(all, lifecycle.ReadWarning{Text: warning.Detail + "."})
-	}
-	if lost := addressWarning(s, name); lost != "" {
-		all = append(all, lifecycle.ReadWarning{Text: lost, Answer: lifecycle.MeantAddressAbsent})
-	}
-	return all
+// virtualServerWarnings returns the director's warnings about a service, and those about its VIP.
+func virtualServerWarnings(s *spec.Snapshot, name string) spec.Warnings {
+	return append(s.VirtualServers[name].WarningsOf(spec.KindVirtualServer.Named(name)), addressWarnings(s, name)...)
 }
 
-// addressWarning says that no VRRP instance has the address of a service. A director without any instance gets its
+// addressWarnings reports that no VRRP instance has the address of a service. A director without any instance gets its
 // traffic in another way, and so does one with an instance without addresses, whose hooks move them.
-func addressWarning(s *spec.Snapshot, name string) string {
+func addressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	address := s.VirtualServers[name].Spec.Address
 	if len(s.VRRPInstances) == 0 || !address.IsValid() || isAnycast(s, address) {
-		return ""
+		return nil
 	}
 	for _, instance := range s.VRRPInstances {
 		if len(instance.Spec.VirtualAddresses) == 0 {
-			return ""
+			return nil
 		}
 		for _, prefixes := range instance.Spec.AddressesOn() {
 			if slices.ContainsFunc(prefixes, func(p netip.Prefix) bool { return p.Addr() == address }) {
-				return ""
+				return nil
 			}
 		}
 	}
-	return fmt.Sprintf("no VRRP instance has the address %s: unless it comes to the director in another way, nobody "+
-		"reaches the service.", address)
+	return spec.Warnings{{
+		Code: spec.WarningAddressElsewhere, Object: spec.KindVirtualServer.Named(name),
+		Message: fmt.Sprintf("no VRRP instance has the address %s: unless it comes to the director in another way, nobody "+
+			"reaches the service", address),
+	}}
 }
 
 // isAnycast reports whether an address belongs to an anycast address of the director.
@@ -84,4 +84,9 @@ func isAnycast(s *spec.Snapshot, a netip.Addr) bool {
 		}
 	}
 	return false
+}
+
+// suppressible lists the codes that lvs_virtual_server accepts in meant.
+var suppressible = lifecycle.Suppressible{
+	spec.WarningAddressElsewhere: "no VRRP instance has the VIP",
 }

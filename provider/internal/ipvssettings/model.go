@@ -88,13 +88,17 @@ func (m *settingsModel) Validate(director string) spec.FieldErrors {
 }
 
 // ConfigWarnings reports a setting that another one takes the effect from (ip_vs_in in the kernel's ip_vs_core.c).
-func (m *settingsModel) ConfigWarnings() spec.FieldErrors {
+func (m *settingsModel) ConfigWarnings() spec.Warnings {
 	v := ipvsSysctlsSpec(m.Sysctls)
-	if m.IsMeant(lifecycle.MeantConnReuseMode) || v == nil || v.ConnReuseMode == nil || *v.ConnReuseMode != 0 || v.ExpireNodestConn == nil || !*v.ExpireNodestConn {
+	if v == nil || v.ConnReuseMode == nil || *v.ConnReuseMode != 0 || v.ExpireNodestConn == nil || !*v.ExpireNodestConn {
 		return nil
 	}
-	return spec.FieldErrors{{Pointer: "/sysctls", Detail: "sysctls.conn_reuse_mode = 0 keeps a client that uses its " +
-		"port again with a real server of weight 0, whatever expire_nodest_conn says: use 1, the kernel's own." + lifecycle.HowToAnswer(lifecycle.MeantConnReuseMode)}}
+	return spec.Warnings{{
+		Code: spec.WarningConnReuseMode, Object: spec.KindIPVSSettings.Named(m.Key()), Pointer: "/sysctls",
+		Message: "sysctls.conn_reuse_mode = 0 keeps a client that uses its " +
+			"port again with a real server of weight 0, whatever expire_nodest_conn says",
+		Fix: "use 1, the kernel's own",
+	}}
 }
 
 // ConfigPointer leads to interfaces for a director that is listed there.
@@ -155,8 +159,12 @@ func ipvsSettingsSchema(ctx context.Context) schema.Schema {
 			"operation_timeouts":  formerOperationTimeoutsAttribute(ctx),
 			"directors":           placement.DirectorsAttribute(),
 			"director_status":     placement.StatusAttribute(),
-			"meant": lifecycle.MeantAttribute(lifecycle.MeantConnReuseMode, "`conn_reuse_mode = 0` takes the effect from "+
-				"`expire_nodest_conn`"),
+			"meant":               suppressible.Attribute(),
 		},
 	}
+}
+
+// suppressible lists the codes that lvs_ipvs_settings accepts in meant.
+var suppressible = lifecycle.Suppressible{
+	spec.WarningConnReuseMode: "`conn_reuse_mode = 0` cancels the effect of `expire_nodest_conn`",
 }

@@ -33,7 +33,8 @@ func ipvsSettingsKind() lifecycle.Kind[spec.IPVSSettings, spec.IPVSSettingsState
 			}
 			return []string{spec.IPVSSettingsKey}
 		},
-		Rules:   conflicts.IPVSSettings,
-		Rollout: rollout.BackupsFirst[spec.IPVSSettings](rollout.CarriesAnything),
+		Suppressible: suppressible,
+		Rules:        conflicts.IPVSSettings,
+		Rollout:      rollout.BackupsFirst[spec.IPVSSettings](rollout.CarriesAnything),
 	}
 }

@@ -73,7 +73,7 @@ func (r *clusterResource[Spec, State, M]) dryRunWarnings(schemaType attr.Type, m
 ) diagnostic.List {
 	var c diagnostic.List
 	for _, director := range slices.Sorted(maps.Keys(said)) {
-		for _, e := range said[director].warnings {
+		for _, e := range r.kind.render(m, said[director].warnings) {
 			c.AddField(director, schemaType, m.ConfigPointer(director, e.Pointer), e)
 		}
 	}
@@ -122,7 +122,7 @@ func refusal(director string, status int, errs spec.FieldErrors) error {
 
 // dryRunResult is what a director answers to a dry run.
 type dryRunResult struct {
-	warnings spec.FieldErrors
+	warnings spec.Warnings
 	// secrets says what becomes of omitted secrets, by JSON pointer.
 	secrets map[string]spec.SecretFate
 }
@@ -138,7 +138,7 @@ func (k Kind[Spec, State]) dryRun(ctx context.Context, d *cluster.Director, key 
 		if err != nil {
 			return r, err
 		}
-		return dryRunResult{object.Warnings, object.Secrets}, nil
+		return dryRunResult{object.WarningsOf(spec.Subject{}), object.Secrets}, nil
 	}
 	s, err := d.FreshSnapshot(ctx)
 	if err != nil {

@@ -32,7 +32,9 @@ type Kind[Spec, State any] struct {
 	Fit func(s *spec.Snapshot, key string, v Spec, o client.PutOptions) spec.Fit
 	// Warnings returns what a user should know about an object on a director although no plan can repair it. It is nil
 	// for kinds without warnings.
-	Warnings func(s *spec.Snapshot, key string) []ReadWarning
+	Warnings func(s *spec.Snapshot, key string) spec.Warnings
+	// Suppressible lists the warnings that meant can suppress. It is nil for kinds without that attribute.
+	Suppressible Suppressible
 	// Failure returns why an object fails on a director, or "", and what follows if it fails on all of them. It is nil
 	// for kinds that are not checked.
 	Failure func(s *spec.Snapshot, key string) (why, consequence string)

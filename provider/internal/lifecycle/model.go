@@ -34,7 +34,7 @@ type Model[Spec any] interface {
 	// OperationTimeouts returns how long a change of the object may take, and the name of that attribute.
 	OperationTimeouts() (of timeouts.Value, attribute string)
 	// ConfigWarnings reports values that are valid and probably not intended.
-	ConfigWarnings() spec.FieldErrors
+	ConfigWarnings() spec.Warnings
 	// SetName sets the attribute that the naming of the kind refers to.
 	SetName(name string)
 	// Ignorable returns the attribute that ignore_changes may leave to another program, or nil.
@@ -57,7 +57,7 @@ func (Defaults[Spec]) SetComputed() {}
 func (Defaults[Spec]) PrepareImport(map[string]Spec, []string) {}
 
 // ConfigWarnings returns none.
-func (Defaults[Spec]) ConfigWarnings() spec.FieldErrors { return nil }
+func (Defaults[Spec]) ConfigWarnings() spec.Warnings { return nil }
 
 // SetName does nothing. It suits kinds that cannot be renamed.
 func (Defaults[Spec]) SetName(string) {}

@@ -19,7 +19,7 @@ type observation[Spec any] struct {
 	// key is the object's key on the director, if that is another one; see renames.go.
 	key string
 	// warnings, failure and consequence are those of Kind.
-	warnings             []ReadWarning
+	warnings             spec.Warnings
 	failure, consequence string
 }
 

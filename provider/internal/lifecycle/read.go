@@ -153,8 +153,8 @@ func (r *clusterResource[Spec, State, M]) addReadWarnings(diags *diag.Diagnostic
 	var c diagnostic.List
 	for _, name := range slices.Sorted(maps.Keys(seen)) {
 		var texts []string
-		for _, w := range unanswered(m, seen[name].warnings) {
-			texts = append(texts, w.String())
+		for _, w := range r.kind.render(m, seen[name].warnings) {
+			texts = append(texts, w.Detail)
 		}
 		if texts != nil {
 			c.Add(name, path.Empty(), strings.Join(texts, " "))

@@ -85,7 +85,7 @@ func (r *clusterResource[Spec, State, M]) ValidateConfig(ctx context.Context, re
 		}
 	}
 	c.AddErrors(&resp.Diagnostics, r.unableTo("Validate"))
-	for _, e := range m.ConfigWarnings() {
+	for _, e := range r.kind.render(m, m.ConfigWarnings()) {
 		resp.Diagnostics.AddAttributeWarning(attribute.Path(req.Config.Schema.Type(), e.Pointer), r.kind.Title+
 			mayBeUnintended, e.Detail)
 	}

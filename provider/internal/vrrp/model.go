@@ -270,9 +270,7 @@ func instanceSchema(ctx context.Context) schema.Schema {
 					"to it: `directors = lvs_vrrp_instance.web.directors`.",
 			},
 			"director_status": placement.StatusAttribute(),
-			"meant": lifecycle.MeantAttribute(lifecycle.MeantEqualPriority, "members have the same priority", lifecycle.MeantLoneSyncGroup, "no other "+
-				"instance has the `sync_group` yet", lifecycle.MeantOtherRouters, "routers of others on the network are at odds with "+
-				"this one, and stay so"),
+			"meant":           suppressible.Attribute(),
 		},
 	}
 	addProtocolAttributes(s.Attributes)

@@ -26,6 +26,7 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 			return s.VRRPInstances
 		})
 	k.Warnings = instanceWarnings
+	k.Suppressible = suppressible
 	k.Failure = instanceFailure
 	k.Rollout = planRollout
 	k.Naming = lifecycle.Naming[spec.VRRPInstance]{Attribute: "name", Same: sameVirtualRouter}

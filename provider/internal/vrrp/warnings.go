@@ -23,36 +23,30 @@ func instanceFailure(s *spec.Snapshot, name string) (why, consequence string) {
 		"are nowhere."
 }
 
-// instanceWarnings says what other routers disagree about, and that a sync group has only one member.
-func instanceWarnings(s *spec.Snapshot, name string) (all []lifecycle.ReadWarning) {
-	for _, warning := range s.VRRPInstances[name].Warnings {
-		all = append(all, lifecycle.ReadWarning{Text: warning.Detail + ".", Answer: lifecycle.MeantOtherRouters})
-	}
-	if lonely := syncGroupWarning(s, name); lonely != "" {
-		all = append(all, lifecycle.ReadWarning{Text: lonely, Answer: lifecycle.MeantLoneSyncGroup})
-	}
-	return all
+// instanceWarnings returns the director's warnings about an instance, and those about its sync group.
+func instanceWarnings(s *spec.Snapshot, name string) spec.Warnings {
+	return append(s.VRRPInstances[name].WarningsOf(spec.KindVRRPInstance.Named(name)), syncGroupWarnings(s, name)...)
 }
 
-func syncGroupWarning(s *spec.Snapshot, name string) string {
+func syncGroupWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	group := s.VRRPInstances[name].Spec.SyncGroup
 	if group == "" {
-		return ""
+		return nil
 	}
 	for other, v := range s.VRRPInstances {
 		if other != name && v.Spec.SyncGroup == group {
-			return ""
+			return nil
 		}
 	}
-	return fmt.Sprintf("it is alone in its sync_group %q, which so does nothing: another instance that goes with it "+
-		"needs the same one.", group)
+	return spec.Warnings{{
+		Code: spec.WarningLoneSyncGroup, Object: spec.KindVRRPInstance.Named(name),
+		Message: fmt.Sprintf("it is alone in its sync_group %q, so the group has no effect", group),
+		Fix:     "set the same sync_group on the instances that must fail over with it",
+	}}
 }
 
 // ConfigWarnings reports members of equal priority. Their addresses then decide which one is active.
-func (m *instanceModel) ConfigWarnings() (warnings spec.FieldErrors) {
-	if m.IsMeant(lifecycle.MeantEqualPriority) {
-		return nil
-	}
+func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 	members := map[int64][]string{}
 	for _, name := range slices.Sorted(maps.Keys(m.Members.Elements())) {
 		own := attribute.Get[types.Int64](attribute.Entry(m.Members, name), "priority")
@@ -63,10 +57,20 @@ func (m *instanceModel) ConfigWarnings() (warnings spec.FieldErrors) {
 	}
 	for _, priority := range slices.Sorted(maps.Keys(members)) {
 		if equal := members[priority]; len(equal) > 1 {
-			warnings = append(warnings, spec.FieldError{Pointer: "/members", Detail: fmt.Sprintf(
-				"%s have the same priority, %d: which of them becomes active is chance, and then up to their "+
-					"addresses. Give each its own.", diagnostic.JoinNames(equal), priority) + lifecycle.HowToAnswer(lifecycle.MeantEqualPriority)})
+			warnings = append(warnings, spec.Warning{
+				Code: spec.WarningEqualPriority, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/members",
+				Message: fmt.Sprintf("%s have the same priority, %d, so timing and their addresses decide which becomes active",
+					diagnostic.JoinNames(equal), priority),
+				Fix: "give each a different priority",
+			})
 		}
 	}
 	return warnings
+}
+
+// suppressible lists the codes that lvs_vrrp_instance accepts in meant.
+var suppressible = lifecycle.Suppressible{
+	spec.WarningEqualPriority: "members have the same priority",
+	spec.WarningLoneSyncGroup: "no other instance is in the `sync_group`",
+	spec.WarningOtherRouters:  "another router's adverts do not match this instance",
 }

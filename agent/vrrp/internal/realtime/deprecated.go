@@ -13,5 +13,12 @@ func (p *WakeupLatency) Jitter() time.Duration { return p.Worst() }
 
 // Doubts is the former name of Warnings.
 //
-// Deprecated: Use [WakeupLatency.Warnings].
+// Deprecated: Use [WakeupLatency.IntervalWarnings].
 func (p *WakeupLatency) Doubts(v spec.VRRPInstance) spec.FieldErrors { return p.Warnings(v) }
+
+// Warnings is IntervalWarnings without codes.
+//
+// Deprecated: Use IntervalWarnings.
+func (p *WakeupLatency) Warnings(v spec.VRRPInstance) spec.FieldErrors {
+	return p.IntervalWarnings(v).FieldErrors()
+}

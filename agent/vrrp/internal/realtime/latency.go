@@ -56,13 +56,13 @@ func (p *WakeupLatency) Worst() time.Duration {
 	return p.recent.worst(Now())
 }
 
-// Warnings reports an advertisement interval that is too short for this machine. Other routers take over when an advert
+// IntervalWarnings reports an advertisement interval that is too short for this machine. Other routers take over when an advert
 // is two intervals late. The warning begins at one interval, to leave room for more load.
-func (p *WakeupLatency) Warnings(v spec.VRRPInstance) spec.FieldErrors {
+func (p *WakeupLatency) IntervalWarnings(v spec.VRRPInstance) spec.Warnings {
 	return latencyWarnings(v, p.Worst())
 }
 
-func latencyWarnings(v spec.VRRPInstance, late time.Duration) spec.FieldErrors {
+func latencyWarnings(v spec.VRRPInstance, late time.Duration) spec.Warnings {
 	interval := v.AdvertisementInterval.Std()
 	if late < interval {
 		return nil
@@ -71,13 +71,12 @@ func latencyWarnings(v spec.VRRPInstance, late time.Duration) spec.FieldErrors {
 	for step := 0; enough <= late; step++ {
 		enough = enough * []time.Duration{2, 5, 2}[step%3] / []time.Duration{1, 2, 1}[step%3] // 10, 20, 50, 100, ...
 	}
-	return spec.FieldErrors{{Pointer: "/advertisement_interval", Detail: fmt.Sprintf(
-		"this director has woken up to %s late in the last %s, and others take over after three intervals without an advert: under such a load the role may change hands at %s; use at least %s",
+	return spec.Warnings{{Code: spec.WarningIntervalTooShort, Pointer: "/advertisement_interval", Message: fmt.Sprintf(
+		"this director has woken up to %s late in the last %s, and others take over after three intervals without an advert: under such a load the role may change hands at %s",
 		late.Round(100*time.Microsecond),
 		spec.Duration(latencyWindow),
 		v.AdvertisementInterval,
-		spec.Duration(enough),
-	)}}
+	), Fix: "use at least " + spec.Duration(enough).String()}}
 }
 
 // recentLatency is the maximum over a sliding window. It forgets whole slots.

@@ -52,7 +52,7 @@ func TestWakeupLatency_WarnsOfIntervalsThatAreTooShort(t *testing.T) {
 		errs := latencyWarnings(v, test.late)
 		if (test.want == "") != (errs == nil) ||
 			errs != nil &&
-				(errs[0].Pointer != "/advertisement_interval" || !strings.Contains(errs[0].Detail, test.want)) {
+				(errs[0].Pointer != "/advertisement_interval" || !strings.Contains(errs[0].String(), test.want)) {
 			t.Errorf("at %s and %s late: %v, want %q", test.interval, test.late, errs, test.want)
 		}
 	}

@@ -19,15 +19,16 @@ func PrintStatus(to Screen, s spec.Status, now time.Time) {
 	if s.Degraded != "" {
 		to.paragraph(red, "DEGRADED: "+s.Degraded)
 	}
-	for _, warning := range s.Warnings {
+	warnings := s.AllWarnings()
+	for _, warning := range warnings.OfKind("").Strings() {
 		to.paragraph(yellow, "WARNING: "+warning)
 	}
-	tables := []table{instanceTable(s.VRRPInstances, now), instanceWarnings(s.VRRPInstances)}
+	tables := []table{instanceTable(s.VRRPInstances, now), warningTable(&spec.VRRPInstanceKind.KindInfo, warnings)}
 	for _, kind := range spec.ObjectKinds() {
 		tables = append(tables, conditionTable(kind, s, now))
 	}
 	tables = append(tables,
-		serviceTable(s.VirtualServers, now), serviceWarnings(s.VirtualServers),
+		serviceTable(s.VirtualServers, now), warningTable(&spec.VirtualServerKind.KindInfo, warnings),
 		scriptTable(s.CheckScripts), hookTable(s.Hooks), syncTable(s.IPVSSettings), driftTable(s.Drift, now),
 	)
 	for _, t := range tables {
@@ -63,12 +64,10 @@ func instanceTable(instances map[string]spec.VRRPInstanceStatus, now time.Time) 
 	return t
 }
 
-func instanceWarnings(instances map[string]spec.VRRPInstanceStatus) table {
-	t := table{head: []string{"VRRP INSTANCE", "WARNING"}}
-	for _, name := range slices.Sorted(maps.Keys(instances)) {
-		for _, warning := range instances[name].Warnings {
-			t.add(name, warning)
-		}
+func warningTable(kind *spec.KindInfo, all spec.Warnings) table {
+	t := table{head: []string{strings.ToUpper(kind.Noun), "WARNING"}}
+	for _, w := range all.OfKind(kind.Kind) {
+		t.add(w.Object.Name, w)
 	}
 	return t
 }
@@ -92,16 +91,6 @@ func serviceTable(services map[string]spec.VirtualServerStatus, now time.Time) t
 		for _, server := range slices.Sorted(maps.Keys(v.RealServers)) {
 			r := v.RealServers[server]
 			t.add("", server, serverState(r, now), r.Weight, r.ActiveConnections, r.InactiveConnections, r.Reason)
-		}
-	}
-	return t
-}
-
-func serviceWarnings(services map[string]spec.VirtualServerStatus) table {
-	t := table{head: []string{"VIRTUAL SERVER", "WARNING"}}
-	for _, name := range slices.Sorted(maps.Keys(services)) {
-		for _, warning := range services[name].Warnings {
-			t.add(name, warning)
 		}
 	}
 	return t

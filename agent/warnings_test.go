@@ -1,0 +1,57 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func TestWarnings_EachAudienceSeesItsPartOfOneList(t *testing.T) {
+	t.Parallel()
+	a := assembled(t, memoryConfig(t), store.InMemory(), func(*dataplane) {})
+	t.Cleanup(func() { _ = a.Close() })
+	var log strings.Builder
+	a.log = slog.New(slog.NewTextHandler(&log, nil))
+
+	// Cause one warning for each audience.
+	a.api.failed(errors.New("port in use"))
+	a.loadFailure.Store(new(errors.New("syntax error")))
+	dir := t.TempDir()
+	a.config.TLS = &config.TLS{ClientCAFile: filepath.Join(dir, "ca.pem")}
+	a.reloaded.Store(&a.config)
+	if err := os.WriteFile(filepath.Join(dir, authorityKey), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	status := a.Status(t.Context())
+	once, cancel := context.WithCancel(t.Context())
+	cancel()
+	a.logWarnings(once)
+	var codes []spec.WarningCode
+	for _, w := range status.WarningDetails {
+		codes = append(codes, w.Code)
+		if line := fmt.Sprintf("level=WARN msg=%q code=%s\n", w, w.Code); !strings.Contains(log.String(), line) {
+			t.Errorf("the log lacks %s", line)
+		}
+	}
+	if diff := cmp.Diff([]spec.WarningCode{spec.WarningListenerClosed, spec.WarningReloadFailed, spec.WarningCAKeyReadable}, codes); diff != "" {
+		t.Fatalf("status (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(status.Warnings[:2], a.Warnings()); diff != "" {
+		t.Errorf("systemctl status (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(status.Warnings[:1], a.publicWarnings()); diff != "" {
+		t.Errorf("/readyz (-want +got):\n%s", diff)
+	}
+}

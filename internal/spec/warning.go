@@ -1,0 +1,97 @@
+package spec
+
+import (
+	"slices"
+	"strings"
+)
+
+// Warning is a problem that does not fail a request. Programs identify it by Code and Object; the text is for people.
+type Warning struct {
+	Code    WarningCode `json:"code" doc:"stable identifier of the problem; later versions add codes"`
+	Object  Subject     `json:"object,omitzero" doc:"what the warning is about; omitted for the director as a whole"`
+	Pointer string      `json:"pointer,omitempty" doc:"JSON pointer (RFC 6901) of the field that causes it"`
+	Message string      `json:"message" doc:"what is wrong, and the consequence"`
+	Fix     string      `json:"fix,omitempty" doc:"what to do; omitted if there is no advice beyond the message"`
+}
+
+// Subject is what a warning is about: an API object or, without a kind, a part of the host.
+type Subject struct {
+	Kind Kind   `json:"kind,omitempty" doc:"omitted for a part of the host, such as a file, a sysctl or a listener"`
+	Name string `json:"name" doc:"name of the object or part; for a real server, VIRTUAL_SERVER/ADDRESS:PORT"`
+}
+
+// Named returns the object of this kind with that key as a Subject.
+func (k Kind) Named(key string) Subject { return Subject{Kind: k, Name: key} }
+
+// String names the subject in a sentence: "VRRP instance web".
+func (s Subject) String() string {
+	if k := s.Kind.info(); k != nil {
+		return k.Noun + " " + s.Name
+	}
+	return strings.TrimPrefix(s.Kind.String()+" "+s.Name, " ")
+}
+
+// String returns the message and the fix, as the API's warnings fields have them.
+func (w Warning) String() string {
+	if w.Fix == "" {
+		return w.Message
+	}
+	return w.Message + w.Code.fixSeparator() + w.Fix
+}
+
+// Qualified returns the warning with its subject in front of the message, for lists that mix subjects.
+func (w Warning) Qualified() Warning {
+	w.Message = w.Object.String() + ": " + w.Message
+	return w
+}
+
+// Warnings is a list of warnings.
+type Warnings []Warning
+
+// Strings renders each warning.
+func (ws Warnings) Strings() (texts []string) {
+	for _, w := range ws {
+		texts = append(texts, w.String())
+	}
+	return texts
+}
+
+// FieldErrors renders each warning together with its pointer.
+func (ws Warnings) FieldErrors() (fields FieldErrors) {
+	for _, w := range ws {
+		fields = append(fields, FieldError{Pointer: w.Pointer, Detail: w.String()})
+	}
+	return fields
+}
+
+// About returns a copy in which every warning has that subject.
+func (ws Warnings) About(object Subject) Warnings {
+	ws = slices.Clone(ws)
+	for i := range ws {
+		ws[i].Object = object
+	}
+	return ws
+}
+
+// OfKind returns the warnings about objects of one kind. The empty kind selects the director and its host.
+func (ws Warnings) OfKind(kind Kind) Warnings {
+	return slices.DeleteFunc(slices.Clone(ws), func(w Warning) bool { return w.Object.Kind != kind })
+}
+
+// Contains reports whether the list has a warning about the same problem.
+func (ws Warnings) Contains(w Warning) bool {
+	return slices.ContainsFunc(ws, func(other Warning) bool {
+		switch WarningUnclassified {
+		case w.Code:
+			return other.rendersAs(w.Message)
+		case other.Code:
+			return w.rendersAs(other.Message)
+		}
+		return w.Code == other.Code && w.Object == other.Object && w.Pointer == other.Pointer
+	})
+}
+
+// rendersAs reports whether an agent that predates codes would send the warning as exactly that text.
+func (w Warning) rendersAs(text string) bool {
+	return text == w.String() || text == w.Qualified().String()
+}

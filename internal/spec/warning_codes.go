@@ -1,0 +1,63 @@
+package spec
+
+// WarningCode identifies a type of warning. Codes are part of the API and of the provider's meant attribute, so a
+// released code never changes. The guide "Warnings" describes each. The names of doctor's causes are codes too.
+type WarningCode string
+
+// WarningUnclassified marks a text from an agent that predates codes.
+const WarningUnclassified WarningCode = "unclassified"
+
+// Codes of warnings about a director.
+const (
+	WarningStateUnwritable     WarningCode = "state_unwritable"
+	WarningListenerClosed      WarningCode = "listener_closed"
+	WarningCertificateEnds     WarningCode = "certificate_ends"
+	WarningReloadFailed        WarningCode = "reload_failed"
+	WarningClientsRemoved      WarningCode = "clients_removed"
+	WarningCredentialsUnusable WarningCode = "credentials_unusable"
+	WarningSettingPending      WarningCode = "setting_pending"
+	WarningKeyExposed          WarningCode = "key_exposed"
+	WarningCAKeyReadable       WarningCode = "ca_key_readable"
+	WarningProgramUnusable     WarningCode = "program_unusable"
+)
+
+// Codes of warnings in the status of an object.
+const (
+	WarningOtherRouters   WarningCode = "other_routers"
+	WarningForwardingLoop WarningCode = "forwarding_loop"
+)
+
+// Codes of warnings from a dry run.
+const (
+	WarningSecretRemoved    WarningCode = "secret_removed"
+	WarningIntervalTooShort WarningCode = "interval_too_short"
+	WarningObjectLimit      WarningCode = "object_limit"
+)
+
+// Codes of warnings that clients derive from the state of an object.
+const (
+	WarningInstanceFault        WarningCode = "instance_fault"
+	WarningServiceDegraded      WarningCode = "service_degraded"
+	WarningServerUnhealthy      WarningCode = "server_unhealthy"
+	WarningServerInMaintenance  WarningCode = "server_in_maintenance"
+	WarningAnycastNotAdvertised WarningCode = "anycast_not_advertised"
+	WarningBGPSession           WarningCode = "bgp_session"
+	WarningAddressElsewhere     WarningCode = "address_elsewhere"
+	WarningLoneSyncGroup        WarningCode = "lone_sync_group"
+)
+
+// Codes of warnings that the provider derives from its configuration and its directors.
+const (
+	WarningEqualPriority         WarningCode = "equal_priority"
+	WarningConnReuseMode         WarningCode = "conn_reuse_mode"
+	WarningVersionMismatch       WarningCode = "version_mismatch"
+	WarningClientCertificateEnds WarningCode = "client_certificate_ends"
+)
+
+// fixSeparator returns what joins message and fix. The released text of two warnings has a semicolon.
+func (c WarningCode) fixSeparator() string {
+	if c == WarningForwardingLoop || c == WarningIntervalTooShort {
+		return "; "
+	}
+	return ": "
+}

@@ -1,0 +1,75 @@
+package spec
+
+import (
+	"errors"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func TestWarnings_AreSentAsTextAndStructured(t *testing.T) {
+	t.Parallel()
+	ws := Warnings{{Code: WarningSecretRemoved, Pointer: "/password", Message: "gone", Fix: "set it"}}.About(KindBGPPeer.Named("r1"))
+	const details = `"warning_details":[{"code":"secret_removed","object":{"kind":"bgp_peer","name":"r1"},` +
+		`"pointer":"/password","message":"gone","fix":"set it"}]`
+	status, err := Encode(Status{WarningFields: ws.Fields()})
+	if want := `"warnings":["gone: set it"],` + details; err != nil || !strings.Contains(string(status), want) {
+		t.Errorf("status is %s, %v, want %s in it", status, err, want)
+	}
+	var o Object[BGPPeer, BGPPeerState]
+	o.SetWarnings(ws)
+	object, err := Encode(o)
+	if want := `"warnings":[{"pointer":"/password","detail":"gone: set it"}],` + details; err != nil || !strings.Contains(string(object), want) {
+		t.Errorf("object is %s, %v, want %s in it", object, err, want)
+	}
+	if diff := cmp.Diff(ws, o.WarningsOf(Subject{})); diff != "" {
+		t.Errorf("warnings (-want +got):\n%s", diff)
+	}
+}
+
+func TestWarnings_OfAnOlderAgentGetCodes(t *testing.T) {
+	t.Parallel()
+	var status Status
+	var snapshot Snapshot
+	if err := errors.Join(
+		DecodeAnswer(strings.NewReader(`{"warnings":["a"],"vrrp_instances":{"vi":{"warnings":["b"]}},"virtual_servers":{"web":{"warnings":["c"]}}}`), &status),
+		DecodeAnswer(strings.NewReader(`{"vrrp_instances":{"vi":{"warnings":[{"pointer":"","detail":"b"}]}}}`), &snapshot),
+	); err != nil {
+		t.Fatal(err)
+	}
+	want := Warnings{
+		{Code: WarningUnclassified, Message: "a"},
+		{Code: WarningOtherRouters, Object: KindVRRPInstance.Named("vi"), Message: "b"},
+		{Code: WarningForwardingLoop, Object: KindVirtualServer.Named("web"), Message: "c"},
+	}
+	if diff := cmp.Diff(want, status.AllWarnings()); diff != "" {
+		t.Errorf("status (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(want[1:2], snapshot.VRRPInstances["vi"].WarningsOf(want[1].Object)); diff != "" {
+		t.Errorf("snapshot (-want +got):\n%s", diff)
+	}
+}
+
+func TestWarnings_GuideListsEveryCode(t *testing.T) {
+	t.Parallel()
+	codes := func(file, pattern string) (all []string) {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile(pattern).FindAllSubmatch(text, -1) {
+			all = append(all, string(match[1]))
+		}
+		slices.Sort(all)
+		return all
+	}
+	declared := codes("warning_codes.go", `WarningCode = "(\w+)"`)
+	documented := codes("../../templates/guides/warnings.md.tmpl", "(?m)^\\| `(\\w+)` \\|")
+	if diff := cmp.Diff(declared, documented); diff != "" || declared == nil {
+		t.Errorf("codes (-declared +documented):\n%s", diff)
+	}
+}
