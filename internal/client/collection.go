@@ -49,11 +49,6 @@ func (c *Client) CheckScripts() Collection[spec.CheckScript, spec.CheckScriptSta
 	return Of(c, spec.CheckScriptKind)
 }
 
-// BGPPeers returns the routers that the director announces addresses to.
-func (c *Client) BGPPeers() Collection[spec.BGPPeer, spec.BGPPeerState] {
-	return Of(c, spec.BGPPeerKind)
-}
-
 // AnycastAddresses returns the addresses that the director serves beside others.
 func (c *Client) AnycastAddresses() Collection[spec.AnycastAddress, spec.AnycastAddressState] {
 	return Of(c, spec.AnycastAddressKind)

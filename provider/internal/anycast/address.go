@@ -7,7 +7,6 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
@@ -19,10 +18,7 @@ func NewAddressResource() resource.Resource {
 }
 
 func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddressState] {
-	k := lifecycle.NamedKind(spec.KindAnycastAddress, "lvs_anycast_address", "Anycast Address", "anycast address", (*client.Client).AnycastAddresses,
-		func(s *spec.Snapshot) map[string]spec.Object[spec.AnycastAddress, spec.AnycastAddressState] {
-			return s.AnycastAddresses
-		})
+	k := lifecycle.NewKind(spec.AnycastAddressKind)
 	k.Warnings = anycastAddressWarnings
 	k.Failure = anycastAddressFailure
 	k.Rollout = oneAtATime[spec.AnycastAddress](func(_ *spec.Snapshot, key string) []string { return []string{key} })

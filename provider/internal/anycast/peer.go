@@ -6,7 +6,6 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
@@ -27,8 +26,7 @@ func announcedTo(s *spec.Snapshot, peer string) (names []string) {
 }
 
 func bgpPeerKind() lifecycle.Kind[spec.BGPPeer, spec.BGPPeerState] {
-	k := lifecycle.NamedKind(spec.KindBGPPeer, "lvs_bgp_peer", "BGP Peer", "BGP peer", (*client.Client).BGPPeers,
-		func(s *spec.Snapshot) map[string]spec.Object[spec.BGPPeer, spec.BGPPeerState] { return s.BGPPeers })
+	k := lifecycle.NewKind(spec.BGPPeerKind)
 	k.Warnings = bgpPeerWarnings
 	k.Rollout = oneAtATime[spec.BGPPeer](announcedTo)
 	k.Naming = lifecycle.Naming[spec.BGPPeer]{

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -22,10 +21,7 @@ func NewResource() resource.Resource {
 }
 
 func checkScriptKind() lifecycle.Kind[spec.CheckScript, spec.CheckScriptStatus] {
-	k := lifecycle.NamedKind(spec.KindCheckScript, "lvs_check_script", "Check Script", "check script", (*client.Client).CheckScripts,
-		func(s *spec.Snapshot) map[string]spec.Object[spec.CheckScript, spec.CheckScriptState] {
-			return s.CheckScripts
-		})
+	k := lifecycle.NewKind(spec.CheckScriptKind)
 	k.Failure = checkScriptFailure
 	k.Rollout = rollout.AllAtOnce[spec.CheckScript]
 	k.Rules = conflicts.CheckScript

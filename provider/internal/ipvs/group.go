@@ -17,16 +17,6 @@ func NewGroupResource() resource.Resource {
 	return lifecycle.NewResource(realServerGroupKind(), realServerGroupSchema, func() *realServerGroupModel { return &realServerGroupModel{} })
 }
 
-// groupKeys returns the names of the virtual servers whose real servers are a group.
-func groupKeys(s *spec.Snapshot) (keys []string) {
-	for name, service := range s.VirtualServers {
-		if service.RealServerGroup {
-			keys = append(keys, name)
-		}
-	}
-	return keys
-}
-
 // byService is the identity of an object that belongs to a virtual server and has its name.
 func byService() lifecycle.Identity {
 	return lifecycle.Identity{
@@ -39,32 +29,21 @@ func byService() lifecycle.Identity {
 }
 
 func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerGroupStatus] {
-	return lifecycle.Kind[spec.RealServerGroup, spec.RealServerGroupStatus]{
-		SpecKind: spec.KindRealServerGroup, TypeName: "lvs_real_server_group", Title: "Real Server Group",
-		Identity:   byService(),
-		Keys:       groupKeys,
-		Collection: (*client.Client).RealServerGroups,
-		Find: func(s *spec.Snapshot, key string) (spec.RealServerGroup, bool) {
-			service := s.VirtualServers[key]
-			group := spec.RealServerGroup{Servers: make(map[string]spec.RealServer, len(service.RealServers))}
-			for address, server := range service.RealServers {
-				group.Servers[address] = server.Spec
-			}
-			return group, service.RealServerGroup || len(group.Servers) > 0
-		},
-		Fit: func(s *spec.Snapshot, key string, v spec.RealServerGroup, _ client.PutOptions) spec.Fit {
-			return desiredOf(s).FitRealServerGroup(key, v)
-		},
-		Warnings: realServerGroupWarnings,
-		Rules:    conflicts.RealServerGroup,
-		Rollout:  rollout.BackupsFirst[spec.RealServerGroup](carriesService),
-		Drains: func(service string, v spec.RealServerGroup) (keys []string) {
-			for address := range v.Servers {
-				keys = append(keys, cluster.JoinKey(service, address))
-			}
-			return keys
-		},
-		Alternative: "lvs_real_server",
-		Naming:      lifecycle.Naming[spec.RealServerGroup]{Attribute: "virtual_server", Parent: spec.KindVirtualServer},
+	k := lifecycle.NewKind(spec.RealServerGroupKind)
+	k.Identity = byService()
+	k.Fit = func(s *spec.Snapshot, key string, v spec.RealServerGroup, _ client.PutOptions) spec.Fit {
+		return desiredOf(s).FitRealServerGroup(key, v)
 	}
+	k.Warnings = realServerGroupWarnings
+	k.Rules = conflicts.RealServerGroup
+	k.Rollout = rollout.BackupsFirst[spec.RealServerGroup](carriesService)
+	k.Drains = func(service string, v spec.RealServerGroup) (keys []string) {
+		for address := range v.Servers {
+			keys = append(keys, cluster.JoinKey(service, address))
+		}
+		return keys
+	}
+	k.Alternative = "lvs_real_server"
+	k.Naming = lifecycle.Naming[spec.RealServerGroup]{Attribute: "virtual_server", Parent: spec.KindVirtualServer}
+	return k
 }

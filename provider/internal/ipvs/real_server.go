@@ -16,19 +16,6 @@ func NewRealServerResource() resource.Resource {
 	return lifecycle.NewResource(realServerKind(), realServerSchema, func() *realServerModel { return &realServerModel{} })
 }
 
-// serverKeys returns the keys of the real servers that belong to no group.
-func serverKeys(s *spec.Snapshot) (keys []string) {
-	for name, service := range s.VirtualServers {
-		if service.RealServerGroup {
-			continue
-		}
-		for server := range service.RealServers {
-			keys = append(keys, name+"/"+server)
-		}
-	}
-	return keys
-}
-
 // byServer is the identity of a real server.
 func byServer() lifecycle.Identity {
 	return lifecycle.Identity{
@@ -49,38 +36,27 @@ func byServer() lifecycle.Identity {
 }
 
 func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
-	return lifecycle.Kind[spec.RealServer, spec.RealServerStatus]{
-		SpecKind: spec.KindRealServer, TypeName: "lvs_real_server", Title: "Real Server",
-		Identity:   byServer(),
-		Keys:       serverKeys,
-		Collection: (*client.Client).RealServers,
-		Find: func(s *spec.Snapshot, key string) (spec.RealServer, bool) {
-			k, err := spec.ParseServerKey(key)
-			if err != nil {
-				return spec.RealServer{}, false
-			}
-			v, ok := s.VirtualServers[k.VirtualServer].RealServers[k.Address.String()]
-			return v.Spec, ok
-		},
-		Fit: func(s *spec.Snapshot, key string, v spec.RealServer, o client.PutOptions) spec.Fit {
-			k, err := spec.ParseServerKey(key)
-			if err != nil {
-				return spec.Fit{}
-			}
-			beside := desiredOf(s)
-			if o.Ungroup {
-				beside, _ = beside.DissolveGroup(k.VirtualServer, false)
-			}
-			return beside.FitRealServer(k, v)
-		},
-		Warnings:      realServerWarnings,
-		Rules:         conflicts.RealServer,
-		Rollout:       rollout.BackupsFirst[spec.RealServer](carriesServer),
-		Drains:        func(key string, _ spec.RealServer) []string { return []string{key} },
-		Alternative:   "lvs_real_server_group",
-		UpdateOptions: client.PutOptions{Ungroup: true},
-		Naming:        lifecycle.Naming[spec.RealServer]{Attribute: "virtual_server", Parent: spec.KindVirtualServer},
+	k := lifecycle.NewKind(spec.RealServerKind)
+	k.Identity = byServer()
+	k.Fit = func(s *spec.Snapshot, key string, v spec.RealServer, o client.PutOptions) spec.Fit {
+		k, err := spec.ParseServerKey(key)
+		if err != nil {
+			return spec.Fit{}
+		}
+		beside := desiredOf(s)
+		if o.Ungroup {
+			beside, _ = beside.DissolveGroup(k.VirtualServer, false)
+		}
+		return beside.FitRealServer(k, v)
 	}
+	k.Warnings = realServerWarnings
+	k.Rules = conflicts.RealServer
+	k.Rollout = rollout.BackupsFirst[spec.RealServer](carriesServer)
+	k.Drains = func(key string, _ spec.RealServer) []string { return []string{key} }
+	k.Alternative = "lvs_real_server_group"
+	k.UpdateOptions = client.PutOptions{Ungroup: true}
+	k.Naming = lifecycle.Naming[spec.RealServer]{Attribute: "virtual_server", Parent: spec.KindVirtualServer}
+	return k
 }
 
 // desiredOf returns the objects of a director that a real server may conflict with.

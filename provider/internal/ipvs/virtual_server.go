@@ -4,7 +4,6 @@ package ipvs
 import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
@@ -23,8 +22,7 @@ func carriesService(s *spec.Snapshot, name string) bool {
 }
 
 func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerStatus] {
-	k := lifecycle.NamedKind(spec.KindVirtualServer, "lvs_virtual_server", "Virtual Server", "virtual server", (*client.Client).VirtualServers,
-		func(s *spec.Snapshot) map[string]spec.VirtualServerSnapshot { return s.VirtualServers })
+	k := lifecycle.NewKind(spec.VirtualServerKind)
 	k.Warnings = virtualServerWarnings
 	k.Suppressible = suppressible
 	k.Rollout = rollout.BackupsFirst[spec.VirtualServer](carriesService)

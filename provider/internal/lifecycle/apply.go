@@ -33,7 +33,7 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 		if err := r.kind.checkRename(ctx, d, key, o); err != nil {
 			return struct{}{}, err
 		}
-		object, err := r.kind.Collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), m.ToSpec(d.Name), o)
+		object, err := r.kind.collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), m.ToSpec(d.Name), o)
 		if err == nil && len(object.Unresolved) > 0 {
 			err = refusal(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
 		}

@@ -77,7 +77,7 @@ func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, re
 		if err != nil {
 			continue
 		}
-		if _, exists := r.kind.Find(s, id.Key); exists && !r.transfers.MayCreate(d, s, id) {
+		if _, exists := r.kind.find(s, id.Key); exists && !r.transfers.MayCreate(d, s, id) {
 			on = append(on, d.Name)
 		}
 	}
@@ -86,7 +86,7 @@ func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, re
 		resp.Diagnostics.AddWarning(fmt.Sprintf("%s %s Exists Already", r.kind.Title, id.Key), fmt.Sprintf(
 			"%s %q is on %s already. Unless this plan destroys the resource that has it, the apply refuses it, and "+
 				"changes nothing of it.\n\n%s",
-			r.kind.SpecKind, id.Key, strings.Join(slices.Sorted(slices.Values(on)), ", "), r.importBlock(id.Key)))
+			r.kind.specKind(), id.Key, strings.Join(slices.Sorted(slices.Values(on)), ", "), r.importBlock(id.Key)))
 	}
 }
 
@@ -99,7 +99,7 @@ func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, di
 		return slices.ContainsFunc(seen.kernelDrift, func(d spec.Drift) bool { return d.Field == drift.OwnerField }), err
 	}).Values()
 	found := cluster.InParallel(ctx, taken, func(ctx context.Context, d *cluster.Director) (string, error) {
-		object, err := r.kind.Collection(d.Client).Get(ctx, m.Key())
+		object, err := r.kind.collection(d.Client).Get(ctx, m.Key())
 		if err != nil {
 			return "", err
 		}
@@ -109,7 +109,7 @@ func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, di
 		return "the same as here", nil
 	})
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s %q exists already, and this resource did not make it:\n", r.kind.SpecKind, m.Key())
+	fmt.Fprintf(&text, "%s %q exists already, and this resource did not make it:\n", r.kind.specKind(), m.Key())
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		what := found[name].Value
 		if err := found[name].Err; err != nil {

@@ -91,7 +91,7 @@ func (r *clusterResource[Spec, State, M]) warnOfKept(diags *diag.Diagnostics, ke
 		}
 		// Terraform merges warnings with the same summary, so the summary names the object.
 		diags.AddWarning(fmt.Sprintf("%s %s %s", r.kind.Title, key, summary),
-			fmt.Sprintf("%s %q stays in service on %s. %s", r.kind.SpecKind, key, diagnostic.JoinNames(directors[reason]), explanation))
+			fmt.Sprintf("%s %q stays in service on %s. %s", r.kind.specKind(), key, diagnostic.JoinNames(directors[reason]), explanation))
 	}
 }
 
@@ -128,10 +128,10 @@ func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *c
 	if err != nil {
 		return ownership.Owner{}, err
 	}
-	o := ownership.Owner{ID: cmp.Or(s.Ownerships.Get(r.kind.SpecKind, key).Owner, rand.Text())}
+	o := ownership.Owner{ID: cmp.Or(s.Ownerships.Get(r.kind.specKind(), key).Owner, rand.Text())}
 	if recreated && !s.PlanNotes {
 		// If this fails, the object is deleted and created again.
-		_ = d.Client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: plan, Kind: r.kind.SpecKind, Key: key, Owner: o.ID})
+		_ = d.Client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: plan, Kind: r.kind.specKind(), Key: key, Owner: o.ID})
 	}
 	return o, nil
 }
@@ -142,7 +142,7 @@ const drainPoll = 500 * time.Millisecond
 func (k Kind[Spec, State]) awaitGone(ctx context.Context, d *cluster.Director, key string, limit time.Duration) error {
 	last := ""
 	for {
-		object, err := k.Collection(d.Client).Get(ctx, key)
+		object, err := k.collection(d.Client).Get(ctx, key)
 		if err == nil {
 			status, leaves := any(object.Status).(interface{ Leaving() string })
 			if !leaves || status.Leaving() == "" {
@@ -155,7 +155,7 @@ func (k Kind[Spec, State]) awaitGone(ctx context.Context, d *cluster.Director, k
 			return nil
 		case ctx.Err() != nil:
 			return fmt.Errorf("director %s: %s %q was not gone after %s%s: destroy it again to wait on, or raise "+
-				"timeouts.delete", d.Name, k.SpecKind, key, limit, last)
+				"timeouts.delete", d.Name, k.specKind(), key, limit, last)
 		case err != nil:
 			return err
 		}

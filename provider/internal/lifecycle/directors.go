@@ -71,7 +71,7 @@ func (r *clusterResource[Spec, State, M]) warnOfRemovedDirectors(ctx context.Con
 		diags.AddWarning(r.kind.Title+" Stays On A Director",
 			fmt.Sprintf("The provider has no director %s any more, so %s %q stays as it is there, in service. To "+
 				"have it removed, put the director back, apply with directors that leave it out, and take it out then.",
-				diagnostic.JoinNames(gone), r.kind.SpecKind, prior.Key()))
+				diagnostic.JoinNames(gone), r.kind.specKind(), prior.Key()))
 	}
 }
 
@@ -90,8 +90,8 @@ func (r *clusterResource[Spec, State, M]) renamedDirectors(ctx context.Context, 
 		if err != nil {
 			continue
 		}
-		is := s.Ownerships.Get(r.kind.SpecKind, prior.Key())
-		if _, exists := r.kind.Find(s, prior.Key()); exists && (o.Owns(is) || is.Owner == "") {
+		is := s.Ownerships.Get(r.kind.specKind(), prior.Key())
+		if _, exists := r.kind.find(s, prior.Key()); exists && (o.Owns(is) || is.Owner == "") {
 			directors = append(directors, d)
 		}
 	}

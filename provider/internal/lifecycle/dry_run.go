@@ -134,7 +134,7 @@ func (k Kind[Spec, State]) dryRun(ctx context.Context, d *cluster.Director, key 
 ) (r dryRunResult, err error) {
 	if k.Fit == nil || spec.SecretsLeftOut(&v) != nil { // only the director knows its secrets
 		o.DryRun = true
-		object, err := k.Collection(d.Client).Put(ctx, d.KeyOf(k.id(key)), v, o)
+		object, err := k.collection(d.Client).Put(ctx, d.KeyOf(k.id(key)), v, o)
 		if err != nil {
 			return r, err
 		}

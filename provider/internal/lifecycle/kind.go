@@ -2,8 +2,7 @@ package lifecycle
 
 import (
 	"context"
-	"maps"
-	"slices"
+	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
@@ -14,17 +13,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
-// Kind describes one kind of object on the directors: where it is in a snapshot, how the API calls it, and what
-// an apply has to heed.
+// Kind adds to a kind's descriptor what plans and applies need to know. Start with NewKind.
 type Kind[Spec, State any] struct {
-	SpecKind spec.Kind
-	// TypeName is the name of the Terraform resource. title is its name in summaries of diagnostics.
+	descriptor *spec.Descriptor[Spec, State]
+	// TypeName is the name of the Terraform resource. Title is its name in summaries of diagnostics.
 	TypeName, Title string
 	Identity        Identity
-	Collection      func(*client.Client) client.Collection[Spec, State]
-	Find            func(*spec.Snapshot, string) (Spec, bool)
-	// Keys returns the keys of all objects of the kind.
-	Keys func(*spec.Snapshot) []string
 	// Rollout decides how an update reaches the directors.
 	Rollout rollout.Strategy[Spec]
 	// Fit checks an object against the others of a director. It is nil where only the director can tell, because the
@@ -53,22 +47,27 @@ type Kind[Spec, State any] struct {
 	Impact func(ctx context.Context, c *cluster.Cluster, key string, want map[string]Spec) diag.Diagnostics
 }
 
-// NamedKind returns a kind whose objects a snapshot has by their names. what is one of them in a sentence.
-func NamedKind[Spec, State any, V interface{ Desired() Spec }](kind spec.Kind, typeName, title, what string,
-	collection func(*client.Client) client.Collection[Spec, State], objects func(*spec.Snapshot) map[string]V,
-) Kind[Spec, State] {
-	return Kind[Spec, State]{
-		SpecKind: kind, TypeName: typeName, Title: title, Identity: byName(what), Collection: collection,
-		Keys: func(s *spec.Snapshot) []string { return slices.Collect(maps.Keys(objects(s))) },
-		Find: func(s *spec.Snapshot, key string) (Spec, bool) {
-			v, ok := objects(s)[key]
-			return v.Desired(), ok
-		},
+// NewKind returns the kind of a descriptor. Its identity is the name attribute unless the caller replaces it.
+func NewKind[Spec, State any](d *spec.Descriptor[Spec, State]) Kind[Spec, State] {
+	words := strings.Fields(d.Noun)
+	for i, word := range words {
+		words[i] = strings.ToUpper(word[:1]) + word[1:]
 	}
+	return Kind[Spec, State]{descriptor: d, TypeName: "lvs_" + string(d.Kind), Title: strings.Join(words, " "), Identity: byName(d.Noun)}
+}
+
+func (k Kind[Spec, State]) specKind() spec.Kind { return k.descriptor.Kind }
+
+func (k Kind[Spec, State]) collection(c *client.Client) client.Collection[Spec, State] {
+	return client.Of(c, k.descriptor)
+}
+
+func (k Kind[Spec, State]) find(s *spec.Snapshot, key string) (Spec, bool) {
+	return k.descriptor.InSnapshot(s, key)
 }
 
 func (k Kind[Spec, State]) id(key string) cluster.ObjectID {
-	return cluster.ObjectID{Kind: k.SpecKind, Key: key}
+	return cluster.ObjectID{Kind: k.specKind(), Key: key}
 }
 
 // serversOf returns the keys of the real servers that a delete of an object drains.

@@ -71,7 +71,7 @@ func (r *clusterResource[Spec, State, M]) allKeys(ctx context.Context, diags *di
 	}
 	all := map[string]bool{}
 	for _, s := range seen.Values() {
-		for _, key := range r.kind.Keys(s) {
+		for _, key := range r.kind.descriptor.SnapshotKeys(s) {
 			all[key] = true
 		}
 	}

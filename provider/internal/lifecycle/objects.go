@@ -34,11 +34,11 @@ func (k Kind[Spec, State]) read(ctx context.Context, d *cluster.Director, key st
 	if err != nil {
 		return observation[Spec]{}, err
 	}
-	v, exists := k.Find(snapshot, key)
+	v, exists := k.find(snapshot, key)
 	if !exists && k.Drains != nil {
 		return k.readDraining(ctx, d, key)
 	}
-	seen := observation[Spec]{spec: v, exists: exists, kernelDrift: drift.InKernel(snapshot, k.SpecKind, key)}
+	seen := observation[Spec]{spec: v, exists: exists, kernelDrift: drift.InKernel(snapshot, k.specKind(), key)}
 	if k.Warnings != nil {
 		seen.warnings = k.Warnings(snapshot, key)
 	}
@@ -68,11 +68,11 @@ func existingSpecs[Spec any](seen map[string]observation[Spec]) map[string]Spec 
 // readDraining returns a deleted object that waits for its connections to end. It counts as existing: an interrupted
 // destroy has to go on waiting, and a resource that wants the object can still take it back.
 func (k Kind[Spec, State]) readDraining(ctx context.Context, d *cluster.Director, key string) (observation[Spec], error) {
-	object, err := k.Collection(d.Client).Get(ctx, key)
+	object, err := k.collection(d.Client).Get(ctx, key)
 	if client.IsStatus(err, http.StatusNotFound) {
 		return observation[Spec]{}, nil
 	}
-	leaving := spec.Drift{Kind: k.SpecKind, Name: key, Field: "leaving", Actual: "true", Want: "false"}
+	leaving := spec.Drift{Kind: k.specKind(), Name: key, Field: "leaving", Actual: "true", Want: "false"}
 	return observation[Spec]{spec: object.Spec, exists: err == nil, kernelDrift: []spec.Drift{leaving}}, err
 }
 
@@ -84,7 +84,7 @@ func (k Kind[Spec, State]) put(ctx context.Context, d *cluster.Director, key str
 	if err := k.rename(ctx, d, key, o); err != nil {
 		return v, err
 	}
-	object, err := k.Collection(d.Client).Put(ctx, key, v, o)
+	object, err := k.collection(d.Client).Put(ctx, key, v, o)
 	if err != nil {
 		return v, err
 	}
@@ -95,7 +95,7 @@ func (k Kind[Spec, State]) put(ctx context.Context, d *cluster.Director, key str
 
 // delete deletes an object, or returns why the director kept it. A missing one is a success.
 func (k Kind[Spec, State]) delete(ctx context.Context, d *cluster.Director, key string, o client.DeleteOptions) (spec.KeptReason, error) {
-	kept, err := k.Collection(d.Client).Destroy(ctx, key, o)
+	kept, err := k.collection(d.Client).Destroy(ctx, key, o)
 	if err == nil {
 		d.RecordWrite(k.id(key), nil)
 	}

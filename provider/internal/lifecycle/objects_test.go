@@ -11,10 +11,7 @@ import (
 )
 
 func scriptKind() Kind[spec.CheckScript, spec.CheckScriptStatus] {
-	return NamedKind(spec.KindCheckScript, "lvs_check_script", "Check Script", "check script", (*client.Client).CheckScripts,
-		func(s *spec.Snapshot) map[string]spec.Object[spec.CheckScript, spec.CheckScriptState] {
-			return s.CheckScripts
-		})
+	return NewKind(spec.CheckScriptKind)
 }
 
 func TestOneSnapshotServesAllReads(t *testing.T) {

@@ -90,7 +90,7 @@ func (r *clusterResource[Spec, State, M]) planSelfReplacement(ctx context.Contex
 	r.sendNotes(ctx, resp, m, d, r.transfers.AddWanted(d.Name, id, next, "")...)
 	if s, err := d.Snapshot(ctx); err == nil {
 		// The same plan may rename the object, so the director has it under its old key.
-		if _, exists := r.kind.Find(s, d.KeyOf(id)); exists {
+		if _, exists := r.kind.find(s, d.KeyOf(id)); exists {
 			r.transfers.AddTransferred(d.Name, id)
 			r.sendNotes(ctx, resp, m, d, ownership.NewNote(cluster.ObjectID{Kind: id.Kind, Key: d.KeyOf(id)}, spec.PlanIntent{
 				Destroys: true, Owner: r.actingID(ctx, d, id.Key, former), Keeps: true, Creates: next.Creates}))
@@ -108,7 +108,7 @@ func (r *clusterResource[Spec, State, M]) planCollisions(ctx context.Context, re
 	if err != nil {
 		return // another step reports it, or the director may be skipped
 	}
-	_, exists := r.kind.Find(s, m.Key())
+	_, exists := r.kind.find(s, m.Key())
 	for _, note := range ownership.CollisionNotes(s, r.kind.id(m.Key()), exists, r.endpointOf(m), next) {
 		if !slices.ContainsFunc(transfers, func(n spec.PlanNoteRequest) bool { return n.Kind == note.Kind && n.Key == note.Key }) {
 			r.sendNotes(ctx, resp, m, d, note)
@@ -141,7 +141,7 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 		if err != nil {
 			continue // another step reports it, or the director may be skipped
 		}
-		v, exists := r.kind.Find(s, id.Key)
+		v, exists := r.kind.find(s, id.Key)
 		if !exists {
 			continue
 		}
@@ -173,7 +173,7 @@ func (r *clusterResource[Spec, State, M]) actingID(ctx context.Context, d *clust
 	}
 	if s, err := d.Snapshot(ctx); err == nil {
 		for _, key := range []string{key, r.ownedKey(s, key, o)} {
-			if is := s.OwnershipOf(r.kind.SpecKind, key); slices.Contains(o.ImportedFrom, is.Owner) {
+			if is := s.OwnershipOf(r.kind.specKind(), key); slices.Contains(o.ImportedFrom, is.Owner) {
 				return is.Owner
 			}
 		}

@@ -79,13 +79,13 @@ func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, r
 		if err != nil {
 			continue // another step reports it, or the director may be skipped
 		}
-		if _, taken := r.kind.Find(s, plan.Key()); taken && r.ownedKey(s, prior.Key(), o) != plan.Key() {
+		if _, taken := r.kind.find(s, plan.Key()); taken && r.ownedKey(s, prior.Key(), o) != plan.Key() {
 			on = append(on, d.Name)
 		}
 	}
 	if on != nil {
 		resp.Diagnostics.AddAttributeError(path.Root(r.kind.Naming.Attribute), r.unableTo("Plan"), fmt.Sprintf("another %s has the "+
-			"name %q on %s: rename or delete that one in an apply before this, or use another name", r.kind.SpecKind, plan.Key(),
+			"name %q on %s: rename or delete that one in an apply before this, or use another name", r.kind.specKind(), plan.Key(),
 			diagnostic.JoinNames(on)))
 	}
 }
@@ -140,21 +140,21 @@ func (r *clusterResource[Spec, State, M]) requireReplacement(ctx context.Context
 // object without an owner is recognized by its former name.
 func (r *clusterResource[Spec, State, M]) ownedKey(s *spec.Snapshot, key string, o ownership.Owner) string {
 	name, address, _ := strings.Cut(key, "/")
-	named := cmp.Or(r.kind.Naming.Parent, r.kind.SpecKind)
+	named := cmp.Or(r.kind.Naming.Parent, r.kind.specKind())
 	unowned := []string{o.FormerKey}
 	for scope, all := range s.Ownerships {
 		kind, other, _ := strings.Cut(scope, " ")
 		if spec.Kind(kind) == named && all[""].Formerly == name {
 			unowned = append(unowned, cluster.JoinKey(other, address))
 		}
-		if spec.Kind(kind) == r.kind.SpecKind && o.Owns(all[address]) {
-			if _, exists := r.kind.Find(s, cluster.JoinKey(other, address)); exists {
+		if spec.Kind(kind) == r.kind.specKind() && o.Owns(all[address]) {
+			if _, exists := r.kind.find(s, cluster.JoinKey(other, address)); exists {
 				return cluster.JoinKey(other, address)
 			}
 		}
 	}
 	for _, key := range unowned {
-		if _, exists := r.kind.Find(s, key); exists && s.OwnershipOf(r.kind.SpecKind, key).Owner == "" {
+		if _, exists := r.kind.find(s, key); exists && s.OwnershipOf(r.kind.specKind(), key).Owner == "" {
 			return key
 		}
 	}
@@ -175,10 +175,10 @@ func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, direc
 			continue
 		}
 		key := id.Key
-		if _, there := r.kind.Find(s, key); !there {
+		if _, there := r.kind.find(s, key); !there {
 			if owned := r.ownedKey(s, key, o); owned != "" {
 				key = owned
-			} else if _, there := r.kind.Find(s, former); there && s.Ownerships.Get(id.Kind, former).Owner == "" {
+			} else if _, there := r.kind.find(s, former); there && s.Ownerships.Get(id.Kind, former).Owner == "" {
 				key = former
 			}
 		}
@@ -192,7 +192,7 @@ func (k Kind[Spec, State]) rename(ctx context.Context, d *cluster.Director, key 
 	if !k.Naming.ownName() || d.KeyOf(id) == key {
 		return nil
 	}
-	if err := k.Collection(d.Client).Rename(ctx, d.KeyOf(id), key, renamingOwner(o), false); err != nil {
+	if err := k.collection(d.Client).Rename(ctx, d.KeyOf(id), key, renamingOwner(o), false); err != nil {
 		return err
 	}
 	d.Renamed(id)
@@ -210,7 +210,7 @@ func renamingOwner(o client.PutOptions) string {
 // checkRename asks a director whether an object can get its name.
 func (k Kind[Spec, State]) checkRename(ctx context.Context, d *cluster.Director, key string, o client.PutOptions) error {
 	if former := d.KeyOf(k.id(key)); k.Naming.ownName() && former != key {
-		return k.Collection(d.Client).Rename(ctx, former, key, renamingOwner(o), true)
+		return k.collection(d.Client).Rename(ctx, former, key, renamingOwner(o), true)
 	}
 	return nil
 }
@@ -259,6 +259,6 @@ func (r *clusterResource[Spec, State, M]) nameDrift(on, want string) []spec.Drif
 	if on == "" || on == want {
 		return nil
 	}
-	return []spec.Drift{{Kind: r.kind.SpecKind, Name: want, Field: r.kind.Naming.Attribute, Actual: cluster.NameIn(on),
+	return []spec.Drift{{Kind: r.kind.specKind(), Name: want, Field: r.kind.Naming.Attribute, Actual: cluster.NameIn(on),
 		Want: cluster.NameIn(want)}}
 }

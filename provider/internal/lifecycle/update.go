@@ -133,7 +133,7 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, m, prior 
 // statusAfterFailure reads how the object is on a director that failed to change it.
 func (r *clusterResource[Spec, State, M]) statusAfterFailure(ctx context.Context, d *cluster.Director, m M) *placement.Status {
 	key := d.KeyOf(r.kind.id(m.Key()))
-	object, err := r.kind.Collection(d.Client).Get(context.WithoutCancel(ctx), key)
+	object, err := r.kind.collection(d.Client).Get(context.WithoutCancel(ctx), key)
 	switch {
 	case client.IsStatus(err, http.StatusNotFound):
 		return &placement.Status{State: placement.Missing}

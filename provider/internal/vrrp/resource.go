@@ -4,7 +4,6 @@ package vrrp
 import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
@@ -21,10 +20,7 @@ func sameVirtualRouter(a, b spec.VRRPInstance) bool {
 }
 
 func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
-	k := lifecycle.NamedKind(spec.KindVRRPInstance, "lvs_vrrp_instance", "VRRP Instance", "VRRP instance", (*client.Client).VRRPInstances,
-		func(s *spec.Snapshot) map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState] {
-			return s.VRRPInstances
-		})
+	k := lifecycle.NewKind(spec.VRRPInstanceKind)
 	k.Warnings = instanceWarnings
 	k.Suppressible = suppressible
 	k.Failure = instanceFailure
