@@ -1,4 +1,4 @@
-# Every task of this repository. `make` or `make help` lists them.
+# The entry points: build, demos and tests. internal/tools/*.mk has one file for each other job. `make help` lists all tasks.
 
 SHELL       := /usr/bin/env bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -24,8 +24,6 @@ build lint generate unit generate-check lab testacc race-build $(TOOLS)/%: expor
 .PHONY: help
 help: ## list the tasks
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
-
-##### What a newcomer runs
 
 .PHONY: demo
 demo: needed terraform build ## show the main job on a real kernel, from nothing, in under two minutes
@@ -77,78 +75,6 @@ test: export SOAK := -seed 1 -duration 2m
 .PHONY: build
 build: ## bin/terraform-provider-lvs and bin/lvs-agent
 	@$(GO) build -ldflags '-s -w -X main.version=$(VERSION)' -o bin/ . ./agent/cmd/lvs-agent
-
-##### Tests other than the suites of internal/tools/suites.mk
-
-FUZZTIME ?= 60s
-
-.PHONY: fuzz
-fuzz: ## every fuzz target, 60 s each; FUZZTIME=10m; what fails is written to testdata/fuzz, to be committed with its mend
-	@status=0; for package in $$($(GO) list ./...); do \
-	  for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
-	    echo "$$package $$target"; $(GO) test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 5s $$package || status=1; \
-	  done; done; exit $$status
-
-.PHONY: crash
-crash: needed ## end the agent 200 times between the steps of a write, on a real kernel, and compare with what it acknowledged
-	@$(GO) test -count 1 -timeout 30m -v -run Crash ./internal/e2e/crashtest -kills 200
-
-.PHONY: soak
-soak: needed terraform build ## random faults on a pair of directors, and rules that hold meanwhile; SOAK='-seed 7', '-duration 1h', '-h' lists the faults
-	@$(GO) build -o bin/soak ./internal/soak/cmd/soak && $(SHARING) bin/soak -terraform '$(TERRAFORM)' $(SOAK)
-
-.PHONY: moves
-moves: terraform ## 300 random renames, insertions and moves in configurations, beside which every server has to go on serving; MOVES=1000
-	@TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' $(GO) test -count 1 -timeout 60m ./provider -run TestMovesTakeNothingOutOfService -moves $(or $(MOVES),300)
-
-.PHONY: testacc-list
-testacc-list: ## what the last `make testacc` proved of each resource, a case a line
-	@sed -nE 's#.*"Action":"(pass|fail)".*"Test":"Test([^/"]+)/((virtual|real)_server|real_server_group|check_script|vrrp_instance|IPVS_settings)".*#\3\t\2\t\1#p' $(REPORT)/acc*.json | sort -u | expand -t 20,100
-
-.PHONY: slowest
-slowest: ## the five packages whose last tests took longest, in seconds
-	@sed -nE 's/.*"Action":"(pass|fail)","Package":"([^"]*)","Elapsed":([0-9.]+).*/\3\t\2/p' $(REPORT)/*.json | sort -rn | sed -n 1,5p
-
-##### Code and documents
-
-# The linter remembers files by their whole path. What it has from a clone that is gone would be false in this one.
-lint: export GOLANGCI_LINT_CACHE := $(CURDIR)/bin/golangci-lint
-.PHONY: lint
-lint: golangci-lint unit-file ## the linters of .golangci.yml, gofmt and go vet among them
-	@$(GO) mod tidy -diff
-	@$(TOOLS)/golangci-lint run ./...
-
-.PHONY: alerts
-alerts: $(TOOLS)/promtool ## the alert rules of examples/monitoring, each with its cause
-	@$(TOOLS)/promtool test rules examples/monitoring/alerts_test.yml
-
-.PHONY: unit-file
-# Without what check scripts and hooks need it would be 2.9: the machine's processes, its /tmp, and folders to write to.
-unit-file: NEEDED := systemd-analyze:systemd
-unit-file: needed ## how exposed the agent's systemd service is: at most 3.3, or it fails
-	@systemd-analyze security --offline=true --threshold=33 --no-pager agent/packaging/lvs-agent.service | tail -1
-
-.PHONY: generate
-generate: tfplugindocs terraform build ## docs/ from schema, templates and examples
-	@TERRAFORM='$(TERRAFORM)' TFPLUGINDOCS=$(TOOLS)/tfplugindocs templates/generate
-
-.PHONY: images
-images: needed ## docs/images/: the agent's page as a browser shows it, in four minutes
-	@LVS_IMAGES='$(CURDIR)/docs/images' $(GO) test -count=1 -run '^TestPageShowsWhatHappens$$' ./agent
-
-.PHONY: drift-guide
-drift-guide: terraform ## the plan in the guide "Drift", written by a plan; then docs/
-	@mkdir -p examples/guides/drift
-	@TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' WRITE_DRIFT_GUIDE=1 $(GO) test -count=1 -run TestPlanOfTheDriftGuide ./provider
-	@$(MAKE) generate
-
-.PHONY: module-readmes
-module-readmes: terraform ## inputs and outputs in examples/modules/*/README.md, from the modules
-	@WRITE_MODULE_READMES=1 $(GO) test -count=1 -run TestReadmesOfModules ./provider
-
-.PHONY: generate-check
-generate-check: tfplugindocs terraform build
-	@TERRAFORM='$(TERRAFORM)' TFPLUGINDOCS=$(TOOLS)/tfplugindocs templates/generate --check
 
 .PHONY: clean
 clean: ## remove what was built

@@ -105,3 +105,11 @@ race-build:
 .PHONY: test-summary
 test-summary: testrun ## counts and times of the last test, test-long and test-race; fails if a test failed or never ran
 	@$(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES) race
+
+.PHONY: testacc-list
+testacc-list: ## what the last `make testacc` proved of each resource, a case a line
+	@sed -nE 's#.*"Action":"(pass|fail)".*"Test":"Test([^/"]+)/((virtual|real)_server|real_server_group|check_script|vrrp_instance|IPVS_settings)".*#\3\t\2\t\1#p' $(REPORT)/acc*.json | sort -u | expand -t 20,100
+
+.PHONY: slowest
+slowest: ## the five packages whose last tests took longest, in seconds
+	@sed -nE 's/.*"Action":"(pass|fail)","Package":"([^"]*)","Elapsed":([0-9.]+).*/\3\t\2/p' $(REPORT)/*.json | sort -rn | sed -n 1,5p

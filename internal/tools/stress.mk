@@ -1,0 +1,22 @@
+# Randomized tests: fuzzing, crashes, faults and renames. Included by the GNUmakefile.
+
+FUZZTIME ?= 60s
+
+.PHONY: fuzz
+fuzz: ## every fuzz target, 60 s each; FUZZTIME=10m; what fails is written to testdata/fuzz, to be committed with its fix
+	@status=0; for package in $$($(GO) list ./...); do \
+	  for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
+	    echo "$$package $$target"; $(GO) test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 5s $$package || status=1; \
+	  done; done; exit $$status
+
+.PHONY: crash
+crash: needed ## end the agent 200 times between the steps of a write, on a real kernel, and compare with what it acknowledged
+	@$(GO) test -count 1 -timeout 30m -v -run Crash ./internal/e2e/crashtest -kills 200
+
+.PHONY: soak
+soak: needed terraform build ## random faults on a pair of directors, and rules that hold meanwhile; SOAK='-seed 7', '-duration 1h', '-h' lists the faults
+	@$(GO) build -o bin/soak ./internal/soak/cmd/soak && $(SHARING) bin/soak -terraform '$(TERRAFORM)' $(SOAK)
+
+.PHONY: moves
+moves: terraform ## 300 random renames, insertions and moves in configurations, beside which every server has to go on serving; MOVES=1000
+	@TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' $(GO) test -count 1 -timeout 60m ./provider -run TestMovesTakeNothingOutOfService -moves $(or $(MOVES),300)
