@@ -18,7 +18,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false -ldflags=-w
 
 # Compilers, linters and Terraform need a fifth less of a processor when they collect garbage less often.
-build lint generate unit generate-check lab testacc race-build $(TOOLS)/%: export GOGC := 400
+build lint generate unit generate-check lab testacc testacc-long race-build $(TOOLS)/%: export GOGC := 400
 
 .DEFAULT_GOAL := help
 .PHONY: help
@@ -34,10 +34,17 @@ demo-cluster: needed terraform build $(TOOLS)/frr ## as root: three directors th
 	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/demo/cmd/demo-cluster $(if $(UPGRADES),-upgrades $(UPGRADES))
 
 .PHONY: test
-test: lab-tools acc-tools ## linters, docs, a short soak, and all tests but the long ones, in about 12 minutes
+test: setup ## linters, docs, a short soak, and all tests but the long ones, in about 12 minutes
 	@rm -f '$(REPORT)'/*.{json,report}
 	@status=0; $(MAKE) -k side-by-side slowest || status=$$?; $(SUMMARY) $(SHORT_SUITES); exit $$status
 	@echo 'make test: passed. CI also runs `make test-long` and `make test-race`.'
+
+# On a new host, compile while the packages and tools download.
+.PHONY: setup
+setup:
+	@$(MAKE) build testrun tfplugindocs & status=0; \
+	  $(MAKE) needed terraform tofu golangci-lint $(addprefix $(TOOLS)/,frr bird prometheus) || status=$$?; \
+	  wait $$! && exit $$status
 
 # The lab and the soak mostly wait for networks. CPU-bound jobs get the time that is left.
 .PHONY: side-by-side waiting computing

@@ -1,9 +1,10 @@
 # The Go test suites: their packages, and how each runs. Included by the GNUmakefile.
 
-# Packages whose tests need a kernel with IPVS. They use the host's or boot a guest. The slowest come first, so
-# that none runs alone at the end.
-GUEST := $(addprefix ./internal/e2e/,servicetest convertedtest monitoringtest ...) ./agent/.../kerneltest \
-  $(addprefix ./internal/,lab/... bench/... soak/... demo/... release/... testrun)
+# The lab suite: packages whose tests need a kernel with IPVS (the host's or a guest's), and the development tools. The
+# slowest come first, so that none runs alone at the end. monitoringtest mostly waits, so it precedes convertedtest and
+# leaves CPU time to the jobs that start with the suite.
+GUEST := $(addprefix ./internal/e2e/,servicetest monitoringtest convertedtest doctortest pairtest examples ...) \
+  ./agent/.../kerneltest $(addprefix ./internal/,lab/... bench/... soak/... demo/... release/... testrun)
 
 # Packages whose tests need root to create network namespaces. For other users they run in a guest.
 WIRE := ./agent/.../wiretest
@@ -43,6 +44,8 @@ SUMMARY = bin/testrun summary -dir '$(REPORT)'
 # Prefix for jobs other than suites: a test that has to run alone waits for them.
 SHARING = mkdir -p '$(REPORT)' && flock --shared --close '$(REPORT)/lock'
 
+# The slowest package mostly waits for timers, so it starts first.
+UNIT     = ./agent/vrrp/wiretest ./...
 NOT_UNIT = $(GUEST) ./provider/...
 CGO_ENV  = export CGO_ENABLED=$(if $(RACE),1,0)
 ACC_ENV  = $(CGO_ENV) TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'
@@ -57,10 +60,10 @@ lab-tools: needed unit-tools terraform $(TOOLS)/prometheus build
 
 .PHONY: unit unit-long
 unit: unit-tools ## tests that need no guest kernel; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
-	@$(CGO_ENV); $(call run-suite,unit,./...,$(NOT_UNIT),-- -p 4 -parallel 4 $(RACE) $(SHORT))
+	@$(CGO_ENV); $(call run-suite,unit,$(UNIT),$(NOT_UNIT),-- -p 4 -parallel 4 $(RACE) $(SHORT))
 
 unit-long: unit-tools
-	@$(CGO_ENV); $(call run-suite,unit-long,./...,$(NOT_UNIT),-omitted-by unit -- $(RACE))
+	@$(CGO_ENV); $(call run-suite,unit-long,$(UNIT),$(NOT_UNIT),-omitted-by unit -- $(RACE))
 
 # Only rawsys has nosplit functions and build tags, so it stands in for an unoptimized build of the whole agent.
 .PHONY: build-variants
@@ -95,11 +98,11 @@ lab-cluster: lab-tools
 .PHONY: test-race race-build
 test-race: RACE := -race
 test-race: needed unit-tools ## the tests of `make unit` with the race detector
-	@$(CGO_ENV); $(call run-suite,race,./...,$(NOT_UNIT),-- -p 3 -parallel 4 -race $(SHORT))
+	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_UNIT),-- -p 3 -parallel 4 -race $(SHORT))
 
 # Fills the build cache for test-race.
 race-build:
-	@packages="$$($(call select-packages,./...,$(NOT_UNIT)))"; \
+	@packages="$$($(call select-packages,$(UNIT),$(NOT_UNIT)))"; \
 	  $(SHARING) env CGO_ENABLED=1 $(GO) list -race -export -test -deps $$packages >/dev/null
 
 .PHONY: test-summary
