@@ -52,8 +52,6 @@ linters:
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent
               desc: the provider knows the agent by its API alone
-            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/lab
-              desc: internal/lab is for tests
         # The layers of the provider: DESIGN.md, "The provider". A package that is not listed is in the top layer.
         provider-layer-1:
           list-mode: lax
@@ -149,8 +147,6 @@ linters:
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/provider
               desc: nothing imports provider
-            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/lab
-              desc: internal/lab is for tests
         parts:
           # The parts of the agent know the vocabulary, balance and ipvssettings the kernel's IPVS that they
           # fill and set, and check and hook the sandbox that they run programs in; only agent.go and the
@@ -205,6 +201,27 @@ linters:
           deny:
             - pkg: unsafe
               desc: unsafe code belongs in agent/internal/rawsys
+        test-support:
+          files: ["$all", "!**/internal/{lab,e2e,bench,soak,demo,release,testrun}/**", "!$test"]
+          deny:
+            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/lab
+              desc: the product does not import test support
+            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/e2e
+              desc: the product does not import test support
+            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/bench
+              desc: the product does not import test support
+            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/soak
+              desc: the product does not import test support
+            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/testmark
+              desc: the product does not import test support
+        harness:
+          list-mode: lax
+          files: ["**/internal/lab/**", "!$test"]
+          allow:
+            - github.com/lvs-director/terraform-provider-lvs/internal/lab
+          deny:
+            - pkg: github.com/lvs-director/terraform-provider-lvs
+              desc: the harness imports neither the product nor its own users
         exec:
           files: ["!**/agent/sandbox/**", "!**/internal/{lab,bench,soak,demo,release,testrun}/**", "!$test"]
           deny:
