@@ -88,7 +88,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 func (p *pair) foreignTable(t *testing.T) {
 	testmark.Long(t)
 	defer service(t, p, "extra", `{"address":"192.0.2.100","port":83,"forwarding_method":"dr"}`)()
-	found := slices.DeleteFunc(p.examine(t, p.d2, "--config", p.file(p.d1, "agent.hcl")).Findings,
+	found := slices.DeleteFunc(p.examine(t, p.D2, "--config", p.file(p.D1, "agent.hcl")).Findings,
 		func(f doctor.Finding) bool { return f.Name != "table_differs" })
 	if len(found) != 1 || found[0].Where != "virtual server extra" {
 		t.Errorf("found %q, want only virtual server extra", found)
