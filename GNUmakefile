@@ -42,8 +42,8 @@ test: setup ## linters, docs, a short soak, and all tests but the long ones, in 
 # On a new host, compile while the packages and tools download.
 .PHONY: setup
 setup:
-	@$(MAKE) build testrun tfplugindocs & status=0; \
-	  $(MAKE) needed terraform tofu golangci-lint $(addprefix $(TOOLS)/,frr bird prometheus) || status=$$?; \
+	@$(MAKE) -s build testrun tfplugindocs & status=0; \
+	  $(MAKE) -s needed terraform tofu golangci-lint $(addprefix $(TOOLS)/,frr bird prometheus) || status=$$?; \
 	  wait $$! && exit $$status
 
 # The lab and the soak mostly wait for networks. CPU-bound jobs get the time that is left.
