@@ -82,7 +82,8 @@ func NewKernel(l Ledgers) (*Kernel, error) {
 	}
 	c, err := readClaims(d, l.Addresses)
 	if err != nil {
-		return nil, errors.Join(err, d.close())
+		d.close()
+		return nil, err
 	}
 	return &Kernel{
 		claims:   c,
@@ -99,15 +100,15 @@ func NewKernel(l Ledgers) (*Kernel, error) {
 
 // Close closes the sockets. Addresses stay.
 func (k *Kernel) Close() error {
-	return errors.Join(k.netlink.close(), k.filter.close(), k.closeAnnouncers())
+	k.netlink.close()
+	return errors.Join(k.filter.close(), k.closeAnnouncers())
 }
 
-func (d kernelDevice) close() error {
+func (d kernelDevice) close() {
 	d.handle.Close()
 	d.filtering.Close()
 	d.lister.close()
 	d.batch.conn.Close()
-	return nil
 }
 
 // kernelDevice implements device by netlink. Its handle has one socket and sends one request at a time.

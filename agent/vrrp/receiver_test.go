@@ -115,7 +115,7 @@ func TestMachineLoop_74_DoesNotTakeOverWhileTheReceiverReads(t *testing.T) {
 	if got := r.machine.State(); got != spec.InstanceBackup {
 		t.Errorf("in state %s while somebody reads", got)
 	}
-	if until := time.Duration(l.prepareSleep()); until <= realtime.Now() {
+	if until := l.prepareSleep(); until <= realtime.Now() {
 		t.Errorf("sleeps until %s, but the receiver is to wake it", until)
 	}
 	p.mu.Unlock()
