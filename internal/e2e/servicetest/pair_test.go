@@ -201,7 +201,7 @@ func (p *pair) restoreManagement(t *testing.T) {
 // setTimeouts checks that moby/ipvs works, and logs nothing, in the sandbox of the systemd unit.
 func (p *pair) setTimeouts(t *testing.T) {
 	shell(t, p.d1, `
-		curl --silent --show-error --fail --unix-socket /run/lvs-agent/api.sock --request PUT \
+		curl --silent --show-error --fail --unix-socket /var/lib/lvs-agent/api.sock --request PUT \
 			--json '{"timeouts":{"udp":"77s"}}' http://localhost/v1/ipvs-settings
 		ipvsadm -L --timeout | grep ' 77$'
 		! journalctl --unit lvs-agent | grep 'Running modprobe'`)
