@@ -14,7 +14,7 @@ func logIsExplained() rule {
 	return rule{
 		name: "log", says: "every line at warn or error is explained by a fault of the round",
 		rests: func(_ context.Context, s *site) []string {
-			explained := ofTheGuest()
+			explained := append(ofTheGuest(), natWarnings)
 			for _, step := range s.round {
 				explained = append(explained, step.fault().logs...)
 			}
@@ -48,3 +48,7 @@ var messagePattern = regexp.MustCompile(`msg="[^"]*"`)
 
 // ofTheGuest are patterns of what is true of the guest, whatever happens. Other rules judge states.
 func ofTheGuest() []string { return []string{"process is not in cgroup", `msg="state changed"`} }
+
+// natWarnings matches the warnings that the directors are not set up for NAT. That is true and harmless: the NAT services
+// only exercise configuration changes and get no traffic.
+const natWarnings = `\bcode=(forwarding_off|send_redirects)\b`
