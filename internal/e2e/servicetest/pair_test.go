@@ -146,6 +146,7 @@ func takeOver(command string) string {
 pid() { systemctl show --property=MainPID --value lvs-agent; }
 connections() { ipvsadm -Ln --stats --exact | awk '$1 == "->" { print $3 }' | tail -1; }
 before=$(pid)
+for _ in $(seq 100); do [ "$(connections)" -gt 0 ] && break; sleep 0.1; done # the clients may have just started
 table=$(ipvsadm -Sn)
 served=$(connections)
 [ "$served" -gt 0 ]
