@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// clients returns the scopes of client certificates by their names; nil if the agent's file names none.
+// clients returns the scopes of client certificates by their names; nil if agent.hcl lists none.
 func clients(c config.Config) map[string]httpapi.Scope {
 	if c.Auth == nil || c.Auth.Clients == nil {
 		return nil

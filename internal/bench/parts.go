@@ -18,12 +18,12 @@ type Parts struct {
 	known                  []string
 }
 
-// PartsFlag adds the flags of all commands: -parts, and -reports for the folder that gets a file of each part. Those
+// PartsFlag adds the flags of all commands: -parts, and -reports for the directory that gets a file of each part. Those
 // of usual are measured without the flag.
 func PartsFlag(command string, known, usual []string) *Parts {
 	p := &Parts{command: command, known: known}
 	flag.StringVar(&p.list, "parts", strings.Join(usual, ","), "what to measure: "+strings.Join(known, ", "))
-	flag.StringVar(&p.reports, "reports", "bin/bench", "the folder that gets the figures of each part, as JSON")
+	flag.StringVar(&p.reports, "reports", "bin/bench", "the directory that gets the figures of each part, as JSON")
 	return p
 }
 

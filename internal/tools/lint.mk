@@ -12,7 +12,7 @@ alerts: $(TOOLS)/promtool ## the alert rules of examples/monitoring, each with i
 	@$(TOOLS)/promtool test rules examples/monitoring/alerts_test.yml
 
 .PHONY: unit-file
-# Without what check scripts and hooks need it would be 2.9: the machine's processes, its /tmp, and folders to write to.
+# Without what check scripts and hooks need it would be 2.9: the machine's processes, its /tmp, and writable directories.
 unit-file: NEEDED := systemd-analyze:systemd
 unit-file: needed ## how exposed the agent's systemd service is: at most 3.3, or it fails
 	@systemd-analyze security --offline=true --threshold=33 --no-pager agent/packaging/lvs-agent.service | tail -1
