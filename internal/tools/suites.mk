@@ -1,9 +1,9 @@
 # The Go test suites: their packages, and how each runs. Included by the GNUmakefile.
 
 # The lab suite: packages whose tests need a kernel with IPVS (the host's or a guest's), and the development tools. The
-# slowest come first, so that none runs alone at the end. monitoringtest mostly waits, so it precedes convertedtest and
-# leaves CPU time to the jobs that start with the suite.
-GUEST := $(addprefix ./internal/e2e/,servicetest monitoringtest convertedtest doctortest pairtest examples ...) \
+# slowest come first, so that none runs alone at the end. monitoringtest needs its check scripts to run on time, so it
+# starts after the compilers have finished.
+GUEST := $(addprefix ./internal/e2e/,servicetest convertedtest monitoringtest doctortest pairtest examples ...) \
   ./agent/.../kerneltest $(addprefix ./internal/,lab/... bench/... soak/... demo/... release/... testrun)
 
 # Packages whose tests need root to create network namespaces. For other users they run in a guest.

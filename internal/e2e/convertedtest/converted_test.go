@@ -90,6 +90,10 @@ func (c *comparison) run(t *testing.T) {
 	if diff := cmp.Diff(before.adverts.lastOnes(), after.adverts.lastOnes()); diff != "" {
 		t.Errorf("the last adverts of a director that stops differ (-keepalived +agent):\n%s", diff)
 	}
+	// keepalived exits without waiting for its notify scripts.
+	for end := time.Now().Add(lab.Patience); !slices.Equal(before.lastCalls(t), after.lastCalls(t)) && time.Now().Before(end); {
+		time.Sleep(round)
+	}
 	if diff := cmp.Diff(before.lastCalls(t), after.lastCalls(t)); diff != "" {
 		t.Errorf("what programs are told when a director stops differs (-keepalived +agent):\n%s", diff)
 	}
