@@ -77,6 +77,13 @@ func (v *VirtualServer) FailureAction(server RealServer) (action FailureAction, 
 	return Quiesce, "a server of weight 0 gets no new connections and may finish its own"
 }
 
+// Fences reports whether a server must never get traffic unless it is known to be healthy, like a database writer that
+// may have been demoted. The configuration requests this with on_failure = "remove" and drain_timeout = "0s".
+func (v *VirtualServer) Fences(server RealServer) bool {
+	server = v.Resolve(server)
+	return server.OnFailure == Remove && *server.DrainTimeout == 0
+}
+
 // admitFailure reports a failure action that would not keep clients away from a server.
 func (v *VirtualServer) admitFailure(action FailureAction) FieldErrors {
 	var errs FieldErrors

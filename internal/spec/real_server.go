@@ -14,6 +14,7 @@ const MaxWeight = 65535
 // RealServer is one server behind a virtual server. Its address and port are its key, a ServerKey.
 type RealServer struct {
 	Weight           int              `json:"weight" minimum:"0" maximum:"65535" required:"false" default:"1" doc:"share of new connections, relative to the other servers; 0 takes no new ones"`
+	Backup           bool             `json:"backup,omitzero" required:"false" doc:"the server is health-checked, but takes traffic only while the primary servers are below quorum"`
 	ForwardingMethod ForwardingMethod `json:"forwarding_method,omitempty" enum:"nat,dr,tunnel" doc:"how packets reach this server; left out, as those to the others of the service"`
 	Tunnel           *TunnelOptions   `json:"tunnel,omitzero" required:"false" doc:"how packets to this server are wrapped; left out, as those to the others of the service"`
 	UpperThreshold   int              `json:"upper_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of connections from which on the server gets no new ones; 0 is none"`

@@ -135,11 +135,13 @@ type VRRPInstanceStatus struct {
 
 // VirtualServerState is the state of a service: up while its servers that are up reach its quorum.
 type VirtualServerState struct {
-	State       string `json:"state" enum:"up,down,degraded," doc:"degraded: the kernel does not have it as it was asked for, and reason says why; it is tried again; empty in the answer to a dry run of a new one"`
-	Reason      string `json:"reason,omitempty" doc:"why it is degraded"`
-	LiveWeight  int    `json:"live_weight" doc:"sum of the weights of the servers that are up, which the quorum is measured against"`
-	SorryServer bool   `json:"sorry_server,omitzero" doc:"the sorry server takes the place of the real servers"`
-	Standby     string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
+	State         string `json:"state" enum:"up,down,degraded," doc:"degraded: the kernel does not have it as it was asked for, and reason says why; it is tried again; empty in the answer to a dry run of a new one"`
+	Reason        string `json:"reason,omitempty" doc:"why it is degraded"`
+	LiveWeight    int    `json:"live_weight" doc:"sum of the weights of the servers that are up, which the quorum is measured against"`
+	SorryServer   bool   `json:"sorry_server,omitzero" doc:"the sorry server takes the place of the real servers"`
+	FailingOpen   bool   `json:"failing_open,omitzero" doc:"too few servers pass their health checks, so failing servers get traffic too"`
+	BackupsActive bool   `json:"backups_active,omitzero" doc:"the primary servers are below quorum, so backup servers get traffic"`
+	Standby       string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
 }
 
 // States of a virtual server.

@@ -73,6 +73,7 @@ type VirtualServer struct {
 	DrainTimeout     Duration         `json:"drain_timeout" required:"false" doc:"default 30s; how long the connections of a real server that is removed are waited for; 0s removes it at once; a server may say otherwise"`
 	SlowStart        Duration         `json:"slow_start,omitzero" required:"false" doc:"default 0s; how long the weight of a real server that comes up takes to grow from 1 to its full value; a server may say otherwise"`
 	Quorum           Quorum           `json:"quorum" required:"false" doc:"how many servers must be up for the service to be up, in units of their weights"`
+	FailOpen         *FailOpen        `json:"fail_open,omitzero" required:"false" doc:"keeps sending traffic to failing servers while too few pass their health checks; default: off"`
 	SorryServer      *SorryServer     `json:"sorry_server,omitzero" required:"false" doc:"takes the place of the real servers while the quorum is lost; without it they stay as they are"`
 	Follow           string           `json:"follow,omitempty" doc:"VRRP instance: the service is in the kernel's table only while this director is active in it; left out, always"`
 	Notify           map[string]Hook  `json:"notify,omitempty" doc:"hooks that are told of each change of state of the virtual server and its real servers, by a name of your own"`
@@ -120,6 +121,7 @@ func (v *VirtualServer) Validate() FieldErrors {
 	errs = append(errs, ValidateDrainTimeout(v.DrainTimeout).Under("/drain_timeout")...)
 	errs = append(errs, validateSlowStart(v.SlowStart).Under("/slow_start")...)
 	errs = append(errs, v.Quorum.validate().Under("/quorum")...)
+	errs = append(errs, v.validateFailOpen()...)
 	errs.reference("/follow", v.Follow)
 	errs.hooks(KindVirtualServer, v.Notify, "")
 	return append(errs, v.validateSorryServer().Under("/sorry_server")...)
@@ -189,6 +191,7 @@ func (v *VirtualServer) Fallback() bool {
 func (v *VirtualServer) Admit(address netip.AddrPort, server RealServer) FieldErrors {
 	errs := append(v.admit(address, server), v.admitFailure(server.OnFailure)...)
 	errs = append(errs, v.admitHealthCheck(server.HealthCheck)...)
+	errs = append(errs, v.admitFencing(server)...)
 	if v.SorryServer != nil && v.SorryServer.AddrPort() == address {
 		errs.add("/address", "%s is the service's sorry server: it cannot be one of its real servers, too", address)
 	}

@@ -1,0 +1,40 @@
+package spec
+
+// FailOpen keeps a virtual server sending traffic to servers that fail their health checks, once so many fail that the
+// checks are more likely to be wrong than the servers.
+type FailOpen struct {
+	BelowPercent int `json:"below_percent,omitzero" minimum:"1" maximum:"100" required:"false" doc:"fail open while fewer than this percentage of the servers pass; default: only while none passes"`
+}
+
+// Applies reports whether a pool fails open when this many of its servers pass. It is false for a nil FailOpen.
+func (f *FailOpen) Applies(passing, servers int) bool {
+	return f != nil && servers > 0 && (passing == 0 || 100*passing < f.BelowPercent*servers)
+}
+
+const fencedReason = `on_failure = "remove" with drain_timeout = "0s" fences a failing server, and fail_open would keep sending traffic to it`
+
+func (v *VirtualServer) validateFailOpen() FieldErrors {
+	if v.FailOpen == nil {
+		return nil
+	}
+	var errs FieldErrors
+	if v.FailOpen.BelowPercent != 0 {
+		errs.within("/fail_open/below_percent", v.FailOpen.BelowPercent, 1, 100)
+	}
+	if v.Fences(RealServer{}) {
+		errs.add("/fail_open", "%s: remove fail_open", fencedReason)
+	}
+	return errs
+}
+
+// admitFencing rejects a server whose own settings fence it in a virtual server that fails open.
+func (v *VirtualServer) admitFencing(server RealServer) FieldErrors {
+	if v.FailOpen == nil || !v.Fences(server) {
+		return nil
+	}
+	at := "/on_failure"
+	if server.OnFailure == "" {
+		at = "/drain_timeout"
+	}
+	return FieldErrors{{Pointer: at, Detail: fencedReason + ": remove fail_open from the virtual server, or let the server drain"}}
+}
