@@ -40,6 +40,10 @@ linters:
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs
               desc: internal/spec is the ground floor and imports nothing of ours but pemfile
+        serving:
+          list-mode: strict
+          files: ["**/internal/serving/**", "!$test"]
+          allow: [cmp, fmt, maps, net/netip, slices, strings, github.com/lvs-director/terraform-provider-lvs/internal/spec]
         client:
           files: ["**/internal/client/**", "!$test"]
           deny:

@@ -142,7 +142,7 @@ func (t *target) explain() string {
 
 const (
 	notYet    = spec.NotCheckedYet
-	elsewhere = "not checked while its service's address is not active here: what it last was is held"
+	elsewhere = spec.NotCheckedHere
 )
 
 // counter turns results into health.

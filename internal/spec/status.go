@@ -233,6 +233,9 @@ type CheckFacts struct {
 // NotCheckedYet is the reason of a server or script whose first check has not ended yet.
 const NotCheckedYet = "not checked yet"
 
+// NotCheckedHere is the reason of a server whose check only_when_active has suspended.
+const NotCheckedHere = "not checked while its service's address is not active here: what it last was is held"
+
 // CheckScriptState is the health of a check script.
 type CheckScriptState struct {
 	Passing bool   `json:"passing"`

@@ -5,6 +5,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/identityschema"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
@@ -36,7 +37,7 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 	}
 	k.Warnings = realServerGroupWarnings
 	k.Rules = conflicts.RealServerGroup
-	k.Rollout = rollout.BackupsFirst[spec.RealServerGroup](carriesService)
+	k.Rollout = rollout.BackupsFirst[spec.RealServerGroup](serving.Carries)
 	k.Drains = func(service string, v spec.RealServerGroup) (keys []string) {
 		for address := range v.Servers {
 			keys = append(keys, cluster.JoinKey(service, address))

@@ -5,6 +5,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/identityschema"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
@@ -84,5 +85,5 @@ func desiredOf(s *spec.Snapshot) spec.Desired {
 // carriesServer reports whether the real server's service has its traffic on the director.
 func carriesServer(s *spec.Snapshot, key string) bool {
 	k, err := spec.ParseServerKey(key)
-	return err == nil && carriesService(s, k.VirtualServer)
+	return err == nil && serving.Carries(s, k.VirtualServer)
 }

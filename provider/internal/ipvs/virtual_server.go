@@ -4,6 +4,7 @@ package ipvs
 import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
@@ -15,17 +16,11 @@ func NewVirtualServerResource() resource.Resource {
 	return lifecycle.NewResource(virtualServerKind(), virtualServerSchema, func() *virtualServerModel { return &virtualServerModel{} })
 }
 
-// carriesService reports whether an instance that is active on the director has the service's address.
-func carriesService(s *spec.Snapshot, name string) bool {
-	service, ok := s.VirtualServers[name]
-	return ok && rollout.CarriesAddress(s, service.Spec.Address)
-}
-
 func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerStatus] {
 	k := lifecycle.NewKind(spec.VirtualServerKind)
 	k.Warnings = virtualServerWarnings
 	k.Suppressible = suppressible
-	k.Rollout = rollout.BackupsFirst[spec.VirtualServer](carriesService)
+	k.Rollout = rollout.BackupsFirst[spec.VirtualServer](serving.Carries)
 	k.Naming = lifecycle.Naming[spec.VirtualServer]{
 		Attribute: "name",
 		Same:      func(a, b spec.VirtualServer) bool { return a.Endpoint() == b.Endpoint() },

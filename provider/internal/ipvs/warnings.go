@@ -3,9 +3,9 @@ package ipvs
 import (
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
@@ -56,17 +56,12 @@ func virtualServerWarnings(s *spec.Snapshot, name string) spec.Warnings {
 // traffic in another way, and so does one with an instance without addresses, whose hooks move them.
 func addressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	address := s.VirtualServers[name].Spec.Address
-	if len(s.VRRPInstances) == 0 || !address.IsValid() || isAnycast(s, address) {
+	if len(s.VRRPInstances) == 0 || !address.IsValid() || serving.Manages(s, address) {
 		return nil
 	}
 	for _, instance := range s.VRRPInstances {
 		if len(instance.Spec.VirtualAddresses) == 0 {
 			return nil
-		}
-		for _, prefixes := range instance.Spec.AddressesOn() {
-			if slices.ContainsFunc(prefixes, func(p netip.Prefix) bool { return p.Addr() == address }) {
-				return nil
-			}
 		}
 	}
 	return spec.Warnings{{
@@ -74,16 +69,6 @@ func addressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 		Message: fmt.Sprintf("no VRRP instance has the address %s: unless it comes to the director in another way, nobody "+
 			"reaches the service", address),
 	}}
-}
-
-// isAnycast reports whether an address belongs to an anycast address of the director.
-func isAnycast(s *spec.Snapshot, a netip.Addr) bool {
-	for _, v := range s.AnycastAddresses {
-		if slices.Contains(v.Spec.Addresses, a) {
-			return true
-		}
-	}
-	return false
 }
 
 // suppressible lists the codes that lvs_virtual_server accepts in meant.

@@ -1,0 +1,109 @@
+// Package serving decides whether clients are served: whether a director can serve a service and is ready for a VIP,
+// and whether a service is served and redundant. The agent and the provider share these answers.
+//
+// The package is pure. It reads snapshots, including those of older agents, and visits only the real servers of the
+// services in question.
+package serving
+
+// Verdict is yes, no, or not known.
+type Verdict string
+
+// The verdicts.
+const (
+	Yes     Verdict = "yes"
+	No      Verdict = "no"
+	Unknown Verdict = "unknown"
+)
+
+// Reason is the code that explains a verdict.
+type Reason string
+
+// Reasons for Yes.
+const (
+	// OK needs no qualification.
+	OK Reason = "ok"
+	// BelowQuorum means that the service has lost its quorum, but its remaining servers still take connections.
+	BelowQuorum Reason = "below_quorum"
+)
+
+// Reasons for No.
+const (
+	// NotConfigured means that the director lacks the service or the VIP.
+	NotConfigured Reason = "not_configured"
+	// NotProgrammed means that the IPVS table lacks the service or its healthy servers.
+	NotProgrammed Reason = "not_programmed"
+	// NoServers means that the service has no real servers.
+	NoServers Reason = "no_servers"
+	// NoWeight means that every real server is drained or has weight 0.
+	NoWeight Reason = "no_weight"
+	// ChecksFail means that every real server that could take connections fails its health check.
+	ChecksFail Reason = "checks_fail"
+	// FailOpen means that too few servers pass, and connections go to failing ones too.
+	FailOpen Reason = "fail_open"
+	// BackupServers means that the primary servers are below quorum, and the backup servers take connections.
+	BackupServers Reason = "backup_servers"
+	// SorryServer means that the sorry server has replaced the real servers.
+	SorryServer Reason = "sorry_server"
+	// Ineligible means that the VIP's VRRP instance is in fault, or that its route is withdrawn or a last resort.
+	Ineligible Reason = "ineligible"
+	// NoHolder means that no director holds or announces the VIP.
+	NoHolder Reason = "no_holder"
+	// NoStandby means that there is no second director.
+	NoStandby Reason = "no_standby"
+)
+
+// Reasons for Unknown.
+const (
+	// ChecksPending means that first check results are outstanding, or not in the IPVS table yet.
+	ChecksPending Reason = "checks_pending"
+	// ChecksPaused means that only_when_active has suspended the checks, so the last failures may be out of date.
+	ChecksPaused Reason = "checks_paused"
+	// Waiting means that the director is starting up or held back.
+	Waiting Reason = "waiting"
+	// HolderUnknown means that the snapshots do not show which host receives the traffic.
+	HolderUnknown Reason = "holder_unknown"
+	// Unreachable means that the answer depends on a director without a snapshot.
+	Unreachable Reason = "unreachable"
+)
+
+// Answer is a verdict with its reason.
+type Answer struct {
+	Verdict Verdict
+	Reason  Reason
+	// Detail explains the reason to an operator, and quotes a failing check. It is empty for OK.
+	Detail string
+	// Director is the member of a Cluster that Detail describes, if there is one.
+	Director string
+}
+
+// String returns the detail, prefixed with the director.
+func (a Answer) String() string {
+	switch {
+	case a.Detail == "":
+		return string(a.Reason)
+	case a.Director == "":
+		return a.Detail
+	}
+	return "director " + a.Director + ": " + a.Detail
+}
+
+func yes() Answer { return Answer{Verdict: Yes, Reason: OK} }
+
+func no(r Reason, detail string) Answer { return Answer{Verdict: No, Reason: r, Detail: detail} }
+
+func unknown(r Reason, detail string) Answer {
+	return Answer{Verdict: Unknown, Reason: r, Detail: detail}
+}
+
+func (a Answer) on(director string) Answer {
+	a.Director = director
+	return a
+}
+
+// and returns the worse of two answers, or the receiver if they are equally good.
+func (a Answer) and(b Answer) Answer {
+	if a.Verdict != No && b.Verdict == No || a.Verdict == Yes && b.Verdict == Unknown || a.Reason == OK && b.Reason != OK {
+		return b
+	}
+	return a
+}

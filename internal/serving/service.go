@@ -1,0 +1,134 @@
+package serving
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// CanServe reports whether a director has the service programmed, with a healthy server that has weight. Fail-open,
+// backup servers and the sorry server do not count. A service that follows an inactive VRRP instance is judged by the
+// table that it would get. A nil snapshot is an unreachable director.
+func CanServe(s *spec.Snapshot, name string) Answer {
+	if s == nil {
+		return unreachable()
+	}
+	service, ok := s.VirtualServers[name]
+	if !ok {
+		return no(NotConfigured, "the virtual server does not exist")
+	}
+	p := poolOf(service)
+	for _, d := range s.Drift {
+		p.drifted = p.drifted || d.Name == name && (d.Kind == spec.KindVirtualServer || d.Kind == spec.KindRealServer)
+	}
+	return p.judge(service.Spec, service.Status)
+}
+
+// Service is CanServe for a caller that has the status of one service instead of a snapshot.
+func Service(v spec.VirtualServer, status spec.VirtualServerStatus) Answer {
+	var p pool
+	for address, server := range status.RealServers {
+		p.add(address, server.RealServerState, true) // a status does not show configured weights
+	}
+	return p.judge(v, status.VirtualServerState)
+}
+
+func unreachable() Answer { return unknown(Unreachable, "the agent is unreachable") }
+
+// pool counts the real servers of a service.
+type pool struct {
+	total, serving, failing, paused int
+	// unchecked includes servers that count as healthy until their first result.
+	unchecked int
+	// sample is the failing server that sorts first, and failure the reason of its check.
+	sample, failure string
+	// drifted means that the IPVS table is known to differ from what the agent wrote.
+	drifted bool
+}
+
+func poolOf(service spec.VirtualServerSnapshot) (p pool) {
+	for address, server := range service.RealServers {
+		p.add(address, server.Status, server.Spec.Weight > 0)
+	}
+	return p
+}
+
+func (p *pool) add(address string, s spec.RealServerState, weighted bool) {
+	p.total++
+	if s.Healthy && s.Weight > 0 {
+		p.serving++
+	}
+	switch {
+	case s.Drain != nil || !weighted:
+	case strings.HasPrefix(s.Reason, spec.NotCheckedYet):
+		p.unchecked++
+	case s.Healthy:
+	case strings.HasPrefix(s.Reason, spec.NotCheckedHere):
+		p.paused++
+	default:
+		p.failing++
+		if p.sample == "" || address < p.sample {
+			p.sample, p.failure = address, cmp.Or(s.Reason, "unhealthy")
+		}
+	}
+}
+
+func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer {
+	standby := state.Standby != ""
+	fallback, replaced := fallbackOf(v, state)
+	serves := !replaced && (p.serving > 0 || standby && state.LiveWeight > 0)
+	switch {
+	case serves && state.State == spec.ServiceDown:
+		return Answer{Verdict: Yes, Reason: BelowQuorum, Detail: p.shortage(v, state)}
+	case serves:
+		return yes()
+	case state.State == spec.ServiceDegraded:
+		return no(NotProgrammed, state.Reason)
+	case p.unchecked > 0:
+		return unknown(ChecksPending, "the first health checks have not finished")
+	case p.paused > 0:
+		return unknown(ChecksPaused, "health checks run only on the active director")
+	case replaced:
+		fallback.Detail += ": " + p.shortage(v, state)
+		return fallback
+	case state.LiveWeight > 0 && p.drifted:
+		return no(NotProgrammed, "the healthy real servers are missing from the IPVS table")
+	case state.LiveWeight > 0:
+		return unknown(ChecksPending, "the healthy real servers are not in the IPVS table yet")
+	case p.failing > 0:
+		return no(ChecksFail, p.shortage(v, state))
+	case p.total > 0:
+		return no(NoWeight, p.shortage(v, state))
+	}
+	return no(NoServers, p.shortage(v, state))
+}
+
+// fallbackOf returns what takes connections instead of the healthy primary servers, if anything does.
+func fallbackOf(v spec.VirtualServer, state spec.VirtualServerState) (_ Answer, replaced bool) {
+	switch {
+	case state.SorryServer, state.Standby != "" && v.SorryServer != nil && state.State == spec.ServiceDown:
+		return no(SorryServer, "the sorry server takes all connections"), true
+	case state.FailingOpen:
+		return no(FailOpen, "the service fails open"), true
+	case state.BackupsActive:
+		return no(BackupServers, "the backup servers take connections"), true
+	}
+	return Answer{}, false
+}
+
+// shortage explains why a service has too few servers.
+func (p *pool) shortage(v spec.VirtualServer, state spec.VirtualServerState) string {
+	switch {
+	case p.failing == 1:
+		return fmt.Sprintf("real server %s fails its health check: %s", p.sample, p.failure)
+	case p.failing > 1:
+		return fmt.Sprintf("%d of %d real servers fail their health checks, such as %s: %s", p.failing, p.total, p.sample, p.failure)
+	case p.total == 0:
+		return "there are no real servers"
+	case state.LiveWeight == 0:
+		return "every real server is drained or has weight 0"
+	}
+	return fmt.Sprintf("the healthy real servers have weight %d, and the quorum needs %d", state.LiveWeight, v.Quorum.Weight+v.Quorum.Hysteresis)
+}

@@ -1,0 +1,118 @@
+package serving
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// role is a director's relation to a VIP. Traffic goes to the directors with the highest role, from lastResort up.
+type role int
+
+const (
+	unmanaged role = iota
+	ineligible
+	waiting
+	backup
+	lastResort
+	holder
+)
+
+// claim is a role with its explanation.
+type claim struct {
+	role   role
+	detail string
+}
+
+func (c claim) carries() bool { return c.role >= lastResort }
+
+// or returns the stronger claim. Ties are broken by text, so that map order does not show.
+func (c claim) or(other claim) claim {
+	if other.role > c.role || other.role == c.role && other.detail < c.detail {
+		return other
+	}
+	return c
+}
+
+// Holds reports whether a director holds or announces a VIP, even as a last resort.
+func Holds(s *spec.Snapshot, vip netip.Addr) bool { return vip.IsValid() && claimOn(s, vip).carries() }
+
+// HoldsAny reports whether a director is active in any VRRP instance or announces any address.
+func HoldsAny(s *spec.Snapshot) bool { return claimOn(s, netip.Addr{}).carries() }
+
+// Manages reports whether a VRRP instance or an anycast address of a director includes a VIP.
+func Manages(s *spec.Snapshot, vip netip.Addr) bool {
+	return vip.IsValid() && claimOn(s, vip).role != unmanaged
+}
+
+// Carries reports whether a service's traffic goes through a director. A firewall mark may match any VIP.
+func Carries(s *spec.Snapshot, name string) bool {
+	if s == nil {
+		return false
+	}
+	service, ok := s.VirtualServers[name]
+	return ok && claimFor(s, service.Spec).carries()
+}
+
+// claimFor returns a director's claim on the traffic of a service.
+func claimFor(s *spec.Snapshot, v spec.VirtualServer) claim {
+	if s != nil && v.Follow != "" && !Manages(s, v.Address) {
+		if instance, ok := s.VRRPInstances[v.Follow]; ok {
+			return instanceClaim(v.Follow, instance.Status)
+		}
+	}
+	return claimOn(s, v.Address)
+}
+
+// claimOn returns a director's claim on a VIP. The zero address stands for any VIP.
+func claimOn(s *spec.Snapshot, vip netip.Addr) (c claim) {
+	if s == nil {
+		return c
+	}
+	for name, instance := range s.VRRPInstances {
+		if !vip.IsValid() || includes(instance.Spec, vip) {
+			c = c.or(instanceClaim(name, instance.Status))
+		}
+	}
+	for name, anycast := range s.AnycastAddresses {
+		if !vip.IsValid() || slices.Contains(anycast.Spec.Addresses, vip) {
+			c = c.or(anycastClaim(name, anycast.Status))
+		}
+	}
+	return c
+}
+
+func includes(v spec.VRRPInstance, vip netip.Addr) bool {
+	return slices.ContainsFunc(v.VirtualAddresses, func(p netip.Prefix) bool { return p.Addr() == vip }) ||
+		slices.ContainsFunc(v.ExcludedAddresses, func(x spec.ExcludedAddress) bool { return x.Address.Addr() == vip })
+}
+
+func instanceClaim(name string, s spec.VRRPInstanceState) claim {
+	switch {
+	case s.State == spec.InstanceActive:
+		return claim{role: holder}
+	case s.State == spec.InstanceFault:
+		return claim{ineligible, fmt.Sprintf("VRRP instance %s is in fault: %s", name, s.Reason)}
+	case s.State != spec.InstanceBackup:
+		return claim{waiting, fmt.Sprintf("VRRP instance %s is starting", name)}
+	case s.Reason != "":
+		return claim{waiting, fmt.Sprintf("VRRP instance %s: %s", name, s.Reason)}
+	}
+	return claim{backup, fmt.Sprintf("VRRP instance %s is backup", name)}
+}
+
+func anycastClaim(name string, s spec.AnycastAddressState) claim {
+	c := claim{role: ineligible}
+	switch {
+	case s.State == spec.AnycastAdvertised:
+		return claim{role: holder}
+	case s.State == spec.AnycastLastResort:
+		c.role = lastResort
+	case s.Waits:
+		c.role = waiting
+	}
+	c.detail = fmt.Sprintf("anycast address %s: %s", name, s.Summary())
+	return c
+}
