@@ -168,7 +168,7 @@ func (a *Agent) listen() error {
 	a.routes = live.Handler(httpapi.Routes(httpapi.Config{
 		Store: a.store, Degraded: a.store.Degraded(), Director: a, Routers: routers{a.engine}, Anycast: anycast{a},
 		SpecWarnings: a.dryRunWarnings, Facts: a.plane.facts, Warnings: a.publicWarnings, Table: a.balancer.Table, Events: a.events,
-		Partners: a.partners, MaxObjects: func() int { return a.reloaded.Load().Limits.Objects },
+		Admit: a.admit, Partners: a.partners, MaxObjects: func() int { return a.reloaded.Load().Limits.Objects },
 		Collectors: []prometheus.Collector{counters}, Version: a.version, Log: a.log,
 	}))
 	a.metrics = httpapi.MetricsHandler(a, counters)

@@ -14,18 +14,21 @@ type kindHandler struct {
 	apply func(a *Agent, ctx context.Context, key string) error
 	// status returns the part of the status that contains one object.
 	status func(a *Agent, ctx context.Context, key string) spec.Status
+	// try runs the trial of a verified PUT before it is stored, and returns a *spec.Regression to reject it. Without an
+	// error, done is called once the write has been applied or has failed. Both functions may be nil.
+	try func(a *Agent, ctx context.Context, key string, before, after spec.Desired) (done func(), err error)
 }
 
 // kindHandlers has an entry for each of spec.ObjectKinds.
 var kindHandlers = map[spec.Kind]kindHandler{
-	spec.KindVRRPInstance:    {validator((*Agent).validateInstance), (*Agent).applyInstance, (*Agent).instanceStatus},
-	spec.KindVirtualServer:   {validator((*Agent).validateService), (*Agent).applyService, (*Agent).serviceStatus},
+	spec.KindVRRPInstance:    {validate: validator((*Agent).validateInstance), apply: (*Agent).applyInstance, status: (*Agent).instanceStatus},
+	spec.KindVirtualServer:   {validate: validator((*Agent).validateService), apply: (*Agent).applyService, status: (*Agent).serviceStatus},
 	spec.KindRealServer:      {status: (*Agent).serverStatus},
 	spec.KindRealServerGroup: {status: (*Agent).groupStatus},
-	spec.KindCheckScript:     {validator((*Agent).validateScript), (*Agent).applyEverything, (*Agent).scriptStatus},
-	spec.KindIPVSSettings:    {validator((*Agent).validateSettings), (*Agent).applySettings, (*Agent).settingsStatus},
-	spec.KindAnycastAddress:  {validator((*Agent).validateAnycast), (*Agent).applyAnycast, (*Agent).anycastStatus},
-	spec.KindBGPPeer:         {validator((*Agent).validatePeer), (*Agent).applyAnycast, (*Agent).anycastStatus},
+	spec.KindCheckScript:     {validate: validator((*Agent).validateScript), apply: (*Agent).applyEverything, status: (*Agent).scriptStatus},
+	spec.KindIPVSSettings:    {validate: validator((*Agent).validateSettings), apply: (*Agent).applySettings, status: (*Agent).settingsStatus},
+	spec.KindAnycastAddress:  {validate: validator((*Agent).validateAnycast), apply: (*Agent).applyAnycast, status: (*Agent).anycastStatus},
+	spec.KindBGPPeer:         {validate: validator((*Agent).validatePeer), apply: (*Agent).applyAnycast, status: (*Agent).anycastStatus},
 }
 
 // validator adapts the validation of one type of spec to kindHandler.validate.

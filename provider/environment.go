@@ -37,14 +37,19 @@ func (m *providerModel) fillFromEnvironment(lookup func(string) (string, bool)) 
 			return fmt.Errorf("%[1]s_FILE and %[1]s_PEM are both set: unset one of them", twin.name)
 		}
 	}
-	if text, _ := lookup("LVS_ADOPT_EXISTING"); m.AdoptExisting.IsNull() && text != "" {
-		adopt, err := strconv.ParseBool(text)
-		if err != nil {
-			return fmt.Errorf("LVS_ADOPT_EXISTING is %q: use true or false", text)
+	fillBool := func(v *types.Bool, name string) error {
+		text, _ := lookup(name)
+		if !v.IsNull() || text == "" {
+			return nil
 		}
-		m.AdoptExisting = types.BoolValue(adopt)
+		value, err := strconv.ParseBool(text)
+		if err != nil {
+			return fmt.Errorf("%s is %q: use true or false", name, text)
+		}
+		*v = types.BoolValue(value)
+		return nil
 	}
-	return nil
+	return errors.Join(fillBool(&m.AdoptExisting, "LVS_ADOPT_EXISTING"), fillBool(&m.VerifyChanges, "LVS_VERIFY_CHANGES"))
 }
 
 // entries returns the directors of the provider block or, if it names none, those of the environment.

@@ -81,6 +81,11 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 				"`warn` to go on without it. The default is the environment variable `LVS_ON_UNREACHABLE`, " +
 				"else `error`.",
 		},
+		"verify_changes": schema.BoolAttribute{
+			Optional: true,
+			MarkdownDescription: "Whether directors try each change first, and reject one that would take a working " +
+				"service down. Defaults to the environment variable `LVS_VERIFY_CHANGES`, or else to `true`.",
+		},
 		"adopt_existing": schema.BoolAttribute{
 			Optional: true,
 			MarkdownDescription: "Whether creating an object that exists already on a director takes it over and " +

@@ -20,6 +20,7 @@ type providerModel struct {
 	Directors     types.Map    `tfsdk:"directors"`
 	OnUnreachable types.String `tfsdk:"on_unreachable"`
 	AdoptExisting types.Bool   `tfsdk:"adopt_existing"`
+	VerifyChanges types.Bool   `tfsdk:"verify_changes"`
 }
 
 // access is the address and the credentials of a director. Those in the provider block itself are the defaults of all.
@@ -104,7 +105,8 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 		return nil, err
 	}
 	c := &cluster.Cluster{Directors: map[string]*cluster.Director{}, OnUnreachable: cluster.UnreachableIsError,
-		AdoptExisting: m.AdoptExisting.ValueBool(), Origin: ownership.NewOrigin()}
+		AdoptExisting: m.AdoptExisting.ValueBool(), Origin: ownership.NewOrigin(),
+		Verify: !m.VerifyChanges.Equal(types.BoolValue(false))}
 	if !m.OnUnreachable.IsNull() {
 		c.OnUnreachable = cluster.UnreachablePolicy(m.OnUnreachable.ValueString())
 	}

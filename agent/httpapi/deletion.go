@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/failpoint"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -30,7 +31,7 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 	var former string
 	changed := false
 	out := &deleteOutput{Status: http.StatusNoContent}
-	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+	decide, done, err := a.admitted(ctx, trial.Write{Kind: k.Kind, Key: key, Deletes: true}, r, func(d spec.Desired) ([]spec.Change, error) {
 		if r.resource.ID != "" {
 			key = d.CurrentKey(k.Kind, key)
 		}
@@ -55,6 +56,10 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 		return changes, err
 	})
 	if err != nil {
+		return nil, err
+	}
+	defer done()
+	if _, err := a.store.Update(decide); err != nil {
 		return nil, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.Kind, key))
 	}
 

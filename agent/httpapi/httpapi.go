@@ -20,6 +20,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -62,6 +63,8 @@ type Config struct {
 	// Degraded is the reason why the desired state is not known, or nil.
 	Degraded error
 	Director Director
+	// Admit decides about each write before it is stored. If it is nil, all are stored unverified.
+	Admit func(context.Context, trial.Write) (trial.Admission, error)
 	// Routers controls the VRRP instances. It may be nil.
 	Routers Routers
 	// Anycast leaves anycast addresses to other directors. It may be nil.
@@ -107,7 +110,8 @@ type Config struct {
 type api struct {
 	store      Store
 	director   Director
-	routers    Routers // may be nil
+	admit      func(context.Context, trial.Write) (trial.Admission, error) // may be nil
+	routers    Routers                                                     // may be nil
 	waiters    waiters
 	maxObjects func() int // may be nil; 0 means no limit
 	// capacity is used within Store.Update alone.
@@ -139,7 +143,7 @@ func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() 
 func Routes(c Config) http.Handler {
 	c.applyDeprecated()
 	mux := http.NewServeMux()
-	a := &api{store: c.Store, director: c.Director, routers: c.Routers, waiters: newWaiters(), events: c.Events,
+	a := &api{store: c.Store, director: c.Director, admit: c.Admit, routers: c.Routers, waiters: newWaiters(), events: c.Events,
 		partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects}
 	h := humago.New(mux, humaConfig(c.Version))
 

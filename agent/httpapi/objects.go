@@ -57,6 +57,7 @@ type PutOptions struct {
 	Adopt          bool   `header:"Terraform-Adopt" doc:"with an owner: also if the object has another owner"`
 	KeepSecrets    bool   `header:"Keep-Secrets" doc:"a secret that is left out is kept while its version is the same, also without a version. 422 where a version is given and there is no secret to keep. Without this header one without a version is removed"`
 	Creates        string `header:"Terraform-Creates" doc:"as creates in a plan note, with all attributes"`
+	Verify         bool   `header:"Verify-Change" doc:"try the change first, and respond with 409 if it would stop traffic that the director can serve now"`
 	ApplyOrigin
 	RawBody []byte `contentType:"application/json"`
 }
@@ -71,6 +72,7 @@ type DeleteOptions struct {
 	Plan        string `header:"Terraform-Plan" doc:"with an owner: the plan that this is part of. An object that the plan transfers to another resource stays in service; * if the ID is not known"`
 	Undo        bool   `header:"Terraform-Undo" doc:"with an owner: undo its PUT. What that took over stays in service"`
 	Drain       string `query:"drain" doc:"of a real server: how long its connections are waited for, instead of its drain_timeout; 0s cuts them"`
+	Verify      bool   `header:"Verify-Change" doc:"keep a real server in service until the replacements in its Terraform plan are healthy"`
 	ApplyOrigin
 }
 
@@ -104,7 +106,7 @@ type (
 
 func (o PutOptions) request() (request, []byte) {
 	return request{dryRun: o.DryRun, ifMatch: entityTags(o.IfMatch), ifNoneMatch: entityTags(o.IfNoneMatch), idempotencyKey: o.IdempotencyKey,
-		keepSecrets: o.KeepSecrets, resource: ownership.Resource{ID: o.Owner, Adopt: o.Adopt, Creates: spec.Fingerprint(o.Creates),
+		keepSecrets: o.KeepSecrets, verify: o.Verify, resource: ownership.Resource{ID: o.Owner, Adopt: o.Adopt, Creates: spec.Fingerprint(o.Creates),
 			Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, o.RawBody
 }
 
@@ -117,7 +119,7 @@ func (in serverPut) request() (request, []byte) {
 func (o DeleteOptions) request() (request, error) {
 	drain, err := parseDrainTimeout(o.Drain)
 	return request{dryRun: o.DryRun, ifMatch: entityTags(o.IfMatch), ifNoneMatch: entityTags(o.IfNoneMatch),
-		cascade: o.Cascade, drain: drain, resource: ownership.Resource{ID: o.Owner, Plan: o.Plan, Undo: o.Undo,
+		cascade: o.Cascade, verify: o.Verify, drain: drain, resource: ownership.Resource{ID: o.Owner, Plan: o.Plan, Undo: o.Undo,
 			Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, err
 }
 

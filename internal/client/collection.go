@@ -75,10 +75,18 @@ func (c Collection[Spec, State]) path(key string, operation ...string) []string 
 	return append(segments, operation...)
 }
 
+const (
+	verifyHeader = "Verify-Change"
+	// trialTimeouts multiplies the timeout of a verified write, which waits for health checks or BGP sessions.
+	trialTimeouts = 4
+)
+
 // PutOptions are the options of a Put.
 type PutOptions struct {
 	// DryRun changes nothing. The answer has warnings, and references that do not resolve yet.
 	DryRun bool
+	// Verify has the director try the change first. IsRegression recognizes a rejection. Older agents ignore it.
+	Verify bool
 	// CreateOnly returns an error of status 412 if the object exists.
 	CreateOnly bool
 	// IdempotencyKey lets a retry of a successful create succeed, too.
@@ -102,6 +110,8 @@ type PutOptions struct {
 type DeleteOptions struct {
 	// IfMatch is the ETag of the spec to delete. The error has status 412 if the object has another one.
 	IfMatch string
+	// Verify keeps a real server in service until the replacements in its plan are healthy.
+	Verify bool
 	// Cascade deletes the real servers of a virtual server as well.
 	Cascade bool
 	// Drain is how long the connections of a real server may take to end. nil means as its spec says, and 0 cuts them.
@@ -151,6 +161,12 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 		op = "check"
 		r.query.Set("dry_run", "true")
 	}
+	if o.Verify {
+		r.header.Set(verifyHeader, "true")
+	}
+	if o.Verify && !o.DryRun {
+		r.patience = trialTimeouts * c.client.timeout
+	}
 	if o.CreateOnly {
 		r.header.Set("If-None-Match", "*")
 	}
@@ -196,6 +212,9 @@ func (c Collection[Spec, State]) Delete(ctx context.Context, key string, o Delet
 // Destroy is Delete for a Terraform resource. It also returns why the director kept the object, or "".
 func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o DeleteOptions) (spec.KeptReason, error) {
 	r := request{method: http.MethodDelete, path: c.path(key), query: url.Values{}, header: o.Origin.header()}
+	if o.Verify {
+		r.header.Set(verifyHeader, "true")
+	}
 	if o.Cascade {
 		r.query.Set("cascade", "true")
 	}

@@ -65,6 +65,12 @@ func IsStatus(err error, status int) bool {
 	return ok && answer.Problem.Status == status
 }
 
+// IsRegression reports whether a director rejected a verified write because it would stop traffic.
+func IsRegression(err error) bool {
+	answer, ok := errors.AsType[*Error](err)
+	return ok && answer.Problem.Type == spec.ProblemRegression
+}
+
 // UnreachableError means that no valid answer came: the host or the agent is down, too slow, or not the expected one.
 // The request may have been carried out all the same.
 type UnreachableError struct {

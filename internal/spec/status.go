@@ -283,9 +283,10 @@ type Drift struct {
 
 // Problem is an error answer (RFC 9457).
 type Problem struct {
-	Type   string      `json:"type" doc:"about:blank: the title says it"`
-	Title  string      `json:"title"`
-	Status int         `json:"status"`
-	Detail string      `json:"detail,omitempty"`
-	Errors FieldErrors `json:"errors,omitempty"`
+	Type     string      `json:"type" doc:"urn:lvs:regression for a write that failed verification, otherwise about:blank"`
+	Title    string      `json:"title"`
+	Status   int         `json:"status"`
+	Detail   string      `json:"detail,omitempty"`
+	Errors   FieldErrors `json:"errors,omitempty"`
+	RetryFor Duration    `json:"retry_for,omitzero" doc:"for a regression: how long to keep repeating the write, because new servers may still be starting"`
 }

@@ -25,7 +25,9 @@ type Cluster struct {
 	Directors     map[string]*Director
 	OnUnreachable UnreachablePolicy
 	AdoptExisting bool
-	Origin        client.Origin
+	// Verify has the directors try each change before they store it.
+	Verify bool
+	Origin client.Origin
 	// AnnouncePatience is how long a director may take to announce an address again.
 	AnnouncePatience time.Duration
 	// DrainLock is held while an action decides on a drain.

@@ -22,6 +22,8 @@ func FromErrors(schemaType attr.Type, pointer func(director, field string) strin
 		err := failed[director]
 		answer, ok := errors.AsType[*client.Error](err)
 		switch {
+		case client.IsRegression(err):
+			c.Add(director, path.Empty(), answer.Reason()+regressionHint)
 		case ok && len(answer.Problem.Errors) > 0:
 			for _, e := range answer.Problem.Errors {
 				e.Detail += versionHint(answer)
@@ -37,6 +39,11 @@ func FromErrors(schemaType attr.Type, pointer func(director, field string) strin
 	}
 	return c
 }
+
+// VerifyHint ends the error about a change that verification stopped.
+const VerifyHint = "To apply it anyway, set verify_changes = false in the provider, or LVS_VERIFY_CHANGES=false."
+
+const regressionHint = "\n\nThe director rejected this change, so traffic is not affected. " + VerifyHint
 
 // OnUnreachableHint follows the error about an unreachable director.
 const OnUnreachableHint = ` To go on without it, set on_unreachable = "warn" in the provider, or LVS_ON_UNREACHABLE=warn.`

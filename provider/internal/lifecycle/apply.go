@@ -96,7 +96,7 @@ func (r *clusterResource[Spec, State, M]) putTo(m M, o ownership.Owner,
 func (r *clusterResource[Spec, State, M]) putOptions(ctx context.Context, d *cluster.Director, key string, o ownership.Owner,
 	options client.PutOptions,
 ) client.PutOptions {
-	options.Owner, options.Origin = o.ID, r.cluster.Origin
+	options.Owner, options.Origin, options.Verify = o.ID, r.cluster.Origin, r.cluster.Verify
 	options.Adopt = r.cluster.AdoptExisting || r.actingID(ctx, d, key, o) != o.ID
 	return options
 }

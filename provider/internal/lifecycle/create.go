@@ -152,7 +152,7 @@ func (r *clusterResource[Spec, State, M]) rollBack(ctx context.Context, diags *d
 	})
 	undone := cluster.InParallel(context.WithoutCancel(ctx), mine, func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
 		return r.kind.delete(ctx, d, m.Key(),
-			client.DeleteOptions{IfMatch: spec.ETag(m.ToSpec(d.Name)), Owner: o.ID, Undo: true})
+			client.DeleteOptions{IfMatch: spec.ETag(m.ToSpec(d.Name)), Owner: o.ID, Undo: true, Verify: r.cluster.Verify, Origin: r.cluster.Origin})
 	})
 	for _, name := range slices.Sorted(maps.Keys(undone.Errs())) {
 		diags.AddError(r.unableTo("Undo")+" Creation",

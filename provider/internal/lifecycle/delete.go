@@ -112,7 +112,7 @@ func (r *clusterResource[Spec, State, M]) awaitGone(ctx context.Context, m M, di
 func (r *clusterResource[Spec, State, M]) destroy(ctx context.Context, d *cluster.Director, key string, o ownership.Owner,
 	options client.DeleteOptions,
 ) (spec.KeptReason, error) {
-	options.Owner, options.Origin = r.actingID(ctx, d, key, o), r.cluster.Origin
+	options.Owner, options.Origin, options.Verify = r.actingID(ctx, d, key, o), r.cluster.Origin, r.cluster.Verify
 	if options.Plan == r.cluster.PlanID() {
 		options.Plan = spec.AnyPlan // Terraform planned this again during the apply, and dropped the original ID
 	}

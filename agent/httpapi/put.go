@@ -1,0 +1,223 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
+	"github.com/lvs-director/terraform-provider-lvs/internal/failpoint"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// pendingPut is one PUT, and what its last decision found.
+type pendingPut[Spec, State any] struct {
+	kind    objectKind[Spec, State]
+	key     string
+	value   Spec
+	request request
+	omitted spec.LeftOut
+
+	creates    bool
+	former     string // ETag of the object before the change
+	secrets    map[string]spec.SecretFate
+	unresolved spec.FieldErrors
+}
+
+// put stores and applies an object, and returns it as it was read back. It also applies an unchanged object, which
+// repairs drift.
+func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, body []byte,
+	r request,
+) (*objectOutput[Spec, State], error) {
+	p := &pendingPut[Spec, State]{kind: k, key: key, request: r}
+	if err := p.validate(ctx, a, body); err != nil {
+		return nil, err
+	}
+	decide, done, err := a.admitted(ctx, trial.Write{Kind: k.Kind, Key: key}, r, p.decide)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	if err := a.beginHold(key, r); err != nil {
+		return nil, err
+	}
+
+	failpoint.Reach(failpoint.Validated)
+	if r.dryRun {
+		return p.dryRun(ctx, a)
+	}
+	if err := p.store(ctx, a, decide); err != nil {
+		return nil, err
+	}
+	if err := a.apply(ctx, k.Kind, key); err != nil {
+		return nil, a.errorAfterStore(err,
+			fmt.Sprintf("%s %q is stored and will be tried again, but could not be applied", k.Kind, key))
+	}
+	if r.hold == "" {
+		a.endHold(k.Kind, key)
+	}
+	failpoint.Reach(failpoint.ReadBack)
+	status := http.StatusOK
+	if p.creates {
+		status = http.StatusCreated
+	}
+	return k.answer(a.director.StatusOf(ctx, k.Kind, key), status, key, p.value), nil
+}
+
+// validate decodes the object, and checks it by itself and against the host.
+func (p *pendingPut[Spec, State]) validate(ctx context.Context, a *api, body []byte) error {
+	k, r := p.kind, p.request
+	if err := requireWriteScope(ctx, r.dryRun); err != nil {
+		return err
+	}
+	if errs := k.ValidateKey(p.key); errs != nil {
+		return invalidFields(http.StatusUnprocessableEntity, errs)
+	}
+	if err := spec.Decode(body, &p.value); err != nil {
+		return invalidFields(http.StatusBadRequest, fieldErrors(err))
+	}
+	p.omitted = spec.SecretsLeftOut(&p.value)
+	if _, err := k.completeSecrets(k.preparedState(a.store.Desired(), p.key, p.value, r), p.key, &p.value, p.omitted, r); err != nil {
+		return err
+	}
+	if err := spec.ValidateIdempotencyKey(r.idempotencyKey); err != nil {
+		return newProblem(http.StatusBadRequest, "Idempotency-Key: "+err.Error(), nil)
+	}
+	if err := spec.ValidateID(r.resource.ID); err != nil {
+		return newProblem(http.StatusBadRequest, "owner: "+err.Error(), nil)
+	}
+	if errs := a.director.Check(ctx, p.value); errs != nil {
+		return invalidFields(http.StatusUnprocessableEntity, errs)
+	}
+	return nil
+}
+
+// decide checks the object against the other objects, and returns the changes that store it.
+func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err error) {
+	k, key, r := p.kind, p.key, p.request
+	var first []spec.Change
+	if k.prepare != nil {
+		d, first = k.prepare(d, key, p.value, r)
+	}
+	if p.omitted != nil { // the stored secrets may have changed since validate
+		if p.secrets, err = k.completeSecrets(d, key, &p.value, p.omitted, r); err != nil {
+			return nil, err
+		}
+	}
+
+	before, exists := k.Find(d, key)
+	equal := exists && spec.Equal(before, p.value)
+	if failed := checkPreconditions(d, k.Kind, key, r, exists, equal, before); failed != nil {
+		return nil, failed
+	}
+	fit := k.Fit(d, key, p.value)
+	if len(fit.Conflicts) > 0 {
+		return nil, invalidFields(http.StatusConflict, fit.Conflicts)
+	}
+	changes := []spec.Change{{Kind: k.Kind, Key: key, Value: p.value}}
+	if k.putChanges != nil {
+		changes = k.putChanges(d, key, p.value)
+	}
+	if p.unresolved = fit.Unresolved; r.dryRun {
+		return slices.Concat(first, changes), nil
+	}
+	if fit.Unresolved != nil {
+		return nil, invalidFields(http.StatusUnprocessableEntity, fit.Unresolved)
+	}
+
+	owned := r.resource.Put(d, k.Kind, key, exists, r.ifNoneMatch != "")
+	if p.creates, p.former = !exists, ""; exists {
+		p.former = spec.ETag(before)
+	}
+	if equal && first == nil && (k.isComplete == nil || k.isComplete(d, key)) {
+		return owned, nil
+	}
+	if changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes)); !exists {
+		changes = append(changes, d.Create(k.Kind, key, r.idempotencyKey, time.Now())...)
+	}
+	return slices.Concat(first, changes, owned), nil
+}
+
+// store commits the decision in one transaction, and records it in the audit log.
+func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, decide decision) error {
+	kind, held, changed := p.kind.Kind, p.request.hold != "", false
+	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		changes, err := decide(d)
+		if err != nil {
+			return nil, err
+		}
+		changed = len(changes) > 0
+		return changes, a.checkCapacity(d, changes)
+	})
+	if err != nil {
+		if held {
+			a.endHold(kind, p.key)
+		}
+		return a.errorBeforeStore(err, fmt.Sprintf("store %s %q", kind, p.key))
+	}
+	if changed {
+		a.audit(ctx, "put", kind, p.key, p.former, spec.ETag(p.value))
+	}
+	if held {
+		a.audit(ctx, "hold", kind, p.key, "", "")
+	}
+	return nil
+}
+
+// dryRun returns the response that the PUT would get, with warnings.
+func (p *pendingPut[Spec, State]) dryRun(ctx context.Context, a *api) (*objectOutput[Spec, State], error) {
+	k := p.kind
+	var overCapacity error
+	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		changes, err := p.decide(d)
+		overCapacity = a.checkCapacity(d, changes)
+		return nil, err
+	})
+	if err != nil {
+		return nil, a.errorBeforeStore(err, fmt.Sprintf("store %s %q", k.Kind, p.key))
+	}
+	warnings := spec.Removals(p.secrets)
+	if a.dryRunWarnings != nil {
+		warnings = append(warnings, a.dryRunWarnings(p.value)...)
+	}
+	if overCapacity != nil { // only a warning, because the apply may delete other objects first
+		warnings = append(warnings, spec.Warning{Code: spec.WarningObjectLimit, Message: overCapacity.Error()})
+	}
+	answer := k.answer(a.director.StatusOf(ctx, k.Kind, p.key), http.StatusOK, p.key, p.value)
+	answer.Body.Unresolved, answer.Body.Secrets = p.unresolved, p.secrets
+	answer.Body.SetWarnings(warnings.About(k.Kind.Named(p.key)))
+	return answer, nil
+}
+
+// preparedState returns the desired state after the changes of prepare.
+func (k objectKind[Spec, State]) preparedState(d spec.Desired, key string, v Spec, r request) spec.Desired {
+	if k.prepare != nil {
+		d, _ = k.prepare(d, key, v, r)
+	}
+	return d
+}
+
+// completeSecrets sets omitted secrets to the stored ones, and validates the object. Calling it again with a later
+// state is fine.
+func (k objectKind[Spec, State]) completeSecrets(d spec.Desired, key string, v *Spec, omitted spec.LeftOut,
+	r request,
+) (map[string]spec.SecretFate, error) {
+	before, exists := k.Find(d, key)
+	if !exists && k.draining != nil {
+		before, exists = k.draining(d, key)
+	}
+	var stored any
+	if exists {
+		stored = &before
+	}
+	secrets, missing := omitted.Keep(stored, r.keepSecrets)
+	if errs := k.Validate(key, v); errs != nil {
+		return nil, invalidFields(http.StatusUnprocessableEntity, errs)
+	}
+	if missing != nil {
+		return nil, invalidFields(http.StatusUnprocessableEntity, missing)
+	}
+	return secrets, nil
+}
