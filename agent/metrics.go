@@ -23,6 +23,7 @@ const (
 	metricRounds        = "lvs_check_rounds_total"
 	metricSkipped       = "lvs_check_rounds_skipped_total"
 	metricStuck         = "lvs_check_rounds_stuck_total"
+	metricLocalErrors   = "lvs_check_local_errors_total"
 	metricUnderWay      = "lvs_check_rounds_under_way"
 	metricRoundsLimit   = "lvs_check_rounds_limit"
 	metricSeries        = "lvs_check_series"
@@ -106,8 +107,8 @@ func histogram(desc *prometheus.Desc, l vrrp.Lateness) prometheus.Metric {
 
 // checkCounters exports what the checker counts.
 type checkCounters struct {
-	checker                                                   *check.Checker
-	rounds, skipped, stuck, underWay, limit, series, lateness *prometheus.Desc
+	checker                                                          *check.Checker
+	rounds, skipped, stuck, local, underWay, limit, series, lateness *prometheus.Desc
 }
 
 func newCheckCounters(c *check.Checker) checkCounters {
@@ -116,6 +117,7 @@ func newCheckCounters(c *check.Checker) checkCounters {
 		rounds:   prometheus.NewDesc(metricRounds, "Rounds of checks that ended, equal checks of one address counted once.", nil, nil),
 		skipped:  prometheus.NewDesc(metricSkipped, "Rounds left out because the one before was not over in time.", nil, nil),
 		stuck:    prometheus.NewDesc(metricStuck, "Rounds that did not end at their timeout.", nil, nil),
+		local:    prometheus.NewDesc(metricLocalErrors, "Rounds that could not run for lack of a resource on the director.", nil, nil),
 		underWay: prometheus.NewDesc(metricUnderWay, "Rounds that go on now.", nil, nil),
 		limit:    prometheus.NewDesc(metricRoundsLimit, "How many rounds may go on at once, by the limit of open files.", nil, nil),
 		series:   prometheus.NewDesc(metricSeries, "Checks, equal ones of one address counted once.", nil, nil),
@@ -124,7 +126,7 @@ func newCheckCounters(c *check.Checker) checkCounters {
 }
 
 func (c checkCounters) describe(ch chan<- *prometheus.Desc) {
-	for _, desc := range []*prometheus.Desc{c.rounds, c.skipped, c.stuck, c.underWay, c.limit, c.series, c.lateness} {
+	for _, desc := range []*prometheus.Desc{c.rounds, c.skipped, c.stuck, c.local, c.underWay, c.limit, c.series, c.lateness} {
 		ch <- desc
 	}
 }
@@ -134,6 +136,7 @@ func (c checkCounters) collect(ch chan<- prometheus.Metric) {
 	ch <- prometheus.MustNewConstMetric(c.rounds, prometheus.CounterValue, float64(m.Rounds))
 	ch <- prometheus.MustNewConstMetric(c.skipped, prometheus.CounterValue, float64(m.Skipped))
 	ch <- prometheus.MustNewConstMetric(c.stuck, prometheus.CounterValue, float64(m.Stuck))
+	ch <- prometheus.MustNewConstMetric(c.local, prometheus.CounterValue, float64(m.LocalErrors))
 	ch <- prometheus.MustNewConstMetric(c.underWay, prometheus.GaugeValue, float64(m.UnderWay))
 	ch <- prometheus.MustNewConstMetric(c.limit, prometheus.GaugeValue, float64(m.Limit))
 	ch <- prometheus.MustNewConstMetric(c.series, prometheus.GaugeValue, float64(m.Series))

@@ -19,6 +19,7 @@ func (a *Agent) Status(ctx context.Context) spec.Status {
 	events := a.events.Status() // first, so that a reader who follows events from here misses none
 	services, table, drift := a.balancer.Status(ctx)
 	a.addFacts(services)
+	a.addCheckWarnings(services)
 	return a.status(ctx, events, services, table, drift)
 }
 
@@ -36,6 +37,7 @@ func (a *Agent) Measure(ctx context.Context) (spec.Status, iter.Seq2[string, spe
 			}
 			one := map[string]spec.VirtualServerStatus{name: service}
 			a.addFacts(one)
+			a.addCheckWarnings(one)
 			warnOfLoops(desired, one, status)
 			if !yield(name, one[name]) {
 				return
@@ -138,6 +140,7 @@ func (a *Agent) groupStatus(_ context.Context, key string) (status spec.Status) 
 
 func (a *Agent) serviceStatus(ctx context.Context, key string) (status spec.Status) {
 	if status = a.groupStatus(ctx, key); status.VirtualServers != nil {
+		a.addCheckWarnings(status.VirtualServers)
 		a.addLoopWarningsOf(ctx, &status, key)
 	}
 	return status

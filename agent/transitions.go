@@ -45,6 +45,14 @@ func transition(e spec.Event) (message string, level slog.Level, details []slog.
 		return "failover has begun", level, nil
 	case spec.EventFailoverEnded:
 		return "failover has ended", level, nil
+	case spec.EventFailOpenBegun:
+		return "failing open", slog.LevelWarn, nil
+	case spec.EventFailOpenEnded:
+		return "no longer failing open", level, nil
+	case spec.EventBackupsBegun:
+		return "backup servers in use", slog.LevelWarn, nil
+	case spec.EventBackupsEnded:
+		return "backup servers no longer in use", level, nil
 	case spec.EventDrainBegun:
 		return "drain has begun", level, []slog.Attr{slog.String("drain", string(e.Drain.Kind))}
 	case spec.EventDrainEnded:

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -72,6 +73,16 @@ func (a *Agent) addWarnings(s *spec.Status) {
 	s.WarningFields = all.Fields()
 }
 
+// addCheckWarnings adds the warnings about their health checks to virtual servers.
+func (a *Agent) addCheckWarnings(services map[string]spec.VirtualServerStatus) {
+	for name, service := range services {
+		if warnings := a.checker.Warnings(name); len(warnings) > 0 {
+			service.WarningFields = slices.Concat(service.WarningDetails, warnings).Fields()
+			services[name] = service
+		}
+	}
+}
+
 func (a *Agent) storeWarnings() spec.Warnings {
 	if err := a.store.Unwritable(); err != nil {
 		return spec.Warnings{{Code: spec.WarningStateUnwritable, Message: "no change can be stored: " + err.Error()}}
@@ -131,8 +142,14 @@ func (a *Agent) logWarnings(ctx context.Context) {
 	logged := map[spec.Warning]time.Time{}
 	for {
 		maps.DeleteFunc(logged, func(_ spec.Warning, at time.Time) bool { return time.Since(at) >= warningRepeat })
-		// Omit the virtual servers: reading the IPVS table is expensive.
-		for _, w := range a.status(ctx, spec.EventsStatus{}, nil, spec.IPVSStatus{}, nil).WarningDetails {
+		// Omit the status of the virtual servers: reading the IPVS table is expensive.
+		all := a.status(ctx, spec.EventsStatus{}, nil, spec.IPVSStatus{}, nil).WarningDetails
+		for name := range a.store.Desired().VirtualServers {
+			for _, w := range a.checker.Warnings(name) {
+				all = append(all, w.Qualified())
+			}
+		}
+		for _, w := range all {
 			if _, recent := logged[w]; !recent {
 				logged[w] = time.Now()
 				a.logWarning(w)

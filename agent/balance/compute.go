@@ -16,6 +16,8 @@ import (
 //   - A server that is not checked yet is absent.
 //   - The service's FailureAction says what becomes of an unhealthy server.
 //   - A server in maintenance or removal is quiesced.
+//   - A backup server counts as unhealthy until the primary servers are below quorum.
+//   - A server that fails open counts as healthy.
 //   - A service without its quorum sends new connections to its sorry server alone, if it has one.
 //
 // The desired state is valid, and each of its real servers belongs to one of its services.
@@ -27,7 +29,7 @@ func Compute(desired spec.Desired, s states) ipvs.Table {
 			Destinations: make(map[netip.AddrPort]ipvs.Destination, len(desired.RealServers[name])),
 			Placement:    placement(v),
 		}
-		if v.SorryServer != nil && s.services[name] == spec.Unhealthy {
+		if s.services[name].usesSorryServer(&v) {
 			service.Destinations[v.SorryServer.AddrPort()] = sorryServer(v)
 		}
 		table[serviceKey(v)] = service
@@ -53,14 +55,17 @@ func addServers(
 	drains map[netip.AddrPort]spec.Drain, s states,
 ) {
 	service, known, starting := table[serviceKey(v)], s.servers[name], s.slowStarts[name]
-	replaced := v.SorryServer != nil && s.services[name] == spec.Unhealthy
+	pool := s.services[name]
 	for address, server := range servers {
 		state := known[address]
 		health := state.tableHealth()
 		if state.health == spec.Unhealthy && v.KeepsPlaces() {
 			health = spec.Unhealthy // it has its place from the beginning
 		}
-		if health == spec.Healthy && replaced {
+		if pool.forces(server, state) {
+			health = spec.Healthy
+		}
+		if health == spec.Healthy && pool.excludes(&v, server) {
 			health = spec.Unhealthy // its connections end as those of an unhealthy server
 		}
 		_, drained := drains[address]

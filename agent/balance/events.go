@@ -10,8 +10,8 @@ import (
 // announced is what events have said so far. Each pass tells what is different by then, so a state that changed and
 // changed back between two passes is not told.
 type announced struct {
-	// services and servers are their states in words, nil before the first pass: an agent that starts tells no changes.
-	services map[string]string
+	// services and servers are their states, nil before the first pass: an agent that starts tells no changes.
+	services map[string]spec.VirtualServerState
 	servers  spec.Servers[string]
 	// drains are those that go on, nil before the first pass.
 	drains spec.Servers[spec.Drain]
@@ -22,7 +22,7 @@ type announced struct {
 func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation) {
 	first := b.announced.services == nil
 	if first {
-		b.announced.services, b.announced.servers = map[string]string{}, spec.Servers[string]{}
+		b.announced.services, b.announced.servers = map[string]spec.VirtualServerState{}, spec.Servers[string]{}
 	}
 	var ofServers, ofServices []spec.Event
 	change := func(e spec.Event, from, to string) []spec.Event {
@@ -35,11 +35,14 @@ func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation
 	for name, v := range desired.VirtualServers {
 		from, known := b.announced.services[name]
 		if !known {
-			from = spec.ServiceDown // a new service is down until its servers are healthy
+			from.State = spec.ServiceDown // a new service is down until its servers are healthy
 		}
-		to := serviceState(name, v, seen).State
+		to := serviceState(name, v, seen)
 		b.announced.services[name] = to
-		ofServices = append(ofServices, change(spec.Event{Kind: spec.KindVirtualServer, Name: name}, from, to)...)
+		ofServices = append(ofServices, change(spec.Event{Kind: spec.KindVirtualServer, Name: name}, from.State, to.State)...)
+		if !first {
+			ofServices = append(ofServices, fallbackEvents(name, from, to)...)
+		}
 	}
 	for key, server := range desired.RealServers.All() {
 		v, ok := desired.VirtualServers[key.VirtualServer]
@@ -70,6 +73,20 @@ func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation
 	inOrder(ofServers)
 	inOrder(ofServices)
 	b.publish(append(ofServers, ofServices...)...) // a service changes because of its servers
+}
+
+// fallbackEvents reports that a virtual server started or stopped using its backup servers, or failing open.
+func fallbackEvents(name string, from, to spec.VirtualServerState) (events []spec.Event) {
+	add := func(happened bool, t spec.EventType) {
+		if happened {
+			events = append(events, spec.Event{Type: t, Kind: spec.KindVirtualServer, Name: name})
+		}
+	}
+	add(from.FailingOpen && !to.FailingOpen, spec.EventFailOpenEnded)
+	add(from.BackupsActive && !to.BackupsActive, spec.EventBackupsEnded)
+	add(!from.BackupsActive && to.BackupsActive, spec.EventBackupsBegun)
+	add(!from.FailingOpen && to.FailingOpen, spec.EventFailOpenBegun)
+	return events
 }
 
 // forgetAnnounced forgets the services and servers in the scope that are no longer wanted.
@@ -139,7 +156,7 @@ func (b *Balancer) publishDrains(s scope) {
 
 // inOrder sorts by object: maps have no order.
 func inOrder(events []spec.Event) {
-	slices.SortFunc(events, func(a, b spec.Event) int {
+	slices.SortStableFunc(events, func(a, b spec.Event) int {
 		if by := strings.Compare(a.Name, b.Name); by != 0 {
 			return by
 		}

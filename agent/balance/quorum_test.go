@@ -107,7 +107,7 @@ func TestSorryServer_HasItsOwnForwardingMethod(t *testing.T) {
 	want.VirtualServers["web"] = v
 	got := Compute(want, states{
 		servers:  map[string]map[netip.AddrPort]serverState{"web": {netip.MustParseAddrPort(a): {health: spec.Healthy, joined: true}}},
-		services: map[string]spec.Health{"web": spec.Unhealthy},
+		services: map[string]poolState{"web": {health: spec.Unhealthy}},
 	})
 	// Weight 0 does not keep clients away from a server of sh, so it leaves.
 	if diff := cmp.Diff("-A -t 192.0.2.100:80 -s sh\n-a -t 192.0.2.100:80 -r 192.0.2.99:8080 -m -w 1\n", got.String()); diff != "" {

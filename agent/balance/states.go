@@ -14,8 +14,8 @@ import (
 // nothing.
 type states struct {
 	servers spec.Servers[serverState]
-	// services has the health of each service by its quorum.
-	services map[string]spec.Health
+	// services has the health of each service, and which of its servers get traffic.
+	services map[string]poolState
 	// drains are the removals of real servers that go on.
 	drains spec.Servers[drainState]
 	// slowStarts are the servers whose weight grows.
@@ -29,7 +29,10 @@ type serverState struct {
 	health spec.Health
 	// checked: its check had said something when this state was decided.
 	checked bool
-	// joined: the server was healthy once. Only then does it stay in the table when it becomes unhealthy.
+	// suspected: it has been checked and has never passed. It may still be healthy because it was found in the table,
+	// but fail open leaves failing servers there too.
+	suspected bool
+	// joined: it was healthy or failed open once. Only then does it stay in the table when it becomes unhealthy.
 	joined bool
 	// idle: it gets no new connections although it is healthy, by a drain or a weight of 0.
 	idle bool
@@ -49,10 +52,10 @@ func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Heal
 	next := states{
 		drains:     s.nextDrains(desired, r),
 		servers:    make(spec.Servers[serverState], len(desired.VirtualServers)),
-		services:   make(map[string]spec.Health, len(desired.VirtualServers)),
+		services:   make(map[string]poolState, len(desired.VirtualServers)),
 		slowStarts: spec.Servers[slowStart]{},
 	}
-	counts := make(map[string]quorumCount, len(desired.VirtualServers))
+	counts := make(map[string]poolCount, len(desired.VirtualServers))
 	for name, servers := range desired.RealServers {
 		next.servers[name], counts[name] = s.nextOf(name, servers, desired, health, r, next.slowStarts)
 	}
@@ -64,11 +67,26 @@ func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Heal
 	for name, v := range desired.VirtualServers {
 		was, known := s.services[name]
 		if !known {
-			was = serviceHealthInTable(v, r.table[serviceKey(v)])
+			was = poolInTable(v, desired.RealServers[name], r.table[serviceKey(v)])
 		}
-		next.services[name] = counts[name].health(v.Quorum, was)
+		next.services[name] = was.next(&v, counts[name])
+		next.joinForced(name, desired.RealServers[name])
 	}
 	return next
+}
+
+// joinForced marks the servers that fail open as joined, so that their connections can finish when fail open ends.
+func (s states) joinForced(name string, servers map[netip.AddrPort]spec.RealServer) {
+	pool := s.services[name]
+	if !pool.failingOpen() {
+		return
+	}
+	for address, server := range servers {
+		if state := s.servers[name][address]; pool.forces(server, state) {
+			state.joined = true
+			s.servers[name][address] = state
+		}
+	}
 }
 
 // nextOf returns the next states of a virtual server's real servers, and what they add to its quorum. It adds their slow
@@ -76,11 +94,11 @@ func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Heal
 func (s states) nextOf(
 	name string, servers map[netip.AddrPort]spec.RealServer, desired spec.Desired, health func(spec.ServerKey) spec.Health,
 	r reading, slowStarts spec.Servers[slowStart],
-) (next map[netip.AddrPort]serverState, count quorumCount) {
+) (next map[netip.AddrPort]serverState, count poolCount) {
 	next = make(map[netip.AddrPort]serverState, len(servers))
 	v := desired.VirtualServers[name]
 	before, starting, drains := s.servers[name], s.slowStarts[name], desired.Drains[name]
-	_, serviceKnown := s.services[name]
+	pool, serviceKnown := s.services[name]
 	service, there := r.table[serviceKey(v)]
 	for address, server := range servers {
 		key := spec.ServerKey{VirtualServer: name, Address: address}
@@ -93,7 +111,8 @@ func (s states) nextOf(
 			}
 		}
 
-		// A slow start begins when the server becomes healthy or takes connections again.
+		// A slow start begins when the server becomes healthy or takes connections again. One that was failing open
+		// already carries its full load.
 		weight := server.Weight
 		if _, drained := drains[address]; drained {
 			weight = 0
@@ -101,7 +120,8 @@ func (s states) nextOf(
 		start, starts := starting[address]
 		wasIdle := state.idle
 		state.idle = weight == 0
-		if checked == spec.Healthy && state.health != spec.Healthy || wasIdle && !state.idle {
+		recovers := checked == spec.Healthy && state.health != spec.Healthy
+		if recovers && !pool.forces(server, state) || wasIdle && !state.idle {
 			start, starts = slowStart{since: r.at}, true
 		}
 		state = state.after(checked)
@@ -111,14 +131,14 @@ func (s states) nextOf(
 				slowStarts.Put(key, start)
 			}
 		}
-		count = count.add(weight, state.health)
+		count.add(tierOf(server), weight, state)
 	}
 	return next, count
 }
 
 // after returns the state after a look at the server's check.
 func (s serverState) after(checked spec.Health) serverState {
-	s.checked = checked != spec.HealthUnknown
+	s.checked, s.suspected = checked != spec.HealthUnknown, checked == spec.SuspectedUnhealthy
 	switch {
 	case checked == spec.Healthy, checked == spec.Unhealthy:
 		s.health = checked
@@ -174,57 +194,6 @@ func stateInTable(v spec.VirtualServer, server spec.RealServer, destination ipvs
 		return serverState{health: spec.Unhealthy, joined: true}
 	}
 	return serverState{health: spec.Healthy, joined: true}
-}
-
-// quorumCount is the sum of the weights of a service's servers that are healthy, and of those that may turn out to be.
-type quorumCount struct{ healthy, unknown int }
-
-func (c quorumCount) add(weight int, h spec.Health) quorumCount {
-	switch h {
-	case spec.Healthy:
-		c.healthy += weight
-	case spec.HealthUnknown:
-		c.unknown += weight
-	}
-	return c
-}
-
-// health returns the health of a service by its quorum. Between the two thresholds, and while it depends on checks that
-// have not ended yet, the service stays what it was.
-func (c quorumCount) health(q spec.Quorum, before spec.Health) spec.Health {
-	needed := max(1, q.Weight+q.Hysteresis)
-	if before == spec.Healthy {
-		needed = max(1, q.Weight-q.Hysteresis)
-	}
-	switch {
-	case c.healthy >= needed:
-		return spec.Healthy
-	case c.healthy+c.unknown >= needed:
-		return before
-	}
-	return spec.Unhealthy
-}
-
-// activeWeight returns what a real server adds to its service's quorum while it is healthy: nothing while it is
-// drained.
-func activeWeight(desired spec.Desired, key spec.ServerKey, server spec.RealServer) int {
-	if _, drained := desired.Drains.Get(key); drained {
-		return 0
-	}
-	return server.Weight
-}
-
-// serviceHealthInTable returns what the kernel's table implies of a service that is seen for the first time.
-func serviceHealthInTable(v spec.VirtualServer, actual ipvs.Service) spec.Health {
-	if v.SorryServer != nil && actual.Destinations[v.SorryServer.AddrPort()].Weight > 0 {
-		return spec.Unhealthy
-	}
-	for _, destination := range actual.Destinations {
-		if destination.Weight > 0 {
-			return spec.Healthy
-		}
-	}
-	return spec.HealthUnknown
 }
 
 // server returns the state of a real server.

@@ -74,24 +74,38 @@ func onlyServer[V any](all spec.Servers[V], key spec.ServerKey) spec.Servers[V] 
 	return one
 }
 
-// Service reports whether a virtual server is up: whether its healthy servers reach its quorum. known is false while
-// that depends on checks that have not ended yet, and when there is no such virtual server. It does not read the
-// kernel's table.
+// Service reports whether a virtual server is up: whether the servers that get traffic reach its quorum, including backup
+// servers and those that fail open. known is false while that depends on pending first checks, and when there is no such
+// virtual server. It does not read the kernel's table.
 func (b *Balancer) Service(name string) (up, known bool) {
+	health := b.currentPool(name).health
+	return health == spec.Healthy, health != spec.HealthUnknown
+}
+
+// LastResort reports whether a virtual server is up only because it fails open. The director may be cut off from the
+// servers, so it should get traffic only if no other director does better.
+func (b *Balancer) LastResort(name string) bool {
+	b.mu.Lock()
+	possible := b.desired != nil && b.desired.VirtualServers[name].FailOpen != nil
+	b.mu.Unlock()
+	return possible && b.currentPool(name).lastResort
+}
+
+// currentPool returns the state of a virtual server by the latest check results, which no pass may have seen yet.
+func (b *Balancer) currentPool(name string) poolState {
 	desired, seen, ok := b.currentOf(name)
 	if !ok {
-		return false, false
+		return poolState{}
 	}
 	desired = b.withScriptWeights(desired, seen.table)
 	v := desired.VirtualServers[name]
-	var count quorumCount
+	var count poolCount
 	for address, server := range desired.RealServers[name] {
 		key := spec.ServerKey{VirtualServer: name, Address: address}
 		state := seen.states.server(key).after(checkedHealth(&v, server, key, b.health))
-		count = count.add(activeWeight(desired, key, server), state.health)
+		count.add(tierOf(server), activeWeight(desired, key, server), state)
 	}
-	health := count.health(v.Quorum, seen.states.services[name])
-	return health == spec.Healthy, health != spec.HealthUnknown
+	return seen.states.services[name].next(&v, count)
 }
 
 // Awaited returns the virtual servers on these addresses of which Service is not known yet, in order. Without addresses
@@ -174,8 +188,10 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 	desired = b.withScriptWeights(desired, seen.table)
 	services := make(map[string]spec.VirtualServerStatus, len(desired.VirtualServers))
 	for name, v := range desired.VirtualServers {
+		state := serviceState(name, v, seen)
 		services[name] = spec.VirtualServerStatus{
-			VirtualServerState: serviceState(name, v, seen),
+			VirtualServerState: state,
+			WarningFields:      fallbackWarnings(state).About(spec.KindVirtualServer.Named(name)).Fields(),
 			Identity:           v.Identity(),
 			Traffic:            traffic(seen.stats[serviceKey(v)].Traffic),
 			RealServers:        map[string]spec.RealServerStatus{},
@@ -188,7 +204,7 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 		}
 		server := b.serverStatus(desired.VirtualServers[key.VirtualServer], wanted, key, seen)
 		service.RealServers[key.Address.String()] = server
-		if server.Healthy {
+		if server.Healthy && (!wanted.Backup || seen.states.services[key.VirtualServer].primaries == spec.Unhealthy) {
 			service.LiveWeight += activeWeight(desired, key, wanted)
 			services[key.VirtualServer] = service
 		}
@@ -212,10 +228,11 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 
 // serviceState returns the state of a service by the last pass.
 func serviceState(name string, v spec.VirtualServer, seen observation) spec.VirtualServerState {
-	state := spec.VirtualServerState{State: spec.ServiceDown}
+	pool := seen.states.services[name]
+	state := spec.VirtualServerState{State: spec.ServiceDown, FailingOpen: pool.failingOpen(), BackupsActive: pool.backupsActive}
 	service, there := seen.table[serviceKey(v)]
 	state.Standby = seen.standby[serviceKey(v)]
-	if (there || state.Standby != "") && seen.states.services[name] == spec.Healthy {
+	if (there || state.Standby != "") && pool.health == spec.Healthy {
 		state.State = spec.ServiceUp
 	}
 	if why := seen.degraded[name]; why != "" {
@@ -225,6 +242,23 @@ func serviceState(name string, v spec.VirtualServer, seen observation) spec.Virt
 		state.SorryServer = service.Destinations[v.SorryServer.AddrPort()].Weight > 0
 	}
 	return state
+}
+
+// fallbackWarnings reports that a virtual server fails open or uses its backup servers.
+func fallbackWarnings(s spec.VirtualServerState) (all spec.Warnings) {
+	if s.FailingOpen {
+		all = append(all, spec.Warning{
+			Code: spec.WarningFailingOpen, Fix: "fix the health check or the servers",
+			Message: "the service is failing open and sends traffic to unhealthy servers, because too few pass their health checks",
+		})
+	}
+	if s.BackupsActive {
+		all = append(all, spec.Warning{
+			Code: spec.WarningBackupsActive, Fix: "restore the primary servers",
+			Message: "the service sends traffic to its backup servers, because the primary servers are below quorum",
+		})
+	}
+	return all
 }
 
 func (b *Balancer) serverStatus(
@@ -237,13 +271,14 @@ func (b *Balancer) serverStatus(
 	if v.Resolve(wanted).HealthCheck != nil {
 		checked, reason = b.checks.Server(key)
 	}
-	health := seen.states.server(key).after(checked).health
-	if action, why := v.FailureAction(wanted); health == spec.Unhealthy && action == spec.Remove {
+	state := seen.states.server(key).after(checked)
+	health, forced := state.health, seen.states.services[key.VirtualServer].forces(wanted, state)
+	if action, why := v.FailureAction(wanted); health == spec.Unhealthy && action == spec.Remove && !forced {
 		reason = strings.TrimPrefix(reason+"; ", "; ") + "taken out of the table: " + why
 	}
 	return spec.RealServerStatus{
 		RealServerState: spec.RealServerState{
-			Healthy: health == spec.Healthy, Weight: int(destination.Weight), Reason: reason,
+			Healthy: health == spec.Healthy, Weight: int(destination.Weight), Reason: reason, Backup: wanted.Backup,
 		},
 		ActiveConnections:     uint64(counted.Connections.Active),
 		InactiveConnections:   uint64(counted.Connections.Inactive),

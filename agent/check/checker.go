@@ -75,6 +75,8 @@ type Checker struct {
 	firstOver time.Time
 	counts    checkCounts
 	handover  Handover // state from another process, until the first Set
+	// localErrorLogged is when a local error was last logged.
+	localErrorLogged time.Time
 }
 
 // New returns a Checker without checks.
@@ -196,7 +198,10 @@ func (c *Checker) setAll(d spec.Desired, p planner) {
 type configured struct {
 	check   *spec.HealthCheck
 	address netip.Addr
-	servers map[netip.AddrPort]spec.RealServer
+	// onFailure and drainTimeout decide which servers are fenced.
+	onFailure    spec.FailureAction
+	drainTimeout spec.Duration
+	servers      map[netip.AddrPort]spec.RealServer
 }
 
 // setServers configures the checks of a virtual server's real servers. There may be thousands, so it leaves out those
@@ -207,7 +212,8 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 	if !exists {
 		members = nil
 	}
-	if was.check != service.HealthCheck || was.address != service.Address {
+	if was.check != service.HealthCheck || was.address != service.Address ||
+		was.onFailure != service.OnFailure || was.drainTimeout != service.DrainTimeout {
 		was = configured{}
 	}
 	targets := c.servers[name]
@@ -221,6 +227,7 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 		}
 		key := spec.ServerKey{VirtualServer: name, Address: address}
 		targets[address] = c.configure(t, targetID{server: key}, p.server(key, &service, server, targets))
+		targets[address].fenced = service.Fences(server)
 	}
 	for address, t := range targets {
 		if len(targets) == len(members) {
@@ -231,7 +238,8 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 			delete(targets, address)
 		}
 	}
-	c.servers[name], c.configured[name] = targets, configured{service.HealthCheck, service.Address, members}
+	c.servers[name] = targets
+	c.configured[name] = configured{service.HealthCheck, service.Address, service.OnFailure, service.DrainTimeout, members}
 	if len(targets) == 0 {
 		delete(c.servers, name)
 		delete(c.configured, name)

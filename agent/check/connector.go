@@ -263,6 +263,8 @@ func (s socket) connect(fd int, to netip.AddrPort) error {
 	switch err := unix.Connect(fd, sockaddr(to)); err {
 	case nil, unix.EINPROGRESS, unix.EINTR:
 		return nil
+	case unix.EADDRNOTAVAIL:
+		return s.addressNotAvailable(to)
 	default:
 		return err
 	}

@@ -35,7 +35,7 @@ func (p grpcProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	server = probeAddress(server, p.check.Address, p.check.Port)
 	secure := insecure.NewCredentials()
 	if p.check.TLS != nil {
-		config, err := tlsConfig(*p.check.TLS, "", server.Addr())
+		config, err := tlsConfig(ctx, *p.check.TLS, "", server.Addr())
 		if err != nil {
 			return err
 		}

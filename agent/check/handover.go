@@ -28,6 +28,8 @@ type TargetHandover struct {
 	At      time.Time     `json:"at"`
 	Took    spec.Duration `json:"took,omitempty"`
 	Failure string        `json:"failure,omitempty"`
+	// Local is set if Failure is a local error of the director.
+	Local bool `json:"local,omitzero"`
 	// Due is when the next round starts, or zero if that is unknown.
 	Due time.Time `json:"due"`
 }
@@ -80,7 +82,7 @@ func (t *target) snapshot() TargetHandover {
 		Took:          spec.Duration(t.last.took),
 	}
 	if t.last.err != nil {
-		h.Failure = t.last.err.Error()
+		h.Failure, h.Local = t.last.err.Error(), t.last.local
 	}
 	if s := t.series; s != nil {
 		h.Due = s.due
@@ -98,7 +100,7 @@ func (t *target) restore(was TargetHandover) {
 	t.runs, t.failures = was.Runs, was.Failures
 	t.last = result{at: was.At, took: was.Took.Std(), weight: was.Weight}
 	if was.Failure != "" {
-		t.last.err = errors.New(was.Failure)
+		t.last.err, t.last.local = errors.New(was.Failure), was.Local
 	}
 }
 

@@ -100,7 +100,7 @@ func (p httpProbe) transport(ctx context.Context, server netip.AddrPort, of spec
 	}
 	var err error
 	if p.check.TLS != nil {
-		transport.TLSClientConfig, err = tlsConfig(*p.check.TLS, of.Host, server.Addr())
+		transport.TLSClientConfig, err = tlsConfig(ctx, *p.check.TLS, of.Host, server.Addr())
 	}
 	return transport, err
 }

@@ -10,6 +10,8 @@ type Metrics struct {
 	Rounds  uint64 // completed rounds
 	Skipped uint64 // rounds that were left out because the last one took too long
 	Stuck   uint64 // rounds that did not end at their timeout
+	// LocalErrors counts the rounds that could not run for lack of a resource on the director.
+	LocalErrors uint64
 	// UnderWay is the number of current rounds, and Limit the greatest possible one.
 	UnderWay, Limit int
 	// Series is the number of different checks.
@@ -37,6 +39,7 @@ const numLatenessBounds = 8
 // checkCounts are the totals for Metrics. The Checker's lock protects them.
 type checkCounts struct {
 	rounds, skipped, stuck uint64
+	localErrors            uint64
 	late                   [numLatenessBounds + 1]uint64 // the last is for everything above the highest bound
 	lateSum                float64
 }
@@ -64,7 +67,7 @@ func (c *Checker) Metrics() Metrics {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return Metrics{
-		Rounds: c.counts.rounds, Skipped: c.counts.skipped, Stuck: c.counts.stuck,
+		Rounds: c.counts.rounds, Skipped: c.counts.skipped, Stuck: c.counts.stuck, LocalErrors: c.counts.localErrors,
 		UnderWay: c.underWay(), Limit: c.limit, Series: len(c.series), Lateness: c.counts.lateness(),
 	}
 }

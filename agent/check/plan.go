@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -44,6 +45,8 @@ type method struct {
 	activeAddress netip.Addr
 	round         round
 	canonical     string // the round as text, from round.canonical
+	// clientCertificate is the first to expire of those that the round presents, or nil.
+	clientCertificate *x509.Certificate
 }
 
 // round is what to do in a round. Nothing that it points to is modified.
@@ -200,7 +203,7 @@ func (p planner) server(key spec.ServerKey, service *spec.VirtualServer, server 
 
 // method returns how a health check of a service on that address is done.
 func (p planner) method(v *spec.HealthCheck, address netip.Addr) *method {
-	m := &method{rise: v.Rise, fall: v.Fall, damped: v.FlapDamping,
+	m := &method{rise: v.Rise, fall: v.Fall, damped: v.FlapDamping, clientCertificate: clientCertificate(v),
 		round: round{interval: v.Interval.Std(), timeout: v.Timeout.Std(), server: newServerCheck(v, p.scripts)}}
 	if v.OnlyWhenActive {
 		m.activeAddress = address

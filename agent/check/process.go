@@ -42,7 +42,10 @@ func findProcesses(wanted spec.Processes) error {
 	}
 	var alike string // the command line of a process with the same name
 	for _, proc := range all {
-		p, matches, line := inspectProcess(proc, wanted)
+		p, matches, line, err := inspectProcess(proc, wanted)
+		if isLocal(err) {
+			return fmt.Errorf("look for processes: %w", err)
+		}
 		if matches {
 			found.processes = append(found.processes, p)
 			if len(found.processes) == wanted.Needed() {
@@ -62,25 +65,26 @@ func findProcesses(wanted spec.Processes) error {
 	return fmt.Errorf("no process %s runs%s", what, alike)
 }
 
-// inspectProcess reports whether a process matches. If only its name does, line is its command line.
-func inspectProcess(proc procfs.Proc, wanted spec.Processes) (p process, matches bool, line string) {
+// inspectProcess reports whether a process matches. If only its name does, line is its command line. An error
+// usually means that the process has exited.
+func inspectProcess(proc procfs.Proc, wanted spec.Processes) (p process, matches bool, line string, err error) {
 	wantedName := truncateName(path.Base(wanted.Process))
 	// Comm is cheaper than Stat and rules out most processes, but it trims white space.
 	if name, err := proc.Comm(); err != nil || name != strings.TrimSpace(wantedName) {
-		return p, false, ""
+		return p, false, "", err
 	}
-	name, start, alive := readStat(proc)
+	name, start, alive, err := readStat(proc)
 	if !alive || name != wantedName {
-		return p, false, ""
+		return p, false, "", err
 	}
 	p = process{proc, start}
 	if name == wanted.Process && len(wanted.Arguments) == 0 {
-		return p, true, ""
+		return p, true, "", nil
 	}
-	arguments, _ := proc.CmdLine() // empty if the process has exited
+	arguments, err := proc.CmdLine()
 	// CmdLine drops trailing empty arguments, which must not fail a check that lists them.
 	padded := slices.Concat(arguments, make([]string, len(wanted.Arguments)))
-	return p, matchesCommandLine(padded, wanted), strings.Join(arguments, " ")
+	return p, matchesCommandLine(padded, wanted), strings.Join(arguments, " "), err
 }
 
 // longestName is the number of bytes that the kernel keeps of a process's name (TASK_COMM_LEN).
@@ -89,9 +93,9 @@ const longestName = 15
 func truncateName(name string) string { return name[:min(len(name), longestName)] }
 
 // readStat returns the name and start time of a process. alive is false if it has exited, even if it is still a zombie.
-func readStat(proc procfs.Proc) (name string, start uint64, alive bool) {
+func readStat(proc procfs.Proc) (name string, start uint64, alive bool, err error) {
 	stat, err := proc.Stat()
-	return stat.Comm, stat.Starttime, err == nil && !strings.ContainsAny(stat.State, "ZXx")
+	return stat.Comm, stat.Starttime, err == nil && !strings.ContainsAny(stat.State, "ZXx"), err
 }
 
 // matchesCommandLine compares a command line with the wanted one. The command line of a script starts with its
@@ -116,7 +120,7 @@ func matchesCommandLine(line []string, wanted spec.Processes) bool {
 // stillRunning checks the known processes, which is faster than looking for them again.
 func (r RunningProcesses) stillRunning() bool {
 	for _, p := range r.processes {
-		if now, matches, _ := inspectProcess(p.proc, r.wanted); !matches || now != p {
+		if now, matches, _, _ := inspectProcess(p.proc, r.wanted); !matches || now != p {
 			return false
 		}
 	}
@@ -162,7 +166,7 @@ func (p process) open() (*os.File, error) {
 		return nil, err
 	}
 	file := os.NewFile(uintptr(fd), "pidfd")
-	if _, start, alive := readStat(p.proc); !alive || start != p.start {
+	if _, start, alive, err := readStat(p.proc); !isLocal(err) && (!alive || start != p.start) {
 		_ = file.Close()
 		return nil, unix.ESRCH
 	}

@@ -29,6 +29,9 @@ func networkReason(ctx context.Context, err error) error {
 	if setup, ok := errors.AsType[setupError](err); ok {
 		return setup
 	}
+	if local, ok := errors.AsType[localError](err); ok {
+		return local
+	}
 	var errno syscall.Errno
 	switch {
 	case errors.As(err, &errno):
@@ -57,16 +60,23 @@ func expired(err error) bool {
 // oneLine turns text from outside into one line of limited length.
 func oneLine(text string) string { return spec.OneLine(text) }
 
-// joinErrors returns all errors in one line, or nil if there are none.
+// joinErrors returns all errors in one line, or nil if there are none. The result is local only if all errors are: one
+// probe that really failed is a verdict on the server.
 func joinErrors(results []error) error {
 	var failed []string
+	local := true
 	for _, err := range results {
 		if err != nil {
 			failed = append(failed, err.Error())
+			local = local && isLocal(err)
 		}
 	}
 	if failed == nil {
 		return nil
 	}
-	return errors.New(strings.Join(failed, "; "))
+	joined := errors.New(strings.Join(failed, "; "))
+	if local {
+		return localError{joined}
+	}
+	return joined
 }

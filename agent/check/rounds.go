@@ -203,9 +203,12 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 	run, before := s.plan, s.last.running
 	c.rounds.Go(func() {
 		defer cancel()
-		err := run.probe(ctx, c.prober, before)
+		traced, trace := withExpiryTrace(ctx)
+		err := run.probe(traced, c.prober, before)
 		at := time.Now()
-		c.finishRound(s, newResult(at, at.Sub(now), err), errors.Is(ctx.Err(), context.Canceled))
+		r := newResult(at, at.Sub(now), err)
+		r.expiry = trace.result()
+		c.finishRound(s, r, errors.Is(ctx.Err(), context.Canceled))
 	})
 }
 
@@ -296,6 +299,9 @@ func (c *Checker) awaitProcesses(s *series, found *RunningProcesses) {
 func (c *Checker) recordResult(s *series, r result, n *healthChanges) {
 	c.counts.rounds++
 	s.last = r
+	if r.local {
+		c.reportLocalError(s, r)
+	}
 	for _, t := range s.targets {
 		before := t.counter.health
 		if t.setWeight(r) {
@@ -307,6 +313,15 @@ func (c *Checker) recordResult(s *series, r result, n *healthChanges) {
 		} else if r.err != nil && c.log.Enabled(context.Background(), slog.LevelDebug) {
 			c.logOf(t).Debug("check failed", "reason", r.err)
 		}
+	}
+}
+
+// reportLocalError counts a round that could not run. A shortage hits all checks together, so few of them are logged.
+func (c *Checker) reportLocalError(s *series, r result) {
+	c.counts.localErrors++
+	if r.at.Sub(c.localErrorLogged) >= time.Minute {
+		c.localErrorLogged = r.at
+		c.logOf(s.targets[0]).Warn("check cannot run on this director", "reason", r.err)
 	}
 }
 
@@ -388,6 +403,10 @@ type result struct {
 	at   time.Time // zero before the first round
 	took time.Duration
 	err  error
+	// local is set if err is a local error: see isLocal.
+	local bool
+	// expiry is a server certificate that needs a warning, or nil.
+	expiry *expiry
 	// weight is the server's weight from a check script, or nil.
 	weight *int
 	// running are the processes that were found, if the check is about processes, or nil.
@@ -405,7 +424,7 @@ func newResult(at time.Time, took time.Duration, err error) result {
 	case runs:
 		r.running = &running
 	default:
-		r.err = err
+		r.err, r.local = err, isLocal(err)
 	}
 	return r
 }

@@ -46,10 +46,28 @@ func (p scriptProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		command.Line, command.Written = spec.CommandFor(p.script.Command, server), p.script.Command
 	}
 	err := p.sandbox.Run(ctx, command)
+	if shellCannotFork(err) {
+		return localError{scriptReason(err, command)}
+	}
 	if exit, ok := errors.AsType[*sandbox.ExitError](err); ok && p.script.DynamicWeight && exit.Status >= lowestWeight {
 		return Weight(exit.Status - lowestWeight)
 	}
 	return scriptReason(err, command)
+}
+
+// forkFailure matches the last line of dash, BusyBox ash and bash when they cannot start a process. It is strict because
+// a script may also print a similar message from the server.
+var forkFailure = regexp.MustCompile(
+	`^\S+: (\d+: Cannot fork|(line \d+: )?(can't )?fork: (retry: )?(Resource temporarily unavailable|Cannot allocate memory))$`)
+
+// shellCannotFork reports whether a script started but could not run its commands. Its exit status is then the shell's,
+// and neither a verdict nor a weight.
+func shellCannotFork(err error) bool {
+	if exit, ok := errors.AsType[*sandbox.ExitError](err); ok {
+		return forkFailure.MatchString(exit.Line)
+	}
+	ended, ok := errors.AsType[*sandbox.EndedError](err) // bash retries until the timeout
+	return ok && forkFailure.MatchString(ended.Line)
 }
 
 // lowestWeight is the exit status for weight 0, like that of keepalived's misc_dynamic.

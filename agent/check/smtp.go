@@ -34,20 +34,20 @@ func (p smtpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	defer endWithContext(ctx, conn)()
 	conn = &limitedConn{Conn: conn, left: maxSMTPAnswer}
 	if p.check.TLS != nil {
-		config, err := tlsConfig(*p.check.TLS, "", server.Addr())
+		config, err := tlsConfig(ctx, *p.check.TLS, "", server.Addr())
 		if err != nil {
 			return err
 		}
 		conn = tls.Client(conn, config)
 	}
-	if err := p.converse(conn, server.Addr()); err != nil {
+	if err := p.converse(ctx, conn, server.Addr()); err != nil {
 		return smtpReason(ctx, err)
 	}
 	return nil
 }
 
 // converse runs the SMTP dialogue.
-func (p smtpProbe) converse(conn net.Conn, server netip.Addr) error {
+func (p smtpProbe) converse(ctx context.Context, conn net.Conn, server netip.Addr) error {
 	if secure, ok := conn.(*tls.Conn); ok {
 		if err := secure.Handshake(); err != nil {
 			return err
@@ -64,7 +64,7 @@ func (p smtpProbe) converse(conn net.Conn, server netip.Addr) error {
 		if offered, _ := client.Extension("STARTTLS"); !offered {
 			return errors.New("the server does not offer STARTTLS")
 		}
-		config, err := tlsConfig(*p.check.STARTTLS, "", server)
+		config, err := tlsConfig(ctx, *p.check.STARTTLS, "", server)
 		if err != nil {
 			return err
 		}

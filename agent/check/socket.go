@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"strings"
 	"syscall"
 	"time"
@@ -34,11 +35,23 @@ func (n Network) dialer(how socket) dialFunc {
 			dial = n.Dial
 		}
 		conn, err := dial(d, ctx, network, address)
-		if errors.Is(err, unix.EADDRNOTAVAIL) && d.LocalAddr != nil {
-			err = setupError{"the source " + how.source, err}
-		}
-		return conn, err
+		return conn, how.dialError(err)
 	}
+}
+
+// dialError resolves an ambiguous EADDRNOTAVAIL from a net.Dialer, and returns other errors unchanged.
+func (s socket) dialError(err error) error {
+	op, ok := errors.AsType[*net.OpError](err)
+	if !ok || !errors.Is(err, unix.EADDRNOTAVAIL) {
+		return err
+	}
+	if call, ok := errors.AsType[*os.SyscallError](err); ok && call.Syscall == "bind" {
+		return setupError{"the source " + s.source, err}
+	}
+	if to, ok := op.Addr.(*net.TCPAddr); ok {
+		return s.addressNotAvailable(to.AddrPort())
+	}
+	return err
 }
 
 // local returns the source address, or nil for the kernel's choice.
@@ -87,6 +100,8 @@ type setupError struct {
 	what string
 	err  error
 }
+
+func (e setupError) Unwrap() error { return e.err }
 
 func (e setupError) Error() string {
 	var errno syscall.Errno

@@ -19,6 +19,7 @@ type target struct {
 	missingScript  string // a deleted script, whose last result still counts
 	weight         *int   // from the last successful round, or nil for the configured weight
 	paused         bool   // until the virtual address is active here
+	fenced         bool   // see spec.VirtualServer.Fences
 	runs, failures uint64
 	last           result    // the last result that was counted
 	changed        time.Time // when the health changed last
@@ -73,9 +74,13 @@ func (t *target) health() spec.Health {
 func (t *target) record(r result) (changed bool) {
 	before := t.counter.health
 	t.counter.rise = t.passesNeeded(r.at)
-	t.counter = t.counter.after(healthAfter(r.err))
 	t.last = r
 	t.runs++
+	if t.inconclusive(r) {
+		t.counter = t.counter.unverified()
+		return t.counter.health != before
+	}
+	t.counter = t.counter.after(healthAfter(r.err))
 	if r.err != nil {
 		t.failures++
 		t.reason = r.err.Error()
@@ -91,6 +96,10 @@ func (t *target) record(r result) (changed bool) {
 	}
 	return true
 }
+
+// inconclusive reports whether a result is no verdict on the target. A local error does count against a fenced server,
+// which must be known to be healthy, and against a tracked script, which judges the director itself.
+func (t *target) inconclusive(r result) bool { return r.local && !t.fenced && t.id.script == "" }
 
 // setWeight takes over the weight from a result and reports whether it has changed.
 func (t *target) setWeight(r result) (changed bool) {
@@ -117,7 +126,7 @@ func (t *target) passesNeeded(now time.Time) int {
 func (t *target) facts(now time.Time) spec.CheckFacts {
 	f := spec.CheckFacts{
 		At: t.last.at, Latency: spec.Duration(t.last.took), Passed: !t.last.at.IsZero() && t.last.err == nil,
-		Changed: t.changed, Flaps: t.flaps.recent(now), PassesNeeded: t.passesNeeded(now),
+		Changed: t.changed, Flaps: t.flaps.recent(now), PassesNeeded: t.passesNeeded(now), LocalError: t.last.local,
 	}
 	if t.last.err != nil {
 		f.Reason = t.last.err.Error()
@@ -132,6 +141,8 @@ func (t *target) explain() string {
 		return fmt.Sprintf("check script %q is missing: its last result is held", t.missingScript)
 	case t.paused:
 		return elsewhere
+	case t.run != nil && t.inconclusive(t.last):
+		return "the check cannot run on this director: " + t.last.err.Error()
 	case t.counter.health == spec.HealthUnknown:
 		return notYet
 	case t.weight != nil && t.counter.health == spec.Healthy && t.reason == "":
@@ -183,6 +194,15 @@ func (c counter) after(result spec.Health) counter {
 	case c.contradicting >= needed:
 		return c.decided(result)
 	case c.health == spec.HealthUnknown:
+		c.health = spec.SuspectedUnhealthy
+	}
+	return c
+}
+
+// unverified returns the counter after a round without a verdict. A server with no result yet becomes suspected: it stays
+// in or out of the table, and nothing waits for its first check any longer.
+func (c counter) unverified() counter {
+	if c.health == spec.HealthUnknown {
 		c.health = spec.SuspectedUnhealthy
 	}
 	return c

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -14,13 +15,15 @@ import (
 )
 
 // tlsConfig returns the TLS configuration of a probe. host is the one in the request, or "".
-func tlsConfig(check spec.TLSCheck, host string, server netip.Addr) (*tls.Config, error) {
+func tlsConfig(ctx context.Context, check spec.TLSCheck, host string, server netip.Addr) (*tls.Config, error) {
 	config := &tls.Config{
 		ServerName:         serverName(check, host, server),
 		MinVersion:         tls.VersionTLS12,
 		InsecureSkipVerify: !check.Verify, // #nosec G402 -- what verify = false asks for
 		VerifyConnection: func(state tls.ConnectionState) error {
-			return checkValidity(state.PeerCertificates[0], check.MinValidity.Std(), time.Now())
+			leaf, now := state.PeerCertificates[0], time.Now()
+			traceExpiry(ctx, imminentExpiry(leaf, check, now))
+			return checkValidity(leaf, check.MinValidity.Std(), now)
 		},
 	}
 	if check.MinimumVersion == spec.TLS13 {

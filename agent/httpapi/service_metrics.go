@@ -29,6 +29,10 @@ func serviceMeasures() []measure[spec.VirtualServerStatus] {
 			value: func(s status) float64 { return float64(s.LiveWeight) }},
 		{name: "lvs_virtual_server_sorry", help: "1 while the sorry server takes the place of the real servers.",
 			value: func(s status) float64 { return boolean(s.SorryServer) }},
+		{name: "lvs_virtual_server_failing_open", help: "1 while unhealthy servers get traffic because too few pass.",
+			value: func(s status) float64 { return boolean(s.FailingOpen) }},
+		{name: "lvs_virtual_server_backups_active", help: "1 while backup servers get traffic.",
+			value: func(s status) float64 { return boolean(s.BackupsActive) }},
 		{name: "lvs_virtual_server_standby", help: "1 while the service is out of the kernel's table, because the " +
 			"director is not active in the VRRP instance that it follows.",
 			value: func(s status) float64 { return boolean(s.Standby != "") }},

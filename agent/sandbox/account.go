@@ -18,6 +18,9 @@ type account struct {
 // lookupAccount looks up a user of this machine.
 func lookupAccount(name string) (*account, error) {
 	u, err := user.Lookup(name)
+	if errnoOf(err) != 0 {
+		return nil, fmt.Errorf("look up the user %q: %w", name, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf(
 			"the user %q, as whom scripts run, does not exist on this director: create it",

@@ -8,11 +8,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// ErrSupervisorLost is the cause of a StartError when the process that runs programs exited or stopped responding.
+var ErrSupervisorLost = errors.New("the program supervisor was lost")
+
 // StartError is the error of a program that did not start.
-type StartError struct{ reason string }
+type StartError struct {
+	reason string
+	cause  error
+}
 
 // Error tells the user what is missing, and how to correct it.
 func (e *StartError) Error() string { return e.reason }
+
+// Unwrap returns the underlying error, such as a system error number, or nil.
+func (e *StartError) Unwrap() error { return e.cause }
 
 // ExitError is the error of a program that did not exit with status 0.
 type ExitError struct {
@@ -104,17 +113,17 @@ func (a response) startError(file string, as *account) error {
 	switch a.Errno {
 	case unix.ENOEXEC:
 		return &StartError{
-			fmt.Sprintf(
+			reason: fmt.Sprintf(
 				"%s is neither a program of this machine nor a script: begin it with a line such as #!/bin/sh",
 				file,
 			),
 		}
 	case unix.ENOENT:
-		return &StartError{file + ": the interpreter in its first line does not exist on this director"}
+		return &StartError{reason: file + ": the interpreter in its first line does not exist on this director"}
 	case unix.EACCES:
 		if as != nil {
 			return &StartError{
-				fmt.Sprintf(
+				reason: fmt.Sprintf(
 					"%s cannot be executed by %s, as whom scripts run: see the modes of the folders above it",
 					file,
 					as.name,
@@ -122,5 +131,9 @@ func (a response) startError(file string, as *account) error {
 			}
 		}
 	}
-	return &StartError{fmt.Sprintf("start %s: %s", file, a.Unstarted)}
+	failed := &StartError{reason: fmt.Sprintf("start %s: %s", file, a.Unstarted)}
+	if a.Errno != 0 {
+		failed.cause = a.Errno
+	}
+	return failed
 }

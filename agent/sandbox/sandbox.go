@@ -117,14 +117,14 @@ func (s *Sandbox) CheckPolicy(c Command) spec.FieldErrors {
 // the program did not start, an EndedError if the context ended it, and with TellLeftovers also a LeftoverError.
 func (s *Sandbox) Run(ctx context.Context, c Command) error {
 	if len(c.Line) == 0 && c.Content == "" {
-		return &StartError{"there is no command"}
+		return &StartError{reason: "there is no command"}
 	}
 	if ctx.Err() != nil {
-		return &StartError{"its time was up before it could start"}
+		return &StartError{reason: "its time was up before it could start"}
 	}
 	r, with, err := s.admit(c)
 	if err != nil {
-		return &StartError{err.Error()}
+		return &StartError{reason: err.Error(), cause: err}
 	}
 	r.Environment, r.Input, r.Limits = append(r.Environment, c.Environment...), c.Input, s.limits
 	r.TellLeftovers = c.TellLeftovers
@@ -135,7 +135,7 @@ func (s *Sandbox) Run(ctx context.Context, c Command) error {
 func (s *Sandbox) request(ctx context.Context, r request, with rights) error {
 	k, run, err := s.getSupervisor(with)
 	if err != nil {
-		return &StartError{err.Error()}
+		return &StartError{reason: err.Error(), cause: err}
 	}
 	r.Run = run
 	a, err := k.run(ctx, r)
@@ -143,7 +143,7 @@ func (s *Sandbox) request(ctx context.Context, r request, with rights) error {
 	case ctx.Err() != nil && (err != nil || a.failed()):
 		return &EndedError{Cause: context.Cause(ctx), Line: a.Line, with: with}
 	case err != nil:
-		return &StartError{err.Error()}
+		return &StartError{reason: err.Error(), cause: ErrSupervisorLost}
 	}
 	if exit := a.Exit; exit != nil && exit.Remedy == "" {
 		exit.Remedy = s.remedy(r, with, exit.Output)

@@ -157,7 +157,7 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 	if r.Content != "" {
 		script, err := sealedFile(r.Content)
 		if err != nil {
-			return response{Run: r.Run, Unstarted: err.Error()}
+			return response{Run: r.Run, Unstarted: err.Error(), Errno: errnoOf(err)}
 		}
 		defer func() { _ = script.Close() }()
 		cmd.ExtraFiles = []*os.File{script} // the first is inlineDescriptor

@@ -189,12 +189,7 @@ func virtualServer(of map[string]spec.VirtualServerStatus, holders []string) row
 		if r.At == "" {
 			r.At = listens(v.Identity)
 		}
-		if r.Note == "" {
-			r.Note = v.Reason
-		}
-		if v.SorryServer {
-			r.Note = cmp.Or(r.Note, "the sorry server answers")
-		}
+		r.Note = cmp.Or(r.Note, v.Reason, v.Fallback())
 		if slices.Contains(holders, director) || r.Weight == 0 {
 			r.Weight = v.LiveWeight
 		}
@@ -225,8 +220,10 @@ func realServer(seen map[string]spec.RealServerStatus, directors int, holders []
 	var ill, unchecked []string
 	var drain *spec.DrainState
 	var left uint64
+	backup := false
 	for _, director := range slices.Sorted(maps.Keys(seen)) {
 		s := seen[director]
+		backup = backup || s.Backup
 		count.rate += s.Traffic.PerSecond.Connections
 		if slices.Contains(holders, director) || len(holders) == 0 {
 			count.connections = max(count.connections, s.ActiveConnections)
@@ -259,6 +256,9 @@ func realServer(seen map[string]spec.RealServerStatus, directors int, holders []
 		r.Sign, r.State = signIdle, spec.NotCheckedYet
 	case len(seen) < directors:
 		r.Sign, r.State = signWarn, "only on "+strings.Join(slices.Sorted(maps.Keys(seen)), " and ")
+	}
+	if backup {
+		r.State += ", backup"
 	}
 	return r, count
 }

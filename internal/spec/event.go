@@ -9,7 +9,7 @@ type Event struct {
 	// counting. It is not the revision of the desired state.
 	Revision uint64    `json:"revision" doc:"number of the event: one more than that of the event before, also across restarts"`
 	Time     time.Time `json:"time" doc:"when it happened"`
-	Type     EventType `json:"type" enum:"agent_started,spec_changed,state_changed,failover_begun,failover_ended,drain_begun,drain_ended,oddity_seen,drift_noticed,drift_repaired,events_lost"`
+	Type     EventType `json:"type" enum:"agent_started,spec_changed,state_changed,failover_begun,failover_ended,drain_begun,drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,oddity_seen,drift_noticed,drift_repaired,events_lost"`
 	Kind     Kind      `json:"kind,omitempty" doc:"of the object that it happened to"`
 	Name     string    `json:"name,omitempty" doc:"name of the object; of a real server that of its virtual server; of agent_started that of the director"`
 	Server   string    `json:"server,omitempty" doc:"address:port of the real server"`
@@ -41,6 +41,12 @@ const (
 	// or gets them again.
 	EventDrainBegun EventType = "drain_begun"
 	EventDrainEnded EventType = "drain_ended"
+	// EventFailOpenBegun and EventFailOpenEnded: a virtual server starts and stops sending traffic to unhealthy servers.
+	EventFailOpenBegun EventType = "fail_open_begun"
+	EventFailOpenEnded EventType = "fail_open_ended"
+	// EventBackupsBegun and EventBackupsEnded: a virtual server starts and stops sending traffic to backup servers.
+	EventBackupsBegun EventType = "backups_begun"
+	EventBackupsEnded EventType = "backups_ended"
 	// EventOdditySeen: another router's configuration is at odds with ours. Once a minute at most for
 	// each instance and oddity.
 	EventOdditySeen EventType = "oddity_seen"

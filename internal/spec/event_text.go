@@ -50,6 +50,14 @@ func (e Event) describe() string {
 		return "failover begun"
 	case e.Type == EventFailoverEnded:
 		return "failover ended"
+	case e.Type == EventFailOpenBegun:
+		return "failing open"
+	case e.Type == EventFailOpenEnded:
+		return "no longer failing open"
+	case e.Type == EventBackupsBegun:
+		return "backup servers in use"
+	case e.Type == EventBackupsEnded:
+		return "backup servers no longer in use"
 	}
 	return string(e.Type)
 }

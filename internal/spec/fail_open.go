@@ -3,7 +3,7 @@ package spec
 // FailOpen keeps a virtual server sending traffic to servers that fail their health checks, once so many fail that the
 // checks are more likely to be wrong than the servers.
 type FailOpen struct {
-	BelowPercent int `json:"below_percent,omitzero" minimum:"1" maximum:"100" required:"false" doc:"fail open while fewer than this percentage of the servers pass; default: only while none passes"`
+	BelowPercent int `json:"below_percent" minimum:"0" maximum:"100" required:"false" default:"0" doc:"fail open while no server passes, or fewer than this percentage of them"`
 }
 
 // Applies reports whether a pool fails open when this many of its servers pass. It is false for a nil FailOpen.
@@ -18,9 +18,7 @@ func (v *VirtualServer) validateFailOpen() FieldErrors {
 		return nil
 	}
 	var errs FieldErrors
-	if v.FailOpen.BelowPercent != 0 {
-		errs.within("/fail_open/below_percent", v.FailOpen.BelowPercent, 1, 100)
-	}
+	errs.within("/fail_open/below_percent", v.FailOpen.BelowPercent, 0, 100)
 	if v.Fences(RealServer{}) {
 		errs.add("/fail_open", "%s: remove fail_open", fencedReason)
 	}

@@ -29,5 +29,5 @@ func (v *GRPCCheck) Validate() FieldErrors {
 
 func (v *GRPCCheck) describe() kindCheck {
 	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true, protocol: TCP,
-		secrets: under("/tls", v.TLS.secrets())}
+		tls: []*TLSCheck{v.TLS}, secrets: under("/tls", v.TLS.secrets())}
 }

@@ -152,6 +152,8 @@ type kindCheck struct {
 	external bool
 	// secrets have pointers relative to the check.
 	secrets []secretField
+	// tls has the TLS settings that the kind supports; those that are unset are nil.
+	tls []*TLSCheck
 }
 
 // checkKind is a field of HealthCheck that holds a kind of check. describe is nil unless the field is set.
@@ -214,6 +216,18 @@ func (v *HealthCheck) secrets() (all []secretField) {
 		all = append(all, under("/health_check/"+kind.name, kind.secrets)...)
 	}
 	return all
+}
+
+// ClientCertificates returns the PEM chains that the check presents to servers.
+func (v *HealthCheck) ClientCertificates() (chains []string) {
+	for _, kind := range v.kinds() {
+		for _, tls := range kind.tls {
+			if tls != nil && tls.ClientCertPEM != "" {
+				chains = append(chains, tls.ClientCertPEM)
+			}
+		}
+	}
+	return chains
 }
 
 // admit reports why a server cannot be checked that way.

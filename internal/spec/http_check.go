@@ -274,5 +274,6 @@ func (v *HTTPCheck) describe() kindCheck {
 		secrets = append(secrets, secretField{"/basic_auth/password_wo", &auth.Password, auth.PasswordVersion})
 	}
 	secrets = append(secrets, under("/tls", v.TLS.secrets())...)
-	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true, secrets: secrets}
+	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true, secrets: secrets,
+		tls: []*TLSCheck{v.TLS}}
 }

@@ -48,5 +48,6 @@ func (v *SMTPCheck) Validate() FieldErrors {
 
 func (v *SMTPCheck) describe() kindCheck {
 	return kindCheck{validate: v.Validate, address: v.Address, port: v.Port, connects: true, protocol: TCP,
+		tls:     []*TLSCheck{v.STARTTLS, v.TLS},
 		secrets: append(under("/starttls", v.STARTTLS.secrets()), under("/tls", v.TLS.secrets())...)}
 }

@@ -144,6 +144,19 @@ type VirtualServerState struct {
 	Standby       string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
 }
 
+// Fallback describes what the virtual server uses for lack of healthy primary servers, or returns "".
+func (s VirtualServerState) Fallback() string {
+	switch {
+	case s.FailingOpen:
+		return "failing open: unhealthy servers get traffic"
+	case s.BackupsActive:
+		return "primary servers below quorum: backup servers get traffic"
+	case s.SorryServer:
+		return "quorum lost: the sorry server takes its place"
+	}
+	return ""
+}
+
 // States of a virtual server.
 const (
 	ServiceUp       = "up"
@@ -166,6 +179,7 @@ type RealServerState struct {
 	Healthy bool   `json:"healthy"`
 	Weight  int    `json:"weight"`
 	Reason  string `json:"reason,omitempty" doc:"what the last check said, in words"`
+	Backup  bool   `json:"backup,omitzero" doc:"it is a backup server, whose weight is 0 while the primary servers have their quorum"`
 	// Drain is left out while the server takes connections.
 	Drain *DrainState `json:"drain,omitzero" doc:"why it gets no new connections though it is healthy; left out otherwise"`
 }
@@ -223,6 +237,7 @@ func (s RealServerStatus) Leaving() string {
 type CheckFacts struct {
 	Passed       bool      `json:"passed" doc:"how the last round ended; it takes several in a row to change the health"`
 	Reason       string    `json:"reason,omitempty" doc:"why the last round failed, in words"`
+	LocalError   bool      `json:"local_error,omitzero" doc:"the last round could not run because the director lacked a port, file descriptor, memory or process slot"`
 	At           time.Time `json:"at,omitzero" doc:"when the last round ended; left out before the first"`
 	Latency      Duration  `json:"latency" doc:"how long the last round took"`
 	Changed      time.Time `json:"changed,omitzero" doc:"when the health last changed; left out when it never did since the agent started"`

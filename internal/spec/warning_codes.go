@@ -25,6 +25,12 @@ const (
 const (
 	WarningOtherRouters   WarningCode = "other_routers"
 	WarningForwardingLoop WarningCode = "forwarding_loop"
+
+	WarningFailingOpen              WarningCode = "failing_open"
+	WarningBackupsActive            WarningCode = "backups_active"
+	WarningCheckCannotRun           WarningCode = "check_cannot_run"
+	WarningServerCertificateExpires WarningCode = "server_certificate_expires"
+	WarningCheckCertificateExpires  WarningCode = "check_certificate_expires"
 )
 
 // Codes of warnings from a dry run.

@@ -26,6 +26,8 @@ type serviceFacts struct {
 	State         string                 `tfsdk:"state"`
 	LiveWeight    int64                  `tfsdk:"live_weight"`
 	SorryServer   bool                   `tfsdk:"sorry_server"`
+	FailingOpen   bool                   `tfsdk:"failing_open"`
+	BackupsActive bool                   `tfsdk:"backups_active"`
 	Standby       *string                `tfsdk:"standby"`
 	Connections   int64                  `tfsdk:"connections"`
 	IncomingBytes int64                  `tfsdk:"incoming_bytes"`
@@ -35,6 +37,7 @@ type serviceFacts struct {
 
 type serverFacts struct {
 	Healthy             bool    `tfsdk:"healthy"`
+	Backup              bool    `tfsdk:"backup"`
 	Weight              int64   `tfsdk:"weight"`
 	Reason              *string `tfsdk:"reason"`
 	ActiveConnections   int64   `tfsdk:"active_connections"`
@@ -59,6 +62,10 @@ func (*virtualServerDataSource) Schema(_ context.Context, _ datasource.SchemaReq
 					"live_weight": number("Sum of the weights of the servers that are up."),
 					"sorry_server": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether the sorry " +
 						"server takes the place of the real servers."},
+					"failing_open": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether unhealthy " +
+						"servers get traffic because too few pass their health checks."},
+					"backups_active": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether backup " +
+						"servers get traffic because the primary servers are below quorum."},
 					"standby": schema.StringAttribute{Computed: true, MarkdownDescription: "Why the service is not in " +
 						"the kernel's table although nothing is wrong: the director is not active in the VRRP " +
 						"instance that it follows. Null otherwise."},
@@ -70,6 +77,8 @@ func (*virtualServerDataSource) Schema(_ context.Context, _ datasource.SchemaReq
 						NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 							"healthy": schema.BoolAttribute{Computed: true,
 								MarkdownDescription: "Whether its checks pass."},
+							"backup": schema.BoolAttribute{Computed: true,
+								MarkdownDescription: "Whether it is a backup server."},
 							"weight": number("Weight in the kernel's table; 0 when it is not there."),
 							"reason": schema.StringAttribute{Computed: true,
 								MarkdownDescription: "What the last check said."},
@@ -97,6 +106,7 @@ func (s *virtualServerDataSource) Read(ctx context.Context, req datasource.ReadR
 		}
 		f := serviceFacts{
 			State: service.State, LiveWeight: int64(service.LiveWeight), SorryServer: service.SorryServer,
+			FailingOpen: service.FailingOpen, BackupsActive: service.BackupsActive,
 			Standby:       stringPointer(service.Standby),
 			Connections:   int64(service.Traffic.Total.Connections),
 			IncomingBytes: int64(service.Traffic.Total.IncomingBytes),
@@ -104,8 +114,8 @@ func (s *virtualServerDataSource) Read(ctx context.Context, req datasource.ReadR
 		}
 		for address, server := range service.RealServers {
 			f.RealServers[address] = serverFacts{
-				server.Healthy, int64(server.Weight), stringPointer(server.Reason), int64(server.ActiveConnections),
-				int64(server.InactiveConnections),
+				server.Healthy, server.Backup, int64(server.Weight), stringPointer(server.Reason),
+				int64(server.ActiveConnections), int64(server.InactiveConnections),
 			}
 		}
 		m.Directors[name] = f

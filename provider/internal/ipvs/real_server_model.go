@@ -31,6 +31,7 @@ type realServerModel struct {
 	Address          iptypes.IPAddress    `tfsdk:"address"`
 	Port             types.Int64          `tfsdk:"port"`
 	Weight           types.Int64          `tfsdk:"weight"`
+	Backup           types.Bool           `tfsdk:"backup"`
 	ForwardingMethod types.String         `tfsdk:"forwarding_method"`
 	Tunnel           types.Object         `tfsdk:"tunnel"`
 	UpperThreshold   types.Int64          `tfsdk:"upper_threshold"`
@@ -68,6 +69,7 @@ func (m *realServerModel) ToSpec(director string) spec.RealServer {
 	if own, keeps := m.ownWeights[director]; keeps {
 		v.Weight = own
 	}
+	v.Backup = attribute.BoolOr(m.Backup, false)
 	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
 	v.InitialState = attribute.StringOr[spec.InitialState](m.InitialState, "")
 	v.DrainTimeout = attribute.DurationPointer(m.DrainTimeout, spec.DefaultDrainTimeout)
@@ -83,6 +85,9 @@ func (m *realServerModel) ToSpec(director string) spec.RealServer {
 func (m *realServerModel) FromSpecs(actual map[string]spec.RealServer) {
 	v := drift.MergeAgreed(m.ToSpec(""), actual)
 	m.Weight = types.Int64Value(int64(v.Weight))
+	if v.Backup || !m.Backup.IsNull() {
+		m.Backup = types.BoolValue(v.Backup)
+	}
 	m.HealthCheck = healthcheck.Value(v.HealthCheck, m.HealthCheck)
 	m.InitialState = attribute.StringOrNull(v.InitialState, m.InitialState)
 	m.DrainTimeout = attribute.DurationPointerValue(v.DrainTimeout)
@@ -163,6 +168,12 @@ func serverAttributes() map[string]schema.Attribute {
 	return map[string]schema.Attribute{
 		"weight": attribute.Int(d.Weight, "Share of new connections, relative to the other servers: 0 to 65535. 0 "+
 			"takes no new ones."),
+		// It has no schema default, so that a state without the attribute plans no change even with -refresh=false.
+		"backup": schema.BoolAttribute{
+			Optional: true,
+			MarkdownDescription: "Makes this a backup server: it is health-checked, but takes traffic only while the " +
+				"primary servers are below the service's `quorum`. Defaults to `false`.",
+		},
 		"forwarding_method": schema.StringAttribute{
 			Optional: true,
 			MarkdownDescription: "How packets reach this server: " + attribute.CodeList(spec.ForwardingMethods()) +

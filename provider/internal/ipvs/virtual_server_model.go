@@ -42,6 +42,7 @@ type virtualServerModel struct {
 	DrainTimeout     timetypes.GoDuration `tfsdk:"drain_timeout"`
 	SlowStart        timetypes.GoDuration `tfsdk:"slow_start"`
 	Quorum           types.Object         `tfsdk:"quorum"`
+	FailOpen         types.Object         `tfsdk:"fail_open"`
 	SorryServer      types.Object         `tfsdk:"sorry_server"`
 	Follow           types.String         `tfsdk:"follow"`
 	Notify           types.Map            `tfsdk:"notify"`
@@ -80,6 +81,7 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v.SlowStart = attribute.DurationOr(m.SlowStart, v.SlowStart, v.SlowStart)
 	v.OnFailure = attribute.StringOr[spec.FailureAction](m.OnFailure, "")
 	v.Quorum = quorumSpec(m.Quorum)
+	v.FailOpen = failOpenSpec(m.FailOpen)
 	v.SorryServer = sorryServerSpec(m.SorryServer)
 	v.Follow = attribute.StringOr(m.Follow, "")
 	v.Notify = notify.Spec(m.Notify, m.webhookSecrets)
@@ -105,6 +107,7 @@ func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
 	m.SlowStart = attribute.DurationValue(v.SlowStart)
 	m.OnFailure = attribute.StringOrNull(v.OnFailure, m.OnFailure)
 	m.Quorum = quorumValue(v.Quorum)
+	m.FailOpen = failOpenValue(v.FailOpen)
 	m.SorryServer = sorryServerValue(v.SorryServer, m.SorryServer)
 	m.Follow = attribute.StringOrNull(v.Follow, m.Follow)
 	m.Notify = notify.Value(v.Notify, m.Notify)
@@ -217,6 +220,7 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 				"to its full value when it comes up: `0s`, at once, or `1s` to `1h`. A weight of 1 has nothing to "+
 				"grow: use larger ones, such as 100. A server may say otherwise."),
 			"quorum":       quorumAttribute(),
+			"fail_open":    failOpenAttribute(),
 			"sorry_server": sorryServerAttribute(),
 			"follow": schema.StringAttribute{
 				Optional: true,

@@ -143,12 +143,9 @@ func instanceReason(v spec.VRRPInstanceStatus) string {
 	return v.Reason
 }
 
-// serviceReason returns why a virtual server is degraded or on standby, or that its sorry server is in use.
+// serviceReason returns why a virtual server is degraded or on standby, or which fallback it uses.
 func serviceReason(v spec.VirtualServerStatus) string {
-	if v.SorryServer {
-		return "quorum lost: the sorry server takes its place"
-	}
-	return cmp.Or(v.Reason, v.Standby)
+	return cmp.Or(v.Reason, v.Fallback(), v.Standby)
 }
 
 func ipvsVersion(s spec.IPVSStatus) string {
@@ -171,6 +168,9 @@ const leaving = "leaving"
 // serverState returns the health of a real server, and why it gets no connections although it is healthy.
 func serverState(r spec.RealServerStatus, now time.Time) string {
 	state := health(r.Healthy)
+	if r.Backup {
+		state += ", backup"
+	}
 	switch {
 	case r.Drain == nil:
 		return state

@@ -1,0 +1,186 @@
+package balance
+
+import (
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// poolState records which servers of a virtual server get traffic. The order of preference is healthy primary servers,
+// healthy backup servers, failing servers (fail open), and the sorry server.
+type poolState struct {
+	// Each quorum has its own hysteresis. primaries counts the healthy primary servers, passing adds the backup servers
+	// in use, and health adds the servers that fail open. health is the state of the virtual server.
+	primaries, passing, health spec.Health
+	// backupsActive is set while a backup server gets traffic.
+	backupsActive bool
+	// open is the tier whose servers get traffic whatever their health, or noTier.
+	open tier
+	// lastResort is set while the virtual server is up only because it fails open.
+	lastResort bool
+}
+
+// tier distinguishes primary from backup servers.
+type tier uint8
+
+const (
+	noTier tier = iota
+	primaryTier
+	backupTier
+)
+
+func tierOf(server spec.RealServer) tier {
+	if server.Backup {
+		return backupTier
+	}
+	return primaryTier
+}
+
+func (p poolState) failingOpen() bool { return p.open != noTier }
+
+// usesSorryServer reports whether the sorry server replaces all real servers.
+func (p poolState) usesSorryServer(v *spec.VirtualServer) bool {
+	return v.SorryServer != nil && p.health == spec.Unhealthy
+}
+
+// excludes reports whether a server gets no traffic even if it is healthy.
+func (p poolState) excludes(v *spec.VirtualServer, server spec.RealServer) bool {
+	return p.usesSorryServer(v) || server.Backup && !p.backupsActive
+}
+
+// forces reports whether a server gets traffic even if it is unhealthy.
+func (p poolState) forces(server spec.RealServer, state serverState) bool {
+	return p.open == tierOf(server) && !state.idle
+}
+
+// next returns the state of the pool for a new count of its servers.
+func (p poolState) next(v *spec.VirtualServer, c poolCount) poolState {
+	next := poolState{primaries: c.primary.weights.health(v.Quorum, p.primaries)}
+	var backups quorumCount
+	if next.primaries == spec.Unhealthy {
+		backups = c.backup.weights
+	}
+	inUse := quorumCount{c.primary.weights.healthy + backups.healthy, c.primary.weights.unknown + backups.unknown}
+	next.passing = inUse.health(v.Quorum, p.passing)
+	next.health = next.passing
+
+	// Backup servers that restore the quorum are better than failing servers. They fail open themselves only when
+	// there is no primary server to send to.
+	restored := backups != quorumCount{} && next.passing != spec.Unhealthy
+	switch {
+	case c.primary.servers == 0 && c.backup.failsOpen(v.FailOpen, p.open == backupTier):
+		next.open = backupTier
+		next.health = quorumCount{healthy: c.backup.totalWeight}.health(v.Quorum, p.health)
+	case !restored && c.primary.failsOpen(v.FailOpen, p.open == primaryTier):
+		next.open = primaryTier
+		next.health = quorumCount{healthy: c.primary.totalWeight + backups.healthy}.health(v.Quorum, p.health)
+	}
+	next.backupsActive = backups.healthy > 0 || next.open == backupTier
+	if next.usesSorryServer(v) {
+		next.open, next.backupsActive = noTier, false
+	}
+	nonePasses := c.primary.passing+c.backup.passing == 0
+	next.lastResort = next.failingOpen() && next.health == spec.Healthy && (next.passing != spec.Healthy || nonePasses)
+	return next
+}
+
+// poolInTable returns what the kernel's table implies about a virtual server that is seen for the first time.
+func poolInTable(v spec.VirtualServer, servers map[netip.AddrPort]spec.RealServer, actual ipvs.Service) poolState {
+	health := serviceHealthInTable(v, actual)
+	p := poolState{primaries: health, passing: health, health: health}
+	for address, destination := range actual.Destinations {
+		if destination.Weight > 0 && servers[address].Backup {
+			p.primaries, p.backupsActive = spec.Unhealthy, true
+		}
+	}
+	return p
+}
+
+// poolCount counts the servers of a virtual server that may take connections: not those that are drained or have weight 0.
+type poolCount struct{ primary, backup tierCount }
+
+// tierCount has the weights of a tier for the quorum, and its numbers of servers for fail open.
+type tierCount struct {
+	weights                   quorumCount
+	totalWeight               int
+	servers, passing, unknown int
+}
+
+func (c *poolCount) add(of tier, weight int, state serverState) {
+	if weight == 0 {
+		return
+	}
+	t := &c.primary
+	if of == backupTier {
+		t = &c.backup
+	}
+	t.weights = t.weights.add(weight, state.health)
+	t.totalWeight += weight
+	t.servers++
+	switch {
+	case state.health == spec.HealthUnknown:
+		t.unknown++
+	case state.health == spec.Healthy && !state.suspected:
+		t.passing++
+	}
+}
+
+// failsOpen reports whether too few servers pass. While that depends on pending first checks, the answer stays what it was.
+func (t tierCount) failsOpen(f *spec.FailOpen, before bool) bool {
+	if before {
+		return f.Applies(t.passing, t.servers)
+	}
+	return f.Applies(t.passing+t.unknown, t.servers)
+}
+
+// quorumCount is the sum of the weights of a service's servers that are healthy, and of those that may turn out to be.
+type quorumCount struct{ healthy, unknown int }
+
+func (c quorumCount) add(weight int, h spec.Health) quorumCount {
+	switch h {
+	case spec.Healthy:
+		c.healthy += weight
+	case spec.HealthUnknown:
+		c.unknown += weight
+	}
+	return c
+}
+
+// health returns the health of a service by its quorum. Between the two thresholds, and while it depends on checks that
+// have not ended yet, the service stays what it was.
+func (c quorumCount) health(q spec.Quorum, before spec.Health) spec.Health {
+	needed := max(1, q.Weight+q.Hysteresis)
+	if before == spec.Healthy {
+		needed = max(1, q.Weight-q.Hysteresis)
+	}
+	switch {
+	case c.healthy >= needed:
+		return spec.Healthy
+	case c.healthy+c.unknown >= needed:
+		return before
+	}
+	return spec.Unhealthy
+}
+
+// activeWeight returns what a real server adds to its service's quorum while it is healthy: nothing while it is
+// drained.
+func activeWeight(desired spec.Desired, key spec.ServerKey, server spec.RealServer) int {
+	if _, drained := desired.Drains.Get(key); drained {
+		return 0
+	}
+	return server.Weight
+}
+
+// serviceHealthInTable returns what the kernel's table implies of a service that is seen for the first time.
+func serviceHealthInTable(v spec.VirtualServer, actual ipvs.Service) spec.Health {
+	if v.SorryServer != nil && actual.Destinations[v.SorryServer.AddrPort()].Weight > 0 {
+		return spec.Unhealthy
+	}
+	for _, destination := range actual.Destinations {
+		if destination.Weight > 0 {
+			return spec.Healthy
+		}
+	}
+	return spec.HealthUnknown
+}

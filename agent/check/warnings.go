@@ -1,0 +1,93 @@
+package check
+
+import (
+	"cmp"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Warnings reports the health checks of a virtual server that cannot run, and certificates that are about to make them
+// fail. There is one warning per cause, however many servers it affects.
+func (c *Checker) Warnings(virtualServer string) spec.Warnings {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var blocked, expiring []*target
+	var client *x509.Certificate
+	for _, t := range c.servers[virtualServer] {
+		if t.want != nil {
+			client = firstToExpire(client, t.want.clientCertificate)
+		}
+		if t.run == nil {
+			continue // its last result is stale
+		}
+		if t.last.local {
+			blocked = append(blocked, t)
+		}
+		if t.last.expiry != nil {
+			expiring = append(expiring, t)
+		}
+	}
+	all := slices.Concat(localErrorWarning(blocked), serverCertificateWarning(expiring), clientCertificateWarning(client, time.Now()))
+	return all.About(spec.KindVirtualServer.Named(virtualServer))
+}
+
+func localErrorWarning(blocked []*target) spec.Warnings {
+	if len(blocked) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(blocked, func(a, b *target) int { return a.id.compare(b.id) })
+	effect := "the last known health applies"
+	if first.fenced {
+		effect = "a fenced server counts as failing"
+	}
+	return spec.Warnings{{
+		Code:    spec.WarningCheckCannotRun,
+		Message: fmt.Sprintf("the director cannot check %s (%v), so %s", nameServers(first, len(blocked)), first.last.err, effect),
+		Fix:     "free ports, file descriptors, memory or processes on the director, or raise their limits",
+	}}
+}
+
+func serverCertificateWarning(expiring []*target) spec.Warnings {
+	if len(expiring) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(expiring, func(a, b *target) int {
+		return cmp.Or(a.last.expiry.rejectedFrom().Compare(b.last.expiry.rejectedFrom()), a.id.compare(b.id))
+	})
+	e := first.last.expiry
+	w := spec.Warning{
+		Code: spec.WarningServerCertificateExpires, Fix: "renew the certificate",
+		Message: fmt.Sprintf("certificate expiry fails the health check of %s, starting at %s",
+			nameServers(first, len(expiring)), timestamp(e.rejectedFrom())),
+	}
+	if e.minValidity > 0 {
+		w.Message += fmt.Sprintf(" (the certificate is valid until %s, and min_validity is %s)", timestamp(e.notAfter), e.minValidity)
+		w.Fix += ", or lower min_validity"
+	}
+	return spec.Warnings{w}
+}
+
+func clientCertificateWarning(c *x509.Certificate, now time.Time) spec.Warnings {
+	if c == nil || spec.EndsSoon(c.NotBefore, c.NotAfter, now) == "" {
+		return nil
+	}
+	return spec.Warnings{{
+		Code: spec.WarningCheckCertificateExpires, Fix: "renew it and apply the new client_cert_pem",
+		Message: fmt.Sprintf("the health check's client certificate %q is valid only until %s, after which servers that require it fail the check",
+			c.Subject, timestamp(c.NotAfter)),
+	}}
+}
+
+// nameServers names the first of n servers and counts the rest.
+func nameServers(first *target, n int) string {
+	if n == 1 {
+		return first.id.server.Address.String()
+	}
+	return fmt.Sprintf("%s and %d more", first.id.server.Address, n-1)
+}
+
+func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
