@@ -21,7 +21,7 @@ func (a *Agent) newAnnouncer() *bgp.Announcer {
 		speaker = bgp.NewServer(a.log, func() { announcer.Trigger() })
 	}
 	announcer = bgp.NewAnnouncer(bgp.Config{
-		Speaker: speaker, Routes: a.plane.links, Services: a.balancer, Scripts: a.checker,
+		Speaker: speaker, Routes: a.plane.links, Services: a.balancer, LastResort: a.balancer.LastResort, Scripts: a.checker,
 		Prepared: a.preparedForOthers, StartupHold: a.config.StartupHold, Publish: a.publish, Log: a.log,
 		Unheard: a.plane.speaker != nil,
 	})

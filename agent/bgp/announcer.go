@@ -38,6 +38,8 @@ type Config struct {
 	Routes   Routes
 	Services Services
 	Scripts  Scripts
+	// LastResort reports whether a virtual server is up only because it fails open. It may be nil.
+	LastResort func(virtualServer string) bool
 	// Prepared says why connections that come from other directors would not go on here yet, or "", and when to ask
 	// again.
 	Prepared func() (reason string, again time.Duration)

@@ -39,6 +39,8 @@ type bench struct {
 	scripts  map[string]spec.CheckScriptStatus
 	desired  spec.Desired
 	happened []string
+
+	lastResort string // a service that fails open
 }
 
 func onBench(t *testing.T, test func(b *bench)) {
@@ -55,7 +57,8 @@ func onBench(t *testing.T, test func(b *bench)) {
 		}
 		b.Announcer = NewAnnouncer(Config{
 			Speaker: b.routers, Routes: b, Services: b, Scripts: b, StartupHold: 5 * time.Second, Log: slog.New(slog.DiscardHandler),
-			Prepared: func() (string, time.Duration) { return b.lacks, 0 },
+			LastResort: func(service string) bool { return service == b.lastResort },
+			Prepared:   func() (string, time.Duration) { return b.lacks, 0 },
 			Publish: func(events ...spec.Event) {
 				for _, e := range events {
 					if e.State == nil {

@@ -42,7 +42,7 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 			waits = true
 			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: unfit, waits: true}
 		case unfit == "":
-			verdicts[name] = verdict{state: spec.AnycastAdvertised}
+			verdicts[name] = a.advertise(desired, v)
 		case v.FailureAction() == spec.Prepend && !strings.HasPrefix(unfit, noService):
 			verdicts[name] = verdict{state: spec.AnycastLastResort, reason: unfit}
 		default:
@@ -96,10 +96,7 @@ func (a *Announcer) unfit(desired spec.Desired, name string, scripts map[string]
 			return fmt.Sprintf("check script %s fails: %s", name, script.Reason), false
 		}
 	}
-	services, enough := v.TrackVirtualServers, len(v.TrackVirtualServers)
-	if enough == 0 {
-		services, enough = servicesAt(desired, v), 1
-	}
+	services, enough := requiredServices(desired, v)
 	if len(services) == 0 {
 		return fmt.Sprintf("%s %s", noService, v.Addresses[0]), false
 	}
@@ -142,6 +139,14 @@ func (a *Announcer) returns(name string, up, down int) bool {
 		delete(a.returning, name)
 	}
 	return false
+}
+
+// requiredServices returns the virtual servers that an address depends on, and how many of them must be up.
+func requiredServices(desired spec.Desired, v spec.AnycastAddress) (names []string, enough int) {
+	if len(v.TrackVirtualServers) > 0 {
+		return v.TrackVirtualServers, len(v.TrackVirtualServers)
+	}
+	return servicesAt(desired, v), 1
 }
 
 func servicesAt(desired spec.Desired, v spec.AnycastAddress) (names []string) {

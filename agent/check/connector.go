@@ -1,6 +1,7 @@
 package check
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -264,7 +265,7 @@ func (s socket) connect(fd int, to netip.AddrPort) error {
 	case nil, unix.EINPROGRESS, unix.EINTR:
 		return nil
 	case unix.EADDRNOTAVAIL:
-		return s.addressNotAvailable(to)
+		return addressNotAvailable(context.Background(), Network{}.dialer(s), to)
 	default:
 		return err
 	}

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"context"
 	"errors"
 	"net/netip"
 	"syscall"
@@ -37,20 +38,16 @@ func isLocal(err error) bool {
 
 // addressNotAvailable explains EADDRNOTAVAIL from a TCP connect. It means that no port is free or, with IPv6, that the
 // director has no source address for the destination. Connecting a UDP socket, which sends nothing, tells them apart.
-func (s socket) addressNotAvailable(to netip.AddrPort) error {
-	if _, err := netip.ParseAddr(s.source); err == nil || to.Addr().Unmap().Is4() {
+func addressNotAvailable(ctx context.Context, dial dialFunc, to netip.AddrPort) error {
+	if to.Addr().Unmap().Is4() {
 		return errNoFreePort
 	}
-	fd, err := unix.Socket(unix.AF_INET6, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = unix.Close(fd) }()
-	if err := s.prepare(fd, "udp"); err != nil {
-		return err
-	}
-	if err := unix.Connect(fd, sockaddr(to)); err != nil {
-		return err
+	conn, err := dial(ctx, "udp", to.String())
+	switch {
+	case err == nil:
+		_ = conn.Close()
+	case errors.Is(err, unix.EADDRNOTAVAIL):
+		return unix.EADDRNOTAVAIL
 	}
 	return errNoFreePort
 }

@@ -106,7 +106,7 @@ func TestParseStat(t *testing.T) {
 		if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "812/stat"), []byte(stat), 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		name, start, alive := readStat(proc)
+		name, start, alive, _ := readStat(proc)
 		if got := fmt.Sprintf("%s %d %t", name, start, alive); got != want {
 			t.Errorf("%q: %q, want %q", stat, got, want)
 		}

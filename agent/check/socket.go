@@ -35,12 +35,12 @@ func (n Network) dialer(how socket) dialFunc {
 			dial = n.Dial
 		}
 		conn, err := dial(d, ctx, network, address)
-		return conn, how.dialError(err)
+		return conn, n.dialError(ctx, how, err)
 	}
 }
 
 // dialError resolves an ambiguous EADDRNOTAVAIL from a net.Dialer, and returns other errors unchanged.
-func (s socket) dialError(err error) error {
+func (n Network) dialError(ctx context.Context, s socket, err error) error {
 	op, ok := errors.AsType[*net.OpError](err)
 	if !ok || !errors.Is(err, unix.EADDRNOTAVAIL) {
 		return err
@@ -49,7 +49,7 @@ func (s socket) dialError(err error) error {
 		return setupError{"the source " + s.source, err}
 	}
 	if to, ok := op.Addr.(*net.TCPAddr); ok {
-		return s.addressNotAvailable(to.AddrPort())
+		return addressNotAvailable(ctx, n.dialer(s), to.AddrPort())
 	}
 	return err
 }

@@ -31,6 +31,8 @@ type Config struct {
 	Scripts      Scripts
 	// Services may be nil if there are no virtual servers.
 	Services Services
+	// LastResort reports whether a virtual server is up only because it fails open. It may be nil.
+	LastResort func(virtualServer string) bool
 	// StartupHold is how long an instance waits for the health of the virtual servers on its addresses before it
 	// becomes active.
 	StartupHold time.Duration

@@ -117,9 +117,13 @@ func start(t *testing.T, network vrrp.Network, address string, ledger link.Ledge
 		Network:      network,
 		Scripts:      d.scripts,
 		Services:     d.services,
-		Log:          slog.New(slog.DiscardHandler),
-		Publish:      d.events.publish,
-		Roles:        d.noteRoles,
+		LastResort: func(name string) bool {
+			open, _ := d.services.Script(name + " fails open")
+			return open
+		},
+		Log:     slog.New(slog.DiscardHandler),
+		Publish: d.events.publish,
+		Roles:   d.noteRoles,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

@@ -87,6 +87,20 @@ func TestEngine_TrackedVirtualServersChangeThePriority(t *testing.T) {
 	}
 }
 
+func TestEngine_FailOpenLowersThePriorityWithoutFault(t *testing.T) {
+	t.Parallel()
+	d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
+	d.services.set("web", true)
+	d.services.set("web fails open", true)
+	for weight, want := range map[int]int{0: 1, -60: 90, 20: 150} {
+		v := instance(150)
+		v.TrackVirtualServers = map[string]spec.Track{"web": {Weight: weight}}
+		d.set(web(v))
+		eventually(t, "the tracker counts as failing", func() bool { return d.status().EffectivePriority == want })
+		eventually(t, "it is active", d.is(spec.InstanceActive))
+	}
+}
+
 // An agent that has just started has no results. Those of the previous process count until then.
 func TestEngine_UsesTrackResultsOfThePreviousProcess(t *testing.T) {
 	t.Parallel()

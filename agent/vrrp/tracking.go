@@ -3,6 +3,7 @@ package vrrp
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -38,6 +39,10 @@ func (e *Engine) trackResults(inst *instance) []TrackResult {
 	}
 	for _, name := range sorted(inst.spec.TrackVirtualServers) {
 		up, known := e.service(inst, name)
+		if up && e.LastResort != nil && e.LastResort(name) {
+			all = append(all, lastResortResult(inst.spec.TrackVirtualServers[name], name))
+			continue
+		}
 		all = append(all, newTrackResult(inst.spec.TrackVirtualServers[name], up, known, trackReasons{
 			passes:  fmt.Sprintf("virtual server %q is up", name),
 			fails:   fmt.Sprintf("virtual server %q is down", name),
@@ -59,6 +64,16 @@ func newTrackResult(track spec.Track, passing, known bool, say trackReasons) Tra
 		t.Reason = say.unknown
 	case passing:
 		t.Reason = say.passes
+	}
+	return t
+}
+
+// lastResortResult is the result of a virtual server that is up only because it fails open. It counts as failing, so that
+// a director with passing servers takes over. All directors may be failing open, so the lowest priority replaces a fault.
+func lastResortResult(track spec.Track, name string) TrackResult {
+	t := TrackResult{Weight: track.Weight, Inverse: track.Inverse, Known: true, Reason: fmt.Sprintf("virtual server %q is failing open", name)}
+	if t.isFault() {
+		t.Weight = math.MinInt16 // outweighs all other trackers
 	}
 	return t
 }

@@ -52,6 +52,9 @@ resource "lvs_virtual_server" "web" {
     tcp      = var.health_path == null ? {} : null
     http     = var.health_path == null ? null : { path = var.health_path }
   }
+
+  # If every server fails its check, suspect the check and keep sending traffic.
+  fail_open = {}
 }
 
 resource "lvs_real_server" "web" {

@@ -28,4 +28,7 @@ module "web" {
     "10.0.0.21:8080" = {} # NAT rewrites the port, too
     "10.0.0.22:8080" = {}
   }
+
+  # If every server fails its check, suspect the check and keep sending traffic.
+  fail_open = {}
 }

@@ -84,6 +84,30 @@ groups:
           summary: "{{ $labels.virtual_server }} is out of service: too few of its real servers answer"
           action: "`lvs-agent status` says what its checks hear."
 
+      - alert: LVSServiceFailsOpen
+        expr: max by (job, virtual_server) (lvs_virtual_server_failing_open) == 1
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.virtual_server }} sends traffic to servers that fail their health checks"
+          action: "Test the service as a client. `lvs-agent status` shows why the checks fail."
+
+      - alert: LVSServiceUsesBackups
+        expr: max by (job, virtual_server) (lvs_virtual_server_backups_active) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.virtual_server }} runs on its backup servers"
+          action: "`lvs-agent status` shows why the primary servers are below quorum."
+
+      - alert: LVSChecksCannotRun
+        expr: rate(lvs_check_local_errors_total[1m]) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot run health checks, so it would not notice a failed server"
+          action: "`lvs-agent status` there names the resource that has run out."
+
       - alert: LVSRealServerIsDown
         expr: |
           max by (job, virtual_server, real_server) (lvs_real_server_healthy) == 0

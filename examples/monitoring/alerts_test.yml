@@ -210,6 +210,42 @@ tests:
         eval_time: 20m
         exp_samples: []
 
+  - name: a service fails open
+    interval: 15s
+    input_series:
+      - series: 'lvs_virtual_server_failing_open{job="lvs",instance="d1",virtual_server="web"}'
+        values: '0x20 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSServiceFailsOpen"}'
+            value: 1
+
+  - name: a service uses its backup servers
+    interval: 15s
+    input_series:
+      - series: 'lvs_virtual_server_backups_active{job="lvs",instance="d1",virtual_server="web"}'
+        values: '0x20 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSServiceUsesBackups"}'
+            value: 1
+
+  - name: a director has no free port
+    interval: 15s
+    input_series:
+      - series: 'lvs_check_local_errors_total{job="lvs",instance="d1"}'
+        values: '0x20 0+15x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSChecksCannotRun"}'
+            value: 1
+
   - name: somebody has changed the table
     interval: 15s
     input_series:

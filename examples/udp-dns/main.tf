@@ -23,4 +23,7 @@ module "dns" {
   priorities        = { for name, d in var.directors : name => d.priority }
   name_servers      = ["192.0.2.21", "192.0.2.22"]
   question          = { name = "example.com" }
+
+  # If every server fails its check, suspect the check and keep sending traffic.
+  fail_open = {}
 }

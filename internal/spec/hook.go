@@ -98,6 +98,8 @@ func (v *Hook) Wants(e Event) bool {
 	switch {
 	case e.Type == EventLost:
 		return v.Style == HookEvent
+	case slices.Contains([]EventType{EventFailOpenBegun, EventFailOpenEnded, EventBackupsBegun, EventBackupsEnded}, e.Type):
+		return v.Style == HookEvent && len(v.States) == 0
 	case e.Type != EventStateChanged || e.State == nil:
 		return false
 	}

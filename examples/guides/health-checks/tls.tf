@@ -1,4 +1,4 @@
-# HTTP/2 over TLS. A certificate with less than two weeks left is a failure before it is one for everybody.
+# HTTP/2 over TLS. The directors warn two weeks before a server's certificate expires.
 resource "lvs_virtual_server" "secure" {
   name              = "secure"
   address           = "192.0.2.110"
@@ -9,7 +9,7 @@ resource "lvs_virtual_server" "secure" {
       version = "2"
       path    = "/health"
       host    = "shop.example.com"
-      tls     = { minimum_version = "1.3", min_validity = "336h" }
+      tls     = { minimum_version = "1.3" }
     }
   }
 }

@@ -30,6 +30,7 @@ resource "lvs_virtual_server" "this" {
   scheduler         = "rr"
   forwarding_method = var.forwarding_method
   one_packet        = each.key == "udp"
+  fail_open         = var.fail_open
   directors         = keys(var.priorities)
 
   health_check = {

@@ -49,3 +49,11 @@ variable "track_service_weight" {
   type        = number
   default     = -60
 }
+
+variable "fail_open" {
+  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default."
+  type = object({
+    below_percent = optional(number)
+  })
+  default = null
+}

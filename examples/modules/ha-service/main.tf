@@ -29,6 +29,7 @@ resource "lvs_virtual_server" "this" {
   scheduler         = var.scheduler
   forwarding_method = var.forwarding_method
   health_check      = provider::lvs::strict("lvs_virtual_server.health_check", var.health_check)
+  fail_open         = var.fail_open
   drain_timeout     = var.drain_timeout
   persistence       = var.persistence
   quorum            = var.quorum

@@ -22,6 +22,7 @@ variable "servers" {
   description = "The real servers, by address and port: { \"192.0.2.21:80\" = { weight = 2 } }."
   type = map(object({
     weight = optional(number, 1)
+    backup = optional(bool)
   }))
 }
 
@@ -102,6 +103,14 @@ variable "sorry_server" {
   type = object({
     address = string
     port    = number
+  })
+  default = null
+}
+
+variable "fail_open" {
+  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default."
+  type = object({
+    below_percent = optional(number)
   })
   default = null
 }

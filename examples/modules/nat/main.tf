@@ -36,6 +36,7 @@ resource "lvs_virtual_server" "this" {
   port              = var.port
   forwarding_method = "nat"
   health_check      = provider::lvs::strict("lvs_virtual_server.health_check", var.health_check)
+  fail_open         = var.fail_open
   directors         = keys(var.priorities)
 }
 

@@ -30,6 +30,7 @@ variable "servers" {
   description = "The real servers, by address and port: { \"10.0.0.21:8080\" = { weight = 2 } }."
   type = map(object({
     weight = optional(number, 1)
+    backup = optional(bool)
   }))
 }
 
@@ -49,4 +50,12 @@ variable "settings" {
   description = "Whether the module has the directors forward packets and tell each other of connections. A director has such settings once: false for a second module."
   type        = bool
   default     = true
+}
+
+variable "fail_open" {
+  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default."
+  type = object({
+    below_percent = optional(number)
+  })
+  default = null
 }

@@ -31,6 +31,7 @@ resource "lvs_virtual_server" "this" {
   scheduler         = each.value.scheduler
   forwarding_method = var.forwarding_method
   persistence       = each.value.persistence == null ? null : { timeout = each.value.persistence }
+  fail_open         = each.value.fail_open
   directors         = keys(var.priorities)
 
   health_check = {

@@ -29,6 +29,7 @@ variable "services" {
     persistence    = optional(string)
     http_path      = optional(string)
     check_interval = optional(string, "2s")
+    fail_open      = optional(object({ below_percent = optional(number) }))
   }))
 }
 

@@ -13,6 +13,11 @@ run "address_and_servers" {
   command = plan
 
   assert {
+    condition     = lvs_virtual_server.this.fail_open == null
+    error_message = "Fail open is on by default."
+  }
+
+  assert {
     condition     = output.service == "192.0.2.100:80"
     error_message = "The service is not where clients ask for it: ${output.service}."
   }
@@ -38,5 +43,19 @@ run "without_tracking" {
   assert {
     condition     = lvs_vrrp_instance.this.track_virtual_servers == null
     error_message = "The priority still follows the service."
+  }
+}
+
+run "fallbacks" {
+  command = plan
+
+  variables {
+    fail_open = { below_percent = 30 }
+    servers   = { "192.0.2.21:80" = {}, "192.0.2.22:80" = { backup = true } }
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this.fail_open.below_percent == 30 && lvs_real_server_group.this.servers["192.0.2.22:80"].backup
+    error_message = "The module drops fail_open or backup."
   }
 }

@@ -1,0 +1,95 @@
+package check
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const day = 24 * time.Hour
+
+func TestImminentExpiry(t *testing.T) {
+	t.Parallel()
+	verify, twoWeeks := spec.TLSCheck{Verify: true}, spec.TLSCheck{MinValidity: spec.Duration(14 * day)}
+	now := time.Now()
+	for name, test := range map[string]struct {
+		check          spec.TLSCheck
+		lifetime, left time.Duration
+		warns          bool
+	}{
+		"due for routine renewal": {twoWeeks, 90 * day, 30 * day, false},
+		"close to min_validity":   {twoWeeks, 90 * day, 27 * day, true},
+		"close to expiry":         {verify, 90 * day, 13 * day, true},
+		"dates are ignored":       {spec.TLSCheck{}, 90 * day, day, false},
+		"short-lived":             {verify, day, 8 * time.Hour, false},
+		"short-lived and overdue": {verify, day, 5 * time.Hour, true},
+	} {
+		c := &x509.Certificate{NotBefore: now.Add(test.left - test.lifetime), NotAfter: now.Add(test.left)}
+		if got := imminentExpiry(c, test.check, now) != nil; got != test.warns {
+			t.Errorf("%s: warns = %t, want %t", name, got, test.warns)
+		}
+	}
+}
+
+// checkedOverTLS returns a service whose server has an HTTPS check.
+func checkedOverTLS(server string, how spec.TLSCheck) spec.Desired {
+	d := cluster(server)
+	check := d.VirtualServers["web"].HealthCheck
+	check.TCP, check.HTTP = nil, httpCheck(func(v *spec.HTTPCheck) { v.TLS = &how })
+	check.Timeout = spec.Duration(patience)
+	return d
+}
+
+func TestWarnings_PrecedeMinValidity(t *testing.T) {
+	t.Parallel()
+	web := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer web.Close()
+	address := web.Listener.Addr().String()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	c := New(Config{Prober: Network{}, Changed: func(...string) { stop() }})
+	c.Set(checkedOverTLS(address, spec.TLSCheck{MinValidity: spec.Duration(time.Until(web.Certificate().NotAfter) - day)}))
+	if err := c.Run(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if health, reason := c.Server(key(address)); health != spec.Healthy {
+		t.Errorf("the server is %s: %s", health, reason)
+	}
+	if w := c.Warnings("web"); len(w) != 1 || w[0].Code != spec.WarningServerCertificateExpires || !strings.Contains(w[0].Message, address) {
+		t.Errorf("warnings: %v", w)
+	}
+}
+
+func TestWarnings_PrecedeClientCertificateExpiry(t *testing.T) {
+	t.Parallel()
+	public, private, err := ed25519.GenerateKey(rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := New(Config{Prober: AlwaysHealthy{}})
+	warningsWith := func(left time.Duration) spec.Warnings {
+		template := &x509.Certificate{NotBefore: time.Now().Add(-300 * day), NotAfter: time.Now().Add(left)}
+		der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
+		if err != nil {
+			t.Fatal(err)
+		}
+		chain := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+		c.Set(checkedOverTLS("192.0.2.21:443", spec.TLSCheck{ClientCertPEM: string(chain)}))
+		return c.Warnings("web")
+	}
+	if w := warningsWith(20 * day); len(w) != 1 || w[0].Code != spec.WarningCheckCertificateExpires {
+		t.Errorf("warnings with 20 days left: %v", w)
+	}
+	if w := warningsWith(60 * day); len(w) != 0 {
+		t.Errorf("warnings after renewal: %v", w)
+	}
+}
