@@ -53,6 +53,16 @@ func (a *Agent) anycastStatus(context.Context, string) (status spec.Status) {
 	return status
 }
 
+func (a *Agent) anycastWarnings() spec.Warnings { return a.announcer.Warnings() }
+
+func (a *Agent) tryAnycast(ctx context.Context, name string, _, after spec.Desired) (done func(), err error) {
+	return nil, a.announcer.TryAddress(ctx, name, after.AnycastAddresses[name])
+}
+
+func (a *Agent) tryPeer(ctx context.Context, name string, _, after spec.Desired) (done func(), err error) {
+	return a.announcer.TryPeer(ctx, name, after.BGPPeers[name])
+}
+
 func (a *Agent) validateAnycast(_ context.Context, v spec.AnycastAddress) spec.FieldErrors {
 	return a.checkHooks(v.Notify)
 }

@@ -27,8 +27,8 @@ var kindHandlers = map[spec.Kind]kindHandler{
 	spec.KindRealServerGroup: {status: (*Agent).groupStatus},
 	spec.KindCheckScript:     {validate: validator((*Agent).validateScript), apply: (*Agent).applyEverything, status: (*Agent).scriptStatus},
 	spec.KindIPVSSettings:    {validate: validator((*Agent).validateSettings), apply: (*Agent).applySettings, status: (*Agent).settingsStatus},
-	spec.KindAnycastAddress:  {validate: validator((*Agent).validateAnycast), apply: (*Agent).applyAnycast, status: (*Agent).anycastStatus},
-	spec.KindBGPPeer:         {validate: validator((*Agent).validatePeer), apply: (*Agent).applyAnycast, status: (*Agent).anycastStatus},
+	spec.KindAnycastAddress:  {validate: validator((*Agent).validateAnycast), apply: (*Agent).applyAnycast, status: (*Agent).anycastStatus, try: (*Agent).tryAnycast},
+	spec.KindBGPPeer:         {validate: validator((*Agent).validatePeer), apply: (*Agent).applyAnycast, status: (*Agent).anycastStatus, try: (*Agent).tryPeer},
 }
 
 // validator adapts the validation of one type of spec to kindHandler.validate.

@@ -45,6 +45,7 @@ var warningSources = []struct {
 	{audienceLocal, (*Agent).exposedKeyWarnings},
 	{audienceOperator, (*Agent).caKeyWarnings},
 	{audienceOperator, (*Agent).programWarnings},
+	{audienceOperator, (*Agent).anycastWarnings},
 }
 
 // warningsFor runs only the sources that an audience may see, so that unauthenticated requests stay cheap.

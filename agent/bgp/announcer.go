@@ -57,6 +57,8 @@ type Announcer struct {
 	Config
 	wake  chan struct{}
 	began time.Time
+	// trialSlot is held during the trial of a peer.
+	trialSlot chan struct{}
 
 	// passing is held for a pass. It guards what follows it.
 	passing sync.Mutex
@@ -73,16 +75,23 @@ type Announcer struct {
 	// returning has the addresses whose services were all down, and until when those that still are hold them back.
 	returning map[string]time.Time
 	failure   string
+	// inForce is the desired state of the last pass, including what is retained, and verdicts are its decisions.
+	inForce  spec.Desired
+	verdicts map[string]verdict
+	retained retention
+	trial    *peerTrial
 
 	mu        sync.Mutex
 	desired   spec.Desired
 	peers     map[string]spec.BGPPeerState
 	addresses map[string]spec.AnycastAddressState
+	warnings  spec.Warnings
 }
 
 // NewAnnouncer returns an Announcer that does nothing before Begin.
 func NewAnnouncer(c Config) *Announcer {
-	return &Announcer{Config: c, wake: make(chan struct{}, 1), began: time.Now(), away: map[string]bool{}, returning: map[string]time.Time{}}
+	return &Announcer{Config: c, wake: make(chan struct{}, 1), began: time.Now(), away: map[string]bool{}, returning: map[string]time.Time{},
+		trialSlot: make(chan struct{}, 1), retained: newRetention()}
 }
 
 // Set says what is desired, and leaves the work to Run.
@@ -197,6 +206,13 @@ func (a *Announcer) Status() (map[string]spec.BGPPeerState, map[string]spec.Anyc
 	return maps.Clone(a.peers), maps.Clone(a.addresses)
 }
 
+// Warnings reports deleted peers that are still in use.
+func (a *Announcer) Warnings() spec.Warnings {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.warnings)
+}
+
 func (a *Announcer) withdrawAll(ctx context.Context) {
 	a.mu.Lock()
 	names := slices.Collect(maps.Keys(a.addresses))
@@ -242,24 +258,21 @@ func (a *Announcer) pass() (again time.Duration) {
 	a.mu.Lock()
 	desired := a.desired
 	a.mu.Unlock()
+	desired.BGPPeers = a.retained.extendPeers(desired, a.inForce.BGPPeers, a.Speaker.Peers())
 
-	// The machine takes packets before anybody is told.
-	var local []netip.Addr
-	for _, v := range desired.AnycastAddresses {
-		local = append(local, v.Addresses...)
-	}
-	slices.SortFunc(local, netip.Addr.Compare)
-	failure := a.Routes.SetLocal(local)
+	// The host accepts packets before any router learns the route.
+	failure := a.Routes.SetLocal(a.retained.localVIPs(desired, a.inForce, a.verdicts))
 
 	a.followNames(desired)
 	verdicts, again := a.judge(desired, failure)
+	a.inForce, a.verdicts = desired, verdicts
 	wanted, routes := plan(desired, verdicts)
 	if a.settled {
-		failure = errors.Join(failure, a.Speaker.Set(wanted))
+		failure = errors.Join(failure, a.Speaker.Set(a.trial.applyTo(wanted)))
 	}
 	failure = errors.Join(failure, a.Routes.SetAnnounced(routes))
 	a.note(failure)
-	a.observe(desired, verdicts)
+	a.observe(desired, verdicts, a.retained.warnings())
 	if failure != nil {
 		again = time.Second
 	}

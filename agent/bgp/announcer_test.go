@@ -110,8 +110,12 @@ func (r routers) Stop(graceful bool) {
 }
 
 func (r routers) Peers() map[string]Session {
-	all := r.Memory.Peers()
-	for name := range all {
+	all := map[string]Session{}
+	for name, v := range r.current().Peers {
+		if v.LocalAS == wrongAS {
+			all[name] = Session{Reason: "bad AS"}
+			continue
+		}
 		all[name] = Session{Established: !r.b.deaf && !r.b.begins, Begins: r.b.begins, Reason: map[bool]string{true: "it does not answer"}[r.b.deaf]}
 	}
 	return all
@@ -136,8 +140,7 @@ func (b *bench) wants(when string, state spec.AnycastState, reason string, route
 	if is := addresses[b.name()]; is.State != state || is.Reason != reason {
 		b.t.Errorf("%s: the state is %s (%s), want %s (%s)", when, is.State, is.Reason, state, reason)
 	}
-	wanted := <-b.routers.wanted
-	b.routers.wanted <- wanted
+	wanted := b.routers.current()
 	if diff := cmp.Diff(len(routes), len(wanted.Routes)); diff != "" {
 		b.t.Errorf("%s: routes (-want +got):\n%s", when, diff)
 	}

@@ -80,11 +80,7 @@ func (s *Server) noteReason(at netip.Addr, established bool, reason string) {
 func ask(ctx context.Context, v spec.BGPPeer, before string) (reason string) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	dialer := net.Dialer{KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error { return prepare(c, v) }}
-	if v.SourceAddress.IsValid() {
-		dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(v.SourceAddress, 0))
-	}
-	connection, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(v.Address.String(), strconv.Itoa(portBGP)))
+	connection, err := dial(ctx, v)
 	if err != nil {
 		return whyUnreached(err, v)
 	}
@@ -103,13 +99,22 @@ func ask(ctx context.Context, v spec.BGPPeer, before string) (reason string) {
 				return reason
 			}
 		case *bgp.BGPNotification:
-			return whyEnded("notification-received "+bgp.NewNotificationErrorCode(body.ErrorCode, body.ErrorSubcode).String(), v)
+			return whyNotified(body, v)
 		}
 	}
 	if before == "" {
 		return fmt.Sprintf("%s answers, and no session begins: see what it says of this director, and that it is in AS %d there", v.Address, v.LocalAS)
 	}
 	return before
+}
+
+// dial connects to a router with the source address, password and TTL of the session.
+func dial(ctx context.Context, v spec.BGPPeer) (net.Conn, error) {
+	dialer := net.Dialer{KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error { return prepare(c, v) }}
+	if v.SourceAddress.IsValid() {
+		dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(v.SourceAddress, 0))
+	}
+	return dialer.DialContext(ctx, "tcp", net.JoinHostPort(v.Address.String(), strconv.Itoa(portBGP)))
 }
 
 // readMessage reads a BGP message.

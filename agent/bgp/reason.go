@@ -16,6 +16,20 @@ import (
 // notification is how the speaker names a NOTIFICATION message that ended a session (RFC 4271 §4.5).
 var notification = regexp.MustCompile(`^notification-(sent|received) code (\d+)\(.*?\) subcode (\d+)\(`)
 
+// endedByUs is the speaker's text for a session whose peer was deleted or changed.
+const endedByUs = "deconfigured"
+
+// rejectsOpen reports whether a session ended with an OPEN Message Error (RFC 4271 §6.2). text is the speaker's.
+func rejectsOpen(text string) bool {
+	m := notification.FindStringSubmatch(text)
+	return m != nil && m[2] == "2"
+}
+
+// whyNotified explains a NOTIFICATION message from a router.
+func whyNotified(body *bgp.BGPNotification, v spec.BGPPeer) string {
+	return whyEnded("notification-received "+bgp.NewNotificationErrorCode(body.ErrorCode, body.ErrorSubcode).String(), v)
+}
+
 // whyEnded says why a session ended, and what to do. text is the speaker's.
 func whyEnded(text string, v spec.BGPPeer) string {
 	family := spec.FamilyOf(v.Address)
@@ -24,9 +38,11 @@ func whyEnded(text string, v spec.BGPPeer) string {
 		case "sent 6/10":
 			return fmt.Sprintf("nothing was heard of %s by BFD: see that the way between them works, and that no firewall drops UDP port 3784", v.Address)
 		case "received 2/2":
-			return fmt.Sprintf("%s does not take this director for AS %d: mend local_as, or the neighbor's AS on the router", v.Address, v.LocalAS)
+			return fmt.Sprintf("%s does not take this director for AS %d: fix local_as, or the neighbor's AS on the router", v.Address, v.LocalAS)
 		case "received 2/3":
 			return fmt.Sprintf("%s does not take this director's BGP identifier, which another one may have: give it one of its own in router_ids", v.Address)
+		case "received 2/6":
+			return fmt.Sprintf("%s rejects a hold time of %s: raise hold_time", v.Address, v.HoldTime)
 		case "received 2/7":
 			return fmt.Sprintf("%s takes no %s routes from this director: activate the neighbor for %s on the router", v.Address, family, family)
 		case "received 6/1":
@@ -58,7 +74,7 @@ func whyUnreached(err error, v spec.BGPPeer) string {
 	case errors.Is(err, unix.ENETUNREACH):
 		return fmt.Sprintf("this director has no route to %s: the router has to be on a network of this director", v.Address)
 	case errors.Is(err, unix.EADDRNOTAVAIL):
-		return fmt.Sprintf("%s is not an address of this director any more: mend source_addresses", v.SourceAddress)
+		return fmt.Sprintf("%s is not an address of this director any more: fix source_addresses", v.SourceAddress)
 	case errors.Is(err, unix.ECONNREFUSED):
 		return fmt.Sprintf("%s refuses %s: see that BGP runs there, and listens", v.Address, on)
 	case errors.As(err, &timeout) && timeout.Timeout() && v.Password != "":
@@ -83,9 +99,20 @@ func whyNotOpened(open *bgp.BGPOpen, v spec.BGPPeer) string {
 		}
 	}
 	if is != v.RemoteAS {
-		return fmt.Sprintf("%s is in AS %d, and remote_as is %d: mend remote_as, or ask for another router", v.Address, is, v.RemoteAS)
+		return wrongRemoteAS(is, v)
 	}
 	return ""
+}
+
+func wrongRemoteAS(actual int64, v spec.BGPPeer) string {
+	return fmt.Sprintf("%s is in AS %d, and remote_as is %d: fix remote_as or address", v.Address, actual, v.RemoteAS)
+}
+
+func familyOf(v spec.BGPPeer) bgp.Family {
+	if v.Address.Is6() {
+		return bgp.RF_IPv6_UC
+	}
+	return bgp.RF_IPv4_UC
 }
 
 func capabilities(open *bgp.BGPOpen) (all []bgp.ParameterCapabilityInterface) {
@@ -99,10 +126,7 @@ func capabilities(open *bgp.BGPOpen) (all []bgp.ParameterCapabilityInterface) {
 
 // deaf says that a router takes no routes to addresses of the peer's family in a session, or "".
 func deaf(capabilities []bgp.ParameterCapabilityInterface, v spec.BGPPeer) string {
-	family, said := bgp.RF_IPv4_UC, false
-	if v.Address.Is6() {
-		family = bgp.RF_IPv6_UC
-	}
+	family, said := familyOf(v), false
 	for _, c := range capabilities {
 		if of, ok := c.(*bgp.CapMultiProtocol); ok {
 			if said = true; of.CapValue == family {

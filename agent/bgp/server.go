@@ -30,11 +30,12 @@ type Server struct {
 	changed func()
 
 	// setting is held while something is changed. It guards what follows it.
-	setting sync.Mutex
-	speaker *server.BgpServer // nil while there is no peer
-	unwatch context.CancelFunc
-	wanted  Wanted
-	groups  []group
+	setting  sync.Mutex
+	speaker  *server.BgpServer // nil while there is no peer
+	unwatch  context.CancelFunc
+	wanted   Wanted
+	groups   []group
+	routerID netip.Addr
 	// succeeds: routers may still have the routes of the process before this one.
 	succeeds bool
 
@@ -72,15 +73,19 @@ func (s *Server) Set(w Wanted) error {
 		return nil
 	}
 	w = w.byAddress()
+	if s.changesRouterID(w.Peers) {
+		s.stop(false)
+	}
 	if err := s.start(w.Peers); err != nil {
 		return err
 	}
 	// Routes go before the policy that lets them out, and come after it.
 	withdrawn := maps.Clone(s.wanted.Routes)
 	maps.DeleteFunc(withdrawn, func(a netip.Addr, _ Route) bool { _, stays := w.Routes[a]; return stays })
+	peersChanged := !maps.EqualFunc(s.wanted.Peers, w.Peers, spec.BGPPeer.SameSession) // a last resort prepends their local AS
 	errs := []error{s.withdraw(withdrawn), s.setPeers(w.Peers), s.setPolicy(w)}
 	for _, a := range slices.SortedFunc(maps.Keys(w.Routes), netip.Addr.Compare) {
-		if was, there := s.wanted.Routes[a]; !there || !was.equal(w.Routes[a]) {
+		if was, there := s.wanted.Routes[a]; !there || !was.equal(w.Routes[a]) || was.LastResort && peersChanged {
 			errs = append(errs, s.announce(a, w.Routes[a], w.Peers))
 		}
 	}
@@ -113,6 +118,17 @@ func (s *Server) Stop(graceful bool) {
 
 const portBGP = 179
 
+// changesRouterID reports whether the speaker must restart with another BGP identifier. Deleting the peer that
+// configured the identifier is no reason to reset the other sessions.
+func (s *Server) changesRouterID(peers map[string]spec.BGPPeer) bool {
+	for name, v := range peers {
+		if v.RouterID.IsValid() || s.wanted.Peers[name].RouterID.IsValid() {
+			return identifier(peers) != s.routerID
+		}
+	}
+	return false
+}
+
 // start starts the speaker unless it runs. Its number and identifier stay the same until it stops.
 func (s *Server) start(peers map[string]spec.BGPPeer) error {
 	if s.speaker != nil {
@@ -122,9 +138,10 @@ func (s *Server) start(peers map[string]spec.BGPPeer) error {
 	s.level.Set(slog.LevelWarn) // and nothing of its daily work
 	speaker := server.NewBgpServer(server.LoggerOption(s.log, nil))
 	go speaker.Serve()
+	s.routerID = identifier(peers)
 	const callsOnly = -1
 	err := speaker.StartBgp(context.Background(), &api.StartBgpRequest{Global: &api.Global{
-		Asn: uint32(first.LocalAS), RouterId: identifier(peers).String(), ListenPort: callsOnly, // #nosec G115 -- validated
+		Asn: uint32(first.LocalAS), RouterId: s.routerID.String(), ListenPort: callsOnly, // #nosec G115 -- validated
 	}})
 	if err == nil {
 		err = s.addPolicies(speaker)
@@ -165,7 +182,7 @@ func (s *Server) setPeers(peers map[string]spec.BGPPeer) error {
 	ctx := context.Background()
 	for _, name := range slices.Sorted(maps.Keys(s.wanted.Peers)) {
 		was := s.wanted.Peers[name]
-		if is, stays := peers[name]; stays && spec.Equal(is, was) {
+		if is, stays := peers[name]; stays && is.SameSession(was) {
 			continue
 		}
 		if err := s.speaker.DeletePeer(ctx, &api.DeletePeerRequest{Address: was.Address.String()}); err != nil {
@@ -177,7 +194,7 @@ func (s *Server) setPeers(peers map[string]spec.BGPPeer) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(peers)) {
 		is := peers[name]
-		if was, there := s.wanted.Peers[name]; there && spec.Equal(is, was) {
+		if was, there := s.wanted.Peers[name]; there && is.SameSession(was) {
 			continue
 		}
 		if err := s.speaker.AddPeer(ctx, &api.AddPeerRequest{Peer: s.peer(is)}); err != nil {
@@ -300,14 +317,15 @@ func (s *Server) peerChanged(e *apiutil.WatchEventMessage_PeerEvent, _ time.Time
 	is := was
 	v, wanted := s.peerAt(to.NeighborAddress)
 	switch {
-	case !wanted:
+	case !wanted, to.DisconnectMessage == endedByUs:
 	case to.SessionState == bgp.BGP_FSM_ESTABLISHED:
 		is = session{since: time.Now()}
 		is.Reason = deaf(to.RemoteCap, v)
 		is.deaf = is.Reason != ""
 		is.Established = !is.deaf
+		is.rejected = is.deaf
 	case to.SessionState == bgp.BGP_FSM_IDLE && to.DisconnectMessage != "":
-		is = session{Session: Session{Reason: whyEnded(to.DisconnectMessage, v)}}
+		is = session{Session: Session{Reason: whyEnded(to.DisconnectMessage, v), rejected: rejectsOpen(to.DisconnectMessage)}}
 	}
 	changed := was != is
 	if changed || known {
@@ -332,10 +350,8 @@ func (s *Server) peerAt(a netip.Addr) (spec.BGPPeer, bool) {
 // identifier returns the BGP identifier: the one that is asked for, the address that sessions come from, or any number
 // that no other director has.
 func identifier(peers map[string]spec.BGPPeer) netip.Addr {
-	for _, name := range slices.Sorted(maps.Keys(peers)) {
-		if id := peers[name].RouterID; id.IsValid() {
-			return id
-		}
+	if id := spec.RouterID(peers); id.IsValid() {
+		return id
 	}
 	for _, name := range slices.Sorted(maps.Keys(peers)) {
 		v := peers[name]

@@ -40,6 +40,8 @@ type Session struct {
 	Begins bool
 	// Reason says why there is none, or what is wrong with it.
 	Reason string
+	// rejected means that the router objects to the settings, so a retry will not help.
+	rejected bool
 }
 
 func (r Route) equal(other Route) bool { return reflect.DeepEqual(r, other) }
@@ -58,7 +60,7 @@ func (w Wanted) byAddress() Wanted {
 			}
 		}
 		slices.Sort(peers)
-		r.Peers = peers
+		r.Peers = slices.Compact(peers)
 		is.Routes[a] = r
 	}
 	return is

@@ -29,6 +29,11 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 	waits := unprepared != ""
 	for name, v := range desired.AnycastAddresses {
 		unfit, waiting := a.unfit(desired, name, scripts)
+		// Waiting delays a first announcement. It never withdraws a route, because all directors would do so together.
+		was := a.verdicts[knownAs(a.verdicts, desired, spec.KindAnycastAddress, name)].state
+		if !was.Serves() {
+			was = spec.AnycastWithdrawn
+		}
 		switch {
 		case a.leaving:
 			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: "the agent stops"}
@@ -36,11 +41,11 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: "it is left to other directors until lvs-agent failover --undo " + name}
 		case failure != nil:
 			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: failure.Error()}
-		case unprepared != "":
-			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: unprepared, waits: true}
+		case unprepared != "" && (was == spec.AnycastWithdrawn || was == spec.AnycastLastResort && unfit == ""):
+			verdicts[name] = verdict{state: was, reason: unprepared, waits: true}
 		case waiting:
 			waits = true
-			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: unfit, waits: true}
+			verdicts[name] = verdict{state: was, reason: unfit, waits: true}
 		case unfit == "":
 			verdicts[name] = a.advertise(desired, v)
 		case v.FailureAction() == spec.Prepend && !strings.HasPrefix(unfit, noService):
@@ -57,7 +62,7 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 	if !a.settled && (again == 0 || left < again) {
 		again = left
 	}
-	for _, until := range a.returning {
+	for _, until := range slices.AppendSeq(a.retained.deadlines(), maps.Values(a.returning)) {
 		if left := time.Until(until); !until.IsZero() && (again == 0 || left < again) {
 			again = max(left, time.Millisecond)
 		}
@@ -87,14 +92,8 @@ const noService = "no virtual server is at"
 // unfit says why an address cannot be served here, or "". waiting: first checks will tell.
 func (a *Announcer) unfit(desired spec.Desired, name string, scripts map[string]spec.CheckScriptStatus) (reason string, waiting bool) {
 	v := desired.AnycastAddresses[name]
-	for _, name := range v.TrackScripts {
-		switch script := scripts[name]; {
-		case script.Passing:
-		case script.Reason == "" || script.Reason == spec.NotCheckedYet:
-			reason, waiting = fmt.Sprintf("check script %s has not ended yet", name), true
-		default:
-			return fmt.Sprintf("check script %s fails: %s", name, script.Reason), false
-		}
+	if reason, waiting = failingScript(v.TrackScripts, scripts); reason != "" && !waiting {
+		return reason, false
 	}
 	services, enough := requiredServices(desired, v)
 	if len(services) == 0 {
@@ -121,6 +120,20 @@ func (a *Announcer) unfit(desired spec.Desired, name string, scripts map[string]
 		return "the first health checks have not ended yet", true
 	}
 	return "virtual server " + strings.Join(down, ", ") + " is down", false
+}
+
+// failingScript returns why one of the named scripts does not pass, or "". waiting means that it has no result yet.
+func failingScript(names []string, scripts map[string]spec.CheckScriptStatus) (reason string, waiting bool) {
+	for _, name := range names {
+		switch script := scripts[name]; {
+		case script.Passing:
+		case script.Reason == "" || script.Reason == spec.NotCheckedYet:
+			reason, waiting = fmt.Sprintf("check script %s has not ended yet", name), true
+		default:
+			return fmt.Sprintf("check script %s fails: %s", name, script.Reason), false
+		}
+	}
+	return reason, waiting
 }
 
 // returns reports whether an address is about to come back: all of its services were down, as on a director that was cut
@@ -159,7 +172,7 @@ func servicesAt(desired spec.Desired, v spec.AnycastAddress) (names []string) {
 }
 
 // observe notes the states of peers and addresses, and tells of those that have changed.
-func (a *Announcer) observe(desired spec.Desired, verdicts map[string]verdict) {
+func (a *Announcer) observe(desired spec.Desired, verdicts map[string]verdict, warnings spec.Warnings) {
 	sessions := a.Speaker.Peers()
 	now := time.Now().Round(0)
 	var events []spec.Event
@@ -210,7 +223,7 @@ func (a *Announcer) observe(desired spec.Desired, verdicts map[string]verdict) {
 		is.Waits = v.waits && now.Sub(is.Since) < longestWait
 		addresses[name] = is
 	}
-	a.peers, a.addresses = peers, addresses
+	a.peers, a.addresses, a.warnings = peers, addresses, warnings
 }
 
 // knownAs returns the name under which the last pass knew an object, which may have got another one since.

@@ -15,6 +15,8 @@ type objectKind[Spec, State any] struct {
 	*spec.Descriptor[Spec, State]
 	// prepare makes the changes that a request asks for beside its object, such as the end of a group. It may be nil.
 	prepare func(d spec.Desired, key string, v Spec, r request) (spec.Desired, []spec.Change)
+	// fit replaces the Fit of the descriptor where the result depends on the request. It may be nil.
+	fit func(d spec.Desired, key string, v Spec, r request) spec.Fit
 	// putChanges and deleteChanges return the changes that put and delete an object. If they are nil, it is the object
 	// alone.
 	putChanges    func(d spec.Desired, key string, v Spec) []spec.Change
@@ -37,6 +39,7 @@ type request struct {
 	ungroup         bool           // of a real server: ends the group that owns it
 	drain           *spec.Duration // how long a delete may drain; nil means as the spec says
 	hold            string         // of a VRRP instance: a duration, or ""
+	elsewhere       []string       // of an anycast address: peers that this director may lack
 	ifMatch         entityTags
 	ifNoneMatch     entityTags
 	idempotencyKey  string

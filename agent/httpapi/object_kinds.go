@@ -17,7 +17,7 @@ func registerObjects(h huma.API, a *api) {
 	registerNamed[instancePut](h, a, plainKind(spec.VRRPInstanceKind))
 	registerNamed[namePut](h, a, virtualServerKind())
 	registerNamed[namePut](h, a, plainKind(spec.CheckScriptKind))
-	registerNamed[namePut](h, a, plainKind(spec.AnycastAddressKind))
+	registerNamed[anycastPut](h, a, anycastAddressKind())
 	registerNamed[namePut](h, a, plainKind(spec.BGPPeerKind))
 	registerKind[ServerPath, serverPut, serverDelete](h, a, realServerKind())
 	registerKind[NamePath, namePut, nameDelete](h, a, realServerGroupKind())
@@ -32,6 +32,14 @@ func plainKind[Spec, State any](kind *spec.Descriptor[Spec, State]) objectKind[S
 func virtualServerKind() objectKind[spec.VirtualServer, spec.VirtualServerStatus] {
 	k := plainKind(spec.VirtualServerKind)
 	k.prepare, k.deleteChanges, k.remains = renameService, deleteService, remainsOfService
+	return k
+}
+
+func anycastAddressKind() objectKind[spec.AnycastAddress, spec.AnycastAddressState] {
+	k := plainKind(spec.AnycastAddressKind)
+	k.fit = func(d spec.Desired, name string, v spec.AnycastAddress, r request) spec.Fit {
+		return d.FitAnycastAddress(name, d.WithLocalPeers(name, v, r.elsewhere))
+	}
 	return k
 }
 

@@ -85,6 +85,11 @@ type (
 		NamePath
 		DeleteOptions
 	}
+	anycastPut struct {
+		NamePath
+		PutOptions
+		Elsewhere string `header:"Peers-Elsewhere" doc:"comma-separated BGP peers that this director may lack, as long as it has another peer of the address"`
+	}
 	settingsPut struct {
 		SettingsPath
 		PutOptions
@@ -113,6 +118,12 @@ func (o PutOptions) request() (request, []byte) {
 func (in serverPut) request() (request, []byte) {
 	r, body := in.PutOptions.request()
 	r.ungroup = in.Ungroup
+	return r, body
+}
+
+func (in anycastPut) request() (request, []byte) {
+	r, body := in.PutOptions.request()
+	r.elsewhere = strings.Split(in.Elsewhere, ",")
 	return r, body
 }
 

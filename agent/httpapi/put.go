@@ -113,6 +113,9 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 		return nil, failed
 	}
 	fit := k.Fit(d, key, p.value)
+	if k.fit != nil {
+		fit = k.fit(d, key, p.value, r)
+	}
 	if len(fit.Conflicts) > 0 {
 		return nil, invalidFields(http.StatusConflict, fit.Conflicts)
 	}

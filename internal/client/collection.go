@@ -94,6 +94,8 @@ type PutOptions struct {
 	// Hold keeps a VRRP instance from becoming active for that long, or until a Put without it. The error has status
 	// 409 if the instance is active.
 	Hold time.Duration
+	// Elsewhere names BGP peers of an anycast address that this director may lack because other directors have them.
+	Elsewhere []string
 	// Ungroup ends the group that owns a real server. The other servers of the group stay, each by itself.
 	Ungroup bool
 	// Owner is the id of the Terraform resource that owns the object from now on, unless another one does. With
@@ -181,6 +183,9 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	}
 	if o.Creates != "" {
 		r.header.Set("Terraform-Creates", string(o.Creates))
+	}
+	if len(o.Elsewhere) > 0 {
+		r.header.Set("Peers-Elsewhere", strings.Join(o.Elsewhere, ","))
 	}
 	if o.Adopt {
 		r.header.Set("Terraform-Adopt", "true")

@@ -37,6 +37,19 @@ func (d Desired) FitAnycastAddress(name string, v AnycastAddress) Fit {
 	return fit
 }
 
+// WithLocalPeers returns v without the peers that this director lacks on purpose: those that exist elsewhere, and
+// those that the stored address already names. If no peer would remain, it returns v unchanged.
+func (d Desired) WithLocalPeers(name string, v AnycastAddress, elsewhere []string) AnycastAddress {
+	local := slices.DeleteFunc(slices.Clone(v.Peers), func(peer string) bool {
+		_, exists := d.BGPPeers[peer]
+		return !exists && (slices.Contains(elsewhere, peer) || slices.Contains(d.AnycastAddresses[name].Peers, peer))
+	})
+	if len(local) > 0 {
+		v.Peers = local
+	}
+	return v
+}
+
 // deafTo says that none of the peers takes a route of the address's family, or "". Peers that do not exist yet may.
 func (d Desired) deafTo(v AnycastAddress, a netip.Addr) string {
 	if len(v.Peers) == 0 {

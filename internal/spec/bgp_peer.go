@@ -134,6 +134,7 @@ func (d Desired) FitBGPPeer(name string, v BGPPeer) Fit {
 		case other == name:
 		case o.Address == v.Address:
 			fit.Conflicts.add("/address", "%s is BGP peer %q already: a router is one peer", v.Address, other)
+		case d.BGPPeers[name].RouterID.IsValid(): // a new router ID reaches the peers one at a time
 		case v.RouterID.IsValid() && o.RouterID.IsValid() && v.RouterID != o.RouterID:
 			fit.Conflicts.add("/router_id", "it is %s for BGP peer %q: a director has one", o.RouterID, other)
 		}

@@ -6,7 +6,7 @@ import "strings"
 func NewSnapshot(d Desired, s Status) Snapshot {
 	snapshot := Snapshot{
 		Name: s.Name, Version: s.Version, Revision: d.Revision, Drift: s.UnrepairedDrift(), WarningFields: s.WarningFields,
-		Ownerships: d.OwnershipReports(), PlanNotes: true, Addresses: s.Addresses,
+		Ownerships: d.OwnershipReports(), PlanNotes: true, Verifies: true, Addresses: s.Addresses,
 	}
 	for _, k := range kinds {
 		k.addToSnapshot(&snapshot, d, s)

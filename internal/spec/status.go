@@ -39,6 +39,7 @@ type Snapshot struct {
 	WarningFields
 	Addresses []netip.Addr `json:"addresses,omitempty" doc:"addresses of this machine alone: no virtual ones, and none of loopback interfaces"`
 	PlanNotes bool         `json:"plan_notes,omitzero" doc:"the agent has the route /v1/plan-notes"`
+	Verifies  bool         `json:"verifies,omitzero" doc:"the agent supports the header Verify-Change"`
 	// Partners is nil from an agent that cannot be told.
 	Partners Partners `json:"partners,omitzero" doc:"where the other directors are, as Terraform has said: endpoints by name"`
 	AnycastObjects

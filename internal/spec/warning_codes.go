@@ -19,6 +19,7 @@ const (
 	WarningKeyExposed          WarningCode = "key_exposed"
 	WarningCAKeyReadable       WarningCode = "ca_key_readable"
 	WarningProgramUnusable     WarningCode = "program_unusable"
+	WarningBGPPeerRetained     WarningCode = "bgp_peer_retained"
 )
 
 // Codes of warnings in the status of an object.

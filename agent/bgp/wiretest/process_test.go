@@ -26,6 +26,8 @@ type request struct {
 	// Peers and Addresses replace those that there are, unless nil.
 	Peers     map[string]spec.BGPPeer        `json:"peers,omitzero"`
 	Addresses map[string]spec.AnycastAddress `json:"addresses,omitzero"`
+	// Try verifies these peers, and stores those that pass.
+	Try map[string]spec.BGPPeer `json:"try,omitzero"`
 	// Up says whether the service at the addresses is up. Left out, it stays as it is.
 	Up *bool `json:"up,omitzero"`
 	// Suspend ends the sessions as an upgrade does.
@@ -36,6 +38,8 @@ type request struct {
 type response struct {
 	Peers     map[string]spec.BGPPeerState        `json:"peers"`
 	Addresses map[string]spec.AnycastAddressState `json:"addresses"`
+	// Rejection is the error of a trial.
+	Rejection string `json:"rejection"`
 }
 
 // directorMain runs a director until SIGTERM.
@@ -118,6 +122,16 @@ func obey(announcer *bgp.Announcer, web *service, in io.Reader, out io.Writer) {
 			announcer.Suspend(context.Background())
 		}
 		var a response
+		for name, v := range q.Try {
+			done, err := announcer.TryPeer(context.Background(), name, v)
+			if err != nil {
+				a.Rejection = err.Error()
+				break
+			}
+			desired.BGPPeers = spec.WithPeer(desired.BGPPeers, name, v)
+			announcer.Set(desired)
+			done()
+		}
 		a.Peers, a.Addresses = announcer.Status()
 		line, err := spec.Encode(a)
 		if err == nil {

@@ -11,7 +11,7 @@ import (
 
 func hasPrefix(text, prefix string) bool { return strings.HasPrefix(text, prefix) }
 
-// What is wrong between a director and a router is told in words that say where to mend it.
+// What is wrong between a director and a router is told in words that say where to fix it.
 func TestWhatIsWrongWithASessionIsNamed(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
@@ -42,8 +42,8 @@ router bgp 65000
 			"web":{"addresses":["203.0.113.100"],"peers":["router"]}}}`
 	)
 	for _, tt := range []struct{ name, at, peer, addresses, state, reason string }{
-		{"local_as", "11", `"address":"192.0.2.1","remote_as":65000`, web, spec.PeerDown, "192.0.2.1 does not take this director for AS 65001: mend local_as, or"},
-		{"remote_as", "12", `"address":"192.0.2.1","remote_as":65008`, web, spec.PeerDown, "192.0.2.1 is in AS 65000, and remote_as is 65008: mend remote_as"},
+		{"local_as", "11", `"address":"192.0.2.1","remote_as":65000`, web, spec.PeerDown, "192.0.2.1 does not take this director for AS 65001: fix local_as, or"},
+		{"remote_as", "12", `"address":"192.0.2.1","remote_as":65008`, web, spec.PeerDown, "192.0.2.1 is in AS 65000, and remote_as is 65008: fix remote_as"},
 		{"password", "13", `"address":"192.0.2.1","remote_as":65000,"password":"wrong"`, web, spec.PeerDown, "192.0.2.1 does not answer on TCP port 179: see that it has the same password"},
 		{"no-password", "14", `"address":"192.0.2.1","remote_as":65000`, web, spec.PeerDown, "192.0.2.1 does not answer on TCP port 179: see that it wants no password"},
 		{"no-neighbor", "15", `"address":"192.0.2.1","remote_as":65000`, web, spec.PeerDown, "192.0.2.1 hangs up at once: it needs 192.0.2.15 as a neighbor in AS 65001, activated for IPv4"},

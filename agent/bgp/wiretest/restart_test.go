@@ -31,12 +31,7 @@ router bgp 65000
 	}
 	serves()
 	awaitHops(t, r.host, "192.0.2.11")
-	monitor := r.host.Command(t.Context(), "ip", "-t", "monitor", "route")
-	var changes lab.LogBuffer
-	monitor.Stdout = &changes
-	if err := monitor.Start(); err != nil {
-		t.Fatal(err)
-	}
+	changes := monitorRoutes(t, r.host)
 	d.ask(`{"suspend":true}`)
 	d.end(syscall.SIGKILL)
 	d.start(wanted...)

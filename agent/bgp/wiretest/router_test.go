@@ -122,3 +122,14 @@ func awaitHops(t *testing.T, on *lab.Host, want ...string) {
 		return slices.Equal(hops, want), routes
 	})
 }
+
+// monitorRoutes records the changes of a host's routes from now on.
+func monitorRoutes(t *testing.T, on *lab.Host) *lab.LogBuffer {
+	t.Helper()
+	monitor, changes := on.Command(t.Context(), "ip", "-t", "monitor", "route"), &lab.LogBuffer{}
+	monitor.Stdout = changes
+	if err := monitor.Start(); err != nil {
+		t.Fatal(err)
+	}
+	return changes
+}

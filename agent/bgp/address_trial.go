@@ -1,0 +1,93 @@
+package bgp
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// TryAddress verifies a changed anycast address before it is stored, without touching any route. It waits for the
+// first results of new trackers and sessions, and returns a *spec.Regression if the director advertises the address
+// now and would not afterward.
+func (a *Announcer) TryAddress(ctx context.Context, name string, candidate spec.AnycastAddress) error {
+	return await(ctx, func() (string, bool) { return a.regression(name, candidate) })
+}
+
+// regression returns why a candidate is worse than the address in force, or "". pending means that a first result may
+// still change that.
+func (a *Announcer) regression(name string, candidate spec.AnycastAddress) (reason string, pending bool) {
+	a.passing.Lock()
+	defer a.passing.Unlock()
+	current, state := a.inForce.AnycastAddresses[name], a.verdicts[name].state
+	peers, _ := a.Status()
+	reachable := slices.DeleteFunc(slices.Clone(current.Addresses), func(vip netip.Addr) bool {
+		reason, _ := unheardOf(a.inForce, vip, current.Peers, peers)
+		return current.AdvertiseBy == spec.AdvertiseByBGP && reason != ""
+	})
+	if !state.Serves() || len(reachable) == 0 {
+		return "", false
+	}
+	if reason, pending = a.lostRoute(current, candidate, reachable, peers); reason == "" && state == spec.AnycastAdvertised {
+		reason, pending = a.failingTracker(current, candidate)
+	}
+	if reason == "" {
+		return "", false
+	}
+	return fmt.Sprintf("anycast address %q would no longer be advertised: %s", name, reason), pending
+}
+
+// lostRoute reports a reachable VIP, or its replacement, that no router would learn. It also reports a working peer
+// that is replaced by one without a session.
+func (a *Announcer) lostRoute(current, candidate spec.AnycastAddress, reachable []netip.Addr,
+	peers map[string]spec.BGPPeerState,
+) (reason string, pending bool) {
+	if candidate.AdvertiseBy != spec.AdvertiseByBGP {
+		return "", false
+	}
+	renumbers := len(current.Renumbered(candidate)) > 0
+	for _, vip := range candidate.Addresses {
+		if slices.Contains(reachable, vip) || renumbers && !slices.Contains(current.Addresses, vip) {
+			if reason, pending := unheardOf(a.inForce, vip, candidate.Peers, peers); reason != "" {
+				return reason, pending
+			}
+		}
+	}
+	established := func(name string) bool { return peers[name].State == spec.PeerEstablished }
+	if slices.ContainsFunc(without(current.Peers, candidate.Peers), established) {
+		for _, name := range without(candidate.Peers, current.Peers) {
+			if is, exists := peers[name]; exists && !established(name) {
+				return fmt.Sprintf("BGP peer %s: %s", name, is.Reason), is.State == spec.PeerConnecting
+			}
+		}
+	}
+	return "", false
+}
+
+// failingTracker reports a script or virtual server that only the candidate depends on, and that does not pass.
+func (a *Announcer) failingTracker(current, candidate spec.AnycastAddress) (reason string, pending bool) {
+	if reason, pending := failingScript(without(candidate.TrackScripts, current.TrackScripts), a.Scripts.Scripts()); reason != "" {
+		return reason, pending
+	}
+	for _, name := range without(candidate.TrackVirtualServers, current.TrackVirtualServers) {
+		if up, known := a.Services.Service(name); !up {
+			return fmt.Sprintf("virtual server %s is down; if this apply creates its real servers, list them in depends_on or apply again", name), !known
+		}
+		if a.LastResort != nil && a.LastResort(name) {
+			return fmt.Sprintf("virtual server %s is failing open", name), false
+		}
+	}
+	if len(current.TrackVirtualServers) > 0 && len(candidate.TrackVirtualServers) == 0 {
+		if a.countUp(slices.Concat(servicesAt(a.inForce, current), servicesAt(a.inForce, candidate))) == 0 {
+			return "without track_virtual_servers it needs a virtual server at one of its addresses, and none is up", false
+		}
+	}
+	return "", false
+}
+
+// without returns the elements of all that are not in other.
+func without[T comparable](all, other []T) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return slices.Contains(other, v) })
+}

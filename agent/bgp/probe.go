@@ -1,0 +1,126 @@
+package bgp
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"net"
+	"net/netip"
+	"time"
+
+	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// prober is a Speaker that can test the settings of a peer without giving up the established session.
+type prober interface {
+	probe(ctx context.Context, established, candidate spec.BGPPeer) probeResult
+}
+
+// probeResult is a router's response to the settings of a peer.
+type probeResult struct {
+	// rejection is why the settings cannot work. If it is empty, they may.
+	rejection string
+	// collides means that the router allows no such session in addition to the established one.
+	collides bool
+}
+
+// probe exchanges OPEN messages on a second connection. It sends no KEEPALIVE, so that connection never becomes a
+// session, and a router resolves a collision in favor of the established one (RFC 4271 §6.8).
+func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer) probeResult {
+	sameEndpoints := candidate.Address == established.Address && sourceOf(candidate) == sourceOf(established)
+	switch {
+	case !sameEndpoints:
+	case candidate.RemoteAS != established.RemoteAS:
+		return probeResult{rejection: wrongRemoteAS(established.RemoteAS, candidate)}
+	case candidate.LocalAS != established.LocalAS && established.GracefulRestart > 0:
+		return unconfirmedAS(established, candidate) // a second connection would end the session (RFC 4724 §5)
+	case candidate.LocalAS == established.LocalAS && candidate.Password == established.Password && candidate.RouterID == established.RouterID:
+		return probeResult{collides: true} // only timers change
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	connection, err := dial(ctx, candidate)
+	if err != nil {
+		return probeResult{rejection: whyUnreached(err, candidate)}
+	}
+	defer func() { _ = connection.Close() }()
+
+	s.setting.Lock()
+	id := cmp.Or(candidate.RouterID, s.routerID)
+	s.setting.Unlock()
+	result, responded := exchangeOpen(ctx, connection, candidate, id)
+	switch {
+	case responded:
+		return result
+	case !sameEndpoints:
+		return probeResult{rejection: whyHungUp(sourceOf(candidate), candidate)}
+	case candidate.LocalAS != established.LocalAS:
+		return unconfirmedAS(established, candidate) // some routers close a second connection unread
+	}
+	return probeResult{collides: true}
+}
+
+// unconfirmedAS rejects a local AS that cannot be tested safely. Few routers accept two from one neighbor.
+func unconfirmedAS(established, candidate spec.BGPPeer) probeResult {
+	return probeResult{rejection: fmt.Sprintf("%s has a session with this director as AS %d, not AS %d: "+
+		"fix local_as, or change the neighbor's AS on the router first", candidate.Address, established.LocalAS, candidate.LocalAS)}
+}
+
+// exchangeOpen sends an OPEN message. responded is false if the router neither accepts nor rejects its contents.
+func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id netip.Addr) (result probeResult, responded bool) {
+	if open, err := openMessage(v, id); err != nil || send(connection, open) != nil {
+		return probeResult{}, false
+	}
+	for opened := false; ; opened = true {
+		message, err := readMessage(ctx, connection)
+		if err != nil {
+			return probeResult{}, false
+		}
+		switch body := message.Body.(type) {
+		case *bgp.BGPOpen:
+			if reason := whyNotOpened(body, v); reason != "" {
+				return probeResult{rejection: reason}, true
+			}
+		case *bgp.BGPNotification:
+			if body.ErrorCode != bgp.BGP_ERROR_CEASE {
+				return probeResult{rejection: whyNotified(body, v)}, true
+			}
+			return probeResult{collides: true}, opened
+		default:
+			// A Cease keeps the router from counting the close as an error. The result stands without it.
+			_ = send(connection, bgp.NewBGPNotificationMessage(bgp.BGP_ERROR_CEASE, bgp.BGP_ERROR_SUB_CONNECTION_COLLISION_RESOLUTION, nil))
+			return probeResult{}, true
+		}
+	}
+}
+
+func openMessage(v spec.BGPPeer, id netip.Addr) (*bgp.BGPMessage, error) {
+	shortAS := uint16(bgp.AS_TRANS)
+	if v.LocalAS <= math.MaxUint16 {
+		shortAS = uint16(v.LocalAS) // #nosec G115 -- validated
+	}
+	offered := bgp.NewOptionParameterCapability([]bgp.ParameterCapabilityInterface{
+		bgp.NewCapMultiProtocol(familyOf(v)), bgp.NewCapFourOctetASNumber(uint32(v.LocalAS)), // #nosec G115 -- validated
+	})
+	holdTime := uint16(v.HoldTime.Std() / time.Second) // #nosec G115 -- validated
+	return bgp.NewBGPOpenMessage(shortAS, holdTime, id, []bgp.OptionParameterInterface{offered})
+}
+
+func send(connection net.Conn, message *bgp.BGPMessage) error {
+	data, err := message.Serialize()
+	if err == nil {
+		_, err = connection.Write(data)
+	}
+	return err
+}
+
+// sourceOf returns the local address of a session with a peer.
+func sourceOf(v spec.BGPPeer) netip.Addr {
+	if v.SourceAddress.IsValid() {
+		return v.SourceAddress
+	}
+	return addressTowards(v.Address)
+}
