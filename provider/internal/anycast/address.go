@@ -2,12 +2,15 @@
 package anycast
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
@@ -21,13 +24,28 @@ func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddres
 	k := lifecycle.NewKind(spec.AnycastAddressKind)
 	k.Warnings = anycastAddressWarnings
 	k.Failure = anycastAddressFailure
-	k.Rollout = oneAtATime[spec.AnycastAddress](func(_ *spec.Snapshot, key string) []string { return []string{key} })
+	k.Rollout, k.Elsewhere = addressRollout, peersElsewhere
 	k.Naming = lifecycle.Naming[spec.AnycastAddress]{
 		Attribute: "name",
 		Same:      func(a, b spec.AnycastAddress) bool { return slices.Equal(a.Addresses, b.Addresses) },
 	}
 	k.Rules = conflicts.AnycastAddress
 	return k
+}
+
+// peersElsewhere returns the peers of an address that exist on any director. The others are typos.
+func peersElsewhere(ctx context.Context, c *cluster.Cluster, v spec.AnycastAddress) []string {
+	if len(v.Peers) < 2 {
+		return nil // every director needs a peer
+	}
+	return slices.DeleteFunc(slices.Clone(v.Peers), func(peer string) bool {
+		for name := range sharedView(ctx, c) {
+			if _, err := client.Of(c.Directors[name].Client, spec.BGPPeerKind).Get(ctx, peer); err == nil {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // anycastAddressWarnings says why a director does not announce an address, and another one may.

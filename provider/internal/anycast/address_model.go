@@ -125,8 +125,8 @@ func anycastAddressSchema(ctx context.Context) schema.Schema {
 					"default is `prepend` with `bgp`, so that a wrong health check, which all directors apply, does not take " +
 					"the address off the network, and otherwise `withdraw`.",
 			},
-			"withdraw_delay": attribute.Duration(d.WithdrawDelay, "How long an agent that stops goes on after it has "+
-				"withdrawn the addresses, so that all routers have heard of it: `0s` to `5m`."),
+			"withdraw_delay": attribute.Duration(d.WithdrawDelay, "How long a director that stops or is removed keeps serving after it "+
+				"withdraws the addresses, so that routers can converge: `0s` to `5m`."),
 			"track_virtual_servers": nameSetAttribute("Virtual servers that have to be up. Left out, one of those at the " +
 				"addresses is enough."),
 			"track_scripts": nameSetAttribute("Check scripts (`lvs_check_script`) that have to pass."),

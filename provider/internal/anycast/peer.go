@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
@@ -28,7 +29,8 @@ func announcedTo(s *spec.Snapshot, peer string) (names []string) {
 func bgpPeerKind() lifecycle.Kind[spec.BGPPeer, spec.BGPPeerState] {
 	k := lifecycle.NewKind(spec.BGPPeerKind)
 	k.Warnings = bgpPeerWarnings
-	k.Rollout = oneAtATime[spec.BGPPeer](announcedTo)
+	k.Rollout, k.Creation = peerRollout, peerCreation
+	k.Rules = conflicts.BGPPeer
 	k.Naming = lifecycle.Naming[spec.BGPPeer]{
 		Attribute: "name",
 		Same:      func(a, b spec.BGPPeer) bool { return a.Address == b.Address },

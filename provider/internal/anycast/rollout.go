@@ -11,78 +11,125 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
-// announcePoll is how often a director is asked whether it announces an address.
-const announcePoll = 200 * time.Millisecond
-
-// oneAtATime is the strategy for changes that briefly withdraw addresses; interrupts names them. It never changes the
-// last director that announces one. Directors that announce none go first, since the others may depend on them.
-func oneAtATime[Spec any](interrupts func(s *spec.Snapshot, key string) []string) rollout.Strategy[Spec] {
-	return func(ctx context.Context, c rollout.Change[Spec]) (plan rollout.Plan) {
-		announced := func(ctx context.Context, d *cluster.Director) ([]string, error) {
-			s, err := d.FreshSnapshot(ctx)
-			if err != nil {
-				return nil, err
+// peerRollout changes one director at a time, starting with those that have the least to lose. A step that restarts
+// sessions excludes such steps of all other resources.
+func peerRollout(ctx context.Context, c rollout.Change[spec.BGPPeer]) (plan rollout.Plan) {
+	now := currentView(ctx, c.Cluster)
+	if !c.Cluster.Verify || !now.verifies(c.Keep) {
+		return oneAtATime(ctx, c, announcedTo)
+	}
+	resets := func(d *cluster.Director, s *spec.Snapshot) []string {
+		return sessionsReset(s, d.KeyOf(c.ID), c.Want(d.Name))
+	}
+	interrupted := func(d *cluster.Director, s *spec.Snapshot) []route { return routesVia(s, resets(d, s)) }
+	for _, d := range sortedBy(c.Keep, func(d *cluster.Director) int { return stake(interrupted(d, now[d.Name])) }) {
+		step := rollout.Step{Directors: []*cluster.Director{d}}
+		if len(resets(d, now[d.Name])) > 0 {
+			guarded := guardedStep(c, d, announcedTo)
+			step.Lock, step.After = &c.Cluster.FailoverLock, guarded.After
+			step.Before = func(ctx context.Context, d *cluster.Director) error {
+				awaitCover(ctx, c.Cluster, step.Directors, interrupted) // peerImpact has warned of what stays uncovered
+				return guarded.Before(ctx, d)
 			}
-			return slices.DeleteFunc(interrupts(s, c.ID.Key), func(name string) bool {
-				return !s.AnycastAddresses[name].Status.State.Serves()
-			}), nil
 		}
-		names := cluster.InParallel(ctx, c.Keep, announced).Values()
-		order := slices.SortedStableFunc(slices.Values(c.Keep), func(a, b *cluster.Director) int {
-			return min(len(names[a.Name]), 1) - min(len(names[b.Name]), 1)
+		plan.Steps = append(plan.Steps, step)
+	}
+	plan.Steps = append(plan.Steps, dropStep(c, routesOnlyVia))
+	return plan
+}
+
+// peerCreation writes a new peer to all directors at once, unless its router ID restarts their other sessions.
+func peerCreation(ctx context.Context, c rollout.Change[spec.BGPPeer]) rollout.Plan {
+	if c.Cluster.Verify && slices.ContainsFunc(c.Keep, func(d *cluster.Director) bool { return c.Want(d.Name).RouterID.IsValid() }) {
+		return peerRollout(ctx, c)
+	}
+	return rollout.AllAtOnce(ctx, c)
+}
+
+// addressRollout changes one director at a time. A director verifies an address without touching its routes, so those
+// that advertise it go first: only they can detect a mistake.
+func addressRollout(ctx context.Context, c rollout.Change[spec.AnycastAddress]) (plan rollout.Plan) {
+	now := currentView(ctx, c.Cluster)
+	if !c.Cluster.Verify || !now.verifies(c.Keep) {
+		return oneAtATime(ctx, c, func(s *spec.Snapshot, key string) []string {
+			if current := s.AnycastAddresses[key].Spec; len(current.Renumbered(c.Want(""))) > 0 {
+				return nil // it cannot come back before Terraform has moved its virtual servers
+			}
+			return []string{key}
 		})
-		for i, d := range order {
-			plan.Steps = append(plan.Steps, guardedStep(d, slices.Concat(order[:i], order[i+1:]), announced, c.Cluster.AnnouncePatience))
+	}
+	for _, d := range sortedBy(c.Keep, func(d *cluster.Director) int { return -stake(routesOf(now[d.Name], d.KeyOf(c.ID))) }) {
+		plan.Steps = append(plan.Steps, rollout.Step{Directors: []*cluster.Director{d}})
+	}
+	drop := dropStep(c, routesOf)
+	// Terraform may remove the director's virtual servers next, so wait until the routers have converged.
+	drop.After = func(ctx context.Context, d *cluster.Director) error {
+		if s := now[d.Name]; s != nil {
+			if v := s.AnycastAddresses[d.KeyOf(c.ID)]; v.Status.State.Serves() && v.Spec.AdvertiseBy != spec.AdvertiseByNobody {
+				return sleep(ctx, v.Spec.WithdrawDelay.Std())
+			}
 		}
-		plan.Steps = append(plan.Steps, c.DropStep())
-		return plan
+		return nil
+	}
+	plan.Steps = append(plan.Steps, drop)
+	return plan
+}
+
+// dropStep removes the object from the directors that lose it, provided that others cover the routes that go with it.
+func dropStep[Spec any](c rollout.Change[Spec], lost func(s *spec.Snapshot, key string) []route) rollout.Step {
+	step := c.DropStep()
+	if len(c.Drop) == 0 {
+		return step
+	}
+	step.Lock = &c.Cluster.FailoverLock
+	step.Before = func(ctx context.Context, _ *cluster.Director) error {
+		uncovered := awaitCover(ctx, c.Cluster, c.Drop, func(d *cluster.Director, s *spec.Snapshot) []route {
+			return slices.DeleteFunc(lost(s, d.KeyOf(c.ID)), func(r route) bool { return r.lastResort })
+		})
+		if len(uncovered) > 0 {
+			return fmt.Errorf("no remaining director advertises %s: add or repair the other directors in one apply and remove "+
+				"this one in the next, or set verify_changes = false", uncovered[0].vip)
+		}
+		return nil
+	}
+	return step
+}
+
+// awaitCover returns the routes of the leaving directors that no other director covers. It first waits for directors
+// that are about to announce them.
+func awaitCover(ctx context.Context, c *cluster.Cluster, leaving []*cluster.Director, lost func(*cluster.Director, *spec.Snapshot) []route) []route {
+	for deadline := time.Now().Add(c.AnnouncePatience); ; {
+		now := currentView(ctx, c)
+		others := now.without(leaving...)
+		var uncovered []route
+		for _, d := range leaving {
+			if s := now[d.Name]; s != nil {
+				uncovered = append(uncovered, others.uncovered(lost(d, s))...)
+			}
+		}
+		if !slices.ContainsFunc(uncovered, others.expects) || time.Now().After(deadline) || sleep(ctx, announcePoll) != nil {
+			return uncovered
+		}
 	}
 }
 
-// guardedStep changes one director if others announce its addresses, and waits until it announces them again.
-func guardedStep(target *cluster.Director, others []*cluster.Director, announced func(context.Context, *cluster.Director) ([]string, error),
-	patience time.Duration,
-) rollout.Step {
-	var names []string
-	return rollout.Step{
-		Directors: []*cluster.Director{target},
-		Before: func(ctx context.Context, d *cluster.Director) (err error) {
-			names, err = announced(ctx, d)
-			for _, name := range names {
-				if len(others) > 0 && !awaitAnnounced(ctx, patience, name, others...) {
-					return fmt.Errorf("director %s is the last one that announces anycast address %q, and the change would "+
-						"take it off the network: see on the others why they do not", d.Name, name)
-				}
-			}
-			return err
-		},
-		After: func(ctx context.Context, d *cluster.Director) error {
-			for _, name := range names {
-				if !awaitAnnounced(ctx, patience, name, d) {
-					return fmt.Errorf("director %s has the change, and does not announce anycast address %q any more: the "+
-						"directors after it stay as they are", d.Name, name)
-				}
-			}
-			return nil
-		},
+// stake ranks the traffic on routes: 0 without routes, 1 if all are last resorts, and otherwise 2.
+func stake(routes []route) int {
+	if slices.ContainsFunc(routes, func(r route) bool { return !r.lastResort }) {
+		return 2
 	}
+	return min(len(routes), 1)
 }
 
-// awaitAnnounced reports whether one of the directors announces an anycast address in time.
-func awaitAnnounced(ctx context.Context, patience time.Duration, name string, directors ...*cluster.Director) bool {
-	for deadline := time.Now().Add(patience); ; {
-		for _, d := range directors {
-			if object, err := d.Client.AnycastAddresses().Get(ctx, name); err == nil && object.Status.State.Serves() {
-				return true
-			}
-		}
-		if time.Now().After(deadline) {
-			return false
-		}
-		select {
-		case <-ctx.Done():
-			return false
-		case <-time.After(announcePoll):
-		}
+func sortedBy(directors []*cluster.Director, rank func(*cluster.Director) int) []*cluster.Director {
+	return slices.SortedStableFunc(slices.Values(directors), func(a, b *cluster.Director) int { return rank(a) - rank(b) })
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
 	}
 }

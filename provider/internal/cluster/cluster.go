@@ -32,7 +32,7 @@ type Cluster struct {
 	AnnouncePatience time.Duration
 	// DrainLock is held while an action decides on a drain.
 	DrainLock sync.Mutex
-	// FailoverLock is held while directors leave an anycast address, since each counts on the others.
+	// FailoverLock is held while directors leave an anycast address or restart BGP sessions, since each counts on the others.
 	FailoverLock sync.Mutex
 
 	warned struct {

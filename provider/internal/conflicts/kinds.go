@@ -87,6 +87,11 @@ var AnycastAddress = Rules[spec.AnycastAddress]{
 	},
 }
 
+// BGPPeer has the rules for BGP peers.
+var BGPPeer = Rules[spec.BGPPeer]{
+	onAdd: func(p *Plan, o Object[spec.BGPPeer]) spec.FieldErrors { return p.anycast.addRouterID(o) },
+}
+
 // CheckScript has the rules for check scripts.
 var CheckScript = Rules[spec.CheckScript]{
 	onAdd: func(p *Plan, o Object[spec.CheckScript]) spec.FieldErrors {

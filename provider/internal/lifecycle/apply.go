@@ -28,7 +28,7 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 		if err := down[d.Name]; err != nil {
 			return struct{}{}, err
 		}
-		o := options(d)
+		o := r.withElsewhere(ctx, d, m, options(d))
 		o.DryRun = true
 		if err := r.kind.checkRename(ctx, d, key, o); err != nil {
 			return struct{}{}, err
@@ -88,7 +88,7 @@ func (r *clusterResource[Spec, State, M]) putTo(m M, o ownership.Owner,
 	options client.PutOptions,
 ) func(context.Context, *cluster.Director) (Spec, error) {
 	return func(ctx context.Context, d *cluster.Director) (Spec, error) {
-		return r.kind.put(ctx, d, m.Key(), m.ToSpec(d.Name), r.putOptions(ctx, d, m.Key(), o, options))
+		return r.kind.put(ctx, d, m.Key(), m.ToSpec(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, options)))
 	}
 }
 
@@ -99,4 +99,12 @@ func (r *clusterResource[Spec, State, M]) putOptions(ctx context.Context, d *clu
 	options.Owner, options.Origin, options.Verify = o.ID, r.cluster.Origin, r.cluster.Verify
 	options.Adopt = r.cluster.AdoptExisting || r.actingID(ctx, d, key, o) != o.ID
 	return options
+}
+
+// withElsewhere adds the references that a director need not resolve to the options of a write.
+func (r *clusterResource[Spec, State, M]) withElsewhere(ctx context.Context, d *cluster.Director, m M, o client.PutOptions) client.PutOptions {
+	if r.kind.Elsewhere != nil {
+		o.Elsewhere = r.kind.Elsewhere(ctx, r.cluster, m.ToSpec(d.Name))
+	}
+	return o
 }

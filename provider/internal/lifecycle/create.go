@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -18,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
 // Create makes the object on all directors or on none. An error with a state would taint the resource, and the next
@@ -49,7 +51,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	}
 
 	// Write to all of them, and undo it if one fails.
-	written := cluster.InParallel(ctx, ready, r.putTo(m, o, options))
+	written := r.createOn(ctx, ready, m, r.putTo(m, o, options))
 	if failed := written.Errs(); len(failed) > 0 || len(ready) == 0 {
 		r.addErrors(&resp.Diagnostics, schemaType, m, "Create", failed)
 		if !r.cluster.AdoptExisting {
@@ -62,6 +64,19 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	r.setWritten(m, written.Values(), skipped)
 	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
 	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
+}
+
+// createOn writes a new object to the directors, in parallel unless its kind orders them.
+func (r *clusterResource[Spec, State, M]) createOn(ctx context.Context, directors []*cluster.Director, m M,
+	put func(context.Context, *cluster.Director) (Spec, error),
+) cluster.Outcomes[Spec] {
+	if r.kind.Creation == nil {
+		return cluster.InParallel(ctx, directors, put)
+	}
+	plan := r.kind.Creation(ctx, rollout.Change[Spec]{Cluster: r.cluster, ID: r.kind.id(m.Key()), Keep: directors, Want: m.ToSpec})
+	return rollout.Run(ctx, plan, rollout.Writer[Spec]{
+		Put: func(ctx context.Context, d *cluster.Director, _ time.Duration) (Spec, error) { return put(ctx, d) },
+	}).Written
 }
 
 // warnOfExisting warns of a planned create of an object that directors have already, unless the plan passes it on. It

@@ -21,6 +21,10 @@ type Kind[Spec, State any] struct {
 	Identity        Identity
 	// Rollout decides how an update reaches the directors.
 	Rollout rollout.Strategy[Spec]
+	// Creation is set for kinds whose create can interrupt traffic. It then orders the directors, and Impact applies.
+	Creation rollout.Strategy[Spec]
+	// Elsewhere returns the value of client.PutOptions.Elsewhere for an object. It may be nil.
+	Elsewhere func(ctx context.Context, c *cluster.Cluster, v Spec) []string
 	// Fit checks an object against the others of a director. It is nil where only the director can tell, because the
 	// check depends on its machine.
 	Fit func(s *spec.Snapshot, key string, v Spec, o client.PutOptions) spec.Fit

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -31,6 +32,8 @@ type Step struct {
 	Deletes bool
 	// Hold keeps a director from becoming active for this long, or until a later step writes to it.
 	Hold time.Duration
+	// Lock, if set, is held during the step, to exclude the disruptive steps of other resources.
+	Lock sync.Locker
 	// Before and after are optional checks around the change on each director. An error stops the rollout.
 	Before, After func(context.Context, *cluster.Director) error
 }
@@ -81,6 +84,10 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 }
 
 func runStep[T any](ctx context.Context, step Step, change func(context.Context, *cluster.Director) (T, error)) cluster.Outcomes[T] {
+	if step.Lock != nil {
+		step.Lock.Lock()
+		defer step.Lock.Unlock()
+	}
 	return cluster.InParallel(ctx, step.Directors, func(ctx context.Context, d *cluster.Director) (value T, err error) {
 		if step.Before != nil {
 			if err := step.Before(ctx, d); err != nil {

@@ -1,0 +1,97 @@
+package anycast
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
+)
+
+// announcePoll is how often a director is asked whether it announces an address.
+const announcePoll = 200 * time.Millisecond
+
+// affectedAddresses names the anycast addresses that a change of an object may withdraw on a director.
+type affectedAddresses func(s *spec.Snapshot, key string) []string
+
+// announced returns the affected addresses that a director announces.
+func (affected affectedAddresses) announced(ctx context.Context, d *cluster.Director, key string) ([]string, error) {
+	s, err := d.FreshSnapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(affected(s, key), func(name string) bool { return !s.AnycastAddresses[name].Status.State.Serves() }), nil
+}
+
+// oneAtATime is the plan for changes that the directors do not verify: every step is guarded. Directors that announce
+// nothing go first, since the others may depend on them.
+func oneAtATime[Spec any](ctx context.Context, c rollout.Change[Spec], affected affectedAddresses) (plan rollout.Plan) {
+	names := cluster.InParallel(ctx, c.Keep, func(ctx context.Context, d *cluster.Director) ([]string, error) {
+		return affected.announced(ctx, d, c.ID.Key)
+	}).Values()
+	for _, d := range sortedBy(c.Keep, func(d *cluster.Director) int { return min(len(names[d.Name]), 1) }) {
+		plan.Steps = append(plan.Steps, guardedStep(c, d, affected))
+	}
+	plan.Steps = append(plan.Steps, c.DropStep())
+	return plan
+}
+
+// guardedStep changes one director if others announce its addresses, and waits until it announces them again.
+func guardedStep[Spec any](c rollout.Change[Spec], target *cluster.Director, affected affectedAddresses) rollout.Step {
+	others := slices.DeleteFunc(slices.Clone(c.Keep), func(d *cluster.Director) bool { return d == target })
+	var names []string
+	return rollout.Step{
+		Directors: []*cluster.Director{target},
+		Before: func(ctx context.Context, d *cluster.Director) (err error) {
+			names, err = affected.announced(ctx, d, c.ID.Key)
+			for _, name := range names {
+				if err := awaitAnnounced(ctx, c.Cluster.AnnouncePatience, name, others...); err != nil {
+					return fmt.Errorf("director %s is the last one that announces anycast address %q, and the change would "+
+						"take it off the network (%w)", d.Name, name, err)
+				}
+			}
+			return err
+		},
+		After: func(ctx context.Context, d *cluster.Director) error {
+			for _, name := range names {
+				if err := awaitAnnounced(ctx, c.Cluster.AnnouncePatience, name, d); err != nil {
+					return fmt.Errorf("director %s has the change, and does not announce anycast address %q any more: the "+
+						"remaining directors are unchanged (%w)", d.Name, name, err)
+				}
+			}
+			return nil
+		},
+	}
+}
+
+// awaitAnnounced waits until one of the directors announces an anycast address, and otherwise returns their reasons.
+// It does not wait if none of them has the address.
+func awaitAnnounced(ctx context.Context, timeout time.Duration, name string, directors ...*cluster.Director) error {
+	for deadline := time.Now().Add(timeout); ; {
+		var reasons []string
+		for _, d := range directors {
+			switch object, err := d.Client.AnycastAddresses().Get(ctx, name); {
+			case client.IsStatus(err, http.StatusNotFound):
+			case err != nil:
+				reasons = append(reasons, err.Error())
+			case object.Status.State.Serves():
+				return nil
+			default:
+				reasons = append(reasons, d.Name+": "+object.Status.Summary())
+			}
+		}
+		if reasons == nil {
+			return nil
+		}
+		if time.Now().After(deadline) || sleep(ctx, announcePoll) != nil {
+			return errors.New(strings.Join(reasons, "; "))
+		}
+	}
+}
