@@ -98,7 +98,7 @@ linters:
           deny: *upward
         provider-layer-5:
           list-mode: lax
-          files: ["**/provider/internal/{conflicts,impact}/**", "!$test"]
+          files: ["**/provider/internal/{conflicts,edits,impact}/**", "!$test"]
           allow:
             - *attribute
             - *drift
@@ -126,6 +126,7 @@ linters:
             - *ownership
             - *rollout
             - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
+            - &edits github.com/lvs-director/terraform-provider-lvs/provider/internal/edits$
             - &impact github.com/lvs-director/terraform-provider-lvs/provider/internal/impact$
           deny: *upward
         provider-layer-7:
@@ -143,6 +144,7 @@ linters:
             - *ownership
             - *rollout
             - *conflicts
+            - *edits
             - *impact
             - &lifecycle github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle$
           deny: *upward
@@ -158,6 +160,8 @@ linters:
           list-mode: lax
           allow:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/staging
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/mobyipvs
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys

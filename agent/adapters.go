@@ -9,6 +9,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
@@ -43,7 +44,7 @@ type presence struct {
 func (p presence) Inactive() map[netip.Addr]bool {
 	elsewhere := map[netip.Addr]bool{}
 	states := p.engine().States()
-	for name, v := range p.store.Desired().VRRPInstances {
+	for name, v := range staging.Effective(p.store.Desired()).VRRPInstances {
 		if states[name] == spec.InstanceActive {
 			continue
 		}

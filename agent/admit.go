@@ -2,21 +2,59 @@ package agent
 
 import (
 	"context"
+	"errors"
+	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// admit runs the trial of a verified write.
+func (a *Agent) newVerifier() *trial.Verifier {
+	return &trial.Verifier{
+		Store: a.store, Checks: a.checker, Services: a.balancer, Instances: a.engine, Links: a.plane.links,
+		Unforwardable: a.unforwardable, Log: a.log,
+		Switch: func(ctx context.Context, service string) {
+			// The service moves before its old VIP is released. The parts log their failures and retry.
+			_ = errors.Join(a.applyService(ctx, service), a.applyEverything(ctx, ""))
+		},
+	}
+}
+
+// admit decides about a write before it is stored: first for the services that it affects, then by the trial of its
+// own kind.
 func (a *Agent) admit(ctx context.Context, w trial.Write) (trial.Admission, error) {
+	admission, err := a.verifier.Admit(ctx, w)
 	try := kindHandlers[w.Kind].try
-	if try == nil || !w.Verify || w.Deletes {
-		return trial.Admission{}, nil
+	if err != nil || try == nil || !w.Verify || w.Deletes || w.DryRun {
+		return admission, err
 	}
-	before := a.store.Desired()
-	after, err := w.Preview(before)
-	if err != nil {
-		return trial.Admission{}, err
+	return admission.And(a.store.Desired(), w, func(before, after spec.Desired) (func(), error) {
+		return try(a, ctx, w.Key, before, after)
+	})
+}
+
+// running returns the state that the parts implement. It differs from the stored one while a change is staged.
+func (a *Agent) running() spec.Desired { return staging.Effective(a.store.Desired()) }
+
+func (a *Agent) unforwardable(ctx context.Context, d spec.Desired) error {
+	if a.plane.interfaces == nil {
+		return nil
 	}
-	done, err := try(a, ctx, w.Key, before, after)
-	return trial.Admission{Done: done}, err
+	host := doctor.Director{Desired: d}
+	host.Status.Facts.Interfaces, _ = a.plane.interfaces() // without them, fewer servers can be probed
+	return doctor.Unforwardable(ctx, &host)
+}
+
+// addStages marks the virtual servers that still run in their previous form.
+func (a *Agent) addStages(services map[string]spec.VirtualServerStatus) {
+	stored := a.store.Desired()
+	for name, stage := range stored.Stages {
+		if service, ok := services[name]; ok {
+			service.StagedUntil = stage.Deadline()
+			service.WarningFields = append(slices.Clip(service.WarningDetails), staging.Warning(stored, name)).Fields()
+			services[name] = service
+		}
+	}
 }

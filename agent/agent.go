@@ -30,6 +30,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
@@ -65,6 +66,7 @@ type Agent struct {
 	balancer *balance.Balancer
 	settings *ipvssettings.Reconciler
 	hooks    *hook.Hooks
+	verifier *trial.Verifier
 	partners *partners
 	// announcer serves anycast addresses.
 	announcer *bgp.Announcer
@@ -158,6 +160,7 @@ func (a *Agent) assemble() {
 		Director: a.config.Name, Events: a.events, Desired: a.store.Desired, Store: store.NotificationsOf(a.store),
 		Notifier: a.plane.notifier, Log: a.log,
 	})
+	a.verifier = a.newVerifier()
 	a.partners = newPartners(a)
 }
 
@@ -210,6 +213,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	parts.Go(func() error { a.listenForCommands(working); return nil })
 	parts.Go(func() error { a.handOverAgain(working); return nil })
+	parts.Go(func() error { return a.verifier.Run(working) })
 	parts.Go(func() error { a.logWarnings(working); return nil })
 
 	// Serve requests until the agent stops or another process is ready to take over. If that fails, serve again.

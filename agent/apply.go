@@ -60,7 +60,7 @@ func (a *Agent) applyInstance(ctx context.Context, name string) error {
 func (a *Agent) setInstances(names ...string) (followers []string, err error) {
 	a.applying.Lock()
 	defer a.applying.Unlock()
-	d := a.store.Desired()
+	d := a.running()
 	a.checker.SetInstances(d)
 	followers = a.balancer.SetInstances(d, names...)
 	a.noteFollowers()
@@ -83,7 +83,7 @@ func (a *Agent) applyAll(sync func() error, changed ...string) error {
 func (a *Agent) setDesired(changed ...string) (spec.Desired, error) {
 	a.applying.Lock()
 	defer a.applying.Unlock()
-	d := a.store.Desired()
+	d := a.running()
 	a.checker.Set(d, changed...)
 	a.balancer.SetDesired(d, changed...)
 	a.announcer.Set(d)

@@ -28,7 +28,7 @@ func (a *Agent) closeEvents() error {
 func specChanges(d spec.Desired, changes []spec.Change) []spec.Event {
 	var events []spec.Event
 	for _, c := range changes {
-		if c.Kind == spec.KindOwnership || c.Kind == spec.KindPlanNote {
+		if c.Kind == spec.KindOwnership || c.Kind == spec.KindPlanNote || c.Kind == spec.KindStage {
 			continue // the object is what it was
 		}
 		change := &spec.ObjectChange{Revision: d.Revision}

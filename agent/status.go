@@ -78,7 +78,7 @@ func (a *Agent) status(ctx context.Context, events spec.EventsStatus, services m
 
 // addVirtualAddresses adds to the status of instances which addresses they are about.
 func (a *Agent) addVirtualAddresses(instances map[string]spec.VRRPInstanceStatus) {
-	desired := a.store.Desired().VRRPInstances
+	desired := a.running().VRRPInstances
 	for name, v := range instances {
 		v.VirtualAddresses = slices.Clone(desired[name].VirtualAddresses)
 		for _, excluded := range desired[name].ExcludedAddresses {
@@ -146,8 +146,9 @@ func (a *Agent) serviceStatus(ctx context.Context, key string) (status spec.Stat
 	return status
 }
 
-// addFacts adds the facts of health checks to the status of services.
+// addFacts adds stages and the facts of health checks to the status of services.
 func (a *Agent) addFacts(services map[string]spec.VirtualServerStatus) {
+	a.addStages(services)
 	for name, service := range services {
 		for server, status := range service.RealServers {
 			address, err := netip.ParseAddrPort(server)

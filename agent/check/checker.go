@@ -58,6 +58,8 @@ type Checker struct {
 	// scripts are the check scripts with rounds of their own.
 	scripts map[string]*target
 	series  map[probeKey]*series
+	// tried has the rounds that passed in recent trials.
+	tried map[probeKey]result
 	// inactiveAddresses are the virtual addresses that were not active here at the last update. presenceStale: they may
 	// have changed since.
 	inactiveAddresses map[netip.Addr]bool
@@ -273,6 +275,7 @@ func (c *Checker) configure(t *target, of targetID, want *plan) *target {
 		c.resumeChecks(t, was.Due)
 	default:
 		c.startChecks(t)
+		c.useTrial(t)
 	}
 	return t
 }

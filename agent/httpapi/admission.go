@@ -20,10 +20,10 @@ type decision func(spec.Desired) ([]spec.Change, error)
 // admitted asks the director whether a write may be stored. It returns the decision with the director's additions, and
 // a function to call once the write has been applied or has failed.
 func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide decision) (_ decision, done func(), _ error) {
-	if a.admit == nil || r.dryRun {
+	if a.admit == nil {
 		return decide, func() {}, nil
 	}
-	w.Verify, w.By = r.verify, r.resource
+	w.Verify, w.DryRun, w.By = r.verify, r.dryRun, r.resource
 	w.Preview = func(d spec.Desired) (spec.Desired, error) {
 		changes, err := decide(d)
 		if err != nil {

@@ -149,6 +149,7 @@ func Routes(c Config) http.Handler {
 
 	registerObjects(h, a)
 	registerDrain(h, a)
+	registerStage(h, a)
 	registerPlanNotes(h, a)
 	registerStatus(h, a, c)
 	registerBackup(h, a)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -32,6 +33,13 @@ func plainKind[Spec, State any](kind *spec.Descriptor[Spec, State]) objectKind[S
 func virtualServerKind() objectKind[spec.VirtualServer, spec.VirtualServerStatus] {
 	k := plainKind(spec.VirtualServerKind)
 	k.prepare, k.deleteChanges, k.remains = renameService, deleteService, remainsOfService
+	k.fit = func(d spec.Desired, name string, v spec.VirtualServer, r request) spec.Fit {
+		fit := d.FitVirtualServer(name, v)
+		if fit.Conflicts != nil && r.verify && r.ifNoneMatch == "" {
+			fit.Conflicts = staging.Unplanned(fit.Conflicts, d, name, r.resource, v)
+		}
+		return fit
+	}
 	return k
 }
 

@@ -112,9 +112,11 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 	if failed := checkPreconditions(d, k.Kind, key, r, exists, equal, before); failed != nil {
 		return nil, failed
 	}
-	fit := k.Fit(d, key, p.value)
+	var fit spec.Fit
 	if k.fit != nil {
 		fit = k.fit(d, key, p.value, r)
+	} else {
+		fit = k.Fit(d, key, p.value)
 	}
 	if len(fit.Conflicts) > 0 {
 		return nil, invalidFields(http.StatusConflict, fit.Conflicts)

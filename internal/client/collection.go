@@ -75,12 +75,6 @@ func (c Collection[Spec, State]) path(key string, operation ...string) []string 
 	return append(segments, operation...)
 }
 
-const (
-	verifyHeader = "Verify-Change"
-	// trialTimeouts multiplies the timeout of a verified write, which waits for health checks or BGP sessions.
-	trialTimeouts = 4
-)
-
 // PutOptions are the options of a Put.
 type PutOptions struct {
 	// DryRun changes nothing. The answer has warnings, and references that do not resolve yet.
@@ -164,10 +158,7 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 		r.query.Set("dry_run", "true")
 	}
 	if o.Verify {
-		r.header.Set(verifyHeader, "true")
-	}
-	if o.Verify && !o.DryRun {
-		r.patience = trialTimeouts * c.client.timeout
+		c.client.verify(&r)
 	}
 	if o.CreateOnly {
 		r.header.Set("If-None-Match", "*")
@@ -218,7 +209,7 @@ func (c Collection[Spec, State]) Delete(ctx context.Context, key string, o Delet
 func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o DeleteOptions) (spec.KeptReason, error) {
 	r := request{method: http.MethodDelete, path: c.path(key), query: url.Values{}, header: o.Origin.header()}
 	if o.Verify {
-		r.header.Set(verifyHeader, "true")
+		c.client.verify(&r)
 	}
 	if o.Cascade {
 		r.query.Set("cascade", "true")
@@ -240,7 +231,7 @@ func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o Dele
 	}
 	var received http.Header
 	r.received = &received
-	err := c.client.call(ctx, c.op("delete", key), r, nil)
+	err := whileStarting(ctx, func() error { return c.client.call(ctx, c.op("delete", key), r, nil) })
 	return spec.KeptReason(received.Get("Terraform-Kept")), err
 }
 
@@ -260,7 +251,7 @@ func (c Collection[Spec, State]) Rename(ctx context.Context, key, to, owner stri
 
 func (c Collection[Spec, State]) object(ctx context.Context, op string, r request) (*spec.Object[Spec, State], error) {
 	var object spec.Object[Spec, State]
-	if err := c.client.call(ctx, op, r, &object); err != nil {
+	if err := whileStarting(ctx, func() error { return c.client.call(ctx, op, r, &object) }); err != nil {
 		return nil, err
 	}
 	if object.ETag == "" {

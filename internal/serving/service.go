@@ -76,7 +76,8 @@ func (p *pool) add(address string, s spec.RealServerState, weighted bool) {
 }
 
 func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer {
-	standby := state.Standby != ""
+	// The weights of the listed servers do not show the table of a service that is on standby or staged.
+	standby := state.Standby != "" || !state.StagedUntil.IsZero()
 	fallback, replaced := fallbackOf(v, state)
 	serves := !replaced && (p.serving > 0 || standby && state.LiveWeight > 0)
 	switch {

@@ -27,6 +27,8 @@ type Desired struct {
 	Ownerships Ownerships
 	// PlanNotes record what Terraform plans intend for the objects.
 	PlanNotes PlanNotes
+	// Stages have the previous forms of virtual servers that are still in service, by name.
+	Stages map[string]Stage
 	// IPVSSettings is nil when nothing is asked of them.
 	IPVSSettings *IPVSSettings
 	// AnycastAddresses are announced to BGPPeers.
@@ -230,8 +232,13 @@ func (d Desired) servedBy(v VirtualServer) (names []string) {
 			names = append(names, name)
 		}
 	}
+	for name, stage := range d.Stages {
+		if stage.Service.Endpoint() == v.Endpoint() {
+			names = append(names, name)
+		}
+	}
 	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }
 
 // FitCheckScript reports how a check script of that name would fit the other objects.

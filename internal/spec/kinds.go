@@ -19,6 +19,7 @@ const (
 	KindCreation  Kind = "creation"
 	KindOwnership Kind = "ownership"
 	KindPlanNote  Kind = "plan_note"
+	KindStage     Kind = "stage"
 )
 
 // kinds is the table of API objects, in display order. A kind follows the one that contains it.
@@ -39,6 +40,7 @@ var records = map[Kind]storage{
 	KindCreation:  byName[Creation](func(d *Desired) *map[string]Creation { return &d.Creations }),
 	KindOwnership: byScope[Ownerships, Ownership]{func(d *Desired) *Ownerships { return &d.Ownerships }, splitOwnershipKey},
 	KindPlanNote:  byScope[PlanNotes, PlanNote]{func(d *Desired) *PlanNotes { return &d.PlanNotes }, splitPlanNoteKey},
+	KindStage:     byName[Stage](func(d *Desired) *map[string]Stage { return &d.Stages }),
 }
 
 // VRRPInstanceKind describes VRRP instances.

@@ -111,8 +111,8 @@ func (d Desired) Release(kind Kind, key string) []Change {
 	return []Change{{Kind: KindOwnership, Key: OwnershipKey(kind, key), Value: Ownership{Released: true, Formerly: d.Ownerships.Get(kind, key).Formerly}}}
 }
 
-// ForgetOwnerships returns the changes that delete the ownerships and plan notes of objects that the other changes
-// delete.
+// ForgetOwnerships returns the changes that delete the ownerships, plan notes and stages of objects that the other
+// changes delete.
 func (d Desired) ForgetOwnerships(others []Change) (changes []Change) {
 	for _, c := range others {
 		if c.Value != nil {
@@ -129,6 +129,9 @@ func (d Desired) ForgetOwnerships(others []Change) (changes []Change) {
 		}
 		if c.Kind == KindVirtualServer {
 			changes = append(changes, d.forgetPlanNotes(KindRealServerGroup, c.Key)...)
+			if _, staged := d.Stages[c.Key]; staged {
+				changes = append(changes, Change{Kind: KindStage, Key: c.Key})
+			}
 		}
 	}
 	return changes

@@ -23,6 +23,8 @@ type PlanIntent struct {
 	Creates Fingerprint `json:"creates,omitempty" doc:"hashes of that resource's attributes, if the plan creates it"`
 	To      string      `json:"to,omitempty" doc:"ID of that resource, if it is in the state already"`
 	Ungroup bool        `json:"ungroup,omitzero" doc:"the object is a group, and that resource is a single real server"`
+
+	Edit *PlannedEdit `json:"edit,omitzero" doc:"what the plan changes about a virtual server, its real servers and its VIP"`
 }
 
 // PlanNoteRequest asks a director to store a PlanNote.
@@ -35,6 +37,7 @@ type PlanNoteRequest struct {
 // PlanNoteResponse is the response to a PlanNoteRequest.
 type PlanNoteResponse struct {
 	Transferred bool `json:"transferred" doc:"a plan from this workspace transfers the object to the resource in creates"`
+	Stored      bool `json:"stored,omitzero" doc:"the edit was stored: it is compound, or another plan has a compound edit of this virtual server"`
 }
 
 // PlanNote is a stored PlanIntent. It is not part of the desired state: only the apply of its plan reads it.
@@ -81,7 +84,7 @@ func (p PlanIntent) Validate() (errs FieldErrors) {
 	if !fingerprintRegexp.MatchString(string(p.Creates)) {
 		errs.add("/creates", "send at most 768 characters: base64url hashes, separated by spaces")
 	}
-	return errs
+	return append(errs, p.Edit.validate().Under("/edit")...)
 }
 
 // Expired reports whether the note is older than PlanNoteLasts.
@@ -147,11 +150,18 @@ func (d Desired) AddPlanNote(kind Kind, key string, n PlanNote) (changes []Chang
 	return append(changes, n.Put(OwnershipKey(kind, key))), true
 }
 
-// forgetPlanNotes returns the changes that delete the notes about an object.
-func (d Desired) forgetPlanNotes(kind Kind, key string) (changes []Change) {
+// forgetPlanNotes returns the changes that delete all notes about an object.
+func (d Desired) forgetPlanNotes(kind Kind, key string) []Change {
+	return d.DeletePlanNotes(kind, key, func(PlanNote) bool { return true })
+}
+
+// DeletePlanNotes returns the changes that delete the matching notes about an object.
+func (d Desired) DeletePlanNotes(kind Kind, key string, match func(PlanNote) bool) (changes []Change) {
 	object := OwnershipKey(kind, key)
-	for id := range d.PlanNotes[object] {
-		changes = append(changes, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
+	for id, n := range d.PlanNotes[object] {
+		if match(n) {
+			changes = append(changes, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
+		}
 	}
 	return changes
 }

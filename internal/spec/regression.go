@@ -15,3 +15,15 @@ type Regression struct {
 
 // Error returns the reason.
 func (r *Regression) Error() string { return r.Reason }
+
+// TrialResult is the health of a real server under a check that may not be stored yet.
+type TrialResult struct {
+	// Err is why the server fails, or nil.
+	Err error
+	// Inconclusive means that Err is a problem of the director and not of the server.
+	Inconclusive bool
+	// Probed means that the trial ran the check. Otherwise the result is the server's present health.
+	Probed bool
+	// Weight is set by a check script with dynamic_weight.
+	Weight *int
+}

@@ -14,7 +14,7 @@ func (k *KindInfo) Rename(d Desired, before, after string) []Change {
 	if k.renameDependents != nil {
 		changes = append(changes, k.renameDependents(d, before, after)...)
 	}
-	return slices.Concat(changes, d.ForgetCreations(changes), d.renameOwned(k.Kind, before, after))
+	return slices.Concat(changes, d.ForgetCreations(changes), d.renameOwned(k.Kind, before, after), d.renameInStages(k.Kind, before, after))
 }
 
 // renameServiceDependents moves the real servers and drains of a renamed virtual server, and updates its trackers.

@@ -143,6 +143,8 @@ type VirtualServerState struct {
 	FailingOpen   bool   `json:"failing_open,omitzero" doc:"too few servers pass their health checks, so failing servers get traffic too"`
 	BackupsActive bool   `json:"backups_active,omitzero" doc:"the primary servers are below quorum, so backup servers get traffic"`
 	Standby       string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
+
+	StagedUntil time.Time `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration, which serves until this time at most"`
 }
 
 // Fallback describes what the virtual server uses for lack of healthy primary servers, or returns "".

@@ -105,3 +105,12 @@ func (r Resource) closest(notes []spec.PlanNote) (selected []spec.PlanNote, move
 	}
 	return notes, true
 }
+
+// NotesOfApply selects the notes that may belong to the plan which the resource is applying.
+func (r Resource) NotesOfApply(notes []spec.PlanNote) []spec.PlanNote {
+	if r.Plan != "" && r.Plan != spec.AnyPlan {
+		return slices.DeleteFunc(notes, func(n spec.PlanNote) bool { return n.Plan != r.Plan })
+	}
+	notes, _ = r.closest(notes)
+	return notes
+}

@@ -12,6 +12,7 @@ type Write struct {
 	Kind    spec.Kind
 	Key     string
 	Deletes bool
+	DryRun  bool
 	// Verify is set if the client requests verification.
 	Verify bool
 	By     ownership.Resource
@@ -25,4 +26,30 @@ type Admission struct {
 	Amend func(after spec.Desired) []spec.Change
 	// Done is called after the write has been applied or has failed. It may be nil.
 	Done func()
+}
+
+// And runs one more trial for an admitted write, on the states before and after it. If that fails, it releases the
+// admission.
+func (a Admission) And(before spec.Desired, w Write, try func(before, after spec.Desired) (done func(), err error)) (Admission, error) {
+	after, err := w.Preview(before)
+	if err == nil && a.Amend != nil {
+		after, err = after.With(a.Amend(after)...)
+	}
+	var done func()
+	if err == nil {
+		done, err = try(before, after)
+	}
+	both := Admission{Amend: a.Amend, Done: func() {
+		for _, f := range []func(){done, a.Done} {
+			if f != nil {
+				f()
+			}
+		}
+	}}
+	if err != nil {
+		done = nil
+		both.Done()
+		return Admission{}, err
+	}
+	return both, nil
 }

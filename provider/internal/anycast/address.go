@@ -12,6 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
@@ -30,6 +31,7 @@ func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddres
 		Same:      func(a, b spec.AnycastAddress) bool { return slices.Equal(a.Addresses, b.Addresses) },
 	}
 	k.Rules = conflicts.AnycastAddress
+	k.Edits = edits.AnycastAddress
 	return k
 }
 

@@ -23,7 +23,7 @@ func NewResource() resource.Resource {
 func checkScriptKind() lifecycle.Kind[spec.CheckScript, spec.CheckScriptStatus] {
 	k := lifecycle.NewKind(spec.CheckScriptKind)
 	k.Failure = checkScriptFailure
-	k.Rollout = rollout.AllAtOnce[spec.CheckScript]
+	k.Rollout = rollout.BackupsFirst[spec.CheckScript](rollout.CarriesAnything)
 	k.Rules = conflicts.CheckScript
 	return k
 }

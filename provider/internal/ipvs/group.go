@@ -5,12 +5,11 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/identityschema"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
 // NewGroupResource returns the resource lvs_real_server_group.
@@ -37,7 +36,8 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 	}
 	k.Warnings = realServerGroupWarnings
 	k.Rules = conflicts.RealServerGroup
-	k.Rollout = rollout.BackupsFirst[spec.RealServerGroup](serving.Carries)
+	k.Edits = edits.RealServerGroup
+	k.Rollout = verifierFirst(groupChecks)
 	k.Drains = func(service string, v spec.RealServerGroup) (keys []string) {
 		for address := range v.Servers {
 			keys = append(keys, cluster.JoinKey(service, address))

@@ -5,11 +5,10 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/identityschema"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
 // NewRealServerResource returns the resource lvs_real_server.
@@ -52,7 +51,8 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 	}
 	k.Warnings = realServerWarnings
 	k.Rules = conflicts.RealServer
-	k.Rollout = rollout.BackupsFirst[spec.RealServer](carriesServer)
+	k.Edits = edits.RealServer
+	k.Rollout = verifierFirst(serverChecks)
 	k.Drains = func(key string, _ spec.RealServer) []string { return []string{key} }
 	k.Alternative = "lvs_real_server_group"
 	k.UpdateOptions = client.PutOptions{Ungroup: true}
@@ -80,10 +80,4 @@ func desiredOf(s *spec.Snapshot) spec.Desired {
 		d.IPVSSettings = &s.IPVSSettings.Spec
 	}
 	return d
-}
-
-// carriesServer reports whether the real server's service has its traffic on the director.
-func carriesServer(s *spec.Snapshot, key string) bool {
-	k, err := spec.ParseServerKey(key)
-	return err == nil && serving.Carries(s, k.VirtualServer)
 }

@@ -4,11 +4,10 @@ package ipvs
 import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
 // NewVirtualServerResource returns the resource lvs_virtual_server.
@@ -20,7 +19,7 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 	k := lifecycle.NewKind(spec.VirtualServerKind)
 	k.Warnings = virtualServerWarnings
 	k.Suppressible = suppressible
-	k.Rollout = rollout.BackupsFirst[spec.VirtualServer](serving.Carries)
+	k.Rollout = verifierFirst(serviceChecks)
 	k.Naming = lifecycle.Naming[spec.VirtualServer]{
 		Attribute: "name",
 		Same:      func(a, b spec.VirtualServer) bool { return a.Endpoint() == b.Endpoint() },
@@ -28,5 +27,6 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 		Needs:     []string{"address", "port", "protocol", "firewall_mark", "family"},
 	}
 	k.Rules = conflicts.VirtualServer
+	k.Edits = edits.VirtualServer
 	return k
 }

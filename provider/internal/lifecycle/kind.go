@@ -10,6 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
@@ -43,6 +44,8 @@ type Kind[Spec, State any] struct {
 	// Drains returns the keys of the real servers that a delete of the object drains. It is nil for kinds that are
 	// deleted at once.
 	Drains func(key string, v Spec) []string
+	// Edits records a planned change that may be one half of an edit of a service. It may be nil.
+	Edits edits.Recorder[Spec]
 	// Naming is set for kinds that can be renamed in place.
 	Naming Naming[Spec]
 	// Rules check the object against the other objects of the same plan.

@@ -38,6 +38,7 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 		return // during the apply, Terraform plans the destroy of a resource that it has replaced
 	}
 	r.planRelease(ctx, resp, m, o, m.Placement().DirectorNames())
+	r.planEdit(ctx, resp, m, true)
 	if r.kind.Drains != nil {
 		r.drains.Warn(ctx, &resp.Diagnostics)
 	}

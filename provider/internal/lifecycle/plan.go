@@ -106,6 +106,12 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		r.warnOfImpact(ctx, &resp.Diagnostics, plan, targets, renames)
 	}
 
+	if existed && !renames && prior.Key() != plan.Key() {
+		r.planEdit(ctx, resp, prior, true) // a replacement: Terraform plans it again, as a create
+	} else {
+		r.planEdit(ctx, resp, plan, false)
+	}
+
 	// There is something to change. Only the apply can tell whether directors that do not answer get the change.
 	if existed && (len(down) > 0 || ignores) {
 		for _, name := range names {

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
@@ -14,6 +15,7 @@ type Run struct {
 	transfers *ownership.Transfers
 	conflicts *conflicts.Plan
 	drains    *impact.Drains
+	edits     edits.Plan
 	ignored   ignoredChanges
 }
 

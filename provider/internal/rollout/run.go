@@ -23,6 +23,8 @@ type Plan struct {
 	// Uninterruptible ignores Ctrl-C and the resource's timeout. It is for changes that are worst when half done.
 	Uninterruptible bool
 	Warnings        diag.Diagnostics
+	// Report returns the problems that did not stop the steps. It may be nil.
+	Report func() diag.Diagnostics
 }
 
 // Step changes some directors in parallel. The next step starts when all of them have succeeded.
@@ -72,6 +74,9 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 		if len(result.Written.Errs())+len(result.Removed.Errs()) > 0 {
 			break
 		}
+	}
+	if plan.Report != nil {
+		result.Warnings.Append(plan.Report()...)
 	}
 	maps.DeleteFunc(holds, func(name string, hold time.Duration) bool { return hold == 0 || result.Written[name].Err != nil })
 	if held := slices.Sorted(maps.Keys(holds)); held != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
@@ -28,5 +29,6 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.Naming = lifecycle.Naming[spec.VRRPInstance]{Attribute: "name", Same: sameVirtualRouter}
 	k.Impact = failoverImpact
 	k.Rules = conflicts.VRRPInstance
+	k.Edits = edits.VRRPInstance
 	return k
 }

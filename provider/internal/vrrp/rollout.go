@@ -1,11 +1,15 @@
 package vrrp
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -52,12 +56,17 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 	v := c.Want(last[0].Name)
 	election := spec.ActiveDownInterval(v.Version, lowestPriority, v.AdvertisementInterval.Std())
 
-	return rollout.Plan{Uninterruptible: true, Steps: []rollout.Step{
+	var mu sync.Mutex
+	var problems diag.Diagnostics
+	return rollout.Plan{Uninterruptible: true, Report: func() diag.Diagnostics { return problems }, Steps: []rollout.Step{
 		{Directors: backups, Hold: 2*election + holdMargin},
 		c.DropStep(),
 		{Directors: last, After: func(ctx context.Context, d *cluster.Director) error {
 			if slices.Contains(active, d) {
-				awaitActive(ctx, d, c.ID.Key, election+electionMargin)
+				state := awaitActive(ctx, d, c.ID.Key, election+electionMargin)
+				mu.Lock()
+				defer mu.Unlock()
+				problems.Append(notActive(d.Name, c.ID.Key, state, c.Cluster.Verify)...)
 			}
 			return nil // if it is not active by now, the backups have to take part
 		}},
@@ -65,21 +74,41 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 	}}
 }
 
-// awaitActive waits until a director is active in an instance, fails to answer, or the limit is reached.
-func awaitActive(ctx context.Context, d *cluster.Director, name string, limit time.Duration) {
+// awaitActive waits until a director is active in an instance, fails to respond, or the limit is reached. It returns
+// the last state that it read.
+func awaitActive(ctx context.Context, d *cluster.Director, name string, limit time.Duration) (last spec.VRRPInstanceState) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
 		object, err := d.Client.VRRPInstances().Get(ctx, name)
-		if err != nil || object.Status.State == spec.InstanceActive {
-			return
+		if err != nil {
+			return last
+		}
+		if last = object.Status.VRRPInstanceState; last.State == spec.InstanceActive {
+			return last
 		}
 		select {
 		case <-ctx.Done():
-			return
+			return last
 		case <-time.After(electionPoll):
 		}
 	}
+}
+
+// notActive reports a director that did not regain the active role. A fault that the trial could not foresee is an
+// error, since the other directors have the same change.
+func notActive(director, instance string, s spec.VRRPInstanceState, verify bool) (diags diag.Diagnostics) {
+	const summary = "Director Is No Longer Active"
+	detail := fmt.Sprintf("Director %s was active in VRRP instance %q. After the change its state is %s (%s). Check with "+
+		"lvs-agent status --cluster that another director has the VIPs, and revert the change if none does.",
+		director, instance, cmp.Or(s.State, "unknown"), cmp.Or(s.Reason, "no reason given"))
+	switch {
+	case s.State == spec.InstanceFault && verify:
+		diags.AddError(summary, detail)
+	case s.State != spec.InstanceActive:
+		diags.AddWarning(summary, detail)
+	}
+	return diags
 }
 
 // causesSplitBrain reports whether a director with its new spec and another one with its old spec would not hear each

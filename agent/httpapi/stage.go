@@ -1,0 +1,39 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// registerStage adds the route that ends a stage when no Terraform resource is left to write.
+func registerStage(h huma.API, a *api) {
+	kind := spec.VirtualServerKind
+	huma.Register(h, huma.Operation{
+		OperationID: "end-stage", Method: http.MethodDelete, Path: kind.Route + "/stage", DefaultStatus: http.StatusNoContent,
+		Tags: []string{kind.Kind.String() + "s"}, Summary: "Put a staged change into effect now, even if it cannot serve",
+	}, func(ctx context.Context, in *NamePath) (*struct{}, error) {
+		doing, staged := fmt.Sprintf("end the stage of virtual server %q", in.Name), false
+		_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+			if _, exists := d.VirtualServers[in.Name]; !exists {
+				return nil, newProblem(http.StatusNotFound, fmt.Sprintf("virtual server %q does not exist on this director", in.Name), nil)
+			}
+			if _, staged = d.Stages[in.Name]; !staged {
+				return nil, nil
+			}
+			return staging.Finish(d, in.Name, time.Now()), nil
+		})
+		if err != nil || !staged {
+			return nil, a.errorBeforeStore(err, doing)
+		}
+		a.audit(ctx, "end stage", kind.Kind, in.Name, "", "")
+		return nil, a.errorAfterStore(errors.Join(a.apply(ctx, kind.Kind, in.Name), a.apply(ctx, "", "")), doing)
+	})
+}

@@ -1,0 +1,171 @@
+// Package staging keeps the previous form of a virtual server in service during an edit that takes several writes. Its
+// functions are pure. docs/decisions/verified-writes.md has the design.
+package staging
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Effective returns the state that the director runs: the stored one, with each staged virtual server in its previous
+// form.
+func Effective(stored spec.Desired) spec.Desired {
+	if len(stored.Stages) == 0 {
+		return stored
+	}
+	d := stored
+	d.VirtualServers, d.RealServers = maps.Clone(d.VirtualServers), spec.Servers[spec.RealServer]{}
+	maps.Copy(d.RealServers, stored.RealServers)
+	for _, name := range slices.Sorted(maps.Keys(stored.Stages)) {
+		stage := stored.Stages[name]
+		d.VirtualServers[name], d.RealServers[name] = stage.Service, runningServers(stored, name)
+		keepVIP(&d, stage)
+	}
+	return d
+}
+
+// runningServers returns the servers of a stage. While the virtual server itself is unchanged, new servers join them
+// as they become healthy.
+func runningServers(stored spec.Desired, name string) map[netip.AddrPort]spec.RealServer {
+	stage := stored.Stages[name]
+	if !spec.Equal(stage.Service, stored.VirtualServers[name]) {
+		return stage.Servers
+	}
+	servers := map[netip.AddrPort]spec.RealServer{}
+	maps.Copy(servers, stage.Servers)
+	for address, server := range stored.RealServers[name] {
+		if servers[address].Weight == 0 {
+			server.InitialState = spec.InitialDown
+			servers[address] = server
+		}
+	}
+	return servers
+}
+
+// keepVIP restores the VIP of a stage if the edit has removed it. VRRP gets an excluded address, so that adverts are as
+// configured.
+func keepVIP(d *spec.Desired, stage spec.Stage) {
+	source := stage.VIP
+	if source == nil || d.SourceOf(stage.Service.Address) != nil {
+		return
+	}
+	if v, ok := d.VRRPInstances[source.Name]; ok && source.Kind == spec.KindVRRPInstance {
+		v.ExcludedAddresses = append(slices.Clip(v.ExcludedAddresses), source.Placement)
+		d.VRRPInstances = maps.Clone(d.VRRPInstances)
+		d.VRRPInstances[source.Name] = v
+	}
+	if v, ok := d.AnycastAddresses[source.Name]; ok && source.Kind == spec.KindAnycastAddress {
+		v.Addresses = append(slices.Clip(v.Addresses), stage.Service.Address)
+		slices.SortFunc(v.Addresses, netip.Addr.Compare)
+		d.AnycastAddresses = maps.Clone(d.AnycastAddresses)
+		d.AnycastAddresses[source.Name] = v
+	}
+}
+
+// Hold returns the changes that keep a virtual server running as it did before a write.
+func Hold(before, after spec.Desired, name string, now time.Time) (changes []spec.Change) {
+	if _, exists := after.VirtualServers[name]; !exists {
+		return nil
+	}
+	stage, stored := before.Stages[name]
+	if !stored {
+		service := before.VirtualServers[name]
+		stage = spec.Stage{Service: service, Servers: before.RealServers[name], VIP: Effective(before).SourceOf(service.Address), Since: now}
+	}
+	stage.Servers = maps.Clone(stage.Servers)
+	for address := range before.Drains[name] { // deleting a server must not end its maintenance
+		if server := stage.Servers[address]; server.Weight > 0 {
+			server.Weight = 0
+			stage.Servers[address], stored = server, false
+		}
+	}
+	if !stored {
+		changes = append(changes, spec.Change{Kind: spec.KindStage, Key: name, Value: stage})
+	}
+	for _, key := range after.Removing(name) {
+		if _, held := stage.Servers[key.Address]; held { // it drains when the stage ends
+			changes = append(changes, spec.Change{Kind: spec.KindDrain, Key: key.String()})
+		}
+	}
+	return changes
+}
+
+// Finish returns the changes that put the stored form of a virtual server into effect. Servers that only its stage had
+// start to drain, and stored servers that no longer fit are removed.
+func Finish(d spec.Desired, name string, now time.Time) (changes []spec.Change) {
+	for _, address := range Misfits(d, name) {
+		changes = append(changes, d.RemoveServer(spec.ServerKey{VirtualServer: name, Address: address}, 0, now)...)
+	}
+	changes = slices.Concat(changes, d.ForgetCreations(changes), d.ForgetOwnerships(changes))
+	stage, staged := d.Stages[name]
+	if !staged {
+		return changes
+	}
+	service := d.VirtualServers[name]
+	for address, server := range stage.Servers {
+		key, timeout := spec.ServerKey{VirtualServer: name, Address: address}, *service.Resolve(server).DrainTimeout
+		if _, stays := d.RealServers.Get(key); !stays && timeout > 0 {
+			changes = append(changes, spec.Change{Kind: spec.KindDrain, Key: key.String(), Value: spec.Drain{Server: &server, Since: now, Timeout: timeout}})
+		}
+	}
+	return append(changes, spec.Change{Kind: spec.KindStage, Key: name})
+}
+
+// Expire returns the changes that end a stage whose edit never became able to serve. It rolls the edit back if it can,
+// and the next plan shows that as drift.
+func Expire(d spec.Desired, name string, now time.Time) []spec.Change {
+	if !Reversible(d, name) {
+		return Finish(d, name, now)
+	}
+	stage := d.Stages[name]
+	changes := []spec.Change{{Kind: spec.KindVirtualServer, Key: name, Value: stage.Service}}
+	for address, server := range stage.Servers {
+		if server.Weight > 0 {
+			changes = append(changes, d.PutServer(spec.ServerKey{VirtualServer: name, Address: address}, server)...)
+		}
+	}
+	restored, _ := d.With(changes...) // stored keys and values are valid
+	return append(changes, Finish(restored, name, now)...)
+}
+
+// Reversible reports whether all objects of a stage still exist. Restoring a destroyed one would leave it in service
+// without a Terraform resource.
+func Reversible(d spec.Desired, name string) bool {
+	stage, staged := d.Stages[name]
+	for address := range stage.Servers {
+		if _, exists := d.RealServers[name][address]; !exists {
+			return false
+		}
+	}
+	return staged && (stage.VIP == nil || d.SourceOf(stage.Service.Address) != nil)
+}
+
+// Misfits returns the real servers that their virtual server does not admit, such as those on its previous port.
+func Misfits(d spec.Desired, name string) (addresses []netip.AddrPort) {
+	service := d.VirtualServers[name]
+	for address, server := range d.RealServers[name] {
+		if len(service.Admit(address, server)) > 0 {
+			addresses = append(addresses, address)
+		}
+	}
+	return addresses
+}
+
+// Warning describes the stage of a virtual server to an operator.
+func Warning(d spec.Desired, name string) spec.Warning {
+	stage, outcome := d.Stages[name], "the change takes effect even if it cannot serve"
+	if Reversible(d, name) {
+		outcome = "the change is rolled back"
+	}
+	return spec.Warning{
+		Code: spec.WarningChangeStaged, Object: spec.KindVirtualServer.Named(name),
+		Message: fmt.Sprintf("a change is incomplete, so the director still serves %s with the previous configuration; at %s %s",
+			stage.Service.Endpoint(), stage.Deadline().UTC().Format("2006-01-02 15:04 MST"), outcome),
+		Fix: "complete or revert the change, and apply again",
+	}
+}

@@ -1,0 +1,86 @@
+package trial
+
+import (
+	"maps"
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// change compares two forms of one virtual server.
+type change struct {
+	name     string
+	from, to spec.Desired
+}
+
+func (c change) services() (from, to *spec.VirtualServer) {
+	return new(c.from.VirtualServers[c.name]), new(c.to.VirtualServers[c.name])
+}
+
+// mayHurt reports whether the change can affect the ability to serve.
+func (c change) mayHurt() bool {
+	was, is := c.services()
+	if was.Endpoint() != is.Endpoint() || was.Quorum != is.Quorum || was.Follow != is.Follow || !sameCheck(was.HealthCheck, is.HealthCheck) {
+		return true
+	}
+	for address, old := range c.from.RealServers[c.name] {
+		server := c.to.RealServers[c.name][address]
+		lighter := server.Weight < min(old.Weight, is.Quorum.Weight+is.Quorum.Hysteresis)
+		if lighter || server.Backup != old.Backup || !sameCheck(old.HealthCheck, server.HealthCheck) || pathOf(was, old) != pathOf(is, server) {
+			return true
+		}
+	}
+	return false
+}
+
+func sameCheck(a, b *spec.HealthCheck) bool { return a == b || spec.Equal(a, b) }
+
+// path is how packets reach a server, which health checks do not test.
+type path struct {
+	vip    netip.Addr
+	method spec.ForwardingMethod
+	tunnel spec.TunnelOptions
+}
+
+func pathOf(service *spec.VirtualServer, server spec.RealServer) path {
+	return path{service.Address, server.Method(service), server.TunnelOptions(service)}
+}
+
+// takesOut reports whether the change removes a matching server, or takes all of its primary weight.
+func (c change) takesOut(matches func(spec.RealServer) bool) bool {
+	for address, old := range c.from.RealServers[c.name] {
+		server := c.to.RealServers[c.name][address]
+		if old.Weight > 0 && (server.Weight == 0 || server.Backup && !old.Backup) && matches(old) {
+			return true
+		}
+	}
+	return false
+}
+
+// newServer returns a server to which the change gives its first weight.
+func (c change) newServer() (_ spec.RealServer, ok bool) {
+	for address, server := range c.to.RealServers[c.name] {
+		if server.Weight > 0 && c.from.RealServers[c.name][address].Weight == 0 {
+			return server, true
+		}
+	}
+	return spec.RealServer{}, false
+}
+
+// strandsVIP reports whether the director would have the service but no longer its address.
+func (c change) strandsVIP() bool {
+	was, is := c.services()
+	return is.Address.IsValid() && c.from.SourceOf(was.Address) != nil && c.to.SourceOf(is.Address) == nil
+}
+
+// eligible returns one virtual server with only the servers that may take connections.
+func eligible(d spec.Desired, name string, backups bool) spec.Desired {
+	d = d.Of(name)
+	servers := maps.Clone(d.RealServers[name])
+	maps.DeleteFunc(servers, func(address netip.AddrPort, server spec.RealServer) bool {
+		_, drained := d.Drains[name][address]
+		return drained || server.Weight == 0 || server.Backup && !backups
+	})
+	d.RealServers[name] = servers
+	return d
+}

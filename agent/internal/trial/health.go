@@ -1,0 +1,168 @@
+package trial
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"net/netip"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// New servers get startupRounds check intervals to pass, and at most maxStartup.
+	startupRounds = 6
+	maxStartup    = time.Minute
+	// pathSample bounds the servers whose forwarding path is probed.
+	pathSample = 16
+)
+
+// level is how well a virtual server is served. A change must not lower it.
+type level int
+
+const (
+	down level = iota
+	// impaired means that a healthy server takes connections, but the primary servers are below quorum.
+	impaired
+	quorate
+)
+
+// levelOf returns the level of a running virtual server. An unknown one is given the benefit of the doubt, since a
+// rejection always rechecks.
+func (v *Verifier) levelOf(running spec.Desired, name string) level {
+	status, applied := v.Services.ServiceStatus(name)
+	switch answer := serving.Service(running.VirtualServers[name], status); {
+	case !applied:
+		return down
+	case answer.Reason == serving.OK, answer.Verdict == serving.Unknown:
+		return quorate
+	case answer.Verdict == serving.Yes, answer.Reason == serving.BackupServers, answer.Reason == serving.FailOpen && status.LiveWeight > 0:
+		return impaired
+	}
+	return down
+}
+
+// try returns a *spec.Regression if the new form of a virtual server cannot keep a level and the running form can.
+func (v *Verifier) try(ctx context.Context, c change, keep level) error {
+	c.from, c.to = eligible(c.from, c.name, keep < quorate), eligible(c.to, c.name, keep < quorate)
+	needed, neededNow := c.neededWeights(keep)
+	_, adds := c.newServer()
+	trial := count(v.Checks.TryServers(ctx, c.to, c.name), c.to.RealServers[c.name], needed, adds)
+	if trial.weight >= needed {
+		return v.tryPath(ctx, c, trial.passing)
+	}
+	// Servers that have just failed are not the change's fault. One lost packet must not excuse a mistake, though.
+	for range 2 {
+		now := count(v.Checks.RetryServers(ctx, c.from, c.name), c.from.RealServers[c.name], neededNow, false)
+		if ctx.Err() == nil && (now.weight >= neededNow || now.inconclusive) {
+			return &spec.Regression{Reason: wouldStop(c.name, trial.explain(needed)), RetryFor: c.startup()}
+		}
+	}
+	return ctx.Err()
+}
+
+func wouldStop(service, why string) string {
+	return fmt.Sprintf("virtual server %q would stop serving: %s", service, why)
+}
+
+// neededWeights returns the healthy weight that the new and the running form need for a level. A changed quorum must be
+// reachable from below, or the service would stay down after a reboot.
+func (c change) neededWeights(keep level) (to, from int) {
+	was, is := c.services()
+	from = max(1, was.Quorum.Weight-was.Quorum.Hysteresis)
+	switch {
+	case keep < quorate:
+		return 1, 1
+	case was.Quorum != is.Quorum:
+		return max(1, is.Quorum.Weight+is.Quorum.Hysteresis), from
+	}
+	return from, from
+}
+
+// startup returns how long the new servers of a change may take to pass.
+func (c change) startup() time.Duration {
+	_, service := c.services()
+	server, adds := c.newServer()
+	if check := service.Resolve(server).HealthCheck; adds && check != nil {
+		return min(startupRounds*check.Interval.Std(), maxStartup)
+	}
+	return 0
+}
+
+// tally sums up the results of a trial.
+type tally struct {
+	passing         []netip.AddrPort
+	weight, failing int
+	inconclusive    bool
+	// sample is the failing server that sorts first.
+	sample  netip.AddrPort
+	failure error
+}
+
+// count reads results until the needed weight passes. With wholeRound it finishes a round once one has begun, so that
+// the first new server does not get all traffic.
+func count(results iter.Seq2[netip.AddrPort, spec.TrialResult], servers map[netip.AddrPort]spec.RealServer, needed int, wholeRound bool) (t tally) {
+	for address, r := range results {
+		if r.Err != nil {
+			t.failing, t.inconclusive = t.failing+1, t.inconclusive || r.Inconclusive
+			if t.failure == nil || address.Compare(t.sample) < 0 {
+				t.sample, t.failure = address, r.Err
+			}
+			continue
+		}
+		weight := servers[address].Weight
+		if r.Weight != nil {
+			weight = *r.Weight
+		}
+		t.passing, t.weight = append(t.passing, address), t.weight+weight
+		if t.weight >= needed && (!wholeRound || !r.Probed) {
+			break
+		}
+	}
+	return t
+}
+
+func (t tally) explain(needed int) string {
+	shortage := fmt.Sprintf("the healthy primary servers would have weight %d, and the quorum needs %d", t.weight, needed)
+	failures := fmt.Sprintf("%d real servers fail the health check, such as %s: %v", t.failing, t.sample, t.failure)
+	if t.failing == 1 {
+		failures = fmt.Sprintf("real server %s fails the health check: %v", t.sample, t.failure)
+	}
+	switch {
+	case t.failing == 0:
+		return shortage
+	case t.weight == 0:
+		return failures
+	}
+	return shortage + "; " + failures
+}
+
+// tryPath rejects a change after which packets take a new path to every server, and the passing servers drop them.
+// Some networks hide the replies from the director, so silence counts only if the running form does better.
+func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPort) error {
+	was, is := c.services()
+	var running []netip.AddrPort
+	for address, old := range c.from.RealServers[c.name] {
+		if server, stays := c.to.RealServers[c.name][address]; stays && pathOf(was, old) == pathOf(is, server) {
+			return nil
+		}
+		running = append(running, address)
+	}
+	err := v.Unforwardable(ctx, sample(c.to, c.name, passing))
+	if err == nil || v.Unforwardable(ctx, sample(c.from, c.name, running)) != nil || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return &spec.Regression{Reason: wouldStop(c.name, err.Error())}
+}
+
+// sample returns a virtual server with the first few of these servers.
+func sample(d spec.Desired, name string, addresses []netip.AddrPort) spec.Desired {
+	servers := map[netip.AddrPort]spec.RealServer{}
+	for _, address := range addresses[:min(len(addresses), pathSample)] {
+		servers[address] = d.RealServers[name][address]
+	}
+	d.RealServers = spec.Servers[spec.RealServer]{name: servers}
+	return d
+}

@@ -1,0 +1,83 @@
+package trial
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// admitScript tries a changed check script for everything that uses it.
+func (v *Verifier) admitScript(ctx context.Context, w Write) (Admission, error) {
+	if !w.Verify || w.Deletes || w.DryRun {
+		return Admission{}, nil
+	}
+	before, after, err := v.preview(w)
+	if err != nil || spec.Equal(before.CheckScripts[w.Key], after.CheckScripts[w.Key]) {
+		return Admission{}, err
+	}
+	before, after = staging.Effective(before), staging.Effective(after)
+	if err := v.tryTracked(ctx, w.Key, before, after); err != nil {
+		return Admission{}, err
+	}
+	for _, name := range servicesCheckedBy(before, w.Key) {
+		if keep := v.levelOf(before, name); keep != down {
+			if err := v.try(ctx, change{name, before, after}, keep); err != nil {
+				return Admission{}, err
+			}
+		}
+	}
+	return Admission{}, nil
+}
+
+// tryTracked rejects a script whose new result would count against an object that tracks it.
+func (v *Verifier) tryTracked(ctx context.Context, name string, before, after spec.Desired) error {
+	passing, known := v.Checks.Script(name)
+	tracker := trackerNeeding(before, name, passing)
+	if !known || tracker == "" {
+		return nil
+	}
+	result := v.Checks.TryScript(ctx, after, name)
+	if (result == nil) == passing || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if _, exists := before.CheckScripts[name]; exists && (v.Checks.TryScript(ctx, before, name) == nil) != passing {
+		return ctx.Err() // the stored script has just changed its result, too
+	}
+	if result == nil {
+		return &spec.Regression{Reason: fmt.Sprintf("check script %q would start to pass, and %s tracks it with inverse = true", name, tracker)}
+	}
+	return &spec.Regression{Reason: fmt.Sprintf("check script %q, which %s tracks, would start to fail: %v", name, tracker, result)}
+}
+
+// trackerNeeding names an object that is better off with this result of a script, or returns "".
+func trackerNeeding(d spec.Desired, script string, passing bool) string {
+	for _, name := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
+		if track, tracks := d.VRRPInstances[name].TrackScripts[script]; tracks && track.Inverse != passing {
+			return fmt.Sprintf("%s %q", spec.KindVRRPInstance, name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.AnycastAddresses)) {
+		if passing && slices.Contains(d.AnycastAddresses[name].TrackScripts, script) {
+			return fmt.Sprintf("%s %q", spec.KindAnycastAddress, name)
+		}
+	}
+	return ""
+}
+
+// servicesCheckedBy returns the virtual servers with a real server whose health check runs a script, sorted.
+func servicesCheckedBy(d spec.Desired, script string) (names []string) {
+	for name, service := range d.VirtualServers {
+		for _, server := range d.RealServers[name] {
+			if check := service.Resolve(server).HealthCheck; check != nil && check.Script != nil && check.Script.Name == script {
+				names = append(names, name)
+				break
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
+}

@@ -1,0 +1,91 @@
+package trial
+
+import (
+	"context"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// reviewInterval is how often stages are checked for completion and expiry.
+	reviewInterval = 30 * time.Second
+	// abandonedAfter is when a stage stops waiting for the rest of its plan, and ends as soon as the new form can serve.
+	abandonedAfter = 10 * time.Minute
+)
+
+// Run ends the stages that no write ends, until the context is canceled.
+func (v *Verifier) Run(ctx context.Context) error {
+	review := time.NewTicker(reviewInterval)
+	defer review.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-review.C:
+		}
+		for name, stage := range v.Store.Desired().Stages {
+			if time.Since(stage.Since).Abs() < abandonedAfter {
+				continue
+			}
+			if unlock, err := v.locks.lock(ctx, name); err == nil {
+				v.review(ctx, name)
+				unlock()
+			}
+		}
+	}
+}
+
+// previousForm returns the running state of a staged virtual server, without the servers that joined it.
+func previousForm(stored spec.Desired, name string) spec.Desired {
+	d := staging.Effective(stored).Of(name)
+	d.RealServers[name] = stored.Stages[name].Servers
+	return d
+}
+
+// review ends a stage if the stored form can serve or the time is up. The caller holds the lock of the service.
+func (v *Verifier) review(ctx context.Context, name string) {
+	stored := v.Store.Desired()
+	stage, staged := stored.Stages[name]
+	if !staged {
+		return
+	}
+	end := staging.Finish
+	if !v.complete(ctx, stored, name) {
+		if time.Now().Before(stage.Deadline()) {
+			return
+		}
+		end = staging.Expire
+		v.Log.Warn("staged change expired", "virtual_server", name)
+	}
+	if _, err := v.Store.Update(func(d spec.Desired) ([]spec.Change, error) { return end(d, name, time.Now()), nil }); err != nil {
+		v.Log.Error("staged change could not be ended; trying again", "virtual_server", name, "error", err)
+		return
+	}
+	v.afterWrite(ctx, name, true)
+}
+
+// complete reports whether the stored form of a staged virtual server can take over.
+func (v *Verifier) complete(ctx context.Context, stored spec.Desired, name string) bool {
+	c := change{name, previousForm(stored, name), stored}
+	if c.strandsVIP() || len(staging.Misfits(stored, name)) > 0 {
+		return false
+	}
+	keep := max(impaired, v.levelOf(c.from, name))
+	c.from, c.to = eligible(c.from, name, keep < quorate), eligible(c.to, name, keep < quorate)
+	needed, _ := c.neededWeights(keep)
+	trial := count(v.Checks.TryServers(ctx, c.to, name), c.to.RealServers[name], needed, true)
+	return trial.weight >= needed && v.tryPath(ctx, c, trial.passing) == nil
+}
+
+// afterWrite logs the start or the end of a stage, and releases what an ended one held.
+func (v *Verifier) afterWrite(ctx context.Context, name string, wasStaged bool) {
+	switch _, staged := v.Store.Desired().Stages[name]; {
+	case staged && !wasStaged:
+		v.Log.Info("change staged", "virtual_server", name)
+	case wasStaged && !staged:
+		v.Switch(context.WithoutCancel(ctx), name)
+		v.Log.Info("staged change ended", "virtual_server", name)
+	}
+}

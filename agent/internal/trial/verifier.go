@@ -1,0 +1,81 @@
+package trial
+
+import (
+	"context"
+	"iter"
+	"log/slog"
+	"net/netip"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Store keeps the desired state.
+type Store interface {
+	Desired() spec.Desired
+	Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error)
+}
+
+// Checks runs health checks and scripts without affecting traffic. *check.Checker implements it.
+type Checks interface {
+	TryServers(ctx context.Context, d spec.Desired, service string) iter.Seq2[netip.AddrPort, spec.TrialResult]
+	RetryServers(ctx context.Context, d spec.Desired, service string) iter.Seq2[netip.AddrPort, spec.TrialResult]
+	TryScript(ctx context.Context, d spec.Desired, name string) error
+	Script(name string) (passing, known bool)
+	Scripts() map[string]spec.CheckScriptStatus
+}
+
+// Services reports on the virtual servers in effect.
+type Services interface {
+	ServiceStatus(name string) (spec.VirtualServerStatus, bool)
+	Service(name string) (up, known bool)
+}
+
+// Instances reports on the VRRP instances in effect.
+type Instances interface {
+	InstanceStatus(name string) (spec.VRRPInstanceStatus, bool)
+}
+
+// Links reports on network interfaces. Errors explain why one is unusable.
+type Links interface {
+	Source(iface string, family spec.Family) (index int, primary netip.Addr, err error)
+	Carrier(iface string) (index int, err error)
+}
+
+// Verifier admits, stages or rejects the writes of one director. All fields are required.
+type Verifier struct {
+	Store     Store
+	Checks    Checks
+	Services  Services
+	Instances Instances
+	Links     Links
+	// Unforwardable returns why no real server in a state accepts packets for its VIP. It returns nil if one does, or
+	// if that cannot be determined.
+	Unforwardable func(context.Context, spec.Desired) error
+	// Switch applies the stored state after the stage of a virtual server has ended.
+	Switch func(ctx context.Context, service string)
+	Log    *slog.Logger
+
+	locks serviceLocks
+}
+
+// Admit decides about a write. It returns a *spec.Regression if the write would stop traffic.
+func (v *Verifier) Admit(ctx context.Context, w Write) (Admission, error) {
+	switch w.Kind {
+	case spec.KindVirtualServer, spec.KindRealServer, spec.KindRealServerGroup:
+		name, _, _ := strings.Cut(v.Store.Desired().CurrentKey(w.Kind, w.Key), "/")
+		return v.admitService(ctx, w, name)
+	case spec.KindCheckScript:
+		return v.admitScript(ctx, w)
+	case spec.KindVRRPInstance, spec.KindAnycastAddress:
+		return v.admitVIPs(ctx, w)
+	}
+	return Admission{}, nil
+}
+
+// preview returns the stored state before and after a write.
+func (v *Verifier) preview(w Write) (before, after spec.Desired, err error) {
+	before = v.Store.Desired()
+	after, err = w.Preview(before)
+	return before, after, err
+}

@@ -1,0 +1,95 @@
+package trial
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// admitVIPs decides about a write of a VRRP instance or an anycast address. A dry run gets the same verdict, because
+// directors that disagree about a VRRP change would end up in a split brain.
+func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
+	if !w.Verify || w.Deletes {
+		return Admission{}, nil
+	}
+	before, after, err := v.preview(w)
+	if err == nil && w.Kind == spec.KindVRRPInstance {
+		err = v.tryInstance(ctx, w.Key, before, after)
+	}
+	if err != nil {
+		return Admission{}, err
+	}
+	affected := servicesOnChangedVIPs(w, before, after)
+	if affected == nil {
+		return Admission{}, nil
+	}
+	unlock, err := v.locks.lock(ctx, affected...)
+	if err != nil {
+		return Admission{}, err
+	}
+	var held []string
+	if before, after, err = v.preview(w); err == nil {
+		held, err = v.servicesToHold(w, before, after, affected)
+	}
+	if err != nil || w.DryRun {
+		unlock()
+		return Admission{}, err
+	}
+	return Admission{
+		Amend: func(after spec.Desired) (changes []spec.Change) {
+			for _, name := range held {
+				changes = append(changes, staging.Hold(before, after, name, time.Now())...)
+			}
+			return changes
+		},
+		Done: func() {
+			defer unlock()
+			for _, name := range affected {
+				_, wasStaged := before.Stages[name]
+				v.afterWrite(ctx, name, wasStaged)
+				if plan := staging.PlanOf(before, after, name, w.By); !plan.Awaits(after) {
+					v.review(ctx, name) // it may have been waiting for its new VIP
+				}
+			}
+		},
+	}, nil
+}
+
+// servicesOnChangedVIPs returns the virtual servers whose address a write adds or removes, and those that may be
+// moving to an added one.
+func servicesOnChangedVIPs(w Write, before, after spec.Desired) (names []string) {
+	was, is := before.Only(w.Kind, w.Key), after.Only(w.Kind, w.Key)
+	for name, service := range before.VirtualServers {
+		_, staged := before.Stages[name]
+		removed := was.SourceOf(service.Address) != nil && is.SourceOf(service.Address) == nil
+		if removed || staged && is.SourceOf(service.Address) != nil || staging.Planned(before, name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// servicesToHold returns the virtual servers that keep a removed VIP until their plan moves them. It rejects a write
+// that would leave one behind.
+func (v *Verifier) servicesToHold(w Write, before, after spec.Desired, affected []string) (held []string, _ error) {
+	running := staging.Effective(before)
+	for _, name := range affected {
+		if !(change{name, before, after}).strandsVIP() || v.levelOf(running, name) == down {
+			continue
+		}
+		switch plan := staging.PlanOf(before, after, name, w.By); {
+		case plan.Moves && plan.UpdatePending(before):
+			held = append(held, name)
+		case plan.Destroys, plan.AddsVIP: // the VIP is no longer needed, or moves to another instance
+		default:
+			return nil, &spec.Regression{Reason: wouldStop(name, fmt.Sprintf("the change removes its address %s. Move or "+
+				"destroy the virtual server in this apply or an earlier one", before.VirtualServers[name].Address))}
+		}
+	}
+	return held, nil
+}

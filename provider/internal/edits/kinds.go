@@ -1,0 +1,121 @@
+package edits
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+)
+
+// VirtualServer is the Recorder of virtual servers.
+func VirtualServer(d *Director, c Change[spec.VirtualServer]) {
+	if c.Key != c.PlannedKey {
+		d.renamed[c.PlannedKey] = c.Key
+	}
+	s := d.edit(c.Key)
+	if s == nil {
+		return
+	}
+	if c.Spec == nil {
+		s.edit.Destroys = true
+		return
+	}
+	was := s.present.Spec
+	s.planned = *c.Spec
+	s.edit.Moves = s.planned.Address != was.Address
+	s.shrinks = s.shrinks || s.planned.Quorum != was.Quorum
+	if s.planned.EditTag() != was.EditTag() {
+		s.edit.Updates = was.EditTag()
+	}
+	for key, server := range s.present.RealServers {
+		address, err := netip.ParseAddrPort(key)
+		s.misfits = s.misfits || err == nil && len(s.planned.Admit(address, server.Spec)) > 0
+	}
+}
+
+// RealServer is the Recorder of single real servers.
+func RealServer(d *Director, c Change[spec.RealServer]) {
+	s := d.edit(cluster.NameIn(c.Key))
+	key, err := spec.ParseServerKey(c.Key)
+	switch {
+	case s == nil:
+	case c.Unknown || err != nil:
+		s.edit.AddsUnknown = true
+		if err == nil && s.presentWeight(key.Address) > 0 { // its new weight may be 0
+			s.lower(key.Address, 0)
+		}
+	case c.Spec == nil:
+		s.remove(key.Address)
+	default:
+		s.put(key.Address, *c.Spec)
+	}
+}
+
+// RealServerGroup is the Recorder of groups.
+func RealServerGroup(d *Director, c Change[spec.RealServerGroup]) {
+	s := d.edit(c.Key)
+	if s == nil {
+		return
+	}
+	var planned map[string]spec.RealServer
+	if c.Unknown {
+		s.edit.AddsUnknown = true
+	} else if c.Spec != nil {
+		planned = c.Spec.Servers
+	}
+	for key := range s.present.RealServers {
+		address, err := netip.ParseAddrPort(key)
+		if _, stays := planned[key]; !stays && err == nil {
+			s.remove(address)
+		}
+	}
+	for key, server := range planned {
+		address, err := netip.ParseAddrPort(key)
+		if err == nil && (!s.present.RealServerGroup || spec.ETag(server) != s.present.RealServers[key].ETag) {
+			s.put(address, server)
+		}
+	}
+}
+
+// VRRPInstance is the Recorder of VRRP instances.
+func VRRPInstance(d *Director, c Change[spec.VRRPInstance]) {
+	vips := func(v spec.VRRPInstance) (all []netip.Addr) {
+		for _, prefixes := range v.AddressesOn() {
+			for _, p := range prefixes {
+				all = append(all, p.Addr())
+			}
+		}
+		return all
+	}
+	if c.Spec != nil {
+		d.changeVIPs(vips(d.snapshot.VRRPInstances[c.Key].Spec), vips(*c.Spec), c.Unknown)
+	}
+}
+
+// AnycastAddress is the Recorder of anycast addresses.
+func AnycastAddress(d *Director, c Change[spec.AnycastAddress]) {
+	if c.Spec != nil {
+		d.changeVIPs(d.snapshot.AnycastAddresses[c.Key].Spec.Addresses, c.Spec.Addresses, c.Unknown)
+	}
+}
+
+func (d *Director) changeVIPs(present, planned []netip.Addr, unknown bool) {
+	if unknown {
+		planned = append(slices.Clip(planned), netip.Addr{})
+	}
+	for _, vip := range planned {
+		if !slices.Contains(present, vip) {
+			d.addedVIPs[vip] = true
+			maps.Copy(d.touched, d.services)
+		}
+	}
+	for name, service := range d.snapshot.VirtualServers {
+		if vip := service.Spec.Address; slices.Contains(present, vip) && !slices.Contains(planned, vip) {
+			if s := d.edit(name); s != nil {
+				s.edit.RemovesVIP = true
+			}
+		}
+	}
+}

@@ -1,0 +1,97 @@
+// Package edits finds the edits of a virtual server that span several resources of one plan, and announces them to the
+// directors. A director can then stage the first half instead of rejecting it: docs/decisions/verified-writes.md.
+package edits
+
+import (
+	"context"
+	"net/netip"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+)
+
+// Plan collects the edits of one Terraform plan. The zero value is empty.
+type Plan struct {
+	mu        sync.Mutex
+	directors map[*cluster.Director]*Director
+}
+
+// Director has the edits that the plan makes on one director.
+type Director struct {
+	mu       sync.Mutex
+	snapshot *spec.Snapshot
+	// services are those that exist before the plan, by their present name. renamed maps planned names to these.
+	services map[string]*service
+	renamed  map[string]string
+	// touched are the services that may have something new to announce.
+	touched map[string]*service
+	// addedVIPs has the zero address if the plan adds VIPs that it does not know yet.
+	addedVIPs map[netip.Addr]bool
+}
+
+// Change is what a plan does to one object on one director.
+type Change[Spec any] struct {
+	// Key is the object's present key on the director, and PlannedKey its key after the plan.
+	Key, PlannedKey string
+	// Spec is the planned spec, or nil if the object is deleted. With Unknown it lacks values.
+	Spec    *Spec
+	Unknown bool
+}
+
+// Recorder records the change of one kind of object.
+type Recorder[Spec any] func(*Director, Change[Spec])
+
+// Record records a change, and sends the notes that have become necessary. Older agents get none.
+func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Cluster, d *cluster.Director, change Change[Spec]) error {
+	snapshot, err := d.Snapshot(ctx)
+	if err != nil || !snapshot.PlanNotes {
+		return nil //nolint:nilerr // another step reports the director, or it may be skipped
+	}
+	edits := p.of(d, snapshot)
+	edits.mu.Lock()
+	defer edits.mu.Unlock()
+	record(edits, change)
+	for name, s := range edits.touched {
+		delete(edits.touched, name)
+		err := s.announce(edits.addedVIPs, func(edit spec.PlannedEdit) (spec.PlanNoteResponse, error) {
+			return d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: spec.KindVirtualServer, Key: name, PlanIntent: spec.PlanIntent{
+				Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, Edit: &edit}})
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Plan) of(d *cluster.Director, s *spec.Snapshot) *Director {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.directors == nil {
+		p.directors = map[*cluster.Director]*Director{}
+	}
+	if p.directors[d] == nil {
+		p.directors[d] = &Director{snapshot: s, services: map[string]*service{}, renamed: map[string]string{},
+			touched: map[string]*service{}, addedVIPs: map[netip.Addr]bool{}}
+	}
+	return p.directors[d]
+}
+
+// edit returns the record of a virtual server that one more resource changes, or nil if it has nothing to lose.
+func (d *Director) edit(name string) *service {
+	if former, ok := d.renamed[name]; ok {
+		name = former
+	}
+	present := d.snapshot.VirtualServers[name]
+	if len(present.RealServers) == 0 && present.Status.StagedUntil.IsZero() {
+		return nil
+	}
+	if d.services[name] == nil {
+		d.services[name] = newService(present)
+	}
+	s := d.services[name]
+	s.resources++
+	d.touched[name] = s
+	return s
+}

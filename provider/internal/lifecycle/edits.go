@@ -1,0 +1,35 @@
+package lifecycle
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
+)
+
+// planEdit records that the plan writes an object, or deletes it, on these directors. It does so even without
+// verify_changes, since a saved plan may be applied with it.
+func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *resource.ModifyPlanResponse, m M, deletes bool) {
+	if r.kind.Edits == nil || r.cluster.HasWritten() {
+		return
+	}
+	directors, _ := r.cluster.Find(m.Placement().DirectorNames())
+	unknown := !deletes && !specKnown(resp.Plan)
+	for _, d := range directors {
+		change := edits.Change[Spec]{Key: d.KeyOf(r.kind.id(m.Key())), PlannedKey: m.Key(), Unknown: unknown}
+		if !deletes {
+			change.Spec = new(m.ToSpec(d.Name))
+		}
+		switch err := r.kind.Edits.Record(ctx, &r.edits, r.cluster, d, change); {
+		case err == nil, client.IsStatus(err, http.StatusNotFound), !r.cluster.Verify:
+		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning:
+		default:
+			r.addErrors(&resp.Diagnostics, resp.Plan.Schema.Type(), m, "Plan", map[string]error{d.Name: err})
+			return
+		}
+	}
+}
