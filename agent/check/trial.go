@@ -49,7 +49,7 @@ func (c *Checker) tryServers(ctx context.Context, d spec.Desired, name string, f
 			if r.err == nil && !fresh && !service.Fences(d.RealServers[name][p.server.Address]) {
 				passed[p] = r
 			}
-			if !yield(p.server.Address, spec.TrialResult{Err: r.err, Probed: true, Weight: r.weight}) {
+			if !yield(p.server.Address, spec.TrialResult{Err: r.err, Inconclusive: r.local, Probed: true, Weight: r.weight}) {
 				return
 			}
 		}
@@ -66,7 +66,7 @@ func (c *Checker) planTrial(d spec.Desired, name string, fresh bool) (known map[
 	service, planner, inactive := d.VirtualServers[name], newPlanner(d), c.inactiveAddresses[c.configured[name].address]
 	for address, server := range d.RealServers[name] {
 		p, t := planner.server(spec.ServerKey{VirtualServer: name, Address: address}, &service, server, nil), c.servers[name][address]
-		unchanged := t.runsAs(p) && (!fresh || t.missingScript != "")
+		unchanged := t.runsAs(p) && (!fresh && t.counter.settled || t.missingScript != "")
 		switch {
 		case p == nil, p.activeAddress.IsValid() && inactive: // the active director decides about the latter
 			known[address] = spec.TrialResult{}

@@ -16,6 +16,7 @@ import (
 // stored state, so no progress is recorded. The zero value is a write with no other half.
 type Plan struct {
 	spec.PlannedEdit
+	removed map[netip.AddrPort]bool
 	service string
 	at      time.Time // of its last note
 }
@@ -33,7 +34,7 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 	plans := map[string]*Plan{}
 	for _, n := range by.NotesOfApply(before.PlanNotes.Of(spec.KindVirtualServer, name, isEdit)) {
 		if plans[n.Plan] == nil {
-			plans[n.Plan] = &Plan{service: name, PlannedEdit: spec.PlannedEdit{Weights: map[netip.AddrPort]int{}}}
+			plans[n.Plan] = &Plan{service: name, removed: map[netip.AddrPort]bool{}, PlannedEdit: spec.PlannedEdit{Weights: map[netip.AddrPort]int{}}}
 		}
 		plans[n.Plan].add(n)
 	}
@@ -54,6 +55,7 @@ func (p *Plan) add(n spec.PlanNote) {
 	e := n.Edit
 	maps.Copy(p.Weights, e.Weights)
 	for _, address := range e.Removes {
+		p.removed[address] = true
 		if _, written := p.Weights[address]; !written {
 			p.Weights[address] = 0
 		}
@@ -77,7 +79,8 @@ func (p *Plan) accountsFor(before, after spec.Desired) bool {
 		for address := range servers {
 			planned, listed := p.Weights[address]
 			weight := current[address].PrimaryWeight()
-			if weight != old[address].PrimaryWeight() && !(listed && (planned == weight || weight == 0)) && !(p.AddsUnknown && weight > 0) {
+			expected := listed && planned == weight || weight == 0 && p.removed[address] || p.AddsUnknown && (weight > 0 || !listed)
+			if weight != old[address].PrimaryWeight() && !expected {
 				return false
 			}
 		}

@@ -110,10 +110,16 @@ func (s *serviceWrite) reshapes() bool {
 
 func (s *serviceWrite) putsServers() bool { return !s.Deletes && s.Kind != spec.KindVirtualServer }
 
+// expectsUnknown reports whether servers that the plan could not name may still follow this write.
+func (s *serviceWrite) expectsUnknown() bool {
+	_, adds := s.stored.newServer()
+	return s.plan.AddsUnknown && !adds && (s.Deletes || s.Kind != spec.KindRealServerGroup)
+}
+
 // empties reports whether the write or its plan takes out every remaining server, which is an explicit request.
 func (s *serviceWrite) empties() bool {
 	name, all := s.whole.name, func(spec.RealServer) bool { return true }
-	return (!s.plan.AddsUnknown || s.putsServers()) && len(eligible(s.whole.to, name, true).RealServers[name]) == 0 &&
+	return !s.expectsUnknown() && len(eligible(s.whole.to, name, true).RealServers[name]) == 0 &&
 		(s.stored.takesOut(all) || len(s.plan.Weights) > 0 && !s.plan.WritesServers())
 }
 
@@ -141,7 +147,7 @@ func (v *Verifier) decide(ctx context.Context, s *serviceWrite) (outcome, error)
 	}
 	err := v.try(ctx, s.whole, keep)
 	if _, fails := errors.AsType[*spec.Regression](err); fails &&
-		(s.plan.AddsUnknown && !s.putsServers() || s.Deletes && !s.plan.WritesServers()) {
+		(s.expectsUnknown() || s.Deletes && !s.plan.WritesServers()) {
 		return hold, nil // servers are still to come, or this only removes one from a form that did not serve
 	}
 	return holdIf(misfits || s.whole.strandsVIP()), err

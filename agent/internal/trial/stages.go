@@ -23,16 +23,21 @@ func (v *Verifier) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-review.C:
+		case now := <-review.C:
+			v.ReviewStages(ctx, now)
 		}
-		for name, stage := range v.Store.Desired().Stages {
-			if time.Since(stage.Since).Abs() < abandonedAfter {
-				continue
-			}
-			if unlock, err := v.locks.lock(ctx, name); err == nil {
-				v.review(ctx, name)
-				unlock()
-			}
+	}
+}
+
+// ReviewStages ends the stages that are abandoned and can serve, and those that have expired.
+func (v *Verifier) ReviewStages(ctx context.Context, now time.Time) {
+	for name, stage := range v.Store.Desired().Stages {
+		if now.Sub(stage.Since).Abs() < abandonedAfter {
+			continue
+		}
+		if unlock, err := v.locks.lock(ctx, name); err == nil {
+			v.review(ctx, name, now)
+			unlock()
 		}
 	}
 }
@@ -45,7 +50,7 @@ func previousForm(stored spec.Desired, name string) spec.Desired {
 }
 
 // review ends a stage if the stored form can serve or the time is up. The caller holds the lock of the service.
-func (v *Verifier) review(ctx context.Context, name string) {
+func (v *Verifier) review(ctx context.Context, name string, now time.Time) {
 	stored := v.Store.Desired()
 	stage, staged := stored.Stages[name]
 	if !staged {
@@ -53,7 +58,7 @@ func (v *Verifier) review(ctx context.Context, name string) {
 	}
 	end := staging.Finish
 	if !v.complete(ctx, stored, name) {
-		if time.Now().Before(stage.Deadline()) {
+		if now.Before(stage.Deadline()) {
 			return
 		}
 		end = staging.Expire

@@ -1,0 +1,224 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// backends simulates real servers: .2x respond to /v1, .3x to /v1 and /v2, and all others are dead. A script passes if
+// its last argument is "pass".
+type backends struct {
+	outage atomic.Bool
+	probes atomic.Int64
+}
+
+func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
+	b.probes.Add(1)
+	switch generation := c.Server.Address.Addr().As4()[3] / 10; {
+	case b.outage.Load(), generation != 2 && generation != 3:
+		return errors.New("connection refused")
+	case c.Script != nil:
+		return b.Script(ctx, spec.CheckScript{Command: c.Script.Command})
+	case c.HTTP.Path == "/v1", c.HTTP.Path == "/v2" && generation == 3:
+		return nil
+	}
+	return errors.New("status 404")
+}
+
+func (*backends) Script(_ context.Context, s spec.CheckScript) error {
+	time.Sleep(20 * time.Millisecond) // so that a write can arrive before the first result
+	if s.Command[len(s.Command)-1] != "pass" {
+		return errors.New("exit status 1")
+	}
+	return nil
+}
+
+// watchedTable notices a write after which no live server has weight.
+type watchedTable struct {
+	*ipvs.Fake
+	outages atomic.Int64
+}
+
+func (w *watchedTable) Apply(ctx context.Context, ops []ipvs.Op) (int, error) {
+	writes, err := w.Fake.Apply(ctx, ops)
+	if w.serving() == "" {
+		w.outages.Add(1)
+	}
+	return writes, err
+}
+
+// serving lists the last bytes and the ports of the servers that have weight: "21:80 22:80".
+func (w *watchedTable) serving() string {
+	var all []string
+	w.Edit(func(table ipvs.Table) {
+		for _, service := range table {
+			for address, d := range service.Destinations {
+				if d.Weight > 0 {
+					all = append(all, strings.TrimPrefix(address.String(), "192.0.2."))
+				}
+			}
+		}
+	})
+	slices.Sort(all)
+	return strings.Join(all, " ")
+}
+
+// write is a request below /v1/. Without a body it is a DELETE.
+type write struct{ path, body string }
+
+// putWeb checks only once, so that no test depends on a later round.
+func putWeb(vip, port int, path, more string) write {
+	return write{"virtual-servers/web", fmt.Sprintf(`{"address":"192.0.2.%d","port":%d,"forwarding_method":"dr",`+
+		`"health_check":{"interval":"1h","http":{"path":%q}}%s}`, vip, port, path, more)}
+}
+
+func putServer(server string, weight int) write {
+	return write{deleteServer(server).path, fmt.Sprintf(`{"weight":%d}`, weight)}
+}
+
+func deleteServer(server string) write {
+	return write{path: "virtual-servers/web/real-servers/192.0.2." + server}
+}
+
+func putGroup(servers ...string) write {
+	return write{"virtual-servers/web/real-servers", `{"servers":{"192.0.2.` + strings.Join(servers, `":{},"192.0.2.`) + `":{}}}`}
+}
+
+func putInstance(vip int, iface, more string) write {
+	return write{"vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":%q,"advertisement_interval":"10ms",`+
+		`"virtual_addresses":["192.0.2.%d/24"]%s}`, iface, vip, more)}
+}
+
+func putScript(result string) write {
+	return write{"check-scripts/gate", fmt.Sprintf(`{"command":["/etc/lvs-agent/scripts/gate",%q],"interval":"1h"}`, result)}
+}
+
+// servingAgent is an active director that serves 192.0.2.100:80 with the servers .21 and .22.
+type servingAgent struct {
+	*Agent
+	t        *testing.T
+	backends *backends
+	table    *watchedTable
+	links    *link.Memory
+}
+
+func startAgent(t *testing.T, state *store.Store) *servingAgent {
+	t.Helper()
+	a := &servingAgent{t: t, backends: &backends{}, table: &watchedTable{Fake: ipvs.NewFake()}}
+	a.Agent = withDataplane(t, state, func(p *dataplane) { p.table, p.prober, a.links = a.table, a.backends, p.links.(*link.Memory) })
+	begin(t, a.Agent)
+	<-a.Started()
+	return a
+}
+
+func newServingAgent(t *testing.T, setup ...write) *servingAgent {
+	t.Helper()
+	a := startAgent(t, store.InMemory())
+	a.accepts(putWeb(100, 80, "/v1", ""), putServer("21:80", 1), putServer("22:80", 1), putInstance(100, "eth0", ""))
+	a.awaitServing("21:80 22:80")
+	a.await("the instance is active", func() bool { return a.holds(100) })
+	a.accepts(setup...)
+	a.table.outages.Store(0)
+	return a
+}
+
+func (a *servingAgent) holds(vip int) bool {
+	return strings.Contains(a.links.String(), fmt.Sprintf("192.0.2.%d/", vip))
+}
+
+func (a *servingAgent) await(what string, condition func() bool) {
+	a.t.Helper()
+	for deadline := time.Now().Add(20 * time.Second); !condition(); time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			a.t.Fatalf("timed out until %s:\n%s\n%s", what, a.table, a.links)
+		}
+	}
+}
+
+func (a *servingAgent) awaitServing(want string) {
+	a.t.Helper()
+	a.await(fmt.Sprintf("%q serve", want), func() bool { return a.table.serving() == want })
+}
+
+func (a *servingAgent) request(method string, w write, verify bool) *httptest.ResponseRecorder {
+	r := httptest.NewRequestWithContext(a.t.Context(), method, "/v1/"+w.path, strings.NewReader(w.body))
+	r.Header.Set("Verify-Change", fmt.Sprint(verify))
+	r.Header.Set("Terraform-Workspace", "here")
+	response := httptest.NewRecorder()
+	a.routes.ServeHTTP(response, r)
+	return response
+}
+
+// send sends a verified write, and returns the reason of a regression or "".
+func (a *servingAgent) send(w write) string {
+	a.t.Helper()
+	method := http.MethodPut
+	if w.body == "" {
+		method = http.MethodDelete
+	}
+	var problem spec.Problem
+	if response := a.request(method, w, true); response.Code >= 300 {
+		if err := spec.DecodeAnswer(response.Body, &problem); err != nil || problem.Type != spec.ProblemRegression {
+			a.t.Errorf("%v: %+v, %v", w, problem, err)
+		}
+	}
+	return problem.Detail
+}
+
+func (a *servingAgent) accepts(writes ...write) {
+	a.t.Helper()
+	for _, w := range writes {
+		if reason := a.send(w); reason != "" {
+			a.t.Fatalf("%v was rejected: %s", w, reason)
+		}
+	}
+}
+
+// plan announces an edit. TAG stands for the hash of the virtual server, and @ for the network of the servers.
+func (a *servingAgent) plan(id, edit string) {
+	a.t.Helper()
+	service := a.store.Desired().VirtualServers["web"]
+	edit = strings.NewReplacer("TAG", service.EditTag(), "@", "192.0.2.").Replace(edit)
+	note := write{"plan-notes", fmt.Sprintf(`{"kind":"virtual_server","key":"web","plan":%q,"workspace":"here","edit":{%s}}`, id, edit)}
+	if response := a.request(http.MethodPost, note, false); response.Code != http.StatusOK {
+		a.t.Fatal(response.Body)
+	}
+}
+
+func (a *servingAgent) staged() bool {
+	return !a.Status(a.t.Context()).VirtualServers["web"].StagedUntil.IsZero()
+}
+
+func (a *servingAgent) wantNoOutage() {
+	a.t.Helper()
+	if a.table.outages.Load() > 0 {
+		a.t.Error("the table had no server with weight for a while")
+	}
+}
+
+// orders returns every permutation.
+func orders(writes ...write) (all [][]write) {
+	if len(writes) <= 1 {
+		return [][]write{writes}
+	}
+	for i, first := range writes {
+		for _, rest := range orders(slices.Concat(writes[:i], writes[i+1:])...) {
+			all = append(all, append([]write{first}, rest...))
+		}
+	}
+	return all
+}
