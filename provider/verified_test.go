@@ -3,7 +3,6 @@ package provider
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -75,15 +74,25 @@ func TestEditsOfSeveralResourcesKeepTheServiceUp(t *testing.T) {
 		t.Run(form[:5], func(t *testing.T) {
 			t.Parallel()
 			c, block := oneAgent(t)
+			start, err := c.Status(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
 			stayedUp := func(*terraform.State) error {
-				events, err := eventsOf(t, c)
+				status, err := c.Status(t.Context())
 				if err != nil {
 					return err
 				}
-				if i := slices.IndexFunc(events, func(e spec.Event) bool {
-					return e.Kind == spec.KindVirtualServer && e.State != nil && e.State.From == spec.ServiceUp
-				}); i >= 0 {
-					return fmt.Errorf("the service went down: %+v", events[i])
+				for e, err := range c.Events(t.Context(), start.Events.Revision) {
+					if err != nil {
+						return err
+					}
+					if e.Kind == spec.KindVirtualServer && e.State != nil && e.State.From == spec.ServiceUp {
+						return fmt.Errorf("the service went down: %+v", e)
+					}
+					if e.Revision >= status.Events.Revision {
+						break
+					}
 				}
 				service, err := c.VirtualServers().Get(t.Context(), "web")
 				if err == nil && (service.Status.State != spec.ServiceUp || !service.Status.StagedUntil.IsZero()) {

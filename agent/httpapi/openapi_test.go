@@ -34,7 +34,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		"DELETE /v1/check-scripts/{name}", "DELETE /v1/ipvs-settings", "DELETE /v1/virtual-servers/{name}",
 		"DELETE /v1/virtual-servers/{name}/real-servers",
 		"DELETE /v1/virtual-servers/{name}/real-servers/{server}",
-		"DELETE /v1/virtual-servers/{name}/real-servers/{server}/drain",
+		"DELETE /v1/virtual-servers/{name}/real-servers/{server}/drain", "DELETE /v1/virtual-servers/{name}/stage",
 		"DELETE /v1/vrrp-instances/{name}", "DELETE /v1/vrrp-instances/{name}/failover",
 		"GET /livez", "GET /metrics", "GET /readyz", "GET /v1/anycast-addresses",
 		"GET /v1/anycast-addresses/{name}", "GET /v1/backup", "GET /v1/bgp-peers", "GET /v1/bgp-peers/{name}", "GET /v1/check-scripts",

@@ -31,6 +31,8 @@ func serviceMeasures() []measure[spec.VirtualServerStatus] {
 			value: func(s status) float64 { return boolean(s.SorryServer) }},
 		{name: "lvs_virtual_server_failing_open", help: "1 while unhealthy servers get traffic because too few pass.",
 			value: func(s status) float64 { return boolean(s.FailingOpen) }},
+		{name: "lvs_virtual_server_staged", help: "1 while an incomplete change leaves the previous configuration in service.",
+			value: func(s status) float64 { return boolean(!s.StagedUntil.IsZero()) }},
 		{name: "lvs_virtual_server_backups_active", help: "1 while backup servers get traffic.",
 			value: func(s status) float64 { return boolean(s.BackupsActive) }},
 		{name: "lvs_virtual_server_standby", help: "1 while the service is out of the kernel's table, because the " +

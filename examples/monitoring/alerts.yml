@@ -92,6 +92,14 @@ groups:
           summary: "{{ $labels.virtual_server }} sends traffic to servers that fail their health checks"
           action: "Test the service as a client. `lvs-agent status` shows why the checks fail."
 
+      - alert: LVSChangeStaged
+        expr: max by (job, virtual_server) (lvs_virtual_server_staged) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A change of {{ $labels.virtual_server }} is incomplete, and its previous configuration expires within 24 hours"
+          action: "Complete or revert the change, and run `terraform apply`. `lvs-agent status` shows the deadline."
+
       - alert: LVSServiceUsesBackups
         expr: max by (job, virtual_server) (lvs_virtual_server_backups_active) == 1
         for: 1m

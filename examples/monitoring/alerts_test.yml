@@ -222,6 +222,18 @@ tests:
           - labels: '{alertname="LVSServiceFailsOpen"}'
             value: 1
 
+  - name: an apply leaves a change staged
+    interval: 15s
+    input_series:
+      - series: 'lvs_virtual_server_staged{job="lvs",instance="d1",virtual_server="web"}'
+        values: '0x4 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSChangeStaged"}'
+            value: 1
+
   - name: a service uses its backup servers
     interval: 15s
     input_series:

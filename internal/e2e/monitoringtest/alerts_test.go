@@ -82,7 +82,7 @@ func TestEveryAlertHasACause(t *testing.T) {
 	// Both directors have one kernel here, and a warning takes its time: promtool has tests of these.
 	caused := []string{"LVSDirectorHasNoIPVS", "LVSDirectorWarns"}
 	// pairtest produces the metrics of these on a real pair, and promtool tests their rules.
-	caused = append(caused, "LVSServiceFailsOpen", "LVSServiceUsesBackups", "LVSChecksCannotRun")
+	caused = append(caused, "LVSServiceFailsOpen", "LVSServiceUsesBackups", "LVSChangeStaged", "LVSChecksCannotRun")
 	for _, c := range causes() {
 		caused = append(caused, c.alerts...)
 	}

@@ -13,6 +13,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
+// MissingPath is the only path for which a WebServer responds with status 404.
+const MissingPath = "/helthz"
+
 // WebServer is an HTTP server on a host that answers every request with the host's name, so that a
 // client sees who served it.
 type WebServer struct {
@@ -30,7 +33,10 @@ func ListenWeb(ctx context.Context, h *lab.Host, at netip.AddrPort) (*WebServer,
 	}
 	name := h.Name()
 	return &WebServer{listener: l, server: &http.Server{
-		Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == MissingPath {
+				w.WriteHeader(http.StatusNotFound)
+			}
 			// An error is the client's, who has gone.
 			_, _ = io.WriteString(w, name+"\n")
 		}),

@@ -19,7 +19,7 @@ func verifierFirst[Spec any](checks func(Spec) []*spec.HealthCheck) rollout.Stra
 		goesLast := func(s *spec.Snapshot, key string) bool {
 			name := cluster.NameIn(key)
 			service, exists := s.VirtualServers[name]
-			reversed := c.Cluster.Verify && s.PlanNotes && (planned || onlyWhenActive(service.Spec.HealthCheck))
+			reversed := c.Cluster.Verify && s.Verifies && (planned || onlyWhenActive(service.Spec.HealthCheck))
 			return exists && serving.Carries(s, name) != reversed
 		}
 		return rollout.BackupsFirst[Spec](goesLast)(ctx, c)

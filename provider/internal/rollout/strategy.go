@@ -26,6 +26,11 @@ type Change[Spec any] struct {
 	Want func(director string) Spec
 }
 
+// AllAtOnce changes all directors in parallel.
+func AllAtOnce[Spec any](_ context.Context, c Change[Spec]) Plan {
+	return c.InBatches(c.Keep)
+}
+
 // BackupsFirst changes the directors that carry the traffic last, so that a bad change fails where it costs nothing.
 // If all carry it, as with anycast, one goes first and the rest follow together, because connections break while their
 // tables differ.

@@ -22,7 +22,7 @@ type settings struct {
 }
 
 // parts are the parts that can be measured, in that order.
-func parts() []string { return []string{"servers", "group"} }
+func parts() []string { return []string{"servers", "group", "verify"} }
 
 func main() { bench.Main("bench-provider", run) }
 
@@ -38,7 +38,7 @@ func run(ctx context.Context) (status int, err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	return s.parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error {
 		return measure(ctx, s, filepath.Join(dir, part), r, map[string]func(context.Context, *cluster, *bench.Report) error{
-			"servers": measureServers, "group": measureGroup,
+			"servers": measureServers, "group": measureGroup, "verify": measureVerification,
 		}[part])
 	})
 }
@@ -59,8 +59,12 @@ func readFlags() (s settings, wanted []string, err error) {
 	flag.StringVar(&s.bin, "bin", "bin",
 		"folder of the programs lvs-agent, terraform-provider-lvs and terraform-provider-empty")
 	flag.StringVar(&s.terraform, "terraform", "terraform", "Terraform's program, or OpenTofu's")
-	s.parts = bench.PartsFlag("provider", parts(), parts())
-	flag.IntVar(&s.servers, "servers", 500, "real servers of the part servers")
+	usual := parts()
+	if os.Geteuid() != 0 {
+		usual = usual[:2] // verify creates network namespaces
+	}
+	s.parts = bench.PartsFlag("provider", parts(), usual)
+	flag.IntVar(&s.servers, "servers", 500, "real servers of the parts servers and verify")
 	flag.IntVar(&s.pool, "pool", 5000, "real servers of the part group")
 	flag.IntVar(&s.times, "times", 3, "how often a command is run")
 	flag.Parse()

@@ -57,6 +57,7 @@ func (d *demo) run(ctx context.Context) (err error) {
 		{"The client asks " + service.String(), d.ask},
 		{"ipvsadm -Ln on both directors", d.tables},
 		{"terraform apply again", d.applyAgain},
+		{"terraform apply with a typo in the health check: " + traffic.MissingPath, d.typo},
 		{"kill -9 of the backup's agent, and a restart", d.restart},
 		{"kill -9 of the active director's agent, and its link cut", d.failover},
 		{"The director comes back", d.comeBack},
