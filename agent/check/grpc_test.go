@@ -100,6 +100,8 @@ func TestGRPCFromServersThatMisbehave(t *testing.T) {
 				timeout = brief
 			}
 			got := probeServer(t, timeout, ServerCheck{Server: key(tt.address), GRPC: &spec.GRPCCheck{}})
+			// grpc omits the cause if the protocol error closes the transport while the call is being set up.
+			got = strings.Replace(got, "transport is closing", "connection error: PROTOCOL_ERROR", 1)
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("reason (-want +got):\n%s", diff)
 			}

@@ -50,9 +50,10 @@ func TestClientsAreServedWhileChecksAreWrong(t *testing.T) {
 
 	t.Log("d1 runs out of ports")
 	onD1("echo 1024-65535 >/proc/sys/net/ipv4/ip_local_reserved_ports")
-	reports(p.D1, "/v1/snapshot", `"code":"check_cannot_run"`)
+	remote := p.D1.From(p.Client)
+	reports(remote, "/v1/snapshot", `"code":"check_cannot_run"`)
 	lab.Eventually(t, "each server has missed more rounds than fall", func() bool {
-		missed, _ := strconv.Atoi(metric(t, p.D1, "lvs_check_local_errors_total"))
+		missed, _ := strconv.Atoi(metric(t, remote, "lvs_check_local_errors_total"))
 		return missed >= 6
 	})
 	servedBy("rs2", 0, 3)

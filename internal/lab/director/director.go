@@ -215,6 +215,11 @@ func (d *Director) Call(ctx context.Context, method, path, body string) (status 
 	return d.CallAs(ctx, d.agent.Token, method, path, body)
 }
 
+// From returns a handle whose API calls come from another host instead of the director itself.
+func (d *Director) From(h *lab.Host) *Director {
+	return &Director{Host: d.Host, Endpoint: d.Endpoint, agent: d.agent, dir: d.dir, client: d.agent.CA.Client(h)}
+}
+
 // CallAs is Call with another token.
 func (d *Director) CallAs(ctx context.Context,
 	token, method, path, body string,
