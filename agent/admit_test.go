@@ -293,3 +293,16 @@ func TestAbandonedStageEnds(t *testing.T) {
 		})
 	}
 }
+
+func TestServiceThatFailsOpenKeepsItsVIPAndAcceptsAnyCheck(t *testing.T) {
+	t.Parallel()
+	a := newServingAgent(t)
+	broken := putWeb(100, 80, "/typo", `,"fail_open":{}`)
+	broken.body = strings.Replace(broken.body, `"interval"`, `"fall":1,"interval"`, 1)
+	a.request(http.MethodPut, broken, false)
+	a.await("it fails open", func() bool { return a.Status(t.Context()).VirtualServers["web"].FailingOpen })
+	if a.send(putInstance(101, "eth0", "")) == "" {
+		t.Error("its VIP was removed")
+	}
+	a.accepts(putWeb(100, 80, "/another-typo", `,"fail_open":{}`))
+}

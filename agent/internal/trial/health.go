@@ -24,6 +24,8 @@ type level int
 
 const (
 	down level = iota
+	// failingOpen means that no server passes, but clients may be served anyway. Health cannot get worse.
+	failingOpen
 	// impaired means that a healthy server takes connections, but the primary servers are below quorum.
 	impaired
 	quorate
@@ -40,12 +42,17 @@ func (v *Verifier) levelOf(running spec.Desired, name string) level {
 		return quorate
 	case answer.Verdict == serving.Yes, answer.Reason == serving.BackupServers, answer.Reason == serving.FailOpen && status.LiveWeight > 0:
 		return impaired
+	case answer.Reason == serving.FailOpen:
+		return failingOpen
 	}
 	return down
 }
 
 // try returns a *spec.Regression if the new form of a virtual server cannot keep a level and the running form can.
 func (v *Verifier) try(ctx context.Context, c change, keep level) error {
+	if keep <= failingOpen {
+		return nil
+	}
 	c.from, c.to = eligible(c.from, c.name, keep < quorate), eligible(c.to, c.name, keep < quorate)
 	needed, neededNow := c.neededWeights(keep)
 	_, adds := c.newServer()

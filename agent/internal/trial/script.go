@@ -24,10 +24,8 @@ func (v *Verifier) admitScript(ctx context.Context, w Write) (Admission, error) 
 		return Admission{}, err
 	}
 	for _, name := range servicesCheckedBy(before, w.Key) {
-		if keep := v.levelOf(before, name); keep != down {
-			if err := v.try(ctx, change{name, before, after}, keep); err != nil {
-				return Admission{}, err
-			}
+		if err := v.try(ctx, change{name, before, after}, v.levelOf(before, name)); err != nil {
+			return Admission{}, err
 		}
 	}
 	return Admission{}, nil

@@ -81,7 +81,7 @@ func TestMonitoring(t *testing.T) {
 func TestEveryAlertHasACause(t *testing.T) {
 	// Both directors have one kernel here, and a warning takes its time: promtool has tests of these.
 	caused := []string{"LVSDirectorHasNoIPVS", "LVSDirectorWarns"}
-	// pairtest produces the metrics of these on a real pair, and promtool tests their rules.
+	// Other lab tests produce the metrics of these on a real pair, and promtool tests their rules.
 	caused = append(caused, "LVSServiceFailsOpen", "LVSServiceUsesBackups", "LVSChangeStaged", "LVSChecksCannotRun")
 	for _, c := range causes() {
 		caused = append(caused, c.alerts...)
