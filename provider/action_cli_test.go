@@ -1,11 +1,14 @@
 package provider
 
 import (
+	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -63,25 +66,54 @@ func TestTerraformDrainsAsTheMaintenanceGuideDescribes(t *testing.T) {
 	t.Parallel()
 	directors := servingDirectors(t, map[string]uint64{"192.0.2.21:80": 0, "192.0.2.22:80": 0, "192.0.2.23:80": 0})
 	w := newRootModule(t, providerBlock(directors))
-	config := strings.Join(documentedHCL(t, "guides/maintenance.md")[:3], "\n")
-	w.write(t, "machines.tf", config)
+	blocks := documentedHCL(t, "guides/maintenance.md")
+	if err := os.Mkdir(filepath.Join(w.dir, "machine"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	w.write(t, "machine/main.tf", blocks[0])
+	images := func(images ...string) {
+		config := blocks[1] + blocks[2]
+		for _, image := range images {
+			config = strings.Replace(config, "v1", image, 1)
+		}
+		w.write(t, "machines.tf", config)
+	}
+	images()
+	w.must(t, "get")
 	w.must(t, "apply", "-auto-approve")
 	wantActionRequests(t, directors)
 
-	// An update of rs1 drains it first and returns it afterward.
-	const drain = " /v1/virtual-servers/web/real-servers/192.0.2.21:80/drain"
-	w.write(t, "machines.tf", strings.Replace(config, `"v1"`, `"v2"`, 1))
-	w.must(t, "apply", "-auto-approve")
-	wantActionRequests(t, directors, "d1 POST"+drain, "d1 DELETE"+drain, "d2 POST"+drain, "d2 DELETE"+drain)
+	// Each server is back before the next one leaves, even if its return is slow.
+	directors["d1"].setFault(func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodDelete {
+			time.Sleep(200 * time.Millisecond)
+		}
+		return false
+	})
+	drain := func(host string) string { return " /v1/virtual-servers/web/real-servers/192.0.2." + host + ":80/drain" }
+	inTurn := func(hosts ...string) (requests []string) {
+		for _, d := range []string{"d1", "d2"} {
+			for _, host := range hosts {
+				requests = append(requests, d+" POST"+drain(host), d+" DELETE"+drain(host))
+			}
+		}
+		return requests
+	}
+	images("v2", "v2", "v2")
+	w.mustPrint(t, "3 changed", "apply", "-auto-approve")
+	wantActionRequests(t, directors, inTurn("21", "22", "23")...)
+	images("v3", "v2", "v3")
+	w.mustPrint(t, "2 changed", "apply", "-auto-approve")
+	wantActionRequests(t, directors, inTurn("21", "23")...)
 
-	w.must(t, "apply", "-auto-approve", `-invoke=action.lvs_drain.leave["rs1"]`)
-	wantActionRequests(t, directors, "d1 POST"+drain, "d2 POST"+drain)
+	w.must(t, "apply", "-auto-approve", "-invoke=module.rs1.action.lvs_drain.leave")
+	wantActionRequests(t, directors, "d1 POST"+drain("21"), "d2 POST"+drain("21"))
 
 	// While rs1 is drained, min_remaining blocks the update of rs2.
-	w.write(t, "machines.tf", strings.Replace(config, `"v1"`, `"v2"`, 2))
+	images("v3", "v3", "v3")
 	if output, status := w.terraform(t, "apply", "-auto-approve"); status != 1 || !strings.Contains(output, "min_remaining") {
 		t.Errorf("apply exited with %d, want an error about min_remaining:\n%s", status, output)
 	}
 	wantActionRequests(t, directors)
-	w.mustPrint(t, `terraform_data.machine["rs2"] will be updated in-place`, "plan")
+	w.mustPrint(t, "module.rs2.terraform_data.machine will be updated in-place", "plan")
 }

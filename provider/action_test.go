@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
@@ -257,5 +258,48 @@ func TestDrainActionLeavesEnoughServersHoweverManyAreAskedFor(t *testing.T) {
 		if n := d.store.Desired().Drains.Count(); n != 2 || refused.Load() != 3 {
 			t.Errorf("on %s %d servers drain, and %d were refused", name, n, refused.Load())
 		}
+	}
+}
+
+func TestPortOutOfRangeIsNotTruncated(t *testing.T) {
+	t.Parallel()
+	directors := servingDirectors(t, map[string]uint64{"192.0.2.21:80": 0})
+	r := newRPC(t, directors)
+	for _, port := range []int{80 + 1<<16, 80 - 1<<16} {
+		server := map[string]any{"virtual_server": "web", "address": "192.0.2.21", "port": port}
+		if _, failure := r.invoke("lvs_drain", server); !strings.Contains(failure, "out of range") {
+			t.Errorf("drain of port %d: got %q, want a range error", port, failure)
+		}
+		imported, err := r.server.ImportResourceState(t.Context(), &tfprotov6.ImportResourceStateRequest{TypeName: "lvs_real_server",
+			Identity: &tfprotov6.ResourceIdentityData{IdentityData: r.value(r.identityType("lvs_real_server"), server)}})
+		if err != nil || len(imported.Diagnostics) != 1 || !strings.Contains(imported.Diagnostics[0].Detail, "out of range") {
+			t.Errorf("import of port %d: got %v, %v, want a range error", port, imported, err)
+		}
+	}
+	wantActionRequests(t, directors)
+}
+
+func TestUndoWaitsForANewPassingCheck(t *testing.T) {
+	t.Parallel()
+	const address = "192.0.2.21:80"
+	directors := servingDirectors(t, map[string]uint64{address: 0})
+	d, r := directors["d1"], newRPC(t, directors)
+	pass := func(http.ResponseWriter, *http.Request) bool {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		server := d.servers[address]
+		server.Check = &spec.CheckFacts{Passed: true, At: time.Now()}
+		d.servers[address] = server
+		return false
+	}
+	undo := map[string]any{"virtual_server": "web", "address": "192.0.2.21", "port": 80, "undo": true, "wait": "300ms"}
+	pass(nil, nil)
+	if _, failure := r.invoke("lvs_drain", undo); !strings.Contains(failure, "not healthy after 300ms") || len(d.takeRequests("DELETE")) != 1 {
+		t.Errorf("with an old result: got %q, want a timeout and the end of the drain", failure)
+	}
+	d.setFault(pass)
+	undo["wait"] = "1m"
+	if _, failure := r.invoke("lvs_drain", undo); failure != "" {
+		t.Errorf("with a new result: %s", failure)
 	}
 }

@@ -1,6 +1,8 @@
 package provider
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -8,20 +10,19 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// wantCost fails the test unless a plan warns of this, once, and of no other cost. "" is none.
-func wantCost(t *testing.T, w workspace, want string, arguments ...string) {
+// wantCost returns a plan, and fails the test unless its warnings about traffic are these, sorted and joined by "; ".
+func wantCost(t *testing.T, w workspace, want string, arguments ...string) string {
 	t.Helper()
 	plan := w.must(t, append([]string{"plan"}, arguments...)...)
 	var costs []string
-	for line := range strings.Lines(plan) {
-		if text, is := strings.CutPrefix(strings.TrimSpace(line), "Warning: "); is && (strings.Contains(text, "This Plan") ||
-			strings.HasPrefix(text, "VRRP Instance web")) {
-			costs = append(costs, text)
-		}
+	for _, match := range regexp.MustCompile(`Warning: ((This Plan|VRRP Instance [a-z]|Virtual Server [a-z]).*)`).FindAllStringSubmatch(plan, -1) {
+		costs = append(costs, match[1])
 	}
+	slices.Sort(costs)
 	if strings.Join(costs, "; ") != want {
 		t.Errorf("the plan says %q of its cost, want %q:\n%s", costs, want, plan)
 	}
+	return plan
 }
 
 func TestPlanSaysHowManyConnectionsItDrains(t *testing.T) {
@@ -56,6 +57,22 @@ func TestPlanSaysHowManyConnectionsItDrains(t *testing.T) {
 	}
 }
 
+func TestPlanAccountsForEveryServerThatItDrains(t *testing.T) {
+	t.Parallel()
+	directors, w := startServing(t, layout{service: "web", form: "for_each", servers: []int{21, 22, 23}})
+	directors["d1"].setConnections(map[string]uint64{"192.0.2.21:80": 1, "192.0.2.22:80": 1, "192.0.2.23:80": 0})
+	w.write(t, "resource.tf", layout{service: "web", form: "for_each", servers: []int{23}}.hcl())
+	wantCost(t, w, "This Plan Drains Server web/192.0.2.21:80 With 1 Connection; This Plan Drains Server web/192.0.2.22:80 With 1 Connection",
+		"-parallelism=1")
+
+	// An idle server counts, and a group under a new name takes over only its own servers.
+	w.write(t, "resource.tf", layout{service: "www", form: "group", servers: []int{21}}.hcl())
+	wantCost(t, w, "This Plan Drains 2 Servers With 1 Connection")
+
+	w.write(t, "resource.tf", replaceOnce(t, twoServers().hcl(), "192.0.2.100", "192.0.2.101"))
+	wantCost(t, w, "Virtual Server web Breaks Its Open Connections")
+}
+
 func TestPlanSaysThatAddressesAreHandedOver(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
@@ -86,6 +103,7 @@ resource "lvs_vrrp_instance" "test" {
 		{config("d2 = { priority = 100 }", ""), once},
 		{strings.Replace(config(pair, ""), "51", "52", 1), "VRRP Instance web Is Away For About 3.4s"},
 		{strings.Replace(config(pair, ""), `"web"`, `"outside"`, 1), ""},
+		{strings.NewReplacer(`"web"`, `"outside"`, "51", "52").Replace(config(pair, "")), "VRRP Instance web Is Away For About 3.4s"},
 	} {
 		w.write(t, "main.tf", test.config)
 		wantCost(t, w, test.want)

@@ -149,6 +149,10 @@ func (r rpc) allows(page, text string) {
 			}
 		case "resource", "action_trigger":
 			r.triggers(page, block)
+		case "terraform", "variable", "module":
+			if filepath.Base(page) != "maintenance.md" { // TestTerraformDrainsAsTheMaintenanceGuideDescribes applies these
+				r.t.Errorf("%s: no test applies this %s block", page, block.Type)
+			}
 		case "list":
 			if r.schema.ListResourceSchemas[block.Labels[0]] == nil {
 				r.t.Errorf("%s: there is no list resource %q", page, block.Labels[0])

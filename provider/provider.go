@@ -199,7 +199,7 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 	c.AnnouncePatience = cmp.Or(p.announcePatience, defaultAnnouncePatience)
 	run := lifecycle.NewRun(c)
 	resp.ResourceData, resp.ListResourceData = run, run
-	resp.DataSourceData, resp.ActionData = c, c
+	resp.DataSourceData, resp.ActionData = c, actions.Data{Cluster: c, Impact: run.Impact()}
 }
 
 func (*lvsProvider) Resources(context.Context) []func() resource.Resource {

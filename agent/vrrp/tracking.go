@@ -120,14 +120,7 @@ func (t TrackResult) priorityChange() int {
 	if !t.Known {
 		return 0
 	}
-	moved := min(t.Weight, 0)
-	if t.Passing {
-		moved = max(t.Weight, 0)
-	}
-	if t.Inverse {
-		return -moved
-	}
-	return moved
+	return spec.Track{Weight: t.Weight, Inverse: t.Inverse}.PriorityChange(t.Passing)
 }
 
 // EffectivePriority returns the configured priority with the weights applied, within 1 and 254. The priority 255 of an

@@ -87,7 +87,7 @@ func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer
 		return yes()
 	case state.State == spec.ServiceDegraded:
 		return no(NotProgrammed, state.Reason)
-	case p.unchecked > 0:
+	case p.unchecked > 0, state.State == "": // a service has no state until the agent has applied it
 		return unknown(ChecksPending, "the first health checks have not finished")
 	case p.paused > 0:
 		return unknown(ChecksPaused, "health checks run only on the active director")

@@ -49,6 +49,18 @@ type Track struct {
 	Inverse bool `json:"inverse,omitzero" required:"false" default:"false" doc:"turns the sign round: above 0, subtracted while it passes; below 0, added while it fails; 0: in fault while it passes"`
 }
 
+// PriorityChange returns what the tracked object adds to the priority while it passes or fails.
+func (t Track) PriorityChange(passing bool) int {
+	change := min(t.Weight, 0)
+	if passing {
+		change = max(t.Weight, 0)
+	}
+	if t.Inverse {
+		return -change
+	}
+	return change
+}
+
 // Limits of a virtual router (RFC 9568 §5.2).
 const (
 	MaxVirtualAddresses   = 255

@@ -46,6 +46,7 @@ const (
 const (
 	WarningInstanceFault        WarningCode = "instance_fault"
 	WarningServiceDegraded      WarningCode = "service_degraded"
+	WarningServiceDown          WarningCode = "service_down"
 	WarningServerUnhealthy      WarningCode = "server_unhealthy"
 	WarningServerInMaintenance  WarningCode = "server_in_maintenance"
 	WarningAnycastNotAdvertised WarningCode = "anycast_not_advertised"

@@ -13,7 +13,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
+
+// Data is what the provider configures its actions with.
+type Data struct {
+	Cluster *cluster.Cluster
+	Impact  *impact.Plan
+}
 
 // clusterAction implements what all actions share. An action runs once, when it is invoked: no state records it, and no
 // plan reverts it.
@@ -21,6 +28,7 @@ type clusterAction struct {
 	// TypeName is the type name of the action. verb names it in summaries of diagnostics.
 	typeName, verb string
 	cluster        *cluster.Cluster
+	impact         *impact.Plan
 }
 
 func (a *clusterAction) Metadata(_ context.Context, _ action.MetadataRequest, resp *action.MetadataResponse) {
@@ -28,7 +36,8 @@ func (a *clusterAction) Metadata(_ context.Context, _ action.MetadataRequest, re
 }
 
 func (a *clusterAction) Configure(_ context.Context, req action.ConfigureRequest, _ *action.ConfigureResponse) {
-	a.cluster, _ = req.ProviderData.(*cluster.Cluster) // nil before the provider is configured
+	data, _ := req.ProviderData.(Data) // empty before the provider is configured
+	a.cluster, a.impact = data.Cluster, data.Impact
 }
 
 // ready reports whether the provider is configured, and adds an error if not.

@@ -1,9 +1,11 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"net/netip"
 	"slices"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/action/schema"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/path"
+	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -56,8 +59,9 @@ func (*drainAction) Schema(_ context.Context, _ action.SchemaRequest, resp *acti
 			"undo": schema.BoolAttribute{Optional: true, MarkdownDescription: "Whether the server gets connections " +
 				"again instead. The default is `false`."},
 			"wait": schema.StringAttribute{CustomType: timetypes.GoDurationType{}, Optional: true,
-				MarkdownDescription: "How long to wait until the server's connections have ended, such as `2m`. Those that are " +
-					"left then are a warning. The default is `0s`: the action does not wait."},
+				MarkdownDescription: "How long to wait for the server's connections to close, such as `2m`. Remaining " +
+					"connections cause a warning. With `undo`, how long to wait for the server to pass a new health check; if it " +
+					"does not, the drain still ends, but the action fails. Defaults to `0s`."},
 			"min_remaining": schema.Int64Attribute{Optional: true,
 				MarkdownDescription: "How many other servers of the virtual server have to be healthy and take connections on " +
 					"each director. With fewer the action fails at once, and changes nothing. The default is `0`."},
@@ -65,28 +69,51 @@ func (*drainAction) Schema(_ context.Context, _ action.SchemaRequest, resp *acti
 	}
 }
 
-// ValidateConfig reports what does not go together.
+// ValidateConfig rejects values that are out of range or contradict each other.
 func (*drainAction) ValidateConfig(ctx context.Context, req action.ValidateConfigRequest,
 	resp *action.ValidateConfigResponse,
 ) {
-	var m drainModel
-	resp.Diagnostics.Append(req.Config.Get(ctx, &m)...)
+	readDrain(ctx, req.Config, &resp.Diagnostics)
+}
+
+// readDrain reads and validates a configuration. Every step does so, because values may become known late.
+func readDrain(ctx context.Context, config tfsdk.Config, diags *diag.Diagnostics) (m drainModel) {
+	diags.Append(config.Get(ctx, &m)...)
 	const summary = "Unable to Validate Drain"
-	if m.Undo.ValueBool() && (!m.Wait.IsNull() || !m.MinRemaining.IsNull()) {
-		resp.Diagnostics.AddAttributeError(path.Root("undo"), summary,
-			"wait and min_remaining are about a server that leaves: remove them, or undo")
+	if port := m.Port.ValueInt64(); port < 0 || port > math.MaxUint16 {
+		diags.AddAttributeError(path.Root("port"), summary, fmt.Sprintf("%d is out of range: use 0 to 65535", port))
+	}
+	if m.Undo.ValueBool() && !m.MinRemaining.IsNull() {
+		diags.AddAttributeError(path.Root("undo"), summary, "min_remaining applies only to a drain: remove it, or remove undo")
 	}
 	if m.MinRemaining.ValueInt64() < 0 {
-		resp.Diagnostics.AddAttributeError(path.Root("min_remaining"), summary, "use 0 or more")
+		diags.AddAttributeError(path.Root("min_remaining"), summary, "use 0 or more")
 	}
 	if attribute.DurationOr(m.Wait, 0, 0) < 0 {
-		resp.Diagnostics.AddAttributeError(path.Root("wait"), summary, "use 0s or more")
+		diags.AddAttributeError(path.Root("wait"), summary, "use 0s or more")
 	}
+	return m
+}
+
+func (m drainModel) key() spec.ServerKey {
+	return spec.ServerKey{VirtualServer: m.VirtualServer.ValueString(),
+		Address: netip.AddrPortFrom(attribute.ParseAddress(m.Address), uint16(m.Port.ValueInt64()))}
+}
+
+// ModifyPlan warns of a drain that leaves its service without a server. One with min_remaining never does.
+func (a *drainAction) ModifyPlan(ctx context.Context, req action.ModifyPlanRequest, resp *action.ModifyPlanResponse) {
+	m := readDrain(ctx, req.Config, &resp.Diagnostics)
+	if resp.Diagnostics.HasError() || a.cluster == nil || !req.Config.Raw.IsFullyKnown() || m.MinRemaining.ValueInt64() > 0 {
+		return
+	}
+	where := placement.Model{Directors: m.Directors}
+	names, _, _ := where.TargetDirectors(a.cluster.DirectorNames()) // Invoke reports unknown names
+	directors, _ := a.cluster.Find(names)
+	resp.Diagnostics.Append(a.impact.AddMaintenance(cluster.Snapshots(ctx, directors).Values(), m.key(), !m.Undo.ValueBool())...)
 }
 
 func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp *action.InvokeResponse) {
-	var m drainModel
-	resp.Diagnostics.Append(req.Config.Get(ctx, &m)...)
+	m := readDrain(ctx, req.Config, &resp.Diagnostics)
 	if resp.Diagnostics.HasError() || !a.ready(&resp.Diagnostics) {
 		return
 	}
@@ -99,10 +126,20 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 	if errs != nil {
 		return
 	}
-	key := spec.ServerKey{VirtualServer: m.VirtualServer.ValueString(),
-		Address: netip.AddrPortFrom(attribute.ParseAddress(m.Address), uint16(attribute.IntOr(m.Port, 0)))}
+	key, wait := m.key(), attribute.DurationOr(m.Wait, 0, 0).Std()
 	server := key.String()
 	directors, _ := a.cluster.Find(names)
+	if m.Undo.ValueBool() {
+		a.report(resp, cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (string, error) {
+			var unhealthy error
+			if wait > 0 {
+				unhealthy = awaitHealthy(ctx, d, server, wait)
+			}
+			// The drain ends either way: Terraform does not repeat the action, and the check keeps a failing server out.
+			return fmt.Sprintf("%s gives %s connections again", d.Name, server), cmp.Or(d.Client.EndDrain(ctx, server), unhealthy)
+		}))
+		return
+	}
 	// Terraform invokes an action for several servers at the same time. Each counts on those that are out already.
 	a.cluster.DrainLock.Lock()
 	if !a.enoughRemain(ctx, &resp.Diagnostics, directors, key, attribute.IntOr(m.MinRemaining, 0)) {
@@ -110,9 +147,6 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 		return
 	}
 	done := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (string, error) {
-		if m.Undo.ValueBool() {
-			return fmt.Sprintf("%s gives %s connections again", d.Name, server), d.Client.EndDrain(ctx, server)
-		}
 		object, err := d.Client.Drain(ctx, server)
 		if err != nil {
 			return "", err
@@ -121,14 +155,19 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 			object.Status.ActiveConnections), nil
 	})
 	a.cluster.DrainLock.Unlock()
-	for _, director := range slices.Sorted(maps.Keys(done.Values())) {
-		resp.SendProgress(action.InvokeProgressEvent{Message: done.Values()[director]})
-	}
-	a.addErrors(&resp.Diagnostics, done.Errs(), len(done.Values()))
-	if wait := attribute.DurationOr(m.Wait, 0, 0).Std(); wait > 0 && !resp.Diagnostics.HasError() {
+	a.report(resp, done)
+	if wait > 0 && !resp.Diagnostics.HasError() {
 		drained := slices.DeleteFunc(directors, func(d *cluster.Director) bool { return done[d.Name].Err != nil })
 		a.awaitConnections(ctx, resp, drained, server, wait)
 	}
+}
+
+// report shows the message or the error of each director.
+func (a *drainAction) report(resp *action.InvokeResponse, done cluster.Outcomes[string]) {
+	for _, director := range slices.Sorted(maps.Keys(done.Values())) {
+		resp.SendProgress(action.InvokeProgressEvent{Message: done[director].Value})
+	}
+	a.addErrors(&resp.Diagnostics, done.Errs(), len(done.Values()))
 }
 
 // enoughRemain reports whether so many other servers take connections on each director, and adds an error if not.
@@ -156,7 +195,10 @@ func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics,
 	for _, name := range slices.Sorted(maps.Keys(seen.Values())) {
 		if remain := seen.Values()[name]; remain < least {
 			diags.AddAttributeError(path.Root("min_remaining"), "Unable to "+a.verb, fmt.Sprintf("%s stays as it is: without "+
-				"it %d servers would take connections on %s, and min_remaining is %d. Try again when others are back.", leaving,
+				"it %d servers would take connections on %s, and min_remaining is %d. Try again when others are back.\n\n"+
+				"If this apply updates several machines, repeating it will not help: Terraform starts all drains of a resource "+
+				"before it updates any instance. Apply with -target for one machine at a time, starting with the drained one, or "+
+				"chain the machines as the maintenance guide shows.", leaving,
 				remain, name, least))
 		}
 	}

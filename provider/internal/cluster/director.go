@@ -57,6 +57,11 @@ func (d *Director) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
 	return d.read, d.readErr
 }
 
+// Snapshots returns the shared snapshots of several directors.
+func Snapshots(ctx context.Context, directors []*Director) Outcomes[*spec.Snapshot] {
+	return InParallel(ctx, directors, func(ctx context.Context, d *Director) (*spec.Snapshot, error) { return d.Snapshot(ctx) })
+}
+
 // maxSnapshotAge is how old a snapshot may be for FreshSnapshot after a write.
 const maxSnapshotAge = time.Second
 

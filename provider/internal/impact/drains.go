@@ -1,4 +1,3 @@
-// Package impact totals what a plan costs clients across resources: the servers and connections that it drains.
 package impact
 
 import (
@@ -6,143 +5,94 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 )
 
-// Drains collects the real servers that a plan takes away. Terraform plans one resource at a time and does not say
-// which is the last, so the first one waits a moment for the others, and speaks for all.
-type Drains struct {
-	cluster   *cluster.Cluster
-	transfers *ownership.Transfers
+// maxListed is how many servers a warning names.
+const maxListed = 10
 
-	mu sync.Mutex
-	// from has the directors that lose a server, by its key.
-	from map[string][]string
-	// last is when the last one came, and collecting says that somebody waits for more.
-	last       time.Time
-	collecting bool
-	// deadline is when a plan stops waiting.
-	deadline time.Time
-}
-
-const (
-	// quietTime without another server ends the collection.
-	quietTime = 100 * time.Millisecond
-	// maxQuietWait bounds how long a plan waits in all.
-	maxQuietWait = time.Second
-)
-
-// NewDrains returns an empty collection.
-func NewDrains(c *cluster.Cluster, transfers *ownership.Transfers) *Drains {
-	return &Drains{cluster: c, transfers: transfers}
-}
-
-// Add records servers that a director loses.
-func (l *Drains) Add(director string, servers ...string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.from == nil {
-		l.from = map[string][]string{}
+// connections returns the open connections of a real server on a director, or 0 if the director does not respond.
+// Snapshots have no counters, so it reads the director's status, once per plan.
+func (p *Plan) connections(ctx context.Context, director string, of *pool, address string) uint64 {
+	status, read := p.statuses[director]
+	if !read {
+		status, _ = p.cluster.Directors[director].Client.Status(ctx)
+		p.statuses[director] = status
 	}
-	for _, key := range servers {
-		l.from[key] = append(l.from[key], director)
-	}
-	if len(servers) > 0 {
-		l.last = time.Now()
-	}
-}
-
-// collect returns the servers once no more come; nil if there are none, or if another resource collects them.
-func (l *Drains) collect(ctx context.Context) map[string][]string {
-	l.mu.Lock()
-	if l.collecting || len(l.from) == 0 {
-		l.mu.Unlock()
-		return nil
-	}
-	l.collecting = true
-	if l.deadline.IsZero() {
-		l.deadline = time.Now().Add(maxQuietWait)
-	}
-	for {
-		until := l.last.Add(quietTime)
-		if until.After(l.deadline) {
-			until = l.deadline
-		}
-		wait := time.Until(until)
-		if wait <= 0 || ctx.Err() != nil {
-			break
-		}
-		l.mu.Unlock()
-		time.Sleep(wait)
-		l.mu.Lock()
-	}
-	defer l.mu.Unlock()
-	all := l.from
-	l.from, l.collecting = nil, false
-	return all
-}
-
-// Warn says how many connections have to end before the servers that a plan takes away are gone. Servers that pass
-// to another resource stay.
-func (l *Drains) Warn(ctx context.Context, diags *diag.Diagnostics) {
-	leaving := l.collect(ctx)
-	if len(leaving) == 0 || l.cluster.HasWritten() {
-		return
-	}
-	names := map[string]bool{}
-	for _, from := range leaving {
-		for _, name := range from {
-			names[name] = true
-		}
-	}
-	directors, _ := l.cluster.Find(slices.Sorted(maps.Keys(names)))
-	seen := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (*spec.Status, error) {
-		return d.Client.Status(ctx)
-	}).Values() // what a director does not tell is left out: the plan is none the worse for it
-	servers, connections := 0, uint64(0)
-	for key, from := range leaving {
-		most := uint64(0) // directors that tell each other of connections all count them
-		for _, name := range from {
-			if status := seen[name]; status != nil {
-				most = max(most, connectionsOf(status, key))
-			}
-		}
-		if most > 0 && !l.transfers.AwaitTransfer(from[0], cluster.ObjectID{Kind: spec.KindRealServer, Key: key},
-			cluster.ObjectID{Kind: spec.KindRealServerGroup, Key: cluster.NameIn(key)}) {
-			servers, connections = servers+1, connections+most
-		}
-	}
-	if servers > 0 {
-		diags.AddWarning(fmt.Sprintf("This Plan Drains %s With %s", count(servers, "Server"), count(connections, "Connection")),
-			"The apply waits until they have ended, as long as drain_timeout says.")
-	}
-}
-
-// connectionsOf returns how many connections a real server has on a director.
-func connectionsOf(s *spec.Status, key string) uint64 {
-	k, err := spec.ParseServerKey(key)
-	if err != nil {
+	if status == nil {
 		return 0
 	}
-	service := s.VirtualServers[k.VirtualServer]
-	server := service.RealServers[k.Address.String()]
-	n := server.ActiveConnections
-	if service.Identity.Protocol == spec.UDP || service.Identity.FirewallMark != 0 { // the kernel counts these as inactive
-		n += server.InactiveConnections
+	service := status.VirtualServers[of.name]
+	server := service.RealServers[address]
+	if service.Identity.Protocol == spec.UDP || service.Identity.FirewallMark != 0 { // the kernel counts UDP flows as inactive
+		return server.ActiveConnections + server.InactiveConnections
 	}
-	return n
+	return server.ActiveConnections
 }
 
-func count[N int | uint64](n N, what string) string {
-	if n == 1 {
-		return "1 " + what
+// newDrains returns the connections of the servers that leave and were not reported yet, by key.
+func (p *Plan) newDrains() map[string]uint64 {
+	most, sum := map[string]uint64{}, map[string]uint64{}
+	for id, one := range p.pools {
+		if len(one.released) == 0 {
+			continue
+		}
+		// With connection sync, every director counts all connections. Without it, each active one counts its own.
+		status := p.statuses[id.director]
+		own := status != nil && status.IPVSSettings.Backup == nil && serving.Carries(one.snapshot, one.name)
+		for address, n := range one.released {
+			key := cluster.JoinKey(one.name, address)
+			if _, stays := one.weights[address]; stays || p.drained[key] {
+				continue
+			}
+			if own {
+				sum[key] += n
+			}
+			most[key] = max(most[key], sum[key], n)
+		}
 	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return most
+}
+
+// drainWarning reports the servers that leave, if they have connections. Terraform folds warnings with equal
+// summaries, so each summary has either a name or a running total.
+func (p *Plan) drainWarning() (diags diag.Diagnostics) {
+	servers := p.newDrains()
+	connections := total(servers)
+	if connections == 0 {
+		return nil
+	}
+	keys := slices.Sorted(maps.Keys(servers))
+	what := fmt.Sprintf("%d Servers", len(keys))
+	if len(keys) == 1 {
+		what = "Server " + keys[0]
+	} else if len(p.drained) > 0 {
+		what = fmt.Sprintf("%d More Servers (%d In All)", len(keys), len(keys)+len(p.drained))
+	}
+	for _, key := range keys {
+		p.drained[key] = true
+	}
+	if more := len(keys) - maxListed; more > 0 {
+		keys = append(keys[:maxListed], fmt.Sprintf("%d more", more))
+	}
+	summary := fmt.Sprintf("This Plan Drains %s With %d Connection", what, connections)
+	if connections > 1 {
+		summary += "s"
+	}
+	diags.AddWarning(summary, fmt.Sprintf("The plan removes %s. Connections that are still open after drain_timeout break. "+
+		"A server that another resource in this plan takes over stays in service.", diagnostic.JoinNames(keys)))
+	return diags
+}
+
+func total(connections map[string]uint64) (sum uint64) {
+	for _, n := range connections {
+		sum += n
+	}
+	return sum
 }

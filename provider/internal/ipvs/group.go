@@ -44,6 +44,7 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 		}
 		return keys
 	}
+	k.Impact = groupImpact
 	k.Alternative = "lvs_real_server"
 	k.Naming = lifecycle.Naming[spec.RealServerGroup]{Attribute: "virtual_server", Parent: spec.KindVirtualServer}
 	return k

@@ -54,6 +54,7 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 	k.Edits = edits.RealServer
 	k.Rollout = verifierFirst(serverChecks)
 	k.Drains = func(key string, _ spec.RealServer) []string { return []string{key} }
+	k.Impact = serverImpact
 	k.Alternative = "lvs_real_server_group"
 	k.UpdateOptions = client.PutOptions{Ungroup: true}
 	k.Naming = lifecycle.Naming[spec.RealServer]{Attribute: "virtual_server", Parent: spec.KindVirtualServer}

@@ -18,6 +18,8 @@ func NewVirtualServerResource() resource.Resource {
 func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerStatus] {
 	k := lifecycle.NewKind(spec.VirtualServerKind)
 	k.Warnings = virtualServerWarnings
+	k.Outage = serviceOutage
+	k.Impact = serviceImpact
 	k.Suppressible = suppressible
 	k.Rollout = verifierFirst(serviceChecks)
 	k.Naming = lifecycle.Naming[spec.VirtualServer]{

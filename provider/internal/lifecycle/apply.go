@@ -16,30 +16,31 @@ import (
 )
 
 // preflight asks all directors by a dry run whether they accept the change, before any is written to. It returns those
-// that do, and the names of unreachable ones that the plan allows to skip.
+// that do, and the names of unreachable ones that the plan allows to skip. prior is empty for a create.
 func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *diag.Diagnostics, schemaType attr.Type,
-	m M,
+	m M, prior *placement.Model,
 	verb string,
 	targets []*cluster.Director, options func(*cluster.Director) client.PutOptions,
 ) (ready []*cluster.Director, skipped []string) {
 	key := m.Key()
 	down := r.unreachableDirectors(ctx, targets)
-	asked := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
+	asked := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (unresolved bool, _ error) {
 		if err := down[d.Name]; err != nil {
-			return struct{}{}, err
+			return false, err
 		}
 		o := r.withElsewhere(ctx, d, m, options(d))
 		o.DryRun = true
 		if err := r.kind.checkRename(ctx, d, key, o); err != nil {
-			return struct{}{}, err
+			return false, err
 		}
 		object, err := r.kind.collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), m.ToSpec(d.Name), o)
 		if err == nil && len(object.Unresolved) > 0 {
-			err = refusal(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
+			return true, refusal(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
 		}
-		return struct{}{}, err
+		return false, err
 	})
 	failed := map[string]error{}
+	accepted := len(asked.Values()) > 0
 	var taken []*cluster.Director
 	for _, d := range targets {
 		switch err := asked[d.Name].Err; {
@@ -49,6 +50,12 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 			m.Placement().StatusUnknown(d.Name):
 			diags.AddWarning("Director Unreachable",
 				fmt.Sprintf("director %s was left out: %s", d.Name, diagnostic.UnreachableText(err)))
+			skipped = append(skipped, d.Name)
+		case asked[d.Name].Value && accepted && r.cluster.OnUnreachable == cluster.UnreachableIsWarning &&
+			!prior.StatusOn(d.Name).WasRead():
+			// The director may have returned since the plan, which therefore does not restore what it missed.
+			diags.AddWarning("Director Is Out Of Date", fmt.Sprintf("%v. The director was skipped. If it was unreachable during "+
+				"the plan, apply again to bring it up to date.", err))
 			skipped = append(skipped, d.Name)
 		case client.IsStatus(err, http.StatusPreconditionFailed):
 			taken = append(taken, d)

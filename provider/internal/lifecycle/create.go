@@ -44,7 +44,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
 	options := client.PutOptions{CreateOnly: !r.cluster.AdoptExisting, IdempotencyKey: rand.Text(),
 		Creates: ownership.FingerprintOf(ctx, req.Config)}
-	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, "Create", targets,
+	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, r.model().Placement(), "Create", targets,
 		func(d *cluster.Director) client.PutOptions { return r.putOptions(ctx, d, key, o, options) })
 	if resp.Diagnostics.HasError() {
 		return

@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
@@ -50,10 +49,7 @@ func (r *clusterResource[Spec, State, M]) unreachableDirectors(ctx context.Conte
 	if r.cluster.OnUnreachable != cluster.UnreachableIsWarning {
 		return down
 	}
-	asked := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (*spec.Snapshot, error) {
-		return d.Snapshot(ctx)
-	})
-	for name, err := range asked.Errs() {
+	for name, err := range cluster.Snapshots(ctx, targets).Errs() {
 		if client.IsUnreachable(err) {
 			down[name] = err
 		}

@@ -58,7 +58,7 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 	r.dryRunWarnings(schemaType, plan, results.Values()).AddWarnings(&resp.Diagnostics, r.kind.Title+mayBeUnintended,
 		"")
 	conflict, other := splitConflicts(results.Errs())
-	r.addErrors(&resp.Diagnostics, schemaType, plan, "Plan", other)
+	r.addErrors(&resp.Diagnostics, schemaType, plan, "Plan", r.warnOfUnreachable(&resp.Diagnostics, other, "the change was not checked there"))
 	if !decided {
 		diagnostic.FromErrors(schemaType, plan.ConfigPointer, conflict).AddWarnings(&resp.Diagnostics, r.kind.Title+
 			" Conflicts With Another Object", conflictHint)

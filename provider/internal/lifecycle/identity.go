@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -114,6 +115,13 @@ func (r *clusterResource[Spec, State, M]) ImportState(ctx context.Context, req r
 		// The identity has to be canonical already: Read returns it so, and it must not change.
 		m := r.model()
 		resp.Diagnostics.Append(resp.State.Get(ctx, m)...)
+		// A key cannot hold every value: port 65616 would import port 80.
+		for _, e := range m.Validate("") {
+			if name := strings.TrimPrefix(e.Pointer, "/"); parts[name] != nil {
+				resp.Diagnostics.AddError(r.unableTo("Import"), name+": "+e.Detail)
+				return
+			}
+		}
 		r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
 	}
 }

@@ -7,10 +7,12 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
@@ -37,6 +39,9 @@ type Kind[Spec, State any] struct {
 	// Failure returns why an object fails on a director, or "", and what follows if it fails on all of them. It is nil
 	// for kinds that are not checked.
 	Failure func(s *spec.Snapshot, key string) (why, consequence string)
+	// Outage judges an object across its directors. condition completes the summary of the warning, as in "Is Down",
+	// and is empty if there is nothing to report. Outage may be nil.
+	Outage func(c serving.Cluster, key string) (condition string, w spec.Warning)
 	// Alternative is the type name of the resource that may have made the same object, or "".
 	Alternative string
 	// UpdateOptions are sent with every update, to make the resource the owner of the object.
@@ -50,8 +55,8 @@ type Kind[Spec, State any] struct {
 	Naming Naming[Spec]
 	// Rules check the object against the other objects of the same plan.
 	Rules conflicts.Rules[Spec]
-	// Impact warns of what clients will notice of a planned update. want has the specs by director. It may be nil.
-	Impact func(ctx context.Context, c *cluster.Cluster, key string, want map[string]Spec) diag.Diagnostics
+	// Impact warns of what clients will notice of a plan. It sees every planned object, changed or not. It may be nil.
+	Impact func(context.Context, *impact.Plan, impact.Change[Spec]) diag.Diagnostics
 }
 
 // NewKind returns the kind of a descriptor. Its identity is the name attribute unless the caller replaces it.

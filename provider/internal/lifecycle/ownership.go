@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
-	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -39,9 +38,7 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 	}
 	r.planRelease(ctx, resp, m, o, m.Placement().DirectorNames())
 	r.planEdit(ctx, resp, m, true)
-	if r.kind.Drains != nil {
-		r.drains.Warn(ctx, &resp.Diagnostics)
-	}
+	r.warnOfImpact(ctx, req, resp, m, m, false)
 }
 
 // planOwnership tells the directors which objects pass from one resource to another by this plan. The planned object
@@ -119,16 +116,7 @@ func (r *clusterResource[Spec, State, M]) planCollisions(ctx context.Context, re
 
 // identityKnown reports whether the attributes that identify the object are known.
 func (k Kind[Spec, State]) identityKnown(plan tfsdk.Plan) bool {
-	attributes := map[string]tftypes.Value{}
-	if err := plan.Raw.As(&attributes); err != nil {
-		return false
-	}
-	for _, name := range append(slices.Collect(maps.Keys(k.Identity.Attributes)), k.Naming.Needs...) {
-		if v, is := attributes[name]; is && !v.IsFullyKnown() {
-			return false
-		}
-	}
-	return true
+	return attributesKnown(plan.Raw, append(slices.Collect(maps.Keys(k.Identity.Attributes)), k.Naming.Needs...))
 }
 
 // planRelease records that a resource gives up its object on these directors.
@@ -157,9 +145,7 @@ func (r *clusterResource[Spec, State, M]) planRelease(ctx context.Context, resp 
 			endpoint = r.kind.Naming.Endpoint(v)
 		}
 		r.sendNotes(ctx, resp, m, d, r.transfers.AddLeaving(d.Name, id, acting, endpoint, servers)...)
-		if is.Owner == "" || o.Owns(is) {
-			r.drains.Add(d.Name, servers...)
-		} else if !r.transfers.AwaitTransfer(d.Name, id) {
+		if is.Owner != "" && !o.Owns(is) && !r.transfers.AwaitTransfer(d.Name, id) {
 			kept[d.Name] = spec.KeptOtherOwner
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 	"github.com/hashicorp/terraform-plugin-framework/types"
@@ -78,6 +77,8 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		switch err := down[name]; {
 		case cluster.IsUndetermined(err):
 			expected[name] = nil // the apply writes there, whatever it has
+		case err != nil && existed && prior.Placement().StatusOn(name).NeedsRepair():
+			expected[name] = nil // it failed after the refresh, and the repair is still part of the plan
 		case err != nil && existed, ignores && r.isAsPlanned(ctx, plan, name):
 			expected[name] = prior.Placement().StatusOn(name)
 		}
@@ -95,6 +96,8 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		r.requireReplacement(ctx, req, resp)
 	}
 	r.planOwnership(ctx, req, resp, prior, plan, names, renames)
+	replaces := existed && !renames && prior.Key() != plan.Key()
+	r.warnOfImpact(ctx, req, resp, prior, plan, replaces)
 	if resp.Diagnostics.HasError() || resp.Plan.Raw.Equal(req.State.Raw) {
 		errs, _ := r.kind.Rules.Check(r.conflicts, r.planned(plan))
 		r.addPlanErrors(resp, errs)
@@ -102,20 +105,18 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		return
 	}
 
-	if existed && !r.cluster.HasWritten() {
-		r.warnOfImpact(ctx, &resp.Diagnostics, plan, targets, renames)
-	}
-
-	if existed && !renames && prior.Key() != plan.Key() {
+	if replaces {
 		r.planEdit(ctx, resp, prior, true) // a replacement: Terraform plans it again, as a create
 	} else {
 		r.planEdit(ctx, resp, plan, false)
 	}
 
-	// There is something to change. Only the apply can tell whether directors that do not answer get the change.
-	if existed && (len(down) > 0 || ignores) {
+	// There is something to change, and only the apply can tell which directors get it. With on_unreachable = "warn",
+	// any of them may fail or return until then.
+	open := ignores || r.cluster.OnUnreachable == cluster.UnreachableIsWarning
+	if existed && (len(down) > 0 || open) {
 		for _, name := range names {
-			if _, isDown := down[name]; isDown || ignores {
+			if _, isDown := down[name]; isDown || open {
 				expected[name] = nil
 			}
 		}
@@ -126,7 +127,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	// Ask the other directors whether they accept it. Write-only values are in the configuration alone, so all of it
 	// has to be known.
 	if req.Config.Raw.IsFullyKnown() {
-		if existed && !renames && prior.Key() != plan.Key() {
+		if replaces {
 			return // a replacement: Terraform plans it again, as a create
 		}
 		r.dryRun(ctx, resp, req.Config, plan, existed, slices.DeleteFunc(targets, func(d *cluster.Director) bool {
@@ -168,27 +169,4 @@ func specKnown(plan tfsdk.Plan) bool {
 		}
 	}
 	return true
-}
-
-// warnOfImpact says what clients will notice of a planned change. inPlace is false for a replacement.
-func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, diags *diag.Diagnostics, m M, targets []*cluster.Director,
-	inPlace bool,
-) {
-	if r.kind.Drains != nil {
-		stays := map[string]bool{}
-		for _, key := range r.kind.Drains(m.Key(), m.ToSpec("")) {
-			stays[key] = true
-		}
-		for name, v := range r.kind.readAll(ctx, targets, m.Key()) {
-			r.drains.Add(name, slices.DeleteFunc(r.kind.Drains(m.Key(), v), func(key string) bool { return stays[key] })...)
-		}
-		r.drains.Warn(ctx, diags)
-	}
-	if r.kind.Impact != nil && inPlace {
-		want := map[string]Spec{}
-		for _, d := range targets {
-			want[d.Name] = m.ToSpec(d.Name)
-		}
-		diags.Append(r.kind.Impact(ctx, r.cluster, m.Key(), want)...)
-	}
 }

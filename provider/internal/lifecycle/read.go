@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
@@ -36,6 +38,8 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 			"the state is taken as it is.")
 		return
 	}
+
+	r.impact.Refreshed()
 
 	// Ask the directors of the object. An import does not say which these are, so it asks all.
 	imported := m.Placement().Directors.IsNull()
@@ -108,6 +112,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		m.FromSpecs(actual)
 		shown = m.Ignorable().refresh(ctx, &resp.Diagnostics, resp.Private, shown, actual)
 		r.followRename(m, seen.Values())
+		r.addOutageWarning(ctx, &resp.Diagnostics, m, targets, seen)
 		r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
 	}
 
@@ -161,6 +166,28 @@ func (r *clusterResource[Spec, State, M]) addReadWarnings(diags *diag.Diagnostic
 		}
 	}
 	c.AddWarnings(diags, r.kind.Title+" Is Not As Usual", "")
+}
+
+// addOutageWarning warns of an object that does not serve its clients. It uses the snapshots that Read has fetched.
+func (r *clusterResource[Spec, State, M]) addOutageWarning(ctx context.Context, diags *diag.Diagnostics, m M,
+	targets []*cluster.Director, seen cluster.Outcomes[observation[Spec]],
+) {
+	if r.kind.Outage == nil {
+		return
+	}
+	snapshots := serving.Cluster{}
+	for name, s := range cluster.Snapshots(ctx, targets) {
+		snapshots[name] = s.Value
+		if key := seen[name].Value.key; key != "" && key != m.Key() {
+			snapshots[name] = nil // a partial rename: the object is there, under another key
+		}
+	}
+	if condition, w := r.kind.Outage(snapshots, m.Key()); condition != "" {
+		for _, shown := range r.kind.render(m, spec.Warnings{w}) {
+			// Terraform folds warnings with equal summaries, so the summary names the object.
+			diags.AddWarning(r.kind.Title+" "+m.Key()+" "+condition, shown.Detail)
+		}
+	}
 }
 
 // addFailureWarning warns of an object that fails on every director that has it. A single director cannot tell, because

@@ -55,13 +55,12 @@ func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, pr
 		if r.conflicts.IsRenamed(cluster.ObjectID{Kind: parent, Key: before}, after) {
 			return true
 		}
-		for _, d := range directors { // an earlier apply renamed the parent
+		// An earlier apply may have renamed the parent. One director proves that, so the plan does not depend on which
+		// others are reachable.
+		return slices.ContainsFunc(directors, func(d *cluster.Director) bool {
 			s, err := d.Snapshot(ctx)
-			if err != nil || r.ownedKey(s, prior.Key(), o) != plan.Key() {
-				return false
-			}
-		}
-		return len(directors) > 0
+			return err == nil && r.ownedKey(s, prior.Key(), o) == plan.Key()
+		})
 	}
 	return !slices.ContainsFunc(directors, func(d *cluster.Director) bool {
 		return !r.kind.Naming.Same(prior.ToSpec(d.Name), plan.ToSpec(d.Name))

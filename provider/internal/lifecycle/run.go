@@ -14,13 +14,16 @@ type Run struct {
 	cluster   *cluster.Cluster
 	transfers *ownership.Transfers
 	conflicts *conflicts.Plan
-	drains    *impact.Drains
 	edits     edits.Plan
+	impact    *impact.Plan
 	ignored   ignoredChanges
 }
 
 // NewRun returns the data that the provider configures its resources with.
 func NewRun(c *cluster.Cluster) *Run {
 	transfers := ownership.NewTransfers(c)
-	return &Run{cluster: c, transfers: transfers, conflicts: conflicts.NewPlan(transfers), drains: impact.NewDrains(c, transfers)}
+	return &Run{cluster: c, transfers: transfers, conflicts: conflicts.NewPlan(transfers), impact: impact.NewPlan(c)}
 }
+
+// Impact returns what the plan costs clients. Actions add to it too.
+func (r *Run) Impact() *impact.Plan { return r.impact }

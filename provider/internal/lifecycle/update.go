@@ -48,7 +48,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	ignores := r.keepIgnored(ctx, m, targets)
 
 	// Ask all directors before any is written to.
-	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, "Update", targets,
+	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, prior.Placement(), "Update", targets,
 		func(d *cluster.Director) client.PutOptions {
 			// The object is new to this director, so one of that name belongs to somebody else.
 			if !slices.Contains(before, d.Name) && !r.cluster.AdoptExisting {
@@ -63,7 +63,12 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	// Write to the directors in their order, and delete the object where it is no longer wanted.
 	former, _ := r.cluster.Find(cluster.Without(before, names))
 	r.followNames(ctx, former, m, prior.Key(), o)
-	result := r.rollOut(ctx, m, prior, o, ready, former, skipped)
+	down := r.unreachableDirectors(ctx, former) // a delete that fails there would stop the rollout halfway
+	drop := slices.DeleteFunc(slices.Clone(former), func(d *cluster.Director) bool { return down[d.Name] != nil })
+	result := r.rollOut(ctx, m, prior, o, ready, drop, skipped)
+	for name, err := range down {
+		result.Removed[name] = cluster.Outcome[spec.KeptReason]{Err: err}
+	}
 	resp.Diagnostics.Append(result.Warnings...)
 	written, removed := result.Written, result.Removed
 	failed := written.Errs()

@@ -33,6 +33,12 @@ const (
 // Status is the status of an object on one director.
 type Status struct{ State, Drift string }
 
+// NeedsRepair reports whether the last refresh found the object drifted or missing. The status may be nil.
+func (c *Status) NeedsRepair() bool { return c != nil && (c.State == Drifted || c.State == Missing) }
+
+// WasRead reports whether the last refresh reached the director. The status may be nil.
+func (c *Status) WasRead() bool { return c != nil && c.State != Unreachable && c.State != NotApplied }
+
 const statusDescription = "How the object is on each director, by the director's name. A plan expects `in_sync` " +
 	"everywhere, so that drift on a single director shows as an update in place."
 

@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -11,54 +12,151 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
 
-// failoverImpact warns of an update that moves the VIPs to another director or takes them down for an election.
-func failoverImpact(ctx context.Context, c *cluster.Cluster, key string, want map[string]spec.VRRPInstance) (diags diag.Diagnostics) {
-	var active string
-	before, after := map[string]int{}, map[string]int{} // priorities
-	for name, d := range c.Directors {
-		s, err := d.Snapshot(ctx)
-		if err != nil {
-			continue
-		}
-		instance, exists := s.VRRPInstances[d.KeyOf(cluster.ObjectID{Kind: spec.KindVRRPInstance, Key: key})]
-		if !exists {
-			continue
-		}
-		if instance.Status.State == spec.InstanceActive {
-			active = name
-		}
-		before[name] = instance.Status.EffectivePriority
-		will, stays := want[name]
-		if stays {
-			after[name] = before[name] + will.Priority - instance.Spec.Priority
-		}
-		if active == name && after[name] != 0 && !sameVirtualRouter(will, instance.Spec) {
-			away := spec.ActiveDownInterval(will.Version, will.Priority, will.AdvertisementInterval.Std())
-			diags.AddWarning(fmt.Sprintf("VRRP Instance %s Is Away For About %s", key, away.Round(100*time.Millisecond)),
-				"With another virtual_router_id or interface it starts anew, on "+name+" as before.")
-			return diags
-		}
+type change = impact.Change[spec.VRRPInstance]
+
+// instanceImpact warns of a change that takes the VIPs down for an election, moves them, or removes some. A new
+// version, interval, password or transport does none of that: the active director keeps its role while the backups are
+// held.
+func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Diagnostics) {
+	directors := slices.Sorted(maps.Keys(c.Before))
+	i := slices.IndexFunc(directors, func(d string) bool { return stateOn(c, d).State == spec.InstanceActive })
+	if i < 0 || len(c.After) == 0 {
+		return nil
 	}
-	next := best(after, active)
-	if active == "" || next == "" || next == active || best(before, active) != active {
+	active := directors[i]
+	before := c.Before[active].Spec
+	warn := func(what, detail string, args ...any) {
+		diags.AddWarning("VRRP Instance "+c.Before[active].Key+" "+what, fmt.Sprintf(detail, args...))
+	}
+	if !c.Known("name", "virtual_router_id", "interface", "members", "virtual_addresses", "excluded_addresses") {
+		warn("May Be Interrupted", "Some of its attributes are not known before the apply. A new virtual_router_id or interface "+
+			"restarts the election, and new priorities can move the VIPs away from %s.", active)
 		return diags
 	}
-	if _, stays := after[active]; stays && !want[next].Preempt {
+	next := nextActive(c, active)
+	if next == "" {
+		warn("Loses Its Active Director", "%s gives up the VIPs, and every other reachable member is in fault.", active)
 		return diags
 	}
-	diags.AddWarning(fmt.Sprintf("VRRP Instance %s Hands Its Addresses Over Once", key),
-		fmt.Sprintf("%s becomes active in the place of %s.", next, active))
+
+	// The first director to be active with the new spec, and what it has now.
+	first, former := active, before
+	if _, stays := c.After[active]; !stays || c.Replaces {
+		first = next
+		former.Interface = cmp.Or(c.Before[next].Spec.Interface, c.After[next].Interface)
+	}
+	after := c.After[first]
+	switch {
+	case c.Replaces:
+		warn(absence(after), "The name changes together with virtual_router_id, interface or the address family, so Terraform "+
+			"replaces the instance. The VIPs are down from the destroy until %s wins a new election.", first)
+	case !sameVirtualRouter(former, after):
+		warn(absence(after), "A new virtual_router_id, interface or address family restarts the instance. The VIPs are down "+
+			"until %s wins a new election.", first)
+	case before.VirtualMAC != after.VirtualMAC && c.Known("virtual_mac"):
+		warn("Changes Its MAC Address", "Neighbors can lose packets to the VIPs until they receive the gratuitous ARP or "+
+			"neighbor advertisement.")
+	}
+	if next != active {
+		warn("Hands Its Addresses Over Once", "%s takes over from %s.%s", next, active, failoverEffects(c, active))
+	}
+	if gone := cluster.Without(vips(before), vips(after)); len(gone) > 0 {
+		warn("Releases "+diagnostic.JoinNames(gone), "Connections to a released VIP break, unless another instance takes it.")
+	}
 	return diags
 }
 
-// best returns the director with the highest priority; of several, the active one.
-func best(priorities map[string]int, active string) (name string) {
-	for _, other := range slices.Sorted(maps.Keys(priorities)) {
-		if name == "" || priorities[other] > priorities[name] || priorities[other] == priorities[name] && other == active {
-			name = other
+func stateOn(c change, director string) spec.VRRPInstanceState {
+	return c.Snapshots[director].VRRPInstances[c.Before[director].Key].Status
+}
+
+// absence describes how long an instance that restarts takes to become active.
+func absence(v spec.VRRPInstance) string {
+	if v.Priority == spec.OwnerPriority {
+		return "Is Away Briefly" // the address owner does not wait for adverts
+	}
+	away := spec.ActiveDownInterval(v.Version, v.Priority, v.AdvertisementInterval.Std())
+	precision := 100 * time.Millisecond
+	if away < time.Second {
+		precision = 10 * time.Millisecond
+	}
+	return "Is Away For About " + away.Round(precision).String()
+}
+
+func failoverEffects(c change, active string) (text string) {
+	if group := c.Before[active].Spec.SyncGroup; group != "" {
+		text = fmt.Sprintf(" The instances of sync_group %q move only together.", group)
+	}
+	if s := c.Snapshots[active]; len(s.VirtualServers) > 0 && (s.IPVSSettings == nil || s.IPVSSettings.Spec.ConnectionSync == nil) {
+		text += " Without connection_sync, open connections can break."
+	}
+	return text
+}
+
+func vips(v spec.VRRPInstance) (all []string) {
+	for _, prefixes := range v.AddressesOn() {
+		for _, p := range prefixes {
+			all = append(all, p.Addr().String())
 		}
 	}
-	return name
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// nextActive returns the director that is active as a result of the change, or "" if none can be.
+func nextActive(c change, active string) (next string) {
+	_, stays := c.After[active]
+	vacant := !stays || c.Replaces
+	if stays {
+		next = active
+	}
+	for _, d := range slices.Sorted(maps.Keys(c.After)) {
+		state, before, after := stateOn(c, d), c.Before[d].Spec, c.After[d]
+		// A director that could preempt already is waiting for something that the plan does not change.
+		waits := preempts(before) && state.EffectivePriority > stateOn(c, active).EffectivePriority
+		switch {
+		case state.State == spec.InstanceFault && sameFaultCauses(before, after):
+		case !vacant && (!preempts(after) || (state.Failover || waits) && sameVirtualRouter(before, after)):
+		case next == "" || priorityAfter(c, d) > priorityAfter(c, next):
+			next = d
+		}
+	}
+	return next
+}
+
+func preempts(v spec.VRRPInstance) bool { return v.Preempt || v.Priority == spec.OwnerPriority }
+
+func sameFaultCauses(a, b spec.VRRPInstance) bool {
+	return a.Interface == b.Interface && maps.Equal(a.TrackScripts, b.TrackScripts) &&
+		maps.Equal(a.TrackInterfaces, b.TrackInterfaces) && maps.Equal(a.TrackVirtualServers, b.TrackVirtualServers)
+}
+
+// priorityAfter returns the effective priority of a director after the change.
+func priorityAfter(c change, director string) int {
+	s, after := c.Snapshots[director], c.After[director]
+	if after.Priority == spec.OwnerPriority {
+		return after.Priority
+	}
+	priority := stateOn(c, director).EffectivePriority + weighted(s, after) - weighted(s, c.Before[director].Spec)
+	return min(max(priority, 1), spec.OwnerPriority-1)
+}
+
+// weighted returns a priority with the weights of its trackers. What the snapshot does not show counts as passing.
+func weighted(s *spec.Snapshot, v spec.VRRPInstance) int {
+	priority := v.Priority
+	for name, track := range v.TrackScripts {
+		script, exists := s.CheckScripts[name]
+		priority += track.PriorityChange(!exists || script.Status.Passing)
+	}
+	for name, track := range v.TrackVirtualServers {
+		priority += track.PriorityChange(s.VirtualServers[name].Status.State != spec.ServiceDown)
+	}
+	for _, track := range v.TrackInterfaces {
+		priority += track.PriorityChange(true)
+	}
+	return min(max(priority, 1), spec.OwnerPriority)
 }

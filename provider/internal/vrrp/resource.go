@@ -27,7 +27,7 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.Failure = instanceFailure
 	k.Rollout = planRollout
 	k.Naming = lifecycle.Naming[spec.VRRPInstance]{Attribute: "name", Same: sameVirtualRouter}
-	k.Impact = failoverImpact
+	k.Impact = instanceImpact
 	k.Rules = conflicts.VRRPInstance
 	k.Edits = edits.VRRPInstance
 	return k

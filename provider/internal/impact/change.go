@@ -1,0 +1,27 @@
+// Package impact works out what a plan costs clients where that depends on several resources: the servers and
+// connections that it drains, and the services that it leaves without a server.
+package impact
+
+import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
+
+// Change is what a plan does to the object of one resource. It may be nothing.
+type Change[Spec any] struct {
+	// Key is the key after the plan, or that of a destroyed object.
+	Key string
+	// Snapshots has the reachable directors that have the object before or after the plan.
+	Snapshots map[string]*spec.Snapshot
+	// Before has the object on each of these directors that has it now.
+	Before map[string]Present[Spec]
+	// After has the planned spec for each of these directors that is to have it.
+	After map[string]Spec
+	// Replaces means that Terraform destroys the object and creates another.
+	Replaces bool
+	// Known reports whether these attributes are known before the apply. After has placeholders for the others.
+	Known func(attributes ...string) bool
+}
+
+// Present is an object as a director has it, under a key that the plan may be about to change.
+type Present[Spec any] struct {
+	Key  string
+	Spec Spec
+}

@@ -1,0 +1,81 @@
+package impact
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+)
+
+// Plan collects the changes that one plan makes to the real servers of each service.
+//
+// Terraform presents resources in any order and does not mark the last. So the first resource with something to report
+// waits until the plan goes quiet, and reports for all. Resources that come later, as with -parallelism=1, add lines.
+type Plan struct {
+	cluster *cluster.Cluster
+
+	mu    sync.Mutex
+	pools map[poolID]*pool
+	// names has the name that each planned service has on a director now.
+	names    map[poolID]string
+	statuses map[string]*spec.Status
+	// drained and emptied are the servers and services that were reported.
+	drained, emptied map[string]bool
+	refreshed        bool
+	collecting       bool
+	lastActivity     time.Time
+	// quiet is the pause that ends a collection. It halves each time, which bounds the idle time of a plan.
+	quiet time.Duration
+}
+
+const (
+	firstQuiet  = time.Second
+	collectPoll = 50 * time.Millisecond
+)
+
+// NewPlan returns a plan without changes.
+func NewPlan(c *cluster.Cluster) *Plan {
+	return &Plan{cluster: c, pools: map[poolID]*pool{}, names: map[poolID]string{}, statuses: map[string]*spec.Status{},
+		drained: map[string]bool{}, emptied: map[string]bool{}, quiet: firstQuiet}
+}
+
+// Refreshed records that Terraform has read a resource. An apply never does: it plans each change again just before
+// making it, so it never shows the whole plan.
+func (p *Plan) Refreshed() {
+	defer p.touch()()
+	p.refreshed = true
+}
+
+// touch locks the plan and notes that Terraform is still planning. It returns the unlock function.
+func (p *Plan) touch() func() {
+	p.mu.Lock()
+	p.lastActivity = time.Now()
+	return p.mu.Unlock
+}
+
+// collect waits for the rest of the plan, and returns the new warnings. It returns none if another resource is
+// collecting. The caller holds mu.
+func (p *Plan) collect(ctx context.Context) diag.Diagnostics {
+	if p.collecting {
+		return nil
+	}
+	p.collecting = true
+	defer func() { p.collecting = false }()
+	for p.hasNews() {
+		left := p.quiet - time.Since(p.lastActivity)
+		if left <= 0 || ctx.Err() != nil {
+			p.quiet /= 2
+			return append(p.drainWarning(), p.emptyWarnings()...)
+		}
+		p.mu.Unlock()
+		time.Sleep(min(left, collectPoll))
+		p.mu.Lock()
+	}
+	return nil
+}
+
+func (p *Plan) hasNews() bool { return total(p.newDrains()) > 0 || len(p.newlyEmpty()) > 0 }

@@ -1,0 +1,178 @@
+package impact
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+)
+
+type poolID struct{ director, service string }
+
+// pool is what a plan does to the real servers of one service on one director. Its maps are by address and port.
+type pool struct {
+	snapshot *spec.Snapshot
+	name     string
+	// released has the connections of the servers that a resource gives up. Another resource may plan them again.
+	released map[string]uint64
+	// weights has the planned servers.
+	weights map[string]int
+	// maintenance is true for a planned drain, and false for a planned end of one.
+	maintenance map[string]bool
+	// shrinks means that the plan takes a server out, and open that it has servers that are not known yet.
+	shrinks, open bool
+	// destroyed and kept say that a resource gives up the service itself, and that one plans it.
+	destroyed, kept bool
+}
+
+func (p *Plan) pool(director string, s *spec.Snapshot, service string) *pool {
+	id := poolID{director, cmp.Or(p.names[poolID{director, service}], service)}
+	if p.pools[id] == nil {
+		p.pools[id] = &pool{snapshot: s, name: id.service,
+			released: map[string]uint64{}, weights: map[string]int{}, maintenance: map[string]bool{}}
+	}
+	return p.pools[id]
+}
+
+// AddService records the change of a virtual server.
+func (p *Plan) AddService(c Change[spec.VirtualServer]) {
+	defer p.touch()()
+	for director, s := range c.Snapshots {
+		before, existed := c.Before[director]
+		after, stays := c.After[director]
+		if existed && (!stays || c.Replaces) {
+			p.pool(director, s, before.Key).destroyed = true
+		} else if stays {
+			if !existed {
+				before.Key = serviceAt(s, after.Identity()) // a new resource may take a service over under a new name
+			}
+			p.names[poolID{director, c.Key}] = before.Key
+			p.pool(director, s, c.Key).kept = true
+		}
+	}
+}
+
+func serviceAt(s *spec.Snapshot, identity spec.Identity) string {
+	for name, service := range s.VirtualServers {
+		if service.Spec.Identity() == identity {
+			return name
+		}
+	}
+	return ""
+}
+
+// AddServers records the change of some real servers of a service, and returns the warnings that are due. known is
+// false if c.After may lack servers or weights.
+func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], known bool) diag.Diagnostics {
+	defer p.touch()()
+	due := false
+	for director, s := range c.Snapshots {
+		after, stays := c.After[director]
+		if stays {
+			to := p.pool(director, s, cluster.NameIn(c.Key))
+			to.open = to.open || !known
+			for address, server := range after.Servers {
+				to.weights[address] = server.Weight
+			}
+		}
+		before, existed := c.Before[director]
+		if !existed || stays && !known && !c.Replaces {
+			continue
+		}
+		from := p.pool(director, s, cluster.NameIn(before.Key))
+		for address, server := range before.Spec.Servers {
+			weight, planned := from.weights[address]
+			if !planned {
+				from.released[address] = p.connections(ctx, director, from, address)
+				due = due || from.released[address] > 0
+			}
+			from.shrinks = from.shrinks || server.Weight > 0 && weight == 0 && (p.refreshed || !stays)
+		}
+		due = due || from.becomesEmpty()
+	}
+	if !due {
+		return nil
+	}
+	return p.collect(ctx)
+}
+
+// AddMaintenance records that an action drains a server on these directors, or ends its drain. It warns of a drain
+// that takes the last server out, even if a later action undoes it.
+func (p *Plan) AddMaintenance(snapshots map[string]*spec.Snapshot, key spec.ServerKey, drains bool) (diags diag.Diagnostics) {
+	defer p.touch()()
+	var empty []string
+	for director, s := range snapshots {
+		of := p.pool(director, s, key.VirtualServer)
+		of.maintenance[key.Address.String()], of.shrinks = drains, of.shrinks || drains
+		if drains && of.becomesEmpty() {
+			empty = append(empty, director)
+		}
+	}
+	if empty != nil && !p.emptied[key.VirtualServer] {
+		diags.Append(p.emptyWarning(key.VirtualServer, empty))
+	}
+	return diags
+}
+
+// becomesEmpty reports whether the service has a server that takes connections now, and none after the plan.
+func (p *pool) becomesEmpty() bool {
+	if !p.shrinks || p.open || p.destroyed && !p.kept {
+		return false
+	}
+	service, had := p.snapshot.VirtualServers[p.name], false
+	for address, server := range service.RealServers {
+		weight, planned := p.weights[address]
+		if _, released := p.released[address]; !planned && !released {
+			weight = server.Spec.Weight
+		}
+		drained, planned := p.maintenance[address]
+		if !planned {
+			drained = server.Status.Drain != nil
+		}
+		usable := server.Status.Healthy || service.Spec.FailOpen != nil
+		if weight > 0 && !drained && (usable || server.Status.Reason == spec.NotCheckedYet) {
+			return false
+		}
+		had = had || usable && server.Spec.Weight > 0 && server.Status.Drain == nil
+	}
+	for address, weight := range p.weights {
+		if _, exists := service.RealServers[address]; !exists && weight > 0 {
+			return false
+		}
+	}
+	return had
+}
+
+// newlyEmpty returns the services that lose their last server and were not reported yet, with their directors.
+func (p *Plan) newlyEmpty() map[string][]string {
+	services := map[string][]string{}
+	for id, one := range p.pools {
+		if !p.emptied[id.service] && one.becomesEmpty() {
+			services[id.service] = append(services[id.service], id.director)
+		}
+	}
+	return services
+}
+
+func (p *Plan) emptyWarnings() (diags diag.Diagnostics) {
+	services := p.newlyEmpty()
+	for _, name := range slices.Sorted(maps.Keys(services)) {
+		diags.Append(p.emptyWarning(name, services[name]))
+	}
+	return diags
+}
+
+func (p *Plan) emptyWarning(service string, directors []string) diag.Diagnostic {
+	p.emptied[service] = true
+	slices.Sort(directors)
+	return diag.NewWarningDiagnostic(fmt.Sprintf("Virtual Server %s Loses Its Last Server", service), fmt.Sprintf(
+		"On %s: every healthy real server is removed, drained or given weight 0. Unless another resource in this plan "+
+			"provides a server, new connections fail, or go to the sorry server if there is one.", diagnostic.JoinNames(directors)))
+}

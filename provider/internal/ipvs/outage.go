@@ -1,0 +1,44 @@
+package ipvs
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// serviceOutage reports a service that is not served, or is below its quorum.
+func serviceOutage(c serving.Cluster, name string) (condition string, _ spec.Warning) {
+	answer := c.Served(name)
+	if answer.Verdict == serving.Unknown {
+		answer = failureOnAll(c, name)
+	}
+	switch {
+	case answer.Reason == serving.BelowQuorum:
+		condition = "Is Below Its Quorum"
+	case answer.Reason == serving.FailOpen:
+		condition = "Is Failing Open"
+	case answer.Reason == serving.BackupServers:
+		condition = "Is On Its Backup Servers"
+	case answer.Verdict == serving.No:
+		condition = "Is Down"
+	}
+	return condition, spec.Warning{Code: spec.WarningServiceDown, Object: spec.KindVirtualServer.Named(name), Message: answer.String()}
+}
+
+// failureOnAll returns why no reachable director can serve a service, or the zero Answer if one may. That deserves a
+// warning even when the holder of the VIP is unknown.
+func failureOnAll(c serving.Cluster, name string) (failure serving.Answer) {
+	for _, director := range slices.Sorted(maps.Keys(c)) {
+		switch answer := serving.CanServe(c[director], name); {
+		case answer.Reason == serving.Unreachable, answer.Reason == serving.NotConfigured:
+		case answer.Verdict != serving.No:
+			return serving.Answer{}
+		case failure.Director == "":
+			failure = answer
+			failure.Director = director
+		}
+	}
+	return failure
+}

@@ -1,0 +1,65 @@
+package lifecycle
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-go/tftypes"
+
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+)
+
+// warnOfImpact warns of what clients will notice of a plan. prior is unused for a create, and plan for a destroy.
+func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse, prior, plan M, replaces bool,
+) {
+	if r.kind.Impact == nil || r.cluster.HasWritten() || resp.Diagnostics.HasError() {
+		return
+	}
+	c := impact.Change[Spec]{Before: map[string]impact.Present[Spec]{}, After: map[string]Spec{}, Replaces: replaces,
+		Known: func(attributes ...string) bool { return attributesKnown(resp.Plan.Raw, attributes) }}
+	var had, gets []string
+	if !req.State.Raw.IsNull() {
+		c.Key, had = prior.Key(), prior.Placement().DirectorNames()
+	}
+	if !req.Plan.Raw.IsNull() {
+		c.Key, gets = plan.Key(), plan.Placement().DirectorNames()
+	}
+	directors, _ := r.cluster.Find(slices.Concat(had, cluster.Without(gets, had)))
+	c.Snapshots = cluster.Snapshots(ctx, directors).Values()
+	o := ownership.Read(ctx, resp.Private)
+	for name, s := range c.Snapshots {
+		stays := slices.Contains(gets, name)
+		if stays {
+			c.After[name] = plan.ToSpec(name)
+		}
+		if !slices.Contains(had, name) {
+			continue
+		}
+		key, inPlace := prior.Key(), stays && !replaces
+		if inPlace {
+			key = r.cluster.Directors[name].KeyOf(r.kind.id(c.Key))
+		}
+		// A destroy does not delete the object of another owner.
+		owner := s.OwnershipOf(r.kind.specKind(), key)
+		if v, exists := r.kind.find(s, key); exists && (inPlace || owner.Owner == "" || o.Owns(owner)) {
+			c.Before[name] = impact.Present[Spec]{Key: key, Spec: v}
+		}
+	}
+	resp.Diagnostics.Append(r.kind.Impact(ctx, r.impact, c)...)
+}
+
+// attributesKnown reports whether those of the attributes that an object has are fully known.
+func attributesKnown(object tftypes.Value, names []string) bool {
+	attributes := map[string]tftypes.Value{}
+	if err := object.As(&attributes); err != nil {
+		return false
+	}
+	return !slices.ContainsFunc(names, func(name string) bool {
+		v, has := attributes[name]
+		return has && !v.IsFullyKnown()
+	})
+}

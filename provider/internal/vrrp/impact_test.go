@@ -1,0 +1,69 @@
+package vrrp
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
+)
+
+// member is one director of a pair in which d1 is active with priority 150, and d2 is backup with 100.
+type member struct {
+	before, after spec.VRRPInstance
+	state         spec.VRRPInstanceState
+	joins, leaves bool
+}
+
+func newMember(priority int, state spec.InstanceState) *member {
+	v := spec.DefaultVRRPInstance()
+	v.Interface, v.VirtualRouterID, v.Priority = "eth0", 51, priority
+	v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24"), netip.MustParsePrefix("192.0.2.101/24")}
+	return &member{before: v, after: v, state: spec.VRRPInstanceState{State: state, EffectivePriority: priority}}
+}
+
+func TestImpact(t *testing.T) {
+	const away, handover = "Is Away For About 3.4s", "Hands Its Addresses Over Once"
+	for name, test := range map[string]struct {
+		edit func(d1, d2 *member)
+		want string
+	}{
+		"version":                 {func(d1, d2 *member) { d1.after.Version, d2.after.Version = 2, 2 }, ""},
+		"backup's interface":      {func(_, d2 *member) { d2.after.Interface = "eth1" }, ""},
+		"active interface":        {func(d1, _ *member) { d1.after.Interface = "eth1" }, away},
+		"restart and priority":    {func(d1, d2 *member) { d1.after.Interface, d2.after.Priority = "eth1", 200 }, away + "; " + handover},
+		"VRID without the active": {func(d1, d2 *member) { d1.leaves, d2.after.VirtualRouterID = true, 52 }, "Is Away For About 3.6s; " + handover},
+		"virtual MAC":             {func(d1, d2 *member) { d1.after.VirtualMAC, d2.after.VirtualMAC = true, true }, "Changes Its MAC Address"},
+		"one VIP less":            {func(d1, _ *member) { d1.after.VirtualAddresses = d1.after.VirtualAddresses[:1] }, "Releases 192.0.2.101"},
+		"better new member":       {func(_, d2 *member) { d2.joins, d2.after.Priority = true, 200 }, handover},
+		"better but in fault":     {func(_, d2 *member) { d2.state.State, d2.after.Priority = spec.InstanceFault, 200 }, ""},
+		"better but failed over":  {func(_, d2 *member) { d2.state.Failover, d2.after.Priority = true, 200 }, ""},
+		"only a fault is left":    {func(d1, d2 *member) { d1.leaves, d2.state.State = true, spec.InstanceFault }, "Loses Its Active Director"},
+		"preempt turned on":       {func(d1, d2 *member) { d1.state.EffectivePriority, d2.before.Preempt = 90, false }, handover},
+		"in its preempt delay":    {func(d1, _ *member) { d1.state.EffectivePriority = 90 }, ""},
+		"tracker weight":          {func(_, d2 *member) { d2.after.TrackScripts = map[string]spec.Track{"ok": {Weight: 60}} }, handover},
+	} {
+		d1, d2 := newMember(150, spec.InstanceActive), newMember(100, spec.InstanceBackup)
+		test.edit(d1, d2)
+		c := change{Key: "web", Known: func(...string) bool { return true }, Snapshots: map[string]*spec.Snapshot{},
+			Before: map[string]impact.Present[spec.VRRPInstance]{}, After: map[string]spec.VRRPInstance{}}
+		for director, m := range map[string]*member{"d1": d1, "d2": d2} {
+			c.Snapshots[director] = &spec.Snapshot{}
+			if !m.joins {
+				c.Snapshots[director].VRRPInstances = map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{"web": {Status: m.state}}
+				c.Before[director] = impact.Present[spec.VRRPInstance]{Key: "web", Spec: m.before}
+			}
+			if !m.leaves {
+				c.After[director] = m.after
+			}
+		}
+		var lines []string
+		for _, d := range instanceImpact(t.Context(), nil, c) {
+			lines = append(lines, strings.TrimPrefix(d.Summary(), "VRRP Instance web "))
+		}
+		if got := strings.Join(lines, "; "); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
