@@ -1,69 +1,54 @@
 package provider
 
 import (
-	"fmt"
-	"net"
-	"net/http"
-	"net/http/httptest"
-	"net/netip"
 	"strings"
-	"sync/atomic"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/client"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
-
-// checkedBackend starts a web server that responds with a status that the test can change.
-func checkedBackend(t *testing.T) (netip.AddrPort, *atomic.Int32) {
-	t.Helper()
-	status := new(atomic.Int32)
-	status.Store(http.StatusOK)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(int(status.Load())) }))
-	t.Cleanup(server.Close)
-	return server.Listener.Addr().(*net.TCPAddr).AddrPort(), status
-}
 
 func TestPlanWarnsOfEveryServiceThatIsDown(t *testing.T) {
 	t.Parallel()
-	backend, status := checkedBackend(t)
-	_, d2, block := agents(t)
-	w := newRootModule(t, block)
-	w.write(t, "services.tf", fmt.Sprintf(`
+	directors := newDirectors(t, "d1", "d2")
+	w := newRootModule(t, providerBlock(directors, warnOfUnreachable))
+	w.write(t, "services.tf", `
 resource "lvs_virtual_server" "all" {
-  for_each          = { api = 81, web = 82, shop = 83, retired = 84, unchecked = 85 }
+  for_each          = { api = 81, web = 82, shop = 83, retired = 84 }
   name              = each.key
-  directors         = ["d2"]
   address           = "192.0.2.100"
   port              = each.value
   forwarding_method = "nat"
-  health_check      = each.key == "unchecked" ? null : { interval = "200ms", fall = 1, http = {} }
   meant             = each.key == "retired" ? ["service_down"] : null
 }
 resource "lvs_real_server" "all" {
   for_each       = lvs_virtual_server.all
   virtual_server = each.value.name
-  directors      = ["d2"]
-  address        = %q
-  port           = %d
-}`, backend.Addr(), backend.Port()))
+  address        = "192.0.2.21"
+  port           = 80
+}`)
 	w.must(t, "apply", "-auto-approve")
+	set := func(service string, server spec.RealServerState) {
+		for _, d := range directors {
+			d.mu.Lock()
+			d.serviceState.State, d.requests = service, nil
+			d.servers = map[string]spec.RealServerStatus{"192.0.2.21:80": {RealServerState: server}}
+			d.mu.Unlock()
+			d.events.Publish(spec.Event{Type: spec.EventStateChanged})
+		}
+	}
+	set(spec.ServiceUp, spec.RealServerState{Healthy: true, Weight: 1})
+	wantCost(t, w, "")
 
-	status.Store(http.StatusNotFound)
-	api, err := client.New(client.Config{Name: "d2", Endpoint: d2.endpoint})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{"api", "web", "shop", "retired"} {
-		lab.Eventually(t, name+" is down", func() bool {
-			server, err := api.RealServers().Get(t.Context(), name+"/"+backend.String())
-			return err == nil && !server.Status.Healthy && strings.Contains(server.Status.Reason, "404")
-		})
-	}
-	plan := wantCost(t, w, "Virtual Server api Is Down; Virtual Server shop Is Down; Virtual Server web Is Down")
-	if !hasNoChanges(plan) || !strings.Contains(plan, " 404") {
+	set(spec.ServiceDown, spec.RealServerState{Reason: "status 404"})
+	const down = "Virtual Server api Is Down; Virtual Server shop Is Down; Virtual Server web Is Down"
+	if plan := wantCost(t, w, down); !hasNoChanges(plan) || !strings.Contains(plan, "404.") {
 		t.Errorf("want no changes, and the reason of the check:\n%s", plan)
 	}
+	if requests := directors["d1"].takeRequests(""); len(requests) != 1 {
+		t.Errorf("the plan sent %q, want only the request for the snapshot", requests)
+	}
+	directors["d2"].setFault(hangUp)
+	wantCost(t, w, down)
 }
 
 func TestPlanWarnsWhenTheLastServerLeaves(t *testing.T) {

@@ -47,7 +47,8 @@ type testDirector struct {
 	// addresses are the machine's own, and serviceWarnings those of virtual servers.
 	addresses       []netip.Addr
 	serviceWarnings spec.Warnings
-	ownWarnings     []string // of the director itself, without codes as from an older agent
+	serviceState    spec.VirtualServerState // of all virtual servers
+	ownWarnings     []string                // of the director itself, without codes as from an older agent
 	foreign         map[string]spec.KernelService
 	servers         map[string]spec.RealServerStatus // by address
 	refusal         spec.FieldErrors
@@ -164,7 +165,7 @@ func (d *testDirector) Status(context.Context) spec.Status {
 	desired := d.store.Desired()
 	for name := range desired.VirtualServers {
 		services[name] = spec.VirtualServerStatus{RealServers: map[string]spec.RealServerStatus{},
-			WarningFields: d.serviceWarnings.Fields()}
+			VirtualServerState: d.serviceState, WarningFields: d.serviceWarnings.Fields()}
 	}
 	for key := range desired.RealServers.All() {
 		services[key.VirtualServer].RealServers[key.Address.String()] = d.servers[key.Address.String()]

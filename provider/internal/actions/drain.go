@@ -184,7 +184,8 @@ func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics,
 		}
 		remain := 0
 		for address, server := range group.Status.RealServers {
-			if server.Healthy && server.Drain == nil && group.Spec.Servers[address].Weight > 0 &&
+			idle := server.Backup && server.Weight == 0
+			if server.Healthy && !idle && server.Drain == nil && group.Spec.Servers[address].Weight > 0 &&
 				address != leaving.Address.String() {
 				remain++
 			}

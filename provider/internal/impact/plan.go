@@ -43,8 +43,8 @@ func NewPlan(c *cluster.Cluster) *Plan {
 		drained: map[string]bool{}, emptied: map[string]bool{}, quiet: firstQuiet}
 }
 
-// Refreshed records that Terraform has read a resource. An apply never does: it plans each change again just before
-// making it, so it never shows the whole plan.
+// Refreshed records that Terraform has read a resource. Without that, the loss of a last server is not reported: an
+// apply plans one change at a time, and terraform destroy presents the servers before their service.
 func (p *Plan) Refreshed() {
 	defer p.touch()()
 	p.refreshed = true

@@ -93,7 +93,7 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 				from.released[address] = p.connections(ctx, director, from, address)
 				due = due || from.released[address] > 0
 			}
-			from.shrinks = from.shrinks || server.Weight > 0 && weight == 0 && (p.refreshed || !stays)
+			from.shrinks = from.shrinks || server.Weight > 0 && weight == 0 && p.refreshed
 		}
 		due = due || from.becomesEmpty()
 	}
