@@ -63,6 +63,42 @@ func (h *Host) AddInterface() error {
 	return nil
 }
 
+// Reboot kills the host's processes and gives it a new network stack, which has only eth0 with its first addresses and the
+// same MAC. Nothing else may use the host until Reboot returns.
+func (h *Host) Reboot() error {
+	mac := h.eth0.Attrs().HardwareAddr
+	links, err := h.ns.links.LinkList()
+	err = errors.Join(err, killProcessesIn(h.ns.name))
+	for _, link := range links {
+		if link.Type() == "veth" { // an open socket would keep the old namespace, and its cables, alive
+			err = errors.Join(err, h.ns.links.LinkDel(link))
+		}
+	}
+	if err := errors.Join(err, h.ns.remove()); err != nil {
+		return fmt.Errorf("reboot %s: %w", h.name, err)
+	}
+	ns, err := newNamespace(h.ns.name)
+	if err != nil {
+		return fmt.Errorf("reboot %s: %w", h.name, err)
+	}
+	h.ns, h.filters = ns, nil
+	if err := h.AddInterface(); err != nil {
+		return err
+	}
+	h.eth0.Attrs().HardwareAddr = mac
+	return h.ns.links.LinkSetHardwareAddr(h.eth0, mac)
+}
+
+// IP runs ip(8) commands on the host, one per line, in a single process.
+func (h *Host) IP(ctx context.Context, commands string) error {
+	cmd := exec.CommandContext(ctx, "ip", "-netns", h.ns.name, "-batch", "-")
+	cmd.Stdin = strings.NewReader(commands + "\n")
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("ip on %s: %w: %s", h.name, err, output)
+	}
+	return nil
+}
+
 // PlugInto adds a second interface, on another network. Cut, Isolate and Addresses concern the first one.
 func (h *Host) PlugInto(n *Network, name string, addresses ...netip.Prefix) error {
 	port, end, err := h.connectCable("x-"+h.name, n, name, addresses)

@@ -2,9 +2,9 @@ package soak
 
 import "slices"
 
-// Shrink returns the shortest schedule it can find that still fails. It asks `fails` about ever shorter ones,
-// until none of the parts can be left out or `fails` has no more time, which it says by stop.
-func Shrink(s Schedule, fails func(Schedule) (failed, stop bool)) Schedule {
+// Shrink returns the shortest part of s, a list of rounds of steps, that it finds to fail. It tries ever shorter ones until
+// no step can be omitted or fails returns stop.
+func Shrink[S ~[][]T, T any](s S, fails func(S) (failed, stop bool)) S {
 	if len(s) > 1 { // the round that failed is the last one
 		failed, stop := fails(s[len(s)-1:])
 		if failed {
@@ -14,9 +14,9 @@ func Shrink(s Schedule, fails func(Schedule) (failed, stop bool)) Schedule {
 			return s
 		}
 	}
-	for size := (s.steps() + 1) / 2; size > 0; size /= 2 {
-		for at := 0; at < s.steps(); {
-			shorter := s.without(at, size)
+	for size := (countSteps(s) + 1) / 2; size > 0; size /= 2 {
+		for at := 0; at < countSteps(s); {
+			shorter := without(s, at, size)
 			if len(shorter) == 0 {
 				break
 			}
@@ -34,7 +34,7 @@ func Shrink(s Schedule, fails func(Schedule) (failed, stop bool)) Schedule {
 	return s
 }
 
-func (s Schedule) steps() (n int) {
+func countSteps[T any](s [][]T) (n int) {
 	for _, round := range s {
 		n += len(round)
 	}
@@ -42,10 +42,10 @@ func (s Schedule) steps() (n int) {
 }
 
 // without leaves out some steps, counted over all rounds, and rounds that have none left.
-func (s Schedule) without(at, size int) (shorter Schedule) {
+func without[T any](s [][]T, at, size int) (shorter [][]T) {
 	n := 0
 	for _, round := range s {
-		left := slices.DeleteFunc(slices.Clone(round), func(Step) bool {
+		left := slices.DeleteFunc(slices.Clone(round), func(T) bool {
 			n++
 			return n > at && n <= at+size
 		})

@@ -85,6 +85,9 @@ func newTerraform(h *lab.Host, binary, configuration, dir, installation string,
 	return t, nil
 }
 
+// Dir returns the working directory, which holds the configuration and the state.
+func (t *Terraform) Dir() string { return t.dir }
+
 // Setenv sets a variable of the environment, such as the provider's LVS_TOKEN.
 func (t *Terraform) Setenv(name, value string) { t.env = append(t.env, name+"="+value) }
 

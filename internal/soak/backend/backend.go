@@ -1,0 +1,102 @@
+// Package backend is a real server for the model-based test. It speaks the protocol of every kind of health check, and
+// rejects the requests that a mistyped check would send.
+package backend
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"strings"
+
+	"github.com/emersion/go-smtp"
+	"github.com/miekg/dns"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+)
+
+// Domain is the only name that the server knows, in HTTP and DNS.
+const Domain = "web.test"
+
+// Start serves on the host until ctx is canceled:
+//
+//	80, 8080, 8081  HTTP and gRPC
+//	443             both over TLS
+//	25, 465         SMTP with STARTTLS, and over TLS
+//	53              DNS over UDP and TCP
+//	7               UDP echo
+//
+// Only servers of the same role respond to the HTTP path "/"+role.
+func Start(ctx context.Context, h *lab.Host, role string, certificate tls.Certificate) error {
+	secure := &tls.Config{Certificates: []tls.Certificate{certificate}, ClientAuth: tls.RequestClientCert}
+	quiet := log.New(io.Discard, "", 0)
+	web := &http.Server{Handler: webHandler(h.Name(), role), TLSConfig: secure.Clone(), ErrorLog: quiet, Protocols: &http.Protocols{}}
+	web.TLSConfig.NextProtos = []string{"h2", "http/1.1"}
+	web.Protocols.SetHTTP1(true)
+	web.Protocols.SetHTTP2(true)
+	web.Protocols.SetUnencryptedHTTP2(true)
+	mail := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return mailSession{}, nil }))
+	mail.Domain, mail.TLSConfig, mail.ErrorLog = Domain, secure, quiet
+
+	for port, serve := range map[int]func(net.Listener) error{
+		80: web.Serve, 8080: web.Serve, 8081: web.Serve, 25: mail.Serve,
+		443: func(l net.Listener) error { return web.ServeTLS(l, "", "") },
+		465: func(l net.Listener) error { return mail.Serve(tls.NewListener(l, secure)) },
+		53:  func(l net.Listener) error { return dns.ActivateAndServe(l, nil, dns.HandlerFunc(resolve)) },
+	} {
+		listener, err := h.Listen(ctx, "tcp4", fmt.Sprintf(":%d", port))
+		if err != nil {
+			return err
+		}
+		context.AfterFunc(ctx, func() { _ = listener.Close() })
+		go func() { _ = serve(listener) }()
+	}
+	return h.Do(func() error {
+		for port, serve := range map[int]func(net.PacketConn) error{
+			7:  echo,
+			53: func(c net.PacketConn) error { return dns.ActivateAndServe(nil, c, dns.HandlerFunc(resolve)) },
+		} {
+			conn, err := net.ListenUDP("udp4", &net.UDPAddr{Port: port})
+			if err != nil {
+				return err
+			}
+			context.AfterFunc(ctx, func() { _ = conn.Close() })
+			go func() { _ = serve(conn) }()
+		}
+		return nil
+	})
+}
+
+func echo(conn net.PacketConn) error {
+	buffer := make([]byte, 1500)
+	for {
+		n, from, err := conn.ReadFrom(buffer)
+		if err != nil {
+			return err
+		}
+		_, _ = conn.WriteTo(buffer[:n], from) // the sender may be unreachable
+	}
+}
+
+func resolve(w dns.ResponseWriter, query *dns.Msg) {
+	response := new(dns.Msg).SetReply(query)
+	if q := query.Question[0]; !strings.HasSuffix(q.Name, Domain+".") {
+		response.Rcode = dns.RcodeNameError
+	} else if q.Qtype == dns.TypeA {
+		header := dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET}
+		response.Answer = []dns.RR{&dns.A{Hdr: header, A: net.IPv4(192, 0, 2, 100)}}
+	}
+	_ = w.WriteMsg(response) // the sender may be unreachable
+}
+
+// mailSession accepts a greeting and no mail.
+type mailSession struct{}
+
+func (mailSession) Reset()                               {}
+func (mailSession) Logout() error                        { return nil }
+func (mailSession) Mail(string, *smtp.MailOptions) error { return smtp.ErrAuthRequired }
+func (mailSession) Rcpt(string, *smtp.RcptOptions) error { return smtp.ErrAuthRequired }
+func (mailSession) Data(io.Reader) error                 { return smtp.ErrAuthRequired }

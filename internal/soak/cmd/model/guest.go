@@ -1,0 +1,70 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+)
+
+// jobVariable is set in a guest. It names the directory of jobFile and reportFile.
+const (
+	jobVariable = "LVS_MODEL_JOB"
+	jobFile     = "job.json"
+	reportFile  = "report.json"
+)
+
+// runInGuest boots a guest in which this binary runs the job.
+func runInGuest(ctx context.Context, progress io.Writer, job model.Job) (report model.Report, err error) {
+	dir, err := os.MkdirTemp("", "lvs-model-")
+	if err != nil {
+		return report, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	self, err := os.Executable()
+	if err := errors.Join(err, writeJSON(filepath.Join(dir, jobFile), job)); err != nil {
+		return report, err
+	}
+	status, err := lab.Guest{Memory: "1G", Env: append(os.Environ(), jobVariable+"="+dir)}.Run(ctx, progress, self)
+	if err != nil {
+		return report, err
+	}
+	if status != 0 {
+		return report, fmt.Errorf("the guest for %s exited with status %d", job.Sequence.Layout, status)
+	}
+	return readJSON[model.Report](filepath.Join(dir, reportFile))
+}
+
+// runJob is the guest's side of runInGuest.
+func runJob(ctx context.Context, dir string) error {
+	job, err := readJSON[model.Job](filepath.Join(dir, jobFile))
+	if err != nil {
+		return err
+	}
+	report, err := job.Run(ctx, os.Stdout)
+	if err != nil {
+		return err
+	}
+	return writeJSON(filepath.Join(dir, reportFile), report)
+}
+
+type message interface{ model.Job | model.Report }
+
+func writeJSON[M message](path string, m M) error {
+	text, err := json.Marshal(m)
+	return errors.Join(err, os.WriteFile(path, text, 0o600))
+}
+
+func readJSON[M message](path string) (m M, err error) {
+	text, err := os.ReadFile(path)
+	if err == nil {
+		err = json.Unmarshal(text, &m)
+	}
+	return m, err
+}

@@ -1,0 +1,42 @@
+package edit
+
+// timeoutEdits declares the edits of a resource's operation timeouts.
+func timeoutEdits(s scope) {
+	s.right(`create="10m"; update="10m"; delete="10m"`, family("bookkeeping"))
+}
+
+// hookEdits declares the edits of a resource's notify attribute. The resource can be in the given state.
+func hookEdits(s scope, state string) {
+	s = s.and(family("bookkeeping"))
+	program := s.in("notify.program", with(`command=["/run/scripts/true"]`))
+	program.right(`command=["/run/scripts/true", "changed"]; style="event"; timeout="20s"; states=["` + state + `"]`)
+	program.each(Slip, `command=["/run/scripts/false"]`)
+
+	webhook := s.in("notify.chat", with(`webhook=; webhook.url="http://192.0.2.25/"`)).in("webhook")
+	webhook.right(`url="http://192.0.2.25/healthz"`)
+	webhook.each(Slip, `url="http://192.0.2.25:81/"`)
+	webhook.right(`ca_cert_pem=file("ca.pem")`, with(`url="https://192.0.2.25/"`))
+	webhook.right(`secret_wo=sha1("new"); secret_wo_version=2`, with(`secret_wo=sha1("old"); secret_wo_version=1`))
+	webhook.right(`secret=sha1("new"); secret_version=4`, with(`secret=sha1("old"); secret_version=3`))
+}
+
+// forwardingEdits declares the edits of the attributes that real servers inherit from their service.
+func forwardingEdits(s scope) {
+	s.right(`drain_timeout="1s"; initial_state="up"; initial_state="down"; on_failure="remove"; on_failure="quiesce"`)
+	s.right(`slow_start="1s"`, onVRRP)
+	s.right(`forwarding_method="dr"; forwarding_method="tunnel"`, with(`tunnel=`))
+	s.right(`forwarding_method="nat"`, with(`tunnel=`), natReady)
+	s.wrong(`forwarding_method="nat"`, on(Anycast), tagged("anycast"), given(`/real_server.*.forwarding_method=; /real_server.*.tunnel=`))
+
+	tunnel := s.and(with(`forwarding_method="tunnel"; tunnel=`)).in("tunnel")
+	tunnel.right(`type="ipip"; type="gre"`)
+	tunnel.right(`port=6080`, with(`type="gue"`))
+	tunnel.right(`checksum="checksum"`, with(`type="gue"; port=6080`))
+	tunnel.wrong(`type="gue"`) // without a port
+}
+
+// natReady makes the active director the gateway of the real servers.
+func natReady(e *edit) {
+	onVRRP(e)
+	given(`/ipvs_settings.all.sysctls.ip_forward=true; /vrrp_instance.web.excluded_addresses.0.address="192.0.2.99/24"`)(e)
+}

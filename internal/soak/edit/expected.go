@@ -1,0 +1,121 @@
+package edit
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// EditedService is the label of the service that the edits are about.
+const EditedService = "web"
+
+// Service is a virtual server as a client and the kernel should see it.
+type Service struct {
+	// Label identifies the service across edits.
+	Label string
+	// Endpoint is where clients connect.
+	Endpoint netip.AddrPort
+	// Protocol, Scheduler and FirewallMark are the attributes of those names. FirewallMark may be empty.
+	Protocol, Scheduler, FirewallMark string
+	// Follows reports that only the director with the VIP programs the service.
+	Follows   bool
+	Directors []string
+	Servers   []Server
+}
+
+// Server is a real server.
+type Server struct {
+	Address        netip.AddrPort
+	Method, Weight string
+	Backup         bool
+	Directors      []string
+}
+
+// Services returns the virtual servers.
+func (c Config) Services() (services []Service) {
+	for _, label := range c.children("virtual_server") {
+		path := "virtual_server." + label
+		port := cmp.Or(c.get(path+".port"), c.get("local.port"))
+		s := Service{
+			Label:    label,
+			Endpoint: netip.MustParseAddrPort(cmp.Or(c.get(path+".address"), c.get("local.vip")) + ":" + port),
+			Protocol: cmp.Or(c.get(path+".protocol"), "tcp"), Scheduler: c.get(path + ".scheduler"),
+			FirewallMark: c.get(path + ".firewall_mark"), Follows: c.has(path + ".follow"), Directors: c.directorsOf(path),
+		}
+		if path == service {
+			s.Servers = c.webServers()
+		} else {
+			s.Servers = []Server{{Address: netip.MustParseAddrPort(sideServer + ":" + port), Method: "dr", Weight: "1", Directors: s.Directors}}
+		}
+		services = append(services, s)
+	}
+	return services
+}
+
+func (c Config) webServers() (all []Server) {
+	for _, path := range c.resources("real_server") {
+		owner := path
+		if c.grouped() {
+			owner = group
+		}
+		all = append(all, Server{
+			Address: netip.MustParseAddrPort(c.serverAddress(path)), Method: c.inherited(path, "forwarding_method"),
+			Weight: c.get(path + ".weight"), Backup: c.get(path+".backup") == "true", Directors: c.directorsOf(owner),
+		})
+	}
+	return all
+}
+
+func (c Config) serverAddress(path string) string {
+	return c.get(path+".address") + ":" + c.get(path+".port")
+}
+
+// inherited returns an attribute of a real server that defaults to that of its service.
+func (c Config) inherited(server, attribute string) string {
+	return cmp.Or(c.get(server+"."+attribute), c.get(service+"."+attribute))
+}
+
+// Objects returns the sorted objects that a director should store, such as "virtual_server web" and
+// "real_server web/192.0.2.21:80".
+func (c Config) Objects(director string) (objects []string) {
+	for _, kind := range append([]string{"ipvs_settings"}, namedKinds...) {
+		for _, path := range c.resources(kind) {
+			if slices.Contains(c.directorsOf(path), director) {
+				objects = append(objects, strings.TrimSpace(kind+" "+c.get(path+".name")))
+			}
+		}
+	}
+	for _, s := range c.Services() {
+		for _, server := range s.Servers {
+			if slices.Contains(server.Directors, director) {
+				objects = append(objects, "real_server "+c.get("virtual_server."+s.Label+".name")+"/"+server.Address.String())
+			}
+		}
+	}
+	slices.Sort(objects)
+	return objects
+}
+
+// Carriers returns the directors that may hold or announce the VIP of the web service.
+func (c Config) Carriers() []string {
+	if c.has(anycast) {
+		return c.directorsOf(anycast)
+	}
+	return c.directorsOf(instance)
+}
+
+// RouterID returns the BGP identifier that is configured for a director's session with router r1, or "".
+func (c Config) RouterID(director string) string { return c.get("bgp_peer.r1.router_ids." + director) }
+
+func (c Config) directorsOf(path string) []string {
+	if members := c.children(path + ".members"); members != nil {
+		return members
+	}
+	if names := c.get(path + ".directors"); names != "" && !c.has(path+".for_each") {
+		return strings.Split(strings.Trim(names, `["]`), `", "`)
+	}
+	return c.layout.Topology.Directors()
+}
+
+func list(names []string) string { return `["` + strings.Join(names, `", "`) + `"]` }

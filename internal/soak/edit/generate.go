@@ -1,0 +1,123 @@
+package edit
+
+import (
+	"math/rand/v2"
+	"regexp"
+	"slices"
+)
+
+// sequenceLength bounds the work of shrinking a failure. A run of 500 steps still has every layout.
+const sequenceLength = 21
+
+// One step in so many has a second edit, an event, or a revert.
+const (
+	pairOdds   = 4
+	eventOdds  = 5
+	revertOdds = 8
+)
+
+// Generate returns sequences with a total of count steps, spread evenly over the topologies. The same arguments return
+// the same sequences as long as the catalog is the same.
+func Generate(seed uint64, topologies []Topology, count int) []Sequence {
+	g := generator{random: rand.New(rand.NewPCG(seed, 0)), uses: map[string]int{}}
+	perTopology := (count-1)/(sequenceLength*len(topologies)) + 1
+	sequences := make([]Sequence, min(count, perTopology*len(topologies)))
+	offset := g.random.IntN(len(Single.layouts()))
+	for i := range sequences {
+		column, row := i%len(topologies), i/len(topologies)
+		layouts := topologies[column].layouts()
+		s := Sequence{Layout: layouts[(offset+column+row)%len(layouts)]}
+		for c := s.Layout.Initial(); len(s.Steps) < (count+i)/len(sequences); {
+			step := g.step(c)
+			t, _ := step.From(c)
+			s.Steps, c = append(s.Steps, step), t.Final
+		}
+		sequences[i] = s
+	}
+	return sequences
+}
+
+type generator struct {
+	random *rand.Rand
+	uses   map[string]int // by edit
+}
+
+// step draws a step that applies to c.
+func (g generator) step(c Config) Step {
+	var step Step
+	for ok := false; !ok; {
+		step, ok = g.extend(Step{}, c)
+	}
+	if g.random.IntN(pairOdds) == 0 {
+		step, _ = g.extend(step, c)
+	}
+	t, _ := step.From(c)
+	step.Revert = t.Class == Right && g.random.IntN(revertOdds) == 0
+	if g.random.IntN(eventOdds) != 0 {
+		return step
+	}
+	for {
+		step.Event, step.Argument = events[g.random.IntN(len(events))], 0
+		if step.Event.hasDirector() {
+			step.Argument = 1 + g.random.IntN(len(c.layout.Topology.Directors()))
+		} else if step.Event == Killed {
+			step.Argument = 10 << g.random.IntN(7)
+		}
+		if _, ok := step.From(c); ok {
+			return step
+		}
+	}
+}
+
+// extend prepends the least used edit of a random family that fits, if there is one.
+func (g generator) extend(step Step, c Config) (Step, bool) {
+	var families []string
+	for _, e := range catalog {
+		if !slices.Contains(families, e.family) {
+			families = append(families, e.family)
+		}
+	}
+	chosen := families[g.random.IntN(len(families))]
+	var names []string
+	for _, i := range g.random.Perm(len(catalog)) {
+		if catalog[i].family == chosen {
+			names = append(names, catalog[i].name)
+		}
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return g.uses[a] - g.uses[b] })
+	for _, name := range names {
+		longer := Step{Edits: append([]string{name}, step.Edits...)}
+		if _, ok := longer.From(c); ok {
+			g.uses[name]++
+			return longer, true
+		}
+	}
+	return step, false
+}
+
+// Matching returns sequences that have each edit whose name matches, once in every topology to which it applies.
+func Matching(pattern *regexp.Regexp, topologies []Topology) (all []Sequence) {
+	for _, topology := range topologies {
+		left := slices.DeleteFunc(slices.Clone(catalog), func(e edit) bool { return !pattern.MatchString(e.name) })
+		layouts := topology.layouts()
+		for i, fruitless := 0, 0; fruitless < len(layouts); i++ {
+			s := Sequence{Layout: layouts[i%len(layouts)]}
+			c := s.Layout.Initial()
+			left = slices.DeleteFunc(left, func(e edit) bool {
+				if len(s.Steps) == sequenceLength {
+					return false
+				}
+				step := Step{Edits: []string{e.name}}
+				t, ok := step.From(c)
+				if ok {
+					s.Steps, c = append(s.Steps, step), t.Final
+				}
+				return ok
+			})
+			if fruitless++; s.Steps != nil {
+				all, fruitless = append(all, s), 0
+			}
+		}
+	}
+	return all
+}

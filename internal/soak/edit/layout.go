@@ -1,0 +1,126 @@
+package edit
+
+import "fmt"
+
+// Topology is an arrangement of directors.
+type Topology string
+
+// The topologies.
+const (
+	Single       Topology = "single"        // one director
+	Pair         Topology = "pair"          // d1 is active, d2 is its backup
+	MasterMaster Topology = "master-master" // each of two directors is active for one VIP
+	Anycast      Topology = "anycast"       // three directors behind two routers
+)
+
+// Topologies lists all topologies, the slowest first.
+var Topologies = []Topology{Anycast, MasterMaster, Pair, Single}
+
+// Directors returns the names of the topology's directors.
+func (t Topology) Directors() []string {
+	switch t {
+	case Single:
+		return []string{"d1"}
+	case Anycast:
+		return []string{"d1", "d2", "d3"}
+	}
+	return []string{"d1", "d2"}
+}
+
+// Layout is the starting point of a sequence.
+type Layout struct {
+	Topology Topology
+	// Group selects lvs_real_server_group instead of lvs_real_server.
+	Group bool
+	// Parallelism is Terraform's -parallelism.
+	Parallelism int
+}
+
+// String returns a name such as "pair/group/10".
+func (l Layout) String() string {
+	pool := "servers"
+	if l.Group {
+		pool = "group"
+	}
+	return fmt.Sprintf("%s/%s/%d", l.Topology, pool, l.Parallelism)
+}
+
+func (t Topology) layouts() []Layout {
+	return []Layout{{t, false, 10}, {t, true, 1}, {t, false, 1}, {t, true, 10}}
+}
+
+// Paths of the resources that most edits change.
+const (
+	service  = "virtual_server.web"
+	servers  = "real_server.*"
+	group    = "real_server_group.web"
+	instance = "vrrp_instance.web"
+	anycast  = "anycast_address.web"
+	script   = "check_script.probe"
+	settings = "ipvs_settings.all"
+)
+
+// checkTiming has a long timeout, so that a server on a busy host does not fail its check.
+const checkTiming = `interval="2s"; timeout="1900ms"; fall=2`
+
+// Initial returns the layout's first configuration: a direct-routed web service with two real servers.
+func (l Layout) Initial() Config {
+	c := Config{l, map[string]string{}}
+	c.assign("local", `vip="192.0.2.100"; port=80; service="web"`)
+	c.set("local.directors", list(l.Topology.Directors()))
+	c.assign(service, `name=local.service; address=local.vip; port=local.port; forwarding_method="dr"; scheduler="wrr";
+		drain_timeout="2s"`)
+	c.resetChecks()
+	c.addServer("a", 21)
+	c.addServer("b", 22)
+	if l.Group {
+		c.set(group+".virtual_server", "lvs_virtual_server.web.name")
+	}
+	if l.Topology == Anycast {
+		c.assign("bgp_peer.r1", `name="r1"; address="192.0.2.50"; remote_as=65000; local_as=65001`)
+		c.assign("bgp_peer.r2", `name="r2"; address="192.0.2.60"; remote_as=65000; local_as=65001`)
+		c.assign(anycast, `name="web"; addresses.0=local.vip; peers.0=lvs_bgp_peer.r1.name; peers.1=lvs_bgp_peer.r2.name;
+			withdraw_delay="2s"; /local.vip="203.0.113.100"`)
+		c.assign(service, `address=lvs_anycast_address.web.addresses[0]; scheduler="mh"; scheduler_flags=["mh-fallback", "mh-port"]`)
+		return c
+	}
+	c.assign(instance, `name="web"; virtual_router_id=61; interface="eth0"; virtual_addresses.0="${local.vip}/24"`)
+	if l.Topology != Single {
+		c.assign(instance, `members.d1.priority=150; members.d2.priority=100`)
+		c.assign(settings, `connection_sync.interface="eth0"`)
+	}
+	if l.Topology == MasterMaster {
+		c.assign("vrrp_instance.api", `name="api"; virtual_router_id=71; interface="eth0"; virtual_addresses.0="192.0.2.102/24";
+			members.d1.priority=100; members.d2.priority=150`)
+		c.addService("api", `address="192.0.2.102"; port=80`)
+	}
+	return c
+}
+
+// addServer adds a real server to the web service. Its address ends in host.
+func (c Config) addServer(label string, host int) {
+	c.assign("real_server."+label, fmt.Sprintf(
+		`virtual_server=lvs_virtual_server.web.name; address="192.0.2.%d"; port=local.port; weight=1`, host))
+}
+
+// addService adds a service with one real server, unless it exists.
+func (c Config) addService(label, assignments string) {
+	path := "virtual_server." + label
+	if c.has(path) {
+		return
+	}
+	c.assign(path, fmt.Sprintf(`name=%q; forwarding_method="dr"; scheduler="mh"; scheduler_flags=["mh-fallback"];
+		drain_timeout="1s"; %s`, label, assignments))
+	c.assign("real_server_group."+label, fmt.Sprintf(
+		`virtual_server=lvs_%[1]s.name; directors=lvs_%[1]s.directors; servers={ "%[2]s:%[3]s" = {} }`, path, sideServer, c.get(path+".port")))
+}
+
+// sideServer is the real server of every service other than web.
+const sideServer = "192.0.2.21"
+
+// resetChecks restores the initial health check, which passes on every server that is running and on no other.
+func (c Config) resetChecks() {
+	c.set(servers+".health_check", "")
+	c.clearProbes(service + ".health_check")
+	c.assign(service+".health_check", checkTiming+`; http.path="/healthz"`)
+}

@@ -1,0 +1,89 @@
+package edit
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Sequence is the steps that run on one new set of directors.
+type Sequence struct {
+	Layout Layout
+	Steps  []Step
+}
+
+// String returns the form that Parse reads, such as "pair/group/10: new-port; new-vip new-keys @down:2 revert".
+func (s Sequence) String() string {
+	steps := make([]string, len(s.Steps))
+	for i, step := range s.Steps {
+		steps[i] = step.String()
+	}
+	return s.Layout.String() + ": " + strings.Join(steps, "; ")
+}
+
+// String returns the step as it appears in a sequence.
+func (s Step) String() string {
+	text := strings.Join(s.Edits, " ")
+	if s.Event != "" {
+		text += " @" + string(s.Event)
+	}
+	if s.Argument != 0 {
+		text += ":" + strconv.Itoa(s.Argument)
+	}
+	if s.Revert {
+		text += " revert"
+	}
+	return text
+}
+
+// Parse reads a sequence in the form that its String method returns.
+func Parse(text string) (s Sequence, err error) {
+	name, steps, _ := strings.Cut(text, ":")
+	for _, topology := range Topologies {
+		for _, layout := range topology.layouts() {
+			if layout.String() == name {
+				s.Layout = layout
+			}
+		}
+	}
+	if s.Layout == (Layout{}) {
+		return s, fmt.Errorf("%q is not a layout such as pair/servers/10 or anycast/group/1", name)
+	}
+	for part := range strings.SplitSeq(steps, ";") {
+		step, err := parseStep(part, s.Layout.Topology)
+		if err != nil {
+			return s, fmt.Errorf("step %q: %w", strings.TrimSpace(part), err)
+		}
+		s.Steps = append(s.Steps, step)
+	}
+	return s, nil
+}
+
+func parseStep(text string, topology Topology) (s Step, err error) {
+	for word := range strings.FieldsSeq(text) {
+		_, isEdit := find(word)
+		event, argument, _ := strings.Cut(strings.TrimPrefix(word, "@"), ":")
+		switch {
+		case isEdit:
+			s.Edits = append(s.Edits, word)
+		case word == "revert":
+			s.Revert = true
+		case slices.Contains(events, Event(event)):
+			s.Event, s.Argument = Event(event), number(argument)
+		default:
+			return s, fmt.Errorf("unknown edit or event %q", word)
+		}
+	}
+	if n := len(topology.Directors()); s.Event.hasDirector() && (s.Argument < 1 || s.Argument > n) {
+		return s, fmt.Errorf("@%s needs a director from 1 to %d", s.Event, n)
+	}
+	if n := len(s.Edits); n < 1 || n > 2 {
+		return s, fmt.Errorf("%d edits, want 1 or 2", n)
+	}
+	return s, nil
+}
+
+func (e Event) hasDirector() bool {
+	return slices.Contains([]Event{Reboot, Reinstall, Down, Dies, Alone}, e)
+}

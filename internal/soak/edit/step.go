@@ -1,0 +1,146 @@
+package edit
+
+import (
+	"slices"
+)
+
+// Event is something that happens around the apply of an edit.
+type Event string
+
+// The events.
+const (
+	Reboot    Event = "reboot"    // a director reboots before the apply
+	Reinstall Event = "reinstall" // a director loses its state and is filled again before the apply
+	Down      Event = "down"      // a director is down during the plan and the apply
+	Dies      Event = "dies"      // a director goes down between the plan and the apply
+	Alone     Event = "alone"     // only one anycast director can reach the servers; the others are a last resort
+	Killed    Event = "killed"    // Terraform is killed during the apply, and run again
+	Saved     Event = "saved"     // the plan is saved and then applied
+	Discarded Event = "discarded" // the plan is saved and never applied
+)
+
+var events = []Event{Reboot, Reinstall, Down, Dies, Alone, Killed, Saved, Discarded}
+
+// Step is one edit or a pair of edits in one apply, with an optional event.
+type Step struct {
+	// Edits holds names from List. In a pair, only the second may be of a class other than Right.
+	Edits []string
+	// Revert follows a right edit with an apply that undoes it.
+	Revert bool
+	Event  Event
+	// Argument is the number of the event's director, from 1. For Killed it is the milliseconds from the first change.
+	Argument int
+}
+
+// Transition is the configurations that a step goes through.
+type Transition struct {
+	// Prepared has what the edits require, Edited has the edits, and Final is where the next step starts.
+	Prepared, Edited, Final Config
+	// Class applies to the change from Prepared to Edited. The other changes are right.
+	Class Class
+	// Forced reports that a protocol may force an interruption, which the plan then has to announce.
+	Forced bool
+}
+
+func find(name string) (edit, bool) {
+	i := slices.IndexFunc(catalog, func(e edit) bool { return e.name == name })
+	if i < 0 {
+		return edit{}, false
+	}
+	return catalog[i], true
+}
+
+// From returns what the step does to a configuration. It returns false if the step makes no sense there, so any part of a
+// sequence can be run by skipping such steps.
+func (s Step) From(c Config) (t Transition, ok bool) {
+	var edits []edit
+	for _, name := range s.Edits {
+		e, found := find(name)
+		if !found || !e.appliesTo(c) {
+			return t, false
+		}
+		edits = append(edits, e)
+		t.Class, t.Forced = e.class, t.Forced || e.forced
+	}
+	if t.Prepared = c.preparedFor(edits...); !t.Prepared.valid() || len(edits) == 2 && !independent(t.Prepared, edits[0], edits[1]) {
+		return t, false
+	}
+	t.Edited = t.Prepared.edited(edits...)
+	t.Final = t.Edited
+	if t.Class != Right {
+		t.Final = t.Prepared.edited(edits[:len(edits)-1]...)
+	}
+	ok = t.Final.valid() && !t.Edited.hasSecretInGroup() && !t.Edited.Equal(t.Prepared) && s.eventFits(t)
+	if s.Revert || s.Event == Discarded {
+		t.Final = t.Prepared
+	}
+	return t, ok
+}
+
+func (e edit) appliesTo(c Config) bool {
+	return !slices.ContainsFunc(e.conditions, func(holds func(Config) bool) bool { return !holds(c) })
+}
+
+func (c Config) preparedFor(edits ...edit) Config {
+	c = c.clone()
+	for _, e := range edits {
+		for _, prepare := range e.preparations {
+			prepare(c)
+		}
+	}
+	return c
+}
+
+func (c Config) edited(edits ...edit) Config {
+	var resets, changes []func(Config)
+	for _, e := range edits {
+		resets, changes = append(resets, e.resets...), append(changes, e.changes...)
+	}
+	c = c.clone()
+	for _, change := range append(resets, changes...) {
+		change(c)
+	}
+	return c
+}
+
+// independent reports whether two edits keep their classes when combined: neither overwrites the other or what it requires.
+func independent(c Config, first, second edit) bool {
+	if first.class != Right || second.class == Request || first.name == second.name || !first.appliesTo(c) {
+		return false
+	}
+	half := c.edited(first)
+	return half.valid() && !half.Equal(c) && c.preparedFor(first).Equal(c) &&
+		second.appliesTo(c) && second.appliesTo(half) && half.preparedFor(second).Equal(half) &&
+		c.edited(second).has("real_server") && c.edited(first, second).Equal(c.edited(second, first))
+}
+
+func (s Step) eventFits(t Transition) bool {
+	topology := t.Prepared.layout.Topology
+	directors := topology.Directors()
+	redundant := topology != Single && len(t.Prepared.Carriers()) == len(directors) && len(t.Edited.Carriers()) == len(directors)
+	switch s.Event {
+	case Down, Dies:
+		// A director that misses a delete keeps the object, which is a matter of readiness and not of applies. With one
+		// director left, following the wrong instance is no mistake yet.
+		return redundant && !deletes(t.Prepared, t.Edited) && !deletes(t.Edited, t.Final) &&
+			implies(s.Revert, !deletes(t.Edited, t.Prepared)) && t.Edited.get(service+".follow") != "api" &&
+			t.Edited.get("virtual_server.udp.directors") == "" && t.Edited.get("bgp_peer.r3.directors") == "" &&
+			!t.Edited.has("bgp_peer.r1.for_each")
+	case Alone:
+		initialChecks := t.Prepared.clone()
+		initialChecks.resetChecks()
+		return redundant && topology == Anycast && t.Class == Mistake && len(s.Edits) == 1 && initialChecks.Equal(t.Prepared) &&
+			len(t.Prepared.Services()) == 1 && !t.Prepared.has(service+".fail_open")
+	case Killed:
+		return t.Class != Request
+	}
+	return true
+}
+
+// deletes reports whether a change removes an object from a director.
+func deletes(before, after Config) bool {
+	return slices.ContainsFunc(before.layout.Topology.Directors(), func(director string) bool {
+		kept := after.Objects(director)
+		return slices.ContainsFunc(before.Objects(director), func(object string) bool { return !slices.Contains(kept, object) })
+	})
+}

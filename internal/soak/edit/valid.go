@@ -1,0 +1,95 @@
+package edit
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// valid reports whether a combination of right edits is right too: the documentation allows it, and the test network can
+// serve it.
+func (c Config) valid() bool {
+	return c.validPool() && c.validInstance() && c.validPeers() &&
+		!slices.ContainsFunc(c.resources("real_server"), func(server string) bool {
+			return !c.validForwarding(server) || !c.validCheck(server)
+		})
+}
+
+func implies(condition, consequence bool) bool { return !condition || consequence }
+
+func number(text string) int {
+	n, _ := strconv.Atoi(text) // unset is 0
+	return n
+}
+
+func (c Config) validPool() bool {
+	weight, hosts := 0, map[netip.Addr]bool{}
+	for _, server := range c.webServers() {
+		if hosts[server.Address.Addr()] || server.Backup && c.has(service+".sorry_server") {
+			return false
+		}
+		hosts[server.Address.Addr()] = true
+		if !server.Backup {
+			weight += number(server.Weight)
+		}
+	}
+	return weight >= max(1, number(c.get(service+".quorum.weight"))+number(c.get(service+".quorum.hysteresis")))
+}
+
+func (c Config) usesNAT() bool {
+	return slices.ContainsFunc(c.webServers(), func(s Server) bool { return s.Method == "nat" })
+}
+
+func (c Config) validForwarding(server string) bool {
+	method, scheduler := c.inherited(server, "forwarding_method"), c.get(service+".scheduler")
+	quiesces := c.get(server+".on_failure") == "quiesce" || c.get(service+".on_failure") == "quiesce"
+	// Otherwise clients are still sent to a server with weight 0.
+	honorsZero := (scheduler != "sh" && scheduler != "mh" || c.has(service+".scheduler_flags")) && !c.has(service+".persistence")
+	return implies(method != "nat", c.get(server+".port") == cmp.Or(c.get(service+".port"), "0")) &&
+		implies(method == "nat", c.has(settings+".sysctls.ip_forward") && c.advertInterface() == "eth0" && !c.has(service+".follow")) &&
+		implies(c.has(service+".firewall_mark"), method != "nat" && !c.has(service+".sorry_server")) &&
+		implies(quiesces || c.get(server+".weight") == "0", honorsZero)
+}
+
+func (c Config) validCheck(server string) bool {
+	for _, check := range []string{service + ".health_check", server + ".health_check"} {
+		path := c.get(check + ".http.path")
+		if !implies(path == "/blue" || path == "/green", path == c.colorPath(server)) ||
+			c.has(check+".script") && c.has(script+".process") ||
+			c.has(service+".firewall_mark") && (c.has(check+".only_when_active") || c.has(check+".http") && !c.has(check+".http.port")) {
+			return false
+		}
+	}
+	return !c.hasSecretInGroup()
+}
+
+func (c Config) hasSecretInGroup() bool {
+	for path := range c.values {
+		if within(path, "real_server") && strings.HasSuffix(path, "_wo") {
+			return c.grouped()
+		}
+	}
+	return false
+}
+
+func (c Config) advertInterface() string {
+	return cmp.Or(c.get(instance+".members.d1.interface"), c.get(instance+".members.d2.interface"), c.get(instance+".interface"))
+}
+
+func (c Config) validInstance() bool {
+	has := func(attribute string) bool { return c.has(instance + "." + attribute) }
+	everywhere := len(c.Carriers()) == len(c.layout.Topology.Directors())
+	return implies(has("version"), !has("checksum_compatibility")) &&
+		implies(c.has(instance) && c.layout.Topology != Single, has("members")) &&
+		implies(has("unicast"), everywhere && c.advertInterface() == "eth0" && !has("virtual_mac")) &&
+		implies(has("virtual_mac"), !has("address_options") && !has("excluded_addresses.1.label")) &&
+		implies(c.advertInterface() == "eth1", !has("virtual_addresses.1") && !has("excluded_addresses.0")) &&
+		implies(c.has(service+".follow"), everywhere && !has("track_virtual_servers")) &&
+		implies(c.has(settings+".connection_sync.follow"), everywhere)
+}
+
+func (c Config) validPeers() bool {
+	return implies(c.has("bgp_peer.r1.for_each"), !c.has("bgp_peer.r1.router_ids") && !c.has("bgp_peer.r1.source_addresses"))
+}

@@ -1,0 +1,132 @@
+package model
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+)
+
+// observation is what happened during one change.
+type observation struct {
+	class edit.Class
+	// forced reports that a protocol may force an interruption. A plan cannot excuse any other.
+	forced bool
+	// plan is the output of the saved plan, if there was one.
+	plan string
+	// apply is the result of the apply, or of the plan if that failed.
+	apply  result
+	losses []loss
+	// difference is how the site still differs from the configuration.
+	difference error
+}
+
+// rules is the oracle. Each rule returns an error if an observation violates it.
+var rules = []struct {
+	name  string
+	check func(observation) error
+}{
+	{"right edits succeed", rightEditsSucceed},
+	{"mistakes fail", mistakesFail},
+	{"requested outages are announced", requestsAreAnnounced},
+	{"new connections are served", newConnectionsAreServed},
+	{"open connections survive", openConnectionsSurvive},
+	{"directors hold the configuration", func(o observation) error { return o.difference }},
+}
+
+// The warnings by which a plan announces an interruption.
+var (
+	announcesElection = regexp.MustCompile(`Warning: .* Is Away For About (\S+)`)
+	announcesFailover = regexp.MustCompile(`Warning: .* Hands Its Addresses Over`)
+	announcesOutage   = regexp.MustCompile(`(?i)Warning: .*(without|no) .*server`)
+)
+
+// interruptionMargin is how much longer than announced an interruption may last.
+const interruptionMargin = 3 * time.Second
+
+func rightEditsSucceed(o observation) error {
+	if o.apply.err != nil && (o.class == edit.Right || o.class == edit.Request) {
+		return errors.New(o.apply.firstError())
+	}
+	return nil
+}
+
+// malfunction matches errors that are no rejection of an edit: a fault in the provider, or in the generated HCL.
+var malfunction = regexp.MustCompile(
+	`Error: (Provider produced|Provider returned|Plugin did not respond|Unsupported a|Reference to undeclared|Cycle|Invalid expression).*`)
+
+func mistakesFail(o observation) error {
+	switch {
+	case o.class != edit.Mistake && o.class != edit.Slip:
+		return nil
+	case errors.Is(o.apply.err, context.DeadlineExceeded):
+		return errors.New("the apply did not finish")
+	case malfunction.MatchString(o.apply.output):
+		return errors.New(malfunction.FindString(o.apply.output))
+	case o.class == edit.Mistake && o.apply.err == nil:
+		return errors.New("the apply succeeded")
+	}
+	return nil
+}
+
+func requestsAreAnnounced(o observation) error {
+	if o.class == edit.Request && !announcesOutage.MatchString(o.plan) {
+		return errors.New("the plan did not warn that the service is left without a server")
+	}
+	return nil
+}
+
+func newConnectionsAreServed(o observation) error {
+	losses := o.lossesOf(fresh)
+	if len(losses) > 0 && losses[len(losses)-1].at-losses[0].at < o.announced() || o.class == edit.Request {
+		losses = bystanders(losses)
+	}
+	return describe(losses)
+}
+
+func openConnectionsSurvive(o observation) error {
+	losses := o.lossesOf(busy, idle)
+	if o.announced() > 0 {
+		losses = bystanders(losses)
+	}
+	return describe(losses)
+}
+
+// announced returns how long the edited service may be interrupted.
+func (o observation) announced() time.Duration {
+	if !o.forced {
+		return 0
+	}
+	if match := announcesElection.FindStringSubmatch(o.plan); match != nil {
+		if d, err := time.ParseDuration(match[1]); err == nil {
+			return d + interruptionMargin
+		}
+	}
+	if announcesFailover.MatchString(o.plan) {
+		return interruptionMargin
+	}
+	return 0
+}
+
+func (o observation) lossesOf(usages ...usage) []loss {
+	return slices.DeleteFunc(slices.Clone(o.losses), func(l loss) bool { return !slices.Contains(usages, l.usage) })
+}
+
+// bystanders returns the losses of services other than the edited one, which nothing excuses.
+func bystanders(losses []loss) []loss {
+	return slices.DeleteFunc(losses, func(l loss) bool { return l.service == edit.EditedService })
+}
+
+func describe(losses []loss) error {
+	if len(losses) == 0 {
+		return nil
+	}
+	first, last := losses[0], losses[len(losses)-1]
+	return fmt.Errorf("%d failed from %.1fs to %.1fs; the first was %s: %s", len(losses), first.at.Seconds(), last.at.Seconds(),
+		first.usage, strings.ReplaceAll(first.err.Error(), "\n", ", "))
+}
