@@ -24,7 +24,8 @@ func hookEdits(s scope, state string) {
 func forwardingEdits(s scope) {
 	s.right(`drain_timeout="1s"; initial_state="up"; initial_state="down"; on_failure="remove"; on_failure="quiesce"`)
 	s.right(`slow_start="1s"`, onVRRP)
-	s.right(`forwarding_method="dr"; forwarding_method="tunnel"`, with(`tunnel=`))
+	s.right(`forwarding_method="tunnel"`, with(`tunnel=`))
+	s.right(`forwarding_method="dr"`, given(`forwarding_method="tunnel"`), with(`tunnel=`))
 	s.right(`forwarding_method="nat"`, with(`tunnel=`), natReady)
 	s.wrong(`forwarding_method="nat"`, on(Anycast), tagged("anycast"), given(`/real_server.*.forwarding_method=; /real_server.*.tunnel=`))
 
