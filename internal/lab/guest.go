@@ -32,6 +32,9 @@ type Guest struct {
 	// Env is the command's environment as NAME=value. Nil is the caller's. TMPDIR, LVS_LAB_GUEST and
 	// a PATH that reaches the sbin folders are seen to in either case.
 	Env []string
+	// Pin, if positive, keeps the guest on one host CPU: the Pin-th of those available, wrapping around. Each system call
+	// in a guest switches between two host processes, which is much cheaper on the same CPU.
+	Pin int
 }
 
 // In the command's environment when it runs inside a guest.
@@ -136,6 +139,18 @@ func (g Guest) script(work string, argv []string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
+// onKernelThread calls start on a new thread, whose CPU affinity the kernel inherits.
+func (g Guest) onKernelThread(start func() error) error {
+	return onOwnThread(func() error {
+		if g.Pin > 0 {
+			if err := pinThread(g.Pin - 1); err != nil {
+				return fmt.Errorf("pin the guest to a CPU: %w", err)
+			}
+		}
+		return start()
+	})
+}
+
 // boot runs the guest until it halts and returns the end of what its kernel said.
 func (g Guest) boot(ctx context.Context, work, library string, output io.Writer) (console string, err error) {
 	memory := g.Memory
@@ -149,7 +164,7 @@ func (g Guest) boot(ctx context.Context, work, library string, output io.Writer)
 		return "", err
 	}
 	defer func() { _ = line.Close() }()
-	kernel, err := uml.Start(ctx, onOwnThread, library, []*os.File{end}, "ssl0=fd:3,fd:3",
+	kernel, err := uml.Start(ctx, g.onKernelThread, library, []*os.File{end}, "ssl0=fd:3,fd:3",
 		"mem="+memory, "root=/dev/root", "rootfstype=hostfs", "rootflags=/",
 		"init="+filepath.Join(work, "init"), "uml_dir="+filepath.Join(work, "uml"))
 	if err != nil {

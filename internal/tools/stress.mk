@@ -1,4 +1,4 @@
-# Randomized tests: fuzzing, crashes, faults and renames. Included by the GNUmakefile.
+# Randomized tests: fuzzing, crashes, faults, edits and renames. Included by the GNUmakefile.
 
 FUZZTIME ?= 60s
 
@@ -16,6 +16,10 @@ crash: needed ## end the agent 200 times between the steps of a write, on a real
 .PHONY: soak
 soak: needed terraform build ## random faults on a pair of directors, and rules that hold meanwhile; SOAK='-seed 7', '-duration 1h', '-h' lists the faults
 	@$(GO) build -o bin/soak ./internal/soak/cmd/soak && $(SHARING) bin/soak -terraform '$(TERRAFORM)' $(SOAK)
+
+.PHONY: model
+model: needed terraform build $(TOOLS)/bird ## 500 random Terraform edits under client traffic, in all topologies; MODEL='-seed 7', '-h' lists the edits
+	@$(GO) build -o bin/model ./internal/soak/cmd/model && $(SHARING) bin/model -terraform '$(TERRAFORM)' $(MODEL)
 
 .PHONY: moves
 moves: terraform ## 300 random renames, insertions and moves in configurations, beside which every server has to go on serving; MOVES=1000

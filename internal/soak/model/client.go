@@ -12,10 +12,10 @@ import (
 
 // The load on each service.
 const (
-	connectInterval = 125 * time.Millisecond
-	requestInterval = 400 * time.Millisecond
+	connectInterval = 200 * time.Millisecond
+	requestInterval = 600 * time.Millisecond
 	busyConnections = 2
-	idleConnections = 6
+	idleConnections = 4
 )
 
 // usage is how the client uses a connection.

@@ -101,16 +101,26 @@ func (r *runner) runSteps(ctx context.Context, j Job, progress io.Writer) error 
 		start, known := time.Now(), len(r.report.Violations)
 		err := r.runStep(ctx, step, current, t)
 		current, r.report.Ran = t.Final, append(r.report.Ran, step)
-		verdict := "ok"
-		if len(r.report.Violations) > known {
-			verdict = "FAIL"
-		}
-		fmt.Fprintf(progress, "%-4s %5.1fs %-24s %-7s %s\n", verdict, time.Since(start).Seconds(), j.Sequence.Layout, t.Class, step)
+		printOutcome(progress, fmt.Sprintf("%5.1fs %-7s %s: %s", time.Since(start).Seconds(), t.Class, j.Sequence.Layout, step),
+			r.report.Violations[known:])
 		if err != nil || len(r.report.Violations) > 0 && !j.KeepGoing {
 			return err
 		}
 	}
-	return r.expectEmptyPlan(ctx, current)
+	known := len(r.report.Violations)
+	err := r.expectEmptyPlan(ctx, current)
+	printOutcome(progress, "end of "+j.Sequence.Layout.String(), r.report.Violations[known:])
+	return err
+}
+
+// printOutcome prints with a single write, because guests share the output.
+func printOutcome(w io.Writer, subject string, violations []Violation) {
+	verdict := "ok  "
+	for _, v := range violations {
+		verdict = "FAIL"
+		subject += fmt.Sprintf("\n     violates %q: %s", v.Rule, v.Detail)
+	}
+	fmt.Fprintln(w, verdict, subject)
 }
 
 // expectEmptyPlan has the provider compare every attribute on every director with the configuration.

@@ -42,8 +42,8 @@ var rules = []struct {
 // The warnings by which a plan announces an interruption.
 var (
 	announcesElection = regexp.MustCompile(`Warning: .* Is Away For About (\S+)`)
-	announcesFailover = regexp.MustCompile(`Warning: .* Hands Its Addresses Over`)
-	announcesOutage   = regexp.MustCompile(`(?i)Warning: .*(without|no) .*server`)
+	announcesFailover = regexp.MustCompile(`Warning: .* (Hands Its Addresses Over|Loses Its Active Director|Is Away Briefly|Changes Its MAC)`)
+	announcesOutage   = regexp.MustCompile(`Warning: .* Loses Its Last Server`)
 )
 
 // interruptionMargin is how much longer than announced an interruption may last.

@@ -44,14 +44,17 @@ func (c *campaign) run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var guests sync.WaitGroup
-	slots := make(chan struct{}, c.guests)
+	slots := make(chan int, c.guests)
+	for i := range c.guests {
+		slots <- i + 1
+	}
 	for _, sequence := range c.sequences {
-		slots <- struct{}{}
+		slot := <-slots
 		guests.Go(func() {
-			if err := c.runSequence(ctx, sequence); err != nil {
+			if err := c.runSequence(ctx, slot, sequence); err != nil {
 				stop(err)
 			}
-			<-slots
+			slots <- slot
 		})
 	}
 	guests.Wait()
@@ -62,9 +65,9 @@ func (c *campaign) run(ctx context.Context) error {
 }
 
 // runSequence runs a sequence. With keepGoing, a new guest takes over the steps that a broken site did not reach.
-func (c *campaign) runSequence(ctx context.Context, s edit.Sequence) error {
+func (c *campaign) runSequence(ctx context.Context, slot int, s edit.Sequence) error {
 	for len(s.Steps) > 0 && ctx.Err() == nil {
-		report, err := runInGuest(ctx, c.output, model.Job{Programs: c.programs, Sequence: s, KeepGoing: c.keepGoing})
+		report, err := runInGuest(ctx, slot, c.output, model.Job{Programs: c.programs, Sequence: s, KeepGoing: c.keepGoing})
 		if err != nil {
 			return err
 		}
@@ -89,7 +92,9 @@ func (c *campaign) record(s edit.Sequence, report model.Report) error {
 	log := filepath.Join(c.logs, fmt.Sprintf("%d.log", c.reports))
 	for _, v := range report.Violations {
 		c.failures = append(c.failures, failure{edit.Sequence{Layout: s.Layout, Steps: s.Steps[:v.Step+1]}, v.Rule})
-		fmt.Fprintf(c.output, "VIOLATION of %q by %s: %s (%s)\n  %s\n", v.Rule, s.Layout, s.Steps[v.Step], log, v.Detail)
+	}
+	if len(report.Violations) > 0 {
+		fmt.Fprintf(c.output, "the failed sequence of %s and its logs are in %s\n", s.Layout, log)
 	}
 	return os.WriteFile(log, []byte(replayCommand(s)+"\n"+report.Log), 0o600)
 }
@@ -118,7 +123,7 @@ func (c *campaign) shortest(ctx context.Context, f failure) edit.Sequence {
 			return false, true
 		}
 		fmt.Fprintln(c.output, "trying", s)
-		report, err := runInGuest(ctx, io.Discard, model.Job{Programs: c.programs, Sequence: s})
+		report, err := runInGuest(ctx, 1, io.Discard, model.Job{Programs: c.programs, Sequence: s})
 		if err != nil {
 			fmt.Fprintln(c.output, err)
 		}

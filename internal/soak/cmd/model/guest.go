@@ -20,8 +20,8 @@ const (
 	reportFile  = "report.json"
 )
 
-// runInGuest boots a guest in which this binary runs the job.
-func runInGuest(ctx context.Context, progress io.Writer, job model.Job) (report model.Report, err error) {
+// runInGuest boots a guest in which this binary runs the job. Concurrent guests have different slots, from 1.
+func runInGuest(ctx context.Context, slot int, progress io.Writer, job model.Job) (report model.Report, err error) {
 	dir, err := os.MkdirTemp("", "lvs-model-")
 	if err != nil {
 		return report, err
@@ -31,7 +31,8 @@ func runInGuest(ctx context.Context, progress io.Writer, job model.Job) (report 
 	if err := errors.Join(err, writeJSON(filepath.Join(dir, jobFile), job)); err != nil {
 		return report, err
 	}
-	status, err := lab.Guest{Memory: "1G", Env: append(os.Environ(), jobVariable+"="+dir)}.Run(ctx, progress, self)
+	guest := lab.Guest{Memory: "1G", Pin: slot, Env: append(os.Environ(), jobVariable+"="+dir, "GOGC=400")}
+	status, err := guest.Run(ctx, progress, self)
 	if err != nil {
 		return report, err
 	}
