@@ -230,6 +230,20 @@ linters:
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs
               desc: the harness imports neither the product nor its own users
+        model-edits:
+          list-mode: strict
+          files: ["**/internal/soak/edit/*.go", "!$test"]
+          allow: [cmp, fmt, maps, math/rand/v2, net/netip, regexp, slices, strconv, strings]
+        model-oracle:
+          list-mode: lax
+          files: ["**/internal/soak/{model,backend}/*.go"]
+          allow:
+            - github.com/lvs-director/terraform-provider-lvs/internal/lab
+            - github.com/lvs-director/terraform-provider-lvs/internal/soak/
+            - github.com/lvs-director/terraform-provider-lvs/internal/spec
+          deny:
+            - pkg: github.com/lvs-director/terraform-provider-lvs
+              desc: the oracle is a client, and does not share the product's idea of a served service
         exec:
           files: ["!**/agent/sandbox/**", "!**/internal/{lab,bench,soak,demo,release,testrun}/**", "!$test"]
           deny:

@@ -46,13 +46,13 @@ func TestLongRunIsVariedAndReplayable(t *testing.T) {
 
 func TestStepAppliesOnlyWhereItsClassHolds(t *testing.T) {
 	for text, want := range map[string]bool{
-		"pair/group/1: new-port new-servers":                                    true,
-		"pair/group/1: real_server.weight=5 real_server.weight=2":               false, // one overwrites the other
-		"pair/group/1: remove-server virtual_server.quorum.weight=2":            false, // wrong only in combination
-		"pair/group/1: real_server.health_check.tcp.port=8080 dead-servers":     false, // undoes a preparation
+		"pair/group/1: new-port new-servers":                                      true,
+		"pair/group/1: real_server.weight=5 real_server.weight=2":                 false, // one overwrites the other
+		"pair/group/1: remove-server virtual_server.quorum.weight=2":              false, // wrong only in combination
+		"pair/group/1: real_server.health_check.tcp.port=8080 dead-servers":       false, // undoes a preparation
 		"pair/group/1: real_server.health_check.http.basic_auth.username=monitor": false, // a group takes no secrets
-		"pair/group/1: real_server.weight=5 @down:1":                            true,
-		"single/group/1: real_server.weight=5 @down:1":                          false,
+		"pair/group/1: real_server.weight=5 @down:1":                              true,
+		"single/group/1: real_server.weight=5 @down:1":                            false,
 	} {
 		s, err := Parse(text)
 		if err != nil {
