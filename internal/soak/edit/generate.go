@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"maps"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -19,7 +20,10 @@ const (
 // Generate returns sequences with a total of count steps, spread evenly over the topologies. The same arguments return
 // the same sequences as long as the catalog is the same.
 func Generate(seed uint64, topologies []Topology, count int) []Sequence {
-	g := generator{random: rand.New(rand.NewPCG(seed, 0)), uses: map[string]int{}}
+	g := generator{random: rand.New(rand.NewPCG(seed, 0)), uses: map[string]int{}, families: map[string][]string{}}
+	for _, e := range catalog {
+		g.families[e.family] = append(g.families[e.family], e.name)
+	}
 	perTopology := (count-1)/(sequenceLength*len(topologies)) + 1
 	sequences := make([]Sequence, min(count, perTopology*len(topologies)))
 	offset := g.random.IntN(len(Single.layouts()))
@@ -38,8 +42,9 @@ func Generate(seed uint64, topologies []Topology, count int) []Sequence {
 }
 
 type generator struct {
-	random *rand.Rand
-	uses   map[string]int // by edit
+	random   *rand.Rand
+	families map[string][]string // names of edits
+	uses     map[string]int      // by edit or event
 }
 
 // step draws a step that applies to c.
@@ -56,36 +61,33 @@ func (g generator) step(c Config) Step {
 	if g.random.IntN(eventOdds) != 0 {
 		return step
 	}
-	for {
-		step.Event, step.Argument = events[g.random.IntN(len(events))], 0
+	for _, event := range leastUsed(g, events) {
+		step.Event, step.Argument = event, 0
 		if step.Event.hasDirector() {
 			step.Argument = 1 + g.random.IntN(len(c.layout.Topology.Directors()))
 		} else if step.Event == Killed {
 			step.Argument = 10 << g.random.IntN(7)
 		}
 		if _, ok := step.From(c); ok {
-			return step
+			g.uses[string(event)]++
+			break // Saved, at least, always fits
 		}
 	}
+	return step
+}
+
+// leastUsed returns edits or events in random order, the least used first.
+func leastUsed[Name ~string](g generator, names []Name) []Name {
+	names = slices.Clone(names)
+	g.random.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	slices.SortStableFunc(names, func(a, b Name) int { return g.uses[string(a)] - g.uses[string(b)] })
+	return names
 }
 
 // extend prepends the least used edit of a random family that fits, if there is one.
 func (g generator) extend(step Step, c Config) (Step, bool) {
-	var families []string
-	for _, e := range catalog {
-		if !slices.Contains(families, e.family) {
-			families = append(families, e.family)
-		}
-	}
-	chosen := families[g.random.IntN(len(families))]
-	var names []string
-	for _, i := range g.random.Perm(len(catalog)) {
-		if catalog[i].family == chosen {
-			names = append(names, catalog[i].name)
-		}
-	}
-	slices.SortStableFunc(names, func(a, b string) int { return g.uses[a] - g.uses[b] })
-	for _, name := range names {
+	families := slices.Sorted(maps.Keys(g.families))
+	for _, name := range leastUsed(g, g.families[families[g.random.IntN(len(families))]]) {
 		longer := Step{Edits: append([]string{name}, step.Edits...)}
 		if _, ok := longer.From(c); ok {
 			g.uses[name]++

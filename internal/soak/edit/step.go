@@ -42,12 +42,21 @@ type Transition struct {
 	Forced bool
 }
 
+// SwitchesDirectRouting reports whether a server changes to or from direct routing, which forces an interruption: IPVS
+// caches one route per server, for the connections of both methods.
+func SwitchesDirectRouting(before, after Config) bool {
+	return slices.ContainsFunc(before.webServers(), func(old Server) bool {
+		return slices.ContainsFunc(after.webServers(), func(s Server) bool { return (s.Method == "dr") != (old.Method == "dr") && s.Address == old.Address })
+	})
+}
+
 func find(name string) (edit, bool) {
-	i := slices.IndexFunc(catalog, func(e edit) bool { return e.name == name })
-	if i < 0 {
-		return edit{}, false
+	for i := range catalog {
+		if catalog[i].name == name {
+			return catalog[i], true
+		}
 	}
-	return catalog[i], true
+	return edit{}, false
 }
 
 // From returns what the step does to a configuration. It returns false if the step makes no sense there, so any part of a
@@ -56,7 +65,7 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 	var edits []edit
 	for _, name := range s.Edits {
 		e, found := find(name)
-		if !found || !e.appliesTo(c) {
+		if !found || !e.appliesTo(c) || len(edits) > 0 && t.Class != Right {
 			return t, false
 		}
 		edits = append(edits, e)
@@ -105,7 +114,7 @@ func (c Config) edited(edits ...edit) Config {
 
 // independent reports whether two edits keep their classes when combined: neither overwrites the other or what it requires.
 func independent(c Config, first, second edit) bool {
-	if first.class != Right || second.class == Request || first.name == second.name || !first.appliesTo(c) {
+	if second.class == Request || first.name == second.name || !first.appliesTo(c) {
 		return false
 	}
 	half := c.edited(first)

@@ -43,6 +43,7 @@ var rules = []struct {
 var (
 	announcesElection = regexp.MustCompile(`Warning: .* Is Away For About (\S+)`)
 	announcesFailover = regexp.MustCompile(`Warning: .* (Hands Its Addresses Over|Loses Its Active Director|Is Away Briefly|Changes Its MAC)`)
+	announcesRisk     = regexp.MustCompile(`Warning: Virtual Server .* May Be Interrupted`)
 	announcesOutage   = regexp.MustCompile(`Warning: .* Loses Its Last Server`)
 )
 
@@ -101,6 +102,9 @@ func openConnectionsSurvive(o observation) error {
 func (o observation) announced() time.Duration {
 	if !o.forced {
 		return 0
+	}
+	if announcesRisk.MatchString(o.plan) {
+		return convergenceTimeout
 	}
 	if match := announcesElection.FindStringSubmatch(o.plan); match != nil {
 		if d, err := time.ParseDuration(match[1]); err == nil {

@@ -69,9 +69,9 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	if err := r.terraform.write(c.to); err != nil {
 		return false, err
 	}
-	o := observation{class: c.class, forced: c.forced}
+	o := observation{class: c.class, forced: c.forced || edit.SwitchesDirectRouting(c.from, c.lasting)}
 	// An apply prints the warnings of its plan only at the end, so an announcement has to come from a separate plan.
-	saved := c.forced || c.class == edit.Request || c.step.Event == edit.Saved || c.step.Event == edit.Dies
+	saved := o.forced || c.class == edit.Request || c.step.Event == edit.Saved || c.step.Event == edit.Dies
 	if saved {
 		o.apply = r.terraform.savePlan(ctx)
 		o.plan = o.apply.output
@@ -107,7 +107,9 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 		time.Sleep(aftermath)
 	}
 	requests, losses := w.stop()
-	o.losses = losses
+	if o.losses = losses; len(losses) > 0 && o.forced {
+		time.Sleep(aftermath) // keep the end of the interruption out of the next change
+	}
 	r.report.Changes++
 	r.report.Requests += requests
 	if err != nil {

@@ -23,11 +23,11 @@ const requirements = `terraform {
 }
 `
 
-// launcher runs Terraform outside the guest, at a lower priority than the directors. Terraform rewrites a local state in
-// place, so a kill can leave it empty. An operator would then restore the backup.
+// launcher runs Terraform outside the guest, with little CPU and at a lower priority than the directors. Terraform
+// rewrites a local state in place, so a kill can leave it empty. An operator would then restore the backup.
 const launcher = `#!/bin/sh
 [ -s terraform.tfstate ] || [ ! -s terraform.tfstate.backup ] || cp terraform.tfstate.backup terraform.tfstate
-GOGC=400 exec nice -n 5 %q "$@"
+GOGC=800 GOMAXPROCS=1 TF_DISABLE_PLUGIN_TLS=1 exec nice -n 5 %q "$@"
 `
 
 const planFile = "saved.tfplan"
