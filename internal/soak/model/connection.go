@@ -21,6 +21,13 @@ import (
 // kernel has retransmitted in vain, which a lack of CPU cannot cause, and not when a response is slow.
 type dialer struct{ sockets <-chan socket }
 
+// Source ports are consecutive. For two minutes, IPVS would take a reused port for the old connection, whatever has become
+// of its server.
+const (
+	firstPort = 2000
+	portCount = 60000
+)
+
 type socket struct {
 	fd  int
 	err error
@@ -33,8 +40,11 @@ func newDialer(ctx context.Context, h *lab.Host) (dialer, error) {
 	go func() {
 		defer close(sockets)
 		_ = h.Do(func() error { // if this fails, so does SetSysctl below
-			for {
+			for n := 0; ; n++ {
 				fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+				if err == nil {
+					err = unix.Bind(fd, &unix.SockaddrInet4{Port: firstPort + n%portCount})
+				}
 				select {
 				case sockets <- socket{fd, err}:
 				case <-ctx.Done():
