@@ -17,6 +17,10 @@ type poolState struct {
 	backupsActive bool
 	// open is the tier whose servers get traffic whatever their health, or noTier.
 	open tier
+	// onlyNewcomers is set if that tier has no established server, so that its newcomers fail open instead.
+	onlyNewcomers bool
+	// anyPasses is set while a server that may take connections passes its check.
+	anyPasses bool
 	// lastResort is set while the virtual server is up only because it fails open.
 	lastResort bool
 }
@@ -51,7 +55,7 @@ func (p poolState) excludes(v *spec.VirtualServer, server spec.RealServer) bool 
 
 // forces reports whether a server gets traffic even if it is unhealthy.
 func (p poolState) forces(server spec.RealServer, state serverState) bool {
-	return p.open == tierOf(server) && !state.idle
+	return p.open == tierOf(server) && !state.idle && (!state.newcomer || p.onlyNewcomers)
 }
 
 // next returns the state of the pool for a new count of its servers.
@@ -67,21 +71,22 @@ func (p poolState) next(v *spec.VirtualServer, c poolCount) poolState {
 
 	// Backup servers that restore the quorum are better than failing servers. They fail open themselves only when
 	// there is no primary server to send to.
+	primary, backup := c.primary.candidates(), c.backup.candidates()
 	restored := backups != quorumCount{} && next.passing != spec.Unhealthy
 	switch {
-	case c.primary.servers == 0 && c.backup.failsOpen(v.FailOpen, p.open == backupTier):
-		next.open = backupTier
-		next.health = quorumCount{healthy: c.backup.totalWeight}.health(v.Quorum, p.health)
-	case !restored && c.primary.failsOpen(v.FailOpen, p.open == primaryTier):
-		next.open = primaryTier
-		next.health = quorumCount{healthy: c.primary.totalWeight + backups.healthy}.health(v.Quorum, p.health)
+	case primary.servers == 0 && backup.failsOpen(v.FailOpen, p.open == backupTier):
+		next.open, next.onlyNewcomers = backupTier, c.backup.established.servers == 0
+		next.health = quorumCount{healthy: backup.totalWeight}.health(v.Quorum, p.health)
+	case !restored && primary.failsOpen(v.FailOpen, p.open == primaryTier):
+		next.open, next.onlyNewcomers = primaryTier, c.primary.established.servers == 0
+		next.health = quorumCount{healthy: primary.totalWeight + backups.healthy}.health(v.Quorum, p.health)
 	}
 	next.backupsActive = backups.healthy > 0 || next.open == backupTier
 	if next.usesSorryServer(v) {
 		next.open, next.backupsActive = noTier, false
 	}
-	nonePasses := c.primary.passing+c.backup.passing == 0
-	next.lastResort = next.failingOpen() && next.health == spec.Healthy && (next.passing != spec.Healthy || nonePasses)
+	next.anyPasses = primary.passing+backup.passing > 0
+	next.lastResort = next.failingOpen() && next.health == spec.Healthy && (next.passing != spec.Healthy || !next.anyPasses)
 	return next
 }
 
@@ -102,9 +107,16 @@ type poolCount struct{ primary, backup tierCount }
 
 // tierCount has the weights of a tier for the quorum, and its numbers of servers for fail open.
 type tierCount struct {
-	weights                   quorumCount
-	totalWeight               int
-	servers, passing, unknown int
+	weights                quorumCount
+	established, newcomers serverCount
+}
+
+// candidates returns the servers that fail open counts and sends to. It ignores newcomers unless there are no others.
+func (t tierCount) candidates() serverCount {
+	if t.established.servers == 0 {
+		return t.newcomers
+	}
+	return t.established
 }
 
 func (c *poolCount) add(of tier, weight int, state serverState) {
@@ -116,6 +128,17 @@ func (c *poolCount) add(of tier, weight int, state serverState) {
 		t = &c.backup
 	}
 	t.weights = t.weights.add(weight, state.health)
+	if state.newcomer {
+		t.newcomers.add(weight, state)
+	} else {
+		t.established.add(weight, state)
+	}
+}
+
+// serverCount counts servers by their check results.
+type serverCount struct{ servers, passing, unknown, totalWeight int }
+
+func (t *serverCount) add(weight int, state serverState) {
 	t.totalWeight += weight
 	t.servers++
 	switch {
@@ -127,7 +150,7 @@ func (c *poolCount) add(of tier, weight int, state serverState) {
 }
 
 // failsOpen reports whether too few servers pass. While that depends on pending first checks, the answer stays what it was.
-func (t tierCount) failsOpen(f *spec.FailOpen, before bool) bool {
+func (t serverCount) failsOpen(f *spec.FailOpen, before bool) bool {
 	if before {
 		return f.Applies(t.passing, t.servers)
 	}

@@ -130,6 +130,28 @@ func TestPool_ChoosesTheServersThatGetTraffic(t *testing.T) {
 	}
 }
 
+func TestFailOpen_IgnoresAddedServersUntilTheyPass(t *testing.T) {
+	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
+		step := func(roles, results, want string) {
+			t.Helper()
+			d.setResults(results)
+			d.Set(poolOf(roles, failOpen(50)))
+			if got := d.describePool(len(roles)); got != want {
+				t.Fatalf("%s with results %s: got %q, want %q", roles, results, got, want)
+			}
+		}
+		step("pp", "++", "22 up")
+		step("ppppp", "++~~~", "22... up")
+		d.restart(drift.Repair)
+		step("ppppp", "??~~~", "22... up")
+		step("ppppp", "++---", "22... up")
+		step("ppppp", "-----", "22... up open last")
+		step("ppppp", "--+--", "222.. up open")
+		step("dddpp", "-----", "00022 up open last")
+		step("ppppp", "+++--", "22200 up")
+	})
+}
+
 func TestPool_ReportsFallbacks(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		var revision uint64

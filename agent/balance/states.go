@@ -32,6 +32,8 @@ type serverState struct {
 	// suspected: it has been checked and has never passed. It may still be healthy because it was found in the table,
 	// but fail open leaves failing servers there too.
 	suspected bool
+	// newcomer: it was added to a working service and has not passed since, so its failure casts no doubt on the check.
+	newcomer bool
 	// joined: it was healthy or failed open once. Only then does it stay in the table when it becomes unhealthy.
 	joined bool
 	// idle: it gets no new connections although it is healthy, by a drain or a weight of 0.
@@ -100,12 +102,14 @@ func (s states) nextOf(
 	before, starting, drains := s.servers[name], s.slowStarts[name], desired.Drains[name]
 	pool, serviceKnown := s.services[name]
 	service, there := r.table[serviceKey(v)]
+	working := pool.anyPasses || !serviceKnown && serviceHealthInTable(v, service) == spec.Healthy
 	for address, server := range servers {
 		key := spec.ServerKey{VirtualServer: name, Address: address}
 		checked := checkedHealth(&v, server, key, health)
 		state, known := before[address]
 		if !known {
 			state = firstState(v, server, service, there, address, serviceKnown)
+			state.newcomer = working && !hasServed(&v, service, address)
 			if there && !serviceKnown && state.health == spec.HealthUnknown && checked == spec.AssumedHealthy {
 				state.health = spec.Unhealthy // the process before this one had a reason to leave it out
 			}
@@ -139,6 +143,7 @@ func (s states) nextOf(
 // after returns the state after a look at the server's check.
 func (s serverState) after(checked spec.Health) serverState {
 	s.checked, s.suspected = checked != spec.HealthUnknown, checked == spec.SuspectedUnhealthy
+	s.newcomer = s.newcomer && checked != spec.Healthy && checked != spec.AssumedHealthy
 	switch {
 	case checked == spec.Healthy, checked == spec.Unhealthy:
 		s.health = checked
@@ -184,6 +189,12 @@ func firstState(
 		return serverState{health: spec.Healthy, joined: true}
 	}
 	return serverState{}
+}
+
+// hasServed reports whether the kernel's table shows that a server gets traffic, or once did.
+func hasServed(v *spec.VirtualServer, service ipvs.Service, address netip.AddrPort) bool {
+	destination, in := service.Destinations[address]
+	return destination.Weight > 0 || in && !v.KeepsPlaces()
 }
 
 // stateInTable returns what a destination in the kernel's table implies of its server.
