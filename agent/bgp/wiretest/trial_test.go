@@ -7,6 +7,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 const (
@@ -31,6 +32,9 @@ func TestMistakeInAPeerLeavesTheOnlyRouteInPlace(t *testing.T) {
 	for _, daemon := range []string{"FRR", "BIRD 2"} {
 		for name, options := range map[string]string{"plain": `,"bfd":{"interval":"1s"}`, "graceful": `,"bfd":{"interval":"1s"},"graceful_restart":"30s"`} {
 			t.Run(daemon+" "+name, func(t *testing.T) {
+				if name == "graceful" {
+					testmark.Long(t)
+				}
 				t.Parallel()
 				n := lab.Start(t)
 				r := n.Host(t, "router", "192.0.2.1/24")
@@ -44,7 +48,9 @@ func TestMistakeInAPeerLeavesTheOnlyRouteInPlace(t *testing.T) {
 				d.try(strings.Replace(peer, "65001", "65010", 1), "AS 65010: fix local_as")
 				d.try(strings.Replace(peer, "192.0.2.1", "192.0.2.2", 1), "192.0.2.2 refuses TCP port 179")
 				d.try(peer+`,"source_address":"192.0.2.99"`, "it needs 192.0.2.99 as a neighbor")
-				d.try(peer+`,"password":"wrong"`, "the same password")
+				if daemon == "FRR" && name == "plain" { // the kernel checks it, and it takes a timeout
+					d.try(peer+`,"password":"wrong"`, "the same password")
+				}
 				if text := changes.String(); strings.Contains(text, address) {
 					t.Errorf("the route changed:\n%s", text)
 				}

@@ -30,6 +30,7 @@ func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddres
 		Attribute: "name",
 		Same:      func(a, b spec.AnycastAddress) bool { return slices.Equal(a.Addresses, b.Addresses) },
 	}
+	k.Impact = addressImpact
 	k.Rules = conflicts.AnycastAddress
 	k.Edits = edits.AnycastAddress
 	return k

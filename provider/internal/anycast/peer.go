@@ -30,6 +30,7 @@ func bgpPeerKind() lifecycle.Kind[spec.BGPPeer, spec.BGPPeerState] {
 	k := lifecycle.NewKind(spec.BGPPeerKind)
 	k.Warnings = bgpPeerWarnings
 	k.Rollout, k.Creation = peerRollout, peerCreation
+	k.Impact = peerImpact
 	k.Rules = conflicts.BGPPeer
 	k.Naming = lifecycle.Naming[spec.BGPPeer]{
 		Attribute: "name",

@@ -77,9 +77,7 @@ type view map[string]*spec.Snapshot
 // sharedView returns the snapshots that all resources of a plan share.
 func sharedView(ctx context.Context, c *cluster.Cluster) view {
 	all, _ := c.Find(c.DirectorNames())
-	return cluster.InParallel(ctx, all, func(ctx context.Context, d *cluster.Director) (*spec.Snapshot, error) {
-		return d.Snapshot(ctx)
-	}).Values()
+	return cluster.Snapshots(ctx, all).Values()
 }
 
 // currentView reads the reachable directors again, since another resource may just have changed them.

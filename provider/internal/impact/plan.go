@@ -43,6 +43,9 @@ func NewPlan(c *cluster.Cluster) *Plan {
 		drained: map[string]bool{}, emptied: map[string]bool{}, quiet: firstQuiet}
 }
 
+// Cluster returns all directors, including those that a change does not touch.
+func (p *Plan) Cluster() *cluster.Cluster { return p.cluster }
+
 // Refreshed records that Terraform has read a resource. Without that, the loss of a last server is not reported: an
 // apply plans one change at a time, and terraform destroy presents the servers before their service.
 func (p *Plan) Refreshed() {

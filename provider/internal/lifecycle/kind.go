@@ -24,7 +24,7 @@ type Kind[Spec, State any] struct {
 	Identity        Identity
 	// Rollout decides how an update reaches the directors.
 	Rollout rollout.Strategy[Spec]
-	// Creation is set for kinds whose create can interrupt traffic. It then orders the directors, and Impact applies.
+	// Creation orders the directors of a create that can interrupt traffic. If it is nil, all are written in parallel.
 	Creation rollout.Strategy[Spec]
 	// Elsewhere returns the value of client.PutOptions.Elsewhere for an object. It may be nil.
 	Elsewhere func(ctx context.Context, c *cluster.Cluster, v Spec) []string
