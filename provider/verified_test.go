@@ -123,3 +123,18 @@ func TestRejectionNamesTheOverrideWhichThenApplies(t *testing.T) {
 		resource.TestStep{Config: block("verify_changes = false") + editedSite{"singles", 100, 100, 80, 21, 3}.hcl()},
 	)
 }
+
+func TestTypoInTheVirtualServerOfServersLeavesThemInService(t *testing.T) {
+	t.Parallel()
+	c, block := oneAgent(t)
+	right := block("") + editedSite{"singles", 100, 100, 80, 21, 1}.hcl()
+	runSteps(t,
+		resource.TestStep{Config: right},
+		resource.TestStep{Config: replaceOnce(t, right, "lvs_virtual_server.web.name", `"wbe"`), ExpectError: regexp.MustCompile("wbe")},
+		resource.TestStep{Config: right, PreConfig: func() {
+			if service, err := c.VirtualServers().Get(t.Context(), "web"); err != nil || service.Status.LiveWeight != 2 {
+				t.Errorf("after the failed apply: %+v, %v", service, err)
+			}
+		}},
+	)
+}

@@ -16,6 +16,8 @@ type Stage struct {
 	// VIP is where the service's address was configured, or nil if the director did not manage it.
 	VIP   *VIPSource `json:"vip,omitzero"`
 	Since time.Time  `json:"since"`
+	// Blocked is why the real servers do not accept the new VIP, or "".
+	Blocked string `json:"blocked,omitempty"`
 }
 
 // Deadline returns when the stage expires.

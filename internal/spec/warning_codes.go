@@ -24,6 +24,7 @@ const (
 
 // Codes of warnings in the status of an object.
 const (
+	WarningVIPNotAccepted WarningCode = "vip_not_accepted"
 	WarningChangeStaged   WarningCode = "change_staged"
 	WarningOtherRouters   WarningCode = "other_routers"
 	WarningForwardingLoop WarningCode = "forwarding_loop"

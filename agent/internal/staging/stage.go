@@ -67,8 +67,9 @@ func keepVIP(d *spec.Desired, stage spec.Stage) {
 	}
 }
 
-// Hold returns the changes that keep a virtual server running as it did before a write.
-func Hold(before, after spec.Desired, name string, now time.Time) (changes []spec.Change) {
+// Hold returns the changes that keep a virtual server running as it did before a write. blocked is for
+// Stage.Blocked.
+func Hold(before, after spec.Desired, name, blocked string, now time.Time) (changes []spec.Change) {
 	if _, exists := after.VirtualServers[name]; !exists {
 		return nil
 	}
@@ -84,7 +85,8 @@ func Hold(before, after spec.Desired, name string, now time.Time) (changes []spe
 			stage.Servers[address], stored = server, false
 		}
 	}
-	if !stored {
+	if !stored || stage.Blocked != blocked {
+		stage.Blocked = blocked
 		changes = append(changes, spec.Change{Kind: spec.KindStage, Key: name, Value: stage})
 	}
 	for _, key := range after.Removing(name) {
@@ -162,10 +164,14 @@ func Warning(d spec.Desired, name string) spec.Warning {
 	if Reversible(d, name) {
 		outcome = "the change is rolled back"
 	}
-	return spec.Warning{
+	w := spec.Warning{
 		Code: spec.WarningChangeStaged, Object: spec.KindVirtualServer.Named(name),
 		Message: fmt.Sprintf("a change is incomplete, so the director still serves %s with the previous configuration; at %s %s",
 			stage.Service.Endpoint(), stage.Deadline().UTC().Format("2006-01-02 15:04 MST"), outcome),
 		Fix: "complete or revert the change, and apply again",
 	}
+	if stage.Blocked != "" {
+		w.Code, w.Fix = spec.WarningVIPNotAccepted, "the service moves as soon as its real servers accept the new VIP. "+stage.Blocked
+	}
+	return w
 }

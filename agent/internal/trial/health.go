@@ -161,8 +161,15 @@ func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPo
 	if err == nil || v.Unforwardable(ctx, sample(c.from, c.name, running)) != nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
+	if was.Address != is.Address {
+		return vipIgnoredError{err}
+	}
 	return &spec.Regression{Reason: wouldStop(c.name, err.Error())}
 }
+
+// vipIgnoredError means that the real servers do not accept a new VIP yet. That is no mistake: another provider may
+// configure them later in the same apply.
+type vipIgnoredError struct{ error }
 
 // sample returns a virtual server with the first few of these servers.
 func sample(d spec.Desired, name string, addresses []netip.AddrPort) spec.Desired {

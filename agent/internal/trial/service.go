@@ -31,6 +31,8 @@ type serviceWrite struct {
 	whole  change
 	plan   staging.Plan
 	staged bool
+	// blocked is set by decide: see spec.Stage.Blocked.
+	blocked string
 }
 
 func (v *Verifier) admitService(ctx context.Context, w Write, name string) (Admission, error) {
@@ -54,7 +56,7 @@ func (v *Verifier) admitService(ctx context.Context, w Write, name string) (Admi
 		Amend: func(after spec.Desired) []spec.Change {
 			now := time.Now()
 			if result == hold {
-				return staging.Hold(s.stored.from, after, name, now)
+				return staging.Hold(s.stored.from, after, name, s.blocked, now)
 			}
 			changes := s.plan.Obsolete(after, w.By, now)
 			if s.reshapes() {
@@ -146,6 +148,10 @@ func (v *Verifier) decide(ctx context.Context, s *serviceWrite) (outcome, error)
 		return hold, err
 	}
 	err := v.try(ctx, s.whole, keep)
+	if ignored, ok := errors.AsType[vipIgnoredError](err); ok {
+		s.blocked = ignored.Error()
+		return hold, nil
+	}
 	if _, fails := errors.AsType[*spec.Regression](err); fails &&
 		(s.expectsUnknown() || s.Deletes && !s.plan.WritesServers()) {
 		return hold, nil // servers are still to come, or this only removes one from a form that did not serve

@@ -10,7 +10,7 @@ import (
 
 const (
 	// reviewInterval is how often stages are checked for completion and expiry.
-	reviewInterval = 30 * time.Second
+	reviewInterval = 10 * time.Second
 	// abandonedAfter is when a stage stops waiting for the rest of its plan, and ends as soon as the new form can serve.
 	abandonedAfter = 10 * time.Minute
 )
@@ -29,10 +29,10 @@ func (v *Verifier) Run(ctx context.Context) error {
 	}
 }
 
-// ReviewStages ends the stages that are abandoned and can serve, and those that have expired.
+// ReviewStages ends the stages that wait for no write and can serve, and those that have expired.
 func (v *Verifier) ReviewStages(ctx context.Context, now time.Time) {
 	for name, stage := range v.Store.Desired().Stages {
-		if now.Sub(stage.Since).Abs() < abandonedAfter {
+		if stage.Blocked == "" && now.Sub(stage.Since).Abs() < abandonedAfter {
 			continue
 		}
 		if unlock, err := v.locks.lock(ctx, name); err == nil {

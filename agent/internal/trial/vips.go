@@ -42,7 +42,7 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 	return Admission{
 		Amend: func(after spec.Desired) (changes []spec.Change) {
 			for _, name := range held {
-				changes = append(changes, staging.Hold(before, after, name, time.Now())...)
+				changes = append(changes, staging.Hold(before, after, name, "", time.Now())...)
 			}
 			return changes
 		},

@@ -11,14 +11,14 @@ import (
 )
 
 // Health checks pass throughout: only a packet for the VIP shows these mistakes.
-func TestServersThatIgnoreTheVIPAreRejected(t *testing.T) {
+func TestServersThatIgnoreTheVIPGetNoTraffic(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	const service = "192.0.2.100:80"
 	s := newDeployment(t, "ha-pair-dr", map[string]string{"check_interval": "5s", "check_timeout": "4s"})
 	web(t, s.Network, "old", "192.0.2.21/24", []uint16{80}, "192.0.2.100")
 	web(t, s.Network, "unprepared", "192.0.2.22/24", []uint16{80})
-	web(t, s.Network, "new", "192.0.2.23/24", []uint16{80}, "192.0.2.100")
+	replacement := web(t, s.Network, "new", "192.0.2.23/24", []uint16{80}, "192.0.2.100")
 	s.MustStart(t)
 	apply := func(server int, method string) []string {
 		return []string{"apply", "-auto-approve", "-var", "forwarding_method=" + method,
@@ -55,4 +55,14 @@ func TestServersThatIgnoreTheVIPAreRejected(t *testing.T) {
 
 	s.terraform(t, apply(23, "dr")...)
 	servedBy("new", "0")
+
+	output, err := s.tf.Run(t.Context(), append(apply(23, "dr"), "-var", "virtual_address=192.0.2.101/24")...)
+	if err != nil || !strings.Contains(output, "Has Not Moved Yet") {
+		t.Fatalf("want a warning about the new VIP: %v\n%s", err, output)
+	}
+	servedBy("new", "1")
+	if err := replacement.RealServerDR(netip.MustParseAddr("192.0.2.101")); err != nil {
+		t.Fatal(err)
+	}
+	s.wantAnswers(t, "192.0.2.101:80", "new")
 }

@@ -11,8 +11,8 @@ import (
 
 // VirtualServer is the Recorder of virtual servers.
 func VirtualServer(d *Director, c Change[spec.VirtualServer]) {
-	if c.Key != c.PlannedKey {
-		d.renamed[c.PlannedKey] = c.Key
+	if c.Spec != nil {
+		d.presentNames[c.PlannedKey] = c.Key
 	}
 	s := d.edit(c.Key)
 	if s == nil {
@@ -48,6 +48,7 @@ func RealServer(d *Director, c Change[spec.RealServer]) {
 		}
 	case c.Spec == nil:
 		s.remove(key.Address)
+		d.guardMove(s, c.PlannedKey)
 	default:
 		s.put(key.Address, *c.Spec)
 	}
@@ -58,6 +59,9 @@ func RealServerGroup(d *Director, c Change[spec.RealServerGroup]) {
 	s := d.edit(c.Key)
 	if s == nil {
 		return
+	}
+	if c.Spec == nil {
+		d.guardMove(s, c.PlannedKey)
 	}
 	var planned map[string]spec.RealServer
 	if c.Unknown {
@@ -76,6 +80,16 @@ func RealServerGroup(d *Director, c Change[spec.RealServerGroup]) {
 		if err == nil && (!s.present.RealServerGroup || spec.ETag(server) != s.present.RealServers[key].ETag) {
 			s.put(address, server)
 		}
+	}
+}
+
+// guardMove treats servers that move to a virtual server which does not exist as awaiting replacements. The name is
+// probably a typo, and Terraform destroys them before their create fails.
+func (d *Director) guardMove(from *service, plannedKey string) {
+	to := cluster.NameIn(plannedKey)
+	if _, exists := d.snapshot.VirtualServers[to]; to != "" && !exists && d.presentNames[to] == "" {
+		from.edit.AddsUnknown = true
+		from.resources++
 	}
 }
 

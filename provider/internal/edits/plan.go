@@ -21,9 +21,10 @@ type Plan struct {
 type Director struct {
 	mu       sync.Mutex
 	snapshot *spec.Snapshot
-	// services are those that exist before the plan, by their present name. renamed maps planned names to these.
+	// services are those that exist before the plan, by their present name.
 	services map[string]*service
-	renamed  map[string]string
+	// presentNames has the present name of each virtual server that the plan writes.
+	presentNames map[string]string
 	// touched are the services that may have something new to announce.
 	touched map[string]*service
 	// addedVIPs has the zero address if the plan adds VIPs that it does not know yet.
@@ -32,7 +33,7 @@ type Director struct {
 
 // Change is what a plan does to one object on one director.
 type Change[Spec any] struct {
-	// Key is the object's present key on the director, and PlannedKey its key after the plan.
+	// Key is the object's present key on the director, and PlannedKey that of its resource after the plan, or "".
 	Key, PlannedKey string
 	// Spec is the planned spec, or nil if the object is deleted. With Unknown it lacks values.
 	Spec    *Spec
@@ -72,7 +73,7 @@ func (p *Plan) of(d *cluster.Director, s *spec.Snapshot) *Director {
 		p.directors = map[*cluster.Director]*Director{}
 	}
 	if p.directors[d] == nil {
-		p.directors[d] = &Director{snapshot: s, services: map[string]*service{}, renamed: map[string]string{},
+		p.directors[d] = &Director{snapshot: s, services: map[string]*service{}, presentNames: map[string]string{},
 			touched: map[string]*service{}, addedVIPs: map[netip.Addr]bool{}}
 	}
 	return p.directors[d]
@@ -80,7 +81,7 @@ func (p *Plan) of(d *cluster.Director, s *spec.Snapshot) *Director {
 
 // edit returns the record of a virtual server that one more resource changes, or nil if it has nothing to lose.
 func (d *Director) edit(name string) *service {
-	if former, ok := d.renamed[name]; ok {
+	if former, ok := d.presentNames[name]; ok {
 		name = former
 	}
 	present := d.snapshot.VirtualServers[name]

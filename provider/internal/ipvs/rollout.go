@@ -2,7 +2,10 @@ package ipvs
 
 import (
 	"context"
+	"fmt"
 	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -24,6 +27,30 @@ func verifierFirst[Spec any](checks func(Spec) []*spec.HealthCheck) rollout.Stra
 		}
 		return rollout.BackupsFirst[Spec](goesLast)(ctx, c)
 	}
+}
+
+// planServiceRollout is the strategy of virtual servers. It warns if one cannot move to its new VIP yet.
+func planServiceRollout(ctx context.Context, c rollout.Change[spec.VirtualServer]) rollout.Plan {
+	plan, before := verifierFirst(serviceChecks)(ctx, c), c.Current(ctx)
+	plan.Report = func() (diags diag.Diagnostics) {
+		for _, d := range c.Keep {
+			if was, ok := before[d.Name]; !ok || was.Address == c.Want(d.Name).Address {
+				continue
+			}
+			service, err := d.Client.VirtualServers().Get(ctx, c.ID.Key)
+			if err != nil {
+				continue // the next plan has the same warning
+			}
+			for _, w := range service.Status.WarningDetails {
+				if w.Code == spec.WarningVIPNotAccepted {
+					diags.AddWarning(fmt.Sprintf("Virtual Server %s Has Not Moved Yet", c.ID.Key), fmt.Sprintf("On %s: %s", d.Name, w))
+					return diags
+				}
+			}
+		}
+		return diags
+	}
+	return plan
 }
 
 func onlyWhenActive(check *spec.HealthCheck) bool { return check != nil && check.OnlyWhenActive }

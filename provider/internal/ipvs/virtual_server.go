@@ -21,7 +21,7 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 	k.Outage = serviceOutage
 	k.Impact = serviceImpact
 	k.Suppressible = suppressible
-	k.Rollout = verifierFirst(serviceChecks)
+	k.Rollout = planServiceRollout
 	k.Naming = lifecycle.Naming[spec.VirtualServer]{
 		Attribute: "name",
 		Same:      func(a, b spec.VirtualServer) bool { return a.Endpoint() == b.Endpoint() },

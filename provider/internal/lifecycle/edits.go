@@ -11,16 +11,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 )
 
-// planEdit records that the plan writes an object, or deletes it, on these directors. It does so even without
-// verify_changes, since a saved plan may be applied with it.
-func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *resource.ModifyPlanResponse, m M, deletes bool) {
+// planEdit records that the plan writes or deletes an object. plannedKey is the key that its resource has afterward,
+// or "". Edits are recorded even without verify_changes, since a saved plan may be applied with it.
+func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *resource.ModifyPlanResponse, m M, plannedKey string) {
 	if r.kind.Edits == nil || r.cluster.HasWritten() {
 		return
 	}
 	directors, _ := r.cluster.Find(m.Placement().DirectorNames())
+	deletes := plannedKey != m.Key()
 	unknown := !deletes && !specKnown(resp.Plan)
 	for _, d := range directors {
-		change := edits.Change[Spec]{Key: d.KeyOf(r.kind.id(m.Key())), PlannedKey: m.Key(), Unknown: unknown}
+		change := edits.Change[Spec]{Key: d.KeyOf(r.kind.id(m.Key())), PlannedKey: plannedKey, Unknown: unknown}
 		if !deletes {
 			change.Spec = new(m.ToSpec(d.Name))
 		}

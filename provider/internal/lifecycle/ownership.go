@@ -37,7 +37,7 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 		return // during the apply, Terraform plans the destroy of a resource that it has replaced
 	}
 	r.planRelease(ctx, resp, m, o, m.Placement().DirectorNames())
-	r.planEdit(ctx, resp, m, true)
+	r.planEdit(ctx, resp, m, "")
 	r.warnOfImpact(ctx, req, resp, m, m, false)
 }
 

@@ -106,9 +106,9 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	}
 
 	if replaces {
-		r.planEdit(ctx, resp, prior, true) // a replacement: Terraform plans it again, as a create
+		r.planEdit(ctx, resp, prior, plan.Key()) // a replacement: Terraform plans it again, as a create
 	} else {
-		r.planEdit(ctx, resp, plan, false)
+		r.planEdit(ctx, resp, plan, plan.Key())
 	}
 
 	// There is something to change, and only the apply can tell which directors get it. With on_unreachable = "warn",
