@@ -42,7 +42,7 @@ resource "lvs_vrrp_instance" "web" {
   name                   = "web"
   virtual_router_id      = 51
   interface              = "eth0"
-  advertisement_interval = "100ms"
+  advertisement_interval = "10ms"
   virtual_addresses      = ["192.0.2.%d/24"]
 }
 resource "lvs_virtual_server" "web" {
@@ -136,5 +136,19 @@ func TestTypoInTheVirtualServerOfServersLeavesThemInService(t *testing.T) {
 				t.Errorf("after the failed apply: %+v, %v", service, err)
 			}
 		}},
+	)
+}
+
+func TestServiceLeavesADirectorOnlyAfterItsVIP(t *testing.T) {
+	t.Parallel()
+	_, _, block := agents(t) // they do not share a network, so both are active
+	const member = ", d2 = { priority = 100 }"
+	both := block + replaceOnce(t, editedSite{"group", 100, 100, 80, 21, 1}.hcl(),
+		"  interface ", "members = { d1 = { priority = 150 }"+member+" }\ninterface ")
+	service := regexp.MustCompile(`(?m)^  (forwarding_method|servers) `).ReplaceAllString(both, "directors = [\"d1\"]\n$0")
+	runSteps(t,
+		resource.TestStep{Config: both},
+		resource.TestStep{Config: service, ExpectError: regexp.MustCompile(`d2 has the VIP`)},
+		resource.TestStep{Config: replaceOnce(t, service, member, "")},
 	)
 }

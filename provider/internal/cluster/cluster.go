@@ -30,7 +30,7 @@ type Cluster struct {
 	Origin client.Origin
 	// AnnouncePatience is how long a director may take to announce an address again.
 	AnnouncePatience time.Duration
-	// DrainLock is held while an action decides on a drain.
+	// DrainLock is held while an action or a rollout decides to take a server out.
 	DrainLock sync.Mutex
 	// FailoverLock is held while directors leave an anycast address or restart BGP sessions, since each counts on the others.
 	FailoverLock sync.Mutex

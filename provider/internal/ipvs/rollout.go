@@ -25,7 +25,11 @@ func verifierFirst[Spec any](checks func(Spec) []*spec.HealthCheck) rollout.Stra
 			reversed := c.Cluster.Verify && s.Verifies && (planned || onlyWhenActive(service.Spec.HealthCheck))
 			return exists && serving.Carries(s, name) != reversed
 		}
-		return rollout.BackupsFirst[Spec](goesLast)(ctx, c)
+		plan := rollout.BackupsFirst[Spec](goesLast)(ctx, c)
+		if drop := &plan.Steps[len(plan.Steps)-1]; c.Cluster.Verify && len(c.Drop) > 0 {
+			drop.Lock, drop.Before = &c.Cluster.DrainLock, mayDrop(c.ID)
+		}
+		return plan
 	}
 }
 

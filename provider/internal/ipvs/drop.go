@@ -1,0 +1,53 @@
+package ipvs
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+)
+
+const (
+	// vipLeaves is how long a director may take to give up a VIP that another resource of the apply removes.
+	vipLeaves = 5 * time.Second
+	vipPoll   = 200 * time.Millisecond
+)
+
+// mayDrop returns the check before a director is taken out of the directors of an object. It fails if the director
+// would keep receiving traffic that it can no longer serve.
+func mayDrop(id cluster.ObjectID) func(context.Context, *cluster.Director) error {
+	return func(ctx context.Context, d *cluster.Director) error {
+		for deadline := time.Now().Add(vipLeaves); time.Now().Before(deadline); {
+			if s, err := d.FreshSnapshot(ctx); err != nil || !s.Verifies || !servesWith(s, d.KeyOf(id)) {
+				return err
+			}
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-time.After(vipPoll):
+			}
+		}
+		return fmt.Errorf("director %s has the VIP of virtual server %q, and cannot serve it without this %s. First take the "+
+			"director out of the VRRP instance or anycast address, in an earlier apply or with depends_on. %s",
+			d.Name, cluster.NameIn(id.Key), id.Kind, diagnostic.VerifyHint)
+	}
+}
+
+// servesWith reports whether a director serves clients now, and needs the virtual server, group or real server with
+// this key for that.
+func servesWith(s *spec.Snapshot, key string) bool {
+	name, address, single := strings.Cut(key, "/")
+	service := s.VirtualServers[name]
+	if !serving.Holds(s, service.Spec.Address) || serving.CanServe(s, name).Verdict != serving.Yes {
+		return false
+	}
+	server := service.RealServers[address]
+	remaining := service.Status.LiveWeight - server.Spec.Weight
+	return !single || server.Status.Weight > 0 && !service.Spec.Fences(server.Spec) &&
+		remaining < max(1, service.Spec.Quorum.Weight-service.Spec.Quorum.Hysteresis)
+}
