@@ -22,6 +22,20 @@ func (v *Verifier) isActive(instance string) bool {
 	return status.State == spec.InstanceActive
 }
 
+// serves reports whether a VRRP instance is active and has the VIP of a virtual server that is up.
+func (v *Verifier) serves(d spec.Desired, instance string) bool {
+	only := d.Only(spec.KindVRRPInstance, instance)
+	for name, service := range d.VirtualServers {
+		if only.SourceOf(service.Address) == nil {
+			continue
+		}
+		if up, _ := v.Services.Service(name); up {
+			return v.isActive(instance)
+		}
+	}
+	return false
+}
+
 // takesPart reports whether a VRRP instance is running and not in fault.
 func (v *Verifier) takesPart(instance string) bool {
 	status, running := v.Instances.InstanceStatus(instance)
@@ -43,7 +57,7 @@ func (v *Verifier) tryInstance(ctx context.Context, name string, before, after s
 	victim := name
 	if !v.takesPart(name) {
 		// An instance that is new or in fault can only hurt the group that it joins, if that already carries traffic.
-		i := slices.IndexFunc(joined, v.isActive)
+		i := slices.IndexFunc(joined, func(other string) bool { return v.serves(before, other) })
 		if i < 0 {
 			return nil
 		}
