@@ -65,7 +65,9 @@ func oneAgent(t *testing.T) (c *client.Client, block func(settings string) strin
 	if err != nil {
 		t.Fatal(err)
 	}
-	return c, func(settings string) string { return fmt.Sprintf("provider \"lvs\" {\nendpoint = %q\n%s\n}\n", d.endpoint, settings) }
+	return c, func(settings string) string {
+		return fmt.Sprintf("provider \"lvs\" {\nendpoint = %q\n%s\n}\n", d.endpoint, settings)
+	}
 }
 
 func TestEditsOfSeveralResourcesKeepTheServiceUp(t *testing.T) {

@@ -47,7 +47,7 @@ type Recorder[Spec any] func(*Director, Change[Spec])
 func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Cluster, d *cluster.Director, change Change[Spec]) error {
 	snapshot, err := d.Snapshot(ctx)
 	if err != nil || !snapshot.PlanNotes {
-		return nil //nolint:nilerr // another step reports the director, or it may be skipped
+		return nil // another step reports the director, or it may be skipped
 	}
 	edits := p.of(d, snapshot)
 	edits.mu.Lock()
