@@ -27,14 +27,17 @@ func forwardingEdits(s scope) {
 	s.right(`forwarding_method="tunnel"`, with(`tunnel=`))
 	s.right(`forwarding_method="dr"`, given(`forwarding_method="tunnel"`), with(`tunnel=`))
 	s.right(`forwarding_method="nat"`, with(`tunnel=`), natReady)
-	s.wrong(`forwarding_method="nat"`, on(Anycast), tagged("anycast"), given(`/real_server.*.forwarding_method=; /real_server.*.tunnel=`))
+	s.wrong(`forwarding_method="nat"`, on(Anycast), tagged("anycast"), inheritedForwarding)
 
 	tunnel := s.and(with(`forwarding_method="tunnel"; tunnel=`)).in("tunnel")
 	tunnel.right(`type="ipip"; type="gre"`)
 	tunnel.right(`port=6080`, with(`type="gue"`))
 	tunnel.right(`checksum="checksum"`, with(`type="gue"; port=6080`))
 	tunnel.wrong(`type="gue"`) // without a port
+	tunnel.wrong(`port=6081`, with(`type="gue"`), inheritedForwarding, when(isPlainDR))
 }
+
+var inheritedForwarding = given(`/real_server.*.forwarding_method=; /real_server.*.tunnel=`)
 
 // natReady makes the active director the gateway of the real servers.
 func natReady(e *edit) {

@@ -44,6 +44,7 @@ func electionEdits(s scope) {
 	s.wrong(`virtual_router_id=71`, on(MasterMaster), when(func(c Config) bool { return c.advertInterface() == "eth0" }))
 	s.right(`interface="eth1"`, forced, with(vipOptions+`.interface="eth0"`))
 	s.wrong(`interface="down0"; interface="eht0"`, when(func(c Config) bool { return !c.has(instance + ".members.d1.interface") }))
+	s.wrong(`interface="eth1"`, tagged("with-vip"), when(func(c Config) bool { return !c.has(instance + ".address_options") }))
 	s.right(`version=2`)
 	password := s.and(given(`version=2`), with(`auth_pass=; auth_pass_version=; auth_pass_wo=; auth_pass_wo_version=`))
 	password.right(`auth_pass_wo="first"`, with(`auth_pass_wo_version=1`))

@@ -83,6 +83,7 @@ func (c Config) validInstance() bool {
 	everywhere := len(c.Carriers()) == len(c.layout.Topology.Directors())
 	return implies(has("version"), !has("checksum_compatibility")) &&
 		implies(c.has(instance) && c.layout.Topology != Single, has("members")) &&
+		implies(has("preempt"), !has("preempt_delay")) &&
 		implies(has("unicast"), everywhere && c.advertInterface() == "eth0" && !has("virtual_mac")) &&
 		implies(has("virtual_mac"), !has("address_options") && !has("excluded_addresses.1.label")) &&
 		implies(c.advertInterface() == "eth1", !has("virtual_addresses.1") && !has("excluded_addresses.0")) &&

@@ -12,10 +12,11 @@ import (
 
 // The load on each service.
 const (
-	connectInterval = 200 * time.Millisecond
-	requestInterval = 600 * time.Millisecond
-	busyConnections = 2
-	idleConnections = 4
+	connectInterval  = 200 * time.Millisecond
+	requestInterval  = 600 * time.Millisecond
+	planningInterval = time.Second // added to both intervals until the first change begins, to save CPU
+	busyConnections  = 2
+	idleConnections  = 4
 )
 
 // usage is how the client uses a connection.
@@ -37,10 +38,12 @@ type loss struct {
 
 // watch is the client's traffic during one change.
 type watch struct {
-	dialer  dialer
-	start   time.Time
-	done    chan struct{}
-	running sync.WaitGroup
+	dialer      dialer
+	start       time.Time
+	changing    chan struct{}
+	beginChange func() // closes changing
+	done        chan struct{}
+	running     sync.WaitGroup
 
 	mu       sync.Mutex
 	requests int
@@ -50,7 +53,8 @@ type watch struct {
 // startWatch starts traffic to the TCP services. During the change, a service may respond at its address and port in either
 // configuration. Open connections have to survive if lasting still has their endpoint and server.
 func startWatch(d dialer, before, after, lasting edit.Config) *watch {
-	w := &watch{dialer: d, start: time.Now(), done: make(chan struct{})}
+	w := &watch{dialer: d, start: time.Now(), changing: make(chan struct{}), done: make(chan struct{})}
+	w.beginChange = sync.OnceFunc(func() { close(w.changing) })
 	for _, s := range tcpServices(before) {
 		endpoints := []netip.AddrPort{s.Endpoint}
 		if moved := tcpServices(after)[s.Label].Endpoint; moved != s.Endpoint {
@@ -92,6 +96,11 @@ func (w *watch) stop() (requests int, losses []loss) {
 
 // pause waits, and reports whether the watch continues.
 func (w *watch) pause(d time.Duration) bool {
+	select {
+	case <-w.done:
+	case <-w.changing:
+	case <-time.After(planningInterval):
+	}
 	select {
 	case <-w.done:
 		return false

@@ -46,6 +46,8 @@ type Job struct {
 	Sequence edit.Sequence
 	// KeepGoing continues after a violation as long as the directors hold a known configuration.
 	KeepGoing bool
+	// Unverified turns the provider's verify_changes off.
+	Unverified bool
 }
 
 // errDiverged ends a sequence after a violation that leaves the site in an unknown state.
@@ -72,6 +74,9 @@ func (j Job) Run(ctx context.Context, progress io.Writer) (_ Report, err error) 
 	}
 	if r.terraform, err = newTerraform(r.site, j.Programs, layout.Parallelism); err != nil {
 		return Report{}, err
+	}
+	if j.Unverified {
+		r.terraform.Setenv("LVS_VERIFY_CHANGES", "false")
 	}
 	if r.dialer, err = newDialer(ctx, r.site.Client); err != nil {
 		return Report{}, err

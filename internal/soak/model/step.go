@@ -88,6 +88,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 
 	r.logf("start of the %s\n%s", c.phase, c.to.HCL())
 	w := startWatch(r.dialer, c.from, c.to, c.lasting)
+	r.terraform.onChange = w.beginChange
 	switch {
 	case o.apply.err != nil: // the plan has rejected the change
 	case c.step.Event == edit.Killed:

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
@@ -27,7 +26,7 @@ const requirements = `terraform {
 // rewrites a local state in place, so a kill can leave it empty. An operator would then restore the backup.
 const launcher = `#!/bin/sh
 [ -s terraform.tfstate ] || [ ! -s terraform.tfstate.backup ] || cp terraform.tfstate.backup terraform.tfstate
-GOGC=800 GOMAXPROCS=1 TF_DISABLE_PLUGIN_TLS=1 exec nice -n 5 %q "$@"
+GOGC=800 GOMAXPROCS=1 TF_DISABLE_PLUGIN_TLS=1 exec nice -n 2 %q "$@"
 `
 
 const planFile = "saved.tfplan"
@@ -36,6 +35,8 @@ const planFile = "saved.tfplan"
 type terraform struct {
 	*director.Terraform
 	parallelism int
+	// onChange is called whenever Terraform begins to change a resource.
+	onChange func()
 }
 
 func newTerraform(s *site, p Programs, parallelism int) (*terraform, error) {
@@ -63,7 +64,7 @@ func newTerraform(s *site, p Programs, parallelism int) (*terraform, error) {
 	t.Setenv("LVS_DIRECTORS", strings.Join(endpoints, ","))
 	t.Setenv("LVS_TOKEN", s.Agent.Token)
 	t.Setenv("LVS_CA_CERT_FILE", "ca.pem")
-	return &terraform{t, parallelism}, nil
+	return &terraform{t, parallelism, func() {}}, nil
 }
 
 func (t *terraform) write(c edit.Config) error {
@@ -76,30 +77,36 @@ type result struct {
 	err    error
 }
 
-func (t *terraform) run(ctx context.Context, output *transcript, command string, arguments ...string) result {
+func (t *terraform) run(ctx context.Context, command string, arguments ...string) result {
 	ctx, cancel := context.WithTimeout(ctx, lab.Patience)
 	defer cancel()
+	output := &transcript{onChange: t.onChange}
 	err := t.Stream(ctx, output, append([]string{command, fmt.Sprintf("-parallelism=%d", t.parallelism)}, arguments...)...)
 	return result{output.String(), err}
 }
 
 func (t *terraform) apply(ctx context.Context) result {
-	return t.run(ctx, &transcript{}, "apply", "-auto-approve")
+	return t.run(ctx, "apply", "-auto-approve")
 }
 
 func (t *terraform) savePlan(ctx context.Context) result {
-	return t.run(ctx, &transcript{}, "plan", "-out="+planFile)
+	return t.run(ctx, "plan", "-out="+planFile)
 }
 
 func (t *terraform) applySaved(ctx context.Context) result {
-	return t.run(ctx, &transcript{}, "apply", planFile)
+	return t.run(ctx, "apply", planFile)
 }
 
 // applyAndKill sends SIGKILL to Terraform and the provider some time after they begin their first change.
 func (t *terraform) applyAndKill(ctx context.Context, after time.Duration) result {
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
-	return t.run(ctx, &transcript{onChange: sync.OnceFunc(func() { time.AfterFunc(after, kill) })}, "apply", "-auto-approve")
+	doomed := *t
+	doomed.onChange = func() {
+		t.onChange()
+		time.AfterFunc(after, kill)
+	}
+	return doomed.apply(ctx)
 }
 
 var changeBegins = regexp.MustCompile(`: (Creating|Modifying|Destroying)\.\.\.`)
@@ -107,11 +114,11 @@ var changeBegins = regexp.MustCompile(`: (Creating|Modifying|Destroying)\.\.\.`)
 // transcript collects Terraform's output.
 type transcript struct {
 	lab.LogBuffer
-	onChange func() // may be nil
+	onChange func()
 }
 
 func (t *transcript) Write(p []byte) (int, error) {
-	if t.onChange != nil && changeBegins.Match(p) {
+	if changeBegins.Match(p) {
 		t.onChange()
 	}
 	return t.LogBuffer.Write(p)

@@ -67,7 +67,7 @@ func (c *campaign) run(ctx context.Context) error {
 // runSequence runs a sequence. With keepGoing, a new guest takes over the steps that a broken site did not reach.
 func (c *campaign) runSequence(ctx context.Context, slot int, s edit.Sequence) error {
 	for len(s.Steps) > 0 && ctx.Err() == nil {
-		report, err := runInGuest(ctx, slot, c.output, model.Job{Programs: c.programs, Sequence: s, KeepGoing: c.keepGoing})
+		report, err := runInGuest(ctx, slot, c.output, c.job(s))
 		if err != nil {
 			return err
 		}
@@ -123,7 +123,7 @@ func (c *campaign) shortest(ctx context.Context, f failure) edit.Sequence {
 			return false, true
 		}
 		fmt.Fprintln(c.output, "trying", s)
-		report, err := runInGuest(ctx, 1, io.Discard, model.Job{Programs: c.programs, Sequence: s})
+		report, err := runInGuest(ctx, 1, io.Discard, c.job(s))
 		if err != nil {
 			fmt.Fprintln(c.output, err)
 		}

@@ -37,13 +37,18 @@ func main() {
 
 // settings are the parsed flags.
 type settings struct {
-	programs  model.Programs
-	sequences []edit.Sequence
-	seed      uint64 // 0 if the sequences are not random
-	guests    int
-	keepGoing bool
-	shrink    time.Duration
-	logs      string
+	programs   model.Programs
+	sequences  []edit.Sequence
+	seed       uint64 // 0 if the sequences are not random
+	guests     int
+	keepGoing  bool
+	unverified bool
+	shrink     time.Duration
+	logs       string
+}
+
+func (s settings) job(sequence edit.Sequence) model.Job {
+	return model.Job{Programs: s.programs, Sequence: sequence, KeepGoing: s.keepGoing, Unverified: s.unverified}
 }
 
 func run(ctx context.Context, output io.Writer, arguments []string) (status int, err error) {
@@ -79,6 +84,7 @@ func parseFlags(arguments []string) (s settings, err error) {
 	seed := flags.Uint64("seed", 1+rand.Uint64N(1_000_000), "seed of the random edits")
 	flags.IntVar(&s.guests, "guests", 4, "number of sequences that run concurrently")
 	flags.BoolVar(&s.keepGoing, "keep-going", false, "continue after a violation, and do not shrink")
+	flags.BoolVar(&s.unverified, "unverified", false, "turn verify_changes off, to see the test find outages")
 	flags.DurationVar(&s.shrink, "shrink", 10*time.Minute, "time limit for shrinking a failed sequence")
 	flags.StringVar(&s.logs, "logs", filepath.Join("bin", "model-logs"), "`directory` for the logs of the sequences")
 	flags.Usage = func() {
