@@ -71,6 +71,14 @@ func TestPlanAccountsForEveryServerThatItDrains(t *testing.T) {
 
 	w.write(t, "resource.tf", replaceOnce(t, twoServers().hcl(), "192.0.2.100", "192.0.2.101"))
 	wantCost(t, w, "Virtual Server web Breaks Its Open Connections")
+
+	for _, config := range []string{
+		replaceOnce(t, twoServers().hcl(), `"dr"`, `"nat"`),
+		strings.TrimSuffix(twoServers().hcl(), "}") + `forwarding_method = each.value == "192.0.2.21" ? "tunnel" : "dr"` + "\n}",
+	} {
+		w.write(t, "resource.tf", config)
+		wantCost(t, w, "Virtual Server web May Be Interrupted")
+	}
 }
 
 func TestPlanSaysThatAddressesAreHandedOver(t *testing.T) {

@@ -38,12 +38,6 @@ func TestConnectionsOutliveChangesRestartsAndADrain(t *testing.T) {
 	lab.Eventually(t, "both servers are in", func() bool { return strings.Count(table(t, p.D1), " -w 1\n") == 2 })
 
 	clients := connect(t, p.Client, connections)
-	// A connection keeps its forwarding method, which is why a plan announces no interruption for this change.
-	put(t, p.D1, serverPath("192.0.2.21:7"), `{"forwarding_method":"nat"}`)
-	if got := table(t, p.D1); !strings.Contains(got, "192.0.2.21:7 -m") {
-		t.Errorf("the server does not use NAT:\n%s", got)
-	}
-	wantAnswers(t, clients)
 	for i := range changes {
 		switch schedulers := []string{"wrr", "lc", "wlc", "sh", "sed", "mh", "rr"}; i % 4 {
 		case 0:

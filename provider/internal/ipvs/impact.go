@@ -11,11 +11,11 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
 
-// serviceImpact warns of a change that takes a service away from where clients reach it. No other change breaks
-// connections: IPVS keeps the server and the forwarding method of each open one.
+// serviceImpact warns of a change that takes a service away from where clients reach it, or reroutes its servers.
 func serviceImpact(_ context.Context, p *impact.Plan, c impact.Change[spec.VirtualServer]) (diags diag.Diagnostics) {
 	p.AddService(c)
 	if len(c.After) == 0 {
@@ -41,13 +41,15 @@ func serviceImpact(_ context.Context, p *impact.Plan, c impact.Change[spec.Virtu
 		case after.Endpoint() != from:
 			diags.AddWarning(name+" Breaks Its Open Connections",
 				fmt.Sprintf("The service moves from %s to %s, and clients have to reconnect there.", from, after.Endpoint()))
+		case reroutes(before.Spec.ForwardingMethod, after.ForwardingMethod) && len(c.Snapshots[director].VirtualServers[before.Key].RealServers) > 0:
+			diags.Append(rerouteWarning(before.Key))
 		}
 	}
 	return diags
 }
 
 func groupImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
-	return p.AddServers(ctx, c, c.Known("servers"))
+	return append(p.AddServers(ctx, c, c.Known("servers")), rerouteWarnings(c)...)
 }
 
 // serverImpact treats a real server as a group of one.
@@ -64,5 +66,32 @@ func serverImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.Real
 	for director, v := range c.After {
 		group.After[director] = groupOf(c.Key, v)
 	}
-	return p.AddServers(ctx, group, c.Known("address", "port", "weight"))
+	return append(p.AddServers(ctx, group, c.Known("address", "port", "weight")), rerouteWarnings(group)...)
+}
+
+// reroutes reports a switch to or from direct routing. Open connections keep their forwarding method, and IPVS loses
+// packets while one server has connections of both kinds.
+func reroutes(before, after spec.ForwardingMethod) bool {
+	return (before == spec.DirectRouting) != (after == spec.DirectRouting)
+}
+
+// rerouteWarnings warns if a server's own forwarding_method reroutes it.
+func rerouteWarnings(c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
+	for director, before := range c.Before {
+		name := cluster.NameIn(before.Key)
+		service := c.Snapshots[director].VirtualServers[name].Spec
+		for address, server := range before.Spec.Servers {
+			after, stays := c.After[director].Servers[address]
+			if stays && !c.Replaces && reroutes(server.Method(&service), after.Method(&service)) {
+				return diag.Diagnostics{rerouteWarning(name)}
+			}
+		}
+	}
+	return nil
+}
+
+func rerouteWarning(service string) diag.Diagnostic {
+	return diag.NewWarningDiagnostic("Virtual Server "+service+" May Be Interrupted",
+		`Switching a real server to or from forwarding_method = "dr" can break its open connections and briefly drop new ones. `+
+			"To avoid that, add servers with the new method at new addresses, then remove the old ones.")
 }
