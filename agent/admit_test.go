@@ -306,3 +306,13 @@ func TestServiceThatFailsOpenKeepsItsVIPAndAcceptsAnyCheck(t *testing.T) {
 	}
 	a.accepts(putWeb(100, 80, "/another-typo", `,"fail_open":{}`))
 }
+
+func TestTypoInTheChecksOfAllSingleServersTakesOutNone(t *testing.T) {
+	t.Parallel()
+	a := newServingAgent(t)
+	a.plan("p", `"compound":true,"rechecks":true,"weights":{"@21:80":1,"@22:80":1}`)
+	if a.send(write{deleteServer("21:80").path, `{"health_check":{"http":{"path":"/typo"}}}`}) == "" {
+		t.Error("the first server was taken out")
+	}
+	a.accepts(write{deleteServer("21:80").path, `{"health_check":{"http":{"path":"/v1"}}}`})
+}

@@ -13,6 +13,7 @@ type PlannedEdit struct {
 	Weights     map[netip.AddrPort]int `json:"weights,omitempty" doc:"weights of the real servers that the plan writes; 0 for a backup server"`
 	Removes     []netip.AddrPort       `json:"removes,omitempty" doc:"real servers that the plan removes, unless they are also in weights"`
 	AddsUnknown bool                   `json:"adds_unknown,omitzero" doc:"the plan writes real servers that are not known until apply"`
+	Rechecks    bool                   `json:"rechecks,omitzero" doc:"the plan changes the health check or the forwarding of single real servers"`
 
 	Updates  string `json:"updates,omitempty" doc:"hash of the virtual server before the plan, if the plan updates it"`
 	Moves    bool   `json:"moves,omitzero" doc:"the update changes its address"`

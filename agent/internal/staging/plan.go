@@ -62,7 +62,7 @@ func (p *Plan) add(n spec.PlanNote) {
 	}
 	p.at, p.Updates = n.At, cmp.Or(e.Updates, p.Updates)
 	p.Compound, p.AddsUnknown = p.Compound || e.Compound, p.AddsUnknown || e.AddsUnknown
-	p.Moves, p.Destroys = p.Moves || e.Moves, p.Destroys || e.Destroys
+	p.Moves, p.Destroys, p.Rechecks = p.Moves || e.Moves, p.Destroys || e.Destroys, p.Rechecks || e.Rechecks
 	p.RemovesVIP, p.AddsVIP = p.RemovesVIP || e.RemovesVIP, p.AddsVIP || e.AddsVIP
 }
 

@@ -147,6 +147,9 @@ func (v *Verifier) decide(ctx context.Context, s *serviceWrite) (outcome, error)
 	if err := v.tryPlacement(s); err != nil {
 		return hold, err
 	}
+	if err := v.tryAlone(ctx, s); err != nil {
+		return hold, err
+	}
 	err := v.try(ctx, s.whole, keep)
 	if ignored, ok := errors.AsType[vipIgnoredError](err); ok {
 		s.blocked = ignored.Error()
@@ -175,6 +178,17 @@ func (s *serviceWrite) keepsOldServer() bool {
 		}
 	}
 	return !s.stored.mayHurt()
+}
+
+// tryAlone requires a healthy server to stay healthy if its plan edits the checks of the other servers too. Otherwise a
+// typo in a for_each would take out all servers but the last.
+func (v *Verifier) tryAlone(ctx context.Context, s *serviceWrite) error {
+	key, err := spec.ParseServerKey(s.Key)
+	if server, _ := s.stored.to.RealServers.Get(key); err != nil || !s.plan.Rechecks || s.staged || server.Weight == 0 {
+		return nil
+	}
+	name, only := s.stored.name, []netip.AddrPort{key.Address}
+	return v.try(ctx, change{name, sample(s.stored.from, name, only), sample(s.stored.to, name, only)}, impaired)
 }
 
 // tryPlacement rejects an update that separates a virtual server from its VIP.

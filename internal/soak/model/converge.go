@@ -70,7 +70,7 @@ func (s *site) compareVIPs(c edit.Config) error {
 		vip := service.Endpoint.Addr()
 		var holders, carriers []string
 		for _, d := range s.directors {
-			if holds, err := d.Host.Has(vip); err != nil {
+			if holds, err := d.holds(vip); err != nil {
 				return err
 			} else if holds {
 				holders = append(holders, d.name)

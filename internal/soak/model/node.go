@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -11,6 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/go-json-experiment/json"
+	"github.com/vishvananda/netlink"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
@@ -81,6 +83,21 @@ func (d *node) shutDown() error {
 	d.down = true
 	traces := filepath.Join("/run/lvs-agent", url.PathEscape(d.StateDir())+".traces")
 	return errors.Join(d.Stop(), os.RemoveAll(traces), d.Host.Reboot())
+}
+
+// holds reports whether an interface that is up has a VIP. With a virtual MAC, a backup has it on one that is down.
+func (d *node) holds(vip netip.Addr) (held bool, err error) {
+	err = d.Host.Do(func() error {
+		addresses, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
+		for _, a := range addresses {
+			if a.IP.Equal(vip.AsSlice()) {
+				link, missing := netlink.LinkByIndex(a.LinkIndex)
+				held = held || missing == nil && link.Attrs().Flags&net.FlagUp != 0
+			}
+		}
+		return err
+	})
+	return held, err
 }
 
 func (d *node) eraseDisk() error {

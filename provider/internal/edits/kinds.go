@@ -51,6 +51,7 @@ func RealServer(d *Director, c Change[spec.RealServer]) {
 		d.guardMove(s, c.PlannedKey)
 	default:
 		s.put(key.Address, *c.Spec)
+		s.recheck(key.Address, *c.Spec)
 	}
 }
 

@@ -54,6 +54,17 @@ func (s *service) put(address netip.AddrPort, server spec.RealServer) {
 	s.lower(address, server.PrimaryWeight())
 }
 
+// recheck counts a server as lost if its own check or forwarding changes, since the change may be a mistake.
+func (s *service) recheck(address netip.AddrPort, server spec.RealServer) {
+	reach := func(v spec.RealServer) string {
+		return spec.ETag(spec.RealServer{HealthCheck: v.HealthCheck, ForwardingMethod: v.ForwardingMethod, Tunnel: v.Tunnel})
+	}
+	if present, exists := s.present.RealServers[address.String()]; exists && reach(present.Spec) != reach(server) {
+		s.edit.Rechecks = true
+		s.lower(address, 0)
+	}
+}
+
 func (s *service) lower(address netip.AddrPort, weight int) {
 	s.shrinks = s.shrinks || weight < s.presentWeight(address)
 	if lost := s.floor[address] - weight; lost > 0 {
@@ -69,7 +80,7 @@ func (s *service) presentWeight(address netip.AddrPort) int {
 func (s *service) compound() bool {
 	e, was, is := s.edit, s.present.Spec.Quorum, s.planned.Quorum
 	belowQuorum := s.shrinks && s.worst < max(was.Weight+was.Hysteresis, is.Weight+is.Hysteresis)
-	servers := s.resources > 1 && (s.misfits || belowQuorum && (s.reweighs || e.AddsUnknown || was != is))
+	servers := s.resources > 1 && (s.misfits || belowQuorum && (s.reweighs || e.Rechecks || e.AddsUnknown || was != is))
 	return servers || e.AddsVIP || e.RemovesVIP && (e.Moves || e.Destroys) || !s.present.Status.StagedUntil.IsZero()
 }
 
