@@ -3,11 +3,13 @@ package agent
 import (
 	"fmt"
 	"net/http"
+	"net/netip"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -315,4 +317,20 @@ func TestTypoInTheChecksOfAllSingleServersTakesOutNone(t *testing.T) {
 		t.Error("the first server was taken out")
 	}
 	a.accepts(write{deleteServer("21:80").path, `{"health_check":{"http":{"path":"/v1"}}}`})
+}
+
+func TestServerSwitchesToDirectRoutingOnlyWithoutConnections(t *testing.T) {
+	t.Parallel()
+	a := newServingAgent(t, write{deleteServer("21:80").path, `{"forwarding_method":"nat"}`})
+	withConnections := func(c ipvs.Connections) {
+		a.table.SetConnections(ipvs.DestinationKey{Service: ipvs.AddressKey(ipvs.TCP, netip.MustParseAddrPort("192.0.2.100:80")),
+			Address: netip.MustParseAddrPort("192.0.2.21:80")}, c)
+		a.accepts(putServer("22:80", 1)) // reads the counts back
+	}
+	withConnections(ipvs.Connections{Inactive: 1})
+	if reason := a.send(putServer("21:80", 1)); !strings.Contains(reason, "192.0.2.21:80 has connections") {
+		t.Errorf("the reason is %q", reason)
+	}
+	withConnections(ipvs.Connections{})
+	a.accepts(putServer("21:80", 1))
 }

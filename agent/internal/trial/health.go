@@ -15,8 +15,6 @@ const (
 	// New servers get startupRounds check intervals to pass, and at most maxStartup.
 	startupRounds = 6
 	maxStartup    = time.Minute
-	// pathSample bounds the servers whose forwarding path is probed.
-	pathSample = 16
 )
 
 // level is how well a virtual server is served. A change must not lower it.
@@ -144,39 +142,4 @@ func (t tally) explain(needed int) string {
 		return failures
 	}
 	return shortage + "; " + failures
-}
-
-// tryPath rejects a change after which packets take a new path to every server, and the passing servers drop them.
-// Some networks hide the replies from the director, so silence counts only if the running form does better.
-func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPort) error {
-	was, is := c.services()
-	var running []netip.AddrPort
-	for address, old := range c.from.RealServers[c.name] {
-		if server, stays := c.to.RealServers[c.name][address]; stays && pathOf(was, old) == pathOf(is, server) {
-			return nil
-		}
-		running = append(running, address)
-	}
-	err := v.Unforwardable(ctx, sample(c.to, c.name, passing))
-	if err == nil || v.Unforwardable(ctx, sample(c.from, c.name, running)) != nil || ctx.Err() != nil {
-		return ctx.Err()
-	}
-	if was.Address != is.Address {
-		return vipIgnoredError{err}
-	}
-	return &spec.Regression{Reason: wouldStop(c.name, err.Error())}
-}
-
-// vipIgnoredError means that the real servers do not accept a new VIP yet. That is no mistake: another provider may
-// configure them later in the same apply.
-type vipIgnoredError struct{ error }
-
-// sample returns a virtual server with the first few of these servers.
-func sample(d spec.Desired, name string, addresses []netip.AddrPort) spec.Desired {
-	servers := map[netip.AddrPort]spec.RealServer{}
-	for _, address := range addresses[:min(len(addresses), pathSample)] {
-		servers[address] = d.RealServers[name][address]
-	}
-	d.RealServers = spec.Servers[spec.RealServer]{name: servers}
-	return d
 }

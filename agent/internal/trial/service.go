@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -144,7 +145,7 @@ func (v *Verifier) decide(ctx context.Context, s *serviceWrite) (outcome, error)
 		return commit, nil
 	}
 
-	if err := v.tryPlacement(s); err != nil {
+	if err := cmp.Or(v.tryPlacement(s), v.tryDirectRouting(ctx, s.whole)); err != nil {
 		return hold, err
 	}
 	if err := v.tryAlone(ctx, s); err != nil {

@@ -74,7 +74,7 @@ func (v *Verifier) review(ctx context.Context, name string, now time.Time) {
 // complete reports whether the stored form of a staged virtual server can take over.
 func (v *Verifier) complete(ctx context.Context, stored spec.Desired, name string) bool {
 	c := change{name, previousForm(stored, name), stored}
-	if c.strandsVIP() || len(staging.Misfits(stored, name)) > 0 {
+	if c.strandsVIP() || len(staging.Misfits(stored, name)) > 0 || v.tryDirectRouting(ctx, c) != nil {
 		return false
 	}
 	keep := max(impaired, v.levelOf(c.from, name))

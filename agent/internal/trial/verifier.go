@@ -29,6 +29,8 @@ type Checks interface {
 type Services interface {
 	ServiceStatus(name string) (spec.VirtualServerStatus, bool)
 	Service(name string) (up, known bool)
+	// Refresh updates the connection counts.
+	Refresh(ctx context.Context)
 }
 
 // Instances reports on the VRRP instances in effect.

@@ -22,10 +22,11 @@ func hookEdits(s scope, state string) {
 
 // forwardingEdits declares the edits of the attributes that real servers inherit from their service.
 func forwardingEdits(s scope) {
-	s.right(`drain_timeout="1s"; initial_state="up"; initial_state="down"; on_failure="remove"; on_failure="quiesce"`)
-	s.right(`slow_start="1s"`, onVRRP)
+	s.right(`drain_timeout="1s"; initial_state="up"; initial_state="down"; on_failure="quiesce"`)
+	s.right(`slow_start="1s"; on_failure="remove"`, onVRRP)
+	s.wrong(`on_failure="remove"`, on(Anycast), tagged("anycast"), given(`/real_server.*.on_failure=`))
 	s.right(`forwarding_method="tunnel"`, with(`tunnel=`))
-	s.right(`forwarding_method="dr"`, given(`forwarding_method="tunnel"`), with(`tunnel=`))
+	s.each(Slip, `forwarding_method="dr"`, given(`forwarding_method="tunnel"`), with(`tunnel=`)) // see entersDirectRouting
 	s.right(`forwarding_method="nat"`, with(`tunnel=`), natReady)
 	s.wrong(`forwarding_method="nat"`, on(Anycast), tagged("anycast"), inheritedForwarding)
 

@@ -42,11 +42,15 @@ type Transition struct {
 	Forced bool
 }
 
-// SwitchesDirectRouting reports whether a server changes to or from direct routing, which forces an interruption: IPVS
+// LeavesDirectRouting reports whether a server changes from direct routing, which breaks its open connections: IPVS
 // caches one route per server, for the connections of both methods.
-func SwitchesDirectRouting(before, after Config) bool {
+func LeavesDirectRouting(before, after Config) bool { return entersDirectRouting(after, before) }
+
+// entersDirectRouting reports whether a server changes to direct routing. Under traffic that is never a right edit: the
+// cached route can cut the server off for good.
+func entersDirectRouting(before, after Config) bool {
 	return slices.ContainsFunc(before.webServers(), func(old Server) bool {
-		return slices.ContainsFunc(after.webServers(), func(s Server) bool { return (s.Method == "dr") != (old.Method == "dr") && s.Address == old.Address })
+		return old.Method != "dr" && slices.ContainsFunc(after.webServers(), func(s Server) bool { return s.Method == "dr" && s.Address == old.Address })
 	})
 }
 
@@ -83,7 +87,8 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 	if s.Revert || s.Event == Discarded {
 		t.Final = t.Prepared
 	}
-	return t, ok
+	return t, ok && !entersDirectRouting(c, t.Prepared) && !entersDirectRouting(t.Prepared, t.Final) &&
+		(t.Class != Right || !entersDirectRouting(t.Prepared, t.Edited) && !entersDirectRouting(t.Edited, t.Final))
 }
 
 func (e edit) appliesTo(c Config) bool {

@@ -104,7 +104,7 @@ func (o observation) announced() time.Duration {
 		return 0
 	}
 	if announcesRisk.MatchString(o.plan) {
-		return convergenceTimeout
+		return interruptionMargin
 	}
 	if match := announcesElection.FindStringSubmatch(o.plan); match != nil {
 		if d, err := time.ParseDuration(match[1]); err == nil {

@@ -69,7 +69,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	if err := r.terraform.write(c.to); err != nil {
 		return false, err
 	}
-	o := observation{class: c.class, forced: c.forced || edit.SwitchesDirectRouting(c.from, c.lasting)}
+	o := observation{class: c.class, forced: c.forced || edit.LeavesDirectRouting(c.from, c.lasting)}
 	// An apply prints the warnings of its plan only at the end, so an announcement has to come from a separate plan.
 	saved := o.forced || c.class == edit.Request || c.step.Event == edit.Saved || c.step.Event == edit.Dies
 	if saved {

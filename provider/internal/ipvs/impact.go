@@ -92,6 +92,6 @@ func rerouteWarnings(c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
 
 func rerouteWarning(service string) diag.Diagnostic {
 	return diag.NewWarningDiagnostic("Virtual Server "+service+" May Be Interrupted",
-		`Switching a real server to or from forwarding_method = "dr" can break its open connections and briefly drop new ones. `+
-			"To avoid that, add servers with the new method at new addresses, then remove the old ones.")
+		`Switching a real server from forwarding_method = "dr" can break its open connections. Switching one to "dr" while it `+
+			"has connections can cut it off, so a verified apply rejects that. Switch each server at weight 0, once its connections are gone.")
 }

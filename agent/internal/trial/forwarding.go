@@ -1,0 +1,84 @@
+package trial
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// pathSample bounds the servers whose forwarding path is probed.
+const pathSample = 16
+
+// tryDirectRouting rejects switching a server to direct routing while it has connections. IPVS caches one route per
+// server, and only a direct-routed packet creates one that names the server as the next hop. If a packet of an older
+// connection fills the cache, the server receives no new connections from then on, although its checks pass.
+func (v *Verifier) tryDirectRouting(ctx context.Context, c change) error {
+	was, is := c.services()
+	switching := slices.DeleteFunc(slices.Collect(maps.Keys(c.from.RealServers[c.name])), func(address netip.AddrPort) bool {
+		server, stays := c.to.RealServers[c.name][address]
+		return !stays || pathOf(was, c.from.RealServers[c.name][address]).method == spec.DirectRouting || server.Method(is) != spec.DirectRouting
+	})
+	if len(switching) == 0 || was.Endpoint() != is.Endpoint() {
+		return nil
+	}
+	slices.SortFunc(switching, netip.AddrPort.Compare)
+	v.Services.Refresh(ctx)
+	status, _ := v.Services.ServiceStatus(c.name)
+	for _, address := range switching {
+		if s := status.RealServers[address.String()]; s.ActiveConnections+s.InactiveConnections > 0 {
+			return &spec.Regression{Reason: fmt.Sprintf("real server %s has connections, and IPVS can stop delivering to a server "+
+				"that switches to direct routing meanwhile. Switch one server at a time: set its weight to 0, wait until it has "+
+				"no active or inactive connections, then set its own forwarding_method and restore the weight", address)}
+		}
+	}
+	return nil
+}
+
+// tryPath rejects a change after which packets take a new path to some servers or to all, and those drop them.
+// Some networks hide the replies from the director, so silence counts only if the running form does better.
+func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPort) error {
+	was, is := c.services()
+	var running, rerouted []netip.AddrPort
+	partial := false
+	for address, old := range c.from.RealServers[c.name] {
+		running = append(running, address)
+		switch server, stays := c.to.RealServers[c.name][address]; {
+		case stays && pathOf(was, old) == pathOf(is, server):
+			partial = true
+		case stays:
+			rerouted = append(rerouted, address)
+		}
+	}
+	if partial {
+		passing, running = rerouted, rerouted
+	}
+	if len(passing) == 0 {
+		return nil
+	}
+	err := v.Unforwardable(ctx, sample(c.to, c.name, passing))
+	if err == nil || v.Unforwardable(ctx, sample(c.from, c.name, running)) != nil || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if was.Address != is.Address {
+		return vipIgnoredError{err}
+	}
+	return &spec.Regression{Reason: wouldStop(c.name, err.Error())}
+}
+
+// vipIgnoredError means that the real servers do not accept a new VIP yet. That is no mistake: another provider may
+// configure them later in the same apply.
+type vipIgnoredError struct{ error }
+
+// sample returns a virtual server with the first few of these servers.
+func sample(d spec.Desired, name string, addresses []netip.AddrPort) spec.Desired {
+	servers := map[netip.AddrPort]spec.RealServer{}
+	for _, address := range addresses[:min(len(addresses), pathSample)] {
+		servers[address] = d.RealServers[name][address]
+	}
+	d.RealServers = spec.Servers[spec.RealServer]{name: servers}
+	return d
+}
