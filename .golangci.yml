@@ -233,7 +233,7 @@ linters:
         model-edits:
           list-mode: strict
           files: ["**/internal/soak/edit/*.go", "!$test"]
-          allow: [cmp, fmt, maps, math/rand/v2, net/netip, regexp, slices, strconv, strings]
+          allow: [cmp, fmt, maps, math/rand/v2, net/netip, regexp, slices, strconv, strings, time]
         model-oracle:
           list-mode: lax
           files: ["**/internal/soak/{model,backend}/*.go"]

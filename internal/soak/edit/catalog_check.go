@@ -16,14 +16,15 @@ func healthCheckEdits(all scope, path string) {
 		c.clearProbes(path)
 		c.assign(path, checkTiming)
 	}))
+	slow := does(assigner(path, slowTiming))
 	common := s.and(with(`http.path="/healthz"`))
-	common.right(`interval="3s"; timeout="1800ms"; rise=2; fall=4; flap_damping=true; only_when_active=true; firewall_mark=9;
+	common.right(`interval="4s"; timeout="2800ms"; rise=2; fall=4; flap_damping=true; only_when_active=true; firewall_mark=9;
 		source="eth0"`)
 	common.wrong(`timeout="1us"; interval="1s"; source="eth1"; source="192.0.2.200"; firewall_mark=13`)
 
 	// target declares the attributes that say where a probe goes.
-	target := func(kind, base, otherPort string) scope {
-		probe := s.in(kind, with(base))
+	target := func(kind, base, otherPort string, options ...option) scope {
+		probe := s.in(kind, with(base)).and(options...)
 		probe.right(`address="192.0.2.25"; port=` + otherPort)
 		probe.wrong(`address="192.0.2.31"; port=81`)
 		return probe
@@ -32,8 +33,8 @@ func healthCheckEdits(all scope, path string) {
 	http := target("http", `path="/healthz"`, "8080")
 	requestEdits(http)
 	requestEdits(http.in("additional_requests.0", with(`path="/healthz"`)))
-	tlsEdits(http.and(with(`port=443`)).in("tls"))
-	http.right(`version="2"`)
+	tlsEdits(http.and(slow, with(`port=443`)).in("tls"))
+	http.right(`version="2"`, slow)
 	http.right(`follow_redirects=true`, with(`path="/moved"; method="GET"`))
 	http.wrong(`follow_redirects=false`, with(`path="/moved"`))
 	http.wrong(`path="/health"`, tagged("only-when-active"), given("/"+service+".health_check.only_when_active=true"))
@@ -59,20 +60,20 @@ func healthCheckEdits(all scope, path string) {
 	dns.wrong(`name="wbe.test"; expected_answers=["192.0.2.200"]; expected_rcode="NXDOMAIN"`)
 	dns.wrong(`type="TXT"`, with(`expected_answers=["192.0.2.100"]`))
 
-	grpc := target("grpc", `port=80`, "8080")
+	grpc := target("grpc", `port=80`, "8080", slow)
 	grpc.right(`service="shop"`)
 	grpc.wrong(`service="shpo"`)
 	tlsEdits(grpc.and(with(`port=443`)).in("tls"))
 
 	smtp := target("smtp", `port=25`, "25")
 	smtp.right(`hello="director.test"`)
-	tlsEdits(smtp.in("starttls"))
-	tlsEdits(smtp.and(with(`port=465`)).in("tls"))
+	tlsEdits(smtp.in("starttls", slow))
+	tlsEdits(smtp.and(slow, with(`port=465`)).in("tls"))
 
 	s.right(`ping.address="192.0.2.25"`)
 	s.wrong(`ping.address="192.0.2.31"`)
 
-	program := s.and(with(`interval="4s"; timeout="3900ms"`)).in("script")
+	program := s.and(slow).in("script")
 	program.right(`name=lvs_check_script.probe.name; dynamic_weight=true`, does(Config.addScript), with(`name=lvs_check_script.probe.name`))
 	program.wrong(`name=lvs_check_script.broken.name`, withBrokenScript)
 	program.wrong(`name="porbe"`)

@@ -4,12 +4,12 @@ package edit
 const trackedScript = "track_scripts.(lvs_check_script.probe.name)"
 
 var withBrokenScript = with(`/check_script.broken.name="broken"; /check_script.broken.command=["/run/scripts/false"];
-	/check_script.broken.interval="4s"`)
+	/check_script.broken.interval="10s"`)
 
 // addScript adds a check script that passes after a moment, unless it exists.
 func (c Config) addScript() {
 	if !c.has(script) {
-		c.assign(script, `name="probe"; command=["/run/scripts/sleep", "0.3"]; interval="4s"`)
+		c.assign(script, `name="probe"; command=["/run/scripts/sleep", "0.3"]; interval="10s"`)
 	}
 }
 
@@ -27,19 +27,19 @@ func scriptEdits(all scope) {
 	all.add(Right, "track-script", family("script"), does(Config.trackScript))
 	s := all.in(script, family("script"), prepared(Config.trackScript))
 	timeoutEdits(s.in("timeouts"))
-	s.right(`name="gateway"; interval="5s"; rise=2; fall=2; directors=local.directors`)
+	s.right(`name="gateway"; interval="12s"; rise=2; fall=2; directors=local.directors`)
 
 	s = s.and(with(`command=; content=; process=; arguments=; quorum=; timeout=`))
 	s.right(`command=["/run/scripts/true"]; content="#!/bin/sh\nexit 0"; process="lvs-agent"`)
 	s.wrong(`command=["/run/scripts/false"]; command=["/run/scripts/missing"]; content="#!/bin/sh\nexit 1"; process="haproxy"`)
 	s.right(`arguments=["run"]; quorum=1`, with(`process="lvs-agent"`))
 	s.wrong(`arguments=["serve"]; quorum=50`, with(`process="lvs-agent"`))
-	s.right(`timeout="3900ms"`, with(`command=["/run/scripts/sleep", "0.3"]`))
+	s.right(`timeout="9s"`, with(`command=["/run/scripts/sleep", "0.3"]`))
 	s.wrong(`timeout="100ms"`, with(`command=["/run/scripts/sleep", "0.3"]`))
 
 	all.in(script, family("script"), tagged("health-check"), prepared(func(c Config) {
 		c.resetChecks()
 		c.addScript()
-		c.assign(service+".health_check", `interval="4s"; timeout="3900ms"; script.name=lvs_check_script.probe.name`)
+		c.assign(service+".health_check", slowTiming+`; script.name=lvs_check_script.probe.name`)
 	})).wrong(`command=["/run/scripts/false"]`, with(`content=`))
 }

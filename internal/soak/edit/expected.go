@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 )
 
 // EditedService is the label of the service that the edits are about.
@@ -103,6 +104,16 @@ func (c Config) Carriers() []string {
 		return c.directorsOf(anycast)
 	}
 	return c.directorsOf(instance)
+}
+
+// DetectionTime returns how long the health checks take to notice that every probe is rejected.
+func (c Config) DetectionTime() (longest time.Duration) {
+	for _, owner := range append(c.resources("real_server"), service) {
+		if interval, err := time.ParseDuration(c.get(owner + ".health_check.interval")); err == nil {
+			longest = max(longest, interval*time.Duration(number(c.get(owner+".health_check.fall"))))
+		}
+	}
+	return longest
 }
 
 // RouterID returns the BGP identifier that is configured for a director's session with router r1, or "".

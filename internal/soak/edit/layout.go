@@ -60,8 +60,12 @@ const (
 	settings = "ipvs_settings.all"
 )
 
-// checkTiming has a long timeout, so that a server on a busy host does not fail its check.
-const checkTiming = `interval="2s"; timeout="1900ms"; fall=2`
+// Timings of health checks. The more CPU a probe costs in a guest, the less often it runs and the longer it may take, so
+// that no server fails its check on a busy host.
+const (
+	checkTiming = `interval="3s"; timeout="2900ms"; fall=2`
+	slowTiming  = `interval="8s"; timeout="7900ms"`
+)
 
 // Initial returns the layout's first configuration: a direct-routed web service with two real servers.
 func (l Layout) Initial() Config {

@@ -17,7 +17,7 @@ const convergenceTimeout = 70 * time.Second
 
 // eventually repeats a check, ever less often, until it passes or convergenceTimeout is over.
 func eventually(ctx context.Context, check func() error) error {
-	for start := time.Now(); ; time.Sleep(100*time.Millisecond + time.Since(start)/10) {
+	for start := time.Now(); ; time.Sleep(250*time.Millisecond + time.Since(start)/8) {
 		late := time.Since(start) > convergenceTimeout
 		if err := check(); err == nil || late || ctx.Err() != nil {
 			return err

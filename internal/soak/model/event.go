@@ -74,13 +74,13 @@ func (r *runner) takeDown(ctx context.Context, step edit.Step, c edit.Config) er
 
 // killAndRepeat kills an apply, leaves the directors to themselves for a while, and applies again. That apply adopts the
 // objects that Terraform created but could not record.
-func (r *runner) killAndRepeat(ctx context.Context, after time.Duration) result {
-	first := r.terraform.applyAndKill(ctx, after)
+func (r *runner) killAndRepeat(ctx context.Context, c change) result {
+	first := r.terraform.applyAndKill(ctx, time.Duration(c.step.Argument)*time.Millisecond)
 	if !errors.Is(first.err, context.Canceled) {
 		return first
 	}
 	r.logf("killed\n%s", first.output)
-	time.Sleep(aftermath)
+	awaitAftermath(c.to)
 	r.terraform.Setenv("LVS_ADOPT_EXISTING", "true")
 	return r.terraform.apply(ctx)
 }

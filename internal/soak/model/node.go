@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
@@ -26,7 +27,8 @@ type node struct {
 	name     string
 	number   byte
 	anycast  bool
-	backbone *lab.Network // of eth1
+	backbone *lab.Network    // of eth1
+	links    *netlink.Handle // closed while down
 	down     bool
 	isolated bool // from the real servers
 }
@@ -54,6 +56,10 @@ func (d *node) boot(ctx context.Context) error {
 	h := d.Host
 	err := errors.Join(
 		h.PlugInto(d.backbone, "eth1", netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 51, 100, d.number}), 24)),
+		h.Do(func() (err error) {
+			d.links, err = netlink.NewHandle(unix.NETLINK_ROUTE)
+			return err
+		}),
 		h.AddAddress(netip.PrefixFrom(hostAddress(100+d.number), 24)),
 		h.SetSysctl("net.ipv4.conf.all.send_redirects", "0"),
 		h.SetSysctl("net.ipv4.conf.eth0.send_redirects", "0"),
@@ -81,23 +87,25 @@ func (d *node) boot(ctx context.Context) error {
 // shutDown stops the agent and discards everything that is not on disk.
 func (d *node) shutDown() error {
 	d.down = true
+	d.links.Close()
 	traces := filepath.Join("/run/lvs-agent", url.PathEscape(d.StateDir())+".traces")
 	return errors.Join(d.Stop(), os.RemoveAll(traces), d.Host.Reboot())
 }
 
-// holds reports whether an interface that is up has a VIP. With a virtual MAC, a backup has it on one that is down.
-func (d *node) holds(vip netip.Addr) (held bool, err error) {
-	err = d.Host.Do(func() error {
-		addresses, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
-		for _, a := range addresses {
-			if a.IP.Equal(vip.AsSlice()) {
-				link, missing := netlink.LinkByIndex(a.LinkIndex)
-				held = held || missing == nil && link.Attrs().Flags&net.FlagUp != 0
+// holds reports whether a VIP is on an interface that is up. A backup with a virtual MAC has it on one that is down.
+func (d *node) holds(vip netip.Addr) (bool, error) {
+	if d.down {
+		return false, nil
+	}
+	addresses, err := d.links.AddrList(nil, netlink.FAMILY_V4)
+	for _, a := range addresses {
+		if a.IP.Equal(vip.AsSlice()) {
+			if link, err := d.links.LinkByIndex(a.LinkIndex); err != nil || link.Attrs().Flags&net.FlagUp != 0 {
+				return err == nil, err
 			}
 		}
-		return err
-	})
-	return held, err
+	}
+	return false, err
 }
 
 func (d *node) eraseDisk() error {

@@ -7,8 +7,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 )
 
-// aftermath is how long the client continues when a mistake may be in force: long enough for health checks to fail.
-const aftermath = 6 * time.Second
+// awaitAftermath gives a mistake that may be in force the time to affect the client.
+func awaitAftermath(c edit.Config) { time.Sleep(c.DetectionTime() + time.Second) }
 
 // change is one apply under the client's traffic.
 type change struct {
@@ -92,7 +92,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	switch {
 	case o.apply.err != nil: // the plan has rejected the change
 	case c.step.Event == edit.Killed:
-		o.apply = r.killAndRepeat(ctx, time.Duration(c.step.Argument)*time.Millisecond)
+		o.apply = r.killAndRepeat(ctx, c)
 	case saved:
 		o.apply = r.terraform.applySaved(ctx)
 	default:
@@ -105,11 +105,11 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	case !wrote && o.apply.err != nil && c.class != edit.Right:
 		o.difference = r.settle(ctx, c.from)
 	case c.class != edit.Request:
-		time.Sleep(aftermath)
+		awaitAftermath(c.to)
 	}
 	requests, losses := w.stop()
 	if o.losses = losses; len(losses) > 0 && o.forced {
-		time.Sleep(aftermath) // keep the end of the interruption out of the next change
+		time.Sleep(interruptionMargin) // keep the end of the interruption out of the next change
 	}
 	r.report.Changes++
 	r.report.Requests += requests

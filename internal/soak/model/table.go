@@ -18,7 +18,7 @@ var kernelMethods = map[string]string{"dr": "Route", "nat": "Masq", "tunnel": "T
 func (d *node) compareTable(c edit.Config) error {
 	var want []string
 	for _, s := range c.Services() {
-		active, err := d.Host.Has(s.Endpoint.Addr())
+		active, err := d.holds(s.Endpoint.Addr())
 		if err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ const requirements = `terraform {
 // rewrites a local state in place, so a kill can leave it empty. An operator would then restore the backup.
 const launcher = `#!/bin/sh
 [ -s terraform.tfstate ] || [ ! -s terraform.tfstate.backup ] || cp terraform.tfstate.backup terraform.tfstate
-GOGC=800 GOMAXPROCS=1 TF_DISABLE_PLUGIN_TLS=1 exec nice -n 2 %q "$@"
+GOGC=800 GOMAXPROCS=1 TF_DISABLE_PLUGIN_TLS=1 exec nice -n 5 %q "$@"
 `
 
 const planFile = "saved.tfplan"

@@ -31,7 +31,8 @@ func runInGuest(ctx context.Context, slot int, progress io.Writer, job model.Job
 	if err := errors.Join(err, writeJSON(filepath.Join(dir, jobFile), job)); err != nil {
 		return report, err
 	}
-	guest := lab.Guest{Memory: "1G", Pin: slot, Env: append(os.Environ(), jobVariable+"="+dir, "GOGC=400")}
+	// Signals are expensive in a guest.
+	guest := lab.Guest{Memory: "1G", Pin: slot, Env: append(os.Environ(), jobVariable+"="+dir, "GODEBUG=asyncpreemptoff=1")}
 	status, err := guest.Run(ctx, progress, self)
 	if err != nil {
 		return report, err
