@@ -34,7 +34,7 @@ bench-api: needed build ## the API of an active director, as root: writes and re
 	  $(GO) build -o bin/bench-api ./internal/bench/cmd/bench-api && bin/bench-api $(BENCH)
 
 .PHONY: bench-provider
-bench-provider: terraform build ## the provider on two agents in memory: a plan of 500 real servers beside an empty provider, a group of 5,000; as root, the cost of verification; BENCH='-parts group'
+bench-provider: terraform build ## the provider on two agents in memory: a plan of 500 real servers compared with an empty provider, a group of 5,000; as root, the cost of verification; BENCH='-parts group'
 	@$(GO) build -tags grpcnotrace,memoryipvs -o bin/lvs-agent-memoryipvs ./agent/cmd/lvs-agent
 	@$(GO) build -o bin/ ./internal/bench/cmd/bench-provider ./internal/bench/cmd/bench-provider/terraform-provider-empty && \
 	  bin/bench-provider -terraform '$(TERRAFORM)' $(BENCH)

@@ -12,8 +12,8 @@ ifneq ($(shell id -u),0)
 GUEST += $(WIRE)
 endif
 
-# Its long test runs at real-time priority, which would starve any other test.
-CLUSTER := ./internal/demo/cmd/demo-cluster
+# Their long tests would starve any other test: one runs at real-time priority, the other boots five guests.
+CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model
 
 # Restricts every suite to some packages: make lab ONLY=./internal/e2e/pairtest
 ONLY ?= ./...
@@ -92,7 +92,7 @@ lab-long: lab-tools
 	@$(LAB_ENV); $(call run-suite,lab-long,$(GUEST),$(CLUSTER),-omitted-by lab --)
 
 lab-cluster: lab-tools
-	@$(LAB_ENV); $(call run-suite,cluster,$(CLUSTER),,-omitted-by lab -alone --)
+	@$(LAB_ENV); $(call run-suite,cluster,$(CLUSTER),,-omitted-by lab -alone -- -p 1)
 
 # A binary built with the race detector does not start in a guest.
 .PHONY: test-race race-build

@@ -38,7 +38,7 @@ func peerRollout(ctx context.Context, c rollout.Change[spec.BGPPeer]) (plan roll
 	return plan
 }
 
-// peerCreation writes a new peer to all directors at once, unless its router ID restarts their other sessions.
+// peerCreation writes a new peer to all directors in parallel, unless its router ID restarts their other sessions.
 func peerCreation(ctx context.Context, c rollout.Change[spec.BGPPeer]) rollout.Plan {
 	if c.Cluster.Verify && slices.ContainsFunc(c.Keep, func(d *cluster.Director) bool { return c.Want(d.Name).RouterID.IsValid() }) {
 		return peerRollout(ctx, c)
