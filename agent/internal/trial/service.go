@@ -184,8 +184,8 @@ func (s *serviceWrite) keepsOldServer() bool {
 // tryAlone requires a healthy server to stay healthy if its plan edits the checks of the other servers too. Otherwise a
 // typo in a for_each would take out all servers but the last.
 func (v *Verifier) tryAlone(ctx context.Context, s *serviceWrite) error {
-	key, err := spec.ParseServerKey(s.Key)
-	if server, _ := s.stored.to.RealServers.Get(key); err != nil || !s.plan.Rechecks || s.staged || server.Weight == 0 {
+	key, _ := spec.ParseServerKey(s.Key) // the key of another kind finds no server
+	if server, _ := s.stored.to.RealServers.Get(key); !s.plan.Rechecks || s.staged || server.Weight == 0 {
 		return nil
 	}
 	name, only := s.stored.name, []netip.AddrPort{key.Address}
