@@ -11,7 +11,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -30,9 +29,6 @@ func registerPlanNotes(h huma.API, a *api) {
 		d, err := a.addPlanNote(ctx, in.Kind, in.Key, spec.PlanNote{PlanIntent: in.PlanIntent})
 		if err != nil {
 			return nil, err
-		}
-		if in.Edit != nil {
-			return &output{spec.PlanNoteResponse{Stored: staging.Planned(d, in.Key)}}, nil
 		}
 		heir := ownership.Resource{ID: in.Plan, Workspace: in.Workspace, Creates: in.Creates}
 		return &output{spec.PlanNoteResponse{Transferred: heir.MayTakeOver(d, in.Kind, in.Key, false, time.Now())}}, nil
@@ -75,9 +71,6 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 		if !hasObject(d, kind, key) {
 			return nil, newProblem(http.StatusNotFound, fmt.Sprintf("%s %q does not exist on this director", kind, key), nil)
 		}
-		if n.Edit != nil && !n.Edit.Compound && !staging.Planned(d, key) {
-			return nil, nil // its apply cannot be mistaken for that of another plan
-		}
 		is := d.OwnershipOf(kind, key)
 		if n.Destroys && destroyed.Foreign(d, kind, key) && (n.To == "" || n.To != is.Owner) {
 			return nil, newProblem(http.StatusConflict, fmt.Sprintf("%s %q belongs to another resource", kind, key), nil)
@@ -95,7 +88,7 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 		}
 		return changes, nil
 	})
-	if n.Unbound {
+	if n.Unbound || n.Edit != nil {
 		a.snapshots.applied.Add(1) // snapshots show these notes
 	}
 	return d, a.errorBeforeStore(err, fmt.Sprintf("store a plan note for %s %q", kind, key))

@@ -37,7 +37,6 @@ type PlanNoteRequest struct {
 // PlanNoteResponse is the response to a PlanNoteRequest.
 type PlanNoteResponse struct {
 	Transferred bool `json:"transferred" doc:"a plan from this workspace transfers the object to the resource in creates"`
-	Stored      bool `json:"stored,omitzero" doc:"the edit was stored: it is compound, or another plan has a compound edit of this virtual server"`
 }
 
 // PlanNote is a stored PlanIntent. It is not part of the desired state: only the apply of its plan reads it.

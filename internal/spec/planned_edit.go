@@ -63,3 +63,13 @@ func (e *PlannedEdit) validate() (errs FieldErrors) {
 	}
 	return errs
 }
+
+// EditPlanned reports whether any plan has announced an edit of a virtual server that may need a stage.
+func (d Desired) EditPlanned(name string) bool {
+	for _, n := range d.PlanNotes[OwnershipKey(KindVirtualServer, name)] {
+		if n.Edit != nil && n.Edit.Compound {
+			return true
+		}
+	}
+	return false
+}

@@ -11,6 +11,11 @@ func NewSnapshot(d Desired, s Status) Snapshot {
 	for _, k := range kinds {
 		k.addToSnapshot(&snapshot, d, s)
 	}
+	for name, service := range snapshot.VirtualServers {
+		if service.EditPlanned = d.EditPlanned(name); service.EditPlanned {
+			snapshot.VirtualServers[name] = service
+		}
+	}
 	return snapshot
 }
 

@@ -51,6 +51,7 @@ type VirtualServerSnapshot struct {
 	RealServers map[string]Object[RealServer, RealServerState] `json:"real_servers"`
 	// RealServerGroup says that the real servers belong together.
 	RealServerGroup bool `json:"real_server_group,omitzero" doc:"the real servers are a group: they are only changed together"`
+	EditPlanned     bool `json:"edit_planned,omitzero" doc:"a Terraform plan has announced a compound edit, so other plans must announce theirs too"`
 }
 
 // Status is what is happening on a director now.

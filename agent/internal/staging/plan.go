@@ -23,11 +23,6 @@ type Plan struct {
 
 func isEdit(n spec.PlanNote) bool { return n.Edit != nil }
 
-// Planned reports whether any plan has announced an edit of a virtual server that may need a stage.
-func Planned(d spec.Desired, name string) bool {
-	return d.PlanNotes.Of(spec.KindVirtualServer, name, func(n spec.PlanNote) bool { return isEdit(n) && n.Edit.Compound }) != nil
-}
-
 // PlanOf returns the plan that a write belongs to. Terraform rarely says which plan it applies, so this is the newest
 // one, among those closest to the client, that accounts for the write.
 func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan {

@@ -80,7 +80,7 @@ func (v *Verifier) needsDecision(w Write, name string) (bool, error) {
 	switch {
 	case w.DryRun:
 		return false, nil
-	case staged, w.Verify && staging.Planned(d, name):
+	case staged, w.Verify && d.EditPlanned(name):
 		return true, nil
 	case !w.Verify, w.Deletes, len(d.RealServers[name]) == 0, w.Kind == spec.KindRealServer && !exists:
 		return false, nil

@@ -66,7 +66,7 @@ func servicesOnChangedVIPs(w Write, before, after spec.Desired) (names []string)
 	for name, service := range before.VirtualServers {
 		_, staged := before.Stages[name]
 		removed := was.SourceOf(service.Address) != nil && is.SourceOf(service.Address) == nil
-		if removed || staged && is.SourceOf(service.Address) != nil || staging.Planned(before, name) {
+		if removed || staged && is.SourceOf(service.Address) != nil || before.EditPlanned(name) {
 			names = append(names, name)
 		}
 	}

@@ -55,9 +55,10 @@ func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Clu
 	record(edits, change)
 	for name, s := range edits.touched {
 		delete(edits.touched, name)
-		err := s.announce(edits.addedVIPs, func(edit spec.PlannedEdit) (spec.PlanNoteResponse, error) {
-			return d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: spec.KindVirtualServer, Key: name, PlanIntent: spec.PlanIntent{
+		err := s.announce(edits.addedVIPs, func(edit spec.PlannedEdit) error {
+			_, err := d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: spec.KindVirtualServer, Key: name, PlanIntent: spec.PlanIntent{
 				Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, Edit: &edit}})
+			return err
 		})
 		if err != nil {
 			return err

@@ -25,8 +25,6 @@ type service struct {
 	// misfits: a present server does not fit the planned virtual server.
 	misfits bool
 
-	// asked is set after the first note, and wanted if the director stores notes about this virtual server.
-	asked, wanted bool
 	// sent is the hash of the last flags that were announced.
 	sent string
 }
@@ -85,22 +83,18 @@ func (s *service) compound() bool {
 }
 
 // announce sends what is new about a compound edit. A simple edit is announced only if the director has a compound one
-// from another plan, which this plan's apply must not be mistaken for. An empty note finds that out.
-func (s *service) announce(addedVIPs map[netip.Addr]bool, send func(spec.PlannedEdit) (spec.PlanNoteResponse, error)) error {
+// from another plan, which this plan's apply must not be mistaken for.
+func (s *service) announce(addedVIPs map[netip.Addr]bool, send func(spec.PlannedEdit) error) error {
 	e := &s.edit
 	if vip := s.planned.Address; e.Moves || e.RemovesVIP {
 		e.AddsVIP = addedVIPs[vip] || addedVIPs[netip.Addr{}] || !vip.IsValid() && len(addedVIPs) > 0
 	}
 	e.Compound = e.Compound || s.compound()
-	if !e.Compound && !s.asked {
-		response, _ := send(spec.PlannedEdit{}) // at worst, the apply stages an edit that it could have rejected
-		s.asked, s.wanted = true, response.Stored
-	}
-	if !e.Compound && !s.wanted {
+	if !e.Compound && !s.present.EditPlanned {
 		return nil
 	}
 	for _, part := range s.parts() {
-		if _, err := send(part); err != nil && e.Compound {
+		if err := send(part); err != nil && e.Compound { // without its note, a simple edit is at worst staged
 			return err
 		}
 	}
