@@ -92,6 +92,7 @@ type Balancer struct {
 	// adopted has the services that somebody else set up, with the time until which they keep the servers that nobody
 	// has asked for yet.
 	adopted   map[ipvs.ServiceKey]time.Time
+	retiring  retiring
 	watch     drift.Watch
 	announced announced
 	// served is the last request that a pass has served, and failure is how that pass ended.
@@ -144,7 +145,7 @@ func New(c Config) *Balancer {
 		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, endsConnections: c.EndsConnections,
 
 		passing: make(chan struct{}, 1), policy: c.DriftPolicy,
-		ownership: ownership{ledger: c.Ledger}, adopted: map[ipvs.ServiceKey]time.Time{},
+		ownership: ownership{ledger: c.Ledger}, adopted: map[ipvs.ServiceKey]time.Time{}, retiring: retiring{},
 		failure: drift.Failure{
 			Log: c.Log, Begins: "the kernel's table could not be made what is wanted; trying again",
 			Ends: "the kernel's table is what is wanted again", Summarize: summary,

@@ -144,7 +144,7 @@ func (b *Balancer) endDrains(desired spec.Desired, table ipvs.Table) error {
 	return nil
 }
 
-// nextStep returns when a drain or a slow start is to be looked after again; zero for nothing. After a failure it is
+// nextStep returns when a drain, a slow start or a former endpoint needs a pass; zero for nothing. After a failure it is
 // not sooner than drainPoll: a drain that is over may be what cannot be written.
 func (b *Balancer) nextStep(now time.Time, failed bool) time.Time {
 	wait, waits := drainPoll, len(b.observed.states.slowStarts) > 0
@@ -156,6 +156,9 @@ func (b *Balancer) nextStep(now time.Time, failed bool) time.Time {
 			waits = true
 			wait = min(wait, max(0, drain.deadline.Sub(now)))
 		}
+	}
+	if expiry, retires := b.retiring.next(); retires {
+		waits, wait = true, min(wait, max(0, expiry.Sub(now)))
 	}
 	switch {
 	case !waits:

@@ -95,6 +95,9 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	if b.policy == drift.Report && !r.undo.all {
 		goal = b.withForeignChanges(seen, services, r.undo)
 	}
+	now := time.Now()
+	b.retiring.update(b.observed.keys, seen, desired, now)
+	b.retiring.keep(goal, seen.table, services, now)
 
 	// Write and read back.
 	seen, left, err := b.write(ctx, seen, services, b.ownership.partOf(goal))
@@ -129,11 +132,12 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 }
 
 // widen adds to a request what every pass looks at: services that failed, drains and slow starts. If the last pass
-// failed for another reason than single services, the pass compares the whole table.
+// failed for another reason than single services, or a former endpoint has expired, the pass compares the whole table.
 func (b *Balancer) widen(r *request, desired spec.Desired) {
 	failed := !isOfObjects(b.failure.Err()) || b.unforgotten.Err() != nil
 	unknown := b.lastApplied == nil || b.writesUnread || b.observed.version == ""
-	if r.wholeTable || failed || unknown {
+	expiry, retires := b.retiring.next()
+	if r.wholeTable || failed || unknown || retires && !time.Now().Before(expiry) {
 		r.wholeTable, r.changed = true, scope{all: true}
 	}
 	r.retry = named(slices.Collect(maps.Keys(b.observed.degraded))...)

@@ -79,7 +79,7 @@ func (d Desired) AnycastConflicts(key string, v any) FieldErrors {
 			}
 		}
 	case VirtualServer:
-		if name := d.anycastAt(v.Address); name != "" {
+		if name := d.AnycastAt(v.Address); name != "" {
 			errs = v.disagreement(name)
 			for _, server := range d.ServersOf(key) {
 				for _, e := range d.RealServers[key][server.Address].disagreement(&v, name) {
@@ -90,7 +90,7 @@ func (d Desired) AnycastConflicts(key string, v any) FieldErrors {
 	case RealServer:
 		if parsed, err := ParseServerKey(key); err == nil {
 			service := d.VirtualServers[parsed.VirtualServer]
-			if name := d.anycastAt(service.Address); name != "" {
+			if name := d.AnycastAt(service.Address); name != "" {
 				errs = v.disagreement(&service, name)
 			}
 		}
@@ -137,8 +137,8 @@ func (d Desired) anycastConflicts(errs *FieldErrors, name string, v AnycastAddre
 	}
 }
 
-// anycastAt returns the name of the anycast address that has an address, or "".
-func (d Desired) anycastAt(a netip.Addr) string {
+// AnycastAt returns the name of the anycast address that has an address, or "".
+func (d Desired) AnycastAt(a netip.Addr) string {
 	if !a.IsValid() {
 		return ""
 	}
