@@ -14,7 +14,7 @@ import (
 func (a *Agent) newVerifier() *trial.Verifier {
 	return &trial.Verifier{
 		Store: a.store, Checks: a.checker, Services: a.balancer, Instances: a.engine, Links: a.plane.links,
-		Unforwardable: a.unforwardable, Log: a.log,
+		Unforwardable: a.unforwardable, Forwarding: a.forwarding, Log: a.log,
 		Switch: func(ctx context.Context, service string) {
 			// The service moves before its old VIP is released. The parts log their failures and retry.
 			_ = errors.Join(a.applyService(ctx, service), a.applyEverything(ctx, ""))
@@ -45,6 +45,13 @@ func (a *Agent) unforwardable(ctx context.Context, d spec.Desired) error {
 	host := doctor.Director{Desired: d}
 	host.Status.Facts.Interfaces, _ = a.plane.interfaces() // without them, fewer servers can be probed
 	return doctor.Unforwardable(ctx, &host)
+}
+
+func (a *Agent) forwarding(family spec.Family, v *spec.IPVSSettings) (now, then bool) {
+	if a.plane.interfaces == nil { // a simulated director forwards no packets
+		return true, true
+	}
+	return a.settings.Forwarding(family, v)
 }
 
 // addStages marks the virtual servers that still run in their previous form.

@@ -103,6 +103,14 @@ func putInstance(vip int, iface, more string) write {
 		`"virtual_addresses":["192.0.2.%d/24"]%s}`, iface, vip, more)}
 }
 
+// putNAT is the initial service with NAT.
+func putNAT() write {
+	w := putWeb(100, 80, "/v1", "")
+	return write{w.path, strings.Replace(w.body, `"dr"`, `"nat"`, 1)}
+}
+
+func putSysctls(sysctls string) write { return write{"ipvs-settings", `{"sysctls":{` + sysctls + `}}`} }
+
 func putScript(result string) write {
 	return write{"check-scripts/gate", fmt.Sprintf(`{"command":["/etc/lvs-agent/scripts/gate",%q],"interval":"1h"}`, result)}
 }
@@ -120,6 +128,7 @@ func startAgent(t *testing.T, state *store.Store) *servingAgent {
 	t.Helper()
 	a := &servingAgent{t: t, backends: &backends{}, table: &watchedTable{Fake: ipvs.NewFake()}}
 	a.Agent = withDataplane(t, state, func(p *dataplane) { p.table, p.prober, a.links = a.table, a.backends, p.links.(*link.Memory) })
+	a.verifier.Forwarding = a.settings.Forwarding
 	begin(t, a.Agent)
 	<-a.Started()
 	return a

@@ -24,6 +24,7 @@ func TestMistakeIsRejectedAndNothingIsStored(t *testing.T) {
 	t.Parallel()
 	byScript := write{"virtual-servers/web", `{"address":"192.0.2.100","port":80,"forwarding_method":"dr","health_check":{"script":{"name":"gate"}}}`}
 	inGroup := write{"vrrp-instances/other", `{"virtual_router_id":52,"interface":"down0","virtual_addresses":["192.0.2.200/24"],"sync_group":"g"}`}
+	withNAT := []write{putSysctls(`"ip_forward":true`), putNAT()}
 	for name, c := range map[string]struct {
 		setup   []write
 		mistake write
@@ -45,6 +46,9 @@ func TestMistakeIsRejectedAndNothingIsStored(t *testing.T) {
 		"inverse tracker":         {nil, putInstance(100, "eth0", `,"track_virtual_servers":{"web":{"inverse":true}}`), "which is up"},
 		"tracked script":          {[]write{putScript("pass"), putInstance(100, "eth0", tracksGate)}, putScript("fail"), "would start to fail"},
 		"script of a check":       {[]write{putScript("pass"), byScript}, putScript("fail"), "exit status 1"},
+		"nat without forwarding":  {nil, putNAT(), "nat needs IP forwarding"},
+		"forwarding off":          {withNAT, putSysctls(`"ip_forward":false`), "turns IP forwarding off"},
+		"forwarding unset":        {withNAT, putSysctls(`"conntrack":true`), "turns IP forwarding off"},
 		"sync group":              {[]write{putInstance(100, "eth0", `,"sync_group":"g"`)}, inGroup, `"web" would lose its VIPs`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -64,6 +68,12 @@ func TestMistakeIsRejectedAndNothingIsStored(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestForwardingMayBeTurnedOffOnceNoServiceNeedsIt(t *testing.T) {
+	t.Parallel()
+	a := newServingAgent(t, putSysctls(`"ip_forward":true,"ipv6_forward":true`), putNAT())
+	a.accepts(putSysctls(`"ip_forward":true`), putWeb(100, 80, "/v1", ""), putSysctls(`"ip_forward":false`))
 }
 
 func TestExplicitRequestsTakeEffect(t *testing.T) {

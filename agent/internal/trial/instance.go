@@ -10,12 +10,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-const (
-	// resultPoll is how often a trial looks for the first result of a tracked object.
-	resultPoll = 20 * time.Millisecond
-	// trackedStartup is how long a newly tracked virtual server may take to get its servers.
-	trackedStartup = 10 * time.Second
-)
+// resultPoll is how often a trial looks for the first result of a tracked object.
+const resultPoll = 20 * time.Millisecond
 
 func (v *Verifier) isActive(instance string) bool {
 	status, _ := v.Instances.InstanceStatus(instance)
@@ -129,7 +125,7 @@ func (v *Verifier) trackerFault(ctx context.Context, was, is spec.VRRPInstance, 
 		fault := &spec.Regression{Reason: fmt.Sprintf("it tracks virtual server %q, which is %s", name, upOrDown(up))}
 		if len(d.RealServers[name]) == 0 {
 			fault.Reason += ". Add its real servers in an earlier apply, or list them in depends_on"
-			fault.RetryFor = trackedStartup
+			fault.RetryFor = siblingWait
 		}
 		return fault
 	}

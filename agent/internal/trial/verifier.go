@@ -6,9 +6,13 @@ import (
 	"log/slog"
 	"net/netip"
 	"strings"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
+
+// siblingWait is how long a client repeats a rejected write that another resource of the same apply may make safe.
+const siblingWait = 10 * time.Second
 
 // Store keeps the desired state.
 type Store interface {
@@ -54,6 +58,8 @@ type Verifier struct {
 	// Unforwardable returns why no real server in a state accepts packets for its VIP. It returns nil if one does, or
 	// if that cannot be determined.
 	Unforwardable func(context.Context, spec.Desired) error
+	// Forwarding reports whether the host forwards IP packets of a family now, and whether it would with these settings.
+	Forwarding func(spec.Family, *spec.IPVSSettings) (now, then bool)
 	// Switch applies the stored state after the stage of a virtual server has ended.
 	Switch func(ctx context.Context, service string)
 	Log    *slog.Logger
@@ -71,6 +77,8 @@ func (v *Verifier) Admit(ctx context.Context, w Write) (Admission, error) {
 		return v.admitScript(ctx, w)
 	case spec.KindVRRPInstance, spec.KindAnycastAddress:
 		return v.admitVIPs(ctx, w)
+	case spec.KindIPVSSettings:
+		return Admission{}, v.admitSettings(w)
 	}
 	return Admission{}, nil
 }

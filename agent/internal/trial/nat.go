@@ -1,0 +1,67 @@
+package trial
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// The responses of NAT servers pass through the director only with IP forwarding. Health checks do not need it.
+
+// admitSettings rejects IPVS settings that turn IP forwarding off under a working NAT service.
+func (v *Verifier) admitSettings(w Write) error {
+	if !w.Verify || w.Deletes || w.DryRun {
+		return nil
+	}
+	before, after, err := v.preview(w)
+	if err != nil {
+		return err
+	}
+	running := staging.Effective(before)
+	for _, family := range []spec.Family{spec.IPv4, spec.IPv6} {
+		if now, then := v.Forwarding(family, after.IPVSSettings); !now || then {
+			continue
+		}
+		for _, name := range slices.Sorted(maps.Keys(running.VirtualServers)) {
+			if usesNAT(eligible(running, name, true), name, family) && v.levelOf(running, name) != down {
+				return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(name, fmt.Sprintf("it uses nat, and the change turns IP "+
+					"forwarding off. Keep sysctls.%s = true, or change or destroy the virtual server in an earlier apply", forwardingSysctl(family)))}
+			}
+		}
+	}
+	return nil
+}
+
+// tryNAT rejects switching a virtual server to NAT on a director without IP forwarding.
+func (v *Verifier) tryNAT(c change) error {
+	_, service := c.services()
+	family := service.AddressFamily()
+	if !usesNAT(c.to, c.name, family) || usesNAT(c.from, c.name, family) {
+		return nil
+	}
+	if now, _ := v.Forwarding(family, nil); now {
+		return nil
+	}
+	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, fmt.Sprintf("nat needs IP forwarding, which is off. Set "+
+		"sysctls.%s = true in lvs_ipvs_settings, in an earlier apply or with depends_on", forwardingSysctl(family)))}
+}
+
+func usesNAT(d spec.Desired, name string, family spec.Family) bool {
+	service := d.VirtualServers[name]
+	for _, server := range d.RealServers[name] {
+		if server.Method(&service) == spec.NAT {
+			return service.AddressFamily() == family
+		}
+	}
+	return false
+}
+
+func forwardingSysctl(family spec.Family) string {
+	if family == spec.IPv6 {
+		return "ipv6_forward"
+	}
+	return "ip_forward"
+}
