@@ -1,16 +1,19 @@
 package edit
 
+// serviceFirst removes the reference from the service to its anycast address.
+var serviceFirst = given("/" + service + ".address=local.vip")
+
 func anycastEdits(all scope) {
 	all = all.and(on(Anycast), family("anycast"))
 	s := all.in(anycast)
 	hookEdits(s, "withdrawn")
 	timeoutEdits(s.in("timeouts"))
 	s.right(`name="front"; addresses.1="203.0.113.103"; advertise_by="bgp"; communities=["65000:100"]; on_failure="withdraw";
-		on_failure="prepend"; withdraw_delay="3s"; track_virtual_servers=[local.service]; directors=["d2", "d3"];
-		directors=local.directors`)
+		on_failure="prepend"; withdraw_delay="3s"; directors=["d2", "d3"]; directors=local.directors`)
+	s.right(`track_virtual_servers=[lvs_virtual_server.web.name]`, serviceFirst)
 	s.right(`track_scripts=[lvs_check_script.probe.name]`, does(Config.addScript))
 	s.wrong(`peers=["r9"]`)
-	s.wrong(`addresses.0="203.0.113.200"`, given("/"+service+".address=local.vip"))
+	s.wrong(`addresses.0="203.0.113.200"`, serviceFirst)
 
 	withdrawing := s.and(given(`on_failure="withdraw"`))
 	withdrawing.wrong(`track_scripts=["porbe"]; track_virtual_servers=["wbe"]`)

@@ -74,7 +74,8 @@ func healthCheckEdits(all scope, path string) {
 	s.wrong(`ping.address="192.0.2.31"`)
 
 	program := s.and(slow).in("script")
-	program.right(`name=lvs_check_script.probe.name; dynamic_weight=true`, does(Config.addScript), with(`name=lvs_check_script.probe.name`))
+	program.right(`name=lvs_check_script.probe.name`, does(Config.addScript))
+	program.right(`dynamic_weight=true`, onVRRP, does(Config.addScript), with(`name=lvs_check_script.probe.name`))
 	program.wrong(`name=lvs_check_script.broken.name`, withBrokenScript)
 	program.wrong(`name="porbe"`)
 }

@@ -50,8 +50,10 @@ func serverEdits(all scope) {
 	s := all.in(servers, family("servers"))
 	forwardingEdits(s)
 	timeoutEdits(s.in("timeouts", ungrouped))
-	s.right(`weight=5; weight=2; upper_threshold=50000`)
-	s.right(`lower_threshold=30000`, with(`upper_threshold=40000`))
+	s.right(`weight=5; weight=2`)
+	s.right(`upper_threshold=50000`, onVRRP)
+	s.right(`lower_threshold=30000`, onVRRP, with(`upper_threshold=40000`))
+	s.wrong(`upper_threshold=50000`, on(Anycast), tagged("anycast"))
 	s.right(`port=8081`, natReady, given(`forwarding_method="nat"; tunnel=`))
 	s.wrong(`port=81`, prepared(Config.resetChecks))
 	s.wrong(`port=81`, tagged("nat"), natReady, prepared(Config.resetChecks), given(`forwarding_method="nat"; tunnel=`))
@@ -80,9 +82,11 @@ func serverEdits(all scope) {
 func settingsEdits(all scope) {
 	s := all.in(settings, family("settings"))
 	s.right(`directors=local.directors; meant=["conn_reuse_mode"]`, with(`sysctls.schedule_icmp=true`))
-	s.in("sysctls").right(`conn_reuse_mode=2; conntrack=true; expire_nodest_conn=true; expire_quiescent_template=true;
-		ip_forward=true; ipv6_forward=true; schedule_icmp=true; sloppy_tcp=true`)
-	s.wrong(`sysctls.sloppy_tcp=false`, on(Anycast))
+	s.in("sysctls").right(`conn_reuse_mode=2; conntrack=true; expire_quiescent_template=true; ip_forward=true;
+		ipv6_forward=true; schedule_icmp=true; sloppy_tcp=true`)
+	s.right(`sysctls.expire_nodest_conn=true`, onVRRP)
+	s.wrong(`sysctls.ip_forward=false`, natReady, inheritedForwarding, given("/"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
+	s.wrong(`sysctls.sloppy_tcp=false; sysctls.expire_nodest_conn=true`, on(Anycast), tagged("anycast"))
 
 	timeouts := s.and(with(`timeouts=; operation_timeouts=; connection_timeouts=; sysctls.schedule_icmp=true`))
 	timeoutEdits(timeouts.in("timeouts"))

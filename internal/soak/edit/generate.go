@@ -57,7 +57,9 @@ func (g generator) step(c Config) Step {
 		step, _ = g.extend(step, c)
 	}
 	t, _ := step.From(c)
-	step.Revert = t.Class == Right && g.random.IntN(revertOdds) == 0
+	if t.Class == Right && g.random.IntN(revertOdds) == 0 {
+		_, step.Revert = Step{Edits: step.Edits, Revert: true}.From(c)
+	}
 	if g.random.IntN(eventOdds) != 0 {
 		return step
 	}

@@ -48,7 +48,7 @@ func (c Config) validForwarding(server string) bool {
 	// Otherwise clients are still sent to a server with weight 0.
 	honorsZero := (scheduler != "sh" && scheduler != "mh" || c.has(service+".scheduler_flags")) && !c.has(service+".persistence")
 	return implies(method != "nat", c.get(server+".port") == cmp.Or(c.get(service+".port"), "0")) &&
-		implies(method == "nat", c.has(settings+".sysctls.ip_forward") && c.advertInterface() == "eth0" && !c.has(service+".follow")) &&
+		implies(method == "nat", c.get(settings+".sysctls.ip_forward") == "true" && c.advertInterface() == "eth0" && !c.has(service+".follow")) &&
 		implies(c.has(service+".firewall_mark"), method != "nat" && !c.has(service+".sorry_server")) &&
 		implies(quiesces || c.get(server+".weight") == "0", honorsZero)
 }

@@ -16,14 +16,15 @@ var kernelMethods = map[string]string{"dr": "Route", "nat": "Masq", "tunnel": "T
 
 // compareTable compares the kernel's IPVS table with a configuration, without asking the agent.
 func (d *node) compareTable(c edit.Config) error {
-	var want []string
+	var want, optional []string
 	for _, s := range c.Services() {
 		active, err := d.holds(s.Endpoint.Addr())
 		if err != nil {
 			return err
 		}
 		if slices.Contains(s.Directors, d.name) && (active || !s.Follows) {
-			want = append(want, tableRows(s)...)
+			rows, idle := tableRows(s)
+			want, optional = append(want, rows...), append(optional, idle...)
 		}
 	}
 	return d.Host.Do(func() error {
@@ -31,23 +32,27 @@ func (d *node) compareTable(c edit.Config) error {
 		if err != nil {
 			return err
 		}
-		return differ("IPVS table on "+d.name, parseTable(string(text)), want)
+		got := slices.DeleteFunc(parseTable(string(text)), func(row string) bool { return slices.Contains(optional, row) })
+		return differ("IPVS table on "+d.name, got, want)
 	})
 }
 
-func tableRows(s edit.Service) []string {
+// tableRows returns the rows of a service. An idle backup server has weight 0 or is absent, depending on on_failure.
+func tableRows(s edit.Service) (rows, idle []string) {
 	key := strings.ToUpper(s.Protocol) + " " + s.Endpoint.String()
 	if mark, err := strconv.Atoi(s.FirewallMark); err == nil {
 		key = fmt.Sprintf("FWM %08X", mark)
 	}
-	rows := []string{key + " " + s.Scheduler}
+	rows = []string{key + " " + s.Scheduler}
 	for _, server := range s.Servers {
+		row := fmt.Sprintf("%s -> %s %s ", key, server.Address, kernelMethods[server.Method])
 		if server.Backup {
-			server.Weight = "0"
+			idle = append(idle, row+"0")
+		} else {
+			rows = append(rows, row+server.Weight)
 		}
-		rows = append(rows, fmt.Sprintf("%s -> %s %s %s", key, server.Address, kernelMethods[server.Method], server.Weight))
 	}
-	return rows
+	return rows, idle
 }
 
 // parseTable converts /proc/net/ip_vs to the form of tableRows.

@@ -127,8 +127,8 @@ func anycastAddressSchema(ctx context.Context) schema.Schema {
 			},
 			"withdraw_delay": attribute.Duration(d.WithdrawDelay, "How long a director that stops or is removed keeps serving after it "+
 				"withdraws the addresses, so that routers can converge: `0s` to `5m`."),
-			"track_virtual_servers": nameSetAttribute("Virtual servers that have to be up. Left out, one of those at the " +
-				"addresses is enough."),
+			"track_virtual_servers": nameSetAttribute("Virtual servers that have to be up. By default, one of those at the " +
+				"addresses is enough. Refer to their resources, so that Terraform creates them first on a new or reinstalled director."),
 			"track_scripts": nameSetAttribute("Check scripts (`lvs_check_script`) that have to pass."),
 			"notify": notify.Attribute("the address", spec.AnycastStates(), "What a program is given: `event`, nothing "+
 				"after its own arguments, for the notification is its input as JSON."),
