@@ -26,13 +26,16 @@ func (a *Agent) newVerifier() *trial.Verifier {
 // own kind.
 func (a *Agent) admit(ctx context.Context, w trial.Write) (trial.Admission, error) {
 	admission, err := a.verifier.Admit(ctx, w)
-	try := kindHandlers[w.Kind].try
-	if err != nil || try == nil || !w.Verify || w.Deletes || w.DryRun {
-		return admission, err
+	switch h := kindHandlers[w.Kind]; {
+	case err != nil, !w.Verify, w.DryRun:
+	case !w.Deletes && h.try != nil:
+		return admission.And(a.store.Desired(), w, func(before, after spec.Desired) (func(), error) {
+			return h.try(a, ctx, w.Key, before, after)
+		})
+	case w.Deletes && !w.Cascade && h.destroy != nil:
+		return admission.And(a.store.Desired(), w, func(_, _ spec.Desired) (func(), error) { return h.destroy(a, w.Key), nil })
 	}
-	return admission.And(a.store.Desired(), w, func(before, after spec.Desired) (func(), error) {
-		return try(a, ctx, w.Key, before, after)
-	})
+	return admission, err
 }
 
 // running returns the state that the parts implement. It differs from the stored one while a change is staged.

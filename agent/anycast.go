@@ -63,6 +63,8 @@ func (a *Agent) tryPeer(ctx context.Context, name string, _, after spec.Desired)
 	return a.announcer.TryPeer(ctx, name, after.BGPPeers[name])
 }
 
+func (a *Agent) destroyPeer(name string) (done func()) { return a.announcer.ExpectReplacement(name) }
+
 func (a *Agent) validateAnycast(_ context.Context, v spec.AnycastAddress) spec.FieldErrors {
 	return a.checkHooks(v.Notify)
 }
@@ -77,16 +79,14 @@ type anycast struct{ *Agent }
 
 // Failover implements httpapi.Failovers.
 func (a anycast) Failover(ctx context.Context, name string) error {
-	_, addresses := a.announcer.Status()
-	if is := addresses[name]; !is.Failover {
-		if alone := lastOf(name, is.State, a.partners.Cluster(ctx).Directors[1:]); alone != "" {
-			return &httpapi.Conflict{Reason: alone}
-		}
-	}
 	ctx, cancel := context.WithTimeout(ctx, longestFailover)
 	defer cancel()
-	a.announcer.Failover(ctx, name)
-	return nil
+	return a.announcer.FailoverIf(ctx, name, func(state spec.AnycastState) error {
+		if alone := lastOf(name, state, a.partners.Cluster(ctx).Directors[1:]); alone != "" {
+			return &httpapi.Conflict{Reason: alone}
+		}
+		return nil
+	})
 }
 
 // longestFailover is less than a request may take.
@@ -108,7 +108,9 @@ func lastOf(name string, state spec.AnycastState, others []spec.ClusterDirector)
 		}
 		is, has := d.Status.AnycastAddresses[name]
 		switch {
-		case is.State == spec.AnycastAdvertised, is.State == state && !is.Failover, has && !state.Serves() && !is.Failover:
+		case is.Failover && is.State.Serves():
+			why = append(why, d.Name+" is failing over at the same time")
+		case !is.Failover && (is.State == spec.AnycastAdvertised || is.State == state || has && !state.Serves()):
 			return ""
 		case !has:
 			why = append(why, d.Name+" does not have it")

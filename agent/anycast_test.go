@@ -35,6 +35,8 @@ func TestLastOf_NamesWhatKeepsTheOthers(t *testing.T) {
 	}
 	away := others(spec.AnycastWithdrawn)
 	away[2].Status.AnycastAddresses["web"] = spec.AnycastAddressState{State: spec.AnycastWithdrawn, Failover: true, Reason: "left"}
+	leaving := others(spec.AnycastAdvertised)
+	leaving[2].Status.AnycastAddresses["web"] = spec.AnycastAddressState{State: spec.AnycastAdvertised, Failover: true}
 	for name, tt := range map[string]struct {
 		is     spec.AnycastState
 		others []spec.ClusterDirector
@@ -42,6 +44,7 @@ func TestLastOf_NamesWhatKeepsTheOthers(t *testing.T) {
 	}{
 		"another one announces":               {spec.AnycastAdvertised, others(spec.AnycastAdvertised), ""},
 		"the others have left it to this one": {spec.AnycastWithdrawn, away, "d4: withdrawn, left"},
+		"the other one is about to leave":     {spec.AnycastAdvertised, leaving, "d4 is failing over at the same time"},
 		"none serves yet":                     {spec.AnycastWithdrawn, others(spec.AnycastNoPeer), ""},
 		"both are a last resort":              {spec.AnycastLastResort, others(spec.AnycastLastResort), ""},
 		"the others are a last resort":        {spec.AnycastAdvertised, others(spec.AnycastLastResort), "(d2 cannot be asked: no answer; d3 does not have it; d4: last_resort, so)"},

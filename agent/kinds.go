@@ -17,6 +17,8 @@ type kindHandler struct {
 	// try runs the trial of a verified PUT before it is stored, and returns a *spec.Regression to reject it. Without an
 	// error, done is called once the write has been applied or has failed. Both functions may be nil.
 	try func(a *Agent, ctx context.Context, key string, before, after spec.Desired) (done func(), err error)
+	// destroy is called before a verified DELETE that is not limited to this director, and done after it. It may be nil.
+	destroy func(a *Agent, key string) (done func())
 }
 
 // kindHandlers has an entry for each of spec.ObjectKinds.
@@ -28,7 +30,7 @@ var kindHandlers = map[spec.Kind]kindHandler{
 	spec.KindCheckScript:     {validate: validator((*Agent).validateScript), apply: (*Agent).applyEverything, status: (*Agent).scriptStatus},
 	spec.KindIPVSSettings:    {validate: validator((*Agent).validateSettings), apply: (*Agent).applySettings, status: (*Agent).settingsStatus},
 	spec.KindAnycastAddress:  {validate: validator((*Agent).validateAnycast), apply: (*Agent).applyAnycast, status: (*Agent).anycastStatus, try: (*Agent).tryAnycast},
-	spec.KindBGPPeer:         {validate: validator((*Agent).validatePeer), apply: (*Agent).applyAnycast, status: (*Agent).anycastStatus, try: (*Agent).tryPeer},
+	spec.KindBGPPeer:         {validate: validator((*Agent).validatePeer), apply: (*Agent).applyAnycast, status: (*Agent).anycastStatus, try: (*Agent).tryPeer, destroy: (*Agent).destroyPeer},
 }
 
 // validator adapts the validation of one type of spec to kindHandler.validate.

@@ -59,6 +59,8 @@ type Announcer struct {
 	began time.Time
 	// trialSlot is held during the trial of a peer.
 	trialSlot chan struct{}
+	// deciding is held while a failover checks its condition.
+	deciding sync.Mutex
 
 	// passing is held for a pass. It guards what follows it.
 	passing sync.Mutex
@@ -86,6 +88,8 @@ type Announcer struct {
 	peers     map[string]spec.BGPPeerState
 	addresses map[string]spec.AnycastAddressState
 	warnings  spec.Warnings
+	// aboutToLeave is the address whose failover is checking its condition, or "".
+	aboutToLeave string
 }
 
 // NewAnnouncer returns an Announcer that does nothing before Begin.
@@ -203,7 +207,12 @@ func (a *Announcer) Continue() {
 func (a *Announcer) Status() (map[string]spec.BGPPeerState, map[string]spec.AnycastAddressState) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return maps.Clone(a.peers), maps.Clone(a.addresses)
+	addresses := maps.Clone(a.addresses)
+	if is, ok := addresses[a.aboutToLeave]; ok {
+		is.Failover = true
+		addresses[a.aboutToLeave] = is
+	}
+	return maps.Clone(a.peers), addresses
 }
 
 // Warnings reports deleted peers that are still in use.

@@ -2,6 +2,7 @@ package bgp
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -379,6 +380,22 @@ func TestFailover_LeavesTheAddressToOthers(t *testing.T) {
 }
 
 // The next process goes on with a failover.
+func TestFailoverIf_ShowsItsIntentAndKeepsTheRouteWhenRejected(t *testing.T) {
+	onBench(t, func(b *bench) {
+		b.begin()
+		rejected := errors.New("no other director")
+		err := b.FailoverIf(t.Context(), "web", func(spec.AnycastState) error {
+			if _, addresses := b.Status(); !addresses["web"].Failover || addresses["web"].State != spec.AnycastAdvertised {
+				t.Errorf("other directors see %+v, want an advertised address that is failing over", addresses["web"])
+			}
+			return rejected
+		})
+		if _, addresses := b.Status(); !errors.Is(err, rejected) || addresses["web"].Failover || addresses["web"].State != spec.AnycastAdvertised {
+			t.Errorf("error %v and %+v, want the rejection and an advertised address", err, addresses["web"])
+		}
+	})
+}
+
 func TestTakeOver_KeepsAFailover(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.TakeOver([]string{"web"})

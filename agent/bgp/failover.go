@@ -11,10 +11,36 @@ import (
 // Failover withdraws an address and leaves it to other directors, until EndFailover. It returns when all routers have heard
 // of that. The machine goes on serving meanwhile, and after it.
 func (a *Announcer) Failover(ctx context.Context, name string) {
+	_ = a.FailoverIf(ctx, name, func(spec.AnycastState) error { return nil })
+}
+
+// FailoverIf is Failover on the condition that mayLeave returns nil. Status reports the failover while mayLeave runs,
+// so two directors that query each other at the same time cannot both rely on the other.
+func (a *Announcer) FailoverIf(ctx context.Context, name string, mayLeave func(spec.AnycastState) error) error {
 	delay := a.withdrawDelay(name)
-	if a.setAway(name, true) {
+	left, err := a.leaveIf(name, mayLeave)
+	if left {
 		wait(ctx, delay)
 	}
+	return err
+}
+
+func (a *Announcer) leaveIf(name string, mayLeave func(spec.AnycastState) error) (left bool, err error) {
+	a.deciding.Lock()
+	defer a.deciding.Unlock()
+	a.mu.Lock()
+	is := a.addresses[name]
+	a.aboutToLeave = name
+	a.mu.Unlock()
+	defer func() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.aboutToLeave = ""
+	}()
+	if !is.Failover {
+		err = mayLeave(is.State)
+	}
+	return err == nil && a.setAway(name, true), err
 }
 
 // EndFailover announces an address again.

@@ -18,12 +18,29 @@ type retention struct {
 	// peers were deleted. They stay connected while an address names them and has no other session, because Terraform
 	// destroys a replaced peer before it updates the address.
 	peers map[string]time.Time
+	// replaced peers stay connected even if the address has other sessions: see ExpectReplacement.
+	replaced map[string]bool
 	// withdrawn VIPs were removed. The host accepts their packets for withdraw_delay.
 	withdrawn map[netip.Addr]time.Time
 }
 
 func newRetention() retention {
-	return retention{peers: map[string]time.Time{}, withdrawn: map[netip.Addr]time.Time{}}
+	return retention{peers: map[string]time.Time{}, replaced: map[string]bool{}, withdrawn: map[netip.Addr]time.Time{}}
+}
+
+// ExpectReplacement keeps a peer that is about to be deleted connected until no address names it. Its router may have
+// clients that no other router serves. The caller calls done once the deletion has been applied or has failed.
+func (a *Announcer) ExpectReplacement(peer string) (done func()) {
+	a.passing.Lock()
+	defer a.passing.Unlock()
+	a.retained.replaced[peer] = true
+	return func() {
+		a.passing.Lock()
+		defer a.passing.Unlock()
+		if _, retained := a.retained.peers[peer]; !retained {
+			delete(a.retained.replaced, peer)
+		}
+	}
 }
 
 // extendPeers returns the peers of d, plus those of the previous pass that are retained.
@@ -35,9 +52,12 @@ func (r *retention) extendPeers(d spec.Desired, previous map[string]spec.BGPPeer
 			until = time.Now().Add(retentionLimit)
 		}
 		needsIt := func(address string) bool {
-			return !hasSession(d, d.AnycastAddresses[address].Peers, v.Address, sessions)
+			return r.replaced[name] || !hasSession(d, d.AnycastAddresses[address].Peers, v.Address, sessions)
 		}
 		if _, stored := d.BGPPeers[name]; stored || expired(until) || !slices.ContainsFunc(d.Advertisers(name), needsIt) {
+			if retained {
+				delete(r.replaced, name)
+			}
 			continue
 		}
 		for _, successor := range d.BGPPeers {
@@ -83,9 +103,9 @@ func (r *retention) warnings() (all spec.Warnings) {
 	for _, name := range slices.Sorted(maps.Keys(r.peers)) {
 		all = append(all, spec.Warning{
 			Code: spec.WarningBGPPeerRetained, Object: spec.KindBGPPeer.Named(name),
-			Message: fmt.Sprintf("BGP peer %s is deleted but stays connected until %s, because an anycast address has no other session",
+			Message: fmt.Sprintf("BGP peer %s is deleted but stays connected until %s, because an anycast address still uses it",
 				name, r.peers[name].UTC().Format("2006-01-02 15:04 MST")),
-			Fix: "give the address another peer, or remove the address from this director",
+			Fix: "replace it in the peers of the address, or remove the address from this director",
 		})
 	}
 	return all

@@ -193,3 +193,23 @@ func TestDeletedPeerIsRetainedOnlyWhileNeeded(t *testing.T) {
 		b.wantsSessions("after the limit")
 	})
 }
+
+func TestReplacedPeerIsRetainedUntilNoAddressNamesIt(t *testing.T) {
+	onBench(t, func(b *bench) {
+		b.desired.BGPPeers["other"] = otherRouter
+		b.begin()
+		usePeers := func(names ...string) {
+			if err := b.editAddress(func(v *spec.AnycastAddress) { v.Peers = names }); err != nil {
+				b.t.Fatal(err)
+			}
+		}
+		usePeers("other", "router")
+		done := b.ExpectReplacement("other")
+		b.store(spec.Change{Kind: spec.KindBGPPeer, Key: "other"})
+		done()
+		time.Sleep(time.Minute)
+		b.wantsSessions("after the destroy", "other", "router")
+		usePeers("router")
+		b.wantsSessions("after the update of the address", "router")
+	})
+}

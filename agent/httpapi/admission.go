@@ -23,7 +23,7 @@ func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide dec
 	if a.admit == nil {
 		return decide, func() {}, nil
 	}
-	w.Verify, w.DryRun, w.By = r.verify, r.dryRun, r.resource
+	w.Verify, w.DryRun, w.Cascade, w.By = r.verify, r.dryRun, r.cascade, r.resource
 	w.Preview = func(d spec.Desired) (spec.Desired, error) {
 		changes, err := decide(d)
 		if err != nil {

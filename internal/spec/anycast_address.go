@@ -173,7 +173,7 @@ type AnycastAddressState struct {
 	State  AnycastState `json:"state" enum:"advertised,last_resort,withdrawn,no_peer," doc:"last_resort: it cannot serve, and routers use it when no other director is left; no_peer: no router hears the announcement; empty in the answer to a dry run of a new one"`
 	Reason string       `json:"reason,omitempty" doc:"why it is not advertised"`
 	// Failover: the director leaves the address to others on request.
-	Failover bool `json:"failover,omitzero" doc:"it was withdrawn on request, and stays so until the failover is deleted or the agent restarts"`
+	Failover bool `json:"failover,omitzero" doc:"it is withdrawn on request, or about to be, and stays so until the failover is deleted or the agent restarts"`
 	// Waits is no trouble: after a start, a director first hears of health and of the others' connections.
 	Waits bool      `json:"waits,omitzero" doc:"it is about to be announced, and the reason says what the director waits for: a minute at most"`
 	Since time.Time `json:"since,omitzero" doc:"time of the last change of state"`

@@ -13,6 +13,8 @@ type Write struct {
 	Key     string
 	Deletes bool
 	DryRun  bool
+	// Cascade is set when Terraform takes this director out of the directors of an object that stays elsewhere.
+	Cascade bool
 	// Verify is set if the client requests verification.
 	Verify bool
 	By     ownership.Resource
