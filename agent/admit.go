@@ -62,7 +62,7 @@ func (a *Agent) addStages(services map[string]spec.VirtualServerStatus) {
 	stored := a.store.Desired()
 	for name, stage := range stored.Stages {
 		if service, ok := services[name]; ok {
-			service.StagedUntil = stage.Deadline()
+			service.StagedUntil, service.StagedEndpoint, service.StagedMethod = stage.Deadline(), stage.Service.Endpoint(), stage.Service.ForwardingMethod
 			service.WarningFields = append(slices.Clip(service.WarningDetails), staging.Warning(stored, name)).Fields()
 			services[name] = service
 		}

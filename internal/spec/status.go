@@ -145,7 +145,9 @@ type VirtualServerState struct {
 	BackupsActive bool   `json:"backups_active,omitzero" doc:"the primary servers are below quorum, so backup servers get traffic"`
 	Standby       string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
 
-	StagedUntil time.Time `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration, which serves until this time at most"`
+	StagedUntil    time.Time        `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration, which serves until this time at most"`
+	StagedEndpoint string           `json:"staged_endpoint,omitempty" doc:"with staged_until: where the previous configuration serves, such as tcp:192.0.2.100:80"`
+	StagedMethod   ForwardingMethod `json:"staged_forwarding_method,omitempty" doc:"with staged_until: the forwarding_method of the previous configuration"`
 }
 
 // Fallback describes what the virtual server uses for lack of healthy primary servers, or returns "".

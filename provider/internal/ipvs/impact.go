@@ -1,6 +1,7 @@
 package ipvs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -15,15 +16,22 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
 
-// serviceImpact warns of a change that takes a service away from where clients reach it, or reroutes its servers.
-func serviceImpact(_ context.Context, p *impact.Plan, c impact.Change[spec.VirtualServer]) (diags diag.Diagnostics) {
+func serviceImpact(_ context.Context, p *impact.Plan, c impact.Change[spec.VirtualServer]) diag.Diagnostics {
 	p.AddService(c)
+	return serviceWarnings(c)
+}
+
+// serviceWarnings warns of a change that takes a service away from where clients reach it, or reroutes its servers.
+func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostics) {
 	if len(c.After) == 0 {
 		return nil // Terraform shows a destroy
 	}
 	for _, director := range slices.Sorted(maps.Keys(c.Before)) {
 		before := c.Before[director]
-		name, from := "Virtual Server "+before.Key, before.Spec.Endpoint()
+		present := c.Snapshots[director].VirtualServers[before.Key]
+		// While a change is staged, clients use the previous configuration and not the stored one.
+		name, from := "Virtual Server "+before.Key, cmp.Or(present.Status.StagedEndpoint, before.Spec.Endpoint())
+		method := cmp.Or(present.Status.StagedMethod, before.Spec.ForwardingMethod)
 		// AddWarning drops the duplicates of other directors.
 		switch after, stays := c.After[director]; {
 		case !stays:
@@ -41,7 +49,7 @@ func serviceImpact(_ context.Context, p *impact.Plan, c impact.Change[spec.Virtu
 		case after.Endpoint() != from:
 			diags.AddWarning(name+" Breaks Its Open Connections",
 				fmt.Sprintf("The service moves from %s to %s, and clients have to reconnect there.", from, after.Endpoint()))
-		case reroutes(before.Spec.ForwardingMethod, after.ForwardingMethod) && len(c.Snapshots[director].VirtualServers[before.Key].RealServers) > 0:
+		case reroutes(method, after.ForwardingMethod) && len(present.RealServers) > 0:
 			diags.Append(rerouteWarning(before.Key))
 		}
 	}

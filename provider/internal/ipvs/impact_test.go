@@ -1,0 +1,40 @@
+package ipvs
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
+)
+
+func TestImpactOfAStagedServiceIsRelativeToWhatServes(t *testing.T) {
+	service := func(vip string, method spec.ForwardingMethod) spec.VirtualServer {
+		return spec.VirtualServer{Address: netip.MustParseAddr(vip), Port: 80, Protocol: spec.TCP, ForwardingMethod: method}
+	}
+	running, stored := service("192.0.2.100", spec.DirectRouting), service("192.0.2.104", spec.Tunnel)
+	present := spec.VirtualServerSnapshot{RealServers: map[string]spec.Object[spec.RealServer, spec.RealServerState]{"192.0.2.21:80": {}}}
+	present.Status.StagedEndpoint, present.Status.StagedMethod = running.Endpoint(), running.ForwardingMethod
+	for name, test := range map[string]struct {
+		after spec.VirtualServer
+		want  string
+	}{
+		"revert":            {running, ""},
+		"revert of the VIP": {service("192.0.2.100", spec.Tunnel), "Virtual Server web May Be Interrupted"},
+		"no change":         {stored, "Virtual Server web Breaks Its Open Connections"},
+	} {
+		var got []string
+		for _, warning := range serviceWarnings(impact.Change[spec.VirtualServer]{
+			Key: "web", Known: func(...string) bool { return true },
+			Snapshots: map[string]*spec.Snapshot{"d1": {VirtualServers: map[string]spec.VirtualServerSnapshot{"web": present}}},
+			Before:    map[string]impact.Present[spec.VirtualServer]{"d1": {Key: "web", Spec: stored}},
+			After:     map[string]spec.VirtualServer{"d1": test.after},
+		}) {
+			got = append(got, warning.Summary())
+		}
+		if strings.Join(got, "; ") != test.want {
+			t.Errorf("%s: warnings %q, want %q", name, got, test.want)
+		}
+	}
+}
