@@ -35,7 +35,7 @@ func planRollout(ctx context.Context, c rollout.Change[spec.VRRPInstance]) rollo
 
 	idle, active := c.ByTraffic(ctx, carriesInstance)
 	plan := c.InBatches(rollout.ActiveLast(idle, active)...)
-	if len(c.Keep)+len(c.Drop) > 1 && causesSplitBrain(before, after) {
+	if len(c.Keep)+len(c.Drop) > 1 && needsHold(before, after, idle, len(active) > 0) {
 		plan = planWithHold(c, idle, active)
 	}
 	if causesSplitBrain(c.Skipped, after) {
@@ -44,6 +44,18 @@ func planRollout(ctx context.Context, c rollout.Change[spec.VRRPInstance]) rollo
 				"beside them until it has the change, too.", diagnostic.JoinNames(slices.Sorted(maps.Keys(c.Skipped)))))
 	}
 	return plan
+}
+
+// needsHold reports whether backups with the new spec would be separated from a director that changes after them. A
+// backup that only catches up is not: it needs no hold, and could not get one if it has become active meanwhile.
+func needsHold(before, after map[string]spec.VRRPInstance, backups []*cluster.Director, activeKnown bool) bool {
+	later := maps.Clone(before)
+	if activeKnown {
+		for _, d := range backups {
+			delete(later, d.Name)
+		}
+	}
+	return causesSplitBrain(later, after)
 }
 
 // planWithHold plans a change that separates the active director from its backups until all have it. The backups get
