@@ -94,7 +94,7 @@ func guideSteps(t *testing.T, page string) (steps []guideStep) {
 
 var isPrompt = regexp.MustCompile(`^(d\d#|\$)$`)
 
-// run runs a command, and returns what it prints.
+// run runs a command, and returns what it prints. A command must fail if the page shows an error for it.
 func (g *guide) run(t *testing.T, c guideCommand) (output string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
@@ -112,7 +112,7 @@ func (g *guide) run(t *testing.T, c guideCommand) (output string) {
 	} else {
 		output, err = g.machines[strings.TrimSuffix(c.prompt, "#")].Output(ctx, "sh", "-ec", "cd /root\n"+c.line)
 	}
-	if err != nil {
+	if (err != nil) != strings.HasPrefix(c.prints, "Error:") {
 		t.Fatalf("%s: %v\n%s", c.line, err, output)
 	}
 	if !strings.Contains(output, c.prints) {
