@@ -331,7 +331,7 @@ func TestTypoInTheChecksOfAllSingleServersTakesOutNone(t *testing.T) {
 
 func TestServerSwitchesToDirectRoutingOnlyWithoutConnections(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t, write{deleteServer("21:80").path, `{"forwarding_method":"nat"}`})
+	a := newServingAgent(t, putSysctls(`"ip_forward":true`), write{deleteServer("21:80").path, `{"forwarding_method":"nat"}`})
 	withConnections := func(c ipvs.Connections) {
 		a.table.SetConnections(ipvs.DestinationKey{Service: ipvs.AddressKey(ipvs.TCP, netip.MustParseAddrPort("192.0.2.100:80")),
 			Address: netip.MustParseAddrPort("192.0.2.21:80")}, c)
