@@ -46,7 +46,7 @@ func newGuide(t *testing.T, admin *lab.Host, folder string, directors ...*machin
 		t.Fatal(err)
 	}
 	g.shell.Setenv("PATH", programs+":"+os.Getenv("PATH"))
-	g.shell.Setenv("TF_CLI_ARGS_apply", "-auto-approve")
+	g.shell.Setenv("TF_CLI_ARGS_apply", "-auto-approve -no-color")
 	return g
 }
 
