@@ -99,7 +99,7 @@ func putGroup(servers ...string) write {
 }
 
 func putInstance(vip int, iface, more string) write {
-	return write{"vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":%q,"advertisement_interval":"10ms",`+
+	return write{"vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":%q,`+
 		`"virtual_addresses":["192.0.2.%d/24"]%s}`, iface, vip, more)}
 }
 
@@ -137,9 +137,13 @@ func startAgent(t *testing.T, state *store.Store) *servingAgent {
 func newServingAgent(t *testing.T, setup ...write) *servingAgent {
 	t.Helper()
 	a := startAgent(t, store.InMemory())
-	a.accepts(putWeb(100, 80, "/v1", ""), putServer("21:80", 1), putServer("22:80", 1), putInstance(100, "eth0", ""))
+	a.accepts(putWeb(100, 80, "/v1", ""), putServer("21:80", 1), putServer("22:80", 1))
 	a.awaitServing("21:80 22:80")
-	a.await("the instance is active", func() bool { return a.holds(100) })
+	// The short interval speeds up the election. If it stayed, a stall of 30 ms would cost the instance its VIP.
+	for _, interval := range []string{`,"advertisement_interval":"10ms"`, ""} {
+		a.accepts(putInstance(100, "eth0", interval))
+		a.await("the instance is active", func() bool { return a.holds(100) })
+	}
 	a.accepts(setup...)
 	a.table.outages.Store(0)
 	return a

@@ -18,6 +18,12 @@ type account struct {
 // lookupAccount looks up a user of this machine.
 func lookupAccount(name string) (*account, error) {
 	u, err := user.Lookup(name)
+	if err != nil && errnoOf(err) == 0 {
+		// The C library reports an unknown user when it has no file descriptor to read the database with.
+		if _, unreadable := os.ReadFile("/etc/passwd"); unreadable != nil && !os.IsNotExist(unreadable) {
+			err = unreadable
+		}
+	}
 	if errnoOf(err) != 0 {
 		return nil, fmt.Errorf("look up the user %q: %w", name, err)
 	}
