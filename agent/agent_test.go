@@ -20,9 +20,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 )
 
+// An instance gives up its role when its process stalls for three advertisement intervals. The interval here is long
+// enough for a busy machine.
 const (
 	service  = `{"address":"192.0.2.100","port":80,"forwarding_method":"nat","health_check":{"tcp":{}}}`
-	instance = `{"virtual_router_id":51,"interface":"eth0","advertisement_interval":"10ms","virtual_addresses":["192.0.2.100/24"],"track_scripts":{"gateway":{"weight":20}}}`
+	instance = `{"virtual_router_id":51,"interface":"eth0","advertisement_interval":"500ms","virtual_addresses":["192.0.2.100/24"],"track_scripts":{"gateway":{"weight":20}}}`
 	script   = `{"command":["/etc/lvs-agent/scripts/ping-gateway"]}`
 )
 
@@ -165,7 +167,7 @@ func serving(t *testing.T) *running {
 	}
 	r := run(t, a)
 	r.put(t, "/v1/check-scripts/gateway", script)
-	r.put(t, "/v1/vrrp-instances/web", strings.Replace(instance, "10ms", "200ms", 1)) // a busy machine must not make it leave its role
+	r.put(t, "/v1/vrrp-instances/web", instance)
 	r.put(t, "/v1/virtual-servers/web", service)
 	r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`)
 	r.eventually(t, `"state":"active","effective_priority":120`, `"192.0.2.21:8080":{"healthy":true,"weight":7`, `"passing":true`)
@@ -233,8 +235,7 @@ func TestIPVSSettings_AreAppliedFollowTheRoleAndAreUndone(t *testing.T) {
 	}
 	r := run(t, a)
 	r.put(t, "/v1/check-scripts/gateway", script)
-	// A busy machine can hold an agent up for longer than three intervals of 10 ms, and then it gives up the role.
-	r.put(t, "/v1/vrrp-instances/web", strings.Replace(instance, "10ms", "200ms", 1))
+	r.put(t, "/v1/vrrp-instances/web", instance)
 	r.put(t, "/v1/ipvs-settings", `{"connection_sync":{"interface":"eth0","follow":"web"},"timeouts":{"tcp":"1h"},"sysctls":{"conntrack":true}}`)
 	r.eventually(t, `"state":"active"`, `"ipvs_settings":{"master":{"interface":"eth0"`, `"tcp":"1h0m0s"`, `"net.ipv4.vs.conntrack":1`)
 	_, metrics := r.call(t, http.MethodGet, "/metrics", "")

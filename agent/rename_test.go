@@ -21,8 +21,7 @@ func TestRename_LeavesTheKernelAndTheRoleAlone(t *testing.T) {
 	r.put(t, "/v1/virtual-servers/web", service)
 	r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{"weight":7}`)
 	r.put(t, "/v1/check-scripts/gateway", script)
-	steady := strings.Replace(instance, "10ms", "500ms", 1) // a busy machine must not make it leave its role
-	r.put(t, "/v1/vrrp-instances/web", strings.Replace(steady, "{", `{"track_virtual_servers":{"web":{}},`, 1))
+	r.put(t, "/v1/vrrp-instances/web", strings.Replace(instance, "{", `{"track_virtual_servers":{"web":{}},`, 1))
 	r.eventually(t, `"state":"active"`, `"192.0.2.21:80":{"healthy":true,"weight":7`)
 	if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web", strings.Replace(service, "{", `{"follow":"web",`, 1)); status != http.StatusOK {
 		t.Fatal(status, answer)

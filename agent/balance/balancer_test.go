@@ -118,8 +118,9 @@ func (d *director) drift() []string {
 	return lines
 }
 
-// operator changes a weight behind the agent's back.
+// operator changes a weight behind the agent's back, between two passes.
 func (d *director) operator(service, server string, weight uint32) {
+	synctest.Wait()
 	d.table.Edit(func(t ipvs.Table) {
 		key, address := tcp(service), netip.MustParseAddrPort(server)
 		destination := t[key].Destinations[address]

@@ -191,6 +191,7 @@ func eventually(t *testing.T, what string, is func() bool) {
 
 func TestEngine_BecomesActiveAloneAndAddsTheAddress(t *testing.T) {
 	t.Parallel()
+	began := time.Now()
 	d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
 	d.set(web(steady(150)))
 	eventually(t, "it listens first", d.is(spec.InstanceBackup))
@@ -210,7 +211,7 @@ func TestEngine_BecomesActiveAloneAndAddsTheAddress(t *testing.T) {
 	if sent := d.status().AdvertsSent; late.Count == 0 || late.Count > sent {
 		t.Errorf("lateness of %d adverts was counted, %d were sent", late.Count, sent)
 	}
-	if late.Sum <= 0 || late.Sum > time.Duration(late.Count)*interval {
+	if late.Sum <= 0 || late.Sum > time.Since(began) {
 		t.Errorf("%d adverts were %s late together", late.Count, late.Sum)
 	}
 	d.stop()

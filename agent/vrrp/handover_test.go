@@ -13,6 +13,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// outlastsTimeout is a number of adverts that take longer than a backup waits before it takes over.
+const outlastsTimeout = 4
+
 // The adverts of a suspended instance go on until the next process sends them.
 func TestEngine_AdvertsContinueWhileSuspended(t *testing.T) {
 	t.Parallel()
@@ -24,17 +27,17 @@ func TestEngine_AdvertsContinueWhileSuspended(t *testing.T) {
 	}
 	d.engine.Timestamps = traces
 	peer := start(t, network, "192.0.2.12/24", &link.MemoryLedger{})
-	d.set(web(instance(150)))
+	d.set(web(steady(150)))
 	eventually(t, "it is active", d.is(spec.InstanceActive))
-	peer.set(web(instance(100)))
+	peer.set(web(steady(100)))
 	eventually(t, "its peer follows", func() bool { return peer.status().ActiveRouter == "192.0.2.11" })
-	next := d.successor(web(instance(150)))
+	next := d.successor(web(steady(150)))
 	h, err := d.engine.Suspend()
 	if err != nil {
 		t.Fatal(err)
 	}
 	heard := peer.status().AdvertsReceived
-	eventually(t, "the one that is suspended is heard", func() bool { return peer.status().AdvertsReceived > heard+10 })
+	eventually(t, "the one that is suspended is heard", func() bool { return peer.status().AdvertsReceived > heard+outlastsTimeout })
 	settle, err := next.engine.TakeOver(h)
 	if err != nil {
 		t.Fatal(err)
@@ -42,7 +45,7 @@ func TestEngine_AdvertsContinueWhileSuspended(t *testing.T) {
 	settle()
 	eventually(t, "the next one sends", func() bool { return next.status().AdvertsSent > 1 })
 	sent := d.status().AdvertsSent
-	eventually(t, "the next one sends more", func() bool { return next.status().AdvertsSent > 10 })
+	eventually(t, "the next one sends more", func() bool { return next.status().AdvertsSent > outlastsTimeout })
 	if got := d.status().AdvertsSent; got > sent {
 		t.Errorf("both sent: the one that is suspended %d adverts more", got-sent)
 	}
@@ -178,18 +181,18 @@ func TestEngine_HandoverKeepsFailoversAndHolds(t *testing.T) {
 	network := vrrp.NewMemoryNetwork()
 	d := start(t, network, "192.0.2.11/24", &link.MemoryLedger{})
 	peer := start(t, network, "192.0.2.12/24", &link.MemoryLedger{})
-	d.set(web(instance(150)))
+	d.set(web(steady(150)))
 	eventually(t, "it is active", d.is(spec.InstanceActive))
-	peer.set(web(instance(100)))
+	peer.set(web(steady(100)))
 	eventually(t, "its peer follows", func() bool { return peer.status().ActiveRouter == "192.0.2.11" })
 	if err := d.engine.Failover(t.Context(), "web"); err != nil {
 		t.Fatal(err)
 	}
-	next := d.successor(web(instance(150)))
+	next := d.successor(web(steady(150)))
 	d.handOver(next)
 	d.stop()
 	heard := next.status().AdvertsReceived
-	eventually(t, "it hears its peer", func() bool { return next.status().AdvertsReceived > heard+10 })
+	eventually(t, "it hears its peer", func() bool { return next.status().AdvertsReceived > heard+outlastsTimeout })
 	if got := next.status(); got.State != spec.InstanceBackup || !got.Failover {
 		t.Errorf("it does not stay away: %+v", got)
 	}

@@ -79,7 +79,8 @@ func (c outConn) Prepare(call *rawsys.Datagram, datagram []byte) {
 
 func TestMachineLoop_55_SendsRegularAdvertsInItsSleep(t *testing.T) {
 	t.Parallel()
-	l, _ := crowd(t, 10*ms, 0, 5*ms)
+	const interval = 500 * ms // a stall of three intervals would make the routers backups
+	l, _ := crowd(t, interval, 0, interval/2)
 	conn, heard := newOutConn(t)
 	l.ports[0].conn = conn
 	first, second := l.routers[0], l.routers[1]
@@ -98,7 +99,7 @@ func TestMachineLoop_55_SendsRegularAdvertsInItsSleep(t *testing.T) {
 	}
 	for _, r := range l.routers {
 		next, pending := r.machine.Deadline()
-		if last := time.Duration(r.lastAdvert.Load()); !pending || next <= last || next > last+2*10*ms {
+		if last := time.Duration(r.lastAdvert.Load()); !pending || next <= last || next > last+2*interval {
 			t.Errorf("the next advert of %d is due at %s, and the last one left at %s", r.vrid, next, last)
 		}
 	}
