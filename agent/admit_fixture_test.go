@@ -142,7 +142,10 @@ func newServingAgent(t *testing.T, setup ...write) *servingAgent {
 	// The short interval speeds up the election. If it stayed, a stall of 30 ms would cost the instance its VIP.
 	for _, interval := range []string{`,"advertisement_interval":"10ms"`, ""} {
 		a.accepts(putInstance(100, "eth0", interval))
-		a.await("the instance is active", func() bool { return a.holds(100) })
+		a.await("the instance is active", func() bool {
+			status, _ := a.engine.InstanceStatus("web") // after a stall, the VIP is removed later than the state changes
+			return status.State == spec.InstanceActive && a.holds(100)
+		})
 	}
 	a.accepts(setup...)
 	a.table.outages.Store(0)

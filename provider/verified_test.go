@@ -42,7 +42,7 @@ resource "lvs_vrrp_instance" "web" {
   name                   = "web"
   virtual_router_id      = 51
   interface              = "eth0"
-  advertisement_interval = "10ms"
+  advertisement_interval = "500ms"
   virtual_addresses      = ["192.0.2.%d/24"]
 }
 resource "lvs_virtual_server" "web" {

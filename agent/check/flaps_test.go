@@ -99,8 +99,10 @@ func TestFlappingServerNeedsMorePasses(t *testing.T) {
 
 func TestFactsDescribeTheLastRounds(t *testing.T) {
 	t.Parallel()
-	onBench(t, checked(cluster(one), func(v *spec.HealthCheck) { v.FlapDamping = true }), func(b bench) {
+	onBench(t, spec.Desired{}, func(b bench) {
 		begin := time.Now()
+		b.prober.slow(ofOne, 100*time.Millisecond) // before Set, which starts the first round
+		b.Set(checked(cluster(one), func(v *spec.HealthCheck) { v.FlapDamping = true }))
 		if _, ok := b.Facts(key(two)); ok {
 			b.t.Error("there are facts about a server that nobody knows")
 		}
@@ -108,7 +110,6 @@ func TestFactsDescribeTheLastRounds(t *testing.T) {
 		if got, ok := b.Facts(key(one)); !ok || got != want {
 			b.t.Errorf("before the first round: %+v", got)
 		}
-		b.prober.slow(ofOne, 100*time.Millisecond)
 		b.pass(500 * time.Millisecond)
 		b.flap()
 		b.prober.set(ofOne, errRefused)

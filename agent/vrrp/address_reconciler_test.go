@@ -262,10 +262,11 @@ func TestAddressReconciler_AddsAllAddressesBeforeTheFirstAnnouncement(t *testing
 	withReconciler(t, k, func(h *addressReconciler, after func(time.Duration, ...string)) {
 		one, two := newFakeClient("192.0.2.100/32"), newFakeClient("192.0.2.100/32")
 		two.wish.addresses = one.wish.addresses // to have the same order
-		for _, w := range []*fakeClient{one, two} {
-			h.add(w)
-			w.change(activate)
-		}
+		h.add(one)
+		h.add(two)
+		after(0) // so that no pass starts between the two activations
+		one.change(activate)
+		two.change(activate)
 		h.wake()
 		after(0, "add 192.0.2.100/32", "announce [192.0.2.100]", "announce [192.0.2.100]")
 	})
