@@ -260,15 +260,21 @@ func TestAddressReconciler_AddsAllAddressesBeforeTheFirstAnnouncement(t *testing
 	t.Parallel()
 	k := newKernel()
 	withReconciler(t, k, func(h *addressReconciler, after func(time.Duration, ...string)) {
-		one, two := newFakeClient("192.0.2.100/32"), newFakeClient("192.0.2.100/32")
-		two.wish.addresses = one.wish.addresses // to have the same order
+		one, two := newFakeClient("192.0.2.100/32"), newFakeClient("192.0.2.101/32")
 		h.add(one)
 		h.add(two)
 		after(0) // so that no pass starts between the two activations
 		one.change(activate)
 		two.change(activate)
 		h.wake()
-		after(0, "add 192.0.2.100/32", "announce [192.0.2.100]", "announce [192.0.2.100]")
+		synctest.Wait()
+		var verbs []string // the clients have no order
+		for call := range strings.Lines(k.calls()) {
+			verbs = append(verbs, strings.Fields(call)[0])
+		}
+		if diff := cmp.Diff([]string{"add", "add", "announce", "announce"}, verbs); diff != "" {
+			t.Errorf("(-want +got):\n%s", diff)
+		}
 	})
 }
 
