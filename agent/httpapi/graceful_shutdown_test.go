@@ -4,10 +4,26 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
+	"sync"
 	"testing"
 	"time"
 )
+
+// watchedListener reports when a server stops accepting.
+type watchedListener struct {
+	*net.TCPListener
+	stopped func()
+}
+
+func (l watchedListener) Accept() (net.Conn, error) {
+	conn, err := l.TCPListener.Accept()
+	if err != nil {
+		l.stopped()
+	}
+	return conn, err
+}
 
 func TestPausedServerFinishesItsRequestsAndTheNextOneTakesNewOnes(t *testing.T) {
 	t.Parallel()
@@ -22,6 +38,8 @@ func TestPausedServerFinishesItsRequestsAndTheNextOneTakesNewOnes(t *testing.T) 
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = s.Close() })
+	stopped := make(chan struct{})
+	s.listener = watchedListener{s.listener.(*net.TCPListener), sync.OnceFunc(func() { close(stopped) })}
 	get := func() <-chan string {
 		got := make(chan string, 1)
 		go func() {
@@ -48,8 +66,7 @@ func TestPausedServerFinishesItsRequestsAndTheNextOneTakesNewOnes(t *testing.T) 
 	first := get()
 	<-arrived
 	pause(ErrPaused)
-	// it accepts no more connections; otherwise the slow handler would get the next one, too
-	time.Sleep(10 * time.Millisecond)
+	<-stopped
 	second := get()
 	close(answer)
 	if got := <-first; got != "first" {
