@@ -14,7 +14,8 @@ import (
 func (a *Agent) newVerifier() *trial.Verifier {
 	return &trial.Verifier{
 		Store: a.store, Checks: a.checker, Services: a.balancer, Instances: a.engine, Links: a.plane.links,
-		Unforwardable: a.unforwardable, Forwarding: a.forwarding, Log: a.log,
+		Unforwardable: a.networkProbe(doctor.Unforwardable), AddressConflict: a.networkProbe(doctor.AddressConflict),
+		Forwarding: a.forwarding, Log: a.log,
 		Switch: func(ctx context.Context, service string) {
 			// The service moves before its old VIP is released. The parts log their failures and retry.
 			_ = errors.Join(a.applyService(ctx, service), a.applyEverything(ctx, ""))
@@ -41,13 +42,16 @@ func (a *Agent) admit(ctx context.Context, w trial.Write) (trial.Admission, erro
 // running returns the state that the parts implement. It differs from the stored one while a change is staged.
 func (a *Agent) running() spec.Desired { return staging.Effective(a.store.Desired()) }
 
-func (a *Agent) unforwardable(ctx context.Context, d spec.Desired) error {
-	if a.plane.interfaces == nil {
-		return nil
+// networkProbe runs a probe on this host's interfaces. On a simulated director it finds nothing.
+func (a *Agent) networkProbe(probe func(context.Context, *doctor.Director) error) func(context.Context, spec.Desired) error {
+	return func(ctx context.Context, d spec.Desired) error {
+		if a.plane.interfaces == nil {
+			return nil
+		}
+		host := doctor.Director{Desired: d}
+		host.Status.Facts.Interfaces, _ = a.plane.interfaces() // without them, less can be probed
+		return probe(ctx, &host)
 	}
-	host := doctor.Director{Desired: d}
-	host.Status.Facts.Interfaces, _ = a.plane.interfaces() // without them, fewer servers can be probed
-	return doctor.Unforwardable(ctx, &host)
 }
 
 func (a *Agent) forwarding(family spec.Family, v *spec.IPVSSettings) (now, then bool) {

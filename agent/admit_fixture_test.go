@@ -103,6 +103,15 @@ func putInstance(vip int, iface, more string) write {
 		`"virtual_addresses":["192.0.2.%d/24"]%s}`, iface, vip, more)}
 }
 
+// putExcluded is the initial instance with more addresses.
+func putExcluded(hosts ...int) write {
+	var addresses []string
+	for _, host := range hosts {
+		addresses = append(addresses, fmt.Sprintf(`{"address":"192.0.2.%d/24"}`, host))
+	}
+	return putInstance(100, "eth0", `,"excluded_addresses":[`+strings.Join(addresses, ",")+"]")
+}
+
 // putNAT is the initial service with NAT.
 func putNAT() write {
 	w := putWeb(100, 80, "/v1", "")

@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -49,6 +51,8 @@ func TestMistakeIsRejectedAndNothingIsStored(t *testing.T) {
 		"nat without forwarding":  {nil, putNAT(), "nat needs IP forwarding"},
 		"forwarding off":          {withNAT, putSysctls(`"ip_forward":false`), "turns IP forwarding off"},
 		"forwarding unset":        {withNAT, putSysctls(`"conntrack":true`), "turns IP forwarding off"},
+		"VIP of a real server":    {nil, putExcluded(21), "it is the address of real server web/192.0.2.21:80"},
+		"gateway":                 {append(withNAT[:2:2], putExcluded(99)), putExcluded(98), "removes 192.0.2.99, the gateway"},
 		"sync group":              {[]write{putInstance(100, "eth0", `,"sync_group":"g"`)}, inGroup, `"web" would lose its VIPs`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,6 +78,34 @@ func TestForwardingMayBeTurnedOffOnceNoServiceNeedsIt(t *testing.T) {
 	t.Parallel()
 	a := newServingAgent(t, putSysctls(`"ip_forward":true,"ipv6_forward":true`), putNAT())
 	a.accepts(putSysctls(`"ip_forward":true`), putWeb(100, 80, "/v1", ""), putSysctls(`"ip_forward":false`))
+}
+
+func TestGatewayMovesInTwoSteps(t *testing.T) {
+	t.Parallel()
+	a := newServingAgent(t, putSysctls(`"ip_forward":true`), putNAT(), putExcluded(99))
+	a.accepts(putExcluded(98, 99), putExcluded(98), putWeb(100, 80, "/v1", ""), putExcluded(97))
+}
+
+// The provider writes the backups first, and they can detect neither mistake.
+func TestDryRunRejectsWhatOnlyTheActiveDirectorCanDetect(t *testing.T) {
+	t.Parallel()
+	a := newServingAgent(t, putSysctls(`"ip_forward":true`), putServer("91:80", 1))
+	a.verifier.Unforwardable = func(_ context.Context, d spec.Desired) error {
+		if _, dead := d.RealServers["web"][netip.MustParseAddrPort("192.0.2.91:80")]; dead || d.VirtualServers["web"].ForwardingMethod != spec.NAT {
+			return nil
+		}
+		return errors.New("no route back")
+	}
+	a.verifier.AddressConflict = func(_ context.Context, d spec.Desired) error {
+		v := d.VRRPInstances["web"]
+		return fmt.Errorf("taken: %v", v.AddressesOn())
+	}
+	for w, want := range map[write]string{putNAT(): "no route back", putExcluded(1): "taken: map[eth0:[192.0.2.1/24]]"} {
+		if reason := a.send(write{w.path + "?dry_run=true", w.body}); !strings.Contains(reason, want) {
+			t.Errorf("the reason is %q, want %q", reason, want)
+		}
+	}
+	a.accepts(putInstance(100, "eth0", `,"priority":120`))
 }
 
 func TestExplicitRequestsTakeEffect(t *testing.T) {

@@ -46,6 +46,7 @@ func Causes() []Cause {
 		schedulerMissing(),
 		tableDiffers(),
 		forwardingOff(),
+		serverLacksRoute(),
 		serverLacksAddress(),
 		serverAnswersARP(),
 		advertsAtOdds(),

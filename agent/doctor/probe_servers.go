@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -27,19 +28,20 @@ const (
 	anyPort = 80
 )
 
-// answer is what a real server says to a SYN that reaches it as a client's does: to the virtual address, by the
-// forwarding method of IPVS.
+// answer is a real server's response to a SYN that reaches it as a client's does, by the forwarding method of IPVS.
 type answer struct {
 	key    spec.ServerKey
 	method spec.ForwardingMethod
 	tunnel spec.TunnelOptions
-	// at is the virtual address with the port that was asked.
+	// at is the destination of the SYN: the VIP, or with NAT the server.
 	at netip.AddrPort
+	// clients are the sources of the SYNs with NAT, where the route back depends on the client.
+	clients []netip.Addr
 	// router is the one between this machine and a real server in direct routing, which can have none.
 	router netip.Addr
 	// alive and listens are about the server's own address: it answers there, and takes connections.
 	alive, listens bool
-	// answered and refused are about the virtual address.
+	// answered and refused are about the SYN.
 	answered, refused bool
 	// segmentSize is what the server takes at most, and room is what fits on the way to it; 0 if that is not known.
 	segmentSize, room int
@@ -61,22 +63,28 @@ func (a *answer) send(s *packetSocket, packet []byte) error {
 	return s.send(a.index, a.mac, packet)
 }
 
-// probeServers sends a SYN to the real servers that pass their checks and get packets to the virtual address. Which
-// addresses a firewall marks is not known.
+// probeServers sends a SYN to the real servers that pass their checks. It skips NAT services without clients, and
+// firewall marks, whose addresses are not known.
 func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 	own := d.ownAddresses()
+	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr { return natClients(own) })
 	for key, v := range d.Desired.RealServers.All() {
 		service := d.Desired.VirtualServers[key.VirtualServer]
 		status, known := d.Status.VirtualServers[key.VirtualServer].RealServers[key.Address.String()]
 		method := v.Method(&service)
 		_, local := own[key.Address.Addr()]
-		if method == spec.NAT || service.FirewallMark != 0 || local || known && !status.Healthy {
+		if service.FirewallMark != 0 || local || known && !status.Healthy {
 			continue
 		}
 		port := cmp.Or(uint16(service.Port), key.Address.Port(), anyPort)
-		all = append(all, answer{
-			key: key, method: method, tunnel: v.TunnelOptions(&service), at: netip.AddrPortFrom(service.Address, port),
-		})
+		a := answer{key: key, method: method, tunnel: v.TunnelOptions(&service), at: netip.AddrPortFrom(service.Address, port)}
+		if method == spec.NAT {
+			a.at = netip.AddrPortFrom(key.Address.Addr(), cmp.Or(key.Address.Port(), port))
+			if a.clients = clients()[netip.AddrPortFrom(service.Address, uint16(service.Port))]; a.clients == nil {
+				continue
+			}
+		}
+		all = append(all, a)
 	}
 	slices.SortFunc(all, func(a, b answer) int { return a.key.Compare(b.key) })
 	// Services over TCP and UDP may share an address and a port. Their server would refuse a second SYN of one connection.
@@ -132,12 +140,15 @@ func (d *Director) findWay(ctx context.Context, a *answer, own map[netip.Addr]st
 	if a.method == spec.Tunnel {
 		return nil
 	}
+	nextHop := to
 	if router, ok := netip.AddrFromSlice(route.Gw); ok {
-		a.router = router.Unmap()
-		return nil
+		if nextHop = router.Unmap(); a.method != spec.NAT {
+			a.router = nextHop
+			return nil
+		}
 	}
-	neighbours, err := neighboursOn(a.index, spec.FamilyOf(to))
-	a.mac = neighbours[to]
+	neighbours, err := neighboursOn(a.index, spec.FamilyOf(nextHop))
+	a.mac = neighbours[nextHop]
 	return err
 }
 
@@ -228,11 +239,14 @@ func askFamily(ctx context.Context, all []answer, is6 bool) (err error) {
 		waiting--
 		return waiting == 0
 	}
-	for range probeAttempts {
+	for attempt := range probeAttempts {
 		for i := range all {
 			a := &all[i]
 			if a.at.Addr().Is6() != is6 || !a.asked() || a.answered {
 				continue
+			}
+			if a.clients != nil {
+				a.source = a.clients[attempt%len(a.clients)]
 			}
 			if err := a.send(s, tcpPacket(netip.AddrPortFrom(a.source, port), a.at, uint32(i), tcpSYN)); err != nil {
 				return fmt.Errorf("ask real server %s for %s: %w", a.key, a.at, err)

@@ -29,6 +29,8 @@ func serverLacksAddress() Cause {
 				at := a.at.Addr()
 				f := spec.Warning{Object: spec.KindRealServer.Named(a.key.String())}
 				switch {
+				case a.method == spec.NAT:
+					continue
 				case !a.alive:
 					silent = append(silent, a.key.String())
 					continue
@@ -40,6 +42,9 @@ func serverLacksAddress() Cause {
 					f.Fix = "have its program listen on every address, or on this one as well"
 				case a.answered || !a.asked():
 					continue
+				case d.isServer(at):
+					f.Message = fmt.Sprintf("it does not answer on the VIP %s, which is the own address of another real server", at)
+					f.Fix = "choose an unused address for the VIP"
 				case a.method == spec.Tunnel:
 					f.Message = fmt.Sprintf("it answers on its own address, and not on %s through the tunnel, where clients reach it", at)
 					f.Fix = fmt.Sprintf("on it, see that the tunnel's interface is up and has %s/%d, and that rp_filter is 0 for it and for all", at, at.BitLen())
@@ -64,4 +69,12 @@ func serverLacksAddress() Cause {
 			return all, nil
 		},
 	}
+}
+
+// isServer reports whether a real server has this address.
+func (d *Director) isServer(address netip.Addr) bool {
+	_, found := d.firstServer(func(key spec.ServerKey, _ *spec.VirtualServer, _ spec.ForwardingMethod) bool {
+		return key.Address.Addr() == address
+	})
+	return found
 }

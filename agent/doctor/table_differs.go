@@ -46,7 +46,7 @@ func tableDiffers() Cause {
 }
 
 // compareTable compares a table that was read between d.Status and after. It skips services that changed meanwhile, as
-// in a slow start, and those that the agent already reports as degraded, on standby or drifted.
+// in a slow start, and those that the agent already reports as degraded, on standby, staged or drifted.
 func (d *Director) compareTable(table map[spec.Identity]mobyipvs.Service, after *spec.Status) (all spec.Warnings) {
 	drifted := map[string]bool{}
 	for _, drift := range slices.Concat(d.Status.Drift, after.Drift) {
@@ -59,7 +59,7 @@ func (d *Director) compareTable(table map[spec.Identity]mobyipvs.Service, after 
 		was, reported := d.Status.VirtualServers[name]
 		is := after.VirtualServers[name]
 		stable := was.VirtualServerState == is.VirtualServerState && maps.EqualFunc(was.RealServers, is.RealServers, sameWeight)
-		if !reported || !stable || drifted[name] || is.State == spec.ServiceDegraded || is.Standby != "" {
+		if !reported || !stable || drifted[name] || is.State == spec.ServiceDegraded || is.Standby != "" || !is.StagedUntil.IsZero() {
 			continue
 		}
 		if difference := d.firstDifference(name, table); difference != "" {

@@ -37,6 +37,7 @@ func TestCompareTable_ReportsOnlyWhatTheAgentDoesNot(t *testing.T) {
 		"sorry server":          {table: with(spec.Tunnel, 1), before: 1, after: 1, state: spec.VirtualServerState{SorryServer: true}},
 		"standby":               {state: spec.VirtualServerState{Standby: "backup"}},
 		"degraded":              {state: spec.VirtualServerState{State: spec.ServiceDegraded}},
+		"staged":                {state: spec.VirtualServerState{StagedUntil: time.Now()}},
 		"reported drift":        {drift: spec.Drift{Kind: spec.KindVirtualServer, Name: "web"}},
 		"repaired drift":        {drift: spec.Drift{Kind: spec.KindVirtualServer, Name: "web", Repaired: time.Now()}, want: "the service is missing"},
 		"scheduler":             {table: table{v.Identity(): {Scheduler: "rr"}}, want: "the scheduler is rr, not wlc"},

@@ -57,7 +57,8 @@ func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPo
 		}
 	}
 	if partial {
-		passing, running = rerouted, rerouted
+		passing = v.withoutFailing(c.name, rerouted)
+		running = passing
 	}
 	if len(passing) == 0 {
 		return nil
@@ -69,7 +70,20 @@ func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPo
 	if was.Address != is.Address {
 		return vipIgnoredError{err}
 	}
-	return &spec.Regression{Reason: wouldStop(c.name, err.Error())}
+	regression := &spec.Regression{Reason: wouldStop(c.name, err.Error())}
+	if usesNAT(c.to, c.name, is.AddressFamily()) {
+		regression.RetryFor = siblingWait // the same apply may add the gateway
+	}
+	return regression
+}
+
+// withoutFailing removes the servers that fail their checks. One that cannot be probed would excuse the others.
+func (v *Verifier) withoutFailing(service string, servers []netip.AddrPort) []netip.AddrPort {
+	status, _ := v.Services.ServiceStatus(service)
+	return slices.DeleteFunc(servers, func(address netip.AddrPort) bool {
+		server, known := status.RealServers[address.String()]
+		return known && !server.Healthy
+	})
 }
 
 // vipIgnoredError means that the real servers do not accept a new VIP yet. That is no mistake: another provider may

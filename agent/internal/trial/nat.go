@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// The responses of NAT servers pass through the director only with IP forwarding. Health checks do not need it.
+// The responses of NAT servers need a route through the director, and IP forwarding there. Health checks need neither.
 
 // admitSettings rejects IPVS settings that turn IP forwarding off under a working NAT service.
 func (v *Verifier) admitSettings(w Write) error {
@@ -64,4 +65,14 @@ func forwardingSysctl(family spec.Family) string {
 		return "ipv6_forward"
 	}
 	return "ip_forward"
+}
+
+// tryAhead is the trial of a dry run. Only the active director sees the responses of NAT servers, and it is written
+// last, so it probes their return route before the backups change. It runs no health check.
+func (v *Verifier) tryAhead(ctx context.Context, c change, keep level) error {
+	c.from, c.to = eligible(c.from, c.name, keep < quorate), eligible(c.to, c.name, keep < quorate)
+	if _, service := c.services(); keep <= failingOpen || !usesNAT(c.to, c.name, service.AddressFamily()) {
+		return nil
+	}
+	return v.tryPath(ctx, c, v.withoutFailing(c.name, slices.Collect(maps.Keys(c.to.RealServers[c.name]))))
 }

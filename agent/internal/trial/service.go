@@ -40,18 +40,18 @@ func (v *Verifier) admitService(ctx context.Context, w Write, name string) (Admi
 	if needed, err := v.needsDecision(w, name); !needed || err != nil {
 		return Admission{}, err
 	}
+	if w.DryRun { // it stores nothing, so it need not wait for other writes
+		_, _, err := v.judge(ctx, w, name)
+		return Admission{}, err
+	}
 	unlock, err := v.locks.lock(ctx, name)
 	if err != nil {
 		return Admission{}, err
 	}
-	var result outcome
-	s, err := v.describe(w, name)
-	if err == nil {
-		result, err = v.decide(ctx, s)
-	}
+	s, result, err := v.judge(ctx, w, name)
 	if err != nil {
 		unlock()
-		return Admission{}, s.explain(err)
+		return Admission{}, err
 	}
 	return Admission{
 		Amend: func(after spec.Desired) []spec.Change {
@@ -72,13 +72,20 @@ func (v *Verifier) admitService(ctx context.Context, w Write, name string) (Admi
 	}, nil
 }
 
+func (v *Verifier) judge(ctx context.Context, w Write, name string) (s *serviceWrite, result outcome, err error) {
+	if s, err = v.describe(w, name); err == nil {
+		result, err = v.decide(ctx, s)
+	}
+	return s, result, s.explain(err)
+}
+
 // needsDecision filters out the writes that cannot matter. They take no lock, so they keep sharing disk commits.
 func (v *Verifier) needsDecision(w Write, name string) (bool, error) {
 	d := v.Store.Desired()
 	_, staged := d.Stages[name]
 	exists, _ := d.Has(w.Kind, w.Key)
 	switch {
-	case w.DryRun:
+	case w.DryRun && (!w.Verify || len(d.RealServers[name]) == 0):
 		return false, nil
 	case staged, w.Verify && d.EditPlanned(name):
 		return true, nil
@@ -145,13 +152,17 @@ func (v *Verifier) decide(ctx context.Context, s *serviceWrite) (outcome, error)
 		return commit, nil
 	}
 
-	if err := cmp.Or(v.tryPlacement(s), v.tryDirectRouting(ctx, s.whole)); err != nil {
-		return hold, err
+	try := v.tryAhead
+	if !s.DryRun {
+		if err := cmp.Or(v.tryPlacement(s), v.tryDirectRouting(ctx, s.whole)); err != nil {
+			return hold, err
+		}
+		if err := v.tryAlone(ctx, s); err != nil {
+			return hold, err
+		}
+		try = v.try
 	}
-	if err := v.tryAlone(ctx, s); err != nil {
-		return hold, err
-	}
-	err := v.try(ctx, s.whole, keep)
+	err := try(ctx, s.whole, keep)
 	if ignored, ok := errors.AsType[vipIgnoredError](err); ok {
 		s.blocked = ignored.Error()
 		return hold, nil

@@ -55,9 +55,11 @@ type Verifier struct {
 	Services  Services
 	Instances Instances
 	Links     Links
-	// Unforwardable returns why no real server in a state accepts packets for its VIP. It returns nil if one does, or
+	// Unforwardable returns why no real server in a state responds to forwarded packets. It returns nil if one does, or
 	// if that cannot be determined.
 	Unforwardable func(context.Context, spec.Desired) error
+	// AddressConflict returns which address of the VRRP instances in a state belongs to another host, or nil.
+	AddressConflict func(context.Context, spec.Desired) error
 	// Forwarding reports whether the host forwards IP packets of a family now, and whether it would with these settings.
 	Forwarding func(spec.Family, *spec.IPVSSettings) (now, then bool)
 	// Switch applies the stored state after the stage of a virtual server has ended.

@@ -20,6 +20,9 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 	if err == nil && w.Kind == spec.KindVRRPInstance {
 		err = v.tryInstance(ctx, w.Key, before, after)
 	}
+	if err == nil {
+		err = v.tryAddresses(ctx, w, before, after)
+	}
 	if err != nil {
 		return Admission{}, err
 	}

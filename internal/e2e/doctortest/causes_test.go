@@ -50,7 +50,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 		})
 	}
 	t.Run("table_differs", p.foreignTable)
-	sample := []string{"server_lacks_address: active director", "server_answers_arp", "adverts_dropped: in"}
+	sample := []string{"server_lacks_address: active director", "server_lacks_route", "server_answers_arp", "adverts_dropped: in"}
 	for _, c := range causes() {
 		t.Run(c.name, func(t *testing.T) {
 			if !slices.Contains(sample, c.name) {

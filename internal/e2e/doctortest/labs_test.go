@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math/big"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,6 +21,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
 func causes() []cause {
@@ -31,6 +33,7 @@ func causes() []cause {
 	return []cause{
 		{name: "agent_down", make: deadAgent, on: d1, where: []string{"lvs-agent"}},
 		{name: "forwarding_off", make: nat, on: d1, where: []string{"net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding"}},
+		{name: "server_lacks_route", make: natWithoutRoute, on: d1, where: []string{"back4/192.0.2.22:80", "back6/[2001:db8::22]:80"}},
 		{name: "send_redirects", make: redirectingNAT, on: d1, where: []string{"net.ipv4.conf.eth0.send_redirects"}},
 		{name: "udp_flows_stay", make: udp, on: d1, where: []string{"net.ipv4.vs.expire_nodest_conn"}},
 		{name: "server_lacks_address: active director", make: serverWithoutAddresses, on: d1, where: lacking},
@@ -99,6 +102,36 @@ func redirectingNAT(t *testing.T, p *pair) (undo func()) {
 	return func() {
 		shell(t, p.D1.Host, fmt.Sprintf(set, 0))
 		undoNAT()
+	}
+}
+
+// natWithoutRoute has clients of two NAT services, and only rs1 routes its responses through the director.
+func natWithoutRoute(t *testing.T, p *pair) (undo func()) {
+	t.Helper()
+	const forward = "sysctl -qw net.ipv4.ip_forward=%[1]d net.ipv6.conf.all.forwarding=%[1]d"
+	const route = `
+		ip route %[1]s 192.0.2.1 via 192.0.2.11
+		ip route %[1]s 2001:db8::1 via 2001:db8::11
+		sysctl -qw net.ipv6.conf.eth0.accept_redirects=0`
+	shell(t, p.D1.Host, fmt.Sprintf(forward, 1))
+	shell(t, p.RS1.Host, fmt.Sprintf(route, "add"))
+	var undos []func()
+	for name, prefix := range map[string]string{"back4": "192.0.2.", "back6": "2001:db8::"} {
+		at := func(host string, port uint16) netip.AddrPort {
+			return netip.AddrPortFrom(netip.MustParseAddr(prefix+host), port)
+		}
+		undos = append(undos, service(t, p, name, fmt.Sprintf(`{"address":"%s100","port":84,"forwarding_method":"nat"}`, prefix), at("21", 80).String()))
+		if _, err := traffic.Ask(t.Context(), p.Client, at("100", 84), 1); err != nil {
+			t.Fatal(err)
+		}
+		put(t, p.D1, "virtual-servers/"+name+"/real-servers/"+at("22", 80).String(), `{}`)
+	}
+	return func() {
+		for _, undo := range undos {
+			undo()
+		}
+		shell(t, p.RS1.Host, fmt.Sprintf(route, "del"))
+		shell(t, p.D1.Host, fmt.Sprintf(forward, 0))
 	}
 }
 

@@ -33,6 +33,9 @@ func migrationEdits(all scope) {
 	s.add(Right, "new-vip", generates(service+".address"), onVRRP, does(toggle("local.vip", `"192.0.2.100"`, `"192.0.2.101"`)))
 	// The same apply may be about to configure the servers, so the directors keep the old VIP serving and only warn.
 	s.add(Slip, "vip-that-servers-lack", onVRRP, when(isPlainDR), with(`/local.vip="192.0.2.104"`))
+	s.add(Mistake, "vip-of-a-server", when(isPlainDR), does(func(c Config) {
+		c.set("local.vip", strconv.Quote(c.webServers()[0].Address.Addr().String()))
+	}))
 	s.add(Right, "new-anycast-vip", on(Anycast), does(toggle("local.vip", `"203.0.113.100"`, `"203.0.113.101"`)))
 	s.add(Right, "into-group", ungrouped, with(`/real_server_group.web.virtual_server=lvs_virtual_server.web.name`))
 	s.add(Right, "out-of-group", when(Config.grouped), with(`/real_server_group.web=`))

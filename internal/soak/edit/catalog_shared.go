@@ -30,6 +30,8 @@ func forwardingEdits(s scope) {
 	s.right(`forwarding_method="nat"`, with(`tunnel=`), natReady)
 	s.wrong(`forwarding_method="nat"`, onVRRP, tagged("no-ip-forward"), with(`tunnel=`), inheritedForwarding,
 		when(func(c Config) bool { return !c.usesNAT() }), given("/"+settings+".sysctls.ip_forward=false"))
+	s.wrong(`forwarding_method="nat"`, onVRRP, tagged("no-return-route"), with(`tunnel=`), inheritedForwarding, when(isPlainDR),
+		given("/"+settings+".sysctls.ip_forward=true; /"+settings+".sysctls.conntrack=; /"+instance+".excluded_addresses="))
 	s.wrong(`forwarding_method="nat"`, on(Anycast), tagged("anycast"), inheritedForwarding)
 
 	tunnel := s.and(with(`forwarding_method="tunnel"; tunnel=`)).in("tunnel")

@@ -1,0 +1,42 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// AddressConflict asks the network who has the addresses of the VRRP instances in Desired, and describes the first one
+// that belongs to another host. It returns nil if there is none, or if that cannot be determined. It needs the
+// interfaces in Status.Facts.
+func AddressConflict(ctx context.Context, d *Director) error {
+	holders, _ := d.askForHolders(ctx) // no answer is no conflict
+	// For an address of another subnet, the answer may be a router's proxy ARP.
+	i := slices.IndexFunc(holders, func(h holder) bool { return d.onLink(h.address) })
+	if i < 0 || hasActivePeer(ctx, d.Desired.VRRPInstances[holders[i].instance]) {
+		return nil
+	}
+	return fmt.Errorf("another host (%s) already has %s", holders[i].mac, holders[i].address)
+}
+
+// onLink reports whether an address is in the subnet of one of this host's addresses.
+func (d *Director) onLink(address netip.Addr) bool {
+	for _, i := range d.Status.Facts.Interfaces {
+		if slices.ContainsFunc(i.Addresses, func(p netip.Prefix) bool { return p.Contains(address) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasActivePeer reports whether another router sends adverts for an instance, and so may hold its addresses.
+func hasActivePeer(ctx context.Context, v spec.VRRPInstance) bool {
+	i, err := net.InterfaceByName(v.Interface)
+	count := map[advertKey]int{}
+	return err != nil || countAdverts(ctx, v.Family(), min(maxListens, 2*v.AdvertisementInterval.Std()), count) != nil ||
+		count[advertKey{i.Index, v.VirtualRouterID}] > 0
+}
