@@ -94,6 +94,10 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	}
 
 	// Set the attributes from what the directors have.
+	behind := slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool {
+		before := m.Placement().StatusOn(d.Name)
+		return before == nil || before.State != placement.NotApplied
+	})
 	actual := existingSpecs(seen.Values())
 	if len(actual) == 0 && len(statuses) == 0 && len(gone) == 0 {
 		resp.State.RemoveResource(ctx)
@@ -140,6 +144,9 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
 		if imported {
 			o.ImportedFrom = ownership.CurrentOwners(ctx, targets, r.kind.id(m.Key()))
+			o.Save(ctx, &resp.Diagnostics, resp.Private)
+		} else if inherited := o.Inherited(ctx, targets, behind, r.kind.id(m.Key())); inherited != nil {
+			o.ImportedFrom = append(o.ImportedFrom, inherited...)
 			o.Save(ctx, &resp.Diagnostics, resp.Private)
 		}
 	}

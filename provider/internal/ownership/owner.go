@@ -19,7 +19,8 @@ import (
 // one resource to another, both refer to it, and a director deletes it only for its owner.
 type Owner struct {
 	ID string
-	// ImportedFrom has the owners that an import found. The resource acts for them until its first write.
+	// ImportedFrom has the owners that an import found, and those of Inherited. The resource acts for them until its next
+	// write.
 	ImportedFrom []string
 	// FormerKey is the key before a rename that has not reached every director.
 	FormerKey string
@@ -71,6 +72,20 @@ func CurrentOwners(ctx context.Context, directors []*cluster.Director, id cluste
 				owners = append(owners, is.Owner)
 			}
 		}
+	}
+	return owners
+}
+
+// Inherited returns the owners that an object still has on directors that missed the resource's last write, which may
+// have moved the object to it. It returns none if the resource has lost the object on the other directors.
+func (o Owner) Inherited(ctx context.Context, all, behind []*cluster.Director, id cluster.ObjectID) (owners []string) {
+	for _, owner := range CurrentOwners(ctx, behind, id) {
+		if owner != o.ID && !slices.Contains(o.ImportedFrom, owner) {
+			owners = append(owners, owner)
+		}
+	}
+	if owners == nil || !slices.Contains(CurrentOwners(ctx, all, id), o.ID) {
+		return nil
 	}
 	return owners
 }
