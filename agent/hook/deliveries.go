@@ -70,6 +70,8 @@ type attempt struct {
 
 // deliver makes an attempt when there is a free slot.
 func (d *deliveries) deliver(id spec.HookID, a attempt) (Result, error) {
+	d.hooks.journal.sync(diskPatience) // so that a kill neither loses it, nor repeats more than the last one
+	d.hooks.awaitTurn(d.ctx, id, a)
 	end, err := d.hooks.concurrency.acquire(d.ctx, a.hook, a.failing)
 	if err != nil {
 		return Undelivered, err
@@ -107,6 +109,7 @@ func (h *Hooks) next(q *hookQueue) (a attempt, ok bool) {
 		)
 		h.forget(q.id, q.waiting...)
 		q.waiting = nil
+		h.noteProgress()
 	}
 	if len(q.waiting) == 0 {
 		q.delivering = false
@@ -121,6 +124,7 @@ func (h *Hooks) next(q *hookQueue) (a attempt, ok bool) {
 // finishAttempt records the result of an attempt. It returns false if the notification has to be sent again.
 func (h *Hooks) finishAttempt(q *hookQueue, result Result, err error) bool {
 	h.mu.Lock()
+	h.noteProgress()
 	if result == Undelivered {
 		changed := q.retry(err)
 		h.mu.Unlock()
@@ -146,7 +150,5 @@ func (h *Hooks) finishAttempt(q *hookQueue, result Result, err error) bool {
 }
 
 func (h *Hooks) forget(id spec.HookID, all ...spec.Notification) {
-	if err := h.Store.Change(nil, map[spec.HookID][]spec.Notification{id: all}); err != nil {
-		h.Log.Warn("a hook may be told again what it was told", "hook", id.String(), "error", err)
-	}
+	h.journal.change(nil, map[spec.HookID][]spec.Notification{id: all})
 }

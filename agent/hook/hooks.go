@@ -77,10 +77,13 @@ type Config struct {
 type Hooks struct {
 	Config
 	concurrency concurrency
+	journal     *journal
 
 	mu          sync.Mutex
 	queues      map[spec.HookID]*hookQueue
 	definitions hookDefinitions
+	// progress is closed when an attempt ends. It is nil while nobody waits.
+	progress chan struct{}
 	// lastRevision is the revision of the last event that was read, or nil.
 	lastRevision *uint64
 }
@@ -91,7 +94,9 @@ func New(c Config) *Hooks {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Hooks{Config: c, concurrency: newConcurrency(), queues: map[spec.HookID]*hookQueue{}}
+	h := &Hooks{Config: c, concurrency: newConcurrency(), queues: map[spec.HookID]*hookQueue{}}
+	h.journal = &journal{Config: &h.Config}
+	return h
 }
 
 // LastRevision returns the revision of the last event that was queued for hooks. The next process passes it to
@@ -139,6 +144,7 @@ func (h *Hooks) Run(ctx context.Context) error {
 			after = events[len(events)-1].Revision
 		case ctx.Err() != nil: // all events have been read
 			d.wait(stop)
+			h.journal.sync(stopGrace)
 			h.ContinueAfter(after)
 			return nil
 		default:
@@ -201,9 +207,7 @@ func (h *Hooks) enqueue(events []spec.Event, d *deliveries) {
 	if len(keep) == 0 {
 		return
 	}
-	if err := h.Store.Change(keep, forget); err != nil {
-		h.Log.Error("hooks are told, but it is lost if the agent ends before that", "error", err)
-	}
+	h.journal.change(keep, forget)
 	for id := range keep {
 		d.start(h.queues[id])
 	}

@@ -1,0 +1,42 @@
+package hook
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func TestProgramsOfDifferentRolesRunInOrder(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		only := func(state string) spec.Hook { return script(func(v *spec.Hook) { v.States = []string{state} }) }
+		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"up": only("active"), "down": only("backup"), "broken": only("fault"), "all": script(nil)})
+		var order []string
+		running(t, d.hooks(&recorder{answer: func(_ context.Context, id spec.HookID, _ spec.Notification) (Result, error) {
+			switch id.Name {
+			case "broken":
+				return Undelivered, errors.New("no such file")
+			case "all":
+				time.Sleep(9 * time.Second)
+				return Delivered, nil
+			case "up":
+				time.Sleep(3 * time.Second)
+			}
+			order = append(order, id.Name+time.Now().Format(" 5"))
+			return Delivered, nil
+		}}))
+		d.log.Publish(instanceBecame("fault"), instanceBecame("active"), instanceBecame("backup"), instanceBecame("active"))
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		if diff := cmp.Diff([]string{"up 3", "down 3", "up 6"}, order); diff != "" {
+			t.Errorf("programs and the seconds at which they ended (-want +got):\n%s", diff)
+		}
+	})
+}
