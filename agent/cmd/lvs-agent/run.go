@@ -42,7 +42,10 @@ func runCommand() *cobra.Command {
 			}
 			leaveRoomForAdverts()
 			level := &slog.LevelVar{}
-			log := loggerAt(level, c.Log)
+			output := &logOutput{to: os.Stderr}
+			defer output.flush(logFlushTimeout)
+			log := loggerAt(output, level, c.Log)
+			output.reportDropped = func(lines int) { log.Warn("dropped log lines while the log was not read", "lines", lines) }
 			if warning := agent.OpenToAll(c); warning != "" {
 				log.Warn(warning)
 			}
@@ -138,7 +141,7 @@ func load(cmd *cobra.Command, file string, dev bool, listen string) (config.Conf
 }
 
 // logger returns a logger to standard error, which systemd collects.
-func logger(c config.Log) *slog.Logger { return loggerAt(&slog.LevelVar{}, c) }
+func logger(c config.Log) *slog.Logger { return loggerAt(os.Stderr, &slog.LevelVar{}, c) }
 
 func levelOf(c config.Log) (level slog.Level) {
 	_ = level.UnmarshalText([]byte(c.Level)) // config.Validate has checked it
@@ -146,16 +149,16 @@ func levelOf(c config.Log) (level slog.Level) {
 }
 
 // loggerAt returns a logger whose level can be changed.
-func loggerAt(level *slog.LevelVar, c config.Log) *slog.Logger {
+func loggerAt(stderr io.Writer, level *slog.LevelVar, c config.Log) *slog.Logger {
 	level.Set(levelOf(c))
 	options := &slog.HandlerOptions{Level: level}
 	format := func(w io.Writer) slog.Handler { return slog.NewTextHandler(w, options) }
 	if c.Format == "json" {
 		format = func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, options) }
 	}
-	handler := format(os.Stderr)
+	handler := format(stderr)
 	if toJournal, err := journal.StderrIsJournalStream(); err == nil && toJournal {
-		handler = newPriorityHandler(os.Stderr, format)
+		handler = newPriorityHandler(stderr, format)
 	}
 	return slog.New(loglimit.NewHandler(handler))
 }
