@@ -162,6 +162,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/staging
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/mobyipvs
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
@@ -265,7 +266,7 @@ linters:
          reason, error, remedy, code, audit, kind, old, new, caller, source, request, method, path, status, doing, field,
          actual, want, drift_policy, oddity, interface, virtual_router_id, addresses, name, version, dataplane,
          revision, listener, address, tls, limit, program, pid, settings, command, writes, state, message, lines,
-         within, notifications, ago, bytes, partners]
+         within, notifications, connections, ago, bytes, partners]
     revive:
       rules:
         - name: blank-imports

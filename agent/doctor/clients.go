@@ -1,22 +1,16 @@
 package doctor
 
 import (
-	"encoding/binary"
-	"io"
+	"iter"
 	"net/netip"
-	"os"
 	"slices"
-	"strconv"
-	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
-const (
-	connectionTable = "/proc/net/ip_vs_conn_sync"
-	// connectionBytes is how much of the table is read, about 3,000 connections. Reading all of it takes quadratic time.
-	connectionBytes = 256 << 10
-)
+// connectionSample is how many connections are searched for clients.
+const connectionSample = 3000
 
 // natClients returns some clients that this director has recently forwarded, by VIP and port. It returns none if
 // netfilter may rewrite their addresses, because then the real servers need no route to them.
@@ -24,48 +18,25 @@ func natClients(own map[netip.Addr]string) map[netip.AddrPort][]netip.Addr {
 	if on, err := sysctl.Named("net.ipv4.vs.conntrack").Int(); err != nil || on != 0 {
 		return nil
 	}
-	f, err := os.Open(connectionTable)
-	if err != nil {
-		return nil // without IPVS there are no clients
-	}
-	defer func() { _ = f.Close() }()
-	table, _ := io.ReadAll(io.LimitReader(f, connectionBytes)) // any part will do
-	return parseClients(string(table), own)
+	return clientsIn(conntable.All(), own)
 }
 
-// parseClients returns up to probeAttempts remote clients for each of the director's own VIPs, by port and under port 0.
-func parseClients(table string, own map[netip.Addr]string) map[netip.AddrPort][]netip.Addr {
-	clients := map[netip.AddrPort][]netip.Addr{}
-	for line := range strings.Lines(table) {
-		// Pro FromIP FPrt ToIP TPrt DestIP DPrt State Origin Expires
-		fields := strings.Fields(line)
-		if len(fields) < 10 || fields[8] != "LOCAL" {
+// clientsIn returns up to probeAttempts remote clients for each of the director's own VIPs, by port and under port 0.
+func clientsIn(table iter.Seq[conntable.Entry], own map[netip.Addr]string) map[netip.AddrPort][]netip.Addr {
+	clients, read := map[netip.AddrPort][]netip.Addr{}, 0
+	for e := range table {
+		if read++; read > connectionSample {
+			break
+		}
+		_, fromHere := own[e.Client.Addr()]
+		if _, held := own[e.Virtual.Addr()]; !held || fromHere || !e.Local || e.IsTemplate() {
 			continue
 		}
-		client, vip := parseEndpoint(fields[1], fields[2]), parseEndpoint(fields[3], fields[4])
-		_, local := own[client.Addr()]
-		// A persistence template has no client port, and its address may be a network.
-		if _, held := own[vip.Addr()]; !held || local || client.Port() == 0 {
-			continue
-		}
-		for _, at := range []netip.AddrPort{vip, netip.AddrPortFrom(vip.Addr(), 0)} {
-			if len(clients[at]) < probeAttempts && !slices.Contains(clients[at], client.Addr()) {
-				clients[at] = append(clients[at], client.Addr())
+		for _, at := range []netip.AddrPort{e.Virtual, netip.AddrPortFrom(e.Virtual.Addr(), 0)} {
+			if len(clients[at]) < probeAttempts && !slices.Contains(clients[at], e.Client.Addr()) {
+				clients[at] = append(clients[at], e.Client.Addr())
 			}
 		}
 	}
 	return clients
-}
-
-// parseEndpoint reads an address and a port as the kernel prints them. It returns the zero value for anything else.
-func parseEndpoint(address, port string) netip.AddrPort {
-	a, err := netip.ParseAddr(address)
-	if number, notHex := strconv.ParseUint(address, 16, 32); notHex == nil {
-		a, err = netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, uint32(number)))), nil
-	}
-	p, portErr := strconv.ParseUint(port, 16, 16)
-	if err != nil || portErr != nil {
-		return netip.AddrPort{}
-	}
-	return netip.AddrPortFrom(a, uint16(p))
 }

@@ -3,10 +3,13 @@ package doctor
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 )
 
-func TestParseClients_TakesRemoteClientsThatThisDirectorForwards(t *testing.T) {
+func TestClientsIn_TakesRemoteClientsThatThisDirectorForwards(t *testing.T) {
 	t.Parallel()
 	const net6 = "2001:0db8:0000:0000:0000:0000:0000:"
 	const table = `Pro FromIP   FPrt ToIP     TPrt DestIP   DPrt State       Origin Expires
@@ -24,7 +27,7 @@ TCP C6336405 C350 C0000264 00`
 		own[netip.MustParseAddr(a)] = "eth0"
 	}
 	got := map[string][]netip.Addr{}
-	for at, clients := range parseClients(table, own) {
+	for at, clients := range clientsIn(conntable.Parse(strings.NewReader(table)), own) {
 		got[at.String()] = clients
 	}
 	const want = "map[192.0.2.100:0:[198.51.100.1 198.51.100.2] 192.0.2.100:53:[198.51.100.2] 192.0.2.100:80:[198.51.100.1] " +

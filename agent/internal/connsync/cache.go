@@ -1,0 +1,144 @@
+package connsync
+
+import "time"
+
+// MaxRecords bounds the cache. UDP flows, which are cheap to create, get at most half of it.
+const MaxRecords = 500_000
+
+// cache has the latest record of each open connection. A record keeps its slot, so a peer can read the cache piece by
+// piece while it changes. Times count from the start of the session.
+type cache struct {
+	limit int
+	slots []slot
+	index map[key]uint32
+	free  []uint32
+	flows int
+	// overflowed is when a record last did not fit, or 0.
+	overflowed time.Duration
+
+	// While the director learns, closed has the connections that were seen to close, and overtaken the latest records of
+	// those that changed after they were replayed. Otherwise both are nil.
+	closed    map[key]struct{}
+	overtaken map[key]record
+	// round counts the times that the director has begun to learn.
+	round uint32
+}
+
+type slot struct {
+	record  record
+	expires time.Duration
+	// heard and replayed are the rounds in which the record last came from a kernel, and from a peer's cache.
+	heard, replayed uint32
+}
+
+func newCache(limit int) *cache { return &cache{limit: limit, index: map[key]uint32{}} }
+
+// observe takes a record from a kernel, which is newer than any other.
+func (c *cache) observe(r record, now time.Duration) {
+	k := r.key()
+	i, known := c.index[k]
+	if _, again := c.overtaken[k]; again || known && c.overtaken != nil && c.slots[i].replayed == c.round {
+		c.overtaken[k] = r
+	}
+	if known {
+		c.remove(k, i)
+	}
+	switch {
+	case r.isOpen():
+		c.add(k, slot{record: r, expires: now + r.timeout(), heard: c.round}, now)
+	case c.closed != nil && len(c.closed) < c.limit:
+		c.closed[k] = struct{}{}
+	}
+}
+
+// replay takes a record from a peer's cache. It returns false if this director knows the same or a newer state.
+func (c *cache) replay(r record, now time.Duration) (news bool) {
+	k := r.key()
+	if _, closed := c.closed[k]; closed || !r.isOpen() {
+		return false
+	}
+	if i, known := c.index[k]; known {
+		// The peer wins only if it has heard of the connection while this director was cut off.
+		const skew = 3 * time.Second
+		if s := c.slots[i]; s.heard == c.round || s.replayed == c.round || now+r.timeout() < s.expires+skew {
+			return false
+		}
+		c.remove(k, i)
+	}
+	c.add(k, slot{record: r, expires: now + r.timeout(), replayed: c.round}, now)
+	return true
+}
+
+// knows reports whether the cache has a connection, or has seen it close.
+func (c *cache) knows(r record) bool {
+	_, open := c.index[r.key()]
+	_, closed := c.closed[r.key()]
+	return open || closed
+}
+
+func (c *cache) add(k key, s slot, now time.Duration) {
+	if len(c.index) >= c.limit || s.record.isDatagramFlow() && c.flows >= c.limit/2 {
+		c.overflowed = max(now, 1)
+		return
+	}
+	if s.record.isDatagramFlow() {
+		c.flows++
+	}
+	if n := len(c.free); n > 0 {
+		c.index[k], c.slots[c.free[n-1]], c.free = c.free[n-1], s, c.free[:n-1]
+		return
+	}
+	c.index[k], c.slots = uint32(len(c.slots)), append(c.slots, s)
+}
+
+func (c *cache) remove(k key, i uint32) {
+	if c.slots[i].record.isDatagramFlow() {
+		c.flows--
+	}
+	delete(c.index, k)
+	c.slots[i], c.free = slot{}, append(c.free, i)
+}
+
+// expire removes the records whose time is up.
+func (c *cache) expire(now time.Duration) {
+	for i, s := range c.slots {
+		if s.record != "" && s.expires <= now {
+			c.remove(s.record.key(), uint32(i))
+		}
+	}
+	if len(c.index) == 0 { // release the memory of a peak
+		c.slots, c.free, c.index = nil, nil, map[key]uint32{}
+	}
+}
+
+// read returns one message's worth of records from a slot on, each with the time that it has left.
+func (c *cache) read(first uint32, now time.Duration) (records []byte, next uint32) {
+	for next = first; int64(next) < int64(len(c.slots)); next++ {
+		switch s := c.slots[next]; {
+		case s.record == "" || s.expires <= now:
+		case len(records)+len(s.record) > maxPayload:
+			return records, next
+		default:
+			records = s.record.appendTo(records, s.expires-now)
+		}
+	}
+	return records, endOfCache
+}
+
+// beginLearning makes the cache remember what a replay must not overwrite.
+func (c *cache) beginLearning() {
+	if c.closed == nil {
+		c.round++
+		c.closed, c.overtaken = map[key]struct{}{}, map[key]record{}
+	}
+}
+
+func (c *cache) endLearning() { c.closed, c.overtaken = nil, nil }
+
+// corrections returns the records that may have reached the kernel just before their older, replayed form.
+func (c *cache) corrections() (records []record) {
+	for _, r := range c.overtaken {
+		records = append(records, r)
+	}
+	return records
+}

@@ -1,0 +1,64 @@
+package connsync
+
+import (
+	"encoding/binary"
+	"math"
+)
+
+// Agents talk to each other on the group and port of the sync daemons, so that they need no other setting or firewall
+// rule. The kernel ignores their messages, whose length field is 0:
+//
+//	0:u8 sync_id:u8 0:u16 "LVS1" kind:u8 from:u64 to:u64 first:u32 next:u32 records
+const (
+	controlMagic  = "\x00\x00LVS1"
+	controlHeader = 33
+	maxPayload    = maxMessage - controlHeader
+)
+
+type kind uint8
+
+const (
+	// hello is sent every helloInterval. first is its sequence number, and next the number of the sender's records.
+	hello kind = iota + 1
+	// helloBehind is the hello of a director that lacks connections.
+	helloBehind
+	// request asks for the records from slot first on.
+	request
+	// chunk has the records of the slots from first up to next. lastChunk is the last one for a request.
+	chunk
+	lastChunk
+)
+
+// endOfCache is the next slot after the last record.
+const endOfCache = math.MaxUint32
+
+// peerID identifies one session of an agent.
+type peerID uint64
+
+type control struct {
+	kind        kind
+	from, to    peerID
+	first, next uint32
+	records     []byte
+}
+
+func (c control) isHello() bool { return c.kind == hello || c.kind == helloBehind }
+
+func (c control) encode(syncID uint8) []byte {
+	b := append(make([]byte, 0, controlHeader+len(c.records)), 0, syncID)
+	b = append(append(b, controlMagic...), byte(c.kind))
+	b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, uint64(c.from)), uint64(c.to))
+	b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, c.first), c.next)
+	return append(b, c.records...)
+}
+
+// parseControl returns a message whose records are part of b.
+func parseControl(b []byte, syncID uint8) (_ control, ok bool) {
+	if len(b) < controlHeader || b[0] != 0 || b[1] != syncID || string(b[2:8]) != controlMagic {
+		return control{}, false
+	}
+	return control{
+		kind: kind(b[8]), from: peerID(binary.BigEndian.Uint64(b[9:])), to: peerID(binary.BigEndian.Uint64(b[17:])),
+		first: binary.BigEndian.Uint32(b[25:]), next: binary.BigEndian.Uint32(b[29:]), records: b[controlHeader:],
+	}, true
+}

@@ -1,0 +1,261 @@
+package connsync
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"sync"
+	"syscall"
+	"time"
+)
+
+const (
+	helloInterval = time.Second
+	// Discovery is how long it takes at most to hear from a peer that is there.
+	Discovery = 5 * helloInterval / 2
+	// blockedAfter is how long hellos have to be dropped before that is reported.
+	blockedAfter = 3 * helloInterval / 2
+	// expireEvery is the number of hellos between two sweeps of the cache.
+	expireEvery = 15
+	maxPeers    = 64
+	// window is the number of chunks per request. A socket's default buffer holds about 90.
+	window = 32
+)
+
+// arrival is how a message was seen.
+type arrival int
+
+const (
+	// received came from another host, and has passed the firewall.
+	received arrival = iota
+	// onWire came from another host, and may yet be dropped.
+	onWire
+	// sent left this host.
+	sent
+)
+
+// network is the sync group on one interface.
+type network interface {
+	// Listen calls handle for each message, from several goroutines, until the context ends.
+	Listen(ctx context.Context, handle func([]byte, arrival)) error
+	// Send sends a message to the other hosts. It returns errInterfaceGone if the network has to be opened again.
+	Send(message []byte) error
+	// Feed gives up to window messages to this host's backup daemon, and returns when that has read them.
+	Feed(ctx context.Context, messages [][]byte) error
+	Close() error
+}
+
+var errInterfaceGone = errors.New("the interface is gone")
+
+// session is the exchange with the other agents on one network.
+type session struct {
+	Config
+	network network
+	syncID  uint8
+	id      peerID
+	began   time.Time
+	// due wakes the goroutine that learns, and chunks has the responses for it.
+	due    chan struct{}
+	chunks chan control
+
+	mu       sync.Mutex
+	cache    *cache
+	peers    map[peerID]*peer
+	sequence uint32
+	// greeted is when the last hello was sent out of turn.
+	greeted time.Time
+	seeded  bool
+	// learned is set once this director has the connections of a peer.
+	learned bool
+	// incoming and outgoing are the hellos that the firewall has dropped in a row.
+	incoming, outgoing drops
+}
+
+type drops struct{ first, last time.Time }
+
+func (d *drops) add() {
+	if time.Since(d.last) >= Discovery {
+		d.first = time.Now()
+	}
+	d.last = time.Now()
+}
+
+func (d *drops) persist() bool {
+	return time.Since(d.last) < Discovery && d.last.Sub(d.first) >= blockedAfter
+}
+
+type peer struct {
+	heard    time.Time
+	sequence uint32
+	behind   bool
+	// gaps counts the times that this director may have missed the peer's connections, and closed those it has made up for.
+	gaps, closed int
+	// retry is when to repeat a transfer that has failed, or zero.
+	retry time.Time
+}
+
+func newSession(c Config, n network, syncID uint8) *session {
+	s := &session{
+		Config: c, network: n, syncID: syncID, id: peerID(rand.Uint64()), began: time.Now(), // #nosec G404 -- no secret
+		due: make(chan struct{}, 1), chunks: make(chan control, 2*window), cache: newCache(MaxRecords), peers: map[peerID]*peer{},
+	}
+	s.cache.beginLearning()
+	return s
+}
+
+func (s *session) now() time.Duration { return time.Since(s.began) }
+
+// run returns when the context ends or the network fails.
+func (s *session) run(ctx context.Context) error {
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	tasks.Go(func() { fail(s.network.Listen(ctx, s.handle)) })
+	s.seed(ctx)
+	tasks.Go(func() { s.learn(ctx) })
+	tick := time.NewTicker(helloInterval)
+	defer tick.Stop()
+	for {
+		if err := s.tick(); errors.Is(err, errInterfaceGone) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-tick.C:
+		}
+	}
+}
+
+func (s *session) tick() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.sequence++; s.sequence%expireEvery == 0 {
+		s.cache.expire(s.now())
+		maps.DeleteFunc(s.peers, func(_ peerID, p *peer) bool { return !p.isHeard() && !p.isDue() })
+	}
+	if !s.isLearning() {
+		s.cache.endLearning()
+	}
+	err := s.sendHello()
+	if errors.Is(err, syscall.EPERM) {
+		s.outgoing.add()
+	}
+	return err
+}
+
+// sendHello needs mu.
+func (s *session) sendHello() error {
+	c := control{kind: hello, from: s.id, first: s.sequence, next: uint32(len(s.cache.index))}
+	if s.isLearning() || s.incoming.persist() {
+		c.kind = helloBehind
+	}
+	return s.network.Send(c.encode(s.syncID))
+}
+
+func (s *session) handle(message []byte, how arrival) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c, isControl := parseControl(message, s.syncID)
+	switch {
+	case !isControl && how != onWire:
+		now := s.now()
+		for r := range kernelRecords(message, s.syncID) {
+			s.cache.observe(r, now)
+		}
+	case !isControl, c.from == s.id:
+	case c.isHello() && how == onWire:
+		s.incoming.add() // until it is received
+	case how != received:
+	case c.isHello():
+		s.incoming = drops{}
+		s.hear(c)
+	case c.to != s.id || s.peers[c.from] == nil:
+	case c.kind == request:
+		s.respond(c)
+	default:
+		c.records = bytes.Clone(c.records)
+		select {
+		case s.chunks <- c:
+		default: // it is requested again
+		}
+	}
+}
+
+// hear handles a hello. A new peer, or one whose hellos were lost, may have connections that this director lacks.
+func (s *session) hear(c control) {
+	p := s.peers[c.from]
+	const tolerated = 2
+	gap := p == nil || c.first-p.sequence > tolerated || !p.retry.IsZero() && time.Now().After(p.retry)
+	if p == nil {
+		if len(s.peers) >= maxPeers {
+			return
+		}
+		p = &peer{}
+		s.peers[c.from] = p
+	}
+	p.heard, p.sequence, p.behind = time.Now(), c.first, c.kind == helloBehind
+	if !gap {
+		return
+	}
+	if p.retry = (time.Time{}); c.next == 0 {
+		s.learned = true
+	} else {
+		p.gaps++
+		s.cache.beginLearning()
+		select {
+		case s.due <- struct{}{}:
+		default:
+		}
+	}
+	if s.seeded && time.Since(s.greeted) >= helloInterval/10 { // the peer need not wait for the next one
+		s.greeted = time.Now()
+		_ = s.sendHello() // tick reports failures
+	}
+	s.Changed()
+}
+
+func (s *session) respond(c control) {
+	for i := 1; i <= window && c.first != endOfCache; i++ {
+		response := control{kind: chunk, from: s.id, to: c.from, first: c.first}
+		if response.records, response.next = s.cache.read(c.first, s.now()); i == window || response.next == endOfCache {
+			response.kind = lastChunk
+		}
+		if s.network.Send(response.encode(s.syncID)) != nil {
+			return // the peer asks again
+		}
+		c.first = response.next
+	}
+}
+
+func (p *peer) isHeard() bool { return time.Since(p.heard) < Discovery }
+
+func (p *peer) isDue() bool { return p.closed < p.gaps }
+
+// isLearning needs mu.
+func (s *session) isLearning() bool {
+	for _, p := range s.peers {
+		if p.isDue() {
+			return true
+		}
+	}
+	return !s.seeded || len(s.peers) == 0 && s.now() < Discovery
+}
+
+func (s *session) state() State {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	state := State{
+		Learning: s.isLearning(), Learned: s.learned, Alone: true, BlockedIn: s.incoming.persist(), BlockedOut: s.outgoing.persist(),
+		Overflowed: s.cache.overflowed > 0 && s.now()-s.cache.overflowed < overflowMemory,
+	}
+	caughtUp := false
+	for _, p := range s.peers {
+		state.Alone, caughtUp = state.Alone && !p.isHeard(), caughtUp || p.isHeard() && !p.behind
+	}
+	state.PeersBehind = !state.Alone && !caughtUp
+	return state
+}

@@ -1,0 +1,185 @@
+package connsync
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sys/unix"
+)
+
+// receiveBuffer holds the messages of a burst of connections while the agent is busy.
+const receiveBuffer = 4 << 20
+
+// sockets is the network of a real interface.
+type sockets struct {
+	group
+	index int
+	// member has joined the group, and sends to the other hosts. feeder reaches only this host.
+	member, feeder *os.File
+	feederPort     int
+	// feeding is set during Feed. At other times, a message from feederPort is from another host.
+	feeding atomic.Bool
+	// tap sees what the kernel's master daemon sends, which no UDP socket does, and what the firewall will drop.
+	tap *os.File
+}
+
+func openSockets(g group) (_ *sockets, err error) {
+	iface, err := net.InterfaceByName(g.iface)
+	if err != nil {
+		return nil, err
+	}
+	s := &sockets{group: g, index: iface.Index}
+	var errs [3]error
+	s.member, errs[0] = openSocket(s.family(), s.join)
+	s.feeder, errs[1] = openSocket(s.family(), s.prepareFeeder)
+	s.tap, errs[2] = openSocket(unix.AF_PACKET, s.prepareTap)
+	if err := cmp.Or(errs[:]...); err != nil {
+		_ = s.Close() // some are not open
+		return nil, fmt.Errorf("open a socket for connection sync: %w", err)
+	}
+	return s, nil
+}
+
+func openSocket(family int, prepare func(fd int) error) (*os.File, error) {
+	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, receiveBuffer) != nil { // not in a user namespace
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, receiveBuffer)
+	}
+	if err := prepare(fd); err != nil {
+		return nil, errors.Join(err, unix.Close(fd))
+	}
+	return os.NewFile(uintptr(fd), "connection sync"), nil
+}
+
+func (s *sockets) Close() error {
+	return errors.Join(s.member.Close(), s.feeder.Close(), s.tap.Close())
+}
+
+func (s *sockets) family() int {
+	if s.address.Is6() {
+		return unix.AF_INET6
+	}
+	return unix.AF_INET
+}
+
+func (s *sockets) sockaddr() unix.Sockaddr {
+	if s.address.Is6() {
+		return &unix.SockaddrInet6{Addr: s.address.As16(), Port: s.port, ZoneId: uint32(s.index)}
+	}
+	return &unix.SockaddrInet4{Addr: s.address.As4(), Port: s.port}
+}
+
+func portOf(a unix.Sockaddr) int {
+	switch a := a.(type) {
+	case *unix.SockaddrInet4:
+		return a.Port
+	case *unix.SockaddrInet6:
+		return a.Port
+	}
+	return 0
+}
+
+// sendWith sets how far a socket's multicast goes, and whether this host gets it.
+func (s *sockets) sendWith(fd, ttl, loop int) error {
+	level, ttlOption, loopOption := unix.IPPROTO_IP, unix.IP_MULTICAST_TTL, unix.IP_MULTICAST_LOOP
+	if s.address.Is6() {
+		level, ttlOption, loopOption = unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_HOPS, unix.IPV6_MULTICAST_LOOP
+	}
+	return errors.Join(unix.BindToDevice(fd, s.iface), unix.SetsockoptInt(fd, level, ttlOption, ttl), unix.SetsockoptInt(fd, level, loopOption, loop))
+}
+
+// join binds to the group's address, as the kernel's daemon does, so that no unicast gets in.
+func (s *sockets) join(fd int) error {
+	if err := errors.Join(s.sendWith(fd, s.ttl, 0), unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Bind(fd, s.sockaddr())); err != nil {
+		return err
+	}
+	if s.address.Is6() {
+		return unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP, &unix.IPv6Mreq{Multiaddr: s.address.As16(), Interface: uint32(s.index)})
+	}
+	return unix.SetsockoptIPMreqn(fd, unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP, &unix.IPMreqn{Multiaddr: s.address.As4(), Ifindex: int32(s.index)})
+}
+
+func (s *sockets) prepareFeeder(fd int) error {
+	anyPort := unix.Sockaddr(&unix.SockaddrInet4{})
+	if s.address.Is6() {
+		anyPort = &unix.SockaddrInet6{}
+	}
+	if err := errors.Join(s.sendWith(fd, 0, 1), unix.Bind(fd, anyPort), dropEverything(fd)); err != nil {
+		return err
+	}
+	own, err := unix.Getsockname(fd)
+	s.feederPort = portOf(own)
+	return err
+}
+
+// Listen implements network.
+func (s *sockets) Listen(ctx context.Context, handle func([]byte, arrival)) error {
+	readers, ctx := errgroup.WithContext(ctx)
+	readers.Go(func() error {
+		return receive(ctx, s.member, func(message []byte, from unix.Sockaddr) {
+			if portOf(from) != s.feederPort || !s.feeding.Load() {
+				handle(message, received)
+			}
+		})
+	})
+	readers.Go(func() error { return s.listenOnTap(ctx, handle) })
+	return readers.Wait()
+}
+
+// receive reads datagrams until the context ends.
+func receive(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)) error {
+	raw, err := f.SyscallConn()
+	if err != nil {
+		return err
+	}
+	defer context.AfterFunc(ctx, func() { _ = f.SetReadDeadline(time.Now()) })()
+	buffer := make([]byte, 1<<16)
+	var failure error
+	for failure == nil && err == nil {
+		err = raw.Read(func(fd uintptr) (done bool) {
+			n, from, err := unix.Recvfrom(int(fd), buffer, 0)
+			switch {
+			case err == nil:
+				handle(buffer[:n], from)
+			case errors.Is(err, unix.EAGAIN):
+				return false
+			case !errors.Is(err, unix.EINTR) && !errors.Is(err, unix.ENETDOWN): // the socket works again when the link is up
+				failure = err
+			}
+			return true
+		})
+	}
+	return cmp.Or(ctx.Err(), failure, err)
+}
+
+// Send implements network.
+func (s *sockets) Send(message []byte) error {
+	err := s.sendFrom(s.member, message)
+	if err == nil {
+		return nil
+	}
+	if iface, gone := net.InterfaceByName(s.iface); gone != nil || iface.Index != s.index {
+		return errInterfaceGone
+	}
+	return err
+}
+
+// sendFrom never waits: a message that does not fit into the socket's buffer is lost.
+func (s *sockets) sendFrom(f *os.File, message []byte) (failure error) {
+	raw, err := f.SyscallConn()
+	if err != nil {
+		return err
+	}
+	err = raw.Control(func(fd uintptr) { failure = unix.Sendto(int(fd), message, 0, s.sockaddr()) })
+	return cmp.Or(err, failure)
+}
