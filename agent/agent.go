@@ -30,6 +30,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -68,6 +70,8 @@ type Agent struct {
 	hooks    *hook.Hooks
 	verifier *trial.Verifier
 	partners *partners
+	learner  *connsync.Learner
+	gate     *readiness.Gate
 	// announcer serves anycast addresses.
 	announcer *bgp.Announcer
 
@@ -151,8 +155,9 @@ func (a *Agent) assemble() {
 			a.settings.Trigger()
 			a.checker.Trigger()
 		},
-		Roles:   a.setRoles,
-		Publish: a.publish,
+		OnPreempting: func() { a.gate.Trigger() },
+		Roles:        a.setRoles,
+		Publish:      a.publish,
 	})
 	a.settings = newIPVSSettings(a.config, a.plane.settings, a.store, roles{a.store, a.engine, a.balancer}, a.followers, a.publish, a.log)
 	a.announcer = a.newAnnouncer()
@@ -162,6 +167,8 @@ func (a *Agent) assemble() {
 	})
 	a.verifier = a.newVerifier()
 	a.partners = newPartners(a)
+	a.learner = a.newLearner()
+	a.gate = a.newGate()
 }
 
 // listen makes the routes, and opens the listeners unless NewSuccessor has done so.
@@ -169,7 +176,7 @@ func (a *Agent) listen() error {
 	counters := newCounters(a.checker, a.balancer, a.settings, a.engine, a.store.Desired)
 	live := web.NewLive(a.partners.cluster, httpapi.UntilShutdown)
 	a.routes = live.Handler(httpapi.Routes(httpapi.Config{
-		Store: a.store, Degraded: a.store.Degraded(), Director: a, Routers: routers{a.engine}, Anycast: anycast{a},
+		Store: a.store, Degraded: a.store.Degraded(), Director: a, Routers: routers{a.engine, a.gate}, Anycast: anycast{a},
 		SpecWarnings: a.dryRunWarnings, Facts: a.plane.facts, Warnings: a.publicWarnings, Table: a.balancer.Table, Events: a.events,
 		Admit: a.admit, Partners: a.partners, MaxObjects: func() int { return a.reloaded.Load().Limits.Objects },
 		Collectors: []prometheus.Collector{counters}, Version: a.version, Log: a.log,
@@ -201,7 +208,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	// Start the parts, and give them the stored state or that of the agent before this one.
 	parts, working := errgroup.WithContext(working)
-	for _, run := range []func(context.Context) error{a.checker.Run, a.balancer.Run, a.engine.Run, a.settings.Run, a.announcer.Run} {
+	for _, run := range []func(context.Context) error{a.checker.Run, a.balancer.Run, a.engine.Run, a.settings.Run, a.announcer.Run, a.learner.Run, a.gate.Run} {
 		parts.Go(func() error { return run(working) })
 	}
 	if a.plane.wakeupLatency != nil {

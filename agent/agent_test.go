@@ -158,8 +158,8 @@ func (r *running) eventually(t *testing.T, words ...string) {
 	t.Fatalf("waited in vain for %q in %s", words, status)
 }
 
-// serving returns an agent that is active, with a service and a check script.
-func serving(t *testing.T) *running {
+// runServing returns an agent that is active, with a service and a check script.
+func runServing(t *testing.T) *running {
 	t.Helper()
 	a, err := New(memoryConfig(t), "test", slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -176,7 +176,7 @@ func serving(t *testing.T) *running {
 
 func TestMemoryDataPlane_DoesTheWholeJob(t *testing.T) {
 	t.Parallel()
-	r := serving(t)
+	r := runServing(t)
 	if status, answer := r.call(t, http.MethodDelete, "/v1/virtual-servers/web?cascade=true", ""); status != http.StatusNoContent {
 		t.Errorf("DELETE answered %d: %s", status, answer)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -35,8 +36,13 @@ func (a *Agent) preparedForOthers() (reason string, again time.Duration) {
 			return key + " is not set yet", time.Second
 		}
 	}
-	if left := a.settings.Learning(); left > 0 {
-		return "this director hears of the connections of the others first", left
+	const learning = "this director is learning the open connections"
+	connections := a.learner.State()
+	if connections.Learning {
+		return learning, connsync.Discovery / 5
+	}
+	if left := a.settings.Learning(); left > 0 && !connections.Learned { // no peer replays them
+		return learning, left
 	}
 	return "", 0
 }

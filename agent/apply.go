@@ -84,6 +84,10 @@ func (a *Agent) setDesired(changed ...string) (spec.Desired, error) {
 	a.applying.Lock()
 	defer a.applying.Unlock()
 	d := a.running()
+	a.gate.NoteServices(d, len(changed) > 0)
+	if len(changed) == 0 {
+		a.setLearner(d.IPVSSettings) // before anything asks whether it has learned
+	}
 	a.checker.Set(d, changed...)
 	a.balancer.SetDesired(d, changed...)
 	a.announcer.Set(d)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/cluster"
@@ -18,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/event"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -42,7 +44,8 @@ type partner struct {
 
 func newPartners(a *Agent) *partners {
 	p := &partners{agent: a, told: store.LedgerOf[partner](a.store, ledgerPartners)}
-	p.cluster = cluster.New(cluster.Config{Name: a.config.Name, Self: self{a}, Partners: p.known, Open: p.open})
+	p.cluster = cluster.New(cluster.Config{Name: a.config.Name, Self: self{a}, Partners: p.known,
+		Open: func(name, endpoint string) (cluster.Director, error) { return p.open(name, endpoint) }})
 	return p
 }
 
@@ -72,6 +75,27 @@ func (p *partners) Tell(told spec.Partners) error {
 // Cluster implements httpapi.Partners.
 func (p *partners) Cluster(ctx context.Context) spec.Cluster { return p.cluster.Ask(ctx) }
 
+// snapshots returns the snapshots of the other directors, with nil for one that cannot be read.
+func (p *partners) snapshots(ctx context.Context) serving.Cluster {
+	all := serving.Cluster{}
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	for name, endpoint := range p.known() {
+		asking.Go(func() {
+			var s *spec.Snapshot
+			if c, err := p.open(name, endpoint); err == nil {
+				s, _ = c.Snapshot(ctx) // lvs-agent status reports why
+				c.Close()
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all[name] = s
+		})
+	}
+	asking.Wait()
+	return all
+}
+
 // known returns the other directors. Those in the agent's file come before those that Terraform has told.
 func (p *partners) known() spec.Partners {
 	if own := p.agent.reloaded.Load().Partners.Endpoints; own != nil {
@@ -81,7 +105,7 @@ func (p *partners) known() spec.Partners {
 }
 
 // open returns a client for another director.
-func (p *partners) open(name, endpoint string) (cluster.Director, error) {
+func (p *partners) open(name, endpoint string) (*client.Client, error) {
 	c := p.agent.reloaded.Load()
 	if c.Partners.Endpoints == nil && ofThisMachine(endpoint) && !ofThisMachine(c.Listen) {
 		return nil, fmt.Errorf("it is at %s for Terraform, on that one's own machine: give this director its address, by partners { "+

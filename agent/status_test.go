@@ -11,7 +11,7 @@ import (
 // What is said of one object is what the whole status says of it.
 func TestStatusOfOneObjectIsAPartOfTheWhole(t *testing.T) {
 	t.Parallel()
-	r := serving(t)
+	r := runServing(t)
 	r.put(t, "/v1/ipvs-settings", `{"sysctls":{"expire_nodest_conn":true}}`)
 	whole := r.Status(t.Context())
 	for kind, tt := range map[spec.Kind]struct {

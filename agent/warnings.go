@@ -46,6 +46,7 @@ var warningSources = []struct {
 	{audienceOperator, (*Agent).caKeyWarnings},
 	{audienceOperator, (*Agent).programWarnings},
 	{audienceOperator, (*Agent).anycastWarnings},
+	{audienceOperator, (*Agent).connectionSyncWarnings},
 }
 
 // warningsFor runs only the sources that an audience may see, so that unauthenticated requests stay cheap.

@@ -23,6 +23,9 @@ const (
 	FollowersWait
 )
 
+// defaultRefresh keeps quiet connections known. Left alone, the kernel reports only every 50th packet of a connection.
+const defaultRefresh = time.Minute
+
 // needs is what services ask of the settings.
 type needs struct {
 	followers Followers
@@ -55,9 +58,13 @@ func implied(v *spec.IPVSSettings, needed needs, actual numbers) numbers {
 	case f != NoFollowers || v.ConnectionSync.Follow == "":
 		n[sysctlBackupOnly] = 0
 	}
-	if sync && v.ConnectionSync.Refresh != nil {
+	if sync {
+		refresh := defaultRefresh
+		if v.ConnectionSync.Refresh != nil {
+			refresh = v.ConnectionSync.Refresh.Std()
+		}
 		// The kernel heeds the refresh period alone only where it does not count packets (ip_vs_sync_conn_needed).
-		n[sysctlSyncPeriod], n[sysctlSyncRefresh] = 0, int(v.ConnectionSync.Refresh.Std()/time.Second)
+		n[sysctlSyncPeriod], n[sysctlSyncRefresh] = 0, int(refresh/time.Second)
 	}
 	asked := requested(v)
 	maps.DeleteFunc(n, func(f field, _ int) bool {

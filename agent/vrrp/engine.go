@@ -44,6 +44,9 @@ type Config struct {
 	Timestamps *Timestamps
 	// Changed is called after an instance has changed its state. It may be nil, and must not block.
 	Changed func()
+	// OnPreempting, if set, makes an instance wait for SetReadiness before it takes the role from a working router. It is
+	// called when one begins to wait, and must not block.
+	OnPreempting func()
 	// Roles is told of instances before their addresses are put on interfaces (true), and after they were taken off
 	// (false), which is when the new active router has announced them. Instances without addresses are told of alike.
 	// The addresses wait until it returns. It may be nil.

@@ -141,6 +141,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 			Preempt:  inst.spec.Preempt,
 
 			PreemptDelay: inst.spec.PreemptDelay.Std(),
+			NeedsPermit:  e.OnPreempting != nil,
 		},
 		addresses:   inst.spec.VirtualAddresses,
 		placedVIPs:  placeVIPs(inst.spec),
@@ -300,6 +301,6 @@ func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 		e.addressesFailed,
 		e.lastAdvertOf(name, inst),
 	)
-	r.publish = e.Publish
+	r.publish, r.onPreempting = e.Publish, e.OnPreempting
 	return r
 }

@@ -23,6 +23,8 @@ type virtualRouter struct {
 	vrid   uint8
 	// onAddressFailure is called when the addresses could not be put on the interface.
 	onAddressFailure func(*virtualRouter, error)
+	// onPreempting is Config.OnPreempting.
+	onPreempting func()
 	// publish is called on other goroutines. It may be nil.
 	publish func(...spec.Event)
 
@@ -38,6 +40,8 @@ type virtualRouter struct {
 	fault                               string
 	hold                                string
 	limit                               rateLimit
+	// unready is why a preemption has to wait, or "".
+	unready string
 	// group is the sync group, or "". groupSize is the number of its members.
 	group     string
 	groupSize int
@@ -61,6 +65,8 @@ type virtualRouter struct {
 	mismatches        mismatchCounts
 	restoredAddresses atomic.Uint64 // missing addresses that were put back
 	evictedAddresses  atomic.Uint64 // addresses that were on an interface while not active, and were removed
+	// preemptingSince is when the machine began to need a permit, or 0.
+	preemptingSince atomic.Int64
 	// repeater sends adverts while the router is suspended.
 	repeater advertRepeater
 	// lastAdvert is the time of the last advert, or 0 while not active. It outlives the process.
@@ -138,6 +144,7 @@ func (r *virtualRouter) stepMachine(l *machineLoop, now time.Duration, ev electi
 	}
 	// Publish the new state, with the events and log lines that belong to the change.
 	r.following.Store(r.machine.Following())
+	r.notePreemption(now)
 	before := r.state.Load()
 	from, changed := r.updateState()
 	after := r.state.Load()
@@ -429,7 +436,9 @@ func (r *virtualRouter) updateState() (from spec.InstanceState, changed bool) {
 	case spec.InstanceFault:
 		next.Reason = r.fault
 	case spec.InstanceBackup:
-		next.Reason = r.hold
+		if next.Reason = r.hold; r.hold == "" {
+			next.Reason = r.unready
+		}
 	}
 	switch {
 	case r.group == "":

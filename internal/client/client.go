@@ -130,6 +130,9 @@ func cleanToken(token string) (string, error) {
 	return token, nil
 }
 
+// Close closes the idle connections. The client stays usable.
+func (c *Client) Close() { c.http.HTTPClient.CloseIdleConnections() }
+
 // Name returns the name of the director in errors.
 func (c *Client) Name() string { return c.name }
 

@@ -20,6 +20,8 @@ const (
 	WarningCAKeyReadable       WarningCode = "ca_key_readable"
 	WarningProgramUnusable     WarningCode = "program_unusable"
 	WarningBGPPeerRetained     WarningCode = "bgp_peer_retained"
+	WarningSyncBlocked         WarningCode = "sync_blocked"
+	WarningSyncIncomplete      WarningCode = "sync_incomplete"
 )
 
 // Codes of warnings in the status of an object.

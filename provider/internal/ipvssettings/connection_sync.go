@@ -102,9 +102,8 @@ func connectionSyncAttribute() schema.Attribute {
 			},
 			"port": attribute.Int(d.Port, "UDP port of the messages, 1 to 65535."),
 			"ttl":  attribute.Int(d.TTL, "TTL or hop limit of the messages, 1 to 255."),
-			"refresh": attribute.OptionalDuration("How often a connection with traffic is told of again: whole seconds, such " +
-				"as `10s`. A director that joins or comes back then knows all of them after one and a half times as " +
-				"long. Left out, the kernel tells of a connection when its state changes, and after some packets."),
+			"refresh": attribute.OptionalDuration("How often the kernel reports a connection with traffic again, so that the other " +
+				"directors do not expire it: whole seconds, such as `10s`. If unset, every minute."),
 			"max_length": schema.Int64Attribute{
 				Optional: true,
 				MarkdownDescription: "Most bytes of a message, 1024 to 65487. Left out, what fits into 1500 bytes " +

@@ -40,6 +40,9 @@ type GroupYield struct{}
 // Fault takes the machine out of the election until Startup.
 type Fault struct{}
 
+// Permit allows or forbids the preemption that is under way.
+type Permit struct{ Granted bool }
+
 // Timer says that the deadline may have passed. It has no effect before the deadline.
 type Timer struct{}
 
@@ -70,6 +73,8 @@ func (GroupActivate) event() {}
 func (GroupYield) event() {}
 
 func (Fault) event() {}
+
+func (Permit) event() {}
 
 func (Timer) event() {}
 

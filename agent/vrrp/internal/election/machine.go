@@ -38,6 +38,9 @@ type Machine struct {
 	lowerHeard bool
 	lowerSince time.Duration
 
+	preemption Preemption
+	rival      Rival
+
 	// tied: another active router has the same priority and a greater address. Its adverts came from tiedAt to
 	// tieHeardAt.
 	tied               bool
@@ -100,7 +103,10 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		m.configure(now, ev.Parameters)
 	case Advert:
 		m.advert(now, ev)
+	case Permit:
+		m.preemption.Permitted = ev.Granted && m.preemption.Begun
 	}
+	m.resumePreemption(now)
 	return m.actions
 }
 
@@ -123,7 +129,7 @@ func (m *Machine) startup(now time.Duration) {
 		m.toActive(now)
 		return
 	}
-	m.activeRouter, m.lowerHeard = netip.Addr{}, false
+	m.activeRouter, m.lowerHeard, m.rival = netip.Addr{}, false, Rival{}
 	m.toBackup(now, m.params.Interval)
 	m.ready = owns
 }
@@ -137,6 +143,9 @@ func (m *Machine) timer(now time.Duration) {
 	}
 	switch m.state {
 	case spec.InstanceBackup:
+		if m.postpone(now) {
+			return
+		}
 		if m.heldBack() {
 			m.ready, m.following = true, false
 			m.deadline = now + m.params.ActiveDownInterval(m.activeInterval)
@@ -180,9 +189,10 @@ func (m *Machine) advert(now time.Duration, a Advert) {
 
 // advertInBackup implements §6.4.2.
 func (m *Machine) advertInBackup(now time.Duration, a Advert) {
+	m.rival.hear(a)
 	switch {
 	case a.Priority == packet.PriorityStop:
-		m.following = false
+		m.following, m.preemption, m.rival = false, Preemption{}, Rival{}
 		m.deadline = now + m.params.SkewTime(m.activeInterval)
 	case a.Priority >= m.params.Priority:
 		m.lowerHeard = false
@@ -191,7 +201,7 @@ func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 		m.follow(now, a)
 		m.following = m.failedOver || !m.params.Preempt
 	default:
-		m.activeRouter = a.Source // the advert is discarded, so the timer expires and this router takes over
+		m.discard(now, a)
 	}
 }
 
@@ -284,7 +294,7 @@ func (m *Machine) announceAgain(now time.Duration) {
 // toActive sends the advert before anything else, because that is what keeps other routers from taking over.
 func (m *Machine) toActive(now time.Duration) {
 	m.state, m.resuming, m.lowerHeard, m.failingOver, m.failedOver = spec.InstanceActive, false, false, false, false
-	m.activeRouter, m.activeInterval = m.params.Primary, m.params.Interval
+	m.activeRouter, m.activeInterval, m.rival = m.params.Primary, m.params.Interval, Rival{}
 	m.deadline, m.pending = now+m.params.Interval, true
 	m.nextAnswer, m.nextAnnouncement, m.announcementDue, m.tied = now, now+announceGap, false, false
 	m.send(m.params.Priority)
@@ -302,7 +312,7 @@ func (m *Machine) toBackup(now time.Duration, activeInterval time.Duration) {
 		m.activeRouter = netip.Addr{}
 	}
 	m.state, m.failingOver = spec.InstanceBackup, false
-	m.ready, m.following = false, false
+	m.ready, m.following, m.preemption = false, false, Preemption{}
 	m.activeInterval = activeInterval
 	m.deadline, m.pending = now+m.params.ActiveDownInterval(activeInterval), true
 }

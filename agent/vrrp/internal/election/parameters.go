@@ -22,6 +22,8 @@ type Parameters struct {
 	Preempt bool
 	// PreemptDelay is how long a router of lower priority may stay active.
 	PreemptDelay time.Duration
+	// NeedsPermit makes a preemption wait for a Permit.
+	NeedsPermit bool
 	// Hold keeps a backup from becoming active, for example while the health of its real servers is unknown.
 	Hold bool
 	// Grouped: the instance has a sync group, so a backup becomes active by GroupActivate alone.

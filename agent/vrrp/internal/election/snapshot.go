@@ -37,6 +37,9 @@ type MachineState struct {
 	NextAnswer       spec.Duration      `json:"answer_from"`
 	NextAnnouncement spec.Duration      `json:"announce_from"`
 	AnnounceDue      bool               `json:"announce_due,omitzero"`
+	NeedsPermit      bool               `json:"needs_permit,omitzero"`
+	Preemption       Preemption         `json:"preemption,omitzero"`
+	Rival            Rival              `json:"rival,omitzero"`
 }
 
 // Snapshot returns the complete state of the machine.
@@ -71,6 +74,9 @@ func (m *Machine) Snapshot() MachineState {
 		NextAnswer:       spec.Duration(m.nextAnswer),
 		NextAnnouncement: spec.Duration(m.nextAnnouncement),
 		AnnounceDue:      m.announcementDue,
+		NeedsPermit:      p.NeedsPermit,
+		Preemption:       m.preemption,
+		Rival:            m.rival,
 	}
 }
 
@@ -87,6 +93,7 @@ func RestoreMachine(s MachineState) *Machine {
 			Hold:         s.Hold,
 			Grouped:      s.Grouped,
 			TieDelay:     s.TieDelay.Std(),
+			NeedsPermit:  s.NeedsPermit,
 		},
 		state:            s.State,
 		activeInterval:   s.ActiveInterval.Std(),
@@ -107,6 +114,8 @@ func RestoreMachine(s MachineState) *Machine {
 		nextAnswer:       s.NextAnswer.Std(),
 		nextAnnouncement: s.NextAnnouncement.Std(),
 		announcementDue:  s.AnnounceDue,
+		preemption:       s.Preemption,
+		rival:            s.Rival,
 	}
 }
 
@@ -122,6 +131,9 @@ func (s MachineState) AfterPause(at, now time.Duration) MachineState {
 		}
 	default:
 		s.Deadline += spec.Duration(now - at)
+		if s.Preemption.Begun {
+			s.Preemption.RivalDown += spec.Duration(now - at)
+		}
 	}
 	return s
 }

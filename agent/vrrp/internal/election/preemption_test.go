@@ -1,0 +1,81 @@
+package election
+
+import (
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func gated(priority uint8) Parameters {
+	p := own(priority)
+	p.NeedsPermit = true
+	return p
+}
+
+// takeoverTime runs a machine for a minute, with events by second, and returns when it becomes active.
+func takeoverTime(p Parameters, events func(second int) []Event) time.Duration {
+	m := NewMachine(p)
+	m.Step(0, Startup{})
+	for s := range 60 {
+		for _, ev := range events(s) {
+			m.Step(time.Duration(s)*second, ev)
+		}
+		for at, _ := m.Deadline(); at < time.Duration(s+1)*second; at, _ = m.Deadline() {
+			if m.Step(at, Timer{}); m.State() == spec.InstanceActive {
+				return at
+			}
+		}
+	}
+	return never
+}
+
+func TestPreemptionWaitsForAPermitAndNoOtherTakeoverDoes(t *testing.T) {
+	t.Parallel()
+	down := ActiveDownInterval(150, second)
+	for name, c := range map[string]struct {
+		// at has the events of a second. Otherwise the peer advertises priority 100, and from second 10 on later, if set.
+		at    map[int][]Event
+		later []Event
+		want  time.Duration
+	}{
+		"no permit":                   {want: never},
+		"early permit":                {at: map[int][]Event{1: {Permit{true}}}, want: down},
+		"late permit":                 {at: map[int][]Event{20: {Permit{true}}}, want: 20 * second},
+		"revoked permit":              {at: map[int][]Event{1: {Permit{true}}, 2: {Permit{false}}}, want: never},
+		"permit before any advert":    {at: map[int][]Event{0: {Permit{true}}}, want: never},
+		"permit of an earlier try":    {at: map[int][]Event{1: {Permit{true}, Fault{}, Startup{}}}, want: never},
+		"peer crashes":                {later: []Event{}, want: 9*second + down},
+		"peer stops":                  {at: map[int][]Event{10: {peer(packet.PriorityStop)}}, later: []Event{}, want: 10*second + SkewTime(150, second)},
+		"peer's tracker fails":        {later: []Event{peer(40)}, want: 10 * second},
+		"peer's tracker recovers":     {later: []Event{peer(120)}, want: never},
+		"another, lower peer is next": {later: []Event{from("192.0.2.129", 40, second)}, want: never},
+	} {
+		got := takeoverTime(gated(150), func(s int) []Event {
+			switch events, set := c.at[s]; {
+			case set:
+				return events
+			case s >= 10 && c.later != nil:
+				return c.later
+			}
+			return []Event{peer(100)}
+		})
+		if got != c.want {
+			t.Errorf("%s: active after %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestOwnerNeedsNoPermit(t *testing.T) {
+	t.Parallel()
+	got := takeoverTime(gated(150), func(s int) []Event {
+		if s == 10 {
+			return []Event{Configure{gated(packet.PriorityOwner)}}
+		}
+		return []Event{peer(100)}
+	})
+	if got != 10*second {
+		t.Errorf("active after %s", got)
+	}
+}
