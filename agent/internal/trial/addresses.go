@@ -53,9 +53,8 @@ func (v *Verifier) tryServerAddresses(running, written spec.Desired, isOld func(
 
 // tryGateways rejects a change of a VRRP instance that leaves working NAT servers without a possible gateway.
 func (v *Verifier) tryGateways(instance string, running, after spec.Desired) error {
-	kept := gateways(running, after)
 	for _, old := range gateways(running, running.Only(spec.KindVRRPInstance, instance)) {
-		if after.SourceOf(old.Addr()) != nil || slices.ContainsFunc(kept, old.Overlaps) {
+		if after.SourceOf(old.Addr()) != nil || slices.ContainsFunc(gateways(running, after), old.Overlaps) {
 			continue
 		}
 		for _, name := range slices.Sorted(maps.Keys(running.VirtualServers)) {
