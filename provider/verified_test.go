@@ -10,6 +10,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -143,14 +145,24 @@ func TestTypoInTheVirtualServerOfServersLeavesThemInService(t *testing.T) {
 
 func TestServiceLeavesADirectorOnlyAfterItsVIP(t *testing.T) {
 	t.Parallel()
-	_, _, block := agents(t) // they do not share a network, so both are active
+	_, d2, block := agents(t) // they do not share a network, so both become active
+	c, err := client.New(client.Config{Name: "d2", Endpoint: d2.endpoint})
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitVIP := func() {
+		lab.Eventually(t, "d2 serves", func() bool {
+			s, err := c.Snapshot(t.Context())
+			return err == nil && serving.Cluster{"d2": s}.Served("web").Verdict == serving.Yes
+		})
+	}
 	const member = ", d2 = { priority = 100 }"
 	both := block + replaceOnce(t, editedSite{"group", 100, 100, 80, 21, 1}.hcl(),
 		"  interface ", "members = { d1 = { priority = 150 }"+member+" }\ninterface ")
 	service := regexp.MustCompile(`(?m)^  (forwarding_method|servers) `).ReplaceAllString(both, "directors = [\"d1\"]\n$0")
 	runSteps(t,
 		resource.TestStep{Config: both},
-		resource.TestStep{Config: service, ExpectError: regexp.MustCompile(`d2 has the VIP`)},
+		resource.TestStep{PreConfig: awaitVIP, Config: service, ExpectError: regexp.MustCompile(`d2 has the VIP`)},
 		resource.TestStep{Config: replaceOnce(t, service, member, "")},
 	)
 }
