@@ -3,16 +3,13 @@ package provider
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
 	"maps"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -74,7 +71,7 @@ func newDirectors(t *testing.T, names ...string) map[string]*testDirector {
 			Store: d.store, Director: d, Routers: testRouters{d}, Anycast: testRouters{d}, Table: d.ipvsTable, SpecWarnings: d.planWarnings,
 			Events: d.events, Version: "test", Log: slog.New(slog.DiscardHandler),
 		})
-		d.server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		d.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			all.add(name + " " + r.Method + " " + r.URL.RequestURI())
 			d.mu.Lock()
 			d.requests = append(d.requests, r.Method+" "+r.URL.RequestURI())
@@ -87,27 +84,11 @@ func newDirectors(t *testing.T, names ...string) map[string]*testDirector {
 				answered()
 			}
 		}))
-		d.server.Listener = persistentListener{d.server.Listener}
-		d.server.Start()
 		t.Cleanup(func() { d.server.CloseClientConnections(); d.server.Close() })
 		d.url = d.server.URL
 		directors[name] = d
 	}
 	return directors
-}
-
-// persistentListener keeps accepting after an error, on which httptest would close the port without saying why.
-type persistentListener struct{ net.Listener }
-
-func (l persistentListener) Accept() (net.Conn, error) {
-	for {
-		conn, err := l.Listener.Accept()
-		if err == nil || errors.Is(err, net.ErrClosed) {
-			return conn, err
-		}
-		fmt.Fprintln(os.Stderr, "test director:", err)
-		time.Sleep(time.Second)
-	}
 }
 
 // Check returns the refusal that the test has set.
