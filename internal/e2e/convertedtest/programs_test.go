@@ -22,7 +22,8 @@ var programs = map[string]string{
 	"tell.sh":     writesDown,
 }
 
-const writesDown = "#!/bin/sh\necho \"${0##*/} $*\" >>\"${0%/*}/$(readlink /proc/self/ns/net)\"\n"
+// writesDown ignores SIGTERM, which the notify scripts of keepalived get when it exits.
+const writesDown = "#!/bin/sh\ntrap '' TERM\necho \"${0##*/} $*\" >>\"${0%/*}/$(readlink /proc/self/ns/net)\"\n"
 
 // programPath matches the path of one of them.
 var programPath = regexp.MustCompile(`(?:/[\w.-]+)+/(` + strings.ReplaceAll(strings.Join(slices.Sorted(maps.Keys(programs)), "|"), ".", `\.`) + `)\b`)
