@@ -77,7 +77,7 @@ testacc: acc-tools ## the provider with the real terraform binary; RACE=-race, L
 	@$(ACC_ENV); $(call run-suite,acc,./provider/...,,-- -parallel 4 $(RACE) $(SHORT))
 
 testacc-long: acc-tools
-	@$(ACC_ENV); $(call run-suite,acc-long,./provider/...,,-omitted-by acc -- -parallel 4 $(RACE))
+	@$(ACC_ENV); $(call run-suite,acc-long,./provider/...,,-omitted-by acc -rerun "$$($(GO) list ./provider)" -- -parallel 4 $(RACE))
 
 .PHONY: testacc-tofu
 testacc-tofu: terraform tofu ## testacc with OpenTofu
