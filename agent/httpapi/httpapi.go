@@ -151,6 +151,7 @@ func Routes(c Config) http.Handler {
 	registerDrain(h, a)
 	registerStage(h, a)
 	registerPlanNotes(h, a)
+	registerMissedChanges(h, a)
 	registerStatus(h, a, c)
 	registerBackup(h, a)
 	if c.Table != nil {

@@ -55,6 +55,7 @@ type PutOptions struct {
 	IdempotencyKey string `header:"Idempotency-Key" doc:"of a create: its repetition succeeds"`
 	Owner          string `header:"Terraform-Owner" doc:"id of the Terraform resource that the object belongs to from now on, unless it has another owner. With If-None-Match an object that its owner passes on is taken over"`
 	Adopt          bool   `header:"Terraform-Adopt" doc:"with an owner: also if the object has another owner"`
+	Directors      string `header:"Terraform-Directors" maxLength:"4096" doc:"with an owner: comma-separated names of the directors that get the object, unless all do"`
 	KeepSecrets    bool   `header:"Keep-Secrets" doc:"a secret that is left out is kept while its version is the same, also without a version. 422 where a version is given and there is no secret to keep. Without this header one without a version is removed"`
 	Creates        string `header:"Terraform-Creates" doc:"as creates in a plan note, with all attributes"`
 	Verify         bool   `header:"Verify-Change" doc:"try the change first, and respond with 409 if it would stop traffic that the director can serve now"`
@@ -112,7 +113,7 @@ type (
 func (o PutOptions) request() (request, []byte) {
 	return request{dryRun: o.DryRun, ifMatch: entityTags(o.IfMatch), ifNoneMatch: entityTags(o.IfNoneMatch), idempotencyKey: o.IdempotencyKey,
 		keepSecrets: o.KeepSecrets, verify: o.Verify, resource: ownership.Resource{ID: o.Owner, Adopt: o.Adopt, Creates: spec.Fingerprint(o.Creates),
-			Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, o.RawBody
+			Directors: o.Directors, Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, o.RawBody
 }
 
 func (in serverPut) request() (request, []byte) {

@@ -13,7 +13,7 @@ import (
 //	1  a bucket for each kind of object, ledgers, meta
 //	2  a checksum over all entries, in meta
 //	3  fields and kinds of objects that agents of layout 2 refuse
-//	4  plan notes replace the transfers and claims in ownerships; stages, fail_open and backup servers
+//	4  plan notes replace the transfers and claims in ownerships; stages, missed changes, fail_open and backup servers
 //
 // A release that adds a field adds a layout, too: a package of an older agent refuses to be installed over a newer layout.
 const SchemaVersion = 4

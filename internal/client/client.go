@@ -202,6 +202,16 @@ func (c *Client) TellPartners(ctx context.Context, p spec.Partners) error {
 		request{method: http.MethodPut, path: []string{"v1", "partners"}, body: body}, nil)
 }
 
+// UpdateMissedChanges has the director remember or forget what other directors have missed.
+func (c *Client) UpdateMissedChanges(ctx context.Context, m spec.MissedChanges) error {
+	body, err := spec.Encode(m)
+	if err != nil {
+		return fmt.Errorf("encode the missed changes: %w", err)
+	}
+	return c.call(ctx, "store the changes that another director has missed",
+		request{method: http.MethodPost, path: []string{"v1", "missed-changes"}, body: body}, nil)
+}
+
 // Backup reads a copy of the director's state for lvs-agent restore. It has secrets in it.
 func (c *Client) Backup(ctx context.Context) (file []byte, err error) {
 	err = c.call(ctx, "back up the state", request{method: http.MethodGet, path: []string{"v1", "backup"}}, &file)

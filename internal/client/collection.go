@@ -95,6 +95,8 @@ type PutOptions struct {
 	// Owner is the id of the Terraform resource that owns the object from now on, unless another one does. With
 	// CreateOnly it takes over an object that its owner passes on.
 	Owner string
+	// Directors names the directors that get the object, unless all do.
+	Directors []string
 	// Adopt takes the object from another owner.
 	Adopt bool
 	// Creates and Origin identify the plan note that lets a create take an object over.
@@ -178,6 +180,9 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	if len(o.Elsewhere) > 0 {
 		r.header.Set("Peers-Elsewhere", strings.Join(o.Elsewhere, ","))
 	}
+	if len(o.Directors) > 0 {
+		r.header.Set("Terraform-Directors", strings.Join(o.Directors, ","))
+	}
 	if o.Adopt {
 		r.header.Set("Terraform-Adopt", "true")
 	}
@@ -203,6 +208,16 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 func (c Collection[Spec, State]) Delete(ctx context.Context, key string, o DeleteOptions) error {
 	_, err := c.Destroy(ctx, key, o)
 	return err
+}
+
+// Delete is Collection.Delete for an object of any kind.
+func (c *Client) Delete(ctx context.Context, kind spec.Kind, key string, o DeleteOptions) error {
+	for _, info := range spec.ObjectKinds() {
+		if info.Kind == kind {
+			return Collection[struct{}, struct{}]{c, info}.Delete(ctx, key, o)
+		}
+	}
+	return fmt.Errorf("delete %s %s: this version does not know that kind of object", kind, key)
 }
 
 // Destroy is Delete for a Terraform resource. It also returns why the director kept the object, or "".

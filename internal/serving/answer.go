@@ -46,6 +46,10 @@ const (
 	SorryServer Reason = "sorry_server"
 	// Ineligible means that the VIP's VRRP instance is in fault, or that its route is withdrawn or a last resort.
 	Ineligible Reason = "ineligible"
+	// Stale means that the director has missed a Terraform write.
+	Stale Reason = "stale"
+	// SyncBlocked means that the director does not get, or cannot send, connection sync.
+	SyncBlocked Reason = "sync_blocked"
 	// NoHolder means that no director holds or announces the VIP.
 	NoHolder Reason = "no_holder"
 	// NoStandby means that there is no second director.

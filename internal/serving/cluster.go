@@ -51,9 +51,9 @@ func (c Cluster) Served(name string) Answer {
 	return no(NoHolder, best.detail).on(strongest[0])
 }
 
-// Ready reports whether a director could take the traffic of a VIP without loss: it is eligible, its first health
-// checks have finished, and it can serve every service on the VIP that a present holder serves. Snapshots show neither
-// a stale configuration nor, with VRRP, the progress of connection sync.
+// Ready reports whether a director could take the traffic of a VIP without loss: it is eligible and current, its
+// first health checks have finished, and it can serve every service on the VIP that a present holder serves. With VRRP,
+// snapshots do not show the progress of connection sync.
 func (c Cluster) Ready(director string, vip netip.Addr) Answer {
 	return c.ready(director, spec.VirtualServer{Address: vip})
 }
@@ -88,14 +88,14 @@ func (c Cluster) ready(director string, v spec.VirtualServer) Answer {
 		return unreachable().on(director)
 	}
 	best, holders := c.strongest(v)
-	answer := yes()
+	answer := c.current(director)
 	for _, name := range c.movingWith(v) {
 		needed := (best.carries() || best.role == unmanaged) &&
 			slices.ContainsFunc(holders, func(d string) bool { return c.serves(d, name).Verdict == Yes })
 		if can := CanServe(s, name); needed && can.Verdict != Yes && can.Reason != ChecksPaused {
 			can.Detail = "virtual server " + name + ": " + can.Detail
 			answer = answer.and(can)
-		} else if poolOf(s.VirtualServers[name]).unchecked > 0 {
+		} else if poolOf(s.VirtualServers[name]).absent > 0 {
 			answer = answer.and(unknown(ChecksPending, "the first health checks of virtual server "+name+" have not finished"))
 		}
 	}

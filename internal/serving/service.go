@@ -40,8 +40,8 @@ func unreachable() Answer { return unknown(Unreachable, "the agent is unreachabl
 // pool counts the real servers of a service.
 type pool struct {
 	total, serving, failing, paused int
-	// unchecked includes servers that count as healthy until their first result.
-	unchecked int
+	// unchecked includes servers that count as healthy until their first result, and absent does not.
+	unchecked, absent int
 	// sample is the failing server that sorts first, and failure the reason of its check.
 	sample, failure string
 	// drifted means that the IPVS table is known to differ from what the agent wrote.
@@ -63,7 +63,9 @@ func (p *pool) add(address string, s spec.RealServerState, weighted bool) {
 	switch {
 	case s.Drain != nil || !weighted:
 	case strings.HasPrefix(s.Reason, spec.NotCheckedYet):
-		p.unchecked++
+		if p.unchecked++; !s.Healthy {
+			p.absent++
+		}
 	case s.Healthy:
 	case strings.HasPrefix(s.Reason, spec.NotCheckedHere):
 		p.paused++

@@ -29,6 +29,8 @@ type Desired struct {
 	PlanNotes PlanNotes
 	// Stages have the previous forms of virtual servers that are still in service, by name.
 	Stages map[string]Stage
+	// Missed has the changes that other directors have missed, by ID.
+	Missed map[string]MissedChange
 	// IPVSSettings is nil when nothing is asked of them.
 	IPVSSettings *IPVSSettings
 	// AnycastAddresses are announced to BGPPeers.

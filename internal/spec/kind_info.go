@@ -49,6 +49,7 @@ type KindInfo struct {
 	counted       bool
 	storage       objectStorage
 	addToSnapshot func(*Snapshot, Desired, Status)
+	etagIn        func(s *Snapshot, key string) string
 
 	// The remaining fields are optional.
 
@@ -129,6 +130,7 @@ type namedKind[Spec, State any, Entry interface{ Desired() Spec }] struct {
 func (n namedKind[Spec, State, Entry]) describe() *Descriptor[Spec, State] {
 	info := n.KindInfo
 	info.counted, info.storage, info.addToSnapshot = true, n.desired, n.addEntries
+	info.etagIn = func(s *Snapshot, name string) string { return etagIfFound(n.inSnapshot(s, name)) }
 	if n.condition != nil {
 		info.conditions = n.allConditions
 	}
@@ -141,13 +143,15 @@ func (n namedKind[Spec, State, Entry]) describe() *Descriptor[Spec, State] {
 			v, ok := (*n.desired(&d))[name]
 			return v, ok
 		},
-		State: func(s Status, name string) State { return n.status(s)[name] },
-		InSnapshot: func(s *Snapshot, name string) (Spec, bool) {
-			entry, ok := (*n.snapshot(s))[name]
-			return entry.Desired(), ok
-		},
+		State:        func(s Status, name string) State { return n.status(s)[name] },
+		InSnapshot:   n.inSnapshot,
 		SnapshotKeys: func(s *Snapshot) []string { return slices.Collect(maps.Keys(*n.snapshot(s))) },
 	}
+}
+
+func (n namedKind[Spec, State, Entry]) inSnapshot(s *Snapshot, name string) (Spec, bool) {
+	entry, ok := (*n.snapshot(s))[name]
+	return entry.Desired(), ok
 }
 
 func (n namedKind[Spec, State, Entry]) addEntries(to *Snapshot, d Desired, s Status) {

@@ -20,6 +20,8 @@ const (
 	KindOwnership Kind = "ownership"
 	KindPlanNote  Kind = "plan_note"
 	KindStage     Kind = "stage"
+
+	KindMissedChange Kind = "missed_change"
 )
 
 // kinds is the table of API objects, in display order. A kind follows the one that contains it.
@@ -41,6 +43,8 @@ var records = map[Kind]storage{
 	KindOwnership: byScope[Ownerships, Ownership]{func(d *Desired) *Ownerships { return &d.Ownerships }, splitOwnershipKey},
 	KindPlanNote:  byScope[PlanNotes, PlanNote]{func(d *Desired) *PlanNotes { return &d.PlanNotes }, splitPlanNoteKey},
 	KindStage:     byName[Stage](func(d *Desired) *map[string]Stage { return &d.Stages }),
+
+	KindMissedChange: byName[MissedChange](func(d *Desired) *map[string]MissedChange { return &d.Missed }),
 }
 
 // VRRPInstanceKind describes VRRP instances.
@@ -124,6 +128,7 @@ var RealServerKind = &Descriptor[RealServer, RealServerStatus]{
 		Label: "virtual_server", counted: true,
 		storage:       byServer[RealServer](func(d *Desired) *Servers[RealServer] { return &d.RealServers }),
 		addToSnapshot: (*Snapshot).addServers,
+		etagIn:        func(s *Snapshot, key string) string { return etagIfFound(s.server(key)) },
 	},
 	ValidateKey: func(key string) FieldErrors {
 		if _, err := ParseServerKey(key); err != nil {
@@ -150,6 +155,10 @@ var RealServerGroupKind = &Descriptor[RealServerGroup, RealServerGroupStatus]{
 		Label:         "virtual_server",
 		storage:       byName[Owned](func(d *Desired) *map[string]Owned { return &d.Groups }),
 		addToSnapshot: (*Snapshot).addGroups,
+		etagIn: func(s *Snapshot, name string) string {
+			group, _ := s.group(name)
+			return etagIfFound(group, s.VirtualServers[name].RealServerGroup)
+		},
 	},
 	ValidateKey: ValidateName,
 	Validate:    func(_ string, v *RealServerGroup) FieldErrors { return v.Validate() },
@@ -171,16 +180,14 @@ var IPVSSettingsKind = &Descriptor[IPVSSettings, IPVSSettingsState]{
 		Kind: KindIPVSSettings, Noun: "IPVS settings", Route: "/v1/ipvs-settings",
 		storage:       singleton[IPVSSettings]{func(d *Desired) **IPVSSettings { return &d.IPVSSettings }, IPVSSettingsKey},
 		addToSnapshot: (*Snapshot).addSettings,
+		etagIn:        func(s *Snapshot, key string) string { return etagIfFound(s.settings(key)) },
 	},
 	ValidateKey: func(string) FieldErrors { return nil },
 	Validate:    func(_ string, v *IPVSSettings) FieldErrors { return v.Validate() },
 	Fit:         func(d Desired, _ string, v IPVSSettings) Fit { return d.FitIPVSSettings(v) },
 	Find:        func(d Desired, _ string) (IPVSSettings, bool) { return dereference(d.IPVSSettings) },
 	State:       func(s Status, _ string) IPVSSettingsState { return s.IPVSSettings },
-	InSnapshot: func(s *Snapshot, _ string) (IPVSSettings, bool) {
-		object, ok := dereference(s.IPVSSettings)
-		return object.Spec, ok
-	},
+	InSnapshot:  (*Snapshot).settings,
 	SnapshotKeys: func(s *Snapshot) []string {
 		if s.IPVSSettings == nil {
 			return nil

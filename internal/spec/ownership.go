@@ -19,6 +19,8 @@ type Ownership struct {
 	Released bool `json:"released,omitzero"`
 	// Formerly is the name that a virtual server or VRRP instance had before this one.
 	Formerly string `json:"formerly,omitempty"`
+	// Directors has the comma-separated names of the object's directors, unless it is on all directors of the provider.
+	Directors string `json:"directors,omitempty"`
 }
 
 // KeptReason says why an object still exists after its Terraform resource deleted it.
@@ -93,15 +95,28 @@ func (s *Snapshot) OwnershipOf(kind Kind, key string) OwnershipReport {
 	return s.Ownerships.Get(kind, key)
 }
 
+// BelongsOn reports whether an object of another director may be meant for the one with this snapshot too.
+func (o Ownership) BelongsOn(s *Snapshot) bool {
+	return o.Directors == "" || slices.ContainsFunc(strings.Split(o.Directors, ","), s.mayBeNamed)
+}
+
 // SetOwner returns the changes that make a resource the owner of an object that it puts. An object that is put without
 // a resource is wanted all the same, and so not released any more.
 func (d Desired) SetOwner(kind Kind, key, owner string, exists bool) []Change {
+	return d.SetOwnerOn(kind, key, owner, d.Ownerships.Get(kind, key).Directors, exists)
+}
+
+// SetOwnerOn is SetOwner with a new value of Ownership.Directors.
+func (d Desired) SetOwnerOn(kind Kind, key, owner, directors string, exists bool) []Change {
 	is, change := d.Ownerships.Get(kind, key), Change{Kind: KindOwnership, Key: OwnershipKey(kind, key)}
 	switch {
-	case owner == "" && !is.Released, owner != "" && is.Owner == owner:
+	case owner == "" && !is.Released, owner != "" && is.Owner == owner && is.Directors == directors:
 		return nil
+	case owner != "" && is.Owner == owner:
+		is.Directors = directors
+		change.Value = is
 	case owner != "":
-		change.Value = Ownership{Owner: owner, TakenOver: exists, Formerly: is.Formerly}
+		change.Value = Ownership{Owner: owner, TakenOver: exists, Formerly: is.Formerly, Directors: directors}
 	}
 	return []Change{change}
 }

@@ -6,7 +6,7 @@ import "strings"
 func NewSnapshot(d Desired, s Status) Snapshot {
 	snapshot := Snapshot{
 		Name: s.Name, Version: s.Version, Revision: d.Revision, Drift: s.UnrepairedDrift(), WarningFields: s.WarningFields,
-		Ownerships: d.OwnershipReports(), PlanNotes: true, Verifies: true, Addresses: s.Addresses,
+		Ownerships: d.OwnershipReports(), PlanNotes: true, Verifies: true, Addresses: s.Addresses, MissedChanges: d.MissedChanges(),
 	}
 	for _, k := range kinds {
 		k.addToSnapshot(&snapshot, d, s)
@@ -63,6 +63,11 @@ func (s *Snapshot) addSettings(d Desired, status Status) {
 	if d.IPVSSettings != nil {
 		s.IPVSSettings = new(NewObject(*d.IPVSSettings, status.IPVSSettings))
 	}
+}
+
+func (s *Snapshot) settings(string) (IPVSSettings, bool) {
+	object, ok := dereference(s.IPVSSettings)
+	return object.Spec, ok
 }
 
 func (s *Snapshot) server(key string) (RealServer, bool) {

@@ -42,6 +42,8 @@ type Snapshot struct {
 	Verifies  bool         `json:"verifies,omitzero" doc:"the agent supports the header Verify-Change"`
 	// Partners is nil from an agent that cannot be told.
 	Partners Partners `json:"partners,omitzero" doc:"where the other directors are, as Terraform has said: endpoints by name"`
+	// MissedChanges is nil from an agent that predates readiness.
+	MissedChanges []MissedChange `json:"missed_changes,omitzero" doc:"Terraform writes that other directors have missed"`
 	AnycastObjects
 }
 
@@ -74,6 +76,8 @@ type Status struct {
 	AnycastStatus
 	Hooks map[string]HookStatus `json:"hooks,omitempty" doc:"hooks that had something to tell since the agent was started, by kind, object and name: vrrp_instance/web/pager"`
 	Drift []Drift               `json:"drift"`
+
+	MissedChanges []MissedChange `json:"missed_changes,omitempty" doc:"Terraform writes that other directors have missed"`
 }
 
 // UnrepairedDrift returns the drift that still exists.

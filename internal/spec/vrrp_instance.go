@@ -100,6 +100,18 @@ func notAnInterface(name string) string {
 	return fmt.Sprintf("%q is not the name of a network interface: at most %d letters, digits, '_', '.', '-'", name, maxInterfaceNameBytes)
 }
 
+// HasIdleWeight reports whether a tracker has a weight that cannot move the role, because no backup preempts.
+func (v *VRRPInstance) HasIdleWeight() bool {
+	for _, tracks := range []map[string]Track{v.TrackScripts, v.TrackInterfaces, v.TrackVirtualServers} {
+		for _, t := range tracks {
+			if t.Weight != 0 && !v.Preempt {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Validate reports everything that is wrong with the values themselves.
 func (v *VRRPInstance) Validate() FieldErrors {
 	var errs FieldErrors

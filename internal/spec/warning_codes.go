@@ -22,6 +22,8 @@ const (
 	WarningBGPPeerRetained     WarningCode = "bgp_peer_retained"
 	WarningSyncBlocked         WarningCode = "sync_blocked"
 	WarningSyncIncomplete      WarningCode = "sync_incomplete"
+	WarningStale               WarningCode = "stale"
+	WarningPeerStale           WarningCode = "peer_stale"
 )
 
 // Codes of warnings in the status of an object.
@@ -61,6 +63,7 @@ const (
 // Codes of warnings that the provider derives from its configuration and its directors.
 const (
 	WarningEqualPriority         WarningCode = "equal_priority"
+	WarningWeightWithoutPreempt  WarningCode = "weight_without_preempt"
 	WarningConnReuseMode         WarningCode = "conn_reuse_mode"
 	WarningVersionMismatch       WarningCode = "version_mismatch"
 	WarningClientCertificateEnds WarningCode = "client_certificate_ends"

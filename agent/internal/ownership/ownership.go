@@ -22,6 +22,8 @@ type Resource struct {
 	Replan string
 	// Creates describes the resource that a put creates.
 	Creates spec.Fingerprint
+	// Directors is what a put records as spec.Ownership.Directors.
+	Directors string
 	// Adopt takes an object from any owner.
 	Adopt bool
 	// Undo marks the delete that rolls back a failed create.
@@ -50,7 +52,7 @@ func (r Resource) Put(d spec.Desired, kind spec.Kind, key string, exists, create
 	if exists && !creates && !r.Adopt && r.Foreign(d, kind, key) {
 		return nil
 	}
-	return d.SetOwner(kind, key, r.ID, exists)
+	return d.SetOwnerOn(kind, key, r.ID, r.Directors, exists)
 }
 
 // MayTakeOver reports whether the resource may create an object that exists. unchanged says that its spec stays the

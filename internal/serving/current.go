@@ -1,0 +1,98 @@
+package serving
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Missed returns the Terraform writes that a director lacks, as far as the others remember them.
+func (c Cluster) Missed(director string) []spec.MissedChange {
+	var remembered []spec.MissedChange
+	for _, d := range c.names() {
+		if d != director && c[d] != nil {
+			remembered = append(remembered, c[d].MissedChanges...)
+		}
+	}
+	return c[director].Missed(remembered)
+}
+
+// current reports whether a reachable director has the present configuration, and gets the open connections.
+func (c Cluster) current(director string) Answer {
+	if missed := c.Missed(director); missed != nil {
+		return no(Stale, "it has missed changes to "+spec.DescribeMissed(missed))
+	}
+	for _, w := range c[director].WarningDetails {
+		if w.Code == spec.WarningSyncBlocked {
+			return no(SyncBlocked, w.Message)
+		}
+	}
+	return yes()
+}
+
+// Gap is something that a holder of a VIP has, and another director lacks.
+type Gap struct {
+	// What names it, and is empty if nothing is lacking.
+	What string
+	// Intended means that the directors may differ like this on purpose.
+	Intended bool
+}
+
+// Gap compares a reachable director with the holders of a VIP. It prefers a gap that is not intended. Such a gap proves
+// nothing by itself: older providers and API clients do not record which directors an object is for.
+func (c Cluster) Gap(director string, vip netip.Addr) (gap Gap) {
+	own := c[director]
+	for _, d := range c.names() {
+		if d == director || !Holds(c[d], vip) {
+			continue
+		}
+		for g := range gapsBetween(own, c[d], c.movingWith(spec.VirtualServer{Address: vip})) {
+			if gap = g; !g.Intended {
+				return g
+			}
+		}
+	}
+	return gap
+}
+
+func gapsBetween(own, holder *spec.Snapshot, services []string) iter.Seq[Gap] {
+	lacks := func(kind spec.Kind, key string) Gap {
+		return Gap{fmt.Sprintf("%s %s", kind, key), !holder.OwnershipOf(kind, key).BelongsOn(own)}
+	}
+	return func(yield func(Gap) bool) {
+		if holder.IPVSSettings != nil && own.IPVSSettings == nil && !yield(lacks(spec.KindIPVSSettings, spec.IPVSSettingsKey)) {
+			return
+		}
+		for _, name := range services {
+			servers := holder.VirtualServers[name].RealServers
+			for _, address := range slices.Sorted(maps.Keys(servers)) {
+				switch server, has := own.VirtualServers[name].RealServers[address]; {
+				case !has && !yield(lacks(spec.KindRealServer, name+"/"+address)):
+					return
+				case has && server.Status.Drain == nil && servers[address].Status.Drain != nil &&
+					!yield(Gap{"the drain of real server " + name + "/" + address, true}):
+					return
+				}
+			}
+		}
+	}
+}
+
+// Starting reports whether a director waits for a first health check or for a new BGP session.
+func Starting(s *spec.Snapshot) bool {
+	for _, service := range s.VirtualServers {
+		if poolOf(service).absent > 0 {
+			return true
+		}
+	}
+	for _, peer := range s.BGPPeers {
+		if peer.Status.State == spec.PeerConnecting {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,149 @@
+package spec
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// MaxMissedChanges is how many missed changes a director remembers.
+const MaxMissedChanges = 20_000
+
+// MissedChange is a Terraform write that skipped an unreachable director. The other directors remember it until that
+// director has caught up. It contains no configuration.
+type MissedChange struct {
+	Director string `json:"director" doc:"the provider's name for the director that was skipped"`
+	Kind     Kind   `json:"kind"`
+	Key      string `json:"key" doc:"the object's import ID"`
+	Deleted  bool   `json:"deleted,omitzero" doc:"the object was destroyed, or removed from that director"`
+	// ETag and Owners bind the change to one revision of one resource's object.
+	ETag   string   `json:"etag,omitempty" doc:"the revision that the director kept; omitted if it lacked the object"`
+	Owners []string `json:"owners,omitempty" doc:"IDs of the Terraform resources that made the change"`
+}
+
+// MissedChanges is a request to remember some changes, and to forget others.
+type MissedChanges struct {
+	Remember []MissedChange `json:"remember,omitempty" doc:"each replaces an earlier change of the same director, kind and key"`
+	Forget   []MissedChange `json:"forget,omitempty" doc:"only director, kind and key count"`
+}
+
+// ID identifies the director and the object.
+func (m MissedChange) ID() string { return m.Director + " " + OwnershipKey(m.Kind, m.Key) }
+
+// Object names the object in a sentence.
+func (m MissedChange) Object() string {
+	if info := m.Kind.info(); info != nil {
+		return info.Noun + " " + m.Key
+	}
+	return fmt.Sprintf("%s %s", m.Kind, m.Key) // from a newer agent
+}
+
+// Pending reports whether the director with this snapshot still lacks the change.
+func (m MissedChange) Pending(s *Snapshot) bool {
+	etag, owner := s.ETagOf(m.Kind, m.Key), s.OwnershipOf(m.Kind, m.Key).Owner
+	owned := slices.Contains(m.Owners, owner)
+	switch {
+	case m.Deleted:
+		return etag != "" && (owned || owner == "" && etag == m.ETag)
+	case m.ETag == "":
+		return !owned
+	}
+	return etag == m.ETag
+}
+
+// Missed selects the changes that this director still lacks from those that the others remember.
+func (s *Snapshot) Missed(remembered []MissedChange) (pending []MissedChange) {
+	seen := map[string]bool{}
+	for _, m := range remembered {
+		if !seen[m.ID()] && s.mayBeNamed(m.Director) && m.Pending(s) {
+			seen[m.ID()], pending = true, append(pending, m)
+		}
+	}
+	return pending
+}
+
+// mayBeNamed reports whether the provider may use a name for this director. It tells each one only the names of the others.
+func (s *Snapshot) mayBeNamed(name string) bool {
+	_, other := s.Partners[name]
+	return !other
+}
+
+// ETagOf returns the entity tag of an object, or "" if the director lacks it. Single real servers are no group.
+func (s *Snapshot) ETagOf(kind Kind, key string) string {
+	if info := kind.info(); info != nil {
+		return info.etagIn(s, key)
+	}
+	return ""
+}
+
+func etagIfFound[Spec any](v Spec, found bool) string {
+	if !found {
+		return ""
+	}
+	return ETag(v)
+}
+
+// DescribeMissed names the objects of some changes, or the first few.
+func DescribeMissed(changes []MissedChange) string {
+	const most = 3
+	text := ""
+	for i, m := range changes[:min(most, len(changes))] {
+		if i > 0 {
+			text += ", "
+		}
+		text += m.Object()
+	}
+	if more := len(changes) - most; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+// MissedChanges returns what the director remembers, in order. It is never nil.
+func (d Desired) MissedChanges() []MissedChange {
+	all := make([]MissedChange, 0, len(d.Missed))
+	for _, id := range slices.Sorted(maps.Keys(d.Missed)) {
+		all = append(all, d.Missed[id])
+	}
+	return all
+}
+
+// Changes returns the changes to the store that carry out the request.
+func (r MissedChanges) Changes(d Desired) (changes []Change) {
+	for _, m := range r.Forget {
+		if _, known := d.Missed[m.ID()]; known {
+			changes = append(changes, Change{Kind: KindMissedChange, Key: m.ID()})
+		}
+	}
+	for _, m := range r.Remember {
+		changes = append(changes, Change{Kind: KindMissedChange, Key: m.ID(), Value: m})
+	}
+	return changes
+}
+
+// Validate reports everything that is wrong with the changes to remember.
+func (r MissedChanges) Validate() (errs FieldErrors) {
+	const maxETag, maxOwners = 64, 64
+	for i, m := range r.Remember {
+		at := fmt.Sprintf("/remember/%d/", i)
+		if bad := misnamed(m.Director); bad != "" {
+			errs.add(at+"director", "%s", bad)
+		}
+		_, notServer := ParseServerKey(m.Key)
+		switch bad := misnamed(m.Key); {
+		case m.Kind.info() == nil:
+			errs.add(at+"kind", "%q is not a kind of object: use one such as %s", string(m.Kind), string(KindRealServer))
+		case m.Kind == KindRealServer && notServer != nil:
+			errs.add(at+"key", "%s", notServer)
+		case m.Kind != KindRealServer && bad != "":
+			errs.add(at+"key", "%s", bad)
+		}
+		if len(m.ETag) > maxETag {
+			errs.add(at+"etag", "it is longer than %d bytes: use the object's ETag", maxETag)
+		}
+		if len(m.Owners) > maxOwners || slices.ContainsFunc(m.Owners, func(id string) bool { return id == "" || ValidateID(id) != nil }) {
+			errs.add(at+"owners", "give at most %d values of the Terraform-Owner header", maxOwners)
+		}
+	}
+	return errs
+}
