@@ -42,8 +42,10 @@ type Config struct {
 	// Weights returns the weight that its check script gives a server; ok is false while it says none. It may be nil.
 	Weights func(spec.ServerKey) (weight int, ok bool)
 	Ledger  Ledger
-	Drains  Drains
-	Log     *slog.Logger
+	// Places may be nil.
+	Places Places
+	Drains Drains
+	Log    *slog.Logger
 	// DriftPolicy is drift.Repair if empty.
 	DriftPolicy drift.Policy
 	// ResyncInterval is drift.DefaultResyncInterval if 0.
@@ -76,6 +78,7 @@ type Balancer struct {
 	modules  func() (ipvs.Modules, error)
 
 	endsConnections func() bool
+	places          places
 
 	// passing holds a token while a pass goes on. Whoever put it there owns the fields that follow.
 	passing chan struct{}
@@ -143,6 +146,7 @@ func New(c Config) *Balancer {
 	b := &Balancer{
 		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, drains: c.Drains, log: c.Log,
 		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, endsConnections: c.EndsConnections,
+		places: places{disk: c.Places},
 
 		passing: make(chan struct{}, 1), policy: c.DriftPolicy,
 		ownership: ownership{ledger: c.Ledger}, adopted: map[ipvs.ServiceKey]time.Time{}, retiring: retiring{},
@@ -168,6 +172,11 @@ func New(c Config) *Balancer {
 // d differs from the last desired state; without any it may differ anywhere. Before the first call nothing is written:
 // an agent that does not know yet what is desired must not remove its services.
 func (b *Balancer) SetDesired(d spec.Desired, changed ...string) {
+	if len(changed) == 0 || b.places.concern(d, changed) {
+		if err := b.places.update(d); err != nil {
+			b.log.Warn("cannot store the places of servers with weight 0; after a reboot, mh may hash clients differently", "error", err)
+		}
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.desired == nil {

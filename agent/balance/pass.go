@@ -244,6 +244,7 @@ func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	desired = b.withScriptWeights(desired, last.table)
 	states := last.states.next(desired, b.health, reading{last.table, last.stats, now})
 	table := Compute(desired, states)
+	b.places.fill(table)
 	b.keepOrder(table)
 	b.mu.Lock()
 	roles := b.roles
