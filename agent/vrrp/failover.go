@@ -79,6 +79,7 @@ func (e *Engine) running(name string) (*machineLoop, []*virtualRouter, *addressR
 // failover is called on the machine loop. The outcome gets the state at the end of the failover.
 func (r *virtualRouter) failover(l *machineLoop, outcome chan<- spec.InstanceState) {
 	r.outcomes = append(r.outcomes, outcome)
+	r.handingOver = r.handingOver || r.machine.State() == spec.InstanceActive
 	r.step(l, realtime.Now(), election.Failover{})
 }
 
@@ -87,6 +88,10 @@ func (r *virtualRouter) reportFailoverOutcome() {
 	if len(r.outcomes) == 0 || r.machine.FailingOver() || r.pendingRelease != nil {
 		return
 	}
+	if r.handingOver && r.machine.State() == spec.InstanceBackup && !r.machine.ActiveRouter().IsValid() {
+		return // the process was stalled, and the next advert or timeout shows whether another router took over
+	}
+	r.handingOver = false
 	for _, outcome := range r.outcomes {
 		outcome <- r.machine.State() // never blocks: each channel has room for its outcome
 	}

@@ -18,11 +18,12 @@ type instanceInput struct {
 	params    election.Parameters
 	addresses []netip.Prefix
 	// placedVIPs are the virtual and the excluded addresses with their interfaces.
-	placedVIPs []placedVIP
-	routes     []spec.VirtualRoute
-	garp       spec.GARP
-	transport  transport
-	port       *port
+	placedVIPs  []placedVIP
+	routes      []spec.VirtualRoute
+	garp        spec.GARP
+	hookTimeout time.Duration
+	transport   transport
+	port        *port
 	// virtualPort is the port of the interface with the virtual MAC, or nil.
 	virtualPort *port
 	// virtualLink is the name of that interface, or "".
@@ -39,7 +40,7 @@ type instanceInput struct {
 }
 
 func (in *instanceInput) equal(other *instanceInput) bool {
-	return other != nil && in.params == other.params && in.fault == other.fault && in.hold == other.hold &&
+	return other != nil && in.params == other.params && in.fault == other.fault && in.hold == other.hold && in.hookTimeout == other.hookTimeout &&
 		in.port == other.port && in.virtualPort == other.virtualPort && in.virtualLink == other.virtualLink &&
 		in.group == other.group && in.groupSize == other.groupSize &&
 		in.garp == other.garp && in.transport.equal(&other.transport) && maps.Equal(in.interfaces, other.interfaces) &&
@@ -148,6 +149,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 		virtualLink: virtualLinkName(inst.spec),
 		routes:      inst.spec.Routes(),
 		garp:        inst.spec.GARP,
+		hookTimeout: longestHookTimeout(inst.spec.Notify),
 		transport:   transportOf(inst.spec),
 		port:        f.port,
 		group:       inst.spec.SyncGroup,

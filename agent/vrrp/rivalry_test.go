@@ -26,7 +26,7 @@ func TestRivalry_EndsWhenTheOtherRouterIsSilent(t *testing.T) {
 			t.Parallel()
 			var r rivalry
 			var ended []time.Duration
-			r.step(0, election.Timer{}, spec.InstanceActive, time.Second)
+			r.step(0, election.Timer{}, spec.InstanceActive, time.Second, 0)
 			left := test.adverts
 			state := spec.InstanceActive
 			for now := time.Duration(0); now < 20*time.Second; now += 100 * time.Millisecond {
@@ -34,12 +34,12 @@ func TestRivalry_EndsWhenTheOtherRouterIsSilent(t *testing.T) {
 					if left = left[1:]; len(left) == 0 {
 						state = test.state
 					}
-					if r.step(now, advert, state, time.Second) {
+					if r.step(now, advert, state, time.Second, 0) {
 						t.Errorf("an advert ended it at %s", now)
 					}
 					continue
 				}
-				if r.step(now, election.Timer{}, state, time.Second) {
+				if r.step(now, election.Timer{}, state, time.Second, 0) {
 					ended = append(ended, now)
 				}
 			}
@@ -47,5 +47,22 @@ func TestRivalry_EndsWhenTheOtherRouterIsSilent(t *testing.T) {
 				t.Errorf("it ended at %s, want %s", ended, test.ended)
 			}
 		})
+	}
+}
+
+func TestRivalry_OutlastsTheOtherRoutersHook(t *testing.T) {
+	t.Parallel()
+	timeout := longestHookTimeout(map[string]spec.Hook{
+		"move": {States: []string{"active"}, Timeout: spec.Duration(30 * time.Second)},
+		"stop": {States: []string{"backup"}, Timeout: spec.Duration(time.Minute)},
+	})
+	var r rivalry
+	step := func(seconds time.Duration, ev election.Event) bool {
+		return r.step(seconds*time.Second, ev, spec.InstanceActive, time.Second, timeout)
+	}
+	step(0, election.Timer{})
+	step(10, election.Advert{Priority: 100, Interval: time.Second})
+	if early, due := step(41, election.Timer{}), step(42, election.Timer{}); early || !due {
+		t.Errorf("ended after 31 s: %t, after 32 s: %t", early, due)
 	}
 }

@@ -49,8 +49,11 @@ type virtualRouter struct {
 	// its own.
 	pendingRelease *struct{ _ byte }
 	rivalry        rivalry
+	hookTimeout    time.Duration
 	// outcomes get the state at the end of a failover.
 	outcomes []chan<- spec.InstanceState
+	// handingOver is set while a failover that found this router active has no outcome.
+	handingOver bool
 
 	state atomic.Pointer[spec.VRRPInstanceState]
 	// following: repeated adverts of the active router change nothing.
@@ -154,7 +157,7 @@ func (r *virtualRouter) stepMachine(l *machineLoop, now time.Duration, ev electi
 	if changed {
 		l.log(logEntry{transition: true, events: []spec.Event{r.stateChanged(from)}})
 	}
-	if r.rivalry.step(now, ev, after.State, r.machine.Parameters().Interval) {
+	if r.rivalry.step(now, ev, after.State, r.machine.Parameters().Interval, r.hookTimeout) {
 		l.log(r.rivalryEnded())
 	}
 	if before.Failover && !after.Failover {
@@ -310,7 +313,7 @@ func (r *virtualRouter) apply(l *machineLoop, now time.Duration, in instanceInpu
 		r.announce(l)
 	}
 	r.interfaces = in.interfaces
-	r.fault, r.hold = in.fault, in.hold
+	r.fault, r.hold, r.hookTimeout = in.fault, in.hold, in.hookTimeout
 	r.groupSize = in.groupSize
 	l.groups.move(r, in.group)
 	r.step(l, now, election.Configure{Parameters: in.params})
