@@ -132,6 +132,9 @@ func (v *instance) complete(d *director) {
 	v.GARP = mixGARP(v.GARP, v.garpSet, g)
 	v.track(v.scripts, d)
 	v.track(v.processes, d)
+	if v.HasIdleWeight() {
+		v.look(v.noPreempt, "with it, a tracked weight never moves the role, as in keepalived: to fail over, remove preempt = false or use weight = 0")
+	}
 }
 
 // mixGARP takes what the instance does not say from the global settings.

@@ -261,6 +261,10 @@ func TestDirectorsAndObjectsAreToldApart(t *testing.T) {
 			texts: []string{instanceOf("a", 1, "notify /root/tell.sh")},
 			want:  `in agent.hcl on each director; the agent's service does not see /root`,
 		},
+		"weight without preemption": {
+			texts: []string{instanceOf("a", 1, "nopreempt\ntrack_interface {\n eth9 weight -20\n}")}, want: `TODO d1.conf:7: nopreempt: .*never moves the role`,
+		},
+		"fault without preemption": {texts: []string{instanceOf("a", 1, "nopreempt\ntrack_interface {\n eth9\n}")}, not: `never moves`},
 		"script without a program": {texts: []string{"vrrp_script s {\n}\n" + instanceOf("a", 1, "track_script {\n s\n}")}, not: `track_scripts`},
 		"process that has no name": {texts: []string{server(`misc_path "pidof sbin/x"`)}, want: `script += { name = lvs_check_script.pidof.name }`},
 	} {
