@@ -9,7 +9,6 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
@@ -94,15 +93,16 @@ func (r roles) follows(instance string) bool {
 }
 
 // routers gives the API the failover and the hold of VRRP instances, with its own errors.
-type routers struct {
-	engine *vrrp.Engine
-	gate   *readiness.Gate
-}
+type routers struct{ *Agent }
 
 func (r routers) Failover(ctx context.Context, name string) error {
 	if reason := r.gate.AwaitSuccessor(ctx, name); reason != "" {
 		return &httpapi.Conflict{Reason: fmt.Sprintf("no other director is ready for VRRP instance %q, so it stays active here (%s); "+
 			"to hand it over anyway, stop the agent", name, reason)}
+	}
+	defer r.prepareHandover(ctx, func(instance string) bool { return instance == name })()
+	if err := ctx.Err(); err != nil {
+		return err
 	}
 	return asConflict(r.engine.Failover(ctx, name), name)
 }

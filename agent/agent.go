@@ -72,6 +72,7 @@ type Agent struct {
 	partners *partners
 	learner  *connsync.Learner
 	gate     *readiness.Gate
+	monitor  *readiness.Monitor
 	// announcer serves anycast addresses.
 	announcer *bgp.Announcer
 
@@ -141,6 +142,7 @@ func (a *Agent) assemble() {
 	a.balancer = balance.New(balance.Config{
 		Kernel: a.plane.table, Modules: a.plane.modules, Checks: a.checker, Weights: a.checker.Weight,
 		Ledger: store.LedgerOf[ipvs.ServiceKey](a.store, ledgerServices), Drains: drains{a.store},
+		Places:      store.LedgerOf[balance.Place](a.store, ledgerPlaces),
 		DriftPolicy: drift.Policy(a.config.DriftPolicy), ResyncInterval: a.config.ResyncInterval,
 		EndsConnections: a.plane.settings.endsConnections,
 		Publish:         a.publish, Log: a.log,
@@ -169,6 +171,7 @@ func (a *Agent) assemble() {
 	a.partners = newPartners(a)
 	a.learner = a.newLearner()
 	a.gate = a.newGate()
+	a.monitor = a.newMonitor()
 }
 
 // listen makes the routes, and opens the listeners unless NewSuccessor has done so.
@@ -176,7 +179,7 @@ func (a *Agent) listen() error {
 	counters := newCounters(a.checker, a.balancer, a.settings, a.engine, a.store.Desired)
 	live := web.NewLive(a.partners.cluster, httpapi.UntilShutdown)
 	a.routes = live.Handler(httpapi.Routes(httpapi.Config{
-		Store: a.store, Degraded: a.store.Degraded(), Director: a, Routers: routers{a.engine, a.gate}, Anycast: anycast{a},
+		Store: a.store, Degraded: a.store.Degraded(), Director: a, Routers: routers{a}, Anycast: anycast{a},
 		SpecWarnings: a.dryRunWarnings, Facts: a.plane.facts, Warnings: a.publicWarnings, Table: a.balancer.Table, Events: a.events,
 		Admit: a.admit, Partners: a.partners, MaxObjects: func() int { return a.reloaded.Load().Limits.Objects },
 		Collectors: []prometheus.Collector{counters}, Version: a.version, Log: a.log,
@@ -208,9 +211,16 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	// Start the parts, and give them the stored state or that of the agent before this one.
 	parts, working := errgroup.WithContext(working)
-	for _, run := range []func(context.Context) error{a.checker.Run, a.balancer.Run, a.engine.Run, a.settings.Run, a.announcer.Run, a.learner.Run, a.gate.Run} {
+	for _, run := range []func(context.Context) error{a.checker.Run, a.balancer.Run, a.settings.Run, a.announcer.Run, a.gate.Run} {
 		parts.Go(func() error { return run(working) })
 	}
+	// The learner reports new connections until the engine has handed its VIPs over.
+	learning, stopLearning := context.WithCancel(context.WithoutCancel(working))
+	parts.Go(func() error { return a.learner.Run(learning) })
+	parts.Go(func() error {
+		defer stopLearning()
+		return a.engine.Run(working)
+	})
 	if a.plane.wakeupLatency != nil {
 		parts.Go(func() error { return a.plane.wakeupLatency.Run(working) })
 	}
@@ -221,6 +231,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	parts.Go(func() error { a.listenForCommands(working); return nil })
 	parts.Go(func() error { a.handOverAgain(working); return nil })
 	parts.Go(func() error { return a.verifier.Run(working) })
+	parts.Go(func() error { return a.monitor.Run(working) })
 	parts.Go(func() error { a.logWarnings(working); return nil })
 
 	// Serve requests until the agent stops or another process is ready to take over. If that fails, serve again.
@@ -241,6 +252,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	// Stop the parts. Hooks come last, so that they are told of the end.
 	if !handedOver {
 		a.leaveAnycast(ctx)
+		defer a.prepareHandover(working, func(string) bool { return true })()
 	}
 	stop()
 	if handedOver {

@@ -23,7 +23,7 @@ func (a *Agent) newAnnouncer() *bgp.Announcer {
 	}
 	announcer = bgp.NewAnnouncer(bgp.Config{
 		Speaker: speaker, Routes: a.plane.links, Services: a.balancer, LastResort: a.balancer.LastResort, Scripts: a.checker,
-		Prepared: a.preparedForOthers, StartupHold: a.config.StartupHold, Publish: a.publish, Log: a.log,
+		Prepared: a.preparedForOthers, OnJoining: a.judgeJoining, StartupHold: a.config.StartupHold, Publish: a.publish, Log: a.log,
 		Unheard: a.plane.speaker != nil,
 	})
 	return announcer
@@ -78,6 +78,14 @@ func (a *Agent) validateAnycast(_ context.Context, v spec.AnycastAddress) spec.F
 // leaveAnycast withdraws the addresses before anything else stops.
 func (a *Agent) leaveAnycast(ctx context.Context) {
 	a.announcer.Leave(context.WithoutCancel(ctx))
+}
+
+// WithdrawDelay returns the longest time for which a stop waits after it has withdrawn the anycast addresses.
+func (a *Agent) WithdrawDelay() (longest time.Duration) {
+	for _, v := range a.store.Desired().AnycastAddresses {
+		longest = max(longest, v.WithdrawDelay.Std())
+	}
+	return longest
 }
 
 // anycast gives the API the failover of anycast addresses.

@@ -78,6 +78,7 @@ const (
 	ledgerLinks     = "interfaces"
 	ledgerSysctls   = "interface_settings"
 	ledgerSettings  = "settings"
+	ledgerPlaces    = "places"
 )
 
 // linkLedgers are the records of what we change on network interfaces.

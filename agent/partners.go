@@ -69,7 +69,13 @@ func (p *partners) Tell(told spec.Partners) error {
 		entries = append(entries, partner{name, endpoint})
 	}
 	slices.SortFunc(entries, func(a, b partner) int { return cmp.Compare(a.Name, b.Name) })
-	return p.told.Set(entries...)
+	if err := p.told.Set(entries...); err != nil {
+		return err
+	}
+	// A director that has left the cluster never catches up.
+	return p.agent.forgetMissed(slices.DeleteFunc(p.agent.store.Desired().MissedChanges(), func(m spec.MissedChange) bool {
+		return told[m.Director] != ""
+	}))
 }
 
 // Cluster implements httpapi.Partners.

@@ -3,87 +3,81 @@ package agent
 import (
 	"context"
 	"fmt"
-	"net/netip"
-	"strings"
+	"maps"
+	"slices"
+	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+func (a *Agent) readinessSources() readiness.Sources {
+	return readiness.Sources{
+		Others: a.partners.snapshots, Connections: a.learner.State,
+		Self: func(ctx context.Context) *spec.Snapshot { return a.ownSnapshot(a.Status(ctx)) },
+	}
+}
+
+func (a *Agent) ownSnapshot(status spec.Status) *spec.Snapshot {
+	s := spec.NewSnapshot(a.store.Desired(), status)
+	s.Partners = a.partners.Told()
+	return &s
+}
+
 func (a *Agent) newGate() *readiness.Gate {
 	return readiness.New(readiness.Config{
-		Instances: a.engine, Others: a.partners.snapshots, Connections: a.learner.State,
-		Self: func(ctx context.Context) *spec.Snapshot {
-			return new(spec.NewSnapshot(a.store.Desired(), a.Status(ctx)))
-		},
+		Sources: a.readinessSources(), ExpectHandover: a.learner.ExpectHandover,
+		Instances: readiness.Candidates{Waiting: a.engine.Preempting, SetReadiness: a.engine.SetReadiness},
+		Addresses: readiness.Candidates{Waiting: a.announcer.Joining, SetReadiness: a.announcer.SetReadiness},
 	})
 }
 
-func (a *Agent) newLearner() *connsync.Learner {
-	return connsync.New(connsync.Config{
-		Table: conntable.All(), Methods: a.forwardingMethods, Prepared: a.preparedToLearn, Log: a.log,
-		Changed: func() {
-			a.gate.Trigger()
-			a.announcer.Trigger()
+// judgeJoining has the gate judge an anycast address, if there are other directors to compare with.
+func (a *Agent) judgeJoining() bool {
+	a.gate.Trigger()
+	return len(a.partners.known()) > 0
+}
+
+func (a *Agent) newMonitor() *readiness.Monitor {
+	return &readiness.Monitor{
+		Sources: a.readinessSources(), Partners: a.partners.known,
+		Remembers: func() bool { return len(a.store.Desired().Missed) > 0 },
+		Hold:      func(name string, atMost time.Duration) { _ = a.engine.Hold(name, atMost) }, // an active instance keeps its role
+		Forget: func(settled []spec.MissedChange) {
+			if err := a.forgetMissed(settled); err != nil {
+				a.log.Warn("cannot store that another director has caught up", "error", err)
+			}
 		},
+	}
+}
+
+// forgetMissed drops changes that other directors no longer lack, unless Terraform has replaced them since.
+func (a *Agent) forgetMissed(settled []spec.MissedChange) error {
+	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		same := slices.DeleteFunc(slices.Clone(settled), func(m spec.MissedChange) bool { return !spec.Equal(d.Missed[m.ID()], m) })
+		return spec.MissedChanges{Forget: same}.Changes(d), nil
 	})
+	return err
 }
 
-// setLearner gives the learner its settings. A simulated director has no connections.
-func (a *Agent) setLearner(v *spec.IPVSSettings) {
-	if v == nil || a.plane.interfaces == nil {
-		a.learner.Set(nil)
-		return
-	}
-	a.learner.Set(v.ConnectionSync)
-}
-
-func (a *Agent) preparedToLearn(ctx context.Context) bool {
-	_, unchecked := a.balancer.Awaited(nil)
-	settings, _ := a.settings.Status(ctx)
-	return !unchecked && (settings.Backup != nil || settings.Master != nil)
-}
-
-// forwardingMethods returns a lookup of a connection's forwarding method. It cannot find those of a firewall mark.
-func (a *Agent) forwardingMethods() func(conntable.Entry) (spec.ForwardingMethod, bool) {
-	d := a.running()
-	names := map[spec.Identity]string{}
-	for name, v := range d.VirtualServers {
-		names[v.Identity()] = name
-	}
-	return func(e conntable.Entry) (spec.ForwardingMethod, bool) {
-		id := spec.Identity{Address: e.Virtual.Addr(), Port: int(e.Virtual.Port()), Protocol: spec.Protocol(strings.ToLower(e.Protocol))}
-		name, found := names[id]
-		if !found { // a service for all ports
-			id.Port, e.Server = 0, netip.AddrPortFrom(e.Server.Addr(), 0)
-			name, found = names[id]
+func (a *Agent) staleWarnings() (all spec.Warnings) {
+	const fix = "run terraform apply; if no resource is left, run lvs-agent catch-up on "
+	if remembered := a.monitor.Missed(); remembered != nil {
+		if missed := a.ownSnapshot(spec.Status{}).Missed(remembered); missed != nil {
+			all = append(all, spec.Warning{
+				Code: spec.WarningStale, Fix: fix + "this director",
+				Message: "this director has missed changes to " + spec.DescribeMissed(missed) + ", so it takes traffic only if the others fail",
+			})
 		}
-		service, server := d.VirtualServers[name], d.RealServers[name][e.Server]
-		return server.Method(&service), found
 	}
-}
-
-func (a *Agent) connectionSyncWarnings() (all spec.Warnings) {
-	settings, state := a.store.Desired().IPVSSettings, a.learner.State()
-	if settings == nil || settings.ConnectionSync == nil {
-		return nil
+	byDirector := map[string][]spec.MissedChange{}
+	for _, m := range a.store.Desired().MissedChanges() {
+		byDirector[m.Director] = append(byDirector[m.Director], m)
 	}
-	v, object := settings.ConnectionSync, spec.Subject{Name: "connection_sync"}
-	if state.BlockedIn || state.BlockedOut {
+	for _, name := range slices.Sorted(maps.Keys(byDirector)) {
 		all = append(all, spec.Warning{
-			Code: spec.WarningSyncBlocked, Object: object,
-			Message: "this director's firewall drops sync messages, so a failover would break open connections",
-			Fix:     fmt.Sprintf("allow UDP to %s port %d on %s, in and out", v.Group, v.Port, v.Interface),
-		})
-	}
-	if state.Overflowed {
-		all = append(all, spec.Warning{
-			Code: spec.WarningSyncIncomplete, Object: object,
-			Message: fmt.Sprintf("there are more than %d open connections or %d UDP flows, so a director that reboots does not learn "+
-				"all idle ones", connsync.MaxRecords, connsync.MaxRecords/2),
-			Fix: "shorten connection_timeouts, or set preempt = false so that it stays backup",
+			Code: spec.WarningPeerStale, Object: spec.Subject{Name: name}, Fix: "when it is back, " + fix + "it",
+			Message: fmt.Sprintf("director %s has missed changes to %s", name, spec.DescribeMissed(byDirector[name])),
 		})
 	}
 	return all

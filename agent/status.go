@@ -68,6 +68,9 @@ func (a *Agent) status(ctx context.Context, events spec.EventsStatus, services m
 		Certificates:   tlsFiles(a.config).Certificates(),
 		Drift:          slices.Concat(drift, settingsDrift, repairedLately(a.events)),
 	}
+	if missed := a.store.Desired().MissedChanges(); len(missed) > 0 {
+		status.MissedChanges = missed
+	}
 	a.addVirtualAddresses(status.VRRPInstances)
 	a.addWarnings(&status)
 	if err := a.store.Degraded(); err != nil {

@@ -47,6 +47,7 @@ var warningSources = []struct {
 	{audienceOperator, (*Agent).programWarnings},
 	{audienceOperator, (*Agent).anycastWarnings},
 	{audienceOperator, (*Agent).connectionSyncWarnings},
+	{audienceOperator, (*Agent).staleWarnings},
 }
 
 // warningsFor runs only the sources that an audience may see, so that unauthenticated requests stay cheap.

@@ -43,6 +43,9 @@ type Config struct {
 	// Prepared says why connections that come from other directors would not go on here yet, or "", and when to ask
 	// again.
 	Prepared func() (reason string, again time.Duration)
+	// OnJoining is called when an address is fit for its first announcement. If it returns true, the address waits for
+	// SetReadiness. It may be nil, and must not call the Announcer.
+	OnJoining func() (waits bool)
 	// StartupHold is how long first checks are waited for.
 	StartupHold time.Duration
 	Publish     func(...spec.Event)
@@ -82,12 +85,16 @@ type Announcer struct {
 	verdicts map[string]verdict
 	retained retention
 	trial    *peerTrial
+	// admitted has the addresses that need no SetReadiness. inheritsRoutes admits those of the next pass.
+	admitted       map[string]bool
+	inheritsRoutes bool
 
-	mu        sync.Mutex
-	desired   spec.Desired
-	peers     map[string]spec.BGPPeerState
-	addresses map[string]spec.AnycastAddressState
-	warnings  spec.Warnings
+	mu         sync.Mutex
+	desired    spec.Desired
+	peers      map[string]spec.BGPPeerState
+	addresses  map[string]spec.AnycastAddressState
+	warnings   spec.Warnings
+	candidates map[string]candidate
 	// aboutToLeave is the address whose failover is checking its condition, or "".
 	aboutToLeave string
 }
@@ -95,7 +102,7 @@ type Announcer struct {
 // NewAnnouncer returns an Announcer that does nothing before Begin.
 func NewAnnouncer(c Config) *Announcer {
 	return &Announcer{Config: c, wake: make(chan struct{}, 1), began: time.Now(), away: map[string]bool{}, returning: map[string]time.Time{},
-		trialSlot: make(chan struct{}, 1), retained: newRetention()}
+		trialSlot: make(chan struct{}, 1), retained: newRetention(), candidates: map[string]candidate{}}
 }
 
 // Set says what is desired, and leaves the work to Run.

@@ -53,8 +53,10 @@ func (a *Announcer) Away() []string {
 	return slices.Sorted(maps.Keys(a.away))
 }
 
-// TakeOver has these addresses be left to other directors, as they were in the process before. Call it before Begin.
+// TakeOver continues the announcements of the process before, which left these addresses to other directors. Call it
+// before Begin.
 func (a *Announcer) TakeOver(away []string) {
+	a.inheritsRoutes = true
 	for _, name := range away {
 		a.away[name] = true
 	}

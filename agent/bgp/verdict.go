@@ -54,6 +54,7 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: unfit}
 		}
 	}
+	waits = a.admit(desired, verdicts) || waits
 	left, unnoticed := time.Until(a.deadline), a.unnoticed(desired.BGPPeers)
 	if !waits || left <= 0 {
 		left = unnoticed

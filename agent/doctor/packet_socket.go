@@ -10,6 +10,8 @@ import (
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter"
 )
 
 // packetSocket sends packets to a machine of the same network by its MAC, and hears those that arrive on any interface.
@@ -40,16 +42,7 @@ func (s *packetSocket) attach(filter []bpf.Instruction) error {
 	if filter == nil {
 		return nil
 	}
-	raw, err := bpf.Assemble(filter)
-	if err != nil {
-		return err
-	}
-	program := make([]unix.SockFilter, len(raw))
-	for i, r := range raw {
-		program[i] = unix.SockFilter{Code: r.Op, Jt: r.Jt, Jf: r.Jf, K: r.K}
-	}
-	return unix.SetsockoptSockFprog(s.fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER,
-		&unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]})
+	return sockfilter.Attach(s.fd, filter...)
 }
 
 func (s *packetSocket) Close() error { return unix.Close(s.fd) }

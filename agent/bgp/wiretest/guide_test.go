@@ -5,8 +5,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // guide returns the text that the guide has readers write into a routing daemon, under a heading.
@@ -43,8 +45,11 @@ func startDaemon(t *testing.T, h *lab.Host, heading, name string) {
 	}
 }
 
-// A router that has what the guide says sends to all directors, keeps the route of an agent that was killed, and leaves out a
-// director that stops.
+// bfdStart is enough for BFD to come up, which sends a packet per second until then.
+const bfdStart = 4 * time.Second
+
+// A router that has what the guide says sends to all directors, keeps the route during an upgrade, and leaves out a
+// director that stops or is cut off. FRR also keeps the route of an agent that is killed.
 func TestRouterOfTheGuide(t *testing.T) {
 	t.Parallel()
 	for _, daemon := range []string{"FRR", "BIRD 2"} {
@@ -53,13 +58,31 @@ func TestRouterOfTheGuide(t *testing.T) {
 			n := lab.Start(t)
 			r := n.Host(t, "router", "192.0.2.1/24")
 			startDaemon(t, r, "## The router", daemon)
-			wanted := []string{`{"peers":{"router":{"address":"192.0.2.1","remote_as":65000,"local_as":65001,"bfd":{},"graceful_restart":"30s"}}}`,
+			wanted := []string{`{"peers":{"router":{"address":"192.0.2.1","remote_as":65000,"local_as":65001,"bfd":{},"graceful_restart":"300s"}}}`,
 				`{"addresses":{"web":{"addresses":["203.0.113.100"],"peers":["router"],"withdraw_delay":"0s"}}}`}
 			d1 := startDirector(t, n.Host(t, "d1", "192.0.2.11/24"), wanted...)
-			startDirector(t, n.Host(t, "d2", "192.0.2.12/24"), wanted...)
+			d2 := startDirector(t, n.Host(t, "d2", "192.0.2.12/24"), wanted...)
 			awaitHops(t, r, "192.0.2.11", "192.0.2.12")
+			for _, upgrade := range []bool{true, false} {
+				time.Sleep(bfdStart)
+				changes := monitorRoutes(t, r)
+				if upgrade {
+					d1.ask(`{"suspend":true}`)
+				}
+				d1.end(syscall.SIGKILL)
+				d1.start(wanted...)
+				d1.awaitState("web", spec.AnycastAdvertised, "")
+				if text := changes.String(); strings.Contains(text, address) && (upgrade || daemon == "FRR") {
+					t.Errorf("the route changed (upgrade: %t):\n%s", upgrade, text)
+				}
+				awaitHops(t, r, "192.0.2.11", "192.0.2.12")
+			}
 			d1.end(syscall.SIGTERM)
 			awaitHops(t, r, "192.0.2.12")
+			if err := d2.host.Isolate(); err != nil {
+				t.Fatal(err)
+			}
+			awaitHops(t, r)
 		})
 	}
 }

@@ -76,6 +76,7 @@ func rootCommand() *cobra.Command {
 		eventsCommand(),
 		failoverCommand(),
 		drainCommand(),
+		catchUpCommand(),
 		releaseCommand(),
 		reloadCommand(),
 		hideKeysCommand(),

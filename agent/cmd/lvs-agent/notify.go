@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"time"
@@ -20,10 +21,15 @@ type agentHealth interface {
 	Alive()
 	// Warnings returns the current warnings.
 	Warnings() []string
+	// WithdrawDelay returns how long a stop waits for routers.
+	WithdrawDelay() time.Duration
 }
 
 // statusInterval is how often the service's status line is updated.
 const statusInterval = time.Second
+
+// stopTimeout is the unit's TimeoutStopSec. It covers all of a stop except withdraw_delay.
+const stopTimeout = 30 * time.Second
 
 // watchdogPeriod returns the time between two messages to a watchdog that waits for an interval at most. In an upgrade, the
 // last message of one process and the first of the next one may be two periods apart.
@@ -48,6 +54,9 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 		// upgrade either, because another process is the service then.
 		if why := context.Cause(ctx); !errors.Is(why, agent.ErrRestored) && !errors.Is(why, agent.ErrHandedOver) {
 			notify(daemon.SdNotifyStopping)
+			if delay := a.WithdrawDelay(); delay > 0 {
+				notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (delay + stopTimeout).Microseconds()))
+			}
 		}
 	}()
 	interval, err := daemon.SdWatchdogEnabled(false)

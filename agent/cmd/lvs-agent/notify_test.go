@@ -86,11 +86,13 @@ func TestWatchdogBearsAnUpgradeBetweenTwoMessages(t *testing.T) {
 type atWork struct {
 	started  chan struct{}
 	warnings func() []string
+	delay    time.Duration
 }
 
-func (a atWork) Started() <-chan struct{} { return a.started }
-func (a atWork) Alive()                   {}
-func (a atWork) Warnings() []string       { return a.warnings() }
+func (a atWork) Started() <-chan struct{}     { return a.started }
+func (a atWork) WithdrawDelay() time.Duration { return a.delay }
+func (a atWork) Alive()                       {}
+func (a atWork) Warnings() []string           { return a.warnings() }
 
 // Not parallel, because it changes the environment.
 func TestServiceStatusContainsWarnings(t *testing.T) {
@@ -109,7 +111,7 @@ func TestServiceStatusContainsWarnings(t *testing.T) {
 			return nil
 		}
 		return []string{"the port is in use", "a certificate ends"}
-	}}
+	}, time.Minute}
 	ctx, end := context.WithCancel(t.Context())
 	defer end()
 	told := make(chan struct{})
@@ -119,7 +121,7 @@ func TestServiceStatusContainsWarnings(t *testing.T) {
 	}()
 	buffer := make([]byte, 1024)
 	_ = manager.SetReadDeadline(time.Now().Add(20 * time.Second))
-	for _, want := range []string{"READY=1", "STATUS=the port is in use; a certificate ends", "STATUS=", "STOPPING=1"} {
+	for _, want := range []string{"READY=1", "STATUS=the port is in use; a certificate ends", "STATUS=", "STOPPING=1", "EXTEND_TIMEOUT_USEC=90000000"} {
 		n, err := manager.Read(buffer)
 		if got := string(buffer[:n]); err != nil || got != want {
 			t.Fatalf("told %q (%v), want %q", got, err, want)
@@ -157,7 +159,7 @@ func TestServiceManagerIsNotifiedOfAStopOnlyWhenTheProcessEnds(t *testing.T) {
 			told := make(chan struct{})
 			go func() {
 				defer close(told)
-				notifyManager(ctx, atWork{started, func() []string { return nil }}, slog.New(slog.DiscardHandler))
+				notifyManager(ctx, atWork{started, func() []string { return nil }, 0}, slog.New(slog.DiscardHandler))
 			}()
 			buffer := make([]byte, 1024)
 			var got []string

@@ -33,8 +33,11 @@ type slot struct {
 
 func newCache(limit int) *cache { return &cache{limit: limit, index: map[key]uint32{}} }
 
-// observe takes a record from a kernel, which is newer than any other.
+// observe takes a record from a kernel, which is newer than any other, or from an agent that has seen a SYN.
 func (c *cache) observe(r record, now time.Duration) {
+	if c.isPastHandshake(r) {
+		return
+	}
 	k := r.key()
 	i, known := c.index[k]
 	if _, again := c.overtaken[k]; again || known && c.overtaken != nil && c.slots[i].replayed == c.round {
@@ -49,6 +52,15 @@ func (c *cache) observe(r record, now time.Duration) {
 	case c.closed != nil && len(c.closed) < c.limit:
 		c.closed[k] = struct{}{}
 	}
+}
+
+// isPastHandshake reports whether the record of a SYN is late: a kernel has reported the connection as established.
+func (c *cache) isPastHandshake(r record) bool {
+	if !r.isHandshake() {
+		return false
+	}
+	i, known := c.index[r.key()]
+	return known && !c.slots[i].record.isHandshake() && c.slots[i].record[addressesAt:] == r[addressesAt:]
 }
 
 // replay takes a record from a peer's cache. It returns false if this director knows the same or a newer state.
@@ -67,6 +79,17 @@ func (c *cache) replay(r record, now time.Duration) (news bool) {
 	}
 	c.add(k, slot{record: r, expires: now + r.timeout(), replayed: c.round}, now)
 	return true
+}
+
+// replayOwn returns the records of some connections, and treats them as replayed from now on.
+func (c *cache) replayOwn(keys map[key]struct{}, now time.Duration) (records []record) {
+	for k := range keys {
+		if i, open := c.index[k]; open && c.slots[i].expires > now {
+			c.slots[i].replayed = c.round
+			records = append(records, record(c.slots[i].record.appendTo(nil, c.slots[i].expires-now)))
+		}
+	}
+	return records
 }
 
 // knows reports whether the cache has a connection, or has seen it close.

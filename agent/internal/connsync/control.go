@@ -27,6 +27,8 @@ const (
 	// chunk has the records of the slots from first up to next. lastChunk is the last one for a request.
 	chunk
 	lastChunk
+	// handover announces that a VIP is about to move. It is repeated with each hello.
+	handover
 )
 
 // endOfCache is the next slot after the last record.

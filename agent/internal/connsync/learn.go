@@ -24,15 +24,15 @@ const (
 
 // seed fills the cache with the connections that the kernel had before this process listened.
 func (s *session) seed(ctx context.Context) {
-	method := s.Methods()
+	servers := s.Servers()
 	for e := range s.Table {
 		if s.now() > seedTimeout || ctx.Err() != nil {
 			s.Log.Info("the connection table is too large to read; idle connections in the rest of it are known only to other directors")
 			break
 		}
-		if m, ok := method(e); ok && protocols[e.Protocol] != 0 && e.Client.Addr().Is4() == e.Server.Addr().Is4() {
+		if to, ok := servers(protocols[e.Protocol], e.Virtual, e.Server); ok && protocols[e.Protocol] != 0 && e.Client.Addr().Is4() == e.Server.Addr().Is4() {
 			s.mu.Lock()
-			if r := recordOf(e, m); !s.cache.knows(r) {
+			if r := recordOf(e, to); !s.cache.knows(r) {
 				s.cache.observe(r, s.now())
 			}
 			s.mu.Unlock()
@@ -45,6 +45,10 @@ func (s *session) seed(ctx context.Context) {
 
 // learn fetches the connections of each peer that is due, until the context ends.
 func (s *session) learn(ctx context.Context) {
+	s.awaitPrepared(ctx)
+	if err := s.feedEarly(ctx); err != nil && ctx.Err() == nil {
+		s.Log.Warn("could not learn the connections that were reported during the start", "error", err)
+	}
 	for ctx.Err() == nil {
 		id, p, gaps := s.nextDue()
 		if p == nil {
@@ -74,6 +78,29 @@ func (s *session) learn(ctx context.Context) {
 	}
 }
 
+// feedEarly gives the kernel the records that the agent got before the backup daemon ran. A replay would skip them.
+func (s *session) feedEarly(ctx context.Context) error {
+	s.mu.Lock()
+	records := s.cache.replayOwn(s.early, s.now())
+	s.mu.Unlock()
+	err := s.feed(ctx, records)
+	if err == nil {
+		err = s.feedCorrections(ctx)
+	}
+	s.mu.Lock()
+	s.early = nil
+	s.mu.Unlock()
+	s.Changed()
+	return err
+}
+
+func (s *session) feedCorrections(ctx context.Context) error {
+	s.mu.Lock()
+	corrections := s.cache.corrections()
+	s.mu.Unlock()
+	return s.feed(ctx, corrections)
+}
+
 func (s *session) nextDue() (_ peerID, _ *peer, gaps int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,10 +114,8 @@ func (s *session) nextDue() (_ peerID, _ *peer, gaps int) {
 
 func (s *session) awaitPrepared(ctx context.Context) {
 	for deadline := time.Now().Add(prepareTimeout); !s.Prepared(ctx) && time.Now().Before(deadline); {
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, preparePoll) {
 			return
-		case <-time.After(preparePoll):
 		}
 	}
 }
@@ -111,10 +136,7 @@ func (s *session) fetch(ctx context.Context, from peerID) (count int, err error)
 			return count, errors.New("it does not respond")
 		}
 	}
-	s.mu.Lock()
-	corrections := s.cache.corrections()
-	s.mu.Unlock()
-	return count, s.feed(ctx, corrections)
+	return count, s.feedCorrections(ctx)
 }
 
 // fetchWindow sends one request. It returns the new records up to the first lost chunk, and the slot to continue with.

@@ -29,8 +29,9 @@ const (
 type Config struct {
 	// Table has the kernel's connections.
 	Table iter.Seq[conntable.Entry]
-	// Methods returns a lookup of the forwarding method of those. It returns false for one of an unknown service.
-	Methods func() func(conntable.Entry) (spec.ForwardingMethod, bool)
+	// Servers and Remote return ServersOf and RemoteServices for the present configuration.
+	Servers func() Servers
+	Remote  func() []netip.AddrPort
 	// Prepared reports whether the sync daemons run and the real servers are in the IPVS table. The kernel does not
 	// count a connection for a server that is added later.
 	Prepared func(context.Context) bool

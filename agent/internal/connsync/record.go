@@ -24,8 +24,8 @@ const (
 
 	flagsAt, stateAt, portsAt, markAt, timeoutAt, addressesAt = 4, 8, 10, 16, 20, 24
 
-	flagInactive, flagTemplate      = 0x100, 0x1000
-	tcpEstablished, sctpEstablished = 1, 8
+	flagInactive, flagTemplate                      = 0x100, 0x1000
+	tcpEstablished, tcpSYNReceived, sctpEstablished = 1, 3, 8
 )
 
 // record is one connection or persistence template, with its padding.
@@ -46,6 +46,10 @@ func (r record) isTemplate() bool { return r.uint32At(flagsAt)&flagTemplate != 0
 
 func (r record) isDatagramFlow() bool { return r[1] == unix.IPPROTO_UDP && !r.isTemplate() }
 
+func (r record) isHandshake() bool {
+	return r[1] == unix.IPPROTO_TCP && r.uint16At(stateAt) == tcpSYNReceived
+}
+
 func (r record) timeout() time.Duration { return time.Duration(r.uint32At(timeoutAt)) * time.Second }
 
 // isOpen reports whether another director needs the record to take over.
@@ -53,7 +57,7 @@ func (r record) isOpen() bool {
 	switch {
 	case r.isTemplate():
 	case r[1] == unix.IPPROTO_TCP:
-		return r.uint16At(stateAt) == tcpEstablished
+		return r.uint16At(stateAt) == tcpEstablished || r.isHandshake()
 	case r[1] == unix.IPPROTO_SCTP:
 		return r.uint16At(stateAt) == sctpEstablished
 	}
@@ -83,6 +87,10 @@ func (r record) appendTo(b []byte, timeout time.Duration) []byte {
 	b = append(b, r...)
 	binary.BigEndian.PutUint32(b[len(b)-len(r)+timeoutAt:], uint32((timeout+time.Second-1)/time.Second))
 	return b
+}
+
+func (r record) withFlags(flags uint32) record {
+	return r[:flagsAt] + record(binary.BigEndian.AppendUint32(nil, flags)) + r[stateAt:]
 }
 
 // recordsIn returns consecutive records, up to the first malformed one.
@@ -134,10 +142,14 @@ var (
 	established = map[string]uint16{"TCP": tcpEstablished, "SCTP": sctpEstablished}
 )
 
-// recordOf converts an entry of the connection table, which does not show the forwarding method.
-func recordOf(e conntable.Entry, method spec.ForwardingMethod) record {
-	flags, state := methodFlags[method], established[e.Protocol]
-	if e.State != "ESTABLISHED" {
+// recordOf converts an entry of the connection table, which does not show the forwarding method or the mark.
+func recordOf(e conntable.Entry, to Destination) record {
+	flags, state := methodFlags[to.Method], established[e.Protocol]
+	switch e.State {
+	case "ESTABLISHED":
+	case "SYN_RECV":
+		flags, state = flags|flagInactive, tcpSYNReceived
+	default:
 		flags, state = flags|flagInactive, 0
 	}
 	if e.IsTemplate() {
@@ -148,11 +160,11 @@ func recordOf(e conntable.Entry, method spec.ForwardingMethod) record {
 		b[0] = 1
 	}
 	b = binary.BigEndian.AppendUint32(b, flags)
-	for _, n := range []uint16{state, e.Client.Port(), e.Virtual.Port(), e.Server.Port()} {
+	for _, n := range []uint16{state, e.Client.Port(), e.Virtual.Port(), to.Server.Port()} {
 		b = binary.BigEndian.AppendUint16(b, n)
 	}
-	b = binary.BigEndian.AppendUint32(append(b, 0, 0, 0, 0), uint32(e.Expires/time.Second))
-	b = append(append(append(b, e.Client.Addr().AsSlice()...), e.Virtual.Addr().AsSlice()...), e.Server.Addr().AsSlice()...)
+	b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, to.Mark), uint32(e.Expires/time.Second))
+	b = append(append(append(b, e.Client.Addr().AsSlice()...), e.Virtual.Addr().AsSlice()...), to.Server.Addr().AsSlice()...)
 	binary.BigEndian.PutUint16(b[2:], uint16(len(b)))
 	return record(b)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"math/rand/v2"
+	"net/netip"
 	"sync"
 	"syscall"
 	"time"
@@ -44,6 +45,10 @@ type network interface {
 	Send(message []byte) error
 	// Feed gives up to window messages to this host's backup daemon, and returns when that has read them.
 	Feed(ctx context.Context, messages [][]byte) error
+	// WatchOpenings reports the TCP connections that this host begins to forward, until the context ends.
+	WatchOpenings(ctx context.Context, servers Servers, report func(opening)) error
+	// DropStrays makes this host drop, for some time, the packets to these services that IPVS does not know.
+	DropStrays(services []netip.AddrPort, lasts time.Duration) error
 	Close() error
 }
 
@@ -67,10 +72,13 @@ type session struct {
 	// greeted is when the last hello was sent out of turn.
 	greeted time.Time
 	seeded  bool
+	// early has the connections that were reported before the kernel was prepared for them. It is nil once it has them.
+	early map[key]struct{}
 	// learned is set once this director has the connections of a peer.
 	learned bool
 	// incoming and outgoing are the hellos that the firewall has dropped in a row.
 	incoming, outgoing drops
+	handover           handoverState
 }
 
 type drops struct{ first, last time.Time }
@@ -100,6 +108,7 @@ func newSession(c Config, n network, syncID uint8) *session {
 	s := &session{
 		Config: c, network: n, syncID: syncID, id: peerID(rand.Uint64()), began: time.Now(), // #nosec G404 -- no secret
 		due: make(chan struct{}, 1), chunks: make(chan control, 2*window), cache: newCache(MaxRecords), peers: map[peerID]*peer{},
+		early: map[key]struct{}{}, handover: handoverState{begun: make(chan struct{}, 1)},
 	}
 	s.cache.beginLearning()
 	return s
@@ -116,6 +125,7 @@ func (s *session) run(ctx context.Context) error {
 	tasks.Go(func() { fail(s.network.Listen(ctx, s.handle)) })
 	s.seed(ctx)
 	tasks.Go(func() { s.learn(ctx) })
+	tasks.Go(func() { s.assist(ctx) })
 	tick := time.NewTicker(helloInterval)
 	defer tick.Stop()
 	for {
@@ -140,6 +150,7 @@ func (s *session) tick() error {
 	if !s.isLearning() {
 		s.cache.endLearning()
 	}
+	s.announceHandover()
 	err := s.sendHello()
 	if errors.Is(err, syscall.EPERM) {
 		s.outgoing.add()
@@ -164,7 +175,9 @@ func (s *session) handle(message []byte, how arrival) {
 	case !isControl && how != onWire:
 		now := s.now()
 		for r := range kernelRecords(message, s.syncID) {
-			s.cache.observe(r, now)
+			if s.cache.observe(r, now); s.early != nil && how == received && len(s.early) < MaxRecords {
+				s.early[r.key()] = struct{}{}
+			}
 		}
 	case !isControl, c.from == s.id:
 	case c.isHello() && how == onWire:
@@ -173,6 +186,8 @@ func (s *session) handle(message []byte, how arrival) {
 	case c.isHello():
 		s.incoming = drops{}
 		s.hear(c)
+	case c.kind == handover:
+		s.noteHandover()
 	case c.to != s.id || s.peers[c.from] == nil:
 	case c.kind == request:
 		s.respond(c)
@@ -242,7 +257,7 @@ func (s *session) isLearning() bool {
 			return true
 		}
 	}
-	return !s.seeded || len(s.peers) == 0 && s.now() < Discovery
+	return !s.seeded || len(s.early) > 0 || len(s.peers) == 0 && s.now() < Discovery
 }
 
 func (s *session) state() State {

@@ -26,8 +26,17 @@ func entry(n int, state string) conntable.Entry {
 	}
 }
 
-func open(n int) record   { return recordOf(entry(n, "ESTABLISHED"), spec.DirectRouting) }
-func closed(n int) record { return recordOf(entry(n, "FIN_WAIT"), spec.DirectRouting) }
+func routed(_ byte, _, server netip.AddrPort) (Destination, bool) {
+	return Destination{Server: server, Method: spec.DirectRouting}, true
+}
+
+func recordIn(state string, n int) record {
+	e := entry(n, state)
+	return recordOf(e, Destination{Server: e.Server, Method: spec.DirectRouting})
+}
+
+func open(n int) record   { return recordIn("ESTABLISHED", n) }
+func closed(n int) record { return recordIn("FIN_WAIT", n) }
 
 // lan connects hosts, and loses a share of the agents' messages.
 type lan struct {
@@ -35,6 +44,8 @@ type lan struct {
 	hosts []*host
 	loss  float64
 	dice  *rand.Rand
+	// booting means that the backup daemons do not run yet.
+	booting bool
 }
 
 // host is a director whose kernel keeps the last record of each connection.
@@ -46,19 +57,24 @@ type host struct {
 	kernel                       map[key]record
 	unplugged, dropsIn, dropsOut bool
 	beforeFeed                   func()
+	watcher                      func(opening)
+	silentUntil                  time.Time
 }
 
 func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {
 	h := &host{lan: l, inbox: make(chan func(func([]byte, arrival)), 4096), kernel: map[key]record{}}
 	h.session = newSession(Config{
-		Table: slices.Values(table), Prepared: func(context.Context) bool { return true }, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
-		Methods: func() func(conntable.Entry) (spec.ForwardingMethod, bool) {
-			return func(conntable.Entry) (spec.ForwardingMethod, bool) { return spec.DirectRouting, true }
-		},
+		Table: slices.Values(table), Prepared: h.prepared, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
+		Servers: func() Servers { return routed }, Remote: func() []netip.AddrPort { return nil },
 	}, h, testSyncID)
 	l.locked(func() { l.hosts = append(l.hosts, h) })
 	go func() { _ = h.run(t.Context()) }()
 	return h
+}
+
+func (h *host) prepared(context.Context) (yes bool) {
+	h.lan.locked(func() { yes = !h.lan.booting })
+	return yes
 }
 
 func (l *lan) locked(f func()) {
@@ -93,7 +109,7 @@ func (h *host) Send(message []byte) error {
 			continue
 		case to.dropsIn:
 			how = how[:1]
-		default:
+		case !h.lan.booting:
 			to.program(message)
 		}
 		to.inbox <- func(handle func([]byte, arrival)) {
@@ -186,6 +202,25 @@ func TestJoinerLearnsEveryOpenConnectionDespiteLoss(t *testing.T) {
 	})
 }
 
+func TestJoinerLearnsWhatWasReportedBeforeItsDaemonRan(t *testing.T) {
+	t.Parallel()
+	for _, before := range []int{0, 10} {
+		synctest.Test(t, func(t *testing.T) {
+			d2 := serving(t, before)
+			d2.lan.locked(func() { d2.lan.booting = true })
+			d1 := d2.lan.start(t)
+			time.Sleep(Discovery)
+			d2.report(open(100), open(101), closed(101))
+			if time.Sleep(Discovery); !d1.state().Learning {
+				t.Error("it is done before its kernel has the connection")
+			}
+			d2.lan.locked(func() { d2.lan.booting = false })
+			time.Sleep(time.Second)
+			d1.wantOpen(t, before+1)
+		})
+	}
+}
+
 func TestReplayNeverReopensAConnection(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -263,7 +298,7 @@ func TestCacheIsBoundedAndKeepsRoomForTCP(t *testing.T) {
 	for i := range 20 {
 		flow := entry(i, "UDP")
 		flow.Protocol, flow.Expires = "UDP", time.Minute
-		c.observe(recordOf(flow, spec.NAT), time.Second)
+		c.observe(recordOf(flow, Destination{Server: flow.Server}), time.Second)
 	}
 	for i := range 20 {
 		c.observe(open(i), time.Second)

@@ -37,9 +37,9 @@ func openSockets(g group) (_ *sockets, err error) {
 	}
 	s := &sockets{group: g, index: iface.Index}
 	var errs [3]error
-	s.member, errs[0] = openSocket(s.family(), s.join)
-	s.feeder, errs[1] = openSocket(s.family(), s.prepareFeeder)
-	s.tap, errs[2] = openSocket(unix.AF_PACKET, s.prepareTap)
+	s.member, errs[0] = openSocket(s.family(), unix.SOCK_DGRAM, s.join)
+	s.feeder, errs[1] = openSocket(s.family(), unix.SOCK_DGRAM, s.prepareFeeder)
+	s.tap, errs[2] = openSocket(unix.AF_PACKET, unix.SOCK_DGRAM, s.prepareTap)
 	if err := cmp.Or(errs[:]...); err != nil {
 		_ = s.Close() // some are not open
 		return nil, fmt.Errorf("open a socket for connection sync: %w", err)
@@ -47,8 +47,8 @@ func openSockets(g group) (_ *sockets, err error) {
 	return s, nil
 }
 
-func openSocket(family int, prepare func(fd int) error) (*os.File, error) {
-	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+func openSocket(family, kind int, prepare func(fd int) error) (*os.File, error) {
+	fd, err := unix.Socket(family, kind|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,8 @@ import (
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter"
 )
 
 const (
@@ -25,27 +27,18 @@ func (s *sockets) prepareTap(fd int) error {
 		filter = append(filter, bpf.LoadAbsolute{Off: at, Size: 4},
 			bpf.JumpIf{Cond: bpf.JumpEqual, Val: binary.BigEndian.Uint32(address), SkipTrue: 1}, reject)
 	}
-	if err := attach(fd, append(filter, bpf.RetConstant{Val: 1 << 16})...); err != nil {
+	if err := sockfilter.Attach(fd, append(filter, bpf.RetConstant{Val: 1 << 16})...); err != nil {
 		return err
 	}
-	// Only a socket for all protocols sees outgoing packets.
-	all := binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, unix.ETH_P_ALL))
-	return unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: all, Ifindex: s.index})
+	return unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: allProtocols(), Ifindex: s.index})
 }
 
-func dropEverything(fd int) error { return attach(fd, bpf.RetConstant{Val: 0}) }
-
-func attach(fd int, filter ...bpf.Instruction) error {
-	raw, err := bpf.Assemble(filter)
-	if err != nil {
-		return err
-	}
-	program := make([]unix.SockFilter, len(raw))
-	for i, r := range raw {
-		program[i] = unix.SockFilter{Code: r.Op, Jt: r.Jt, Jf: r.Jf, K: r.K}
-	}
-	return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]})
+// allProtocols is the only protocol for which a packet socket sees outgoing packets.
+func allProtocols() uint16 {
+	return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, unix.ETH_P_ALL))
 }
+
+func dropEverything(fd int) error { return sockfilter.Attach(fd, bpf.RetConstant{Val: 0}) }
 
 func (s *sockets) listenOnTap(ctx context.Context, handle func([]byte, arrival)) error {
 	var outgoing reassembly

@@ -36,9 +36,10 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 		return "", false
 	case f.connections.PeersBehind:
 		return "no other director has learned the open connections", true
+	case f.silentPeer() != "":
+		return "director " + f.silentPeer() + " is not heard on the sync group, so it may lack the open connections", true
 	}
-	cluster := maps.Clone(others)
-	cluster[self] = own
+	cluster := f.cluster()
 	for _, name := range slices.Sorted(maps.Keys(others)) {
 		switch obstacle := successorObstacle(cluster, name, instance); {
 		case obstacle.Reason == serving.Unreachable, obstacle.Verdict == serving.Yes:

@@ -13,23 +13,22 @@ import (
 )
 
 const (
-	// A waiting instance is judged again after a tenth of its wait so far, within these limits.
+	// A waiting candidate is judged again after a tenth of its wait so far, within these limits.
 	minPoll, maxPoll = 250 * time.Millisecond, 5 * time.Second
 	// askTimeout is less than a backup waits with the default advertisement interval.
 	askTimeout = 2 * time.Second
-	// fillPause is the silence after which an apply to an empty director counts as finished.
-	fillPause = 3 * time.Second
 )
 
-// Instances are the VRRP instances. *vrrp.Engine implements it.
-type Instances interface {
-	Preempting() map[string]time.Duration
-	SetReadiness(name, reason string)
+// Candidates are the VRRP instances that want to preempt, or the anycast addresses that want their first announcement.
+type Candidates struct {
+	// Waiting returns them, with the time that each has waited.
+	Waiting func() map[string]time.Duration
+	// SetReadiness gives one the reason why it has to go on waiting, or "".
+	SetReadiness func(name, reason string)
 }
 
-// Config is what a Gate needs. All fields are required.
-type Config struct {
-	Instances Instances
+// Sources are where facts come from. All fields are required.
+type Sources struct {
 	// Self returns this director's snapshot, and Others those of the others, with nil for one that does not respond.
 	Self   func(context.Context) *spec.Snapshot
 	Others func(context.Context) serving.Cluster
@@ -37,15 +36,30 @@ type Config struct {
 	Connections func() connsync.State
 }
 
-// Gate judges the instances that want to preempt. It does no work while there are none.
+func (s Sources) facts(ctx context.Context) facts {
+	asking, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	others := s.Others(asking)
+	return facts{others: others, own: s.Self(ctx), connections: s.Connections(), sinceFilled: maxBusy}
+}
+
+// Config is what a Gate needs. All fields are required.
+type Config struct {
+	Sources
+	Instances, Addresses Candidates
+	// ExpectHandover is the method of connsync.Learner.
+	ExpectHandover func() (left time.Duration)
+}
+
+// Gate judges the candidates. It does no work while there are none.
 type Gate struct {
 	Config
 	wake chan struct{}
 
 	mu sync.Mutex
-	// empty means that the director has no real server. fillingUntil is when its first apply counts as finished.
-	empty        bool
-	fillingUntil time.Time
+	// empty means that the director has no real server. filled is the last write of its first apply.
+	empty  bool
+	filled time.Time
 }
 
 // New returns a Gate that does nothing before Run.
@@ -63,9 +77,8 @@ func (g *Gate) Trigger() {
 func (g *Gate) NoteServices(d spec.Desired, written bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if written && (g.empty || time.Now().Before(g.fillingUntil)) {
-		g.fillingUntil = time.Now().Add(fillPause)
-		g.Trigger()
+	if written && (g.empty || time.Since(g.filled) < maxBusy) {
+		g.filled = time.Now()
 	}
 	g.empty = true
 	for range d.RealServers.All() {
@@ -74,10 +87,10 @@ func (g *Gate) NoteServices(d spec.Desired, written bool) {
 	}
 }
 
-func (g *Gate) filling() bool {
+func (g *Gate) sinceFilled() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return time.Now().Before(g.fillingUntil)
+	return time.Since(g.filled)
 }
 
 // Run works until the context ends.
@@ -96,24 +109,33 @@ func (g *Gate) Run(ctx context.Context) error {
 	}
 }
 
-// judge answers all preempting instances, and returns when to do so again, or 0.
+// judge answers all candidates, and returns when to do so again, or 0.
 func (g *Gate) judge(ctx context.Context) (again time.Duration) {
-	preempting := g.Instances.Preempting()
-	if len(preempting) == 0 {
+	instances, addresses := g.Instances.Waiting(), g.Addresses.Waiting()
+	if len(instances)+len(addresses) == 0 {
 		return 0
 	}
 	f := g.facts(ctx)
-	again = maxPoll
-	for name, waited := range preempting {
-		g.Instances.SetReadiness(name, f.obstacle(name, waited))
+	f.sinceFilled, again = g.sinceFilled(), maxPoll
+	reasons, blockedGroups := map[string]string{}, map[string]bool{}
+	for name, waited := range instances {
+		reasons[name] = f.obstacle(name, waited)
+		if group := f.own.VRRPInstances[name].Spec.SyncGroup; group != "" && reasons[name] != "" {
+			blockedGroups[group] = true
+		}
+	}
+	for name, waited := range instances {
+		reason := reasons[name]
+		moves := reason == "" && !blockedGroups[f.own.VRRPInstances[name].Spec.SyncGroup]
+		if moves && !f.holderIsFailing(name) && g.ExpectHandover() > 0 {
+			reason, again = "the active director is handing over its newest connections", minPoll
+		}
+		g.Instances.SetReadiness(name, reason)
 		again = min(again, max(minPoll, waited/10))
 	}
+	for name, waited := range addresses {
+		g.Addresses.SetReadiness(name, f.announcementObstacle(name, waited))
+		again = min(again, max(minPoll, waited/60)) // no protocol tells it that the other directors have failed
+	}
 	return again
-}
-
-func (g *Gate) facts(ctx context.Context) facts {
-	asking, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	others := g.Others(asking)
-	return facts{others: others, own: g.Self(ctx), filling: g.filling(), connections: g.Connections()}
 }

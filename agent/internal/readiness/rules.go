@@ -18,6 +18,8 @@ const (
 	maxUncertain = time.Minute
 	// maxBusy bounds the wait for work that is making progress.
 	maxBusy = 10 * time.Minute
+	// fillPause is the silence after which an apply to an empty director counts as finished, if nothing shows otherwise.
+	fillPause = 3 * time.Second
 	// peerSearch is enough to hear a peer's agent, or to see that the firewall drops its messages.
 	peerSearch = connsync.Discovery + 700*time.Millisecond
 	// self is this director's key in a serving.Cluster. No director has an empty name.
@@ -26,41 +28,123 @@ const (
 
 // facts are the input of one round of answers.
 type facts struct {
-	filling     bool
+	// sinceFilled is the time since the last write of the first apply to this director.
+	sinceFilled time.Duration
 	connections connsync.State
 	own         *spec.Snapshot
 	others      serving.Cluster
 }
 
-// obstacle returns why an instance may not preempt yet, or "".
-func (f facts) obstacle(instance string, waited time.Duration) string {
-	own, others := f.own, f.others
-	v, exists := own.VRRPInstances[instance]
-	if !exists {
-		return "the instance is being changed"
-	}
-	holder := holderOf(others, v.Spec)
-	if holder != nil && bestPriority(*holder) >= bestPriority(v.Spec) {
-		return "" // its trackers fail
-	}
-	var services string
-	if holder != nil {
-		services = compare(own, others, instance, waited)
-	} else {
-		services = recovering(own, instance, waited)
-	}
-	return cmp.Or(f.unfinished(waited), services)
+func (f facts) cluster() serving.Cluster {
+	cluster := serving.Cluster{self: f.own}
+	maps.Copy(cluster, f.others)
+	return cluster
 }
 
-func (f facts) unfinished(waited time.Duration) string {
-	switch c := f.connections; {
+// obstacle returns why an instance may not preempt yet, or "".
+func (f facts) obstacle(instance string, waited time.Duration) string {
+	v, exists := f.own.VRRPInstances[instance]
+	switch {
+	case !exists:
+		return "the instance is being changed"
+	case f.holderIsFailing(instance):
+		return ""
+	case holderOf(f.others, v.Spec) == nil:
+		return cmp.Or(f.unsynced(waited), f.filling(waited), recovering(f.own, instance, waited))
+	}
+	// The reason of a backup is this very answer.
+	own := *f.own
+	own.VRRPInstances, v.Status = maps.Clone(own.VRRPInstances), spec.VRRPInstanceState{State: spec.InstanceBackup}
+	own.VRRPInstances[instance], f.own = v, &own
+	return cmp.Or(f.unsynced(waited), f.compare(addressesOf(v.Spec), waited))
+}
+
+// holderIsFailing reports whether the active director has lost priority to its trackers.
+func (f facts) holderIsFailing(instance string) bool {
+	v := f.own.VRRPInstances[instance].Spec
+	holder := holderOf(f.others, v)
+	return holder != nil && bestPriority(*holder) >= bestPriority(v)
+}
+
+// announcementObstacle returns why an anycast address may not have its first announcement yet, or "".
+func (f facts) announcementObstacle(name string, waited time.Duration) string {
+	v := f.own.AnycastAddresses[name]
+	held, unknown := false, false
+	for _, s := range f.others {
+		if s == nil {
+			unknown = true
+			continue
+		}
+		for _, other := range s.AnycastAddresses {
+			held = held || other.Status.State == spec.AnycastAdvertised && overlap(other.Spec.Addresses, v.Spec.Addresses)
+		}
+	}
+	switch {
+	case !held && unknown:
+		return f.filling(waited)
+	case !held:
+		return ""
+	}
+	// Judge it as if it announced. Otherwise this very wait would be the reason.
+	own := *f.own
+	own.AnycastAddresses, v.Status = maps.Clone(own.AnycastAddresses), spec.AnycastAddressState{State: spec.AnycastAdvertised}
+	own.AnycastAddresses[name], f.own = v, &own
+	// Its connections do not depend on sync: all directors hash them to the same server.
+	own.WarningFields = spec.WarningFields{}
+	return f.compare(v.Spec.Addresses, waited)
+}
+
+// unsynced returns why this director lacks the open connections, or "".
+func (f facts) unsynced(waited time.Duration) string {
+	c := f.connections
+	switch silent := f.silentPeer(); {
 	case c.BlockedIn:
 		return "this director's firewall drops connection sync, so open connections would break"
-	case waited >= maxBusy:
-	case f.filling:
-		return "an apply is still adding this director's services"
-	case c.Learning, c.Alone && waited < peerSearch:
+	case waited < maxBusy && c.Learning, c.Alone && waited < peerSearch:
 		return "this director is learning the open connections"
+	case silent != "":
+		return fmt.Sprintf("the connection sync of director %s does not arrive, so open connections would break", silent)
+	}
+	return ""
+}
+
+// silentPeer returns a director that shares a VIP and the sync group with this one, if no agent is heard there.
+func (f facts) silentPeer() string {
+	if !f.connections.Alone || f.own.IPVSSettings == nil || f.own.IPVSSettings.Spec.ConnectionSync == nil {
+		return ""
+	}
+	own := f.own.IPVSSettings.Spec.ConnectionSync
+	for _, name := range slices.Sorted(maps.Keys(f.others)) {
+		s := f.others[name]
+		if s == nil || s.MissedChanges == nil || s.IPVSSettings == nil { // an older agent sends no hello
+			continue
+		}
+		if v := s.IPVSSettings.Spec.ConnectionSync; v != nil && v.Group == own.Group && v.Port == own.Port && v.SyncID == own.SyncID &&
+			overlap(vipsOf(s), vipsOf(f.own)) {
+			return name
+		}
+	}
+	return ""
+}
+
+func overlap(a, b []netip.Addr) bool {
+	return slices.ContainsFunc(a, func(address netip.Addr) bool { return slices.Contains(b, address) })
+}
+
+func vipsOf(s *spec.Snapshot) (all []netip.Addr) {
+	for _, v := range s.VRRPInstances {
+		all = append(all, addressesOf(v.Spec)...)
+	}
+	for _, v := range s.AnycastAddresses {
+		all = append(all, v.Spec.Addresses...)
+	}
+	return all
+}
+
+// filling is the rule for a first apply while the holder cannot be read.
+func (f facts) filling(waited time.Duration) string {
+	if f.sinceFilled < fillPause && waited < maxBusy {
+		return "an apply is still adding this director's services"
 	}
 	return ""
 }
@@ -102,19 +186,18 @@ func bestPriority(v spec.VRRPInstance) int {
 	return priority
 }
 
-// compare returns what the holder serves and this director cannot.
-func compare(own *spec.Snapshot, others serving.Cluster, instance string, waited time.Duration) string {
-	// The reason of a backup is this very answer.
-	blank := *own
-	blank.VRRPInstances = maps.Clone(own.VRRPInstances)
-	v := blank.VRRPInstances[instance]
-	v.Status = spec.VRRPInstanceState{State: spec.InstanceBackup}
-	blank.VRRPInstances[instance] = v
-	cluster := maps.Clone(others)
-	cluster[self] = &blank
-	for _, vip := range addressesOf(v.Spec) {
+// compare returns what the holders of some VIPs have or serve, and this director does not.
+func (f facts) compare(vips []netip.Addr, waited time.Duration) string {
+	cluster := f.cluster()
+	for _, vip := range vips {
 		if ready := cluster.Ready(self, vip); ready.Verdict == serving.No || ready.Verdict == serving.Unknown && waited < maxUncertain {
 			return ready.Detail
+		}
+		if f.sinceFilled >= maxBusy {
+			continue
+		}
+		if gap := cluster.Gap(self, vip); gap.What != "" && (!gap.Intended || f.sinceFilled < fillPause) {
+			return "no apply has added " + gap.What + " here yet"
 		}
 	}
 	return ""

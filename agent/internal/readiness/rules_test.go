@@ -47,9 +47,10 @@ func TestObstacle(t *testing.T) {
 		return director(spec.InstanceActive, 100, 0, server)
 	}
 	for name, c := range map[string]struct {
-		facts facts
-		own   *spec.RealServerState
-		peer  *spec.Snapshot
+		facts   facts
+		filling bool
+		own     *spec.RealServerState
+		peer    *spec.Snapshot
 		// The instance waits for this long, with this reason.
 		waits  time.Duration
 		reason string
@@ -61,12 +62,15 @@ func TestObstacle(t *testing.T) {
 		"checks fail, peer unknown":    {own: failing, waits: 16 * time.Second, reason: "connection refused"},
 		"checks are pending":           {own: pending, peer: holder(healthy), waits: maxUncertain, reason: "first health checks"},
 		"service is missing":           {peer: holder(healthy), waits: forever, reason: "virtual server shop"},
-		"peer's tracker fails":         {facts: facts{filling: true}, own: failing, peer: director(spec.InstanceActive, 140, 20, healthy)},
-		"first apply is under way":     {facts: facts{filling: true}, own: healthy, waits: maxBusy, reason: "still adding"},
+		"peer's tracker fails":         {filling: true, own: failing, peer: director(spec.InstanceActive, 140, 20, healthy)},
+		"first apply is under way":     {filling: true, own: healthy, waits: maxBusy, reason: "still adding"},
 		"learning":                     {facts: facts{connections: connsync.State{Learning: true}}, own: healthy, waits: maxBusy, reason: "learning"},
 		"peer replays no connections":  {facts: facts{connections: connsync.State{Alone: true}}, own: healthy, waits: peerSearch, reason: "learning"},
 		"firewall drops sync messages": {facts: facts{connections: connsync.State{BlockedIn: true}}, own: healthy, waits: forever, reason: "firewall"},
 	} {
+		if !c.filling {
+			c.facts.sinceFilled = maxBusy
+		}
 		c.facts.own, c.facts.others = director(spec.InstanceBackup, 150, 0, c.own), serving.Cluster{"d2": c.peer}
 		if got := c.facts.obstacle("web", c.waits-1); c.waits > 0 && !strings.Contains(got, c.reason) {
 			t.Errorf("%s: just before %s, the reason is %q, want %q", name, c.waits, got, c.reason)
@@ -85,12 +89,12 @@ func TestOnlyTheFirstApplyCountsAsFilling(t *testing.T) {
 		g.NoteServices(spec.Desired{}, false)
 		for range 5 {
 			g.NoteServices(filled, true)
-			if time.Sleep(fillPause - 1); !g.filling() {
+			if time.Sleep(maxBusy - 1); g.sinceFilled() != maxBusy-1 {
 				t.Fatal("a pause within the apply ended it")
 			}
 		}
 		time.Sleep(time.Nanosecond)
-		if g.NoteServices(filled, true); g.filling() {
+		if g.NoteServices(filled, true); g.sinceFilled() < maxBusy {
 			t.Error("a later apply counts as filling")
 		}
 	})
@@ -123,11 +127,11 @@ func TestPlannedFailoverNeedsASuccessorThatServes(t *testing.T) {
 		"connections are behind": {own: healthy, others: serving.Cluster{}, behind: true, reason: "open connections", took: successorWait},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			g, began := New(Config{
+			g, began := New(Config{Sources: Sources{
 				Self:        func(context.Context) *spec.Snapshot { return director(spec.InstanceActive, 150, 0, c.own) },
 				Others:      func(context.Context) serving.Cluster { return c.others },
 				Connections: func() connsync.State { return connsync.State{PeersBehind: c.behind} },
-			}), time.Now()
+			}}), time.Now()
 			got := g.AwaitSuccessor(t.Context(), "web")
 			if took := time.Since(began).Truncate(time.Second); (got == "") != (c.reason == "") || !strings.Contains(got, c.reason) || took != c.took {
 				t.Errorf("%s: %q after %s, want %q after %s", name, got, took, c.reason, c.took)

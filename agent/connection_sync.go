@@ -1,0 +1,86 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func (a *Agent) newLearner() *connsync.Learner {
+	return connsync.New(connsync.Config{
+		Table: conntable.All(), Remote: a.remoteServices, Prepared: a.preparedToLearn, Log: a.log,
+		Servers: func() connsync.Servers { return connsync.ServersOf(a.running()) },
+		Changed: func() {
+			a.gate.Trigger()
+			a.announcer.Trigger()
+		},
+	})
+}
+
+// setLearner gives the learner its settings. A simulated director has no connections.
+func (a *Agent) setLearner(v *spec.IPVSSettings) {
+	if v == nil || a.plane.interfaces == nil {
+		a.learner.Set(nil)
+		return
+	}
+	a.learner.Set(v.ConnectionSync)
+}
+
+func (a *Agent) preparedToLearn(ctx context.Context) bool {
+	_, unchecked := a.balancer.Awaited(nil)
+	settings, _ := a.settings.Status(ctx)
+	return !unchecked && (settings.Backup != nil || settings.Master != nil)
+}
+
+func (a *Agent) remoteServices() []netip.AddrPort {
+	interfaces, err := a.plane.interfaces()
+	if err != nil {
+		return nil
+	}
+	d := a.running()
+	return connsync.RemoteServices(d, d.OwnAddresses(interfaces))
+}
+
+// prepareHandover returns when the VIPs of these VRRP instances can move without the loss of a connection. Call done when
+// they have moved.
+func (a *Agent) prepareHandover(ctx context.Context, moves func(instance string) bool) (done func()) {
+	for name, state := range a.engine.States() {
+		if state == spec.InstanceActive && moves(name) {
+			return a.learner.AwaitHandover(ctx)
+		}
+	}
+	return func() {}
+}
+
+func (a *Agent) connectionSyncWarnings() (all spec.Warnings) {
+	settings, state := a.store.Desired().IPVSSettings, a.learner.State()
+	if settings == nil || settings.ConnectionSync == nil {
+		return nil
+	}
+	v, object := settings.ConnectionSync, spec.Subject{Name: "connection_sync"}
+	blocked := spec.Warning{
+		Code: spec.WarningSyncBlocked, Object: object,
+		Message: "this director's firewall drops sync messages, so a failover would break open connections",
+		Fix:     fmt.Sprintf("allow UDP to %s port %d on %s, in and out", v.Group, v.Port, v.Interface),
+	}
+	if state.BlockedIn || state.BlockedOut {
+		all = append(all, blocked)
+	} else if peer := a.monitor.Silent(); peer != "" {
+		blocked.Message = fmt.Sprintf("the sync messages of director %s do not arrive, so a failover would break open connections", peer)
+		blocked.Fix = fmt.Sprintf("allow multicast UDP to %s port %d in its firewall and in the network on %s", v.Group, v.Port, v.Interface)
+		all = append(all, blocked)
+	}
+	if state.Overflowed {
+		all = append(all, spec.Warning{
+			Code: spec.WarningSyncIncomplete, Object: object,
+			Message: fmt.Sprintf("there are more than %d open connections or %d UDP flows, so a director that reboots does not learn "+
+				"all idle ones", connsync.MaxRecords, connsync.MaxRecords/2),
+			Fix: "set preempt = false so that it stays backup",
+		})
+	}
+	return all
+}

@@ -1,0 +1,142 @@
+package connsync
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// The kernel's master daemon never reports a connection that is in its handshake, and buffers the others for up to 3 s.
+// A director that takes over would reset them. So for a planned handover, every agent reports each SYN that it forwards,
+// and resets no unknown connection.
+const (
+	// HandoverLead is the time after which the kernel has sent the connections that began before the reports did.
+	HandoverLead = 3500 * time.Millisecond
+	// handoverLease is how long a call of ExpectHandover lasts.
+	handoverLease = 6 * time.Second
+	// silenceLasts is how long the kernel keeps an order to drop strays. It is renewed twice as often.
+	silenceLasts = 4 * time.Second
+)
+
+// ExpectHandover prepares all directors for a VIP that moves within the next seconds. It returns how long the move should
+// still wait. Repeat the call until the VIP has moved.
+func (l *Learner) ExpectHandover() (left time.Duration) {
+	l.mu.Lock()
+	s := l.session
+	l.mu.Unlock()
+	if s == nil || s.state().Alone {
+		return 0
+	}
+	return s.expectHandover()
+}
+
+// AwaitHandover returns when a VIP can move without the loss of a connection. That stays so until the call of done.
+func (l *Learner) AwaitHandover(ctx context.Context) (done func()) {
+	renewing, done := context.WithCancel(context.WithoutCancel(ctx))
+	left := l.ExpectHandover()
+	go func() {
+		for sleep(renewing, handoverLease/2) {
+			l.ExpectHandover()
+		}
+	}()
+	sleep(ctx, left)
+	return done
+}
+
+func sleep(ctx context.Context, d time.Duration) (whole bool) {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// handoverState has the times of a planned handover.
+type handoverState struct {
+	// This director announces one from since until announceUntil.
+	since, announceUntil time.Time
+	// assistUntil also covers those that peers announce.
+	assistUntil time.Time
+	begun       chan struct{}
+}
+
+func (s *session) expectHandover() (left time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	h := &s.handover
+	begins := time.Now().After(h.announceUntil)
+	if h.announceUntil = time.Now().Add(handoverLease); begins {
+		h.since = time.Now()
+		s.announceHandover()
+	}
+	return max(0, HandoverLead-time.Since(h.since))
+}
+
+// announceHandover needs mu.
+func (s *session) announceHandover() {
+	if time.Now().Before(s.handover.announceUntil) {
+		_ = s.network.Send(control{kind: handover, from: s.id}.encode(s.syncID)) // the next tick repeats it
+		s.noteHandover()
+	}
+}
+
+// noteHandover needs mu.
+func (s *session) noteHandover() {
+	s.handover.assistUntil = time.Now().Add(Discovery)
+	select {
+	case s.handover.begun <- struct{}{}:
+	default:
+	}
+}
+
+func (s *session) isAssisting() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return time.Now().Before(s.handover.assistUntil)
+}
+
+// assist covers each planned handover, until the context ends.
+func (s *session) assist(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.handover.begun:
+		}
+		if s.isAssisting() {
+			s.assistOnce(ctx)
+		}
+	}
+}
+
+func (s *session) assistOnce(ctx context.Context) {
+	var reporting sync.WaitGroup
+	defer reporting.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	reporting.Go(func() {
+		if err := s.network.WatchOpenings(ctx, s.Servers(), s.report); ctx.Err() == nil {
+			s.Log.Warn("cannot report new connections; a failover may break those of its last seconds", "error", err)
+		}
+	})
+	for warned := false; ; {
+		if err := s.network.DropStrays(s.Remote(), silenceLasts); err != nil && !warned {
+			warned = true
+			s.Log.Warn("cannot suppress resets; a failover may break a connection that opens at the same moment", "error", err)
+		}
+		if !sleep(ctx, silenceLasts/2) || !s.isAssisting() {
+			return
+		}
+	}
+}
+
+// report sends a connection that has just begun to the other directors.
+func (s *session) report(o opening) {
+	records := o.records()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.cache.isPastHandshake(records[0]) {
+		_ = s.network.Send(kernelMessages(records, s.syncID)[0]) // as if it was lost
+	}
+}

@@ -1,0 +1,40 @@
+package connsync
+
+import (
+	"fmt"
+	"math"
+	"net/netip"
+	"time"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+)
+
+// DropStrays implements network with inbound XFRM policies. The kernel checks those after IPVS has taken the packets that
+// it knows, and before TCP resets the rest. Unlike firewall rules they expire, so a crash leaves nothing behind.
+func (s *sockets) DropStrays(services []netip.AddrPort, lasts time.Duration) error {
+	for _, at := range services {
+		policy := &nl.XfrmUserpolicyInfo{
+			Sel: nl.XfrmSelector{
+				Family: unix.AF_INET6, Proto: unix.IPPROTO_TCP, PrefixlenD: uint8(at.Addr().BitLen()),
+				Dport: nl.Swap16(at.Port()), DportMask: math.MaxUint16,
+			},
+			Lft: nl.XfrmLifetimeCfg{
+				SoftByteLimit: nl.XFRM_INF, HardByteLimit: nl.XFRM_INF, SoftPacketLimit: nl.XFRM_INF, HardPacketLimit: nl.XFRM_INF,
+				HardAddExpiresSeconds: uint64(lasts / time.Second), // #nosec G115 -- a positive constant
+			},
+			Dir: uint8(netlink.XFRM_DIR_IN), Action: uint8(netlink.XFRM_POLICY_BLOCK),
+			Priority: math.MaxUint32, // any IPsec policy comes first
+		}
+		if copy(policy.Sel.Daddr[:], at.Addr().AsSlice()); at.Addr().Is4() {
+			policy.Sel.Family = unix.AF_INET
+		}
+		request := nl.NewNetlinkRequest(nl.XFRM_MSG_UPDPOLICY, unix.NLM_F_ACK)
+		request.AddData(policy)
+		if _, err := request.Execute(unix.NETLINK_XFRM, 0); err != nil {
+			return fmt.Errorf("add an XFRM policy for %s, which needs the module xfrm_user: %w", at, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,126 @@
+package readiness
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// The monitor asks again after a tenth of the time that a question has been open, within these limits.
+const minSurvey, maxSurvey = 3 * time.Second, time.Minute
+
+// holdLasts reaches the end of the next survey.
+const holdLasts = minSurvey + askTimeout + time.Second
+
+// Monitor finds out what only the other directors can tell: that this one has missed changes, or does not get their
+// connection sync. It asks them only while it has an open question.
+type Monitor struct {
+	Sources
+	// Partners returns the other directors.
+	Partners func() spec.Partners
+	// Remembers reports whether this director keeps changes that others have missed. Forget drops some of them.
+	Remembers func() bool
+	Forget    func([]spec.MissedChange)
+	// Hold keeps a VRRP instance from becoming active.
+	Hold func(instance string, atMost time.Duration)
+
+	// holding means that the last survey has held an instance back.
+	holding bool
+	// unasked has the partners that have not responded since the agent started.
+	unasked spec.Partners
+
+	mu     sync.Mutex
+	missed []spec.MissedChange
+	// silent is a director that is not heard on the sync group, and confirmed says that two surveys have found that.
+	silent    string
+	confirmed bool
+}
+
+// Missed returns the changes that this director lacked at the last survey.
+func (m *Monitor) Missed() []spec.MissedChange {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.missed
+}
+
+// Silent returns a director whose API responds and whose connection sync does not arrive, or "".
+func (m *Monitor) Silent() string {
+	alone := m.Connections().Alone
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !alone || !m.confirmed {
+		return ""
+	}
+	return m.silent
+}
+
+// Run works until the context ends.
+func (m *Monitor) Run(ctx context.Context) error {
+	m.unasked = maps.Clone(m.Partners())
+	var asked time.Time
+	for open, last := time.Now(), [4]bool{}; ; {
+		questions := [4]bool{len(m.unasked) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone}
+		if questions != last || m.holding {
+			open, last = time.Now(), questions
+		}
+		if questions != [4]bool{} && time.Since(asked) >= min(time.Since(open)/10, maxSurvey) && len(m.Partners()) > 0 {
+			asked = time.Now()
+			m.survey(ctx)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(minSurvey):
+		}
+	}
+}
+
+func (m *Monitor) survey(ctx context.Context) {
+	f := m.facts(ctx)
+	maps.DeleteFunc(m.unasked, func(name, _ string) bool {
+		s, known := f.others[name]
+		return s != nil || !known
+	})
+	if settled := slices.DeleteFunc(slices.Clone(f.own.MissedChanges), func(c spec.MissedChange) bool {
+		return f.others[c.Director] == nil || c.Pending(f.others[c.Director])
+	}); len(settled) > 0 {
+		m.Forget(settled)
+	}
+	missed, silent := f.cluster().Missed(self), f.silentPeer()
+	m.holding = false
+	for _, c := range missed {
+		if c.Kind == spec.KindVRRPInstance && f.isDeaf(c.Key) {
+			m.holding = true
+			m.Hold(c.Key, holdLasts)
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if missed != nil || !slices.Contains(slices.Collect(maps.Values(f.others)), nil) { // an unreachable director may still remember
+		m.missed = missed
+	}
+	m.silent, m.confirmed = silent, silent != "" && silent == m.silent
+}
+
+// isDeaf reports whether another director holds a VIP of an instance, which does not accept its adverts. The instance would
+// take the silence for a failure, and cause a split brain.
+func (f facts) isDeaf(instance string) bool {
+	own, exists := f.own.VRRPInstances[instance]
+	for _, s := range f.others {
+		if s == nil || !exists {
+			continue
+		}
+		for _, other := range s.VRRPInstances {
+			if other.Status.State == spec.InstanceActive && len(addressesOf(own.Spec)) > 0 &&
+				spec.SameVirtualRouter(addressesOf(own.Spec), addressesOf(other.Spec)) &&
+				(!own.Spec.Hears(&other.Spec) || own.Spec.Interface != other.Spec.Interface) {
+				return true
+			}
+		}
+	}
+	return false
+}
