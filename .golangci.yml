@@ -43,7 +43,7 @@ linters:
         serving:
           list-mode: strict
           files: ["**/internal/serving/**", "!$test"]
-          allow: [cmp, fmt, maps, net/netip, slices, strings, github.com/lvs-director/terraform-provider-lvs/internal/spec]
+          allow: [cmp, fmt, iter, maps, net/netip, slices, strings, github.com/lvs-director/terraform-provider-lvs/internal/spec]
         client:
           files: ["**/internal/client/**", "!$test"]
           deny:
@@ -85,7 +85,7 @@ linters:
           deny: *upward
         provider-layer-4:
           list-mode: lax
-          files: ["**/provider/internal/{ownership,rollout}/**", "!$test"]
+          files: ["**/provider/internal/{missed,ownership,rollout}/**", "!$test"]
           allow:
             - *attribute
             - *drift
@@ -126,6 +126,7 @@ linters:
             - *ownership
             - *rollout
             - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
+            - github.com/lvs-director/terraform-provider-lvs/provider/internal/missed$
             - &edits github.com/lvs-director/terraform-provider-lvs/provider/internal/edits$
             - &impact github.com/lvs-director/terraform-provider-lvs/provider/internal/impact$
           deny: *upward
@@ -166,6 +167,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/mobyipvs
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal
           files: ["**/agent/*/*.go", "!**/agent/balance/*.go", "!**/agent/{ipvssettings,tune,flood}/*.go", "!**/agent/check/*.go", "!**/agent/hook/*.go", "!$test"]
           deny:

@@ -55,6 +55,21 @@ func TestMembersOfEqualPriorityAreAWarning(t *testing.T) {
 	}
 }
 
+func TestWeightWithoutPreemptionIsAWarning(t *testing.T) {
+	t.Parallel()
+	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_check_script", providerBlock(newDirectors(t, "d1", "d2")))
+	const track = "track_scripts          = { gateway = { weight = -60 } }"
+	for lines, want := range map[string]bool{
+		track: false, track + "\npreempt = false": true, "track_scripts = { gateway = {} }\npreempt = false": false,
+		track + "\npreempt = false\nmeant = [\"weight_without_preempt\"]": false,
+	} {
+		w.write(t, "instance.tf", replaceOnce(t, goodInstance, track, lines))
+		if output := strings.Join(strings.Fields(w.must(t, "validate")), " "); strings.Contains(output, "never moves the role") != want {
+			t.Errorf("with %s:\n%s", lines, output)
+		}
+	}
+}
+
 // A director that is new in the provider gets the existing objects by an update.
 func TestNewDirectorGetsExistingObjectsByAnUpdate(t *testing.T) {
 	t.Parallel()

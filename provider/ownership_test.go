@@ -130,21 +130,14 @@ func TestStateWithoutOwnersCanBeRenamedAndDestroyed(t *testing.T) {
 func TestObjectsThatMovedWhileADirectorWasDownAreDestroyedThere(t *testing.T) {
 	t.Parallel()
 	is := twoServers()
-	directors := newDirectors(t, "d1", "d2")
-	block := replaceOnce(t, providerBlock(directors), `provider "lvs" {`, "provider \"lvs\" {\n  on_unreachable = \"warn\"")
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", block)
-	apply := func() {
-		w.write(t, "resource.tf", is.hcl())
-		w.must(t, "apply", "-auto-approve")
-	}
-	apply()
+	directors, _, apply := tolerantPair(t)
 	directors["d1"].setFault(hangUp)
 	is.suffix = 1
-	apply()
+	apply(is)
 	directors["d1"].setFault(nil)
-	apply()
+	apply(is)
 	is.servers = []int{23}
-	apply()
+	apply(is)
 	for name, d := range directors {
 		if servers := d.store.Desired().ServersOf("web"); len(servers) != 1 {
 			t.Errorf("%s has %v", name, servers)

@@ -23,6 +23,8 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 	targets []*cluster.Director, options func(*cluster.Director) client.PutOptions,
 ) (ready []*cluster.Director, skipped []string) {
 	key := m.Key()
+	r.missed.Spare(targets, r.kind.id(key))
+	r.missed.CleanUp(ctx, diags, targets)
 	down := r.unreachableDirectors(ctx, targets)
 	asked := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (unresolved bool, _ error) {
 		if err := down[d.Name]; err != nil {
@@ -94,8 +96,15 @@ func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spe
 func (r *clusterResource[Spec, State, M]) putTo(m M, o ownership.Owner,
 	options client.PutOptions,
 ) func(context.Context, *cluster.Director) (Spec, error) {
+	if names := m.Placement().DirectorNames(); len(names) < len(r.cluster.Directors) {
+		options.Directors = names
+	}
 	return func(ctx context.Context, d *cluster.Director) (Spec, error) {
-		return r.kind.put(ctx, d, m.Key(), m.ToSpec(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, options)))
+		v, err := r.kind.put(ctx, d, m.Key(), m.ToSpec(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, options)))
+		if err != nil {
+			return v, err
+		}
+		return v, r.restoreMaintenance(ctx, d, m)
 	}
 }
 
@@ -105,6 +114,9 @@ func (r *clusterResource[Spec, State, M]) putOptions(ctx context.Context, d *clu
 ) client.PutOptions {
 	options.Owner, options.Origin, options.Verify = o.ID, r.cluster.Origin, r.cluster.Verify
 	options.Adopt = r.cluster.AdoptExisting || r.actingID(ctx, d, key, o) != o.ID
+	if r.isLeftOver(ctx, nil, d, key) {
+		options.Adopt, options.CreateOnly = true, false
+	}
 	return options
 }
 

@@ -61,6 +61,8 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	}
 
 	// Store what the directors have answered.
+	r.recordMissedWrite(ctx, m, m, o, skipped, nil)
+	r.noteWritten(ctx, &resp.Diagnostics, targets, written, key)
 	r.setWritten(m, written.Values(), skipped)
 	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
 	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
@@ -92,7 +94,7 @@ func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, re
 		if err != nil {
 			continue
 		}
-		if _, exists := r.kind.find(s, id.Key); exists && !r.transfers.MayCreate(d, s, id) {
+		if _, exists := r.kind.find(s, id.Key); exists && !r.isLeftOver(ctx, directors, d, id.Key) && !r.transfers.MayCreate(d, s, id) {
 			on = append(on, d.Name)
 		}
 	}

@@ -55,7 +55,9 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 		return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Plan: plan})
 	})
 	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
-	failed := r.warnOfUnreachable(&resp.Diagnostics, removed.Errs(), "it stays there")
+	failed := r.skipDeletes(ctx, &resp.Diagnostics, m, o, removed.Errs())
+	r.missed.Written(ctx, slices.Collect(maps.Keys(removed.Values())), r.kind.id(m.Key()))
+	r.missed.CleanUp(ctx, &resp.Diagnostics, targets)
 
 	// Wait for connections that drain.
 	leaving := slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return removed[d.Name].Err != nil })

@@ -79,7 +79,7 @@ func (r *clusterResource[Spec, State, M]) keepIgnored(ctx context.Context, m M, 
 // isAsPlanned reports whether a director has the object as the model asks for it.
 func (r *clusterResource[Spec, State, M]) isAsPlanned(ctx context.Context, m M, name string) bool {
 	d, known := r.cluster.Directors[name]
-	if !known {
+	if !known || r.missed.Concerns(name) {
 		return false
 	}
 	seen, err := r.kind.read(ctx, d, m.Key())

@@ -135,6 +135,9 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 			}
 		}
 	}
+	if !imported && len(actual) > 0 {
+		r.showMissed(ctx, &resp.Diagnostics, m, targets, statuses)
+	}
 	for _, name := range gone {
 		statuses[name] = m.Placement().StatusOn(name)
 	}

@@ -5,6 +5,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/missed"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
@@ -17,12 +18,13 @@ type Run struct {
 	edits     edits.Plan
 	impact    *impact.Plan
 	ignored   ignoredChanges
+	missed    *missed.Log
 }
 
 // NewRun returns the data that the provider configures its resources with.
 func NewRun(c *cluster.Cluster) *Run {
 	transfers := ownership.NewTransfers(c)
-	return &Run{cluster: c, transfers: transfers, conflicts: conflicts.NewPlan(transfers), impact: impact.NewPlan(c)}
+	return &Run{cluster: c, transfers: transfers, conflicts: conflicts.NewPlan(transfers), impact: impact.NewPlan(c), missed: missed.NewLog(c)}
 }
 
 // Impact returns what the plan costs clients. Actions add to it too.

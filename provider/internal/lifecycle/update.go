@@ -77,7 +77,9 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 		return // the state stays as it was
 	}
 	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
-	remain := r.warnOfUnreachable(&resp.Diagnostics, removed.Errs(), "it stays there")
+	r.recordMissedWrite(ctx, m, prior, o, skipped, before)
+	r.noteWritten(ctx, &resp.Diagnostics, targets, written, m.Key(), prior.Key(), o.FormerKey)
+	remain := r.skipDeletes(ctx, &resp.Diagnostics, prior, o, removed.Errs())
 	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", remain)
 
 	// Record how far the change went: the next apply finishes it.

@@ -45,7 +45,7 @@ func syncGroupWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	}}
 }
 
-// ConfigWarnings reports members of equal priority. Their addresses then decide which one is active.
+// ConfigWarnings reports priorities and weights that do not decide which director is active.
 func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 	members := map[int64][]string{}
 	for _, name := range slices.Sorted(maps.Keys(m.Members.Elements())) {
@@ -65,12 +65,20 @@ func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 			})
 		}
 	}
+	if v := m.ToSpec(""); len(m.Members.Elements()) != 1 && v.HasIdleWeight() {
+		warnings = append(warnings, spec.Warning{
+			Code: spec.WarningWeightWithoutPreempt, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/preempt",
+			Message: "with preempt = false, a tracker's weight never moves the role: a director whose tracker fails stays active",
+			Fix:     "remove preempt = false, or use weight = 0 for a tracker that cannot fail on all directors at once",
+		})
+	}
 	return warnings
 }
 
 // suppressible lists the codes that lvs_vrrp_instance accepts in meant.
 var suppressible = lifecycle.Suppressible{
-	spec.WarningEqualPriority: "members have the same priority",
-	spec.WarningLoneSyncGroup: "no other instance is in the `sync_group`",
-	spec.WarningOtherRouters:  "another router's adverts do not match this instance",
+	spec.WarningEqualPriority:        "members have the same priority",
+	spec.WarningWeightWithoutPreempt: "a tracker has a weight, and `preempt` is `false`",
+	spec.WarningLoneSyncGroup:        "no other instance is in the `sync_group`",
+	spec.WarningOtherRouters:         "another router's adverts do not match this instance",
 }

@@ -1,0 +1,41 @@
+package lifecycle
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+)
+
+// restoreMaintenance drains the real servers that a director has just got, if all other directors have them in
+// maintenance. A drain is not part of the configuration, so a reinstalled or added director would not know of it.
+func (r *clusterResource[Spec, State, M]) restoreMaintenance(ctx context.Context, d *cluster.Director, m M) error {
+	servers := r.kind.serversOf(m.Key(), m.ToSpec(d.Name))
+	if len(servers) == 0 {
+		return nil
+	}
+	directors, _ := r.cluster.Find(m.Placement().DirectorNames())
+	before := cluster.Snapshots(ctx, directors).Values()
+	var errs []error
+	for _, key := range servers {
+		if before[d.Name] != nil && isNewInMaintenance(before, d.Name, key) {
+			_, err := d.Client.Drain(ctx, key)
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func isNewInMaintenance(snapshots map[string]*spec.Snapshot, director, key string) (drained bool) {
+	service, address, _ := strings.Cut(key, "/")
+	for name, s := range snapshots {
+		server, has := s.VirtualServers[service].RealServers[address]
+		if has && (name == director || server.Status.Drain == nil) {
+			return false
+		}
+		drained = drained || has
+	}
+	return drained
+}

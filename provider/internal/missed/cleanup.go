@@ -1,0 +1,130 @@
+package missed
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/catchup"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+)
+
+// PlanCleanup returns what an apply would delete, by director. Terraform never calls a destroyed resource again, so the
+// first resource that asks gets the answer, and shows it as its own drift.
+func (l *Log) PlanCleanup(ctx context.Context, diags *diag.Diagnostics, keepers []*cluster.Director) map[string]string {
+	defer l.lock(ctx, keepers)()
+	if l.planned {
+		return nil
+	}
+	leftovers := map[string]string{}
+	returned := l.returned(ctx)
+	for _, name := range slices.Sorted(maps.Keys(returned)) {
+		var lines []string
+		s := returned[name]
+		deletes := catchup.Deletes(slices.DeleteFunc(l.of(name), func(m spec.MissedChange) bool { return !m.Pending(s) }))
+		for _, m := range deletes {
+			lines = append(lines, "  "+m.Object())
+			if s.ETagOf(m.Kind, m.Key) != m.ETag {
+				lines[len(lines)-1] += " (changed since, so it needs `lvs-agent catch-up --force`)"
+			}
+		}
+		if lines == nil {
+			continue
+		}
+		l.planned, leftovers[name] = true, fmt.Sprintf("%s still has the destroyed %s", name, spec.DescribeMissed(deletes))
+		diags.AddWarning("Director "+name+" Has Destroyed Objects", fmt.Sprintf("These were destroyed while %[1]s was unreachable:\n\n%[2]s\n\n"+
+			"The apply deletes them there. So does `lvs-agent catch-up` on %[1]s.", name, strings.Join(lines, "\n")))
+	}
+	return leftovers
+}
+
+// Spare keeps CleanUp from deleting an object that a resource is about to write.
+func (l *Log) Spare(directors []*cluster.Director, id cluster.ObjectID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, d := range directors {
+		l.spared[changeOf(d.Name, id).ID()] = true
+	}
+}
+
+// CleanUp makes the missed deletes that cost no traffic now. Every write calls it before and after, so the one that
+// completes a replacement removes the old object.
+func (l *Log) CleanUp(ctx context.Context, diags *diag.Diagnostics, keepers []*cluster.Director) {
+	defer l.lock(ctx, keepers)()
+	for name, s := range l.returned(ctx) {
+		if !l.swept[name] {
+			l.swept[name] = true
+			l.forget(ctx, slices.DeleteFunc(l.of(name), func(m spec.MissedChange) bool { return m.Pending(s) })...)
+		}
+		l.cleanUp(ctx, diags, l.cluster.Directors[name], s)
+	}
+}
+
+func (l *Log) cleanUp(ctx context.Context, diags *diag.Diagnostics, d *cluster.Director, s *spec.Snapshot) {
+	changes := l.of(d.Name)
+	incomplete := slices.ContainsFunc(changes, func(m spec.MissedChange) bool { return !m.Deleted })
+	var done []spec.MissedChange
+	checked := false
+	for _, m := range catchup.Deletes(changes) {
+		busy := carriesTraffic(s, m)
+		if l.spared[m.ID()] || busy && (incomplete || l.hasHeir(m)) {
+			continue
+		}
+		if busy && !checked {
+			checked = true
+			awaitFirstChecks(ctx, d)
+		}
+		if err := catchup.Delete(ctx, d.Client, s, m, false); err != nil {
+			l.spared[m.ID()] = true
+			diags.AddWarning("Destroyed Object Stays On Director "+d.Name, fmt.Sprintf("%s was destroyed while %s was unreachable, and "+
+				"was not deleted now: %v. To delete it, run `lvs-agent catch-up --force` on %[2]s.", m.Object(), d.Name, err))
+			continue
+		}
+		done = append(done, m)
+	}
+	l.forget(ctx, done...)
+}
+
+// carriesTraffic reports whether clients may depend on an object until its replacement is there. That does not apply to
+// the source of a VIP, which conflicts with its replacement.
+func carriesTraffic(s *spec.Snapshot, m spec.MissedChange) bool {
+	switch m.Kind {
+	case spec.KindRealServer, spec.KindRealServerGroup, spec.KindVirtualServer:
+		return serving.Carries(s, cluster.NameIn(m.Key))
+	case spec.KindBGPPeer:
+		return serving.HoldsAny(s)
+	}
+	return false
+}
+
+// hasHeir reports whether another resource has the object on the other directors, and so will take it over.
+func (l *Log) hasHeir(m spec.MissedChange) bool {
+	for name, s := range l.keepers {
+		if name != m.Director && s.ETagOf(m.Kind, m.Key) != "" && !m.Pending(s) {
+			return true
+		}
+	}
+	return false
+}
+
+// awaitFirstChecks gives the servers and BGP sessions that a director has just got a bounded time to come up.
+func awaitFirstChecks(ctx context.Context, d *cluster.Director) {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	for ctx.Err() == nil {
+		if s, err := d.Client.Snapshot(ctx); err != nil || !serving.Starting(s) {
+			return
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(250 * time.Millisecond):
+		}
+	}
+}

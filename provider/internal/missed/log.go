@@ -1,0 +1,163 @@
+// Package missed tracks the writes that skip an unreachable director. The other directors store them, so that it stays
+// out of service when it returns, and so that a later apply deletes what was destroyed. docs/decisions/readiness.md has
+// the design.
+package missed
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/terraform-plugin-log/tflog"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+)
+
+// Log is one provider instance's view of the missed changes.
+type Log struct {
+	cluster *cluster.Cluster
+
+	mu sync.Mutex
+	// keepers are the snapshots that the changes were read from, by director.
+	keepers map[string]*spec.Snapshot
+	changes map[string]spec.MissedChange
+	// spared has the missed deletes that this apply does not make, and swept the directors whose old changes are forgotten.
+	spared, swept map[string]bool
+	// planned is set once a resource has put the missed deletes into the plan.
+	planned bool
+}
+
+// NewLog returns a Log that has read nothing yet.
+func NewLog(c *cluster.Cluster) *Log {
+	return &Log{
+		cluster: c, keepers: map[string]*spec.Snapshot{}, changes: map[string]spec.MissedChange{},
+		spared: map[string]bool{}, swept: map[string]bool{},
+	}
+}
+
+// lock reads what these directors remember, unless that was done before, and takes the mutex.
+func (l *Log) lock(ctx context.Context, directors []*cluster.Director) (unlock func()) {
+	snapshots := cluster.Snapshots(ctx, directors).Values()
+	l.mu.Lock()
+	for name, s := range snapshots {
+		if l.keepers[name] != nil || s.MissedChanges == nil { // an older agent
+			continue
+		}
+		l.keepers[name] = s
+		for _, m := range s.MissedChanges {
+			if _, known := l.changes[m.ID()]; !known {
+				l.changes[m.ID()] = m
+			}
+		}
+	}
+	return l.mu.Unlock
+}
+
+// Record stores a change on all other directors, and reports whether any has it. result is the ETag that the write would
+// have given the object.
+func (l *Log) Record(ctx context.Context, m spec.MissedChange, result string) (remembered bool) {
+	others, _ := l.cluster.Find(cluster.Without(l.cluster.DirectorNames(), []string{m.Director}))
+	defer l.lock(ctx, others)()
+	moved := false
+	if earlier, again := l.changes[m.ID()]; again {
+		moved = slices.ContainsFunc(earlier.Owners, func(id string) bool { return !slices.Contains(m.Owners, id) })
+		if m.Deleted && !earlier.Deleted && !sharesOwner(earlier, m) { // the resource that takes it over was applied first
+			m.Deleted, m.ETag = false, cmp.Or(earlier.ETag, m.ETag)
+		} else {
+			m.ETag = earlier.ETag
+		}
+		m.Owners = slices.Compact(slices.Sorted(slices.Values(slices.Concat(earlier.Owners, m.Owners))))
+	}
+	if result == m.ETag && (!moved || result == "") { // the director happens to be right
+		l.forget(ctx, m)
+		return true
+	}
+	l.changes[m.ID()] = m
+	return l.send(ctx, m.Director, spec.MissedChanges{Remember: []spec.MissedChange{m}})
+}
+
+func sharesOwner(a, b spec.MissedChange) bool {
+	return slices.ContainsFunc(a.Owners, func(id string) bool { return slices.Contains(b.Owners, id) })
+}
+
+// Written forgets what directors have missed of an object that they have now got.
+func (l *Log) Written(ctx context.Context, directors []string, id cluster.ObjectID) {
+	defer l.lock(ctx, nil)()
+	for _, name := range directors {
+		l.forget(ctx, changeOf(name, id))
+	}
+}
+
+func changeOf(director string, id cluster.ObjectID) spec.MissedChange {
+	return spec.MissedChange{Director: director, Kind: id.Kind, Key: id.Key}
+}
+
+// forget drops changes of one director. It needs mu.
+func (l *Log) forget(ctx context.Context, changes ...spec.MissedChange) {
+	var known []spec.MissedChange
+	for _, m := range changes {
+		if _, is := l.changes[m.ID()]; is {
+			delete(l.changes, m.ID())
+			known = append(known, changeOf(m.Director, cluster.ObjectID{Kind: m.Kind, Key: m.Key}))
+		}
+	}
+	const perRequest = 1000
+	for some := range slices.Chunk(known, perRequest) {
+		l.send(ctx, some[0].Director, spec.MissedChanges{Forget: some})
+	}
+}
+
+// send makes a request about one director to the others, and reports whether any accepted it. It needs mu.
+func (l *Log) send(ctx context.Context, about string, request spec.MissedChanges) (accepted bool) {
+	keepers, _ := l.cluster.Find(cluster.Without(slices.Collect(maps.Keys(l.keepers)), []string{about}))
+	sent := cluster.InParallel(ctx, keepers, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
+		d.TellPartners(ctx)
+		return struct{}{}, d.Client.UpdateMissedChanges(ctx, request)
+	})
+	for name, err := range sent.Errs() {
+		tflog.Warn(ctx, "a director did not store what another one has missed", map[string]any{"director": name, "error": err.Error()})
+	}
+	return len(sent.Values()) > 0
+}
+
+// Pending returns the change of an object that a reachable director still lacks. keepers may remember it.
+func (l *Log) Pending(ctx context.Context, keepers []*cluster.Director, d *cluster.Director, id cluster.ObjectID) (m spec.MissedChange, pending bool) {
+	unlock := l.lock(ctx, keepers)
+	m, pending = l.changes[changeOf(d.Name, id).ID()]
+	unlock()
+	if !pending {
+		return m, false
+	}
+	s, err := d.Snapshot(ctx)
+	return m, err == nil && m.Pending(s)
+}
+
+// Concerns reports whether a director is known to have missed anything.
+func (l *Log) Concerns(director string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.of(director) != nil
+}
+
+// returned lists the directors that have missed changes and respond, with their shared snapshots. It needs mu.
+func (l *Log) returned(ctx context.Context) map[string]*spec.Snapshot {
+	names := map[string]bool{}
+	for _, m := range l.changes {
+		names[m.Director] = true
+	}
+	directors, _ := l.cluster.Find(slices.Collect(maps.Keys(names)))
+	return cluster.Snapshots(ctx, directors).Values()
+}
+
+// of returns the changes of a director. It needs mu.
+func (l *Log) of(director string) (changes []spec.MissedChange) {
+	for _, m := range l.changes {
+		if m.Director == director {
+			changes = append(changes, m)
+		}
+	}
+	return changes
+}
