@@ -24,6 +24,9 @@ module "db" {
   virtual_address   = "192.0.2.100/24"
   priorities        = { for name, d in var.directors : name => d.priority }
   servers           = ["192.0.2.21:5432", "192.0.2.22:5432"]
+
+  # A director that reaches no real server gives way to one that does.
+  track_service_weight = -60
 }
 
 # A client whose writer has gone hears of it at once, and connects again.

@@ -34,6 +34,9 @@ resource "lvs_vrrp_instance" "web" {
 
   # More than the distance between the priorities: a director that fails its check gives way.
   track_scripts = { for script in lvs_check_script.gateway : script.name => { weight = -60 } }
+
+  # A director that reaches no real server gives way to one that does.
+  track_virtual_servers = { (lvs_virtual_server.web.name) = { weight = -60 } }
 }
 
 resource "lvs_virtual_server" "web" {

@@ -31,4 +31,7 @@ module "web" {
 
   # If every server fails its check, suspect the check and keep sending traffic.
   fail_open = {}
+
+  # A director that reaches no real server gives way to one that does.
+  track_service_weight = -60
 }

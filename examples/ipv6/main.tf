@@ -21,6 +21,9 @@ resource "lvs_vrrp_instance" "web" {
   interface         = "eth0"
   virtual_addresses = ["fe80::33/64", "2001:db8::100/64"] # RFC 9568: the first one is link-local
   members           = { for name, d in var.directors : name => { priority = d.priority } }
+
+  # A director that reaches no real server gives way to one that does.
+  track_virtual_servers = { (lvs_virtual_server.web.name) = { weight = -60 } }
 }
 
 resource "lvs_virtual_server" "web" {

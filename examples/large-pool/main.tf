@@ -27,6 +27,9 @@ resource "lvs_vrrp_instance" "outside" {
   virtual_addresses = ["192.0.2.100/24"]
   sync_group        = "app"
   members           = { for name, d in var.directors : name => { priority = d.priority } }
+
+  # A director that reaches no real server gives way to one that does.
+  track_virtual_servers = { (lvs_virtual_server.app.name) = { weight = -60 } }
 }
 
 resource "lvs_vrrp_instance" "inside" {
@@ -39,7 +42,10 @@ resource "lvs_vrrp_instance" "inside" {
 }
 
 resource "lvs_ipvs_settings" "nat" {
-  sysctls = { ip_forward = true }
+  sysctls = {
+    ip_forward         = true
+    expire_nodest_conn = true # a client that reconnects from the same port leaves a dead server
+  }
 }
 
 resource "lvs_virtual_server" "app" {

@@ -47,4 +47,7 @@ module "shop" {
 # Each tells the other of its connections: both of the kernel's sync daemons run on both.
 resource "lvs_ipvs_settings" "sync" {
   connection_sync = { interface = "eth0", sync_id = 51 }
+
+  # A client that reconnects from the same port, as NFS does, leaves a dead server.
+  sysctls = { expire_nodest_conn = true }
 }

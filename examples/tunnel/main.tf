@@ -22,6 +22,9 @@ resource "lvs_vrrp_instance" "web" {
   interface         = "eth0"
   virtual_addresses = ["192.0.2.100/24"]
   members           = { for name, d in var.directors : name => { priority = d.priority } }
+
+  # A director that reaches no real server gives way to one that does.
+  track_virtual_servers = { (lvs_virtual_server.web.name) = { weight = -60 } }
 }
 
 resource "lvs_virtual_server" "web" {

@@ -29,6 +29,9 @@ resource "lvs_vrrp_instance" "web" {
       timeout = "30s"
     }
   }
+
+  # A director that reaches no real server gives way to one that does.
+  track_virtual_servers = { (lvs_virtual_server.web.name) = { weight = -60 } }
 }
 
 resource "lvs_virtual_server" "web" {

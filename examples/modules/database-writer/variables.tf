@@ -18,6 +18,12 @@ variable "priorities" {
   type        = map(number)
 }
 
+variable "track_service_weight" {
+  description = "Added to a director's priority while the service is down there, -253 to 0. Use more than the distance between the priorities, such as -60. 0 tracks nothing."
+  type        = number
+  default     = 0
+}
+
 variable "servers" {
   description = "The database servers, by address and port: [\"192.0.2.21:5432\", \"192.0.2.22:5432\"]. If two say that they are the writer, the first counts."
   type        = list(string)

@@ -19,6 +19,9 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses = [each.value.virtual_address]
   sync_group        = var.name
   members           = { for name, priority in var.priorities : name => { priority = priority } }
+
+  # A director that reaches no real server gives way to one that does.
+  track_virtual_servers = var.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = var.track_service_weight } }
 }
 
 resource "lvs_ipvs_settings" "this" {

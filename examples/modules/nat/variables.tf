@@ -8,6 +8,12 @@ variable "priorities" {
   type        = map(number)
 }
 
+variable "track_service_weight" {
+  description = "Added to a director's priority while the service is down there, -253 to 0. Use more than the distance between the priorities, such as -60. 0 tracks nothing."
+  type        = number
+  default     = 0
+}
+
 variable "outside" {
   description = "The network of the clients, and the address that they ask for."
   type = object({

@@ -20,6 +20,9 @@ resource "lvs_vrrp_instance" "this" {
   interface         = var.interface
   virtual_addresses = var.virtual_addresses
   members           = { for name, priority in var.priorities : name => { priority = priority } }
+
+  # A director that reaches no real server gives way to one that does.
+  track_virtual_servers = var.track_service_weight == 0 ? null : { for service in lvs_virtual_server.this : service.name => { weight = var.track_service_weight } }
 }
 
 resource "lvs_virtual_server" "this" {

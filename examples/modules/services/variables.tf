@@ -18,6 +18,12 @@ variable "priorities" {
   type        = map(number)
 }
 
+variable "track_service_weight" {
+  description = "Added to a director's priority while any one service is down there, -253 to 0. Use more than the distance between the priorities, such as -60. 0 tracks nothing."
+  type        = number
+  default     = 0
+}
+
 variable "services" {
   description = "The services by name. Only port and servers, by address and port, are needed."
   type = map(object({
