@@ -1,8 +1,8 @@
 package pairtest
 
 import (
+	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/netip"
@@ -92,18 +92,12 @@ func (p *syncedPair) shutDown(t *testing.T, d *director.Director) {
 // openIdle opens connections that send nothing after their handshake.
 func (p *syncedPair) openIdle(t *testing.T) (all []net.Conn) {
 	t.Helper()
-	for _, at := range p.services {
-		for range connectionsPerService {
-			conn, err := p.Client.DialContext(t.Context(), "tcp", at.String())
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() { _ = conn.Close() })
-			if err := conn.(*net.TCPConn).SetKeepAlive(false); err != nil {
-				t.Fatal(err)
-			}
-			all = append(all, conn)
-		}
+	all, err := traffic.OpenIdle(t.Context(), p.Client, p.services, connectionsPerService)
+	for _, conn := range all {
+		t.Cleanup(func() { _ = conn.Close() })
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 	return all
 }
@@ -149,13 +143,30 @@ func TestRebootingEachDirectorBreaksNoConnection(t *testing.T) {
 		wantAnswers(t, c)
 	}
 	for _, conn := range idle {
-		_ = conn.SetDeadline(time.Now().Add(lab.Patience))
-		if _, err := io.WriteString(conn, "?"); err != nil {
+		if err := traffic.Echo(conn); err != nil {
 			t.Fatalf("idle connection to %s: %v", conn.RemoteAddr(), err)
 		}
-		if _, err := conn.Read(make([]byte, 1)); err != nil {
-			t.Fatalf("idle connection to %s: %v", conn.RemoteAddr(), err)
-		}
+	}
+}
+
+// The client's delay keeps several connections in their handshake at any time.
+func TestPlannedHandoverBreaksNoNewConnection(t *testing.T) {
+	testmark.Long(t)
+	p := newSyncedPair(t, "224.0.0.81")
+	mustRun(t, p.Client, "tc qdisc add dev eth0 root netem delay 300ms")
+	churn := traffic.StartChurn(t.Context(), p.Client, p.services, 50*time.Millisecond)
+	p.D1.MustCall(t, http.MethodPost, "/v1/vrrp-instances/web/failover", "")
+	p.wantActive(t, p.D2, p.D1)
+	time.Sleep(9 * time.Second) // the next handover must not benefit from this one
+	p.D1.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/web/failover", "")
+	p.wantActive(t, p.D1, p.D2)
+	time.Sleep(9 * time.Second)
+	p.shutDown(t, p.D1)
+	if opened, failures := churn.Stop(); len(failures) > 0 || opened < 100 {
+		t.Errorf("%d of %d connections failed: %v", len(failures), opened, errors.Join(failures...))
+	}
+	if log := p.D1.Log() + p.D2.Log(); strings.Contains(log, "a failover may break") {
+		t.Error("a director could not assist")
 	}
 }
 

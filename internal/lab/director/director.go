@@ -33,6 +33,8 @@ type Agent struct {
 	Token string
 	// Options is more HCL for the agent's file.
 	Options string
+	// Readers lets the directors read each other, as lvs-agent init does.
+	Readers bool
 }
 
 // Director is an lvs-agent on a host, installed as it would be on a real one: with a file, a
@@ -71,12 +73,18 @@ func (a Agent) WriteFiles(name string, address netip.Addr) (config, endpoint str
 	if err != nil {
 		return "", "", err
 	}
-	listen := netip.AddrPortFrom(address, directorPort)
+	listen, clients := netip.AddrPortFrom(address, directorPort), ""
+	if a.Readers {
+		clients, err = fmt.Sprintf("  client_ca_file = %q\n", a.CA.File()), a.issueReader(filepath.Dir(cert))
+	}
+	if err != nil {
+		return "", "", err
+	}
 	files := map[string]string{
 		"tokens": fmt.Sprintf("lab write sha256:%x\n", sha256.Sum256([]byte(a.Token))),
 		"agent.hcl": fmt.Sprintf("listen = %q\nname = %q\nstate_dir = %q\ntls {\n  cert_file = %q\n  key_file = "+
-			"%q\n}\nauth { token_file = %q }\n%s\n",
-			listen, name, filepath.Join(dir, "state"), cert, key, filepath.Join(dir, "tokens"), a.Options),
+			"%q\n%s}\nauth { token_file = %q }\n%s\n",
+			listen, name, filepath.Join(dir, "state"), cert, key, clients, filepath.Join(dir, "tokens"), a.Options),
 	}
 	for file, text := range files {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
@@ -84,6 +92,17 @@ func (a Agent) WriteFiles(name string, address netip.Addr) (config, endpoint str
 		}
 	}
 	return filepath.Join(dir, "agent.hcl"), "https://" + listen.String(), nil
+}
+
+// issueReader writes the certificate with which a director reads the others, and its key, to reader.pem.
+func (a Agent) issueReader(dir string) error {
+	certFile, keyFile, err := a.CA.Issue("lvs-agent-reader")
+	if err != nil {
+		return err
+	}
+	cert, certErr := os.ReadFile(certFile)
+	key, keyErr := os.ReadFile(keyFile)
+	return errors.Join(certErr, keyErr, os.WriteFile(filepath.Join(dir, "reader.pem"), append(cert, key...), 0o600))
 }
 
 // Start runs the agent and returns when it is ready.

@@ -128,16 +128,21 @@ func independent(c Config, first, second edit) bool {
 		c.edited(second).has("real_server") && c.edited(first, second).Equal(c.edited(second, first))
 }
 
+// SurvivesReboot reports whether any director can reboot without the loss of a connection.
+func (c Config) SurvivesReboot() bool {
+	topology := c.layout.Topology
+	return topology != Single && len(c.Carriers()) == len(topology.Directors()) &&
+		(topology == Anycast || c.has(settings+".connection_sync") && c.get(settings+".directors") == "")
+}
+
 func (s Step) eventFits(t Transition) bool {
 	topology := t.Prepared.layout.Topology
 	directors := topology.Directors()
 	redundant := topology != Single && len(t.Prepared.Carriers()) == len(directors) && len(t.Edited.Carriers()) == len(directors)
 	switch s.Event {
 	case Down, Dies:
-		// A director that misses a delete keeps the object, which is a matter of readiness and not of applies. With one
-		// director left, following the wrong instance is no mistake yet.
-		return redundant && !deletes(t.Prepared, t.Edited) && !deletes(t.Edited, t.Final) &&
-			implies(s.Revert, !deletes(t.Edited, t.Prepared)) && t.Edited.get(service+".follow") != "api" &&
+		// With one director left, following the wrong instance is no mistake yet.
+		return redundant && t.Edited.get(service+".follow") != "api" &&
 			t.Edited.get("virtual_server.udp.directors") == "" && t.Edited.get("bgp_peer.r3.directors") == "" &&
 			!t.Edited.has("bgp_peer.r1.for_each")
 	case Alone:
@@ -149,12 +154,4 @@ func (s Step) eventFits(t Transition) bool {
 		return t.Class != Request
 	}
 	return true
-}
-
-// deletes reports whether a change removes an object from a director.
-func deletes(before, after Config) bool {
-	return slices.ContainsFunc(before.layout.Topology.Directors(), func(director string) bool {
-		kept := after.Objects(director)
-		return slices.ContainsFunc(before.Objects(director), func(object string) bool { return !slices.Contains(kept, object) })
-	})
 }

@@ -8,23 +8,30 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 )
 
+// preemptionTime is enough for a director that has booted to take traffic, unless something keeps it from that.
+const preemptionTime = 9 * time.Second
+
 func (r *runner) directorOf(step edit.Step) *node { return r.site.directors[step.Argument-1] }
 
 // beginEvent does the part of a step's event that precedes the plan.
 func (r *runner) beginEvent(ctx context.Context, step edit.Step, c edit.Config) error {
 	switch step.Event {
 	case edit.Reboot:
-		d := r.directorOf(step)
-		if err := errors.Join(d.shutDown(), d.boot(ctx)); err != nil {
-			return err
-		}
-		return r.await(ctx, "reboot", c)
+		return r.underTraffic("reboot", c, func() error {
+			d := r.directorOf(step)
+			if err := errors.Join(d.shutDown(), d.boot(ctx)); err != nil {
+				return err
+			}
+			return r.await(ctx, "reboot", c)
+		})
 	case edit.Reinstall:
-		d := r.directorOf(step)
-		if err := errors.Join(d.shutDown(), d.eraseDisk(), d.boot(ctx)); err != nil {
-			return err
-		}
-		return r.restore(ctx, "reinstall", c)
+		return r.underTraffic("reinstall", c, func() error {
+			d := r.directorOf(step)
+			if err := errors.Join(d.shutDown(), d.eraseDisk(), d.boot(ctx)); err != nil {
+				return err
+			}
+			return r.restore(ctx, "reinstall", c)
+		})
 	case edit.Down:
 		r.terraform.Setenv("LVS_ON_UNREACHABLE", "warn")
 		return r.takeDown(ctx, step, c)
@@ -44,10 +51,13 @@ func (r *runner) endEvent(ctx context.Context, step edit.Step, c edit.Config) er
 	switch step.Event {
 	case edit.Down, edit.Dies:
 		r.terraform.Setenv("LVS_ON_UNREACHABLE", "error")
-		if err := r.directorOf(step).boot(ctx); err != nil {
-			return err
-		}
-		return r.restore(ctx, "catch-up", c)
+		return r.underTraffic("return", c, func() error {
+			if err := r.directorOf(step).boot(ctx); err != nil {
+				return err
+			}
+			time.Sleep(preemptionTime)
+			return r.restore(ctx, "catch-up", c)
+		})
 	case edit.Alone:
 		if err := r.site.isolateFromServers(ctx, nil); err != nil {
 			return err
@@ -57,6 +67,21 @@ func (r *runner) endEvent(ctx context.Context, step edit.Step, c edit.Config) er
 		r.terraform.Setenv("LVS_ADOPT_EXISTING", "false")
 	}
 	return nil
+}
+
+// underTraffic judges what the client loses while a director leaves or returns, if the configuration promises no loss.
+func (r *runner) underTraffic(phase string, c edit.Config, event func() error) error {
+	if !c.SurvivesReboot() {
+		return event()
+	}
+	w := startWatch(r.dialer, c, c, c)
+	w.beginChange()
+	err := event()
+	requests, losses := w.stop()
+	if r.report.Requests += requests; err != nil {
+		return err
+	}
+	return r.judge(phase, observation{class: edit.Right, losses: losses})
 }
 
 // await judges whether the site settles without an apply.

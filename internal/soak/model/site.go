@@ -50,7 +50,7 @@ func newSite(ctx context.Context, agent string, topology edit.Topology) (s *site
 	}
 	s = &site{topology: topology}
 	options := fmt.Sprintf("scripts {\n directory = %q\n allow_inline = true\n}", scriptDir)
-	if s.Site, err = fixture.NewSite(ctx, fixture.Config{Binary: agent, Dir: os.TempDir(), Options: options}); err != nil {
+	if s.Site, err = fixture.NewSite(ctx, fixture.Config{Binary: agent, Dir: os.TempDir(), Options: options, Readers: true}); err != nil {
 		return nil, err
 	}
 	for i, role := range []string{"blue", "blue", "green", "green", "standby"} {
