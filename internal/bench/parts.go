@@ -67,7 +67,7 @@ func (p *Parts) save(ctx context.Context, r *Report) error {
 // workloadFlags returns the flags on the command line, except for those that only select parts and paths.
 func workloadFlags() (set []string) {
 	flag.Visit(func(f *flag.Flag) {
-		if !slices.Contains([]string{"parts", "reports", "inside", "agent", "bin", "terraform"}, f.Name) {
+		if !slices.Contains([]string{"parts", "reports", "inside", "agent", "bin", "package", "terraform"}, f.Name) {
 			set = append(set, "-"+f.Name+"="+f.Value.String())
 		}
 	})

@@ -3,7 +3,7 @@
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 .PHONY: bench
 bench: ## run all benchmarks, as root (about 40 minutes), then bench-page
-	@status=0; for b in bench-vrrp bench-ipvs bench-check bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
+	@status=0; for b in bench-vrrp bench-reboot bench-ipvs bench-check bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
 	  $(MAKE) bench-page && exit $$status
 
 .PHONY: bench-page
@@ -19,6 +19,11 @@ bench-compare: needed ## whether the agent became slower since REV=origin/main, 
 bench-vrrp: NEEDED += stress-ng:stress-ng
 bench-vrrp: needed build $(TOOLS)/frr ## VRRP beside keepalived and FRR, as root: takeovers, cost, 250 routers under load; BENCH='-parts flood', '-parts load -load 5m'
 	@$(GO) build -o bin/bench-vrrp ./internal/bench/cmd/bench-vrrp && bin/bench-vrrp $(BENCH)
+
+.PHONY: bench-reboot
+bench-reboot: needed build ## reboots of two machines with systemd, as root: broken connections beside keepalived, time and memory to learn 100,000
+	@$(MAKE) packages PACKAGES=bin/bench-package PACKAGE_ARCHS="$$($(GO) env GOARCH)" PACKAGE_FORMATS=deb >/dev/null
+	@$(GO) build -o bin/ ./internal/bench/cmd/bench-reboot && bin/bench-reboot -package bin/bench-package/*.deb $(BENCH)
 
 .PHONY: bench-ipvs
 bench-ipvs: needed build ## the kernel's table beside ipvsadm and moby/ipvs, in a guest: first apply, comparison, after a start, memory; BENCH='-parts table'
