@@ -16,6 +16,7 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
+# An instance cannot track a service that follows it. Each machine reaches at least its own server.
 resource "lvs_vrrp_instance" "web" {
   name              = "web"
   virtual_router_id = 51
