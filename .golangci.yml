@@ -126,7 +126,7 @@ linters:
             - *ownership
             - *rollout
             - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
-            - github.com/lvs-director/terraform-provider-lvs/provider/internal/missed$
+            - &missed github.com/lvs-director/terraform-provider-lvs/provider/internal/missed$
             - &edits github.com/lvs-director/terraform-provider-lvs/provider/internal/edits$
             - &impact github.com/lvs-director/terraform-provider-lvs/provider/internal/impact$
           deny: *upward
@@ -145,6 +145,7 @@ linters:
             - *ownership
             - *rollout
             - *conflicts
+            - *missed
             - *edits
             - *impact
             - &lifecycle github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle$
