@@ -210,6 +210,9 @@ func (m *migration) follow(t *testing.T, steps []guideStep) {
 		for _, c := range step.commands {
 			began := time.Now()
 			output := m.run(t, c)
+			if c.prompt == "d2#" { // d1 has no agent yet
+				output = strings.Replace(output, "WARNING: director d1 has missed changes", "", 1)
+			}
 			if c.line == "lvs-agent status" && strings.Contains(output, "WARNING") {
 				t.Errorf("there are warnings:\n%s", output)
 			}
