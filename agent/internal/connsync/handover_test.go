@@ -26,6 +26,11 @@ func (h *host) DropStrays(_ []netip.AddrPort, lasts time.Duration) error {
 	return nil
 }
 
+func (h *host) assists() (watches, silent bool) {
+	h.lan.locked(func() { watches, silent = h.watcher != nil, h.silentUntil.After(time.Now()) })
+	return watches, silent
+}
+
 func TestEveryDirectorAssistsAHandoverUntilItsLeaseEnds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -45,13 +50,13 @@ func TestEveryDirectorAssistsAHandoverUntilItsLeaseEnds(t *testing.T) {
 		report(opening{e.Client, e.Virtual, Destination{Server: e.Server}})
 		successor.wantOpen(t, 1)
 		for _, h := range []*host{active, successor} {
-			if h.lan.locked(func() { report = h.watcher }); report == nil || !h.silentUntil.After(time.Now()) {
+			if watches, silent := h.assists(); !watches || !silent {
 				t.Error("a director does not assist")
 			}
 		}
 		time.Sleep(handoverLease + Discovery + silenceLasts)
 		for _, h := range []*host{active, successor} {
-			if h.lan.locked(func() { report = h.watcher }); report != nil || h.silentUntil.After(time.Now()) {
+			if watches, silent := h.assists(); watches || silent {
 				t.Error("a director still assists")
 			}
 		}
