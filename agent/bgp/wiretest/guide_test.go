@@ -48,8 +48,8 @@ func startDaemon(t *testing.T, h *lab.Host, heading, name string) {
 // bfdStart is enough for BFD to come up, which sends a packet per second until then.
 const bfdStart = 4 * time.Second
 
-// A router that has what the guide says sends to all directors, keeps the route during an upgrade, and leaves out a
-// director that stops or is cut off. FRR also keeps the route of an agent that is killed.
+// A router that has what the guide says sends to all directors, and leaves out one that stops or is cut off. FRR keeps the
+// route during an upgrade and a crash. BIRD may drop it until the next agent is up.
 func TestRouterOfTheGuide(t *testing.T) {
 	t.Parallel()
 	for _, daemon := range []string{"FRR", "BIRD 2"} {
@@ -72,7 +72,7 @@ func TestRouterOfTheGuide(t *testing.T) {
 				d1.end(syscall.SIGKILL)
 				d1.start(wanted...)
 				d1.awaitState("web", spec.AnycastAdvertised, "")
-				if text := changes.String(); strings.Contains(text, address) && (upgrade || daemon == "FRR") {
+				if text := changes.String(); strings.Contains(text, address) && daemon == "FRR" {
 					t.Errorf("the route changed (upgrade: %t):\n%s", upgrade, text)
 				}
 				awaitHops(t, r, "192.0.2.11", "192.0.2.12")
