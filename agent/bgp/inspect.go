@@ -12,9 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/osrg/gobgp/v4/api"
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
-	"github.com/osrg/gobgp/v4/pkg/server"
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -29,18 +27,13 @@ const (
 
 // inspect finds out why sessions are not as they should be, until the context ends. The speaker does not say why it reaches
 // nobody.
-func (s *Server) inspect(ctx context.Context, speaker *server.BgpServer) {
+func (s *Server) inspect(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(inspectInterval):
 		}
-		heard := map[netip.Addr]bool{}
-		speaker.ListBfdPeer(ctx, func(at string, is *api.BfdPeerState) {
-			a, _ := netip.ParseAddr(at) // the speaker had it from us
-			heard[a] = is.SessionState == api.BfdSessionState_BFD_SESSION_STATE_UP
-		})
 		s.mu.Lock()
 		peers, sessions := maps.Clone(s.names), maps.Clone(s.sessions)
 		s.mu.Unlock()
@@ -50,9 +43,9 @@ func (s *Server) inspect(ctx context.Context, speaker *server.BgpServer) {
 			case is.deaf:
 			case !is.Established:
 				asking.Go(func() { s.noteReason(v.Address, false, ask(ctx, v, is.Reason)) })
-			case v.BFD != nil && !heard[v.Address] && time.Since(is.since) > inspectInterval:
+			case v.BFD != nil && !s.bfd.Up(v.Address) && time.Since(is.since) > inspectInterval:
 				s.noteReason(v.Address, true, fmt.Sprintf("BFD is down, so a cut is noticed late: see that %s has BFD for this neighbor, and that no firewall drops UDP port 3784", v.Address))
-			case v.BFD != nil && heard[v.Address]:
+			case v.BFD != nil && s.bfd.Up(v.Address):
 				s.noteReason(v.Address, true, "")
 			}
 		}

@@ -35,7 +35,7 @@ func whyEnded(text string, v spec.BGPPeer) string {
 	family := spec.FamilyOf(v.Address)
 	if m := notification.FindStringSubmatch(text); m != nil {
 		switch m[1] + " " + m[2] + "/" + m[3] {
-		case "sent 6/10":
+		case "sent 6/4": // only a BFD failure resets a session
 			return fmt.Sprintf("nothing was heard of %s by BFD: see that the way between them works, and that no firewall drops UDP port 3784", v.Address)
 		case "received 2/2":
 			return fmt.Sprintf("%s does not take this director for AS %d: fix local_as, or the neighbor's AS on the router", v.Address, v.LocalAS)

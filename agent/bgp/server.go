@@ -20,6 +20,7 @@ import (
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 	"github.com/osrg/gobgp/v4/pkg/server"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/bfd"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -38,6 +39,9 @@ type Server struct {
 	routerID netip.Addr
 	// succeeds: routers may still have the routes of the process before this one.
 	succeeds bool
+	// watched are the peers that bfd was last set for.
+	watched map[netip.Addr]spec.BGPPeer
+	bfd     bfd.Sessions
 
 	mu sync.Mutex
 	// sessions are by the router's address. Those of which nothing is known yet are missing.
@@ -58,7 +62,7 @@ type session struct {
 func NewServer(log *slog.Logger, changed func()) *Server {
 	level := &slog.LevelVar{}
 	return &Server{log: slog.New(limited{log.Handler(), level}), level: level, changed: changed, succeeds: true,
-		sessions: map[netip.Addr]session{}}
+		sessions: map[netip.Addr]session{}, watched: map[netip.Addr]spec.BGPPeer{}}
 }
 
 // Set makes peers and routes what is wanted. Without peers there is no speaker.
@@ -153,7 +157,7 @@ func (s *Server) start(peers map[string]spec.BGPPeer) error {
 	watching, unwatch := context.WithCancel(context.Background())
 	err = speaker.WatchEvent(watching, server.WatchEventMessageCallbacks{OnPeerUpdate: s.peerChanged}, server.WatchPeer())
 	s.speaker, s.unwatch, s.wanted, s.groups = speaker, unwatch, Wanted{}, nil
-	go s.inspect(watching, speaker)
+	go s.inspect(watching)
 	return err
 }
 
@@ -161,14 +165,12 @@ func (s *Server) stop(graceful bool) {
 	if s.speaker == nil {
 		return
 	}
-	if graceful {
-		s.hangUp()
-	}
 	s.unwatch()
 	if err := s.speaker.StopBgp(context.Background(), &api.StopBgpRequest{AllowGracefulRestart: graceful}); err != nil {
 		s.log.Warn("the BGP speaker did not end well", "error", err)
 	}
-	s.level.Set(slog.LevelError + 1) // it would complain that it has stopped already, and BFD has not
+	s.stopBFD(graceful)
+	s.level.Set(slog.LevelError + 1) // it would complain that it has stopped already
 	s.speaker.Stop()
 	s.speaker, s.wanted, s.groups, s.succeeds = nil, Wanted{}, nil, graceful
 	s.mu.Lock()
@@ -192,6 +194,7 @@ func (s *Server) setPeers(peers map[string]spec.BGPPeer) error {
 		delete(s.sessions, was.Address)
 		s.mu.Unlock()
 	}
+	s.setBFD(peers)
 	for _, name := range slices.Sorted(maps.Keys(peers)) {
 		is := peers[name]
 		if was, there := s.wanted.Peers[name]; there && is.SameSession(was) {
@@ -228,11 +231,6 @@ func (s *Server) peer(v spec.BGPPeer) *api.Peer {
 	}
 	if v.SourceAddress.IsValid() {
 		p.Transport.LocalAddress = v.SourceAddress.String()
-	}
-	if b := v.BFD; b != nil {
-		interval := uint32(b.Interval.Std() / time.Microsecond) // #nosec G115 -- validated
-		p.Bfd = &api.BfdPeerConfig{Enabled: true, DesiredMinimumTxInterval: interval, RequiredMinimumReceive: interval,
-			DetectionMultiplier: uint32(b.Multiplier)} // #nosec G115 -- validated
 	}
 	if v.GracefulRestart > 0 {
 		// We take no routes, so there is nothing to wait for before ours are announced again.

@@ -48,8 +48,8 @@ func startDaemon(t *testing.T, h *lab.Host, heading, name string) {
 // bfdStart is enough for BFD to come up, which sends a packet per second until then.
 const bfdStart = 4 * time.Second
 
-// A router that has what the guide says sends to all directors, and leaves out one that stops or is cut off. FRR keeps the
-// route during an upgrade and a crash. BIRD may drop it until the next agent is up.
+// A router that has what the guide says sends to all directors, and leaves out one that stops or is cut off. Both keep the
+// route during an upgrade, and FRR during a crash too.
 func TestRouterOfTheGuide(t *testing.T) {
 	t.Parallel()
 	for _, daemon := range []string{"FRR", "BIRD 2"} {
@@ -63,8 +63,8 @@ func TestRouterOfTheGuide(t *testing.T) {
 			d1 := startDirector(t, n.Host(t, "d1", "192.0.2.11/24"), wanted...)
 			d2 := startDirector(t, n.Host(t, "d2", "192.0.2.12/24"), wanted...)
 			awaitHops(t, r, "192.0.2.11", "192.0.2.12")
+			time.Sleep(bfdStart)
 			for _, upgrade := range []bool{true, false} {
-				time.Sleep(bfdStart)
 				changes := monitorRoutes(t, r)
 				if upgrade {
 					d1.ask(`{"suspend":true}`)
@@ -72,14 +72,20 @@ func TestRouterOfTheGuide(t *testing.T) {
 				d1.end(syscall.SIGKILL)
 				d1.start(wanted...)
 				d1.awaitState("web", spec.AnycastAdvertised, "")
-				if text := changes.String(); strings.Contains(text, address) && daemon == "FRR" {
+				time.Sleep(bfdStart)
+				if text := changes.String(); strings.Contains(text, address) && (upgrade || daemon == "FRR") {
 					t.Errorf("the route changed (upgrade: %t):\n%s", upgrade, text)
 				}
 				awaitHops(t, r, "192.0.2.11", "192.0.2.12")
 			}
-			d1.end(syscall.SIGTERM)
-			awaitHops(t, r, "192.0.2.12")
-			if err := d2.host.Isolate(); err != nil {
+			d2.end(syscall.SIGTERM)
+			awaitHops(t, r, "192.0.2.11")
+			d1.ask(`{"suspend":true}`)
+			d1.end(syscall.SIGKILL)
+			d1.start(wanted...)
+			d1.awaitState("web", spec.AnycastAdvertised, "")
+			time.Sleep(bfdStart)
+			if err := d1.host.Isolate(); err != nil { // the resumed BFD session has its short timers again
 				t.Fatal(err)
 			}
 			awaitHops(t, r)

@@ -1,0 +1,91 @@
+package bfd
+
+import (
+	"errors"
+	"maps"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	wire "github.com/osrg/gobgp/v4/pkg/packet/bfd"
+)
+
+// Sessions has one session per router. It listens only while it has any. The zero value is ready for use.
+type Sessions struct {
+	mu       sync.Mutex
+	byRouter map[netip.Addr]*session
+	// listeners are by network: udp4 and udp6.
+	listeners map[string]*net.UDPConn
+}
+
+// Start starts a session with a router that has none.
+func (s *Sessions) Start(c Config) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.byRouter == nil {
+		s.byRouter, s.listeners = map[netip.Addr]*session{}, map[string]*net.UDPConn{}
+	}
+	if network := networkOf(c.Router); s.listeners[network] == nil {
+		listener, err := listen(c.Router)
+		if err != nil {
+			return err
+		}
+		s.listeners[network] = listener
+		go s.receive(listener)
+	}
+	socket, err := openSender(c.Router, c.Source)
+	if err != nil {
+		return err
+	}
+	s.byRouter[c.Router] = newSession(c, socket)
+	go s.byRouter[c.Router].run()
+	return nil
+}
+
+// Up reports whether the session with a router is up.
+func (s *Sessions) Up(router netip.Addr) bool {
+	one := s.find(router)
+	return one != nil && one.up.Load()
+}
+
+// Stop ends the session with a router, if there is one. With a silence above 0 the router stays up for that long, so that a
+// session with Config.Resume can continue.
+func (s *Sessions) Stop(router netip.Addr, silence time.Duration) {
+	if one := s.find(router); one != nil {
+		one.stop <- silence
+		<-one.done
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if delete(s.byRouter, router); len(s.byRouter) == 0 {
+		maps.DeleteFunc(s.listeners, func(_ string, l *net.UDPConn) bool { _ = l.Close(); return true })
+	}
+}
+
+func (s *Sessions) find(router netip.Addr) *session {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.byRouter[router]
+}
+
+// receive hands packets to their sessions until the listener is closed.
+func (s *Sessions) receive(listener *net.UDPConn) {
+	data, control := make([]byte, 256), make([]byte, 64)
+	for {
+		n, controlBytes, _, from, err := listener.ReadMsgUDPAddrPort(data, control)
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
+		var p wire.BFDHeader
+		if err != nil || !isFromNeighbor(control[:controlBytes]) || p.UnmarshalBinary(data[:n]) != nil {
+			continue
+		}
+		if one := s.find(from.Addr().Unmap().WithZone("")); one != nil {
+			select {
+			case one.packets <- p:
+			default:
+			}
+		}
+	}
+}

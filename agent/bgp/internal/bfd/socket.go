@@ -1,0 +1,77 @@
+package bfd
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// RFC 5881 §4 and §5.
+const (
+	port            = 3784
+	firstSourcePort = 49152
+	lastSourcePort  = 65535
+	hopLimit        = 255
+)
+
+type socketOption struct{ level, name, value int }
+
+func networkOf(a netip.Addr) string {
+	if a.Is4() {
+		return "udp4"
+	}
+	return "udp6"
+}
+
+// listen opens the socket that receives from all routers of one family.
+func listen(router netip.Addr) (*net.UDPConn, error) {
+	reportHops := socketOption{unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1}
+	if router.Is4() {
+		reportHops = socketOption{unix.IPPROTO_IP, unix.IP_RECVTTL, 1}
+	}
+	return open(networkOf(router), netip.Addr{}, port, reportHops, socketOption{unix.SOL_SOCKET, unix.SO_REUSEADDR, 1})
+}
+
+// openSender opens a session's socket. Its port derives from the router, so that a resumed session usually keeps it.
+func openSender(router, source netip.Addr) (socket *net.UDPConn, err error) {
+	hops := socketOption{unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, hopLimit}
+	if router.Is4() {
+		hops = socketOption{unix.IPPROTO_IP, unix.IP_TTL, hopLimit}
+	}
+	// The source address may appear later.
+	freeBind := socketOption{unix.IPPROTO_IP, unix.IP_FREEBIND, 1}
+	for p := lastSourcePort - 16*int(router.As16()[15]); p >= firstSourcePort; p-- {
+		if socket, err = open(networkOf(router), source, p, hops, freeBind); !errors.Is(err, unix.EADDRINUSE) {
+			break
+		}
+	}
+	return socket, err
+}
+
+func open(network string, address netip.Addr, port int, options ...socketOption) (*net.UDPConn, error) {
+	config := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) (err error) {
+		controlErr := c.Control(func(fd uintptr) {
+			for _, o := range options {
+				err = errors.Join(err, unix.SetsockoptInt(int(fd), o.level, o.name, o.value))
+			}
+		})
+		return errors.Join(controlErr, err)
+	}}
+	socket, err := config.ListenPacket(context.Background(), network, (&net.UDPAddr{IP: address.AsSlice(), Port: port}).String())
+	if err != nil {
+		return nil, fmt.Errorf("open a BFD socket: %w", err)
+	}
+	return socket.(*net.UDPConn), nil
+}
+
+// isFromNeighbor reports whether a packet's control message, which is its TTL or hop limit, shows that no router forwarded it.
+func isFromNeighbor(control []byte) bool {
+	messages, err := unix.ParseSocketControlMessage(control)
+	return err == nil && len(messages) == 1 && len(messages[0].Data) >= 4 && binary.NativeEndian.Uint32(messages[0].Data) == hopLimit
+}
