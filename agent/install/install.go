@@ -1,5 +1,5 @@
 // Package install creates the files of a new director: a CA or a certificate of an existing one, a token, and
-// agent.hcl. It overwrites nothing, and knows no other part of the agent.
+// agent.hcl. It also renews certificates. It knows no other part of the agent.
 package install
 
 import (
@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,7 +55,12 @@ type Director struct {
 	// Join is what makes it a member of a cluster: the code of an Invitation, or the folder of the first director. It is ""
 	// for a new cluster.
 	Join string
+	// bundled are the files of a Bundle, which replace Join.
+	bundled []file
 }
+
+// isFirst reports whether the director starts a new cluster.
+func (d Director) isFirst() bool { return d.Join == "" && d.bundled == nil }
 
 // file is a file to write. Only its owner may read it.
 type file struct {
@@ -122,7 +128,7 @@ func (d Director) Make(ctx context.Context) error {
 // makeRoom creates the folder. It reports what would keep the files from being written, so that no code is used in vain.
 func (d Director) makeRoom() error {
 	names := AgentFiles()
-	if d.Join == "" {
+	if d.isFirst() {
 		names = append(names, caKeyFile, clientFile, clientKeyFile, tokenFile)
 	}
 	for _, name := range names {
@@ -160,6 +166,8 @@ func (d Director) files(ctx context.Context, now time.Time) (files []file, err e
 	code, isCode, err := parseCode(d.Join)
 	switch {
 	case err != nil:
+	case d.bundled != nil:
+		files = slices.Clone(d.bundled)
 	case isCode:
 		files, err = code.join(ctx, d.Name, d.addresses())
 	default:
@@ -283,8 +291,8 @@ func (d Director) NextSteps() string {
 	path := func(name string) string { return filepath.Join(dir, name) }
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s has the files of director %s, which listens on %s.\n\n", dir, d.Name, d.Address)
-	entry := fmt.Sprintf("%s = { endpoint = \"https://%s\" }", d.Name, d.Address)
-	if d.Join != "" {
+	entry := fmt.Sprintf("%s = { endpoint = \"https://%s\" }", hclKey(d.Name), d.Address)
+	if !d.isFirst() {
 		fmt.Fprintf(&text, "Among the directors of Terraform's provider it is\n\n    %s\n\n", entry)
 	} else {
 		fmt.Fprintf(&text, `Terraform's provider, with copies of these files where it runs:
@@ -304,6 +312,16 @@ provider "lvs" {
 	return text.String()
 }
 
+var hclIdentifier = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
+
+// hclKey quotes a name that Terraform would otherwise take for a reference, a number or a keyword.
+func hclKey(name string) string {
+	if hclIdentifier.MatchString(name) && !slices.Contains([]string{"for", "null", "true", "false"}, name) {
+		return name
+	}
+	return strconv.Quote(name)
+}
+
 // commands returns those that start the director, and let the next one join.
 func (d Director) commands() string {
 	_, _, service := d.serviceIDs()
@@ -317,7 +335,7 @@ func (d Director) commands() string {
 		start = "lvs-agent run --config " + filepath.Join(d.Dir, ConfigFile)
 		admit += " --dir " + d.Dir
 	}
-	if d.Join != "" {
+	if !d.isFirst() {
 		return fmt.Sprintf("    %s\n", start)
 	}
 	return fmt.Sprintf("    %s\n    %s    # lets another director join\n", start, admit)

@@ -111,7 +111,7 @@ func TestCodeRenewsACertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	renewed, err := RenewByCode(t.Context(), dir, i.Code())
-	if err != nil || len(renewed) != 2 {
+	if err != nil || len(renewed) != 3 { // with ca.pem, because the invitation is from another CA
 		t.Fatal(renewed, err)
 	}
 	if err := <-ended; err != nil {

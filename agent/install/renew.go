@@ -22,11 +22,35 @@ import (
 type Renewed struct {
 	File string
 	Ends time.Time
+	// Note is what else the operator needs to know, or "".
+	Note string
 }
 
 // RenewByCode replaces the certificates and keys of a director that has joined, for the same name and addresses. The code
-// is that of an Invitation.
+// is that of an Invitation. If that is from another CA, the director moves to that CA and its tokens.
 func RenewByCode(ctx context.Context, dir, text string) ([]Renewed, error) {
+	return Renewal{Dir: dir}.ByCode(ctx, text)
+}
+
+// Renewal renews the certificates in a directory.
+type Renewal struct {
+	Dir string
+	// Addresses are added to those of the server certificate.
+	Addresses []netip.Addr
+}
+
+func (r Renewal) addresses(old *x509.Certificate) []netip.Addr {
+	all := addressesOf(old.IPAddresses)
+	for _, a := range r.Addresses {
+		if !slices.Contains(all, a) {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// ByCode is RenewByCode.
+func (r Renewal) ByCode(ctx context.Context, text string) ([]Renewed, error) {
 	c, isCode, err := parseCode(text)
 	if err != nil {
 		return nil, err
@@ -34,32 +58,31 @@ func RenewByCode(ctx context.Context, dir, text string) ([]Renewed, error) {
 	if !isCode {
 		return nil, fmt.Errorf("%q is no code: copy the one that lvs-agent admit prints on the first director", text)
 	}
-	path := filepath.Join(dir, serverFile)
-	data, err := os.ReadFile(path) // #nosec G304 -- the caller's folder
+	old, err := readCertificate(filepath.Join(r.Dir, serverFile))
 	if err != nil {
 		return nil, err
 	}
-	old, err := parseCertificate(data)
+	files, err := c.join(ctx, old.Subject.CommonName, r.addresses(old))
+	if err != nil {
+		return nil, err
+	}
+	renewed, err := replaceCredentials(r.Dir, files)
+	if err != nil {
+		return nil, fmt.Errorf("%w: run lvs-agent admit again for another code", err)
+	}
+	return renewed, nil
+}
+
+func readCertificate(path string) (*x509.Certificate, error) {
+	data, err := os.ReadFile(path) // #nosec G304 -- the caller's directory
+	if err != nil {
+		return nil, err
+	}
+	cert, err := parseCertificate(data)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
-	files, err := c.join(ctx, old.Subject.CommonName, addressesOf(old.IPAddresses))
-	if err != nil {
-		return nil, err
-	}
-	var renewed []Renewed
-	for _, f := range files {
-		if !slices.Contains([]string{serverFile, serverKeyFile, readerFile}, f.name) {
-			continue
-		}
-		if err := replaceOrCreate(filepath.Join(dir, f.name), f.data, path); err != nil {
-			return nil, fmt.Errorf("renew %s: %w: run lvs-agent admit again for another code", f.name, err)
-		}
-		if cert, err := parseCertificate(f.data); err == nil {
-			renewed = append(renewed, Renewed{filepath.Join(dir, f.name), cert.NotAfter})
-		}
-	}
-	return renewed, nil
+	return cert, nil
 }
 
 // replaceOrCreate writes a file that may be missing. A new one gets the owner of another.
@@ -99,18 +122,14 @@ func AddMissing(dir, ca string) ([]Renewed, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []Renewed{{path, ends}}, replaceOrCreate(path, reader, server)
+	return []Renewed{{File: path, Ends: ends}}, replaceOrCreate(path, reader, server)
 }
 
 // isOf returns an error unless a certificate is one of the authority, whose folder is ca.
 func isOf(signer authority, path, ca string) error {
-	data, err := os.ReadFile(path) // #nosec G304 -- the caller's folder
+	cert, err := readCertificate(path)
 	if err != nil {
 		return err
-	}
-	cert, err := parseCertificate(data)
-	if err != nil {
-		return fmt.Errorf("read %s: %w", path, err)
 	}
 	if err := cert.CheckSignatureFrom(signer.cert); err != nil {
 		return fmt.Errorf("%s is not of the CA in %s: nothing was renewed; renew it where it was made", path, ca)
@@ -133,7 +152,11 @@ func (a authority) issueReader(now time.Time) (data []byte, ends time.Time, err 
 
 // Renew replaces the certificates and keys that init has created in a folder, for the same names and addresses. The
 // folder ca has the CA's certificate and key. Owners and modes of the files stay.
-func Renew(dir, ca string) ([]Renewed, error) {
+func Renew(dir, ca string) ([]Renewed, error) { return Renewal{Dir: dir}.WithCA(ca) }
+
+// WithCA is Renew. A certificate whose key is kept elsewhere is renewed for that key.
+func (r Renewal) WithCA(ca string) ([]Renewed, error) {
+	dir := r.Dir
 	signer, _, err := openAuthority(ca)
 	if err != nil {
 		return nil, err
@@ -154,30 +177,27 @@ func Renew(dir, ca string) ([]Renewed, error) {
 	var renewed []Renewed
 	for _, names := range [][2]string{{serverFile, serverKeyFile}, {clientFile, clientKeyFile}} {
 		path := filepath.Join(dir, names[0])
-		data, err := os.ReadFile(path) // #nosec G304 -- the caller's folder
+		old, err := readCertificate(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
+		if err == nil {
+			err = isOf(signer, path, ca)
+		}
 		if err != nil {
 			return nil, err
 		}
-		if err := isOf(signer, path, ca); err != nil {
-			return nil, err
+		template, next, note := r.template(old, now), keyPair{}, ""
+		if _, err = os.Lstat(filepath.Join(dir, names[1])); errors.Is(err, fs.ErrNotExist) && names[0] == clientFile {
+			next.cert, err = signer.sign(template, old.PublicKey)
+			note = "it is for the same " + clientKeyFile + ", which is kept elsewhere"
+		} else if next, err = signer.issue(template); err == nil {
+			changes = append(changes, change{filepath.Join(dir, names[1]), next.key})
 		}
-		old, err := parseCertificate(data)
-		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", path, err)
-		}
-		next, err := signer.renew(old, now)
-		if err != nil {
-			return nil, err
-		}
-		cert, err := parseCertificate(next.cert)
 		if err != nil {
 			return nil, err
 		}
-		changes = append(changes, change{filepath.Join(dir, names[1]), next.key}, change{path, next.cert})
-		renewed = append(renewed, Renewed{path, cert.NotAfter})
+		changes, renewed = append(changes, change{path, next.cert}), append(renewed, Renewed{path, template.NotAfter, note})
 	}
 	if renewed == nil {
 		return nil, fmt.Errorf(
@@ -199,7 +219,7 @@ func Renew(dir, ca string) ([]Renewed, error) {
 			return nil, err
 		}
 		path := filepath.Join(dir, readerFile)
-		changes, renewed = append(changes, change{path, reader}), append(renewed, Renewed{path, ends})
+		changes, renewed = append(changes, change{path, reader}), append(renewed, Renewed{File: path, Ends: ends})
 	}
 	for _, c := range changes {
 		if err := replaceOrCreate(c.path, c.data, server); err != nil {
@@ -209,12 +229,12 @@ func Renew(dir, ca string) ([]Renewed, error) {
 	return renewed, nil
 }
 
-// renew issues a certificate like an existing one.
-func (a authority) renew(old *x509.Certificate, now time.Time) (keyPair, error) {
+// template describes a certificate like an existing one.
+func (r Renewal) template(old *x509.Certificate, now time.Time) *x509.Certificate {
 	if len(old.ExtKeyUsage) > 0 && old.ExtKeyUsage[0] == x509.ExtKeyUsageClientAuth {
-		return a.issue(clientTemplate(old.Subject.CommonName, now))
+		return clientTemplate(old.Subject.CommonName, now)
 	}
-	return a.issue(serverTemplate(old.Subject.CommonName, addressesOf(old.IPAddresses), now))
+	return serverTemplate(old.Subject.CommonName, r.addresses(old), now)
 }
 
 func addressesOf(ips []net.IP) (all []netip.Addr) {

@@ -1,0 +1,140 @@
+package install
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
+)
+
+const (
+	// maxBundle exceeds a bundle with the largest token file, in bytes.
+	maxBundle = 4 << 20
+	// renewWithin is the remaining validity below which IssueBundle issues new certificates.
+	renewWithin = 90 * 24 * time.Hour
+)
+
+// bundle is one file with everything that a director needs for an unattended installation. It has no key of the CA.
+type bundle struct {
+	Name    string         `json:"name"`
+	Address netip.AddrPort `json:"address"`
+	// Files are by name. The agent's configuration is not among them.
+	Files map[string]string `json:"files"`
+
+	server *x509.Certificate
+}
+
+var bundledFiles = []string{caFile, tokensFile, serverFile, serverKeyFile, readerFile}
+
+// CreateCA writes a CA and Terraform's credentials to a directory that is no director's. It does nothing if there is a CA.
+func CreateCA(dir string) (created bool, err error) {
+	if _, err := os.Lstat(filepath.Join(dir, caFile)); !errors.Is(err, fs.ErrNotExist) {
+		_, _, err := openAuthority(dir)
+		return false, err
+	}
+	_, files, err := Director{}.authority(time.Now())
+	if err == nil {
+		err = os.MkdirAll(dir, 0o700)
+	}
+	if err != nil {
+		return false, err
+	}
+	for i, f := range files {
+		if err := newfile.Create(filepath.Join(dir, f.name), f.data); err != nil {
+			for _, made := range files[:i] {
+				err = errors.Join(err, os.Remove(filepath.Join(dir, made.name)))
+			}
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// IssueBundle writes the bundle of a director to path, signed by the CA in d.Join. It keeps a bundle that is still right.
+func (d Director) IssueBundle(path string) (issued bool, err error) {
+	files, err := d.sign(time.Now())
+	if err != nil {
+		return false, err
+	}
+	next := bundle{Name: d.Name, Address: d.Address, Files: map[string]string{}}
+	for _, f := range files {
+		next.Files[f.name] = string(f.data)
+	}
+	data, err := json.Marshal(next, json.Deterministic(true))
+	if err != nil {
+		return false, err
+	}
+	old, err := readBundle(path)
+	switch data = append(data, '\n'); {
+	case errors.Is(err, fs.ErrNotExist):
+		return true, newfile.Create(path, data)
+	case err != nil:
+		return false, fmt.Errorf("%w; it was not overwritten", err)
+	case old.Name != d.Name:
+		return false, fmt.Errorf("%s is the bundle of %s: use another file", path, old.Name)
+	case old.Address == d.Address && slices.Equal(addressesOf(old.server.IPAddresses), d.addresses()) &&
+		old.Files[caFile] == next.Files[caFile] && old.Files[tokensFile] == next.Files[tokensFile] && time.Until(old.server.NotAfter) > renewWithin:
+		return false, nil
+	}
+	return true, newfile.Replace(path, data)
+}
+
+func readBundle(path string) (b bundle, err error) {
+	data, err := textfile.Read(path, maxBundle)
+	if err != nil {
+		return b, err
+	}
+	// The errors of the decoder may quote a key.
+	valid := json.Unmarshal(data, &b) == nil && spec.ValidateName(b.Name) == nil && b.Address.IsValid() &&
+		!slices.ContainsFunc(bundledFiles, func(name string) bool { return b.Files[name] == "" })
+	server, serverErr := pemfile.KeyPair([]byte(b.Files[serverFile]), []byte(b.Files[serverKeyFile]))
+	_, readerErr := pemfile.KeyPair([]byte(b.Files[readerFile]), []byte(b.Files[readerFile]))
+	_, caErr := parseCertificate([]byte(b.Files[caFile]))
+	if !valid || errors.Join(serverErr, readerErr, caErr) != nil {
+		return b, fmt.Errorf("%s is truncated, or is not a bundle: copy the file that lvs-agent ca issue wrote", path)
+	}
+	b.server = server.Leaf
+	return b, nil
+}
+
+// InstallBundle sets up a director in dir, and returns what to tell the operator. It may be repeated: an installed director
+// gets only newer certificates, and keeps its agent.hcl. It keeps its tokens too, unless the CA changes.
+func InstallBundle(ctx context.Context, dir, path string) (report string, renewed []Renewed, err error) {
+	b, err := readBundle(path)
+	if err != nil {
+		return "", nil, err
+	}
+	d := Director{Dir: dir, Name: b.Name, Address: b.Address}
+	for _, name := range bundledFiles {
+		d.bundled = append(d.bundled, file{name, []byte(b.Files[name])})
+	}
+	installed, err := readCertificate(filepath.Join(dir, serverFile))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return d.NextSteps(), nil, d.Make(ctx)
+	case err != nil:
+		return "", nil, err
+	case installed.Subject.CommonName != b.Name:
+		return "", nil, fmt.Errorf("nothing was changed: this is director %s, and %s is the bundle of %s", installed.Subject.CommonName, path, b.Name)
+	case installed.NotBefore.After(b.server.NotBefore) && !trusts(dir, b.server):
+		return "", nil, fmt.Errorf("nothing was changed: %s is from an earlier CA: issue a new bundle with the current one", path)
+	case installed.NotBefore.After(b.server.NotBefore), bytes.Equal(installed.Raw, b.server.Raw):
+		return "unchanged: director " + b.Name + " is up to date\n", nil, nil
+	}
+	renewed, err = replaceCredentials(dir, d.bundled)
+	return "", renewed, err
+}
