@@ -85,7 +85,7 @@ linters:
           deny: *upward
         provider-layer-4:
           list-mode: lax
-          files: ["**/provider/internal/{missed,ownership,rollout}/**", "!$test"]
+          files: ["**/provider/internal/{missed,ownership,rollout,unmanaged}/**", "!$test"]
           allow:
             - *attribute
             - *drift
@@ -127,6 +127,7 @@ linters:
             - *rollout
             - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
             - &missed github.com/lvs-director/terraform-provider-lvs/provider/internal/missed$
+            - &unmanaged github.com/lvs-director/terraform-provider-lvs/provider/internal/unmanaged$
             - &edits github.com/lvs-director/terraform-provider-lvs/provider/internal/edits$
             - &impact github.com/lvs-director/terraform-provider-lvs/provider/internal/impact$
           deny: *upward
@@ -146,6 +147,7 @@ linters:
             - *rollout
             - *conflicts
             - *missed
+            - *unmanaged
             - *edits
             - *impact
             - &lifecycle github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle$
@@ -162,6 +164,7 @@ linters:
           list-mode: lax
           allow:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/grant
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/staging
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable

@@ -177,14 +177,16 @@ func (a *Agent) assemble() {
 // listen makes the routes, and opens the listeners unless NewSuccessor has done so.
 func (a *Agent) listen() error {
 	counters := newCounters(a.checker, a.balancer, a.settings, a.engine, a.store.Desired)
+	verdicts := servingMetrics{a.partners.cluster.Probe}
 	live := web.NewLive(a.partners.cluster, httpapi.UntilShutdown)
 	a.routes = live.Handler(httpapi.Routes(httpapi.Config{
 		Store: a.store, Degraded: a.store.Degraded(), Director: a, Routers: routers{a}, Anycast: anycast{a},
 		SpecWarnings: a.dryRunWarnings, Facts: a.plane.facts, Warnings: a.publicWarnings, Table: a.balancer.Table, Events: a.events,
 		Admit: a.admit, Partners: a.partners, MaxObjects: func() int { return a.reloaded.Load().Limits.Objects },
-		Collectors: []prometheus.Collector{counters}, Version: a.version, Log: a.log,
+		Collectors: []prometheus.Collector{counters, verdicts}, Serving: a.partners.cluster, Connections: a.plane.connections,
+		History: a.store, Version: a.version, Log: a.log,
 	}))
-	a.metrics = httpapi.MetricsHandler(a, counters)
+	a.metrics = httpapi.MetricsHandler(a, counters, verdicts)
 	if a.listeners == nil {
 		return a.openListeners()
 	}

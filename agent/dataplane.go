@@ -3,13 +3,16 @@ package agent
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
+	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -43,6 +46,10 @@ type dataplane struct {
 	modules func() (ipvs.Modules, error)
 	// interfaces are the machine's network interfaces with their addresses; nil where it is not touched.
 	interfaces func() (map[string]spec.NetworkInterface, error)
+	// isLocal reports whether the host accepts packets to an address; nil where it is not touched.
+	isLocal func(netip.Addr) bool
+	// connections reads the connection table; nil where there is none.
+	connections func() iter.Seq[conntable.Entry]
 	// speaker announces anycast addresses; nil is one that speaks BGP.
 	speaker bgp.Speaker
 	// wakeupLatency says how late the machine wakes threads; nil where it is not touched.
@@ -140,6 +147,8 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		checkProcess:  check.ProcessesVisible,
 		facts:         func() (spec.Facts, error) { return facts(wakeupLatency, balancing.modules) },
 		interfaces:    link.InterfaceFacts,
+		isLocal:       link.IsLocal,
+		connections:   conntable.All,
 		wakeupLatency: wakeupLatency,
 		modules:       balancing.modules,
 		close: func() error {

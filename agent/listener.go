@@ -14,14 +14,12 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/agent/web"
 )
 
 // apiFile is the socket in the state folder on which the API is served to root and the agent's user.
 const apiFile = "api.sock"
-
-// tokenHistoryFile is the file in the state directory by which a truncated token file is recognized after a restart.
-const tokenHistoryFile = "token-history.json"
 
 // listenRetry is the time between attempts to open a listener.
 const listenRetry = time.Second
@@ -35,7 +33,7 @@ type listener struct {
 	tls     httpapi.TLSFiles
 	// tokenFile has the tokens that clients need; "" for a listener without tokens.
 	tokenFile string
-	// tokenHistory is the path of tokenHistoryFile; "" for an agent that keeps no state.
+	// tokenHistory is the path of the token history; "" for an agent that keeps no state.
 	tokenHistory string
 	// handler returns the handler for clients that have a token.
 	handler     func(*httpapi.Tokens) http.Handler
@@ -64,7 +62,7 @@ func (a *Agent) makeListeners() {
 	if _, unix := a.config.UnixSocket(); a.config.Auth != nil && !unix {
 		a.api.tokenFile = a.config.Auth.TokenFile
 		if a.config.Dataplane != config.DataplaneMemory {
-			a.api.tokenHistory = filepath.Join(a.config.StateDir, tokenHistoryFile)
+			a.api.tokenHistory = filepath.Join(a.config.StateDir, tokenfile.HistoryName)
 		}
 	}
 	add(a.api)

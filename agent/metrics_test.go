@@ -46,6 +46,7 @@ func TestGuideToMetricsIsTrue(t *testing.T) {
 	metrics := firstGroups(`(?m)^# TYPE (lvs_\w+)`, scraped.Body.String())
 	counted := make(chan *prometheus.Desc, 100)
 	newCounters(a.checker, a.balancer, a.settings, a.engine, a.store.Desired).Describe(counted)
+	servingMetrics{}.Describe(counted)
 	close(counted)
 	for desc := range counted {
 		metrics = append(metrics, firstGroups(`fqName: "(\w+)"`, desc.String())...)

@@ -4,13 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
 	"net/netip"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -267,7 +273,7 @@ func serveWeb(t *testing.T, directors []*shown) {
 			group := spec.RealServerGroup{Servers: map[string]spec.RealServer{}}
 			for j := range service.servers {
 				var r spec.RealServer
-				decode(`{"weight":1}`, &r)
+				decode(fmt.Sprintf(`{"description":"%s-%d, rack %d"}`, name, j+1, j%2+1), &r)
 				group.Servers[fmt.Sprintf("198.51.100.%d:%d", 10*len(name)+j, service.port)] = r
 			}
 			put(name, group)
@@ -281,8 +287,10 @@ func traffic(t *testing.T, directors []*shown) {
 	ctx, stop := context.WithCancel(t.Context())
 	var counting sync.WaitGroup
 	counting.Go(func() {
+		byDirector := map[*shown]map[ipvs.DestinationKey]ipvs.Counts{directors[0]: {}, directors[1]: {}}
 		for n := 0; ctx.Err() == nil; n++ {
 			for _, d := range directors {
+				totals := byDirector[d]
 				active := d.engine.Status()["frontend"].State == spec.InstanceActive
 				table, _, _ := d.table.Read(ctx)
 				for key, service := range table {
@@ -292,8 +300,11 @@ func traffic(t *testing.T, directors []*shown) {
 						if active {
 							wave = uint64(30 + 13*i%50 + (n*(3+i)+7*i)%(17+5*i%40)) // #nosec G115 -- a small number
 						}
+						if sum := totals[of]; active {
+							totals[of] = ipvs.Counts{Connections: sum.Connections + wave, IncomingBytes: sum.IncomingBytes + 900*wave, OutgoingBytes: sum.OutgoingBytes + 40_000*wave}
+						}
 						d.table.SetConnections(of, ipvs.Connections{Active: uint32(8 * wave)}) // #nosec G115 -- as above
-						d.table.SetTraffic(of, ipvs.Traffic{PerSecond: ipvs.Counts{Connections: wave}})
+						d.table.SetTraffic(of, ipvs.Traffic{PerSecond: ipvs.Counts{Connections: wave}, Total: totals[of]})
 					}
 				}
 			}
@@ -337,6 +348,10 @@ func TestPageShowsWhatHappens(t *testing.T) {
 	p.says("#addresses", "lb1")
 	p.says("#verdict", "all is well")
 	p.says("#directors", "lb2")
+	for _, text := range []string{"shop-1, rack 1", "passed in", "B / "} {
+		p.says("#services", text)
+	}
+	p.says("#services .server .since", " s")
 	if os.Getenv("LVS_IMAGES") != "" {
 		time.Sleep(3 * time.Minute) // for the lines
 	}
@@ -345,7 +360,10 @@ func TestPageShowsWhatHappens(t *testing.T) {
 	servers.set("198.51.100.42:443", "connect: connection refused")
 	p.says("#verdict", "1 real server unhealthy")
 	p.says("#problems", "shop: real server 198.51.100.42:443 is unhealthy: connect: connection refused")
-	for _, d := range directors {
+	for i, d := range directors {
+		if i > 0 {
+			p.says("#services", "drained only on lb1")
+		}
 		if _, err := d.api.Drain(t.Context(), "mail/198.51.100.41:25"); err != nil {
 			t.Fatal(err)
 		}
@@ -384,6 +402,47 @@ func TestPageShowsWhatHappens(t *testing.T) {
 	if title := eval[string](p, "document.title"); !strings.Contains(title, "lb2 cannot be reached") {
 		t.Errorf("the title is %q", title)
 	}
+}
+
+func TestPageSaysWhenItDoesNotKnow(t *testing.T) {
+	directors, _ := pair(t, "lb1", "lb2")
+	serveWeb(t, directors)
+	// A dead host closes no connection, so the page has to notice the silence.
+	var dead atomic.Bool
+	target := &url.URL{Scheme: "http", Host: directors[0].Address().String()}
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
+	network := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { proxy.ServeHTTP(blackhole{w, &dead}, r) }))
+	t.Cleanup(network.Close)
+	api, err := client.New(client.Config{Endpoint: network.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := open(t, &shown{api: api})
+	p.scheme("light")
+	p.says("#verdict", "all is well")
+	dead.Store(true)
+	begun := time.Now()
+	p.says("#verdict", "Unknown: no connection")
+	t.Logf("the page said so after %s", time.Since(begun).Round(time.Millisecond))
+	p.picture("unknown")
+	dead.Store(false)
+	p.says("#verdict", "all is well")
+}
+
+// blackhole drops a response's body while the host is dead.
+type blackhole struct {
+	http.ResponseWriter
+	dead *atomic.Bool
+}
+
+func (b blackhole) Unwrap() http.ResponseWriter { return b.ResponseWriter }
+
+func (b blackhole) Write(data []byte) (int, error) {
+	if b.dead.Load() {
+		return len(data), nil
+	}
+	return b.ResponseWriter.Write(data)
 }
 
 // The page asks for a token, keeps it to itself, and can be used without a mouse.

@@ -2,13 +2,16 @@ package agent
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -18,6 +21,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
 )
 
 // CheckStart returns what on this machine would keep the agent's service from starting with a configuration, or would
@@ -138,4 +142,21 @@ func OpenToAll(c config.Config) string {
 	}
 	return fmt.Sprintf("listen: every user of this machine may change the director at %s: add auth { token_file = "+
 		"\"/etc/lvs-agent/tokens\" }, or listen on unix:///run/lvs-agent/agent.sock", c.Listen)
+}
+
+// UncertifiedAddress returns a warning if the server certificate names IP addresses, but not the one in listen.
+func UncertifiedAddress(c config.Config) string {
+	listen, err := netip.ParseAddrPort(c.Listen)
+	if err != nil || c.TLS == nil || listen.Addr().IsUnspecified() {
+		return ""
+	}
+	data, _ := os.ReadFile(c.TLS.CertFile) // CheckStart reports a file that is unusable
+	chain, _ := pemfile.Certificates(data)
+	if !slices.ContainsFunc(chain, func(cert *x509.Certificate) bool {
+		return len(cert.IPAddresses) > 0 && cert.VerifyHostname(listen.Addr().WithZone("").String()) != nil
+	}) {
+		return ""
+	}
+	return fmt.Sprintf("listen: the certificate %s is not valid for %s, so clients that use this address reject it: run lvs-agent renew",
+		c.TLS.CertFile, listen.Addr())
 }

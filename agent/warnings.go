@@ -48,6 +48,7 @@ var warningSources = []struct {
 	{audienceOperator, (*Agent).anycastWarnings},
 	{audienceOperator, (*Agent).connectionSyncWarnings},
 	{audienceOperator, (*Agent).staleWarnings},
+	{audienceOperator, (*Agent).hookWarnings},
 }
 
 // warningsFor runs only the sources that an audience may see, so that unauthenticated requests stay cheap.
@@ -69,6 +70,7 @@ func (a *Agent) publicWarnings() []string { return a.warningsFor(audiencePublic)
 func (a *Agent) addWarnings(s *spec.Status) {
 	all := a.warningsFor(audienceOperator)
 	if interfaces := a.addLoopWarnings(s); interfaces != nil {
+		a.markMissingAddresses(s, interfaces)
 		host := doctor.Director{Desired: a.store.Desired(), Status: *s, StateDir: a.config.StateDir}
 		host.Status.Facts.Interfaces = interfaces
 		all = append(all, doctor.HostWarnings(&host)...)

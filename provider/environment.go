@@ -20,6 +20,7 @@ func (m *providerModel) fillFromEnvironment(lookup func(string) (string, bool)) 
 	}
 	fill(&m.Token, "LVS_TOKEN")
 	fill(&m.OnUnreachable, "LVS_ON_UNREACHABLE")
+	fill(&m.OnUnmanaged, "LVS_ON_UNMANAGED")
 	for _, twin := range []struct {
 		name      string
 		file, pem *types.String

@@ -125,7 +125,7 @@ func appliedExamples() []string {
 		"functions/virtual_mac", "functions/active_down_interval", "functions/parse_service", "functions/strict",
 		"data-sources/lvs_director", "data-sources/lvs_directors", "data-sources/lvs_vrrp_instance",
 		"data-sources/lvs_virtual_server",
-		"data-sources/lvs_ipvs_table",
+		"data-sources/lvs_ipvs_table", "data-sources/lvs_unmanaged_objects",
 		"guides/hooks", "guides/ipvs", "guides/health-checks", "guides/scripts", "guides/vrrp",
 		"guides/limits", "guides/safe-changes",
 	}

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/terraform-plugin-framework-validators/stringvalidator"
 	"github.com/hashicorp/terraform-plugin-framework/action"
 	"github.com/hashicorp/terraform-plugin-framework/datasource"
 	"github.com/hashicorp/terraform-plugin-framework/function"
@@ -22,6 +23,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/provider"
 	"github.com/hashicorp/terraform-plugin-framework/provider/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -80,6 +82,13 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 			MarkdownDescription: "What becomes of a plan or an apply while a director does not answer: `error`, or " +
 				"`warn` to go on without it. The default is the environment variable `LVS_ON_UNREACHABLE`, " +
 				"else `error`.",
+		},
+		"on_unmanaged": schema.StringAttribute{
+			Optional:   true,
+			Validators: []validator.String{stringvalidator.OneOf("warn", "drift", "ignore")},
+			MarkdownDescription: "How a plan reports objects that were created through the API and that no resource manages: `warn`, " +
+				"`ignore`, or `drift`, which also makes `-detailed-exitcode` return 2. An apply never deletes them. Defaults to the " +
+				"environment variable `LVS_ON_UNMANAGED`, or else to `warn`.",
 		},
 		"verify_changes": schema.BoolAttribute{
 			Optional: true,
@@ -222,6 +231,7 @@ func (*lvsProvider) DataSources(context.Context) []func() datasource.DataSource 
 		datasources.NewVRRPInstance,
 		datasources.NewVirtualServer,
 		datasources.NewIPVSTable,
+		datasources.NewUnmanagedObjects,
 	}
 }
 

@@ -19,6 +19,7 @@ type providerModel struct {
 	access
 	Directors     types.Map    `tfsdk:"directors"`
 	OnUnreachable types.String `tfsdk:"on_unreachable"`
+	OnUnmanaged   types.String `tfsdk:"on_unmanaged"`
 	AdoptExisting types.Bool   `tfsdk:"adopt_existing"`
 	VerifyChanges types.Bool   `tfsdk:"verify_changes"`
 }
@@ -113,6 +114,11 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 	if c.OnUnreachable != cluster.UnreachableIsError && c.OnUnreachable != cluster.UnreachableIsWarning {
 		return nil, fmt.Errorf(`on_unreachable (LVS_ON_UNREACHABLE) is %q: use "error" or "warn"`,
 			string(c.OnUnreachable))
+	}
+	switch c.OnUnmanaged = cluster.UnmanagedPolicy(m.OnUnmanaged.ValueString()); c.OnUnmanaged {
+	case "", cluster.UnmanagedIsWarning, cluster.UnmanagedIsDrift, cluster.UnmanagedIsIgnored:
+	default:
+		return nil, fmt.Errorf(`on_unmanaged (LVS_ON_UNMANAGED) is %q: use "warn", "drift" or "ignore"`, string(c.OnUnmanaged))
 	}
 	entries, err := m.entries(lookup)
 	if err != nil {

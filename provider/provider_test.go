@@ -101,7 +101,7 @@ func TestEverySettingHasAnEnvironmentVariable(t *testing.T) {
 	}
 	const d1, d2 = "https://192.0.2.11:8443", "https://192.0.2.12:8443"
 	own := providerModel{access: access{Endpoint: types.StringValue(d1)}, AdoptExisting: types.BoolValue(false),
-		OnUnreachable: types.StringValue("error"), VerifyChanges: types.BoolValue(true)}
+		OnUnmanaged: types.StringValue("ignore"), OnUnreachable: types.StringValue("error"), VerifyChanges: types.BoolValue(true)}
 	for name, tt := range map[string]struct {
 		value       string
 		of          func(*cluster.Cluster) any
@@ -112,6 +112,7 @@ func TestEverySettingHasAnEnvironmentVariable(t *testing.T) {
 			return fmt.Sprint(c.DirectorNames(), c.Directors[c.DirectorNames()[0]].Partners)
 		}, "[d1 d2] map[d2:" + d2 + "]", "[default] map[]"},
 		"adopt_existing": {"true", func(c *cluster.Cluster) any { return c.AdoptExisting }, true, false},
+		"on_unmanaged":   {"drift", func(c *cluster.Cluster) any { return c.OnUnmanaged }, cluster.UnmanagedIsDrift, cluster.UnmanagedIsIgnored},
 		"verify_changes": {"false", func(c *cluster.Cluster) any { return c.Verify }, false, true},
 		"on_unreachable": {"warn", func(c *cluster.Cluster) any { return c.OnUnreachable }, cluster.UnreachableIsWarning,
 			cluster.UnreachableIsError},

@@ -309,7 +309,7 @@ removed {
 func TestInvalidServerOfAGroupIsAnErrorAtItsAttribute(t *testing.T) {
 	t.Parallel()
 	for servers, want := range map[string]string{
-		`"192.0.2.21:80" = { weigth = 1 }`:       `servers["192.0.2.21:80"]: there is no attribute "weigth": use backup, drain_timeout,`,
+		`"192.0.2.21:80" = { weigth = 1 }`:       `servers["192.0.2.21:80"]: there is no attribute "weigth": use backup, description,`,
 		`"192.0.2.21:80" = { weight = "heavy" }`: `servers["192.0.2.21:80"].weight: a string is not right here: give a whole number`,
 		`"192.0.2.21:80" = 1`:                    `servers["192.0.2.21:80"]: this number is not right here: give an object`,
 		`"192.0.2.21/80" = {}`:                   `servers["192.0.2.21/80"]`,

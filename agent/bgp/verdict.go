@@ -184,11 +184,15 @@ func (a *Announcer) observe(desired spec.Desired, verdicts map[string]verdict, w
 	}()
 
 	peers := make(map[string]spec.BGPPeerState, len(desired.BGPPeers))
-	for name := range desired.BGPPeers {
+	for _, name := range slices.Sorted(maps.Keys(desired.BGPPeers)) {
 		is := spec.BGPPeerState{State: spec.PeerDown, Reason: sessions[name].Reason, Since: now}
 		switch {
 		case sessions[name].Established:
 			is.State = spec.PeerEstablished
+			if is.BFDDown = is.Reason != ""; is.BFDDown { // nothing else can be wrong with an established session
+				warnings = append(warnings, spec.Warning{Code: spec.WarningBFDDown, Object: spec.Subject{Name: name},
+					Message: "BGP peer " + name + ": " + is.Reason})
+			}
 		case !a.settled:
 			is.State, is.Reason = spec.PeerConnecting, "nothing is announced before the machine can serve"
 		case sessions[name].Begins:

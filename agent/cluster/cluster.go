@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,6 +21,11 @@ type Director interface {
 	Status(ctx context.Context) (*spec.Status, error)
 	// Events returns what happens after a revision, until the context ends or an error comes.
 	Events(ctx context.Context, since uint64) iter.Seq2[spec.Event, error]
+}
+
+// snapshotter is a Director that also has snapshots, without which its services cannot be judged.
+type snapshotter interface {
+	Snapshot(ctx context.Context) (*spec.Snapshot, error)
 }
 
 // Config is what a Cluster needs.
@@ -45,6 +51,8 @@ type Cluster struct {
 	followers map[string]*follower
 	// changed is closed with the next change.
 	changed chan struct{}
+	// survey is the latest one, and previous the one before.
+	survey, previous *survey
 }
 
 // New returns a Cluster that asks nobody yet.
@@ -67,25 +75,48 @@ func (c *Cluster) Ask(ctx context.Context) spec.Cluster {
 	for i, name := range names {
 		asking.Go(func() {
 			d, err := c.config.Open(name, partners[name])
+			defer release(d, err)
 			all[1+i] = ask(ctx, name, partners[name], d, err)
 		})
 	}
 	asking.Wait()
-	return spec.Cluster{Directors: all}
+	return spec.Cluster{Directors: all, Serving: serving.Report(all)}
 }
 
 // ask returns what a director does. err is why it cannot be asked.
 func ask(ctx context.Context, name, endpoint string, d Director, err error) spec.ClusterDirector {
-	answer := spec.ClusterDirector{Name: name, Endpoint: endpoint}
+	answer := spec.ClusterDirector{Name: name, Endpoint: endpoint, NoAccess: err != nil}
 	if err == nil {
 		answer.Status, err = d.Status(ctx)
 	}
 	if err != nil {
-		answer.Error = reason(err)
+		answer.Error, answer.NoAccess = reason(err), answer.NoAccess || isDenied(err)
 		return answer
 	}
 	answer.Name = answer.Status.Name
+	return withSnapshot(ctx, answer, d)
+}
+
+func withSnapshot(ctx context.Context, answer spec.ClusterDirector, d Director) spec.ClusterDirector {
+	source, ok := d.(snapshotter)
+	if !ok {
+		answer.NoAccess = true
+		return answer
+	}
+	var err error
+	if answer.Snapshot, err = source.Snapshot(ctx); err != nil {
+		answer.Error, answer.NoAccess = reason(err), isDenied(err)
+		return answer
+	}
+	answer.Name = answer.Snapshot.Name
 	return answer
+}
+
+// release closes the connections of a director that Config.Open has returned.
+func release(d Director, openErr error) {
+	if closer, ok := d.(interface{ Close() }); ok && openErr == nil {
+		closer.Close()
+	}
 }
 
 // lingering is how long the cluster is followed after the last one has left, who may be loading the page again.
@@ -133,15 +164,20 @@ func (c *Cluster) Close() {
 	}
 }
 
-// Picture returns what is known of the cluster, and a channel that is closed when there is more. Before the first answers
-// there are no directors.
+// Picture returns what is known of the cluster, and a channel that is closed when there is more. It has no directors
+// until each has responded or failed once, because a part of the cluster could look well.
 func (c *Cluster) Picture() (picture spec.Cluster, changed <-chan struct{}) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.followers[""] == nil {
+		return picture, c.changed
+	}
 	for _, name := range slices.Sorted(maps.Keys(c.followers)) {
-		if seen := c.followers[name].seen; seen.Name != "" {
-			picture.Directors = append(picture.Directors, seen)
+		seen := c.followers[name].seen
+		if seen.Name == "" {
+			return spec.Cluster{}, c.changed
 		}
+		picture.Directors = append(picture.Directors, seen)
 	}
 	return picture, c.changed
 }
@@ -169,7 +205,6 @@ func (c *Cluster) follow(ctx context.Context) {
 		c.mu.Unlock()
 		go f.run(one, func(seen spec.ClusterDirector) { c.publish(name, f, seen) })
 	}
-	begin("", "", func() (Director, error) { return c.config.Self, nil })
 	for {
 		partners := c.config.Partners()
 		for name, end := range ends {
@@ -183,6 +218,9 @@ func (c *Cluster) follow(ctx context.Context) {
 			if _, followed := ends[name]; !followed {
 				begin(name, endpoint, func() (Director, error) { return c.config.Open(name, endpoint) })
 			}
+		}
+		if _, followed := ends[""]; !followed { // last, so that no picture lacks a partner
+			begin("", "", func() (Director, error) { return c.config.Self, nil })
 		}
 		select {
 		case <-ctx.Done():

@@ -50,6 +50,7 @@ func (f *follower) connect(ctx context.Context, publish func(spec.ClusterDirecto
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	director, err := f.open() // anew each time, because a certificate may have been mended
+	defer release(director, err)
 	for listens := false; ; {
 		begun := time.Now()
 		answering, cancel := context.WithTimeout(ctx, askTimeout)
@@ -146,11 +147,15 @@ func reason(err error) string {
 	switch {
 	case !is:
 		return err.Error()
-	case answer.Problem.Status == http.StatusUnauthorized, answer.Problem.Status == http.StatusForbidden:
+	case isDenied(err):
 		return "it does not accept the certificate that this director reads with: upgrade lvs-agent there, and see that " +
 			"tls.client_ca_file in its agent.hcl names the CA that has signed it"
 	}
 	return answer.Reason()
+}
+
+func isDenied(err error) bool {
+	return client.IsStatus(err, http.StatusUnauthorized) || client.IsStatus(err, http.StatusForbidden)
 }
 
 // sleep returns after a time, or when the context ends.

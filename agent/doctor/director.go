@@ -26,6 +26,10 @@ type Director struct {
 
 	// Down says why the agent does not answer, and Unstartable why it would not start; nil while it does and would.
 	Down, Unstartable error
+	// Own is the snapshot that Desired is from. It may be nil.
+	Own *spec.Snapshot
+	// Serving is the agent's verdict on the cluster's services. It is nil without an agent, or with an older one.
+	Serving *spec.Serving
 	// Now reads the status again.
 	Now func(context.Context) (*spec.Status, error)
 	// Partners reads what the other directors have. The error names those that cannot be reached, and why.

@@ -66,6 +66,7 @@ func Causes() []Cause {
 		partnerDiffers(),
 		tunnelTooNarrow(),
 		otherWarning(),
+		notServed(),
 	}
 }
 

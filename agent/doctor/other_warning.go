@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -34,6 +35,21 @@ func otherWarning() Cause {
 
 // outOfService finds objects that do not do what they are there for.
 func (d *Director) outOfService() (all spec.Warnings) {
+	for kind, code := range map[*spec.KindInfo]spec.WarningCode{
+		&spec.BGPPeerKind.KindInfo: spec.WarningBGPSession, &spec.AnycastAddressKind.KindInfo: spec.WarningAnycastNotAdvertised,
+	} {
+		for name, c := range kind.Conditions(d.Status) {
+			if c.Problem != "" {
+				all = append(all, spec.Warning{Code: code, Object: kind.Kind.Named(name), Message: c.Problem})
+			}
+		}
+	}
+	for name, v := range d.Status.CheckScripts {
+		if !v.Passing && v.Reason != spec.NotCheckedYet {
+			all = append(all, spec.Warning{Code: spec.WarningScriptFailing, Object: spec.KindCheckScript.Named(name), Message: "it fails: " + v.Reason})
+		}
+	}
+	slices.SortFunc(all, func(a, b spec.Warning) int { return strings.Compare(a.Object.String(), b.Object.String()) })
 	for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
 		if v := d.Status.VRRPInstances[name]; v.State == spec.InstanceFault {
 			all = append(all, spec.Warning{Code: spec.WarningInstanceFault, Object: spec.KindVRRPInstance.Named(name),

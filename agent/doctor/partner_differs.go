@@ -15,7 +15,7 @@ func partnerDiffers() Cause {
 		Symptom: "something works until the role changes: the other director has another version or other objects",
 		Remedy:  "upgrade the older one; `terraform apply` with both among the provider's directors",
 		find: func(ctx context.Context, d *Director) (all spec.Warnings, _ error) {
-			if len(d.Desired.VRRPInstances) == 0 {
+			if d.Down != nil || len(d.Desired.VRRPInstances) == 0 && len(d.Status.AnycastAddresses) == 0 {
 				return nil, nil // it is alone
 			}
 			partners, err := d.Partners(ctx)
@@ -28,7 +28,7 @@ func partnerDiffers() Cause {
 						Fix:     "upgrade the older one; that interrupts nothing",
 					})
 				}
-				if odd := differences(d.Desired, DesiredOf(p)); len(odd) > 0 {
+				if odd := differences(shared(d.Desired, d.Own, p), shared(DesiredOf(p), p, d.Own)); len(odd) > 0 {
 					all = append(all, spec.Warning{
 						Object:  spec.Subject{Name: where},
 						Message: "it was asked for something else than this one: " + listed(odd),
@@ -41,6 +41,24 @@ func partnerDiffers() Cause {
 	}
 }
 
+// shared returns a director's objects without those that the configuration keeps off another director. Without both snapshots
+// it returns all.
+func shared(d spec.Desired, own, other *spec.Snapshot) spec.Desired {
+	if own == nil || other == nil {
+		return d
+	}
+	var local []spec.Change
+	for _, kind := range spec.ObjectKinds() {
+		for _, key := range kind.Keys(d) {
+			if is := own.OwnershipOf(kind.Kind, key); !is.BelongsOn(other) || !other.OwnershipOf(kind.Kind, key).BelongsOn(own) {
+				local = append(local, spec.Change{Kind: kind.Kind, Key: key})
+			}
+		}
+	}
+	d, _ = d.With(local...) // the keys exist
+	return d
+}
+
 // differences names the objects that two directors of a cluster do not have alike.
 func differences(here, there spec.Desired) (all []string) {
 	all = append(all, unlike("VRRP instance", common(here.VRRPInstances), common(there.VRRPInstances))...)
@@ -48,6 +66,7 @@ func differences(here, there spec.Desired) (all []string) {
 	servers := func(d spec.Desired) map[string]spec.RealServer {
 		byKey := map[string]spec.RealServer{}
 		for key, v := range d.RealServers.All() {
+			v.Weight = 0 // ignore_changes lets each director have its own
 			byKey[key.String()] = v
 		}
 		return byKey

@@ -20,7 +20,7 @@ type decision func(spec.Desired) ([]spec.Change, error)
 // admitted asks the director whether a write may be stored. It returns the decision with the director's additions, and
 // a function to call once the write has been applied or has failed.
 func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide decision) (_ decision, done func(), _ error) {
-	if a.admit == nil {
+	if decide = permitted(ctx, w.Kind, w.Key, decide); a.admit == nil {
 		return decide, func() {}, nil
 	}
 	w.Verify, w.DryRun, w.Cascade, w.By = r.verify, r.dryRun, r.cascade, r.resource

@@ -69,7 +69,12 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // authorize returns the caller of a request, and a problem unless the caller may send it now.
 func (a *authenticator) authorize(r *http.Request) (caller, *problem) {
 	who, refusal := a.authenticate(r)
-	if refusal == nil && who.scope != ScopeWrite && !isReadOnly(r) {
+	switch {
+	case refusal != nil, who.scope == ScopeWrite, isReadOnly(r), who.limit != nil && isServerRoute(r):
+	case who.limit != nil:
+		refusal = newProblem(http.StatusForbidden,
+			fmt.Sprintf("token %q may change only real servers (%s): use a token or a certificate with the scope write", who.name, who.limit), nil)
+	default:
 		refusal = newProblem(http.StatusForbidden,
 			fmt.Sprintf("%s may read only: use a token or a certificate with the scope write", who.name), nil)
 	}
@@ -77,7 +82,9 @@ func (a *authenticator) authorize(r *http.Request) (caller, *problem) {
 }
 
 // isHealthProbe reports whether a request needs no authentication and is never refused for overload.
-func isHealthProbe(r *http.Request) bool { return r.URL.Path == "/livez" || r.URL.Path == "/readyz" }
+func isHealthProbe(r *http.Request) bool {
+	return r.URL.Path == "/livez" || r.URL.Path == "/readyz" || r.URL.Path == servedPath
+}
 
 // authenticate returns who sends a request. A valid token counts whatever else came from its source, so nobody can lock
 // others out.
@@ -121,7 +128,7 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 		return caller{name: entry.name, source: who.source}, newProblem(http.StatusUnauthorized,
 			fmt.Sprintf("token %q expired on %s", entry.name, entry.expires.Format(time.RFC3339)), nil)
 	}
-	return caller{name: entry.name, source: who.source, scope: entry.scope}, nil
+	return caller{name: entry.name, source: who.source, scope: entry.scope, limit: entry.limit}, nil
 }
 
 // scopeOf returns what a client certificate of that name allows, or "". Other directors read, unless the agent's file says

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,7 +21,11 @@ type caller struct {
 	name   string
 	source string
 	scope  Scope
+	limit  *grant.Limit // nil unless the token is limited to some real servers
 }
+
+// writesAll reports whether the caller may change any object. So may one of routes without authentication.
+func (c caller) writesAll() bool { return c.scope == ScopeWrite || c.scope == "" }
 
 // Keys of a request's context.
 type (

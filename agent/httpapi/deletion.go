@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -19,6 +20,9 @@ import (
 func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string, r request) (*deleteOutput, error) {
 	if err := requireWriteScope(ctx, r.dryRun); err != nil {
 		return nil, err
+	}
+	if r.drain != nil && callerOf(ctx).limit != nil {
+		return nil, forbidden(ctx, errors.New("it cannot override drain_timeout: omit the parameter drain"))
 	}
 	for _, id := range []string{r.resource.ID, strings.TrimSuffix(r.resource.Plan, spec.AnyPlan)} {
 		if err := spec.ValidateID(id); err != nil {
@@ -59,7 +63,7 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 		return nil, err
 	}
 	defer done()
-	if _, err := a.store.Update(decide); err != nil {
+	if _, err := a.update(ctx, decide); err != nil {
 		return nil, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.Kind, key))
 	}
 

@@ -55,7 +55,7 @@ func (a *api) setDrain(ctx context.Context, what, key string,
 	decide func(drain spec.Drain, rests bool) (any, error),
 ) error {
 	var before, after string
-	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+	_, err := a.update(ctx, permitted(ctx, spec.KindRealServer, key, func(d spec.Desired) ([]spec.Change, error) {
 		parsed, err := spec.ParseServerKey(key)
 		drain, draining := d.Drains.Get(parsed)
 		if _, exists := d.RealServers.Get(parsed); err != nil || !exists && !draining {
@@ -73,7 +73,7 @@ func (a *api) setDrain(ctx context.Context, what, key string,
 			after = spec.ETag(next)
 		}
 		return []spec.Change{{Kind: spec.KindDrain, Key: key, Value: next}}, nil
-	})
+	}))
 	if err != nil {
 		return a.errorBeforeStore(err, fmt.Sprintf("store the drain of real server %q", key))
 	}

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -85,6 +87,12 @@ type Config struct {
 	Table func(context.Context) (spec.IPVSTable, error)
 	// Partners are the other directors of the cluster. It may be nil.
 	Partners Partners
+	// Serving judges the cluster's services. It may be nil.
+	Serving Serving
+	// Connections reads the kernel's connection table. If it is nil, the table is empty.
+	Connections func() iter.Seq[conntable.Entry]
+	// History records who makes each change. It may be nil.
+	History History
 	// Tokens are the accepted bearer tokens. nil serves everybody whom the listener lets in.
 	Tokens *Tokens
 	// MaxObjects returns how many objects the director may keep; 0 and a nil function mean no limit.
@@ -109,6 +117,7 @@ type Config struct {
 // api holds what the handlers share.
 type api struct {
 	store      Store
+	history    History // may be nil
 	director   Director
 	admit      func(context.Context, trial.Write) (trial.Admission, error) // may be nil
 	routers    Routers                                                     // may be nil
@@ -143,7 +152,7 @@ func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() 
 func Routes(c Config) http.Handler {
 	c.applyDeprecated()
 	mux := http.NewServeMux()
-	a := &api{store: c.Store, director: c.Director, admit: c.Admit, routers: c.Routers, waiters: newWaiters(), events: c.Events,
+	a := &api{store: c.Store, history: c.History, director: c.Director, admit: c.Admit, routers: c.Routers, waiters: newWaiters(), events: c.Events,
 		partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects}
 	h := humago.New(mux, humaConfig(c.Version))
 
@@ -172,6 +181,13 @@ func Routes(c Config) http.Handler {
 	if c.Partners != nil {
 		registerCluster(h, a, c.Partners)
 	}
+	if c.Serving != nil {
+		registerServing(h, c.Serving)
+	}
+	if c.History != nil {
+		registerHistory(h, c.History)
+	}
+	registerConnectionTable(h, a, c.Connections)
 	completeOpenAPI(h.OpenAPI())
 	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })

@@ -36,7 +36,9 @@ const (
 	metricHookDelivered    = "lvs_hook_delivered_total"
 	metricHookFailures     = "lvs_hook_failures_total"
 	metricHookLost         = "lvs_hook_lost_total"
+	metricHookFailing      = "lvs_hook_failing"
 	metricPeerUp           = "lvs_bgp_peer_up"
+	metricBFDDown          = "lvs_bgp_peer_bfd_down"
 	metricAnycastState     = "lvs_anycast_address_state"
 	metricIPVSAvailable    = "lvs_ipvs_available"
 	metricSyncDaemon       = "lvs_ipvs_sync_daemon_running"
@@ -162,6 +164,7 @@ func (c statusCollector) Collect(ch chan<- prometheus.Metric) {
 	for name, v := range s.BGPPeers {
 		e.gauge(metricPeerUp, "1 while there is a session with the BGP peer.", boolean(v.State == spec.PeerEstablished),
 			spec.BGPPeerKind.Label, name)
+		e.gauge(metricBFDDown, "1 while the BGP session is up and its BFD session is not.", boolean(v.BFDDown), spec.BGPPeerKind.Label, name)
 	}
 	for name, v := range s.AnycastAddresses {
 		for _, state := range spec.AnycastStates() {
@@ -172,6 +175,7 @@ func (c statusCollector) Collect(ch chan<- prometheus.Metric) {
 	for id, v := range s.Hooks {
 		e.gauge(metricHookWaiting, "Notifications that are still to be delivered to the hook.", float64(v.Waiting),
 			"hook", id)
+		e.gauge(metricHookFailing, "1 while the last attempt to tell the hook has failed.", boolean(v.Reason != ""), "hook", id)
 		e.counter(metricHookDelivered, "Notifications that were delivered to the hook.", v.Delivered, "hook", id)
 		e.counter(metricHookFailures, "Attempts to tell the hook that failed.", v.Failures, "hook", id)
 		e.counter(metricHookLost, "Notifications of the hook that were given up.", v.Lost, "hook", id)

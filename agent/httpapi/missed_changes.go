@@ -20,13 +20,13 @@ func registerMissedChanges(h huma.API, a *api) {
 		if errs := in.Validate(); errs != nil {
 			return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 		}
-		_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		_, err := a.store.Update(withinLimit(ctx, func(d spec.Desired) ([]spec.Change, error) {
 			if len(in.Remember) > 0 && len(d.Missed)+len(in.Remember) > spec.MaxMissedChanges {
 				return nil, newProblem(http.StatusInsufficientStorage, fmt.Sprintf("a director remembers at most %d missed changes: "+
 					"bring the other director back, or remove it from the provider", spec.MaxMissedChanges), nil)
 			}
 			return in.Changes(d), nil
-		})
+		}))
 		if err != nil {
 			return nil, a.errorBeforeStore(err, "store the changes that another director has missed")
 		}

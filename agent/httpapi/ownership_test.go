@@ -87,7 +87,7 @@ func TestOnlyTheOwnerDeletesAnObject(t *testing.T) {
 	f.serves(t, "the end of a create that had taken it over")
 	f.ask(t, http.StatusOK, "PUT", serverURL+"?owner=c", server, "If-None-Match", "*") // it has no owner
 	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=c", "")
-	if d := f.store.Desired(); d.RealServers.Count() != 0 || len(d.Ownerships) != 0 {
+	if d := f.store.Desired(); d.RealServers.Count() != 0 || len(d.Ownerships["real_server web"]) != 0 {
 		t.Errorf("after its owner deleted it: %+v", d)
 	}
 	// A request without an owner comes from an operator, or from an older provider.

@@ -65,7 +65,7 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 	if errs := n.Validate(); errs != nil {
 		return spec.Desired{}, invalidFields(http.StatusUnprocessableEntity, errs)
 	}
-	n.At, n.ReadOnly = time.Now(), callerOf(ctx).scope == ScopeRead
+	n.At, n.ReadOnly = time.Now(), !callerOf(ctx).writesAll()
 	destroyed := ownership.Resource{ID: n.Owner, Workspace: n.Workspace}
 	d, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
 		if !hasObject(d, kind, key) {
@@ -88,7 +88,7 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 		}
 		return changes, nil
 	})
-	if n.Unbound || n.Edit != nil {
+	if n.Unbound || n.Edit != nil || n.Manages != "" {
 		a.snapshots.applied.Add(1) // snapshots show these notes
 	}
 	return d, a.errorBeforeStore(err, fmt.Sprintf("store a plan note for %s %q", kind, key))

@@ -18,6 +18,7 @@ type pendingPut[Spec, State any] struct {
 	key     string
 	value   Spec
 	request request
+	caller  string
 	omitted spec.LeftOut
 
 	creates    bool
@@ -31,7 +32,7 @@ type pendingPut[Spec, State any] struct {
 func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, body []byte,
 	r request,
 ) (*objectOutput[Spec, State], error) {
-	p := &pendingPut[Spec, State]{kind: k, key: key, request: r}
+	p := &pendingPut[Spec, State]{kind: k, key: key, request: r, caller: callerOf(ctx).name}
 	if err := p.validate(ctx, a, body); err != nil {
 		return nil, err
 	}
@@ -77,6 +78,12 @@ func (p *pendingPut[Spec, State]) validate(ctx context.Context, a *api, body []b
 	}
 	if err := spec.Decode(body, &p.value); err != nil {
 		return invalidFields(http.StatusBadRequest, fieldErrors(err))
+	}
+	if limit := callerOf(ctx).limit; limit != nil && isServerKind(k.Kind) {
+		// This comes before anything that compares secrets or runs a check.
+		if err := limit.PermitsWrite(spec.Change{Kind: k.Kind, Key: p.key, Value: p.value}); err != nil {
+			return forbidden(ctx, err)
+		}
 	}
 	p.omitted = spec.SecretsLeftOut(&p.value)
 	if _, err := k.completeSecrets(k.preparedState(a.store.Desired(), p.key, p.value, r), p.key, &p.value, p.omitted, r); err != nil {
@@ -133,6 +140,9 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 	}
 
 	owned := r.resource.Put(d, k.Kind, key, exists, r.ifNoneMatch != "")
+	if !exists && r.resource.ID == "" {
+		owned = append(owned, spec.MarkUnmanaged(k.Kind, key, p.caller)...)
+	}
 	if p.creates, p.former = !exists, ""; exists {
 		p.former = spec.ETag(before)
 	}
@@ -148,7 +158,7 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 // store commits the decision in one transaction, and records it in the audit log.
 func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, decide decision) error {
 	kind, held, changed := p.kind.Kind, p.request.hold != "", false
-	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+	_, err := a.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
 		changes, err := decide(d)
 		if err != nil {
 			return nil, err
@@ -176,7 +186,7 @@ func (p *pendingPut[Spec, State]) dryRun(ctx context.Context, a *api) (*objectOu
 	k := p.kind
 	var overCapacity error
 	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
-		changes, err := p.decide(d)
+		changes, err := permitted(ctx, k.Kind, p.key, p.decide)(d)
 		overCapacity = a.checkCapacity(d, changes)
 		return nil, err
 	})

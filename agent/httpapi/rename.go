@@ -44,7 +44,7 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 		return nil, newProblem(http.StatusBadRequest, "owner: "+err.Error(), nil)
 	}
 	key, renamed := in.Name, false
-	_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+	_, err := a.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
 		if _, exists := k.Find(d, in.Name); !exists {
 			if _, done := k.Find(d, in.To); !done || d.RenamedFrom(k.Kind, in.To) != in.Name {
 				return nil, newProblem(http.StatusNotFound,

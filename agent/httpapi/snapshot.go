@@ -44,6 +44,7 @@ type snapshotOutput struct {
 	Status        int
 	ETag          string `header:"ETag"`
 	EventRevision string `header:"Event-Revision" doc:"/v1/events?since= with it tells what happened since the snapshot"`
+	TokenLimit    string `header:"Token-Limit" doc:"scope of the caller's token, if that is limited to some real servers"`
 	Body          *spec.Snapshot
 }
 
@@ -60,14 +61,14 @@ func registerSnapshot(h huma.API, a *api) {
 		}
 		s, known := a.snapshots.get(ctx, a, time.Now()), entityTags(in.IfNoneMatch)
 		if wait == 0 || !known.hasWeak(s.etag) {
-			return s.answer(known), nil
+			return s.answer(ctx, known), nil
 		}
 		leave, err := a.waiters.enter()
 		if err != nil {
 			return nil, err
 		}
 		defer leave()
-		return a.awaitChange(ctx, known, wait).answer(known), nil
+		return a.awaitChange(ctx, known, wait).answer(ctx, known), nil
 	})
 }
 
@@ -134,9 +135,12 @@ type snapshot struct {
 // changed.
 type stateVersion struct{ revision, events, applied uint64 }
 
-func (s snapshot) answer(tags entityTags) *snapshotOutput {
+func (s snapshot) answer(ctx context.Context, tags entityTags) *snapshotOutput {
 	out := &snapshotOutput{Status: http.StatusOK, ETag: s.etag, EventRevision: strconv.FormatUint(s.events, 10),
 		Body: &s.body}
+	if limit := callerOf(ctx).limit; limit != nil {
+		out.TokenLimit = limit.String()
+	}
 	if tags.hasWeak(s.etag) {
 		out.Status, out.Body = http.StatusNotModified, nil
 	}
@@ -175,7 +179,9 @@ func (t *snapshotCache) get(ctx context.Context, a *api, fresh time.Time) snapsh
 	if t.last.begun.Before(fresh) {
 		at := time.Now()
 		status := a.director.Status(ctx)
-		body := Snapshot(a.store.Desired(), status)
+		desired := a.store.Desired()
+		body := Snapshot(desired, status)
+		body.Unmanaged = desired.Unmanaged(at)
 		if a.partners != nil {
 			body.Partners = a.partners.Told()
 		}

@@ -21,7 +21,7 @@ func registerStage(h huma.API, a *api) {
 		Tags: []string{kind.Kind.String() + "s"}, Summary: "Put a staged change into effect now, even if it cannot serve",
 	}, func(ctx context.Context, in *NamePath) (*struct{}, error) {
 		doing, staged := fmt.Sprintf("end the stage of virtual server %q", in.Name), false
-		_, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		_, err := a.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
 			if _, exists := d.VirtualServers[in.Name]; !exists {
 				return nil, newProblem(http.StatusNotFound, fmt.Sprintf("virtual server %q does not exist on this director", in.Name), nil)
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
 	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
 )
 
@@ -52,7 +53,7 @@ func parseTokens(data []byte, history *tokenHistory) (entries []token, first err
 
 // exceeds reports whether an entry has a wider scope or a later expiry than another.
 func (t token) exceeds(other token) bool {
-	return t.scope == ScopeWrite && other.scope != ScopeWrite ||
+	return t.scope != ScopeRead && other.scope != ScopeWrite && t.scopeText() != other.scopeText() ||
 		!other.expires.IsZero() && (t.expires.IsZero() || t.expires.After(other.expires))
 }
 
@@ -69,7 +70,13 @@ func parseToken(fields []string, singleWord bool) (token, error) {
 		return token{}, fmt.Errorf("a line is NAME SCOPE sha256:HEX, and an expiry if there is one")
 	}
 	entry := token{name: fields[0], scope: Scope(fields[1])}
-	if entry.scope != ScopeRead && entry.scope != ScopeWrite {
+	if strings.HasPrefix(fields[1], grant.Prefix) {
+		limit, err := grant.Parse(fields[1])
+		if err != nil {
+			return token{}, fmt.Errorf("the scope is not %sSERVICES@NETWORKS: create the token with lvs-agent token create", grant.Prefix)
+		}
+		entry.scope, entry.limit = scopeServers, limit
+	} else if entry.scope != ScopeRead && entry.scope != ScopeWrite {
 		return token{}, fmt.Errorf("the scope is neither read nor write")
 	}
 	digest, ok := strings.CutPrefix(fields[2], "sha256:")

@@ -10,6 +10,9 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/grant"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Scope is what a token or a client certificate allows.
@@ -19,13 +22,15 @@ type Scope string
 const (
 	ScopeRead  Scope = "read"
 	ScopeWrite Scope = "write"
+	// scopeServers is ScopeRead with the changes that a grant.Limit permits.
+	scopeServers Scope = "servers"
 )
 
 // Tokens are the accepted bearer tokens. Their file has one on each line:
 //
 //	NAME SCOPE sha256:HEX [EXPIRY]
 //
-// HEX is the hash of the token, and EXPIRY the day or time (RFC 3339) from which it is refused. A line may also be the
+// SCOPE is read, write or servers:SERVICES@NETWORKS. HEX is the hash of the token, and EXPIRY the day or time (RFC 3339) from which it is refused. A line may also be the
 // token itself, of at least 16 characters; it has the scope write. Blank lines and lines that begin with # are ignored.
 // A file of one single word is that token, whatever its length.
 //
@@ -36,6 +41,7 @@ type Tokens struct{ file *fileCache[[]token] }
 type token struct {
 	name  string
 	scope Scope
+	limit *grant.Limit // only with scopeServers
 	hash  [sha256.Size]byte
 	// expires is zero for a token that does not expire.
 	expires time.Time
@@ -128,6 +134,23 @@ func ParseTokens(data []byte) (*Tokens, error) {
 		return nil, err
 	}
 	return &Tokens{file: file}, nil
+}
+
+// ListTokens returns the valid entries of a token file's text, and its first error. It reads historyFile as OpenTokens
+// does, and never writes it.
+func ListTokens(data []byte, historyFile string) (all []spec.TokenInfo, err error) {
+	entries, err := parseTokens(data, loadTokenHistory(historyFile, slog.New(slog.DiscardHandler)))
+	for _, t := range entries {
+		all = append(all, spec.TokenInfo{Name: t.name, Scope: t.scopeText(), Hash: fmt.Sprintf("sha256:%x", t.hash), Expires: t.expires})
+	}
+	return all, err
+}
+
+func (t token) scopeText() string {
+	if t.limit != nil {
+		return t.limit.String()
+	}
+	return string(t.scope)
 }
 
 // find returns the entry of a token, expired or not. It compares every entry, so that the time it takes tells nothing.

@@ -42,8 +42,8 @@ func (s *Store) Backup(w io.Writer) error {
 	return nil
 }
 
-// Restore replaces the file at path by a backup. It returns the name under which the old file is kept. The ledgers and
-// the pending notifications of hooks are copied from the old file, if that can be read: they are newer than the backup.
+// Restore replaces the file at path by a backup. It returns the name under which the old file is kept. The ledgers, the
+// history and the pending notifications of hooks are copied from the old file, if that can be read: they are newer than the backup.
 // Restore fails while an agent holds the file.
 func Restore(path, backup string) (before string, err error) {
 	return RestoreAtMost(path, backup, math.MaxInt)
@@ -54,6 +54,9 @@ func RestoreAtMost(path, backup string, maxObjects int) (before string, err erro
 	return replaceFile(path, func(fresh string) error {
 		if err := copyFile(fresh, backup); err != nil {
 			return fmt.Errorf("read the backup %s: %w", backup, err)
+		}
+		if err := checkLength(fresh); err != nil {
+			return fmt.Errorf("nothing was restored: %s is truncated: %w: copy it again, or use another backup", backup, err)
 		}
 		objects, err := countObjects(fresh)
 		if damaged, ok := errors.AsType[*DamagedError](err); ok {
@@ -145,6 +148,7 @@ func giveToAgent(path string) error {
 type carriedOver struct {
 	ledgers       map[string][]byte
 	notifications map[string][]byte // as they are on disk
+	history       map[string][]byte
 	events        uint64
 }
 
@@ -162,6 +166,7 @@ func readCarriedOver(path string) (k carriedOver, err error) {
 	}
 	err = s.db.View(func(tx *bbolt.Tx) error {
 		k.ledgers, k.notifications = entries(tx, bucketLedger), entries(tx, bucketNotifications)
+		k.history = entries(tx, bucketHistory)
 		k.events, err = number(tx, keyEvents)
 		return err
 	})
@@ -206,6 +211,9 @@ func (k carriedOver) writeTo(fresh string) error {
 			if err := w.put(bucketNotifications, []byte(key), data); err != nil {
 				return err
 			}
+		}
+		if err := w.recordRestore(k.history); err != nil {
+			return err
 		}
 		return w.putNumber(keyEvents, max(events, k.events)+skippedRevisions)
 	})

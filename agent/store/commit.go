@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"syscall"
+	"time"
 
 	bolterrors "go.etcd.io/bbolt/errors"
 
@@ -39,6 +40,7 @@ type batch struct {
 type update struct {
 	changes []spec.Change
 	after   spec.Desired
+	entry   spec.HistoryEntry
 }
 
 // Update calls decide with the state, stores all of the changes that it returns or none, and returns the state after
@@ -47,10 +49,15 @@ type update struct {
 // The state that decide sees may itself be waiting for the disk. Update returns when both are stored. If the earlier
 // state cannot be stored, the update fails, too.
 func (s *Store) Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
+	return s.UpdateAs(agentItself, decide)
+}
+
+// UpdateAs is Update with the author that the history records, in the same transaction.
+func (s *Store) UpdateAs(author spec.Author, decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error) {
 	if s.degraded != nil {
 		return s.Desired(), s.degraded
 	}
-	joined, after, err := s.join(decide)
+	joined, after, err := s.join(author, decide)
 	if err != nil {
 		return s.Desired(), err
 	}
@@ -69,7 +76,7 @@ func (s *Store) Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.D
 }
 
 // join adds the changes to the next batch. It returns no batch if there is nothing to wait for.
-func (s *Store) join(decide func(spec.Desired) ([]spec.Change, error)) (*batch, spec.Desired, error) {
+func (s *Store) join(author spec.Author, decide func(spec.Desired) ([]spec.Change, error)) (*batch, spec.Desired, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	changes, err := decide(s.pending)
@@ -92,7 +99,9 @@ func (s *Store) join(decide func(spec.Desired) ([]spec.Change, error)) (*batch, 
 		s.next = &batch{}
 	}
 	if len(changes) > 0 {
-		s.next.updates = append(s.next.updates, update{changes, after})
+		entry := spec.NewHistoryEntry(s.pending, changes)
+		entry.Time, entry.Revision, entry.Author = time.Now(), after.Revision, author
+		s.next.updates = append(s.next.updates, update{changes, after, entry})
 	}
 	s.pending = after
 	return s.next, after, nil
@@ -120,6 +129,9 @@ func (s *Store) commit(b *batch) {
 	}
 	for _, u := range b.updates {
 		s.desired = u.after
+		if s.db == nil && len(u.entry.Objects) > 0 {
+			s.history = append(s.history[max(0, len(s.history)+1-maxHistoryInMemory):], u.entry)
+		}
 		if s.stored != nil {
 			s.stored(u.after, u.changes)
 		}
@@ -136,6 +148,9 @@ func (s *Store) write(updates []update) error {
 				if err := w.change(c); err != nil {
 					return err
 				}
+			}
+			if err := w.record(u.entry); err != nil {
+				return err
 			}
 		}
 		failpoint.Reach(failpoint.Written)

@@ -118,8 +118,8 @@ func explained(path string, err error) error {
 func recoverFaults(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("garbled: %v", p)
+		if recover() != nil {
+			err = errors.New("it is garbled or truncated")
 		}
 	}()
 	return f()

@@ -13,7 +13,7 @@ import (
 //	1  a bucket for each kind of object, ledgers, meta
 //	2  a checksum over all entries, in meta
 //	3  fields and kinds of objects that agents of layout 2 refuse
-//	4  plan notes replace the transfers and claims in ownerships; stages, missed changes, fail_open and backup servers
+//	4  plan notes replace the transfers and claims in ownerships; stages, missed changes, history, new fields
 //
 // A release that adds a field adds a layout, too: a package of an older agent refuses to be installed over a newer layout.
 const SchemaVersion = 4
@@ -123,7 +123,8 @@ func initialize(db *bbolt.DB, fill func(*bbolt.DB) error) error {
 func upToDate(db *bbolt.DB, newest uint64) (yes bool) {
 	_ = db.View(func(tx *bbolt.Tx) error {
 		version, err := number(tx, keySchema)
-		yes = err == nil && version == newest && tx.Bucket(bucketLedger) != nil && tx.Bucket(bucketNotifications) != nil
+		yes = err == nil && version == newest && tx.Bucket(bucketLedger) != nil && tx.Bucket(bucketNotifications) != nil &&
+			tx.Bucket(bucketHistory) != nil
 		for _, kind := range spec.StoredKinds() {
 			yes = yes && tx.Bucket([]byte(kind)) != nil
 		}
@@ -133,7 +134,7 @@ func upToDate(db *bbolt.DB, newest uint64) (yes bool) {
 }
 
 func makeBuckets(tx *bbolt.Tx) error {
-	for _, name := range [][]byte{bucketLedger, bucketNotifications} {
+	for _, name := range [][]byte{bucketLedger, bucketNotifications, bucketHistory} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return err
 		}

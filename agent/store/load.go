@@ -84,7 +84,7 @@ func (s *Store) read(tx *bbolt.Tx) error {
 	if s.desired.Revision, err = number(tx, keyRevision); err != nil {
 		return err
 	}
-	known := [][]byte{bucketMeta, bucketLedger, bucketNotifications}
+	known := [][]byte{bucketMeta, bucketLedger, bucketNotifications, bucketHistory}
 	for _, kind := range spec.StoredKinds() {
 		known = append(known, []byte(kind))
 		if err := s.readKind(tx, kind); err != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
+	"os"
 )
 
 // The layout of bbolt's two meta pages, behind the page header. Fields of 4 bytes: magic, version, page size, flags.
@@ -37,6 +38,24 @@ func (p *pages) metaPages() []metaPage {
 		}
 	}
 	return whole
+}
+
+// checkLength reports a backup that is shorter than its first meta page says. Damage of any other kind is for verify.
+func checkLength(path string) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	const headBytes = pageHeader + metaSummed
+	if len(data) < headBytes {
+		return fmt.Errorf("it has only %d bytes", len(data))
+	}
+	meta := data[pageHeader:]
+	want := uint64(binary.NativeEndian.Uint32(meta[8:])) * binary.NativeEndian.Uint64(meta[40:])
+	if binary.NativeEndian.Uint32(meta) == metaMagic && uint64(len(data)) < want {
+		return fmt.Errorf("it has %d of %d bytes", len(data), want)
+	}
+	return nil
 }
 
 // checkFreelist validates the freelist, which is not part of the tree. bbolt trusts it: it would write to any page that

@@ -27,6 +27,8 @@ type Store struct {
 	desired spec.Desired // as on disk
 	pending spec.Desired // with the changes that wait for the disk
 	next    *batch       // collects changes while another batch is written; nil when there are none
+	// history is used only without a file.
+	history []spec.HistoryEntry
 
 	writing sync.Mutex // held by whoever writes a batch
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -21,8 +22,8 @@ const (
 	maxLookers = 32
 	// frameInterval is the least time between two messages, so that many events at a time are one.
 	frameInterval = 150 * time.Millisecond
-	// heartbeat is the time between two signs of life while nothing changes.
-	heartbeat = 15 * time.Second
+	// heartbeat is the time between two signs of life while nothing changes. The page gives up after three.
+	heartbeat = 2 * time.Second
 	// sendTimeout bounds one message to a slow reader.
 	sendTimeout = 10 * time.Second
 )
@@ -121,6 +122,7 @@ func (l *Live) picture() (*picture, <-chan struct{}) {
 	if changed != l.of {
 		l.of, l.drawn = changed, nil
 		if len(seen.Directors) > 0 {
+			seen.Serving = serving.Report(seen.Directors)
 			l.drawn = draw(seen, l.memo, time.Now())
 		}
 	}

@@ -1,6 +1,10 @@
 package web
 
-import "time"
+import (
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
 
 const (
 	// sampleInterval is the time between two points of a line, and maxSamples how many there are: three minutes.
@@ -26,6 +30,8 @@ type remembered struct {
 	// draining is when its drain began, and first how many connections it had left at most since.
 	draining time.Time
 	first    uint64
+	// latency is the duration of a check that the page shows.
+	latency time.Duration
 }
 
 func newMemory() *memory { return &memory{numbers: map[string]*remembered{}} }
@@ -77,4 +83,16 @@ func (m *memory) drain(name string, since time.Time, left uint64, until time.Tim
 	}
 	r.first = max(r.first, left)
 	return &progress{Now: left, First: r.first, Until: until}
+}
+
+// check describes the last health check. The duration follows only clear changes, so that jitter does not resend every row.
+func (m *memory) check(name string, facts *spec.CheckFacts) string {
+	r, took := m.get(name), facts.Latency.Std()
+	if r.latency == 0 || (took-r.latency).Abs() > max(r.latency/2, 2*time.Millisecond) {
+		r.latency = max(took.Round(time.Millisecond), time.Millisecond)
+	}
+	if facts.Passed {
+		return "passed in " + r.latency.String()
+	}
+	return "failed in " + r.latency.String()
 }

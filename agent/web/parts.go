@@ -147,6 +147,15 @@ type problem struct {
 // directors say is there once.
 func problems(c spec.Cluster) []problem {
 	l := &list{all: []problem{}, of: map[problem]int{}}
+	if c.Serving != nil {
+		for _, w := range c.Serving.Problems.OfKind(spec.KindVirtualServer) {
+			sign := signWarn
+			if w.Code == spec.WarningNotServed {
+				sign = signBad
+			}
+			l.add(sign, w.Object.Name, w.String())
+		}
+	}
 	for _, d := range c.Directors {
 		if d.Status == nil {
 			l.add(signBad, d.Name, "cannot be reached: "+d.Error)

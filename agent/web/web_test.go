@@ -93,7 +93,7 @@ func TestPageIsSentWhatHasChanged(t *testing.T) {
 		s.ActiveConnections = 9
 		servers["192.0.2.22:80"] = s
 	}), memo, now)
-	if text := busy.since(first); strings.Contains(text, "rows") || strings.Contains(text, "parts") || !strings.Contains(text, "[9,0]") {
+	if text := busy.since(first); strings.Contains(text, "rows") || strings.Contains(text, "parts") || !strings.Contains(text, "[9,0,0,0,0]") {
 		t.Errorf("connections have changed, and it is sent %s", text)
 	}
 	gone := draw(two("d1", func(servers map[string]spec.RealServerStatus) { delete(servers, "192.0.2.21:80") }), memo, now)

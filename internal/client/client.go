@@ -163,6 +163,7 @@ func (c *Client) SnapshotIfChanged(ctx context.Context, known string) (_ *spec.S
 	if s.Version == "" {
 		return nil, "", c.unexpectedAnswer(op, http.StatusOK, errors.New("no version"))
 	}
+	s.Limited = r.received.Get("Token-Limit") != ""
 	return &s, r.received.Get("ETag"), nil
 }
 

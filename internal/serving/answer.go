@@ -5,14 +5,16 @@
 // services in question.
 package serving
 
+import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
+
 // Verdict is yes, no, or not known.
 type Verdict string
 
 // The verdicts.
 const (
-	Yes     Verdict = "yes"
-	No      Verdict = "no"
-	Unknown Verdict = "unknown"
+	Yes     Verdict = spec.VerdictYes
+	No      Verdict = spec.VerdictNo
+	Unknown Verdict = spec.VerdictUnknown
 )
 
 // Reason is the code that explains a verdict.
@@ -50,6 +52,8 @@ const (
 	Stale Reason = "stale"
 	// SyncBlocked means that the director does not get, or cannot send, connection sync.
 	SyncBlocked Reason = "sync_blocked"
+	// Differs means that the second director has other real servers or another endpoint.
+	Differs Reason = "differs"
 	// NoHolder means that no director holds or announces the VIP.
 	NoHolder Reason = "no_holder"
 	// NoStandby means that there is no second director.
@@ -66,6 +70,8 @@ const (
 	Waiting Reason = "waiting"
 	// HolderUnknown means that the snapshots do not show which host receives the traffic.
 	HolderUnknown Reason = "holder_unknown"
+	// HeldElsewhere means that a host outside the cluster seems to have the VIP.
+	HeldElsewhere Reason = "held_elsewhere"
 	// Unreachable means that the answer depends on a director without a snapshot.
 	Unreachable Reason = "unreachable"
 )

@@ -50,7 +50,7 @@ func (c Cluster) Gap(director string, vip netip.Addr) (gap Gap) {
 		if d == director || !Holds(c[d], vip) {
 			continue
 		}
-		for g := range gapsBetween(own, c[d], c.movingWith(spec.VirtualServer{Address: vip})) {
+		for g := range gapsBetween(own, c[d], c.judge(CanServe).movingWith(spec.VirtualServer{Address: vip})) {
 			if gap = g; !g.Intended {
 				return g
 			}

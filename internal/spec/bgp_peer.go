@@ -144,9 +144,10 @@ func (d Desired) FitBGPPeer(name string, v BGPPeer) Fit {
 
 // BGPPeerState is the state of a session.
 type BGPPeerState struct {
-	State  string    `json:"state" enum:"established,connecting,down," doc:"connecting: it is too early to say more; empty in the answer to a dry run of a new one"`
-	Reason string    `json:"reason,omitempty" doc:"why there is no session, or what is wrong with it, and what to do"`
-	Since  time.Time `json:"since,omitzero" doc:"time of the last change of state"`
+	State   string    `json:"state" enum:"established,connecting,down," doc:"connecting: it is too early to say more; empty in the answer to a dry run of a new one"`
+	Reason  string    `json:"reason,omitempty" doc:"why there is no session, or what is wrong with it, and what to do"`
+	Since   time.Time `json:"since,omitzero" doc:"time of the last change of state"`
+	BFDDown bool      `json:"bfd_down,omitzero" doc:"the BGP session is up, but its BFD session is not"`
 }
 
 // States of a BGP peer.

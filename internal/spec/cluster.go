@@ -12,6 +12,8 @@ const ReaderName = "lvs-agent-reader"
 // Cluster is what the directors of a cluster do, as one of them sees it.
 type Cluster struct {
 	Directors []ClusterDirector `json:"directors" doc:"first the one that answers, and then the others that it knows, by name"`
+	// Serving is nil from an older agent.
+	Serving *Serving `json:"serving,omitzero" doc:"whether the services are served and redundant"`
 }
 
 // ClusterDirector is one director of a cluster.
@@ -22,6 +24,10 @@ type ClusterDirector struct {
 	Error    string  `json:"error,omitempty" doc:"why it cannot be reached, and how to mend that"`
 	// Events are the latest, in their order, while somebody follows the cluster.
 	Events []Event `json:"-"`
+	// Snapshot is nil if it could not be read. Error says why.
+	Snapshot *Snapshot `json:"-"`
+	// NoAccess means that the director may be fine, but there is no credential or endpoint to ask it with.
+	NoAccess bool `json:"-"`
 }
 
 // Partners are the other directors of a cluster: their endpoints, by name.

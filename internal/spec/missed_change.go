@@ -85,18 +85,11 @@ func etagIfFound[Spec any](v Spec, found bool) string {
 
 // DescribeMissed names the objects of some changes, or the first few.
 func DescribeMissed(changes []MissedChange) string {
-	const most = 3
-	text := ""
-	for i, m := range changes[:min(most, len(changes))] {
-		if i > 0 {
-			text += ", "
-		}
-		text += m.Object()
+	var objects []string
+	for _, m := range changes {
+		objects = append(objects, m.Object())
 	}
-	if more := len(changes) - most; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return FirstFew(objects)
 }
 
 // MissedChanges returns what the director remembers, in order. It is never nil.

@@ -8,7 +8,7 @@ import (
 )
 
 // Ownership says which Terraform resource owns an object: the one that created, took over or adopted it last.
-// Only an apply changes it. It is stored under OwnershipKey. An object that no resource wrote has none.
+// Only an apply changes it. It is stored under OwnershipKey. An object that no resource wrote has no owner.
 type Ownership struct {
 	// Owner is the id of the resource; "" is none.
 	Owner string `json:"owner,omitempty"`
@@ -21,6 +21,8 @@ type Ownership struct {
 	Formerly string `json:"formerly,omitempty"`
 	// Directors has the comma-separated names of the object's directors, unless it is on all directors of the provider.
 	Directors string `json:"directors,omitempty"`
+	// Creator is the API client that created the object, until a resource writes to it.
+	Creator string `json:"creator,omitempty"`
 }
 
 // KeptReason says why an object still exists after its Terraform resource deleted it.

@@ -24,6 +24,8 @@ type PlanIntent struct {
 	To      string      `json:"to,omitempty" doc:"ID of that resource, if it is in the state already"`
 	Ungroup bool        `json:"ungroup,omitzero" doc:"the object is a group, and that resource is a single real server"`
 
+	Manages Management `json:"manages,omitempty" enum:"import,state" doc:"a resource is importing the object, or has it in its state, so it is not unmanaged"`
+
 	Edit *PlannedEdit `json:"edit,omitzero" doc:"what the plan changes about a virtual server, its real servers and its VIP"`
 }
 
@@ -82,6 +84,9 @@ func (p PlanIntent) Validate() (errs FieldErrors) {
 	}
 	if !fingerprintRegexp.MatchString(string(p.Creates)) {
 		errs.add("/creates", "send at most 768 characters: base64url hashes, separated by spaces")
+	}
+	if p.Manages != "" {
+		errs.oneOf("/manages", string(p.Manages), []string{string(ManagedByImport), string(ManagedInState)})
 	}
 	return append(errs, p.Edit.validate().Under("/edit")...)
 }

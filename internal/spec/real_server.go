@@ -3,6 +3,9 @@ package spec
 import (
 	"math"
 	"net/netip"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -11,8 +14,12 @@ import (
 // MaxWeight is the greatest weight that every tool around IPVS understands.
 const MaxWeight = 65535
 
+// maxDescription is the length of a description in characters.
+const maxDescription = 200
+
 // RealServer is one server behind a virtual server. Its address and port are its key, a ServerKey.
 type RealServer struct {
+	Description      string           `json:"description,omitempty" required:"false" maxLength:"200" doc:"shown on the status page, such as a host name; it has no effect on traffic"`
 	Weight           int              `json:"weight" minimum:"0" maximum:"65535" required:"false" default:"1" doc:"share of new connections, relative to the other servers; 0 takes no new ones"`
 	Backup           bool             `json:"backup,omitzero" required:"false" doc:"the server is health-checked, but takes traffic only while the primary servers are below quorum"`
 	ForwardingMethod ForwardingMethod `json:"forwarding_method,omitempty" enum:"nat,dr,tunnel" doc:"how packets reach this server; left out, as those to the others of the service"`
@@ -42,6 +49,9 @@ func (v *RealServer) Validate(address netip.AddrPort) FieldErrors {
 	var errs FieldErrors
 	if problem := unicast(address.Addr()); problem != "" {
 		errs.add("/address", "%s", problem)
+	}
+	if utf8.RuneCountInString(v.Description) > maxDescription || strings.ContainsFunc(v.Description, unicode.IsControl) {
+		errs.add("/description", "use one line of at most %d characters", maxDescription)
 	}
 	errs.within("/weight", v.Weight, 0, MaxWeight)
 	if v.HealthCheck != nil {

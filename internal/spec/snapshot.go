@@ -65,6 +65,14 @@ func (s *Snapshot) addSettings(d Desired, status Status) {
 	}
 }
 
+// Service returns a virtual server. The snapshot may be nil.
+func (s *Snapshot) Service(name string) (service VirtualServerSnapshot, ok bool) {
+	if s != nil {
+		service, ok = s.VirtualServers[name]
+	}
+	return service, ok
+}
+
 func (s *Snapshot) settings(string) (IPVSSettings, bool) {
 	object, ok := dereference(s.IPVSSettings)
 	return object.Spec, ok

@@ -43,7 +43,10 @@ type Snapshot struct {
 	// Partners is nil from an agent that cannot be told.
 	Partners Partners `json:"partners,omitzero" doc:"where the other directors are, as Terraform has said: endpoints by name"`
 	// MissedChanges is nil from an agent that predates readiness.
-	MissedChanges []MissedChange `json:"missed_changes,omitzero" doc:"Terraform writes that other directors have missed"`
+	MissedChanges []MissedChange    `json:"missed_changes,omitzero" doc:"Terraform writes that other directors have missed"`
+	Unmanaged     []UnmanagedObject `json:"unmanaged,omitempty" doc:"objects that were created through the API, and that no Terraform resource manages"`
+	// Limited is set by the client if its token is limited to some real servers. The snapshot is the same for all callers.
+	Limited bool `json:"-"`
 	AnycastObjects
 }
 
@@ -141,13 +144,14 @@ type VRRPInstanceStatus struct {
 
 // VirtualServerState is the state of a service: up while its servers that are up reach its quorum.
 type VirtualServerState struct {
-	State         string `json:"state" enum:"up,down,degraded," doc:"degraded: the kernel does not have it as it was asked for, and reason says why; it is tried again; empty in the answer to a dry run of a new one"`
-	Reason        string `json:"reason,omitempty" doc:"why it is degraded"`
-	LiveWeight    int    `json:"live_weight" doc:"sum of the weights of the servers that are up, which the quorum is measured against"`
-	SorryServer   bool   `json:"sorry_server,omitzero" doc:"the sorry server takes the place of the real servers"`
-	FailingOpen   bool   `json:"failing_open,omitzero" doc:"too few servers pass their health checks, so failing servers get traffic too"`
-	BackupsActive bool   `json:"backups_active,omitzero" doc:"the primary servers are below quorum, so backup servers get traffic"`
-	Standby       string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
+	State          string `json:"state" enum:"up,down,degraded," doc:"degraded: the kernel does not have it as it was asked for, and reason says why; it is tried again; empty in the answer to a dry run of a new one"`
+	Reason         string `json:"reason,omitempty" doc:"why it is degraded"`
+	LiveWeight     int    `json:"live_weight" doc:"sum of the weights of the servers that are up, which the quorum is measured against"`
+	SorryServer    bool   `json:"sorry_server,omitzero" doc:"the sorry server takes the place of the real servers"`
+	FailingOpen    bool   `json:"failing_open,omitzero" doc:"too few servers pass their health checks, so failing servers get traffic too"`
+	BackupsActive  bool   `json:"backups_active,omitzero" doc:"the primary servers are below quorum, so backup servers get traffic"`
+	Standby        string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
+	AddressMissing bool   `json:"address_missing,omitzero" doc:"no VRRP instance or anycast address has the VIP, and nothing else has put it on this host"`
 
 	StagedUntil    time.Time        `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration, which serves until this time at most"`
 	StagedEndpoint string           `json:"staged_endpoint,omitempty" doc:"with staged_until: where the previous configuration serves, such as tcp:192.0.2.100:80"`

@@ -69,10 +69,10 @@ func (s Status) Troubles() string {
 	return strings.Join(all, ", ")
 }
 
-// Verdict is the first line about a cluster: AllIsWell, or what is not. It begins with addresses that no director has, or
-// several.
+// Verdict is the first line about a cluster: AllIsWell, or what is not. It begins with the services that are not
+// served or not redundant.
 func (c Cluster) Verdict() string {
-	all := c.misplaced()
+	all := append(c.Serving.serviceTroubles(), c.misplaced()...)
 	answering := 0
 	troubled := map[string][]string{} // the directors with the same troubles
 	for _, d := range c.Directors {

@@ -24,6 +24,19 @@ const (
 	WarningSyncIncomplete      WarningCode = "sync_incomplete"
 	WarningStale               WarningCode = "stale"
 	WarningPeerStale           WarningCode = "peer_stale"
+	WarningBFDDown             WarningCode = "bfd_down"
+	WarningHookFails           WarningCode = "hook_fails"
+)
+
+// Codes of the problems in Serving.
+const (
+	WarningNotServed           WarningCode = "not_served"
+	WarningServingUnknown      WarningCode = "serving_unknown"
+	WarningSplitBrain          WarningCode = "split_brain"
+	WarningNotRedundant        WarningCode = "not_redundant"
+	WarningDirectorsDiffer     WarningCode = "directors_differ"
+	WarningPartialDrain        WarningCode = "partial_drain"
+	WarningDirectorUnreachable WarningCode = "director_unreachable"
 )
 
 // Codes of warnings in the status of an object.
@@ -53,6 +66,7 @@ const (
 	WarningServiceDegraded      WarningCode = "service_degraded"
 	WarningServiceDown          WarningCode = "service_down"
 	WarningServerUnhealthy      WarningCode = "server_unhealthy"
+	WarningScriptFailing        WarningCode = "script_failing"
 	WarningServerInMaintenance  WarningCode = "server_in_maintenance"
 	WarningAnycastNotAdvertised WarningCode = "anycast_not_advertised"
 	WarningBGPSession           WarningCode = "bgp_session"

@@ -6,7 +6,7 @@ generate: tfplugindocs terraform build ## docs/ from schema, templates and examp
 
 .PHONY: images
 images: needed ## docs/images/: the agent's page as a browser shows it, in four minutes
-	@LVS_IMAGES='$(CURDIR)/docs/images' $(GO) test -count=1 -run '^TestPageShowsWhatHappens$$' ./agent
+	@LVS_IMAGES='$(CURDIR)/docs/images' $(GO) test -count=1 -run '^TestPage(ShowsWhatHappens|SaysWhenItDoesNotKnow)$$' ./agent
 
 .PHONY: drift-guide
 drift-guide: terraform ## the plan in the guide "Drift", written by a plan; then docs/

@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +18,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -54,7 +59,7 @@ func doctorCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&p.file, "config", defaultConfigFile, "the agent's file")
 	cmd.Flags().StringArrayVar(&p.partners, "partner", nil,
-		"https://ADDRESS:PORT of another director, to compare it with; the token is taken from LVS_TOKEN, or from the file that init made")
+		"https://ADDRESS:PORT of a director to compare with, instead of the known ones; uses LVS_TOKEN, the file token, or reader.pem")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }
@@ -66,7 +71,8 @@ type patient struct {
 }
 
 func (p patient) look(ctx context.Context) *doctor.Director {
-	d := &doctor.Director{StateDir: config.DefaultStateDir, Partners: p.readPartners}
+	d := &doctor.Director{StateDir: config.DefaultStateDir}
+	d.Partners = func(ctx context.Context) ([]*spec.Snapshot, error) { return p.readPartners(ctx, d.Own) }
 	c, err := config.Load(p.file)
 	if d.Unstartable = err; err == nil {
 		d.StateDir = c.StateDir
@@ -92,36 +98,55 @@ func (p patient) ask(ctx context.Context, d *doctor.Director) error {
 	if err != nil {
 		return err
 	}
-	d.Now, d.Desired, d.Status = local.Status, doctor.DesiredOf(snapshot), *status
-	return nil
+	d.Now, d.Own, d.Desired, d.Status = local.Status, snapshot, doctor.DesiredOf(snapshot), *status
+	if d.Serving, err = local.Serving(ctx); client.IsStatus(err, http.StatusNotFound) {
+		return nil // an older agent
+	}
+	return err
 }
 
-// readPartners reads what the other directors have. On the first director that init made are the files for it.
-func (p patient) readPartners(ctx context.Context) (all []*spec.Snapshot, err error) {
-	if len(p.partners) == 0 {
-		return nil, errors.New("name the other director, with --partner https://ADDRESS:8443")
+// readPartners reads the directors of --partner, or else the known ones.
+func (p patient) readPartners(ctx context.Context, own *spec.Snapshot) (all []*spec.Snapshot, err error) {
+	c, err := config.Load(p.file)
+	if err != nil {
+		return nil, err
 	}
-	token := os.Getenv("LVS_TOKEN")
-	if token == "" {
-		text, _ := os.ReadFile(filepath.Join(filepath.Dir(p.file), "token")) // without a token the other director says so
-		token = strings.TrimSpace(string(text))
+	partners := partner.Known(&c, own.Partners)
+	if len(p.partners) > 0 {
+		partners = spec.Partners{}
+		for _, endpoint := range p.partners {
+			partners[endpoint] = endpoint
+		}
 	}
-	ca := os.Getenv("LVS_CA_CERT_FILE")
-	if c, err := config.Load(p.file); err == nil && c.TLS != nil {
-		ca = cmp.Or(ca, c.TLS.ClientCAFile)
+	if len(partners) == 0 {
+		return nil, errors.New("no other director is known: name one with --partner https://ADDRESS:8443")
 	}
-	for _, endpoint := range p.partners {
-		to := connection{endpoint: endpoint, token: token, caCertFile: ca}
-		partner, errOne := to.open()
+	for _, name := range slices.Sorted(maps.Keys(partners)) {
+		other, errOne := p.open(&c, name, partners[name])
 		if errOne == nil {
 			var s *spec.Snapshot
-			if s, errOne = partner.Snapshot(ctx); errOne == nil {
+			if s, errOne = other.Snapshot(ctx); errOne == nil {
 				all = append(all, s)
 			}
 		}
 		err = errors.Join(err, errOne)
 	}
 	return all, err
+}
+
+// open connects to another director. Only a director that the operator has named gets a token.
+func (p patient) open(c *config.Config, name, endpoint string) (*client.Client, error) {
+	if len(p.partners) == 0 {
+		return partner.Reader(c, name, endpoint)
+	}
+	c.Partners.Endpoints = spec.Partners{name: endpoint}
+	c.Partners.CAFile = cmp.Or(os.Getenv("LVS_CA_CERT_FILE"), c.Partners.CAFile)
+	token := cmp.Or(os.Getenv("LVS_TOKEN"), readToken(filepath.Dir(p.file)))
+	if token == "" {
+		return partner.Reader(c, name, endpoint)
+	}
+	_, ca := c.PartnerFiles()
+	return (&connection{endpoint: endpoint, token: token, caCertFile: ca}).open()
 }
 
 func printReport(w io.Writer, r doctor.Report) {

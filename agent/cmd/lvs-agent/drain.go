@@ -1,11 +1,22 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -14,44 +25,158 @@ const drainRequestTimeout = 30 * time.Second
 
 func drainCommand() *cobra.Command {
 	to := connection{timeout: drainRequestTimeout}
-	var undo bool
+	var undo, everywhere bool
 	cmd := &cobra.Command{
 		Use:   "drain VIRTUAL_SERVER ADDRESS:PORT",
 		Short: "Give a real server no new connections, for maintenance, until that is undone",
-		Long: "Give a real server no new connections, for maintenance, until that is undone. It has weight 0 on this director meanwhile,\n" +
-			"also after a restart, and its established connections may finish: lvs-agent status shows how many are left.\n" +
-			"What it was asked for stays, so that Terraform has nothing to change.\n\n" + tokenHelp,
+		Long: "Give a real server no new connections, for maintenance, until that is undone. It has weight 0 meanwhile, also after a\n" +
+			"restart, and its open connections can finish: lvs-agent status shows how many are left. Terraform plans no change.\n\n" +
+			"Without --cluster this affects only one director, and the others still send traffic to the server.\n\n" + tokenHelp,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			key, err := spec.ParseServerKey(args[0] + "/" + args[1])
 			if err != nil {
 				return err
 			}
+			isLocal := to.endpoint == ""
 			director, err := to.open()
 			if err != nil {
 				return err
 			}
-			if undo {
-				if err := director.EndDrain(cmd.Context(), key.String()); err != nil {
-					return err
+			own, err := director.Snapshot(cmd.Context())
+			if err != nil {
+				return err
+			}
+			var local *config.Config
+			partners := own.Partners
+			if c, err := config.Load(to.file); err == nil && isLocal {
+				local, partners = &c, partner.Known(&c, partners)
+			}
+			d := drain{cmd: cmd, key: key, undo: undo}
+			if !everywhere {
+				return d.onOne(director, own, len(partners) > 0)
+			}
+			directors := []*client.Client{director}
+			for _, name := range slices.Sorted(maps.Keys(partners)) {
+				other, err := to.openWriter(local, name, partners[name])
+				if err != nil {
+					return fmt.Errorf("nothing was changed: %w", err)
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "%s takes connections again\n", key)
-				return nil
+				directors = append(directors, other)
 			}
-			service, err := director.VirtualServers().Get(cmd.Context(), key.VirtualServer)
-			if err != nil {
-				return err
-			}
-			server, err := director.Drain(cmd.Context(), key.String())
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s gets no new connections%s; %d are left; to end that: lvs-agent drain --undo %s %s\n",
-				key, service.Spec.StillComing(), server.Status.ConnectionsLeft, args[0], args[1])
-			return nil
+			return d.onAll(directors)
 		},
 	}
 	to.flags(cmd)
 	cmd.Flags().BoolVar(&undo, "undo", false, "give it connections again")
+	cmd.Flags().BoolVar(&everywhere, "cluster", false,
+		"act on every director that this one knows, with LVS_TOKEN or the credential beside agent.hcl")
 	return cmd
+}
+
+// drain is one run of the command.
+type drain struct {
+	cmd  *cobra.Command
+	key  spec.ServerKey
+	undo bool
+}
+
+// apply changes one director, and describes the result.
+func (d drain) apply(ctx context.Context, director *client.Client, s *spec.Snapshot) (string, error) {
+	if d.undo {
+		return d.key.String() + " takes connections again", director.EndDrain(ctx, d.key.String())
+	}
+	server, err := director.Drain(ctx, d.key.String())
+	if err != nil {
+		return "", err
+	}
+	service := s.VirtualServers[d.key.VirtualServer].Spec
+	return fmt.Sprintf("%s gets no new connections%s; %d are left", d.key, service.StillComing(), server.Status.ConnectionsLeft), nil
+}
+
+func (d drain) onOne(director *client.Client, own *spec.Snapshot, hasPartners bool) error {
+	result, err := d.apply(d.cmd.Context(), director, own)
+	if err != nil {
+		return err
+	}
+	if !d.undo {
+		result += fmt.Sprintf("; to end that: lvs-agent drain --undo %s %s", d.key.VirtualServer, d.key.Address)
+	}
+	fmt.Fprintln(d.cmd.OutOrStdout(), result)
+	if hasPartners {
+		fmt.Fprintf(d.cmd.ErrOrStderr(), "warning: this changed only %s: add --cluster to include the other directors\n", spec.Printable(own.Name))
+	}
+	d.warnOfLastServer(director)
+	return nil
+}
+
+// onAll changes every director that has the server. One that is down does not stop it, but a rejected credential does.
+func (d drain) onAll(directors []*client.Client) error {
+	ctx, snapshots, errs := d.cmd.Context(), make([]*spec.Snapshot, len(directors)), make([]error, len(directors))
+	var asking sync.WaitGroup
+	for i, director := range directors {
+		asking.Go(func() { snapshots[i], errs[i] = d.preflight(ctx, director) })
+	}
+	asking.Wait()
+	for _, err := range errs {
+		if client.IsStatus(err, http.StatusUnauthorized) || client.IsStatus(err, http.StatusForbidden) {
+			return fmt.Errorf("nothing was changed: %w", err)
+		}
+	}
+	var changed []*client.Client
+	for i, s := range snapshots {
+		if service, _ := s.Service(d.key.VirtualServer); errs[i] != nil || service.RealServers[d.key.Address.String()].ETag == "" {
+			continue
+		}
+		var result string
+		if result, errs[i] = d.apply(ctx, directors[i], s); errs[i] == nil {
+			changed = append(changed, directors[i])
+			fmt.Fprintf(d.cmd.OutOrStdout(), "%s: %s\n", spec.Printable(s.Name), result)
+		}
+	}
+	d.warnOfLastServer(changed...)
+	switch err := errors.Join(errs...); {
+	case err != nil:
+		return fmt.Errorf("%w\n%d of %d directors were changed: run the same command again when that is fixed", err, len(changed), len(directors))
+	case changed == nil:
+		return fmt.Errorf("no director has real server %s: lvs-agent status lists them", d.key)
+	case len(directors) == 1:
+		fmt.Fprintln(d.cmd.ErrOrStderr(), "warning: this director knows no others: if there are any, name them in partners.endpoints of agent.hcl")
+	}
+	return nil
+}
+
+// preflightTimeout keeps a dead director from delaying the others.
+const preflightTimeout = 5 * time.Second
+
+// preflight reads a director, and checks that the credential may write to the server there.
+func (d drain) preflight(ctx context.Context, director *client.Client) (*spec.Snapshot, error) {
+	ctx, cancel := context.WithTimeout(ctx, preflightTimeout)
+	defer cancel()
+	s, err := director.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// Repeating the present state changes nothing, and needs the same rights.
+	switch server, has := s.VirtualServers[d.key.VirtualServer].RealServers[d.key.Address.String()]; {
+	case has && server.Status.Drain == nil:
+		err = director.EndDrain(ctx, d.key.String())
+	case has:
+		_, err = director.Drain(ctx, d.key.String())
+	}
+	return s, err
+}
+
+// warnOfLastServer warns if a drain has left the service without a healthy server.
+func (d drain) warnOfLastServer(directors ...*client.Client) {
+	var without []string
+	for _, director := range directors {
+		if s, err := director.Snapshot(d.cmd.Context()); err == nil && !d.undo && serving.CanServe(s, d.key.VirtualServer).Verdict == serving.No {
+			without = append(without, spec.Printable(s.Name))
+		}
+	}
+	if without != nil {
+		fmt.Fprintf(d.cmd.ErrOrStderr(), "warning: that was the last server: %s has no healthy primary server left on %s; to revert, "+
+			"run the same command with --undo\n", d.key.VirtualServer, strings.Join(without, ", "))
+	}
 }

@@ -27,7 +27,7 @@ func TestFailoverPrintsHowToUndoIt(t *testing.T) {
 		t.Errorf("printed (-want +got):\n%s", diff)
 	}
 	got.Reset()
-	view.PrintStatus(view.ScreenOf(&got), spec.Status{VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": status}}, time.Now())
+	view.PrintStatus(view.ScreenOf(&got), spec.Status{VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": status}}, nil, time.Now())
 	if !strings.Contains(got.String(), "failover: stays away") {
 		t.Errorf("the status does not show the failover:\n%s", &got)
 	}

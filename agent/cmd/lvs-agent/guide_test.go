@@ -31,7 +31,13 @@ func TestGuideToTheCommandLineIsTrue(t *testing.T) {
 
 	commands := map[string][]string{}
 	for _, c := range rootCommand().Commands() {
-		commands[c.CommandPath()] = firstOfLines(c.Flags().FlagUsages(), "^ +--([a-z-]+)")
+		usages := c.Flags().FlagUsages()
+		for _, sub := range c.Commands() {
+			usages += sub.Flags().FlagUsages()
+		}
+		flags := firstOfLines(usages, "^ +--([a-z-]+)")
+		slices.Sort(flags)
+		commands[c.CommandPath()] = slices.Compact(flags)
 	}
 	if diff := cmp.Diff(commands, sections); diff != "" {
 		t.Errorf("flags of each command (-command line +guide):\n%s", diff)

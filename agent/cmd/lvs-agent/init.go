@@ -16,7 +16,7 @@ const apiPort = 8443
 
 func initCommand() *cobra.Command {
 	var d install.Director
-	var address string
+	var address, bundle string
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Make the files of a new director: a CA, certificates, a token, agent.hcl",
@@ -26,8 +26,16 @@ func initCommand() *cobra.Command {
 			"overwritten, and only the owner can read what is written.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if !regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9.-]{0,61}[A-Za-z0-9])?$`).MatchString(d.Name) {
-				return fmt.Errorf("--name: %q is no host name: use letters, digits, dots and hyphens", d.Name)
+			if cmd.Flags().Changed("bundle") { // an empty variable must not create a CA here
+				report, renewed, err := install.InstallBundle(cmd.Context(), d.Dir, bundle)
+				if err == nil {
+					fmt.Fprint(cmd.OutOrStdout(), report)
+					printRenewed(cmd, renewed)
+				}
+				return err
+			}
+			if err := checkHostName(d.Name); err != nil {
+				return err
 			}
 			if d.Address, err = parseAddress("--address", address, apiPort); err != nil {
 				return err
@@ -55,5 +63,16 @@ func initCommand() *cobra.Command {
 		"",
 		"the code that lvs-agent admit prints on the first director, or a copy of that one's folder, with its CA",
 	)
+	cmd.Flags().StringVar(&bundle, "bundle", "", "install or update the director from this file of lvs-agent ca issue; safe to repeat")
+	for _, flag := range []string{"join", "name", "address"} {
+		cmd.MarkFlagsMutuallyExclusive("bundle", flag)
+	}
 	return cmd
+}
+
+func checkHostName(name string) error {
+	if !regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9.-]{0,61}[A-Za-z0-9])?$`).MatchString(name) {
+		return fmt.Errorf("--name: %q is no host name: use letters, digits, dots and hyphens", name)
+	}
+	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/http"
 	"os"
 	"strings"
 	"time"
@@ -156,11 +157,15 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	if err != nil {
 		return false, err
 	}
-	wrong = status.Troubles() != ""
+	verdict, err := director.Serving(ctx)
+	if err != nil && !client.IsStatus(err, http.StatusNotFound) { // an older agent has none
+		return false, err
+	}
+	wrong = status.Troubles() != "" || verdict.Troubles() != ""
 	if asJSON {
 		return wrong, view.PrintJSONLine(on, status)
 	}
-	view.PrintStatus(on, *status, time.Now())
+	view.PrintStatus(on, *status, verdict, time.Now())
 	return wrong, nil
 }
 
@@ -177,7 +182,7 @@ func reportAll(ctx context.Context, on view.Screen, to connection, endpoints []s
 	if err := all.Err(); err != nil {
 		return false, err
 	}
-	return all.Report(on, asJSON)
+	return all.Report(on, all.Serving(), asJSON)
 }
 
 // reportCluster prints what a director knows of itself and of the others, and reports whether something is wrong.
@@ -190,5 +195,5 @@ func reportCluster(ctx context.Context, on view.Screen, to connection, asJSON bo
 	if err != nil {
 		return false, err
 	}
-	return view.ClusterOf(*seen).Report(on, asJSON)
+	return view.ClusterOf(*seen).Report(on, seen.Serving, asJSON)
 }

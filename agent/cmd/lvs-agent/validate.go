@@ -29,8 +29,10 @@ func validateCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if warning := agent.OpenToAll(c); warning != "" {
-				fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
+			for _, warning := range []string{agent.OpenToAll(c), agent.UncertifiedAddress(c)} {
+				if warning != "" {
+					fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
+				}
 			}
 			own := ""
 			if file == defaultConfigFile {

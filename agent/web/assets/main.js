@@ -10,7 +10,8 @@ const cells = (...all) => make("tr", "", ...all.map((cell) => (Array.isArray(cel
 
 /** What draws each part. */
 const parts = {
-  verdict({ text, well, here }) {
+  verdict({ text, well, here, notes = [] }) {
+    $("#notes").replaceChildren(...notes.map((note) => make("p", "aside", "Not checked: ", name(note))));
     $("#verdict").replaceChildren(sign(well ? "ok" : "bad"), make("span", "", text));
     $("#verdict").classList.toggle("well", well);
     $("#here").replaceChildren("as ", name(here), " sees it");
@@ -50,12 +51,13 @@ const parts = {
   },
 };
 
-function link(text, live) {
+function link(text, connected) {
   if ($("#link").textContent !== text) $("#link").textContent = text;
-  $("#link").classList.toggle("live", live);
+  $("#link").classList.toggle("live", connected);
 }
 
 let first = true;
+let live = false;
 
 follow({
   open() {
@@ -65,16 +67,29 @@ follow({
     for (const [part, value] of Object.entries(data.parts ?? {})) parts[part](value);
     update(data, first);
     first = false;
+    live = true;
     $("#cluster").hidden = false;
+    $("#cluster").classList.remove("stale");
     link("Live", true);
   },
   lost() {
     link("No connection. Trying again…", false);
+    if (!live) return;
+    live = false;
+    const text = `Unknown: no connection to this director since ${new Date().toLocaleTimeString()}`;
+    $("#verdict").replaceChildren(sign("warn"), make("span", "", text));
+    $("#verdict").classList.remove("well");
+    $("#notes").replaceChildren(make("p", "aside", "The tables show the last known state. Try another director."));
+    $("#cluster").classList.add("stale");
+    document.title = `? ${text}`;
   },
   refused(reason, again) {
     link("Not let in yet", false);
     $("#cluster").hidden = true;
+    live = false;
     $("#verdict").replaceChildren();
+    $("#notes").replaceChildren();
+    document.title = "Directors";
     $("#refusal").textContent = again ? reason : "This director asks for a token.";
     $("#access").hidden = false;
     $("#token").focus();

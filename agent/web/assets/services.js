@@ -1,6 +1,6 @@
 // The table of services and their real servers. There may be thousands, so only the visible rows are drawn.
 
-import { make, name, shape, state } from "./dom.js";
+import { age, make, name, shape, state } from "./dom.js";
 import { Line, everyPoint } from "./line.js";
 
 // Up to so many rows are all drawn, so that the browser's own search finds them.
@@ -11,6 +11,7 @@ const margin = 12;
 const unfolded = 100;
 
 const numbers = new Intl.NumberFormat();
+const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 const order = new Intl.Collator(undefined, { numeric: true });
 
 const table = document.querySelector("#services");
@@ -19,7 +20,7 @@ const search = document.querySelector("#search");
 const ill = document.querySelector("#ill");
 const found = document.querySelector("#found");
 
-/** Entries by their number: row is as the director sends it, and counts are connections and rate. */
+/** Entries by their number: row is as the director sends it, and counts are connections, rate, total, bytes in and bytes out. */
 let entries = new Map();
 /** The services in their order, each with its servers. */
 let services = [];
@@ -43,7 +44,7 @@ export function update({ rows = {}, gone = [], counts = {}, lines = {} }, first)
   }
   for (const number of gone) entries.delete(number);
   for (const [number, row] of Object.entries(rows)) {
-    const entry = entries.get(+number) ?? { number: +number, counts: [0, 0], line: undefined };
+    const entry = entries.get(+number) ?? { number: +number, counts: [0, 0, 0, 0, 0], line: undefined };
     entry.row = row;
     entry.text = `${row.name} ${row.at ?? ""} ${row.state} ${row.note ?? ""}`.toLowerCase();
     entries.set(+number, entry);
@@ -142,6 +143,12 @@ function set(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
+/** size returns a number of bytes with a decimal prefix. */
+function size(bytes) {
+  const power = Math.min(5, Math.floor(Math.log10(Math.max(bytes, 1)) / 3));
+  return `${+(bytes / 1000 ** power).toPrecision(3)} ${["", "k", "M", "G", "T", "P"][power]}B`;
+}
+
 class Row {
   #shown;
 
@@ -162,7 +169,11 @@ class Row {
     this.weight = cell("weight");
     this.connections = cell("connections");
     this.note = cell("note");
-    this.element = make("tr", "", this.name, this.state, this.weight, this.connections, cell("rate", line, this.rate), this.note);
+    this.since = cell("since");
+    this.total = cell("total");
+    this.bytes = cell("bytes");
+    this.element = make("tr", "", this.name, this.state, this.since, this.weight, this.connections, cell("rate", line, this.rate),
+      this.total, this.bytes, this.note);
     this.element.role = "row";
     this.trace(entry);
   }
@@ -176,11 +187,13 @@ class Row {
     if (this.fold) this.fold.ariaExpanded = String(listed[index - 1]?.row.of === entry.number);
     set(this.connections, numbers.format(entry.counts[0]));
     set(this.rate, numbers.format(entry.counts[1]));
+    set(this.total, compact.format(entry.counts[2]));
+    set(this.bytes, `${size(entry.counts[3])} / ${size(entry.counts[4])}`);
   }
 
   #describe({ row }) {
     this.element.className = `${row.of ? "server" : "service"} ${row.sign}`;
-    if (row.of) this.name.replaceChildren(name(row.name));
+    if (row.of) this.name.replaceChildren(name(row.name), make("small", "", name(row.at ?? "")));
     else if (!this.fold) {
       this.fold = make("button", "fold", name(row.name));
       this.fold.type = "button";
@@ -194,10 +207,11 @@ class Row {
     this.name.title = [row.name, row.at].filter(Boolean).join(" ");
     this.state.replaceChildren(state(row.sign, row.state));
     this.state.title = row.state;
+    this.since.replaceChildren(row.since ? age(row.since) : "");
     set(this.weight, numbers.format(row.weight));
-    const note = row.note ?? (row.left?.until ? `cut off at ${new Date(row.left.until).toLocaleTimeString()}` : "");
+    const note = row.note ?? (row.left?.until ? `cut off at ${new Date(row.left.until).toLocaleTimeString()}` : row.check ?? "");
     this.note.replaceChildren(row.left ? make("span", "is", progress(row.left), name(note)) : name(note));
-    this.note.title = note;
+    this.note.title = [...new Set([row.check, note])].filter(Boolean).join(": ");
   }
 
   trace(entry) { entry.line.draw(this.path, this.area); }

@@ -1,7 +1,7 @@
 // The stream of what happens. An EventSource could not send a token, so it is read by hand.
 
-// The director says something every 15 seconds.
-const silence = 40_000;
+// The director says something every 2 seconds.
+const silence = 6000;
 const retry = 1000;
 
 /**

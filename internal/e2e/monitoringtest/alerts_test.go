@@ -83,6 +83,10 @@ func TestEveryAlertHasACause(t *testing.T) {
 	caused := []string{"LVSDirectorHasNoIPVS", "LVSDirectorWarns"}
 	// Other lab tests produce the metrics of these on a real pair, and promtool tests their rules.
 	caused = append(caused, "LVSServiceFailsOpen", "LVSServiceUsesBackups", "LVSChangeStaged", "LVSChecksCannotRun")
+	caused = append(caused, "LVSAnycastIsNotAdvertised", "LVSBGPPeerIsDown")
+	for _, s := range situations() {
+		caused = append(caused, s.alert)
+	}
 	for _, c := range causes() {
 		caused = append(caused, c.alerts...)
 	}

@@ -51,6 +51,7 @@ func serverEdits(all scope) {
 	forwardingEdits(s)
 	timeoutEdits(s.in("timeouts", ungrouped))
 	s.right(`weight=5; weight=2`)
+	s.right(`description="rack 4"`)
 	s.right(`upper_threshold=50000`, onVRRP)
 	s.right(`lower_threshold=30000`, onVRRP, with(`upper_threshold=40000`))
 	s.wrong(`upper_threshold=50000`, on(Anycast), tagged("anycast"))

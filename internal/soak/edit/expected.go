@@ -15,6 +15,8 @@ const EditedService = "web"
 type Service struct {
 	// Label identifies the service across edits.
 	Label string
+	// Name is the name on the directors.
+	Name string
 	// Endpoint is where clients connect.
 	Endpoint netip.AddrPort
 	// Protocol, Scheduler and FirewallMark are the attributes of those names. FirewallMark may be empty.
@@ -39,7 +41,7 @@ func (c Config) Services() (services []Service) {
 		path := "virtual_server." + label
 		port := cmp.Or(c.get(path+".port"), c.get("local.port"))
 		s := Service{
-			Label:    label,
+			Label: label, Name: c.get(path + ".name"),
 			Endpoint: netip.MustParseAddrPort(cmp.Or(c.get(path+".address"), c.get("local.vip")) + ":" + port),
 			Protocol: cmp.Or(c.get(path+".protocol"), "tcp"), Scheduler: c.get(path + ".scheduler"),
 			FirewallMark: c.get(path + ".firewall_mark"), Follows: c.has(path + ".follow"), Directors: c.directorsOf(path),
@@ -90,7 +92,7 @@ func (c Config) Objects(director string) (objects []string) {
 	for _, s := range c.Services() {
 		for _, server := range s.Servers {
 			if slices.Contains(server.Directors, director) {
-				objects = append(objects, "real_server "+c.get("virtual_server."+s.Label+".name")+"/"+server.Address.String())
+				objects = append(objects, "real_server "+s.Name+"/"+server.Address.String())
 			}
 		}
 	}

@@ -24,6 +24,8 @@ type observation struct {
 	losses []loss
 	// difference is how the site still differs from the configuration.
 	difference error
+	// untruth is how a director's verdict contradicts the client afterward.
+	untruth error
 }
 
 // rules is the oracle. Each rule returns an error if an observation violates it.
@@ -37,6 +39,7 @@ var rules = []struct {
 	{"new connections are served", newConnectionsAreServed},
 	{"open connections survive", openConnectionsSurvive},
 	{"directors hold the configuration", func(o observation) error { return o.difference }},
+	{"status tells the truth", func(o observation) error { return o.untruth }},
 }
 
 // The warnings by which a plan announces an interruption.

@@ -111,6 +111,13 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	if o.losses = losses; len(losses) > 0 && o.forced {
 		time.Sleep(interruptionMargin) // keep the end of the interruption out of the next change
 	}
+	if o.difference == nil && (o.apply.err == nil || !wrote) {
+		inForce := c.to
+		if o.apply.err != nil {
+			inForce = c.from
+		}
+		o.untruth = eventually(ctx, func() error { return r.compareVerdicts(ctx, inForce, c.class == edit.Right && o.apply.err == nil) })
+	}
 	r.report.Changes++
 	r.report.Requests += requests
 	if err != nil {

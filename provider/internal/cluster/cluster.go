@@ -20,10 +20,21 @@ const (
 	UnreachableIsWarning UnreachablePolicy = "warn"
 )
 
+// UnmanagedPolicy says how a plan reports objects that no resource manages.
+type UnmanagedPolicy string
+
+// The values of on_unmanaged.
+const (
+	UnmanagedIsWarning UnmanagedPolicy = "warn"
+	UnmanagedIsDrift   UnmanagedPolicy = "drift"
+	UnmanagedIsIgnored UnmanagedPolicy = "ignore"
+)
+
 // Cluster is the directors of one provider block.
 type Cluster struct {
 	Directors     map[string]*Director
 	OnUnreachable UnreachablePolicy
+	OnUnmanaged   UnmanagedPolicy
 	AdoptExisting bool
 	// Verify has the directors try each change before they store it.
 	Verify bool

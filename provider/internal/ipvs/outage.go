@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// serviceOutage reports a service that is not served, or is below its quorum.
+// serviceOutage reports a service that is not served, is below its quorum, or has no standby that can serve it.
 func serviceOutage(c serving.Cluster, name string) (condition string, _ spec.Warning) {
 	answer := c.Served(name)
 	if answer.Verdict == serving.Unknown {
@@ -23,8 +23,23 @@ func serviceOutage(c serving.Cluster, name string) (condition string, _ spec.War
 		condition = "Is On Its Backup Servers"
 	case answer.Verdict == serving.No:
 		condition = "Is Down"
+	case answer.Verdict == serving.Yes:
+		return redundancyWarning(c, name)
 	}
 	return condition, spec.Warning{Code: spec.WarningServiceDown, Object: spec.KindVirtualServer.Named(name), Message: answer.String()}
+}
+
+// redundancyWarning reports a served service that a failover would hurt. It omits what the plan itself shows and repairs.
+func redundancyWarning(c serving.Cluster, name string) (condition string, _ spec.Warning) {
+	subject := spec.KindVirtualServer.Named(name)
+	if active := c.SplitBrain(name); active != "" {
+		return "Has A Split Brain", spec.Warning{Code: spec.WarningSplitBrain, Object: subject, Message: active, Fix: "run lvs-agent doctor on each of them"}
+	}
+	switch answer := c.Redundant(name); answer.Reason {
+	case serving.ChecksFail, serving.NoWeight, serving.Ineligible, serving.NotProgrammed:
+		return "Is Not Redundant", spec.Warning{Code: spec.WarningNotRedundant, Object: subject, Message: answer.String()}
+	}
+	return "", spec.Warning{}
 }
 
 // failureOnAll returns why no reachable director can serve a service, or the zero Answer if one may. That deserves a

@@ -30,6 +30,7 @@ type realServerModel struct {
 	VirtualServer    types.String         `tfsdk:"virtual_server"`
 	Address          iptypes.IPAddress    `tfsdk:"address"`
 	Port             types.Int64          `tfsdk:"port"`
+	Description      types.String         `tfsdk:"description"`
 	Weight           types.Int64          `tfsdk:"weight"`
 	Backup           types.Bool           `tfsdk:"backup"`
 	ForwardingMethod types.String         `tfsdk:"forwarding_method"`
@@ -69,6 +70,7 @@ func (m *realServerModel) ToSpec(director string) spec.RealServer {
 	if own, keeps := m.ownWeights[director]; keeps {
 		v.Weight = own
 	}
+	v.Description = attribute.StringOr(m.Description, "")
 	v.Backup = attribute.BoolOr(m.Backup, false)
 	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
 	v.InitialState = attribute.StringOr[spec.InitialState](m.InitialState, "")
@@ -88,6 +90,7 @@ func (m *realServerModel) FromSpecs(actual map[string]spec.RealServer) {
 	if v.Backup || !m.Backup.IsNull() {
 		m.Backup = types.BoolValue(v.Backup)
 	}
+	m.Description = attribute.StringOrNull(v.Description, m.Description)
 	m.HealthCheck = healthcheck.Value(v.HealthCheck, m.HealthCheck)
 	m.InitialState = attribute.StringOrNull(v.InitialState, m.InitialState)
 	m.DrainTimeout = attribute.DurationPointerValue(v.DrainTimeout)
@@ -168,6 +171,10 @@ func serverAttributes() map[string]schema.Attribute {
 	return map[string]schema.Attribute{
 		"weight": attribute.Int(d.Weight, "Share of new connections, relative to the other servers: 0 to 65535. 0 "+
 			"takes no new ones."),
+		"description": schema.StringAttribute{
+			Optional:            true,
+			MarkdownDescription: "Text that the status page shows beside the server, such as its host name: one line of up to 200 characters.",
+		},
 		// It has no schema default, so that a state without the attribute plans no change even with -refresh=false.
 		"backup": schema.BoolAttribute{
 			Optional: true,

@@ -74,5 +74,6 @@ func addressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 // suppressible lists the codes that lvs_virtual_server accepts in meant.
 var suppressible = lifecycle.Suppressible{
 	spec.WarningAddressElsewhere: "no VRRP instance has the VIP",
+	spec.WarningNotRedundant:     "no second director can serve it",
 	spec.WarningServiceDown:      "the service is down",
 }

@@ -50,7 +50,7 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 		if err := r.kind.checkRename(ctx, d, key, r.putOptions(ctx, d, key, owner, o)); err != nil {
 			return dryRunResult{}, err
 		}
-		result, err := r.kind.dryRun(ctx, d, key, plan.ToSpec(d.Name), o)
+		result, err := r.kind.dryRun(ctx, d, s.Limited, key, plan.ToSpec(d.Name), o)
 		result.warnings = append(result.warnings, r.kind.Rules.Warnings(r.conflicts, s, r.planned(plan))...)
 		return result, r.kind.Rules.DropDeferred(s, key, err)
 	})
@@ -129,10 +129,10 @@ type dryRunResult struct {
 
 // dryRun reports what a director would answer to an object. An unresolved reference is no error, because the same apply
 // may create its target.
-func (k Kind[Spec, State]) dryRun(ctx context.Context, d *cluster.Director, key string, v Spec,
+func (k Kind[Spec, State]) dryRun(ctx context.Context, d *cluster.Director, limited bool, key string, v Spec,
 	o client.PutOptions,
 ) (r dryRunResult, err error) {
-	if k.Fit == nil || spec.SecretsLeftOut(&v) != nil { // only the director knows its secrets
+	if k.Fit == nil || limited || spec.SecretsLeftOut(&v) != nil { // only the director knows its secrets, and what a token allows
 		o.DryRun = true
 		object, err := k.collection(d.Client).Put(ctx, d.KeyOf(k.id(key)), v, o)
 		if err != nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
@@ -88,8 +87,6 @@ func (r *clusterResource[Spec, State, M]) showMissed(ctx context.Context, diags 
 		if statuses[name] == nil { // this resource is not on that director
 			at = targets[max(0, slices.IndexFunc(targets, func(d *cluster.Director) bool { return statuses[d.Name].WasRead() }))].Name
 		}
-		if s := statuses[at]; s.State == placement.InSync || s.State == placement.Drifted {
-			statuses[at] = &placement.Status{State: placement.Drifted, Drift: strings.TrimPrefix(s.Drift+"; "+leftovers[name], "; ")}
-		}
+		statuses[at] = statuses[at].WithDrift(leftovers[name])
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/unmanaged"
 )
 
 // Read compares every director with the state. A value that all directors agree on becomes the attribute's. Where one
@@ -137,6 +138,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	}
 	if !imported && len(actual) > 0 {
 		r.showMissed(ctx, &resp.Diagnostics, m, targets, statuses)
+		r.showUnmanaged(ctx, &resp.Diagnostics, m, targets, statuses)
 	}
 	for _, name := range gone {
 		statuses[name] = m.Placement().StatusOn(name)
@@ -145,6 +147,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	// Make sure that the resource has an owner id. An import takes ownership at its first write.
 	if resp.Private != nil { // a list result has no private state
 		o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
+		unmanaged.Claim(ctx, answering(targets, seen), r.kind.id(m.Key()), o.ID, management(imported))
 		if imported {
 			o.ImportedFrom = ownership.CurrentOwners(ctx, targets, r.kind.id(m.Key()))
 			o.Save(ctx, &resp.Diagnostics, resp.Private)

@@ -7,6 +7,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/missed"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/unmanaged"
 )
 
 // Run is what the resources of one provider instance share. Terraform starts an instance for each plan and each
@@ -19,6 +20,7 @@ type Run struct {
 	impact    *impact.Plan
 	ignored   ignoredChanges
 	missed    *missed.Log
+	unmanaged unmanaged.Reporter
 }
 
 // NewRun returns the data that the provider configures its resources with.

@@ -39,6 +39,14 @@ func (c *Status) NeedsRepair() bool { return c != nil && (c.State == Drifted || 
 // WasRead reports whether the last refresh reached the director. The status may be nil.
 func (c *Status) WasRead() bool { return c != nil && c.State != Unreachable && c.State != NotApplied }
 
+// WithDrift adds to the drift of an object that the director has. It leaves any other status as it is.
+func (c *Status) WithDrift(text string) *Status {
+	if c.State != InSync && c.State != Drifted {
+		return c
+	}
+	return &Status{State: Drifted, Drift: strings.TrimPrefix(c.Drift+"; "+text, "; ")}
+}
+
 const statusDescription = "How the object is on each director, by the director's name. A plan expects `in_sync` " +
 	"everywhere, so that drift on a single director shows as an update in place."
 

@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,6 +22,8 @@ type answer struct {
 	name   string
 	status *spec.Status
 	err    error
+	// snapshot is set only by Query.
+	snapshot *spec.Snapshot
 }
 
 // Query reads the status of all directors concurrently.
@@ -33,6 +37,7 @@ func Query(ctx context.Context, directors []*client.Client, endpoints []string) 
 			answers[i] = answer{name: cmp.Or(address, endpoints[i]), status: status, err: err}
 			if err == nil {
 				answers[i].name = status.Name
+				answers[i].snapshot, answers[i].err = d.Snapshot(ctx)
 			}
 		})
 	}
@@ -55,9 +60,18 @@ func ClusterOf(seen spec.Cluster) (all Cluster) {
 	return all
 }
 
+// Serving judges the services of the directors that Query has read.
+func (c Cluster) Serving() *spec.Serving {
+	var directors []spec.ClusterDirector
+	for _, a := range c {
+		directors = append(directors, spec.ClusterDirector{Name: a.name, Snapshot: a.snapshot, Error: a.state()})
+	}
+	return serving.Report(directors)
+}
+
 // verdict is the first line about the cluster.
-func (c Cluster) verdict() string {
-	var seen spec.Cluster
+func (c Cluster) verdict(services *spec.Serving) string {
+	seen := spec.Cluster{Serving: services}
 	for _, a := range c {
 		seen.Directors = append(seen.Directors, spec.ClusterDirector{Name: a.name, Status: a.status})
 	}
@@ -68,7 +82,7 @@ func (c Cluster) verdict() string {
 func (c Cluster) Err() error {
 	var errs []error
 	for _, a := range c {
-		if a.err == nil {
+		if a.status != nil {
 			return nil
 		}
 		errs = append(errs, a.err)
@@ -95,9 +109,10 @@ func (c Cluster) names(list func(*spec.Status) []string) []string {
 }
 
 // print prints the directors side by side: a row for each object, and a column for each director.
-func (c Cluster) print(to Screen) {
-	verdict := c.verdict()
+func (c Cluster) print(to Screen, served *spec.Serving) {
+	verdict := c.verdict(served)
 	to.paragraph(colourOfVerdict(verdict), verdict)
+	printServing(to, served)
 	fmt.Fprintln(to)
 
 	directors := table{states: 1, until: 2, paint: colourOfVerdict}
@@ -146,6 +161,9 @@ func (c Cluster) print(to Screen) {
 				if !there {
 					return "-"
 				}
+				if r.Drain != nil {
+					return serverState(r, time.Now())
+				}
 				return fmt.Sprintf("%s, %d connections", health(r.Healthy), r.ActiveConnections)
 			})
 		}
@@ -170,17 +188,17 @@ func (a answer) state() string {
 }
 
 // Report prints the directors, and reports whether something is wrong.
-func (c Cluster) Report(on Screen, asJSON bool) (wrong bool, err error) {
+func (c Cluster) Report(on Screen, served *spec.Serving, asJSON bool) (wrong bool, err error) {
 	if !asJSON {
-		c.print(on)
-		return c.verdict() != spec.AllIsWell, nil
+		c.print(on, served)
+		return c.verdict(served) != spec.AllIsWell, nil
 	}
 	for _, a := range c {
 		if a.status != nil {
 			err = errors.Join(err, PrintJSONLine(on, a.status))
 		}
 	}
-	return c.verdict() != spec.AllIsWell, err
+	return c.verdict(served) != spec.AllIsWell, err
 }
 
 // PrintJSONLine prints a status as one line of JSON.

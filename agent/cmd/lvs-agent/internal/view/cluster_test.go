@@ -31,7 +31,7 @@ func TestDirectorsAreShownSideBySide(t *testing.T) {
 	other.status.AnycastAddresses = map[string]spec.AnycastAddressState{"shop": {State: spec.AnycastAdvertised}}
 	other.status.BGPPeers = map[string]spec.BGPPeerState{"router": {State: spec.PeerEstablished}}
 	var got strings.Builder
-	(Cluster{director("d1", spec.InstanceActive, 3), other}).print(Screen{Writer: &got})
+	(Cluster{director("d1", spec.InstanceActive, 3), other}).print(Screen{Writer: &got}, nil)
 	want := `d2: 1 virtual server down
 
 d1  all is well
@@ -63,7 +63,7 @@ func TestClusterIsAnErrorIfNobodyAnswers(t *testing.T) {
 		t.Error("nobody answers, and that is no error")
 	}
 	some := Cluster{director("d1", spec.InstanceActive, 0), dead}
-	if got, want := some.verdict(), "192.0.2.12:8443 cannot be reached"; some.Err() != nil || got != want {
+	if got, want := some.verdict(nil), "192.0.2.12:8443 cannot be reached"; some.Err() != nil || got != want {
 		t.Errorf("one answers: %v, %q, want %q", some.Err(), got, want)
 	}
 }

@@ -38,7 +38,7 @@ func busy() spec.Status {
 func TestTablesFitNarrowWindows(t *testing.T) {
 	t.Parallel()
 	var got strings.Builder
-	PrintStatus(Screen{Writer: &got, columns: 60}, busy(), time.Now())
+	PrintStatus(Screen{Writer: &got, columns: 60}, busy(), nil, time.Now())
 	want := `d1  1 virtual server down, 1 real server unhealthy, 1
     warning
 lvs-agent 1.0.0, kernel data plane, IPVS 1.2.1, revision 0
@@ -80,9 +80,9 @@ func TestTablesFitEveryWindow(t *testing.T) {
 	}
 	show := func(columns int) string {
 		var text strings.Builder
-		PrintStatus(Screen{&text, columns, true}, busy(), time.Now())
+		PrintStatus(Screen{&text, columns, true}, busy(), nil, time.Now())
 		one := busy()
-		Cluster{{name: "d1", status: &one}, {name: "d2", status: &one}}.print(Screen{&text, columns, true})
+		Cluster{{name: "d1", status: &one}, {name: "d2", status: &one}}.print(Screen{&text, columns, true}, nil)
 		return text.String()
 	}
 	all := letters(show(0))

@@ -11,14 +11,16 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// PrintStatus prints a status as tables. Ages are relative to now.
-func PrintStatus(to Screen, s spec.Status, now time.Time) {
-	to.table(table{rows: [][]string{{s.Name, cmp.Or(s.Troubles(), spec.AllIsWell)}}, states: 1, until: 2, paint: colourOfVerdict})
+// PrintStatus prints a status as tables. verdict may be nil. Ages are relative to now.
+func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time) {
+	troubles := strings.Trim(verdict.Troubles()+"; "+s.Troubles(), "; ")
+	to.table(table{rows: [][]string{{s.Name, cmp.Or(troubles, spec.AllIsWell)}}, states: 1, until: 2, paint: colourOfVerdict})
 	to.paragraph(plain, fmt.Sprintf("lvs-agent %s, %s data plane, IPVS %s, revision %d", s.Version, s.Dataplane,
 		ipvsVersion(s.IPVS), s.Revision))
 	if s.Degraded != "" {
 		to.paragraph(red, "DEGRADED: "+s.Degraded)
 	}
+	printServing(to, verdict)
 	warnings := s.AllWarnings()
 	for _, warning := range warnings.OfKind("").Strings() {
 		to.paragraph(yellow, "WARNING: "+warning)
@@ -36,6 +38,19 @@ func PrintStatus(to Screen, s spec.Status, now time.Time) {
 			fmt.Fprintln(to)
 			to.table(t)
 		}
+	}
+}
+
+// printServing explains the problems of the cluster's services, and says what could not be checked.
+func printServing(to Screen, verdict *spec.Serving) {
+	if verdict == nil {
+		return
+	}
+	for _, w := range verdict.Problems {
+		to.paragraph(red, "PROBLEM: "+w.Qualified().String())
+	}
+	for _, note := range verdict.Notes {
+		to.paragraph(plain, "NOT CHECKED: "+note)
 	}
 }
 

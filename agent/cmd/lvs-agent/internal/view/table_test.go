@@ -113,7 +113,7 @@ web            192.0.2.22:80  weight             9                       1      
 web            -              virtual_addresses  without 192.0.2.100/24  192.0.2.100/24  3s ago
 `
 	var got strings.Builder
-	PrintStatus(Screen{Writer: &got}, status, now)
+	PrintStatus(Screen{Writer: &got}, status, nil, now)
 	if diff := cmp.Diff(want, trimLines(got.String())); diff != "" {
 		t.Errorf("printed (-want +got):\n%s", diff)
 	}

@@ -1,0 +1,123 @@
+package cluster
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// A survey is reused for shareOfTime times its own work, within these limits. That bounds the load of any number of callers.
+	minReuse, maxReuse = 250 * time.Millisecond, 5 * time.Second
+	// probePatience is how long a probe waits for the partners. Monitors give up after a second or more.
+	probePatience = 500 * time.Millisecond
+	// maxStandIn is the age up to which the previous survey stands in for one that a slow partner delays.
+	maxStandIn = time.Minute
+)
+
+// survey is one judgment of all directors' snapshots, which its callers share.
+type survey struct {
+	// early is closed when interim is set, and done when the other fields are.
+	early, done     chan struct{}
+	interim, report *spec.Serving
+	// complete means that every director responded.
+	complete     bool
+	ended, stale time.Time
+}
+
+// Serving returns the verdict on the cluster's services, once every director has responded or timed out.
+func (c *Cluster) Serving(ctx context.Context) (*spec.Serving, error) {
+	s, _ := c.currentSurvey()
+	select {
+	case <-s.done:
+		return s.report, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// Probe is Serving for monitors, which a dead partner must not delay. A partner that is late counts as unreachable, unless the
+// previous survey reached it: then that one is returned.
+func (c *Cluster) Probe(ctx context.Context) (*spec.Serving, error) {
+	s, previous := c.currentSurvey()
+	select {
+	case <-s.early:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	switch {
+	case s.isDone():
+		return s.report, nil
+	case previous != nil && previous.complete && time.Since(previous.ended) < maxStandIn:
+		return previous.report, nil
+	}
+	return s.interim, nil
+}
+
+func (s *survey) isDone() bool {
+	select {
+	case <-s.done:
+		return true
+	default:
+		return false
+	}
+}
+
+func (c *Cluster) currentSurvey() (current, previous *survey) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.survey == nil || c.survey.isDone() && time.Now().After(c.survey.stale) {
+		c.previous, c.survey = c.survey, &survey{early: make(chan struct{}), done: make(chan struct{})}
+		go c.conduct(c.survey)
+	}
+	return c.survey, c.previous
+}
+
+func (c *Cluster) conduct(s *survey) {
+	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
+	defer cancel()
+	type response struct {
+		at int
+		spec.ClusterDirector
+	}
+	begun, partners := time.Now(), c.config.Partners()
+	all, responses := make([]spec.ClusterDirector, 1, 1+len(partners)), make(chan response, len(partners))
+	for i, name := range slices.Sorted(maps.Keys(partners)) {
+		partner := spec.ClusterDirector{Name: name, Endpoint: partners[name]}
+		go func() { responses <- response{1 + i, c.read(ctx, partner)} }()
+		all = append(all, spec.ClusterDirector{Name: name, Endpoint: partners[name], Error: "it has not responded yet"})
+	}
+	all[0] = withSnapshot(ctx, spec.ClusterDirector{Name: c.config.Name}, c.config.Self)
+	work, late := time.Since(begun), time.After(time.Until(begun.Add(probePatience)))
+	for pending := len(partners); pending > 0; {
+		select {
+		case r := <-responses:
+			all[r.at], pending = r.ClusterDirector, pending-1
+		case <-late:
+			s.interim = serving.Report(all)
+			close(s.early)
+		}
+	}
+	begun = time.Now()
+	s.report, s.ended = serving.Report(all), time.Now()
+	s.complete = !slices.ContainsFunc(all, func(d spec.ClusterDirector) bool { return d.Snapshot == nil })
+	s.stale = s.ended.Add(min(max(minReuse, shareOfTime*(work+s.ended.Sub(begun))), maxReuse))
+	if close(s.done); s.interim == nil {
+		close(s.early)
+	}
+}
+
+// read adds a partner's snapshot, or why there is none.
+func (c *Cluster) read(ctx context.Context, partner spec.ClusterDirector) spec.ClusterDirector {
+	d, err := c.config.Open(partner.Name, partner.Endpoint)
+	defer release(d, err)
+	if err != nil {
+		partner.Error, partner.NoAccess = reason(err), true
+		return partner
+	}
+	return withSnapshot(ctx, partner, d)
+}

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"fmt"
+	"net/netip"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/install"
+)
+
+func caCommand() *cobra.Command {
+	return commandGroup("ca", "Keep the CA away from the directors, and prepare unattended installations", caCreateCommand(), caIssueCommand())
+}
+
+func caCreateCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "create DIRECTORY",
+		Short: "Create a CA, and Terraform's certificate and token, unless they exist",
+		Args:  cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			created, err := install.CreateCA(args[0])
+			if err == nil {
+				fmt.Fprintf(cmd.OutOrStdout(), "%s: the CA and Terraform's credentials in %s\n", outcome(created), args[0])
+			}
+			return err
+		},
+	}
+}
+
+func caIssueCommand() *cobra.Command {
+	var d install.Director
+	var addresses []string
+	cmd := &cobra.Command{
+		Use:   "issue FILE",
+		Short: "Write a director's bundle, for lvs-agent init --bundle",
+		Long: "Write a director's bundle, for lvs-agent init --bundle. It contains the director's private keys, and only its owner can\n" +
+			"read it. An existing bundle is replaced if the addresses, the CA or its tokens have changed, or it expires within 90 days.",
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkHostName(d.Name); err != nil {
+				return err
+			}
+			all, err := parseAddresses(addresses)
+			if err != nil {
+				return err
+			}
+			if d.Join == "" || len(all) == 0 {
+				return fmt.Errorf("--ca and --address must not be empty")
+			}
+			d.Address, d.Others = all[0], withoutPorts(all)
+			issued, err := d.IssueBundle(args[0])
+			if err == nil {
+				fmt.Fprintf(cmd.OutOrStdout(), "%s: the bundle of %s in %s\n", outcome(issued), d.Name, args[0])
+			}
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&d.Join, "ca", "", "the directory of lvs-agent ca create")
+	cmd.Flags().StringVar(&d.Name, "name", "", "the director's name")
+	cmd.Flags().StringSliceVar(&addresses, "address", nil,
+		"where the agent listens: ADDRESS or ADDRESS:PORT; repeat it to add addresses to the certificate")
+	for _, flag := range []string{"ca", "name", "address"} {
+		_ = cmd.MarkFlagRequired(flag) // the flags exist
+	}
+	return cmd
+}
+
+// outcome is the word by which Ansible can tell whether a command has changed anything.
+func outcome(written bool) string {
+	if written {
+		return "written"
+	}
+	return "unchanged"
+}
+
+func parseAddresses(texts []string) (all []netip.AddrPort, err error) {
+	for _, text := range texts {
+		address, err := parseAddress("--address", text, apiPort)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, address)
+	}
+	return all, nil
+}
+
+func withoutPorts(endpoints []netip.AddrPort) (all []netip.Addr) {
+	for _, e := range endpoints {
+		all = append(all, e.Addr())
+	}
+	return all
+}

@@ -1,0 +1,26 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func notServed() Cause {
+	return Cause{
+		Name:    "serving",
+		Symptom: "a service is not served or not redundant, or another director is unreachable",
+		Remedy:  "fix the other findings first, then follow this one",
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
+			if d.Serving == nil {
+				return nil, nil
+			}
+			if len(d.Serving.Notes) > 0 {
+				return d.Serving.Problems, errors.New(strings.Join(d.Serving.Notes, "; "))
+			}
+			return d.Serving.Problems, nil
+		},
+	}
+}

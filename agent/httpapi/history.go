@@ -1,0 +1,37 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// History is a Store that records who makes each change.
+type History interface {
+	UpdateAs(spec.Author, func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error)
+	History(spec.HistoryFilter) (spec.History, error)
+}
+
+// update is Store.Update on behalf of the sender of a request.
+func (a *api) update(ctx context.Context, decide decision) (spec.Desired, error) {
+	if a.history == nil {
+		return a.store.Update(decide)
+	}
+	who := callerOf(ctx)
+	request, _ := ctx.Value(requestKey{}).(string)
+	return a.history.UpdateAs(spec.Author{Caller: who.name, Source: who.source, Request: request}, decide)
+}
+
+func registerHistory(h huma.API, history History) {
+	type output struct{ Body spec.History }
+	huma.Register(h, huma.Operation{
+		OperationID: "history", Method: http.MethodGet, Path: "/v1/history", Tags: []string{"director"},
+		Summary: "Who changed which field on this director, from what to what, and when",
+	}, func(_ context.Context, filter *spec.HistoryFilter) (*output, error) {
+		entries, err := history.History(*filter)
+		return &output{entries}, err
+	})
+}

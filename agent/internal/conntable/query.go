@@ -1,0 +1,110 @@
+package conntable
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// stateTemplate replaces the state of a persistence template.
+const stateTemplate = "TEMPLATE"
+
+var states = []string{
+	"ESTABLISHED", "SYN_SENT", "SYN_RECV", "FIN_WAIT", "TIME_WAIT", "CLOSE", "CLOSE_WAIT", "LAST_ACK", "LISTEN", "SYNACK", "NONE", "UDP",
+	"INIT1", "INIT", "COOKIE_SENT", "COOKIE_REPLIED", "COOKIE_WAIT", "COOKIE", "COOKIE_ECHOED", "SHUTDOWN_SENT", "SHUTDOWN_RECEIVED",
+	"SHUTDOWN_ACK_SENT", "REJECTED", "CLOSED", stateTemplate,
+}
+
+// Query returns the entries that match, with the names of their services. It stops early when the context ends. An error is
+// about the filter.
+func Query(ctx context.Context, table iter.Seq[Entry], d spec.Desired, f spec.ConnectionFilter) (found spec.Connections, _ error) {
+	isClient, err := matcher("client", f.Client)
+	if err != nil {
+		return found, err
+	}
+	isServer, err := matcher("real server", f.RealServer)
+	if err != nil {
+		return found, err
+	}
+	if _, exists := d.VirtualServers[f.VirtualServer]; f.VirtualServer != "" && !exists {
+		return found, fmt.Errorf("virtual server %q does not exist on this director: lvs-agent status lists them", f.VirtualServer)
+	}
+	state := strings.ToUpper(f.State)
+	if state != "" && !slices.Contains(states, state) {
+		return found, fmt.Errorf("state %q is unknown: use one of %s", f.State, strings.Join(states, ", "))
+	}
+	services := indexServices(d)
+	for e := range table {
+		if found.Truncated = ctx.Err() != nil; found.Truncated {
+			break
+		}
+		if e.IsTemplate() {
+			e.State = stateTemplate
+		}
+		name := services.of(e)
+		if !isClient(e.Client) || !isServer(e.Server) || state != "" && state != e.State || f.VirtualServer != "" && name != f.VirtualServer {
+			continue
+		}
+		if found.Truncated = len(found.Connections) == f.Limit; found.Truncated {
+			break
+		}
+		found.Connections = append(found.Connections, spec.Connection{Protocol: strings.ToLower(e.Protocol), Client: e.Client,
+			Virtual: e.Virtual, VirtualServer: name, RealServer: e.Server, State: e.State, Synced: !e.Local, Expires: spec.Duration(e.Expires)})
+	}
+	slices.SortFunc(found.Connections, func(a, b spec.Connection) int { return a.Client.Compare(b.Client) })
+	return found, nil
+}
+
+func matcher(what, text string) (func(netip.AddrPort) bool, error) {
+	if text == "" {
+		return func(netip.AddrPort) bool { return true }, nil
+	}
+	if want, err := netip.ParseAddrPort(text); err == nil {
+		return func(a netip.AddrPort) bool { return a == want }, nil
+	}
+	if want, err := netip.ParseAddr(text); err == nil {
+		return func(a netip.AddrPort) bool { return a.Addr() == want }, nil
+	}
+	if network, err := netip.ParsePrefix(text); err == nil {
+		return func(a netip.AddrPort) bool { return network.Contains(a.Addr()) }, nil
+	}
+	return nil, fmt.Errorf("%s %q is invalid: use an address, ADDRESS:PORT or a network such as 192.0.2.0/24", what, text)
+}
+
+// serviceIndex finds the service of an entry. The table does not show marks, so their services are found by real server.
+type serviceIndex struct {
+	byEndpoint map[spec.Identity]string
+	byServer   map[netip.Addr]string
+}
+
+func indexServices(d spec.Desired) serviceIndex {
+	index := serviceIndex{map[spec.Identity]string{}, map[netip.Addr]string{}}
+	for name, v := range d.VirtualServers {
+		if index.byEndpoint[v.Identity()] = name; v.FirewallMark == 0 {
+			continue
+		}
+		for _, key := range slices.Concat(d.ServersOf(name), d.Removing(name)) {
+			if other, seen := index.byServer[key.Address.Addr()]; seen && other != name {
+				index.byServer[key.Address.Addr()] = "" // ambiguous
+			} else {
+				index.byServer[key.Address.Addr()] = name
+			}
+		}
+	}
+	return index
+}
+
+func (index serviceIndex) of(e Entry) string {
+	id := spec.Identity{Address: e.Virtual.Addr(), Protocol: spec.Protocol(strings.ToLower(e.Protocol))}
+	for _, id.Port = range []int{int(e.Virtual.Port()), 0} {
+		if name, ok := index.byEndpoint[id]; ok {
+			return name
+		}
+	}
+	return index.byServer[e.Server.Addr()]
+}

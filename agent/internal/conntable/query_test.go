@@ -1,0 +1,51 @@
+package conntable
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func TestQueryFiltersAndNamesConnections(t *testing.T) {
+	const table = `Pro FromIP FPrt ToIP TPrt DestIP DPrt State Origin Expires
+TCP C6336401 C350 C0000264 0050 0A000001 0050 ESTABLISHED LOCAL 899
+TCP C6336402 C351 C0000264 0050 0A000002 0050 FIN_WAIT SYNC 100
+TCP C6336400 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300
+UDP CB007101 C352 C0000265 0035 0A000003 0035 UDP LOCAL 30
+`
+	d := spec.Desired{
+		VirtualServers: map[string]spec.VirtualServer{
+			"web": {Address: netip.MustParseAddr("192.0.2.100"), Port: 80, Protocol: spec.TCP}, "marked": {FirewallMark: 1},
+		},
+		RealServers: spec.Servers[spec.RealServer]{"marked": {netip.MustParseAddrPort("10.0.0.3:0"): {}}},
+	}
+	for filter, want := range map[spec.ConnectionFilter]string{
+		{Client: "198.51.100.2"}:                          "web 10.0.0.2:80;",
+		{Client: "198.51.100.0/24", State: "established"}: "web 10.0.0.1:80;",
+		{RealServer: "10.0.0.1:80", State: "template"}:    "web 10.0.0.1:80;",
+		{VirtualServer: "marked"}:                         "marked 10.0.0.3:53;",
+		{VirtualServer: "web"}:                            "web 10.0.0.1:80;web 10.0.0.2:80;truncated",
+		{Client: "host.example"}:                          "error",
+		{State: "open"}:                                   "error",
+		{VirtualServer: "www"}:                            "error",
+	} {
+		filter.Limit = 2
+		found, err := Query(t.Context(), Parse(strings.NewReader(table)), d, filter)
+		got := ""
+		for _, c := range found.Connections {
+			got += fmt.Sprintf("%s %s;", c.VirtualServer, c.RealServer)
+		}
+		if found.Truncated {
+			got += "truncated"
+		}
+		if err != nil {
+			got = "error"
+		}
+		if got != want {
+			t.Errorf("%+v: %q, %v; want %q", filter, got, err, want)
+		}
+	}
+}

@@ -1,0 +1,143 @@
+// Package grant decides what a token that is limited to some real servers may change. It is pure.
+package grant
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Prefix starts the scope of a limited token: servers:web,api@10.1.0.0/16,10.2.0.0/16. The limits come before the hash, so
+// that a truncated line cannot lose them and stay valid.
+const Prefix = "servers:"
+
+// Limit permits changes to the real servers of some virtual servers, within some networks.
+type Limit struct {
+	services []string
+	networks []netip.Prefix
+}
+
+// New returns the limit for these names and networks. A network may be a single address.
+func New(services, networks []string) (*Limit, error) {
+	if len(services) == 0 || len(networks) == 0 {
+		return nil, errors.New("a limited token needs at least one virtual server and one network")
+	}
+	l := &Limit{services: services}
+	for _, name := range services {
+		if errs := spec.ValidateName(name); errs != nil {
+			return nil, errors.New(errs[0].Detail)
+		}
+	}
+	for _, text := range networks {
+		network, err := netip.ParsePrefix(text)
+		if address, notAddress := netip.ParseAddr(text); notAddress == nil {
+			network, err = address.Prefix(address.BitLen())
+		}
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("%q is not a network: use one such as 10.1.0.0/16", text)
+		case network != network.Masked():
+			return nil, fmt.Errorf("%s has host bits: use %s for the network, or %s for the host", network, network.Masked(), network.Addr())
+		}
+		l.networks = append(l.networks, network)
+	}
+	return l, nil
+}
+
+// Parse reads what String returns.
+func Parse(scope string) (*Limit, error) {
+	services, networks, _ := strings.Cut(strings.TrimPrefix(scope, Prefix), "@")
+	return New(strings.Split(services, ","), strings.Split(networks, ","))
+}
+
+func (l *Limit) String() string {
+	return Prefix + strings.Join(l.services, ",") + "@" + l.networkList(",")
+}
+
+func (l *Limit) networkList(separator string) string {
+	var texts []string
+	for _, n := range l.networks {
+		texts = append(texts, n.String())
+	}
+	return strings.Join(texts, separator)
+}
+
+// PermitsWrite checks a real server or a group by itself: its key, and its value if it has one.
+func (l *Limit) PermitsWrite(c spec.Change) error {
+	service, server, _ := strings.Cut(c.Key, "/")
+	if !slices.Contains(l.services, service) {
+		return fmt.Errorf("it is limited to the real servers of %s", strings.Join(l.services, ", "))
+	}
+	if address, err := netip.ParseAddrPort(server); err == nil &&
+		!slices.ContainsFunc(l.networks, func(n netip.Prefix) bool { return n.Contains(address.Addr()) }) {
+		return fmt.Errorf("real server %s is outside its networks: %s", address, l.networkList(", "))
+	}
+	switch v := c.Value.(type) {
+	case spec.RealServer:
+		if !isPlain(v) {
+			return fmt.Errorf("it cannot set health_check, initial_state, on_failure, drain_timeout, forwarding_method or tunnel "+
+				"of real server %s: set them on the virtual server", server)
+		}
+	case spec.RealServerGroup:
+		for address, server := range v.Servers {
+			if err := l.PermitsWrite(spec.Change{Kind: spec.KindRealServer, Key: service + "/" + address, Value: server}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// isPlain reports whether a server sets only the fields that are known to be harmless, so that new fields start as forbidden.
+func isPlain(v spec.RealServer) bool {
+	return v == spec.RealServer{Description: v.Description, Weight: v.Weight, Backup: v.Backup, UpperThreshold: v.UpperThreshold,
+		LowerThreshold: v.LowerThreshold, SlowStart: v.SlowStart}
+}
+
+// Permits checks everything that a request would change in a state.
+func (l *Limit) Permits(d spec.Desired, changes []spec.Change) error {
+	for _, c := range changes {
+		if err := l.permits(d, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *Limit) permits(d spec.Desired, c spec.Change) error {
+	switch c.Kind {
+	case spec.KindRealServer:
+		if stored, exists := spec.RealServerKind.Find(d, c.Key); exists && !isPlain(stored) {
+			return fmt.Errorf("real server %s has settings that only a token with the scope write can change", c.Key)
+		}
+		return l.PermitsWrite(c)
+	case spec.KindDrain:
+		return l.PermitsWrite(c)
+	case spec.KindRealServerGroup: // a group owns all servers of its service
+		for _, key := range d.ServersOf(c.Key) {
+			if err := l.PermitsWrite(spec.Change{Kind: spec.KindRealServer, Key: key.String()}); err != nil {
+				return err
+			}
+		}
+		return l.PermitsWrite(c)
+	case spec.KindVirtualServer:
+		if c.Value == nil && d.Ownerships.Get(c.Kind, c.Key).Released { // its owner has destroyed it, and it goes with its last server
+			return l.PermitsWrite(c)
+		}
+	case spec.KindMissedChange:
+		missed, remembers := c.Value.(spec.MissedChange)
+		if !remembers {
+			missed = d.Missed[c.Key]
+		}
+		if missed.Kind == spec.KindRealServer || missed.Kind == spec.KindRealServerGroup {
+			return l.permits(d, spec.Change{Kind: missed.Kind, Key: missed.Key})
+		}
+	case spec.KindOwnership, spec.KindCreation, spec.KindPlanNote, spec.KindStage: // these follow from the object
+		return nil
+	}
+	return fmt.Errorf("it is limited to the real servers of %s", strings.Join(l.services, ", "))
+}

@@ -1,0 +1,87 @@
+// Package partner connects to the other directors of a cluster, for the agent and its commands.
+package partner
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// timeout bounds a read from another director.
+const timeout = 4 * time.Second
+
+// authorityKey is the file of the CA's key, beside the certificates.
+const authorityKey = "ca-key.pem"
+
+// Known returns the other directors: those in agent.hcl, or else those that Terraform has named.
+func Known(c *config.Config, told spec.Partners) spec.Partners {
+	if c.Partners.Endpoints != nil {
+		return c.Partners.Endpoints
+	}
+	return told
+}
+
+// Access returns how to reach and verify another director, without a credential.
+func Access(c *config.Config, name, endpoint string) (access client.Config, err error) {
+	if c.Partners.Endpoints == nil && ofThisMachine(endpoint) && !ofThisMachine(c.Listen) {
+		return access, fmt.Errorf("it is at %s for Terraform, on that one's own machine: give this director its address, by partners { "+
+			"endpoints = { %s = \"https://…\" } } in agent.hcl", endpoint, name)
+	}
+	access = client.Config{Name: name, Endpoint: endpoint, Timeout: timeout}
+	if _, ca := c.PartnerFiles(); ca != "" && IsRemote(endpoint) {
+		if access.CACert, err = os.ReadFile(ca); err != nil { // #nosec G304 -- a file that agent.hcl names
+			return access, fmt.Errorf("read the CA of the other directors: %w", err)
+		}
+	}
+	return access, nil
+}
+
+// IsRemote reports whether an endpoint uses TLS, and so needs a credential.
+func IsRemote(endpoint string) bool { return strings.HasPrefix(endpoint, "https://") }
+
+// Reader returns a client that can only read from another director.
+func Reader(c *config.Config, name, endpoint string) (*client.Client, error) {
+	access, err := Access(c, name, endpoint)
+	if err == nil && IsRemote(endpoint) {
+		certificate, _ := c.PartnerFiles()
+		access.ClientCert, err = readCertificate(certificate)
+		access.ClientKey = access.ClientCert
+	}
+	if err != nil {
+		return nil, err
+	}
+	return client.New(access)
+}
+
+// readCertificate returns the certificate to ask others with, and its key. The error says how to make one.
+func readCertificate(file string) ([]byte, error) {
+	if file == "" {
+		return nil, errors.New("this director has no certificate to ask it with: name one with partners.cert_file in agent.hcl")
+	}
+	data, err := os.ReadFile(file) // #nosec G304 -- a file that the agent's names
+	if !errors.Is(err, fs.ErrNotExist) {
+		return data, err
+	}
+	remedy := "run lvs-agent renew on this director"
+	if _, err := os.Lstat(filepath.Join(filepath.Dir(file), authorityKey)); err != nil {
+		remedy = "run lvs-agent admit on the director that has the CA's key, and lvs-agent renew --join CODE on this one"
+	}
+	return nil, fmt.Errorf("this director has no certificate to ask it with (%s): %s", file, remedy)
+}
+
+// ofThisMachine reports whether an endpoint, or the address of a listener, is reached from the same machine alone.
+func ofThisMachine(endpoint string) bool {
+	_, address, found := strings.Cut(endpoint, "://")
+	if !found {
+		address = endpoint
+	}
+	return strings.HasPrefix(endpoint, "unix://") || config.IsLoopback(address)
+}

@@ -1,0 +1,113 @@
+package agent
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// markMissingAddresses flags the services whose VIP neither the agent nor anything else has put on this host.
+func (a *Agent) markMissingAddresses(s *spec.Status, interfaces map[string]spec.NetworkInterface) {
+	present, d := map[netip.Addr]bool{}, a.running()
+	for _, i := range interfaces {
+		for _, p := range i.Addresses {
+			present[p.Addr()] = true
+		}
+	}
+	for _, v := range d.VRRPInstances {
+		for _, addresses := range v.AddressesOn() {
+			for _, p := range addresses {
+				present[p.Addr()] = true
+			}
+		}
+	}
+	for _, v := range d.AnycastAddresses {
+		for _, address := range v.Addresses {
+			present[address] = true
+		}
+	}
+	for name, service := range s.VirtualServers {
+		vip := service.Identity.Address
+		if _, known := present[vip]; !known {
+			present[vip] = !vip.IsValid() || a.plane.isLocal == nil || a.plane.isLocal(vip)
+		}
+		if !present[vip] {
+			service.AddressMissing = true
+			s.VirtualServers[name] = service
+		}
+	}
+}
+
+// hookWarnings reports the hooks whose last attempt failed.
+func (a *Agent) hookWarnings() (all spec.Warnings) {
+	hooks := a.hooks.Status()
+	for _, id := range slices.Sorted(maps.Keys(hooks)) {
+		if reason := hooks[id].Reason; reason != "" {
+			all = append(all, spec.Warning{Code: spec.WarningHookFails, Object: spec.Subject{Name: id},
+				Message: "hook " + id + " failed the last time: " + reason})
+		}
+	}
+	return all
+}
+
+// servingMetrics exports the verdict on the cluster's services.
+type servingMetrics struct {
+	probe func(context.Context) (*spec.Serving, error)
+}
+
+var (
+	servedMetric = prometheus.NewDesc("lvs_virtual_server_served",
+		"1 while the cluster serves the service, and 0 while it does not. Absent while that is unknown.", []string{"virtual_server"}, nil)
+	redundantMetric = prometheus.NewDesc("lvs_virtual_server_redundant",
+		"1 while the service is served and a second director is ready for it. Absent while that is unknown or does not apply.",
+		[]string{"virtual_server"}, nil)
+	problemsMetric = prometheus.NewDesc("lvs_serving_problems",
+		"Services or directors that have the problem, as this director sees the cluster.", []string{"code"}, nil)
+)
+
+// collectTimeout keeps a stalled agent from blocking its other metrics.
+const collectTimeout = 5 * time.Second
+
+// Describe implements prometheus.Collector.
+func (servingMetrics) Describe(ch chan<- *prometheus.Desc) {
+	ch <- servedMetric
+	ch <- redundantMetric
+	ch <- problemsMetric
+}
+
+// Collect implements prometheus.Collector.
+func (m servingMetrics) Collect(ch chan<- prometheus.Metric) {
+	ctx, cancel := context.WithTimeout(context.Background(), collectTimeout)
+	defer cancel()
+	report, err := m.probe(ctx)
+	if err != nil {
+		return
+	}
+	counts := map[spec.WarningCode]float64{spec.WarningDirectorUnreachable: 0}
+	for _, kind := range spec.ServingProblems() {
+		counts[kind.Code] = 0
+	}
+	for _, w := range report.Problems.OfKind("") {
+		counts[w.Code]++
+	}
+	values := map[string]float64{spec.VerdictYes: 1, spec.VerdictNo: 0}
+	for name, v := range report.Services {
+		for desc, answer := range map[*prometheus.Desc]*spec.Answer{servedMetric: &v.Served, redundantMetric: v.Redundant} {
+			if answer != nil && answer.Verdict != spec.VerdictUnknown {
+				ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, values[answer.Verdict], name)
+			}
+		}
+		for _, code := range v.Problems {
+			counts[code]++
+		}
+	}
+	for code, n := range counts {
+		ch <- prometheus.MustNewConstMetric(problemsMetric, prometheus.GaugeValue, n, string(code))
+	}
+}

@@ -1,0 +1,208 @@
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// addService adds a service and its real servers.
+func (p *picture) addService(c spec.Cluster, name string, memo *memory) {
+	of := map[string]spec.VirtualServerStatus{}
+	for _, d := range c.Directors {
+		if d.Status != nil {
+			if service, has := d.Status.VirtualServers[name]; has {
+				of[d.Name] = service
+			}
+		}
+	}
+	holders := carriers(c, name)
+	id := memo.number(name)
+	var total counts
+	healthy, ill, servers := 0, false, map[string]bool{}
+	for _, service := range of {
+		for server := range service.RealServers {
+			servers[server] = true
+		}
+	}
+	for server := range servers {
+		seen := map[string]spec.RealServerStatus{}
+		for director, service := range of {
+			if s, has := service.RealServers[server]; has {
+				seen[director] = s
+			}
+		}
+		key := name + "/" + server
+		r, count := realServer(seen, len(of), holders, memo, key)
+		r.Service, r.Name, r.At = id, server, description(c, name, server)
+		if r.Sign == signOK {
+			healthy++
+		}
+		ill = ill || r.Sign == signBad
+		number := memo.number(key)
+		p.rows[number], p.counts[number] = encode(r), count
+		total.connections += count.connections
+		total.rate += count.rate
+	}
+	for _, service := range of {
+		total.addTraffic(service.Traffic.Total)
+	}
+	r := virtualServer(of, holders)
+	r.Name = name
+	if c.Serving != nil {
+		r.showVerdict(c.Serving.Services[name])
+	}
+	r.State += fmt.Sprintf(", %d of %d healthy", healthy, len(servers))
+	if ill && r.Sign == signOK {
+		r.Sign = signWarn
+	}
+	p.rows[id], p.counts[id], p.lines[id] = encode(r), total, memo.line(name, total.rate)
+}
+
+// showVerdict puts a service's worst problem in place of a state that would hide it.
+func (r *row) showVerdict(v spec.ServiceVerdict) {
+	for _, kind := range spec.ServingProblems() {
+		switch {
+		case !slices.Contains(v.Problems, kind.Code):
+			continue
+		case kind.Code == spec.WarningNotServed:
+			r.Sign, r.State, r.Note = signBad, kind.Label, v.Served.Detail
+		case r.Sign == signOK:
+			r.Sign, r.State = signWarn, kind.Label
+		}
+		return
+	}
+}
+
+func description(c spec.Cluster, service, server string) (text string) {
+	for _, d := range c.Directors {
+		v, _ := d.Snapshot.Service(service)
+		text = cmp.Or(text, v.RealServers[server].Spec.Description)
+	}
+	return text
+}
+
+// Signs of states. The page has a shape for each, beside the words.
+const (
+	signOK    = "ok"
+	signBad   = "bad"
+	signWarn  = "warn"
+	signLeave = "leave"
+	signIdle  = "idle"
+)
+
+// virtualServer says how a service is, by director.
+func virtualServer(of map[string]spec.VirtualServerStatus, holders []string) row {
+	var r row
+	states := map[string][]string{}
+	for _, director := range slices.Sorted(maps.Keys(of)) {
+		v := of[director]
+		states[v.State] = append(states[v.State], director)
+		if r.At == "" {
+			r.At = listens(v.Identity)
+		}
+		r.Note = cmp.Or(r.Note, v.Reason, v.Fallback())
+		if slices.Contains(holders, director) || r.Weight == 0 {
+			r.Weight = v.LiveWeight
+		}
+	}
+	r.Sign, r.State = signOK, spec.ServiceUp
+	for _, state := range []string{spec.ServiceDegraded, spec.ServiceDown} {
+		if on := states[state]; on != nil {
+			r.Sign, r.State = signBad, state
+			if len(on) < len(of) {
+				r.State += " on " + strings.Join(on, " and ")
+			}
+		}
+	}
+	return r
+}
+
+// listens returns where a service listens, as people write it.
+func listens(i spec.Identity) string {
+	if i.FirewallMark != 0 {
+		return "mark " + strconv.FormatInt(i.FirewallMark, 10)
+	}
+	return net.JoinHostPort(i.Address.String(), strconv.Itoa(i.Port)) + " " + string(i.Protocol)
+}
+
+// realServer says how a real server is, as the directors see it. The service is on so many directors.
+func realServer(seen map[string]spec.RealServerStatus, directors int, holders []string, memo *memory, key string) (row, counts) {
+	r, count := row{Sign: signOK, State: spec.ServerHealthy}, counts{}
+	var ill, unchecked, drained []string
+	var check *spec.CheckFacts
+	var drain *spec.DrainState
+	var left uint64
+	backup := false
+	for _, director := range slices.Sorted(maps.Keys(seen)) {
+		s := seen[director]
+		backup = backup || s.Backup
+		count.rate += s.Traffic.PerSecond.Connections
+		count.addTraffic(s.Traffic.Total)
+		if s.Check != nil && !s.Check.At.IsZero() && (check == nil || check.Passed && !s.Check.Passed) {
+			check = s.Check
+		}
+		if slices.Contains(holders, director) || len(holders) == 0 {
+			count.connections = max(count.connections, s.ActiveConnections)
+			r.Weight = max(r.Weight, s.Weight)
+			left = max(left, s.ConnectionsLeft)
+		}
+		switch {
+		case s.Drain != nil:
+			drain, drained = s.Drain, append(drained, director)
+		case s.Reason == spec.NotCheckedYet:
+			unchecked = append(unchecked, director)
+		case !s.Healthy:
+			ill = append(ill, director)
+			r.Note = cmp.Or(r.Note, s.Reason)
+		}
+	}
+	if check != nil {
+		r.Since, r.Check = check.Changed, memo.check(key, check)
+	}
+	if drain != nil {
+		r.Since = drain.Since
+	}
+	switch {
+	case drain != nil && drain.Kind == spec.DrainMaintenance && len(drained) < len(seen):
+		r.Sign, r.State = signWarn, "drained only on "+strings.Join(drained, " and ")
+		r.Note = "the other directors still send it new connections"
+	case drain != nil && drain.Kind == spec.DrainMaintenance:
+		r.Sign, r.State, r.Note = signLeave, fmt.Sprintf("maintenance, %d left", left), "gets no new connections"
+		r.Left = memo.drain(key, drain.Since, left, time.Time{})
+	case drain != nil:
+		r.Sign, r.State = signLeave, fmt.Sprintf("leaving, %d left", left)
+		r.Left = memo.drain(key, drain.Since, left, drain.Deadline)
+	case len(ill) > 0:
+		r.Sign, r.State = signBad, spec.ServerUnhealthy
+		if len(ill) < len(seen) {
+			r.State += " on " + strings.Join(ill, " and ")
+		}
+	case len(unchecked) > 0:
+		r.Sign, r.State = signIdle, spec.NotCheckedYet
+	case len(seen) < directors:
+		r.Sign, r.State = signWarn, "only on "+strings.Join(slices.Sorted(maps.Keys(seen)), " and ")
+	}
+	if backup {
+		r.State += ", backup"
+	}
+	return r, count
+}
+
+// carriers returns the directors that have the traffic of a service, whose open connections are those that count.
+func carriers(c spec.Cluster, service string) (all []string) {
+	for _, d := range c.Directors {
+		if serving.Carries(d.Snapshot, service) {
+			all = append(all, d.Name)
+		}
+	}
+	return all
+}

@@ -1,0 +1,166 @@
+package monitoringtest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+)
+
+// managedPair is a pair that Terraform has configured, and whose directors read each other.
+type managedPair struct {
+	*pair
+	tf *director.Terraform
+}
+
+// With -v it prints a table of what each observer said.
+func TestEveryObserverTellsWhatClientsGet(t *testing.T) {
+	testmark.Long(t)
+	p := newManagedPair(t)
+	table := "| situation | client | /servedz | status and page | doctor | plan | alerts |\n|---|---|---|---|---|---|---|\n"
+	for _, s := range situations() {
+		t.Run(s.name, func(t *testing.T) {
+			undo, needsApply := s.make(t, p), true
+			defer func() {
+				if undo != nil {
+					undo()
+				}
+				if needsApply {
+					p.apply(t)
+				}
+				p.settle(t)
+				p.awaitVerdict(t, spec.AllIsWell)
+				lab.Poll(t, alertPoll, "the alerts are over", func() bool { return len(p.clusterAlerts(t)) == 0 })
+			}()
+			var row string
+			row, needsApply = p.observe(t, s)
+			table += row
+		})
+	}
+	t.Log("\n" + table)
+}
+
+func newManagedPair(t *testing.T) *managedPair {
+	t.Helper()
+	config := fixture.Config{Readers: true, Options: "resync_interval = \"1s\"\ndrift_policy = \"report\"\n"}
+	p := &managedPair{pair: &pair{Pair: fixture.MustPair(t, config, service.Addr())}}
+	for _, d := range p.Directors {
+		d.MustStart(t)
+	}
+	t.Setenv("LVS_TOKEN", p.Agent.Token)
+	terraform, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
+	if err == nil {
+		p.tf, err = director.DevelopTerraform(p.Client, terraform, lab.Program("terraform-provider-lvs"), "testdata/pair", p.SharedDir, p.TerraformVariables())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.apply(t)
+	p.watch(t)
+	p.settle(t)
+	return p
+}
+
+func (p *managedPair) apply(t *testing.T) {
+	t.Helper()
+	if said, err := p.tf.Run(context.WithoutCancel(t.Context()), "apply", "-auto-approve"); err != nil {
+		t.Fatalf("apply: %v\n%s", err, said)
+	}
+}
+
+// command runs lvs-agent on a director.
+func (p *managedPair) command(t *testing.T, d *director.Director, arguments ...string) (said string, ok bool) {
+	argv := slices.Concat([]string{lab.Program("lvs-agent")}, arguments, []string{"--config", filepath.Join(p.Agent.Dir, d.Host.Name(), "agent.hcl")})
+	output, err := d.Host.Command(context.WithoutCancel(t.Context()), argv...).CombinedOutput()
+	return string(output), err == nil
+}
+
+// awaitVerdict returns the first line of status --cluster once it has the text.
+func (p *managedPair) awaitVerdict(t *testing.T, want string) (line string) {
+	t.Helper()
+	for deadline := time.Now().Add(lab.Patience); ; time.Sleep(500 * time.Millisecond) {
+		said, well := p.command(t, p.D1, "status", "--cluster", "--check")
+		if line, _, _ = strings.Cut(said, "\n"); strings.Contains(line, want) && well == (want == spec.AllIsWell) {
+			return line
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("status never says %q:\n%s", want, said)
+		}
+	}
+}
+
+// clusterAlerts returns the alerts that fire, without those that a busy test host or the sequence of situations causes.
+func (p *managedPair) clusterAlerts(t *testing.T) []string {
+	return slices.DeleteFunc(p.firing(t), func(name string) bool { return name == "LVSAdvertsAreLate" || name == "LVSRoleFlaps" })
+}
+
+var (
+	pageVerdict = regexp.MustCompile(`"verdict":\{"text":"([^"]*)"`)
+	planSummary = regexp.MustCompile(`(?m)^(Warning: [A-Z]\w+ [A-Z].*|Plan: .*|No changes)`)
+	findingCode = regexp.MustCompile(`"code":"(\w+)"`)
+)
+
+// observe checks every observer against the client. It returns a row of the table, and whether the plan has changes.
+func (p *managedPair) observe(t *testing.T, s situation) (row string, changes bool) {
+	verdict, well := p.awaitVerdict(t, s.verdict), s.verdict == spec.AllIsWell
+	var doctor, plan string
+	var doctorIsContent bool
+	var planErr error
+	var slow sync.WaitGroup
+	slow.Go(func() { doctor, doctorIsContent = p.command(t, p.D1, "doctor", "--json") })
+	slow.Go(func() { changes, plan, planErr = p.tf.HasChanges(t.Context()) })
+	defer slow.Wait()
+
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+	defer cancel()
+	_, clientErr := traffic.Ask(ctx, p.Client, service, 2)
+	if served := clientErr == nil; served != s.served {
+		t.Errorf("the client is served: %t (%v)", served, clientErr)
+	}
+	slow.Wait()
+	code, probe, err := p.D1.CallAs(t.Context(), "", get, "/servedz", "")
+	if err != nil || (code == http.StatusOK) != s.served {
+		t.Errorf("/servedz: %d %q, %v", code, probe, err)
+	}
+	page, _ := p.D1.Host.Command(t.Context(), "curl", "-sN", "-m", "2", "--unix-socket", filepath.Join(p.D1.StateDir(), "api.sock"),
+		"http://agent/page/live").Output() // it ends by its timeout
+	if found := pageVerdict.FindAllSubmatch(page, -1); found == nil || !strings.Contains(string(found[len(found)-1][1]), s.verdict) {
+		t.Errorf("the page: %s", page)
+	}
+	if doctorIsContent != well {
+		t.Errorf("doctor: %s", doctor)
+	}
+	if planErr != nil || !strings.Contains(strings.Join(strings.Fields(plan), " "), s.plan) {
+		t.Errorf("the plan lacks %q: %v\n%s", s.plan, planErr, plan)
+	}
+	if s.alert != "" {
+		lab.Poll(t, alertPoll, s.alert+" fires", func() bool { return slices.Contains(p.firing(t), s.alert) })
+	} else {
+		lab.Poll(t, alertPoll, "no alert fires or is pending", func() bool {
+			return len(p.query(t, `ALERTS{alertname!~"LVSAdvertsAreLate|LVSRoleFlaps"}`)) == 0
+		})
+	}
+	var codes []string
+	for _, match := range findingCode.FindAllStringSubmatch(doctor, -1) {
+		codes = append(codes, match[1])
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %s |\n", s.name, map[bool]string{true: "served", false: "fails"}[clientErr == nil],
+		strings.TrimSpace(probe), verdict, cmp.Or(strings.Join(slices.Compact(codes), ", "), "nothing is wrong"),
+		strings.Join(planSummary.FindAllString(plan, -1), "; "), cmp.Or(strings.Join(p.clusterAlerts(t), ", "), "none")), changes
+}

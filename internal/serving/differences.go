@@ -1,0 +1,97 @@
+package serving
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// difference returns how a service on another director differs from that on the reference, unless that is intended.
+func (c Cluster) difference(name, reference, other string) string {
+	if c[other] == nil || !c.isMeantFor(name, reference, other) {
+		return ""
+	}
+	want := c[reference].VirtualServers[name]
+	got, has := c[other].Service(name)
+	switch {
+	case !has:
+		return "it lacks the virtual server"
+	case got.Spec.Endpoint() != want.Spec.Endpoint():
+		return fmt.Sprintf("it serves %s, and %s serves %s", got.Spec.Endpoint(), reference, want.Spec.Endpoint())
+	}
+	var parts []string
+	if lacking := serversLacking(name, c[reference], c[other]); lacking != nil {
+		parts = append(parts, fmt.Sprintf("it lacks real servers that %s has: %s", reference, spec.FirstFew(lacking)))
+	}
+	if extra := serversLacking(name, c[other], c[reference]); extra != nil {
+		parts = append(parts, fmt.Sprintf("it has real servers that %s lacks: %s", reference, spec.FirstFew(extra)))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// serversLacking returns the real servers of one director that belong on another one too, and are not there.
+func serversLacking(name string, from, on *spec.Snapshot) (lacking []string) {
+	for address := range from.VirtualServers[name].RealServers {
+		if _, has := on.VirtualServers[name].RealServers[address]; !has && from.OwnershipOf(spec.KindRealServer, name+"/"+address).BelongsOn(on) {
+			lacking = append(lacking, address)
+		}
+	}
+	slices.Sort(lacking)
+	return lacking
+}
+
+// isMeantFor reports whether the configuration puts a service of the reference, and its VIP, on another director too.
+func (c Cluster) isMeantFor(name, reference, other string) bool {
+	s, address := c[reference], c[reference].VirtualServers[name].Spec.Address
+	belongs := func(kind spec.Kind, key string) bool {
+		is := s.OwnershipOf(kind, key)
+		if c[other] == nil {
+			return is.Directors == "" || strings.Contains(is.Directors, ",")
+		}
+		return is.BelongsOn(c[other]) || c[other].ETagOf(kind, key) != ""
+	}
+	if !belongs(spec.KindVirtualServer, name) {
+		return false
+	}
+	if Manages(c[other], address) {
+		return true
+	}
+	for key, instance := range s.VRRPInstances {
+		if includes(instance.Spec, address) {
+			return belongs(spec.KindVRRPInstance, key)
+		}
+	}
+	for key, anycast := range s.AnycastAddresses {
+		if slices.Contains(anycast.Spec.Addresses, address) {
+			return belongs(spec.KindAnycastAddress, key)
+		}
+	}
+	return true
+}
+
+// partialDrain describes the first real server of a service that only some of its directors have in maintenance.
+func (c Cluster) partialDrain(name string) (address, detail string) {
+	drained := map[string][]string{}
+	for _, d := range c.names() {
+		service, _ := c[d].Service(name)
+		for address, server := range service.RealServers {
+			if server.Status.Drain != nil && server.Status.Drain.Kind == spec.DrainMaintenance {
+				drained[address] = append(drained[address], d)
+			}
+		}
+	}
+	for _, address := range slices.Sorted(maps.Keys(drained)) {
+		others := slices.DeleteFunc(c.names(), func(d string) bool {
+			service, _ := c[d].Service(name)
+			server, has := service.RealServers[address]
+			return !has || server.Status.Drain != nil
+		})
+		if len(others) > 0 {
+			return address, fmt.Sprintf("real server %s is drained on %s, but not on %s", address, spec.FirstFew(drained[address]), spec.FirstFew(others))
+		}
+	}
+	return "", ""
+}

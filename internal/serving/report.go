@@ -1,0 +1,128 @@
+package serving
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// maxListed is how many services a report explains for each kind of problem.
+const maxListed = 10
+
+// Report judges every service of a cluster. Status, doctor, the page, the metrics and /servedz all show it.
+func Report(directors []spec.ClusterDirector) *spec.Serving {
+	c, report := Cluster{}, &spec.Serving{Services: map[string]spec.ServiceVerdict{}}
+	var unreachable spec.Warnings
+	for _, d := range directors {
+		if _, taken := c[d.Name]; taken {
+			d.Name += " at " + d.Endpoint
+		}
+		switch c[d.Name] = d.Snapshot; {
+		case d.Snapshot != nil:
+			for name := range d.Snapshot.VirtualServers {
+				report.Services[name] = spec.ServiceVerdict{}
+			}
+		case d.NoAccess:
+			report.Notes = append(report.Notes, fmt.Sprintf("director %s: %s", d.Name, d.Error))
+		default:
+			unreachable = append(unreachable, spec.Warning{Code: spec.WarningDirectorUnreachable,
+				Object: spec.Subject{Name: "director " + d.Name}, Message: "it cannot be reached: " + d.Error})
+		}
+	}
+	j, byCode, elsewhere := c.judge(servesClients), map[spec.WarningCode]spec.Warnings{}, []string{}
+	for _, name := range slices.Sorted(maps.Keys(report.Services)) {
+		verdict, problems := j.report(name)
+		for _, w := range problems {
+			verdict.Problems = append(verdict.Problems, w.Code)
+			byCode[w.Code] = append(byCode[w.Code], w)
+		}
+		if report.Services[name] = verdict; verdict.Served.Reason == string(HeldElsewhere) {
+			elsewhere = append(elsewhere, name)
+		}
+	}
+	for _, kind := range spec.ServingProblems() {
+		report.Problems = append(report.Problems, byCode[kind.Code][:min(maxListed, len(byCode[kind.Code]))]...)
+	}
+	report.Problems = append(report.Problems, unreachable...)
+	if len(elsewhere) > 0 {
+		report.Notes = append(report.Notes, fmt.Sprintf("whether clients reach %s: %s", spec.FirstFew(elsewhere), report.Services[elsewhere[0]].Served.Detail))
+	}
+	return report
+}
+
+// servesClients is CanServe as a client sees it: healthy backup servers respond, and failing servers may.
+func servesClients(s *spec.Snapshot, name string) Answer {
+	answer := CanServe(s, name)
+	switch {
+	case answer.Reason == BackupServers && poolOf(s.VirtualServers[name]).serving > 0:
+		answer.Verdict = Yes
+	case answer.Reason == FailOpen:
+		answer.Verdict = Unknown
+	}
+	return answer
+}
+
+// report returns the verdict on a service, and its problems. An unreachable director is no problem of the service.
+func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.Warnings) {
+	add := func(code spec.WarningCode, message, fix string) {
+		problems = append(problems, spec.Warning{Code: code, Object: spec.KindVirtualServer.Named(name), Message: message, Fix: fix})
+	}
+	v, first := j.reference(name)
+	served := j.served(name)
+	if best, _ := j.strongest(v); len(j.Cluster) == 1 && best.role == ineligible && served.Verdict == No {
+		served.Verdict = Unknown // a director that this one does not know may have taken over
+	}
+	standby := j.canServe(j.Cluster[first], name).on(first)
+	switch verdict.Served = served.forAPI(); {
+	case served.Verdict == No:
+		add(spec.WarningNotServed, "it is not served: "+served.String(), fixFor(served))
+	case served.Reason == HeldElsewhere && standby.Verdict == No:
+		add(spec.WarningNotRedundant, "it is not redundant: "+standby.String(), fixFor(standby))
+	case served.Verdict == Unknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
+		add(spec.WarningServingUnknown, "it is not known to be served: "+served.String(), "")
+	}
+
+	if active := j.SplitBrain(name); active != "" {
+		add(spec.WarningSplitBrain, active, "run lvs-agent doctor on each of them")
+	}
+
+	var redundant Answer
+	if slices.ContainsFunc(j.names(), func(d string) bool { return d != first && j.isMeantFor(name, first, d) }) {
+		redundant = j.redundant(name)
+		verdict.Redundant = new(redundant.forAPI())
+		if served.Verdict == Yes && redundant.Verdict != Yes && redundant.Reason != Unreachable {
+			add(spec.WarningNotRedundant, "it is not redundant: "+redundant.String(), fixFor(redundant))
+		}
+	}
+	for _, d := range j.names() {
+		if difference := j.difference(name, first, d); difference != "" && problems == nil {
+			add(spec.WarningDirectorsDiffer, "director "+d+" differs: "+difference, fixDifference)
+		}
+	}
+	if address, detail := j.partialDrain(name); address != "" {
+		add(spec.WarningPartialDrain, detail, fmt.Sprintf("run lvs-agent drain --cluster %s %s, with or without --undo", name, address))
+	}
+	return verdict, problems
+}
+
+const fixDifference = "run terraform plan, and apply it"
+
+func fixFor(a Answer) string {
+	switch a.Reason {
+	case NotConfigured, NoStandby, Differs, Stale:
+		return fixDifference
+	case NoWeight:
+		return "end a drain with lvs-agent drain --cluster --undo, or give a server weight"
+	}
+	return ""
+}
+
+func (a Answer) forAPI() spec.Answer {
+	answer := spec.Answer{Verdict: string(a.Verdict), Reason: string(a.Reason)}
+	if a.Detail != "" {
+		answer.Detail = a.String()
+	}
+	return answer
+}

@@ -1,0 +1,59 @@
+package serving_test
+
+import (
+	"net/netip"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
+	const active, backup = spec.InstanceActive, spec.InstanceBackup
+	missing := func(s *service) { s.Status.AddressMissing = true }
+	lacking := func(s *spec.Snapshot) *spec.Snapshot { s.VirtualServers = nil; return s }
+	hearing := func(s *spec.Snapshot, router string) *spec.Snapshot {
+		vi := s.VRRPInstances["vi"]
+		vi.Status.ActiveRouter, s.Addresses = router, []netip.Addr{netip.MustParseAddr("192.0.2.12")}
+		s.VRRPInstances["vi"] = vi
+		return s
+	}
+	onlyOnD1 := director(active, passing)
+	onlyOnD1.Ownerships = spec.OwnershipReports{"virtual_server web": {"": {Ownership: spec.Ownership{Owner: "a", Directors: "d1"}}}}
+	other := lacking(director(backup))
+	other.Partners = spec.Partners{"d1": "https://d1"}
+	type all = []*spec.Snapshot
+	for name, c := range map[string]struct {
+		directors        all
+		served, troubles string
+	}{
+		"pair":                       {all{director(active, passing), director(backup, passing)}, "yes", ""},
+		"single":                     {all{director(active, passing)}, "yes", ""},
+		"no instances":               {all{director("", passing)}, "yes", ""},
+		"foreign VIP":                {all{with(director("", passing), missing), director("", passing)}, "yes", ""},
+		"foreign VIP, lone standby":  {all{with(director("", passing), missing)}, "unknown", ""},
+		"backup of keepalived":       {all{hearing(director(backup, passing), "192.0.2.9")}, "unknown", ""},
+		"useless backup of it":       {all{hearing(director(backup, failing), "192.0.2.9")}, "unknown", "not redundant: web"},
+		"on one director on purpose": {all{onlyOnD1, other}, "yes", ""},
+		"backup servers":             {all{with(director(active, passing), func(s *service) { s.Status.BackupsActive = true })}, "yes", ""},
+		"nobody has the VIP":         {all{with(director("", passing), missing), with(director("", passing), missing)}, "no", "not served: web"},
+		"holder of a foreign VIP":    {all{director("", failing), with(director("", passing), missing)}, "no", "not served: web"},
+		"active lacks it":            {all{lacking(director(active)), director(backup, passing)}, "no", "not served: web"},
+		"election":                   {all{hearing(director(backup, passing), "192.0.2.12"), director(backup, passing)}, "unknown", "not known to be served: web"},
+		"empty partner":              {all{director(active, passing), {}}, "yes", "not redundant: web"},
+		"other servers":              {all{director(active, passing), director(backup, passing, passing)}, "yes", "not redundant: web"},
+		"third differs":              {all{director(active, passing), director(backup, passing), {}}, "yes", "directors differ: web"},
+		"partner gone":               {all{director(active, passing), nil}, "yes", "d2 cannot be reached"},
+		"partial drain":              {all{director(active, passing, passing), director(backup, passing, drained)}, "yes", "partially drained: web"},
+		"split brain":                {all{director(active, passing), director(active, passing)}, "yes", "split brain: web"},
+		"anycast":                    {all{director(spec.AnycastAdvertised, passing), director(spec.AnycastAdvertised, passing)}, "yes", ""},
+	} {
+		var directors []spec.ClusterDirector
+		for i, s := range c.directors {
+			directors = append(directors, spec.ClusterDirector{Name: "d" + string(rune('1'+i)), Snapshot: s})
+		}
+		if report := serving.Report(directors); report.Services["web"].Served.Verdict != c.served || report.Troubles() != c.troubles {
+			t.Errorf("%s: served %s, %q; want %s, %q", name, report.Services["web"].Served.Verdict, report.Troubles(), c.served, c.troubles)
+		}
+	}
+}

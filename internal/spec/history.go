@@ -1,0 +1,195 @@
+package spec
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// History is a list of changes, oldest first.
+type History struct {
+	Entries []HistoryEntry `json:"entries"`
+}
+
+// Author is who made a change.
+type Author struct {
+	Caller  string `json:"caller" doc:"name of the token or certificate, the user ID on a Unix socket, or lvs-agent for the agent itself"`
+	Source  string `json:"source,omitempty" doc:"IP address or process ID"`
+	Request string `json:"request,omitempty" doc:"X-Request-Id, as in the audit log"`
+}
+
+// HistoryEntry is one write to a director.
+type HistoryEntry struct {
+	Time     time.Time `json:"time"`
+	Revision uint64    `json:"revision"`
+	Author
+	Objects []ObjectEdit `json:"objects"`
+	More    int          `json:"more,omitzero" doc:"number of changed objects that did not fit"`
+}
+
+// ObjectEdit is what a write did to one object.
+type ObjectEdit struct {
+	Subject
+	Action string      `json:"action" enum:"created,changed,deleted,drained,undrained,restored"`
+	Fields []FieldEdit `json:"fields,omitempty"`
+}
+
+// FieldEdit is a changed field. Its values are JSON or HiddenValue, and may be shortened.
+type FieldEdit struct {
+	Field string `json:"field" doc:"such as health_check.http.path"`
+	From  string `json:"from,omitempty" doc:"omitted if the field was not set"`
+	To    string `json:"to,omitempty" doc:"omitted if the field is no longer set"`
+}
+
+// HiddenValue stands for a value that is a secret, or often contains one.
+const HiddenValue = "(hidden)"
+
+// Bounds of one entry.
+const maxEntryBytes, maxFields, maxValueBytes = 16 << 10, 100, 200
+
+// NewHistoryEntry describes changes to a state. It has no objects if only bookkeeping changes.
+func NewHistoryEntry(before Desired, changes []Change) (e HistoryEntry) {
+	size := 0
+	for _, c := range changes {
+		if size > maxEntryBytes && c.Kind.info() != nil {
+			e.More++
+		} else if edit, changed := before.editOf(c); changed {
+			e.Objects, size = append(e.Objects, edit), size+edit.size()
+		}
+	}
+	return e
+}
+
+func (e ObjectEdit) size() int {
+	n := 50 + len(e.Name)
+	for _, f := range e.Fields {
+		n += 30 + len(f.Field) + len(f.From) + len(f.To)
+	}
+	return n
+}
+
+func (d Desired) editOf(c Change) (_ ObjectEdit, changed bool) {
+	if c.Kind == KindDrain {
+		edit := ObjectEdit{Subject: KindRealServer.Named(c.Key), Action: "drained"}
+		if drain, begins := c.Value.(Drain); begins {
+			return edit, !drain.Removes()
+		}
+		drain, was := d.Drains.Get(serverKeyOrZero(c.Key))
+		edit.Action = "undrained"
+		return edit, was && !drain.Removes()
+	}
+	if c.Kind.info() == nil {
+		return ObjectEdit{}, false
+	}
+	edit, from := ObjectEdit{Subject: c.Kind.Named(c.Key), Action: "changed"}, Change{}
+	if value, existed := c.Kind.info().storage.get(&d, c.Key); existed {
+		from.Value = value
+	}
+	was, is := fieldsOf(from), fieldsOf(c)
+	names := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(is))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if was[name].exact != is[name].exact && len(edit.Fields) < maxFields {
+			edit.Fields = append(edit.Fields, FieldEdit{shorten(name), was[name].shown, is[name].shown})
+		}
+	}
+	switch {
+	case from.Value == nil && c.Value != nil:
+		edit.Action = "created"
+	case from.Value != nil && c.Value == nil:
+		edit.Action = "deleted"
+	default:
+		return edit, edit.Fields != nil
+	}
+	return edit, true
+}
+
+// fieldValue is a value to compare by, and one to show.
+type fieldValue struct{ exact, shown string }
+
+// fieldsOf flattens the object of a change.
+func fieldsOf(c Change) map[string]fieldValue {
+	if c.Value == nil {
+		return nil
+	}
+	secret, _ := EncodeWithSecrets(c.Value) // a spec holds nothing that cannot be encoded
+	public, _ := Encode(c.Value)
+	exact, visible, fields := map[string]string{}, map[string]string{}, map[string]fieldValue{}
+	flatten("", secret, exact)
+	flatten("", public, visible)
+	for name, value := range exact {
+		if fields[name] = (fieldValue{value, HiddenValue}); visible[name] == value {
+			fields[name] = fieldValue{value, shorten(withoutCredentials(name, value))}
+		}
+	}
+	return fields
+}
+
+// flatten adds the leaves of a JSON value by their dotted paths. A list without objects is one leaf.
+func flatten(path string, value jsontext.Value, leaves map[string]string) {
+	var members map[string]jsontext.Value
+	var list []jsontext.Value
+	switch {
+	case value.Kind() == '{' && json.Unmarshal(value, &members) == nil && len(members) > 0:
+		for name, member := range members {
+			flatten(strings.TrimPrefix(path+"."+name, "."), member, leaves)
+		}
+	case value.Kind() == '[' && json.Unmarshal(value, &list) == nil && len(list) > 0 && list[0].Kind() == '{':
+		for i, element := range list {
+			flatten(path+"."+strconv.Itoa(i), element, leaves)
+		}
+	case path != "":
+		leaves[path] = string(value)
+	}
+}
+
+// withoutCredentials hides the free text in which people put passwords and API keys.
+func withoutCredentials(path, value string) string {
+	if strings.Contains(path, ".headers.") {
+		return HiddenValue
+	}
+	switch path[strings.LastIndexByte(path, '.')+1:] {
+	case "url", "content", "body", "send", "send_hex", "arguments":
+		return HiddenValue
+	case "command":
+		if program, _, hasArguments := strings.Cut(value, `","`); hasArguments {
+			return program + `",` + HiddenValue + "]"
+		}
+	case "path":
+		if resource, _, hasQuery := strings.Cut(value, "?"); hasQuery {
+			return resource + "?" + HiddenValue + `"`
+		}
+	}
+	return value
+}
+
+func shorten(text string) string {
+	if len(text) <= maxValueBytes {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxValueBytes], "") + "…"
+}
+
+// HistoryFilter selects entries. Empty fields select all.
+type HistoryFilter struct {
+	Name   string    `query:"name" doc:"name of an object, which includes the real servers of a virtual server; or ADDRESS:PORT of a real server"`
+	Caller string    `query:"caller"`
+	Since  time.Time `query:"since"`
+	Limit  int       `query:"limit" minimum:"1" maximum:"100000" default:"100" doc:"how many of the newest matches to return"`
+}
+
+// Select returns the part of an entry that matches.
+func (f HistoryFilter) Select(e HistoryEntry) (_ HistoryEntry, matches bool) {
+	if f.Name != "" {
+		e.Objects = slices.DeleteFunc(slices.Clone(e.Objects), func(o ObjectEdit) bool {
+			service, server, _ := strings.Cut(o.Name, "/")
+			return f.Name != o.Name && f.Name != service && f.Name != server && o.Kind != ""
+		})
+	}
+	return e, len(e.Objects) > 0 && (f.Caller == "" || f.Caller == e.Caller) && !e.Time.Before(f.Since)
+}

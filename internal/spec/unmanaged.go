@@ -1,0 +1,52 @@
+package spec
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// UnmanagedObject is an object that an API client created, and that no Terraform resource manages.
+type UnmanagedObject struct {
+	Subject
+	Creator string `json:"creator" doc:"name of the token, certificate or user that created it"`
+}
+
+// importLasts is how long an import counts before a refresh confirms it. The plan with the import may have been discarded.
+const importLasts = time.Hour
+
+// MarkUnmanaged returns the change that records who created an object without Terraform. The first write of a resource clears it.
+func MarkUnmanaged(kind Kind, key, creator string) []Change {
+	if creator == "" {
+		return nil
+	}
+	return []Change{{Kind: KindOwnership, Key: OwnershipKey(kind, key), Value: Ownership{Creator: creator}}}
+}
+
+// Unmanaged returns the unmanaged objects in order.
+func (d Desired) Unmanaged(now time.Time) (all []UnmanagedObject) {
+	for scope, owned := range d.Ownerships {
+		for rest, is := range owned {
+			if is.Creator == "" {
+				continue
+			}
+			kind, key := parseOwnershipKey(strings.TrimSuffix(scope+"/"+rest, "/"))
+			if d.PlanNotes.Of(kind, key, func(n PlanNote) bool {
+				return n.Manages == ManagedInState || n.Manages == ManagedByImport && now.Sub(n.At) < importLasts || n.Unbound && n.To != ""
+			}) == nil {
+				all = append(all, UnmanagedObject{kind.Named(key), is.Creator})
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b UnmanagedObject) int { return strings.Compare(a.String(), b.String()) })
+	return all
+}
+
+// Management says how a resource manages an object that it has never written to.
+type Management string
+
+// The values of PlanIntent.Manages.
+const (
+	ManagedByImport Management = "import"
+	ManagedInState  Management = "state"
+)

@@ -1,0 +1,232 @@
+package provider
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// runbookSite runs the commands of the guide "Runbooks" against two agents without a kernel. All hosts share one working directory.
+type runbookSite struct {
+	workspace
+	binary    string
+	addresses map[string]string
+	agents    map[string]*realAgent
+	// lastToken is the file of the token that was created last.
+	lastToken string
+}
+
+func newRunbookSite(t *testing.T) *runbookSite {
+	t.Helper()
+	s := &runbookSite{binary: filepath.Join(t.TempDir(), "lvs-agent"), addresses: map[string]string{}, agents: map[string]*realAgent{}}
+	if output, err := exec.CommandContext(t.Context(), "go", "build", "-o", s.binary, "../agent/cmd/lvs-agent").CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, output)
+	}
+	for i, name := range []string{"d1", "d2"} {
+		free, err := net.Listen("tcp", fmt.Sprintf("127.0.31.%d:0", 11+i))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.addresses[name] = free.Addr().String()
+		_ = free.Close()
+	}
+	s.workspace = newWorkspace(t, buildProvider(t), "", `provider "lvs" {}`+"\n")
+	s.write(t, "provider.tf", `provider "lvs" {}`)
+	s.env = append(s.env, "TF_CLI_ARGS_apply=-auto-approve", "LVS_DIRECTORS=d1=https://"+s.addresses["d1"]+",d2=https://"+s.addresses["d2"])
+	return s
+}
+
+// follow runs the commands under a heading.
+func (s *runbookSite) follow(t *testing.T, heading string) {
+	t.Helper()
+	page, err := os.ReadFile("../templates/guides/runbooks.md.tmpl")
+	_, section, found := strings.Cut(string(page), "## "+heading+"\n")
+	if section, _, _ = strings.Cut(section, "\n## "); err != nil || !found {
+		t.Fatalf("no runbook %q: %v", heading, err)
+	}
+	var host string
+	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
+		for line := range strings.SplitSeq(strings.TrimSpace(block[1]), "\n") {
+			if name, names := strings.CutPrefix(line, "# on "); names {
+				host = name
+			} else {
+				s.on(t, host, line)
+			}
+		}
+	}
+}
+
+// on runs one command line for a host, and returns its output.
+func (s *runbookSite) on(t *testing.T, host, line string) string {
+	t.Helper()
+	config := filepath.Join(host, "agent.hcl")
+	switch words := strings.Fields(line); {
+	case words[0] == "systemctl":
+		s.agents[host] = newAgent(t, host, "", regexp.MustCompile(`(?m)^name .*`).ReplaceAllString(s.content(t, config), ""))
+		s.agents[host].start(t)
+		return ""
+	case words[0] == "export":
+		s.env = append(s.env, strings.Fields(s.on(t, host, "echo "+strings.Join(words[1:], " ")))...)
+		return ""
+	case words[1] == "init":
+		line += " --dir " + host
+	case words[1] == "token":
+		line += " --config " + config
+	case words[1] == "history", words[1] == "drain", words[1] == "status":
+		line = "LVS_TOKEN=$(cat " + s.lastToken + ") " + line + " --endpoint https://" + s.addresses[host]
+	}
+	if strings.Contains(line, "HASH") {
+		line = strings.Replace(line, "HASH", fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(strings.TrimSpace(s.content(t, s.lastToken))))), 1)
+	}
+	if file := regexp.MustCompile(`>(\S+)`).FindStringSubmatch(line); file != nil {
+		s.lastToken = file[1]
+	}
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", strings.NewReplacer("192.0.2.11", s.addresses["d1"], "192.0.2.12", s.addresses["d2"],
+		"lvs-agent ", s.binary+" ", "terraform apply", "$TF apply", "terraform plan", "$TF plan").Replace(line))
+	cmd.Dir, cmd.Env = s.dir, append([]string{"TF=" + os.Getenv("TF_ACC_TERRAFORM_PATH")}, s.env...)
+	output, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("on %s: %s: %v\n%s", host, line, err, output)
+	}
+	return string(output)
+}
+
+// api returns a client for a director with the token in a file.
+func (s *runbookSite) api(t *testing.T, host, tokenFile string) *client.Client {
+	t.Helper()
+	c, err := client.New(client.Config{Name: host, Endpoint: "https://" + s.addresses[host], Token: s.content(t, tokenFile),
+		CACert: []byte(s.content(t, "new-secrets/ca.pem"))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+const runbookService = `
+resource "lvs_virtual_server" "web" {
+  name              = "web"
+  address           = "192.0.2.100"
+  port              = 80
+  forwarding_method = "dr"
+  drain_timeout     = "0s"
+}
+`
+
+func runbookServer(label, address, more string) string {
+	return fmt.Sprintf("resource \"lvs_real_server\" %q {\n virtual_server = \"web\"\n address = %q\n port = 80\n %s\n}\n", label, address, more)
+}
+
+func TestRunbooks(t *testing.T) {
+	t.Parallel()
+	s := newRunbookSite(t)
+	s.write(t, "main.tf", runbookService+runbookServer("one", "192.0.2.21", "depends_on = [lvs_virtual_server.web]"))
+	s.follow(t, "Set up directors unattended")
+	for host, line := range map[string]string{"d1": "lvs-agent init --bundle d1.bundle", "admin": "lvs-agent ca create secrets",
+		"d2": "lvs-agent ca issue --ca secrets --name d2 --address 192.0.2.12 d2.bundle"} {
+		if said := s.on(t, host, line); !strings.HasPrefix(said, "unchanged") {
+			t.Errorf("repeating %s: %s", line, said)
+		}
+	}
+	if _, err := os.Stat(filepath.Join(s.dir, "d1", "ca-key.pem")); err == nil {
+		t.Error("d1 has the CA's key")
+	}
+	s.on(t, "admin", "export LVS_CA_CERT_FILE=secrets/ca.pem LVS_TOKEN=$(cat secrets/token)")
+	s.must(t, "apply")
+
+	s.agents["d1"].stop()
+	s.on(t, "admin", "rm -r d1 secrets/ca-key.pem")
+	s.follow(t, "Replace the director that held the CA key")
+	if _, err := s.api(t, "d2", "secrets/token").Status(t.Context()); !client.IsStatus(err, 401) {
+		t.Errorf("the token of the lost CA: %v", err)
+	}
+
+	s.follow(t, "Rotate a leaked token")
+	s.on(t, "d2", "lvs-agent init --bundle d2.bundle")
+	if _, err := s.api(t, "d2", "new-secrets/token").Status(t.Context()); !client.IsStatus(err, 401) {
+		t.Errorf("the leaked token: %v", err)
+	}
+	if said := s.on(t, "d1", "lvs-agent status --cluster --check"); !strings.HasPrefix(said, spec.AllIsWell) {
+		t.Errorf("status: %s", said)
+	}
+
+	admin := s.api(t, "d2", "terraform-2.token")
+	history := func() []spec.HistoryEntry {
+		h, err := admin.History(t.Context(), spec.HistoryFilter{Limit: 100})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return h.Entries
+	}
+	before := len(history())
+	s.on(t, "admin", "rm terraform.tfstate terraform.tfstate.backup")
+	s.follow(t, "Recover a lost Terraform state")
+	if after := history(); len(after) != before || before == 0 {
+		t.Errorf("the recovery changed objects: %+v", after[before:])
+	}
+
+	s.teamManagesItsServers(t)
+	s.follow(t, "Detect drift in CI")
+	s.unmanagedServerIsDriftUntilImported(t)
+}
+
+func (s *runbookSite) teamManagesItsServers(t *testing.T) {
+	const create = "lvs-agent token create team --virtual-server web --network 192.0.2.64/26"
+	s.on(t, "d1", create+" >team.token")
+	s.on(t, "d2", create+" --hash HASH")
+	team := newWorkspace(t, buildProvider(t), "", `provider "lvs" {}`+"\n")
+	team.write(t, "provider.tf", `provider "lvs" {}`)
+	team.env = append(append(team.env, s.env...), "LVS_TOKEN="+s.content(t, "team.token"), "LVS_CA_CERT_FILE="+filepath.Join(s.dir, "new-secrets/ca.pem"))
+	team.write(t, "main.tf", runbookServer("app", "192.0.2.70", `description = "app-1"`))
+	team.must(t, "apply")
+	team.write(t, "main.tf", runbookServer("app", "192.0.2.70", "weight = 5"))
+	team.must(t, "apply")
+	if said := s.on(t, "d1", "lvs-agent history 192.0.2.70:80"); !strings.Contains(said, "team (") || !strings.Contains(said, "weight: 1 -> 5") {
+		t.Errorf("history: %s", said)
+	}
+	if said := s.on(t, "d1", "lvs-agent drain --cluster web 192.0.2.70:80"); strings.Count(said, "gets no new connections") != 2 {
+		t.Errorf("drain: %s", said)
+	}
+	team.write(t, "main.tf", runbookServer("app", "192.0.2.70", "health_check = { tcp = {} }")+runbookServer("far", "192.0.2.22", ""))
+	if said, code := team.terraform(t, "plan"); code != 1 || !strings.Contains(said, "cannot set") || !strings.Contains(strings.Join(strings.Fields(said), " "), "outside its networks") {
+		t.Errorf("a forbidden plan exits with %d:\n%s", code, said)
+	}
+	team.write(t, "main.tf", "")
+	team.must(t, "apply")
+}
+
+func (s *runbookSite) unmanagedServerIsDriftUntilImported(t *testing.T) {
+	key := spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort("192.0.2.23:80")}.String()
+	var errs []error
+	for host := range s.agents {
+		_, err := s.api(t, host, "terraform-2.token").RealServers().Put(t.Context(), key, spec.DefaultRealServer(), client.PutOptions{})
+		errs = append(errs, err)
+	}
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	s.write(t, "data.tf", `data "lvs_unmanaged_objects" "all" {}`+"\n"+`output "ids" { value = data.lvs_unmanaged_objects.all.objects[*].import_id }`)
+	if said, _ := s.terraform(t, "plan"); !strings.Contains(said, `+ "`+key+`"`) {
+		t.Errorf("the data source lacks the server:\n%s", said)
+	}
+	s.write(t, "data.tf", "")
+	said, code := s.terraform(t, "plan", "-detailed-exitcode")
+	if code != 2 || !strings.Contains(said, key+` on d1, d2, created by "terraform-2"`) {
+		t.Errorf("the plan exits with %d:\n%s", code, said)
+	}
+	s.write(t, "added.tf", runbookServer("added", "192.0.2.23", ""))
+	s.on(t, "admin", "$TF import lvs_real_server.added "+key)
+	if said := s.must(t, "plan", "-detailed-exitcode"); strings.Contains(said, "Unmanaged") {
+		t.Errorf("after the import:\n%s", said)
+	}
+}
