@@ -76,6 +76,64 @@ groups:
           summary: "{{ $labels.instance }} is so busy that it sends adverts more than 0.1 s late"
           action: Find what takes its processors, or use a longer `advertisement_interval`.
 
+      - alert: LVSServiceIsNotServed
+        expr: min by (job, virtual_server) (lvs_virtual_server_served) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Clients cannot reach {{ $labels.virtual_server }}"
+          action: "`lvs-agent status` on any director shows why."
+
+      - alert: LVSServiceIsNotRedundant
+        expr: |
+          min by (job, virtual_server) (lvs_virtual_server_redundant) == 0
+            unless min by (job, virtual_server) (lvs_virtual_server_served) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "No second director is ready for {{ $labels.virtual_server }}"
+          action: "`lvs-agent status` on any director shows why. Do not reboot the active one."
+
+      - alert: LVSClusterIsInconsistent
+        expr: max by (job, code) (lvs_serving_problems{code!~"not_served|not_redundant"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The directors of {{ $labels.job }} report {{ $labels.code }}"
+          action: "`lvs-agent status` on each director shows the details."
+
+      - alert: LVSAnycastIsNotAdvertised
+        expr: sum by (job, anycast_address) (lvs_anycast_address_state{state="advertised"}) == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "No healthy director advertises {{ $labels.anycast_address }}"
+          action: "`lvs-agent status` on each director shows why."
+
+      - alert: LVSBGPPeerIsDown
+        expr: lvs_bgp_peer_up == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has no BGP session with {{ $labels.bgp_peer }}"
+          action: "`lvs-agent status` there shows why."
+
+      - alert: LVSBFDIsDown
+        expr: lvs_bgp_peer_bfd_down == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "BFD between {{ $labels.instance }} and {{ $labels.bgp_peer }} is down, so a failure would be detected late"
+          action: "Enable BFD for this neighbor on the router, and allow UDP port 3784."
+
+      - alert: LVSHookFails
+        expr: lvs_hook_failing == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Hook {{ $labels.hook }} fails on {{ $labels.instance }}"
+          action: "`lvs-agent status` there shows the last error."
+
       - alert: LVSServiceIsDown
         expr: max by (job, virtual_server) (lvs_virtual_server_up) == 0
         for: 15s

@@ -361,3 +361,93 @@ tests:
         exp_samples:
           - labels: '{alertname="LVSDirectorWarns"}'
             value: 1
+
+  - name: only the active director has lost its servers
+    interval: 15s
+    input_series:
+      - series: 'lvs_virtual_server_served{job="lvs",instance="d1",virtual_server="web"}'
+        values: '1x4 0x100'
+      - series: 'lvs_virtual_server_redundant{job="lvs",instance="d1",virtual_server="web"}'
+        values: '1x4 0x100'
+      - series: 'lvs_virtual_server_up{job="lvs",instance="d2",virtual_server="web"}'
+        values: '1x104'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSServiceIsNotServed"}'
+            value: 1
+
+  - name: the backup is not ready
+    interval: 15s
+    input_series:
+      - series: 'lvs_virtual_server_served{job="lvs",instance="d1",virtual_server="web"}'
+        values: '1x104'
+      - series: 'lvs_virtual_server_redundant{job="lvs",instance="d1",virtual_server="web"}'
+        values: '1x4 0x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSServiceIsNotRedundant"}'
+            value: 1
+
+  - name: a server is drained on one director
+    interval: 15s
+    input_series:
+      - series: 'lvs_serving_problems{job="lvs",instance="d1",code="partial_drain"}'
+        values: '0x4 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSClusterIsInconsistent"}'
+            value: 1
+
+  - name: no director advertises an anycast address
+    interval: 15s
+    input_series:
+      - series: 'lvs_anycast_address_state{job="lvs",instance="d1",anycast_address="web",state="advertised"}'
+        values: '1x4 0x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSAnycastIsNotAdvertised"}'
+            value: 1
+
+  - name: a BGP session is down
+    interval: 15s
+    input_series:
+      - series: 'lvs_bgp_peer_up{job="lvs",instance="d1",bgp_peer="r1"}'
+        values: '1x4 0x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSBGPPeerIsDown"}'
+            value: 1
+
+  - name: BFD is down
+    interval: 15s
+    input_series:
+      - series: 'lvs_bgp_peer_bfd_down{job="lvs",instance="d1",bgp_peer="r1"}'
+        values: '0x4 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSBFDIsDown"}'
+            value: 1
+
+  - name: a webhook always fails
+    interval: 15s
+    input_series:
+      - series: 'lvs_hook_failing{job="lvs",instance="d1",hook="virtual_server/web/chat"}'
+        values: '0x4 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSHookFails"}'
+            value: 1
