@@ -86,8 +86,8 @@ func (s *runbookSite) on(t *testing.T, host, line string) string {
 	case words[1] == "history", words[1] == "drain", words[1] == "status":
 		line = "LVS_TOKEN=$(cat " + s.lastToken + ") " + line + " --endpoint https://" + s.addresses[host]
 	}
-	if strings.Contains(line, "HASH") {
-		line = strings.Replace(line, "HASH", fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(strings.TrimSpace(s.content(t, s.lastToken))))), 1)
+	if command, needsHash := strings.CutSuffix(line, "HASH --config "+config); needsHash {
+		line = fmt.Sprintf("%ssha256:%x --config %s", command, sha256.Sum256([]byte(strings.TrimSpace(s.content(t, s.lastToken)))), config)
 	}
 	if file := regexp.MustCompile(`>(\S+)`).FindStringSubmatch(line); file != nil {
 		s.lastToken = file[1]

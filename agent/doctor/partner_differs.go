@@ -15,7 +15,7 @@ func partnerDiffers() Cause {
 		Symptom: "something works until the role changes: the other director has another version or other objects",
 		Remedy:  "upgrade the older one; `terraform apply` with both among the provider's directors",
 		find: func(ctx context.Context, d *Director) (all spec.Warnings, _ error) {
-			if d.Down != nil || len(d.Desired.VRRPInstances) == 0 && len(d.Status.AnycastAddresses) == 0 {
+			if len(d.Desired.VRRPInstances) == 0 && len(d.Status.AnycastAddresses) == 0 {
 				return nil, nil // it is alone
 			}
 			partners, err := d.Partners(ctx)

@@ -111,9 +111,9 @@ func readBundle(path string) (b bundle, err error) {
 	return b, nil
 }
 
-// InstallBundle sets up a director in dir, and returns what to tell the operator. It may be repeated: an installed director
+// FromBundle sets up a director in dir, and returns what to tell the operator. It may be repeated: an installed director
 // gets only newer certificates, and keeps its agent.hcl. It keeps its tokens too, unless the CA changes.
-func InstallBundle(ctx context.Context, dir, path string) (report string, renewed []Renewed, err error) {
+func FromBundle(ctx context.Context, dir, path string) (report string, renewed []Renewed, err error) {
 	b, err := readBundle(path)
 	if err != nil {
 		return "", nil, err

@@ -78,7 +78,7 @@ func TestBundleThatDoesNotFitChangesNothing(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := InstallBundle(t.Context(), dir, path); err == nil || !strings.Contains(err.Error(), want) || contents(t, dir, serverFile) != before {
+		if _, _, err := FromBundle(t.Context(), dir, path); err == nil || !strings.Contains(err.Error(), want) || contents(t, dir, serverFile) != before {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -27,7 +27,7 @@ func (c Cluster) Ready(director string, vip netip.Addr) Answer {
 }
 
 // Redundant reports whether a service is served, and a second director with the same real servers is ready for it.
-func (c Cluster) Redundant(name string) Answer { return c.judge(CanServe).redundant(name) }
+func (c Cluster) Redundant(name string) Answer { return c.standbyJudge(CanServe).redundant(name) }
 
 // SplitBrain names the directors that are all active for the VIP of a service. It is "" unless there are several.
 func (c Cluster) SplitBrain(name string) string {

@@ -11,6 +11,8 @@ import (
 type judge struct {
 	Cluster
 	canServe func(s *spec.Snapshot, name string) Answer
+	// excuses makes a director ready without the services that the configuration keeps off it.
+	excuses bool
 	// byVIP is built on first use.
 	byVIP     map[vipKey][]string
 	readiness map[readinessKey]Answer
@@ -32,6 +34,13 @@ type readinessKey struct {
 
 func (c Cluster) judge(canServe func(*spec.Snapshot, string) Answer) *judge {
 	return &judge{Cluster: c, canServe: canServe, readiness: map[readinessKey]Answer{}}
+}
+
+// standbyJudge is the judge for redundancy, where an intended difference is no fault. A takeover must not lose even those services.
+func (c Cluster) standbyJudge(canServe func(*spec.Snapshot, string) Answer) *judge {
+	j := c.judge(canServe)
+	j.excuses = true
+	return j
 }
 
 func (j *judge) served(name string) Answer {
@@ -152,7 +161,9 @@ func (j *judge) ready(director string, v spec.VirtualServer) Answer {
 	answer := j.current(director)
 	for _, name := range j.movingWith(v) {
 		needed := (best.carries() || best.role == unmanaged) &&
-			slices.ContainsFunc(holders, func(d string) bool { return j.serves(d, name).Verdict == Yes })
+			slices.ContainsFunc(holders, func(d string) bool {
+				return j.serves(d, name).Verdict == Yes && (!j.excuses || j.isMeantFor(name, d, director))
+			})
 		if can := j.canServe(s, name); needed && can.Verdict != Yes && can.Reason != ChecksPaused {
 			can.Detail = "virtual server " + name + ": " + can.Detail
 			answer = answer.and(can)

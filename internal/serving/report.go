@@ -31,7 +31,7 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 				Object: spec.Subject{Name: "director " + d.Name}, Message: "it cannot be reached: " + d.Error})
 		}
 	}
-	j, byCode, elsewhere := c.judge(servesClients), map[spec.WarningCode]spec.Warnings{}, []string{}
+	j, byCode, elsewhere := c.standbyJudge(servesClients), map[spec.WarningCode]spec.Warnings{}, []string{}
 	for _, name := range slices.Sorted(maps.Keys(report.Services)) {
 		verdict, problems := j.report(name)
 		for _, w := range problems {

@@ -22,6 +22,9 @@ func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
 	onlyOnD1.Ownerships = spec.OwnershipReports{"virtual_server web": {"": {Ownership: spec.Ownership{Owner: "a", Directors: "d1"}}}}
 	other := lacking(director(backup))
 	other.Partners = spec.Partners{"d1": "https://d1"}
+	withLocal, plain := director(active, passing), director(backup, passing)
+	withLocal.VirtualServers["local"], plain.Partners = withLocal.VirtualServers["web"], other.Partners
+	withLocal.Ownerships = spec.OwnershipReports{"virtual_server local": onlyOnD1.Ownerships["virtual_server web"]}
 	type all = []*spec.Snapshot
 	for name, c := range map[string]struct {
 		directors        all
@@ -35,6 +38,7 @@ func TestReportRaisesExactlyTheTrueAlarms(t *testing.T) {
 		"backup of keepalived":       {all{hearing(director(backup, passing), "192.0.2.9")}, "unknown", ""},
 		"useless backup of it":       {all{hearing(director(backup, failing), "192.0.2.9")}, "unknown", "not redundant: web"},
 		"on one director on purpose": {all{onlyOnD1, other}, "yes", ""},
+		"beside such a service":      {all{withLocal, plain}, "yes", ""},
 		"backup servers":             {all{with(director(active, passing), func(s *service) { s.Status.BackupsActive = true })}, "yes", ""},
 		"nobody has the VIP":         {all{with(director("", passing), missing), with(director("", passing), missing)}, "no", "not served: web"},
 		"holder of a foreign VIP":    {all{director("", failing), with(director("", passing), missing)}, "no", "not served: web"},

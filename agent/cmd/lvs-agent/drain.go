@@ -147,7 +147,7 @@ func (d drain) onAll(directors []*client.Client) error {
 }
 
 // preflightTimeout keeps a dead director from delaying the others.
-const preflightTimeout = 5 * time.Second
+const preflightTimeout = 10 * time.Second
 
 // preflight reads a director, and checks that the credential may write to the server there.
 func (d drain) preflight(ctx context.Context, director *client.Client) (*spec.Snapshot, error) {

@@ -27,7 +27,7 @@ func initCommand() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if cmd.Flags().Changed("bundle") { // an empty variable must not create a CA here
-				report, renewed, err := install.InstallBundle(cmd.Context(), d.Dir, bundle)
+				report, renewed, err := install.FromBundle(cmd.Context(), d.Dir, bundle)
 				if err == nil {
 					fmt.Fprint(cmd.OutOrStdout(), report)
 					printRenewed(cmd, renewed)

@@ -59,7 +59,7 @@ func TestMonitoring(t *testing.T) {
 		testmark.Long(t)
 		healthyHour(t, p)
 	})
-	p.watch(t)
+	p.watch(t, "15s")
 	t.Run("dashboard", func(t *testing.T) { dashboardHasData(t, p) })
 	fires := func(alert string) bool { return slices.Contains(p.firing(t), alert) }
 	for _, c := range causes() {

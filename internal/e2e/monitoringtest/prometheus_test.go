@@ -37,14 +37,15 @@ type prometheus struct {
 }
 
 // startPrometheus starts Prometheus with the configuration of the guide, whose files get these paths.
-func startPrometheus(t *testing.T, h *lab.Host, files map[string]string) *prometheus {
+func startPrometheus(t *testing.T, h *lab.Host, interval string, files map[string]string) *prometheus {
 	t.Helper()
 	dir := t.TempDir()
 	text := read(t, guide)
 	_, text, _ = strings.Cut(text, "```yaml\n")
 	text, _, _ = strings.Cut(text, "```")
+	paced := strings.NewReplacer("interval: 15s", "interval: "+interval)
 	faster := filepath.Join(dir, "rules.yml")
-	write(t, faster, inFastMotion(read(t, rules)))
+	write(t, faster, inFastMotion(paced.Replace(read(t, rules))))
 	files["/etc/prometheus/lvs-alerts.yml"] = faster
 	for path, here := range files {
 		if !strings.Contains(text, path) {
@@ -52,7 +53,7 @@ func startPrometheus(t *testing.T, h *lab.Host, files map[string]string) *promet
 		}
 		text = strings.ReplaceAll(text, path, here)
 	}
-	write(t, filepath.Join(dir, "prometheus.yml"), inFastMotion(text))
+	write(t, filepath.Join(dir, "prometheus.yml"), inFastMotion(paced.Replace(text)))
 
 	const address = "127.0.0.1:9090"
 	p := &prometheus{log: filepath.Join(dir, "log")}

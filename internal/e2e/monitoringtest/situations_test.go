@@ -42,7 +42,7 @@ func situations() []situation {
 		{"a server drained on all directors", drained("192.0.2.21:80"), true, spec.AllIsWell, "in maintenance", ""},
 		{"a service on one director on purpose", localService, true, spec.AllIsWell, noChanges, ""},
 		{"a server added through the API", addedServer, true, spec.AllIsWell, "Unmanaged Objects", ""},
-		{"other software manages the VIP", foreignVIP, true, spec.AllIsWell, "1 to add", ""},
+		{"other software manages the VIP", foreignVIP, true, spec.AllIsWell, noChanges, ""},
 
 		{"the active director lacks the service", calls("d1", deleteCall, web+"?cascade=true", ""), false, notServed, down, outageAlert},
 		{"no director has the VIP", calls("d2 d1", deleteCall, instance, ""), false, notServed, down, outageAlert},
@@ -125,9 +125,14 @@ func addedServer(t *testing.T, p *managedPair) func() {
 }
 
 func foreignVIP(t *testing.T, p *managedPair) func() {
-	calls("d2 d1", deleteCall, instance, "")(t, p)
+	p.tf.Setenv("TF_VAR_vrrp", "false")
+	p.apply(t)
 	shell(t, p.D1, "ip address add 192.0.2.100/24 dev eth0")
-	return func() { shell(t, p.D1, "ip address del 192.0.2.100/24 dev eth0") }
+	return func() {
+		shell(t, p.D1, "ip address del 192.0.2.100/24 dev eth0")
+		p.tf.Setenv("TF_VAR_vrrp", "true")
+		p.apply(t)
+	}
 }
 
 func cutOff(of func(*pair) *director.Director) maker {

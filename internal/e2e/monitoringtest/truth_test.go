@@ -1,6 +1,7 @@
 package monitoringtest
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"fmt"
@@ -46,7 +47,7 @@ func TestEveryObserverTellsWhatClientsGet(t *testing.T) {
 				}
 				p.settle(t)
 				p.awaitVerdict(t, spec.AllIsWell)
-				lab.Poll(t, alertPoll, "the alerts are over", func() bool { return len(p.clusterAlerts(t)) == 0 })
+				lab.Poll(t, time.Second, "the alerts are over", func() bool { return len(p.clusterAlerts(t)) == 0 })
 			}()
 			var row string
 			row, needsApply = p.observe(t, s)
@@ -72,7 +73,7 @@ func newManagedPair(t *testing.T) *managedPair {
 		t.Fatal(err)
 	}
 	p.apply(t)
-	p.watch(t)
+	p.watch(t, "45s") // the guest has one processor
 	p.settle(t)
 	return p
 }
@@ -94,7 +95,7 @@ func (p *managedPair) command(t *testing.T, d *director.Director, arguments ...s
 // awaitVerdict returns the first line of status --cluster once it has the text.
 func (p *managedPair) awaitVerdict(t *testing.T, want string) (line string) {
 	t.Helper()
-	for deadline := time.Now().Add(lab.Patience); ; time.Sleep(500 * time.Millisecond) {
+	for deadline := time.Now().Add(lab.Patience); ; time.Sleep(time.Second) {
 		said, well := p.command(t, p.D1, "status", "--cluster", "--check")
 		if line, _, _ = strings.Cut(said, "\n"); strings.Contains(line, want) && well == (want == spec.AllIsWell) {
 			return line
@@ -111,10 +112,31 @@ func (p *managedPair) clusterAlerts(t *testing.T) []string {
 }
 
 var (
-	pageVerdict = regexp.MustCompile(`"verdict":\{"text":"([^"]*)"`)
+	verdictPart = regexp.MustCompile(`"verdict":\{"text":"([^"]*)"`)
 	planSummary = regexp.MustCompile(`(?m)^(Warning: [A-Z]\w+ [A-Z].*|Plan: .*|No changes)`)
 	findingCode = regexp.MustCompile(`"code":"(\w+)"`)
 )
+
+// pageVerdict returns the first line of d1's page.
+func (p *managedPair) pageVerdict(t *testing.T) string {
+	t.Helper()
+	request, err := http.NewRequestWithContext(t.Context(), get, p.D1.Endpoint+"/page/live", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Header.Set("Authorization", "Bearer "+p.Agent.Token)
+	response, err := p.asker(t).Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = response.Body.Close() }()
+	for lines := bufio.NewScanner(response.Body); lines.Scan(); {
+		if found := verdictPart.FindStringSubmatch(lines.Text()); found != nil {
+			return found[1]
+		}
+	}
+	return ""
+}
 
 // observe checks every observer against the client. It returns a row of the table, and whether the plan has changes.
 func (p *managedPair) observe(t *testing.T, s situation) (row string, changes bool) {
@@ -138,10 +160,8 @@ func (p *managedPair) observe(t *testing.T, s situation) (row string, changes bo
 	if err != nil || (code == http.StatusOK) != s.served {
 		t.Errorf("/servedz: %d %q, %v", code, probe, err)
 	}
-	page, _ := p.D1.Host.Command(t.Context(), "curl", "-sN", "-m", "2", "--unix-socket", filepath.Join(p.D1.StateDir(), "api.sock"),
-		"http://agent/page/live").Output() // it ends by its timeout
-	if found := pageVerdict.FindAllSubmatch(page, -1); found == nil || !strings.Contains(string(found[len(found)-1][1]), s.verdict) {
-		t.Errorf("the page: %s", page)
+	if page := p.pageVerdict(t); !strings.Contains(page, s.verdict) {
+		t.Errorf("the page says %q", page)
 	}
 	if doctorIsContent != well {
 		t.Errorf("doctor: %s", doctor)
@@ -150,9 +170,9 @@ func (p *managedPair) observe(t *testing.T, s situation) (row string, changes bo
 		t.Errorf("the plan lacks %q: %v\n%s", s.plan, planErr, plan)
 	}
 	if s.alert != "" {
-		lab.Poll(t, alertPoll, s.alert+" fires", func() bool { return slices.Contains(p.firing(t), s.alert) })
+		lab.Poll(t, time.Second, s.alert+" fires", func() bool { return slices.Contains(p.firing(t), s.alert) })
 	} else {
-		lab.Poll(t, alertPoll, "no alert fires or is pending", func() bool {
+		lab.Poll(t, time.Second, "no alert fires or is pending", func() bool {
 			return len(p.query(t, `ALERTS{alertname!~"LVSAdvertsAreLate|LVSRoleFlaps"}`)) == 0
 		})
 	}
@@ -162,5 +182,5 @@ func (p *managedPair) observe(t *testing.T, s situation) (row string, changes bo
 	}
 	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s | %s |\n", s.name, map[bool]string{true: "served", false: "fails"}[clientErr == nil],
 		strings.TrimSpace(probe), verdict, cmp.Or(strings.Join(slices.Compact(codes), ", "), "nothing is wrong"),
-		strings.Join(planSummary.FindAllString(plan, -1), "; "), cmp.Or(strings.Join(p.clusterAlerts(t), ", "), "none")), changes
+		strings.Join(planSummary.FindAllString(plan, -1), "; "), cmp.Or(strings.Join(p.clusterAlerts(t), ", "), "none")), changes || planErr != nil
 }

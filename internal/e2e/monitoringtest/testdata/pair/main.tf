@@ -6,6 +6,7 @@ terraform {
 
 variable "token" {}
 variable "ca_cert_file" {}
+variable "vrrp" { default = true }
 variable "local_service" { default = false }
 
 provider "lvs" {
@@ -17,6 +18,7 @@ provider "lvs" {
 }
 
 resource "lvs_vrrp_instance" "web" {
+  count                  = var.vrrp ? 1 : 0
   name                   = "web"
   virtual_router_id      = 51
   interface              = "eth0"
