@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/agent/event"
@@ -25,6 +26,9 @@ type partners struct {
 	agent   *Agent
 	told    *store.Ledger[toldPartner]
 	cluster *cluster.Cluster
+	// last is the content of told, so that no reader waits behind a write to a stalled disk.
+	last    atomic.Pointer[[]toldPartner]
+	telling sync.Mutex
 }
 
 // toldPartner is another director as Terraform has named it.
@@ -42,12 +46,15 @@ func newPartners(a *Agent) *partners {
 
 // Told implements httpapi.Partners.
 func (p *partners) Told() spec.Partners {
-	all := spec.Partners{}
-	entries, err := p.told.Entries()
-	if err != nil {
-		p.agent.log.Error("what Terraform has said of the other directors cannot be read", "error", err)
+	if p.last.Load() == nil {
+		entries, err := p.told.Entries()
+		if err != nil {
+			p.agent.log.Error("what Terraform has said of the other directors cannot be read", "error", err)
+		}
+		p.last.CompareAndSwap(nil, &entries)
 	}
-	for _, e := range entries {
+	all := spec.Partners{}
+	for _, e := range *p.last.Load() {
 		all[e.Name] = e.Endpoint
 	}
 	return all
@@ -60,9 +67,12 @@ func (p *partners) Tell(told spec.Partners) error {
 		entries = append(entries, toldPartner{name, endpoint})
 	}
 	slices.SortFunc(entries, func(a, b toldPartner) int { return cmp.Compare(a.Name, b.Name) })
+	p.telling.Lock()
+	defer p.telling.Unlock()
 	if err := p.told.Set(entries...); err != nil {
 		return err
 	}
+	p.last.Store(&entries)
 	// A director that has left the cluster never catches up.
 	return p.agent.forgetMissed(slices.DeleteFunc(p.agent.store.Desired().MissedChanges(), func(m spec.MissedChange) bool {
 		return told[m.Director] != ""

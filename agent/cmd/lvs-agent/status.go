@@ -158,7 +158,7 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 		return false, err
 	}
 	verdict, err := director.Serving(ctx)
-	if err != nil && !client.IsStatus(err, http.StatusNotFound) { // an older agent has none
+	if err != nil && !client.IsStatus(err, http.StatusNotFound) && status.Degraded == "" { // an older agent has none
 		return false, err
 	}
 	wrong = status.Troubles() != "" || verdict.Troubles() != ""
