@@ -50,7 +50,7 @@ func (f facts) obstacle(instance string, waited time.Duration) string {
 	case f.holderIsFailing(instance):
 		return ""
 	case holderOf(f.others, v.Spec) == nil:
-		return cmp.Or(f.unsynced(waited), f.filling(waited), recovering(f.own, instance, waited))
+		return cmp.Or(f.unsynced(waited), f.filling(waited), f.recovering(instance, waited))
 	}
 	// The reason of a backup is this very answer.
 	own := *f.own
@@ -204,8 +204,10 @@ func (f facts) compare(vips []netip.Addr, waited time.Duration) string {
 }
 
 // recovering returns a service whose checks have not had the time to pass since the active router was first heard. They
-// fail as long as the link is down, and the active router may be serving.
-func recovering(own *spec.Snapshot, instance string, waited time.Duration) string {
+// fail as long as the link is down, and the active router may be serving. It also returns a service that a slow first apply
+// has not given a server yet.
+func (f facts) recovering(instance string, waited time.Duration) string {
+	own := f.own
 	vips := addressesOf(own.VRRPInstances[instance].Spec)
 	for _, name := range slices.Sorted(maps.Keys(own.VirtualServers)) {
 		service := own.VirtualServers[name]
@@ -217,6 +219,9 @@ func recovering(own *spec.Snapshot, instance string, waited time.Duration) strin
 			if waited < min(recoveryTime(service), maxUncertain) {
 				return fmt.Sprintf("virtual server %s: %s", name, can.Detail)
 			}
+		}
+		if len(service.RealServers) == 0 && f.sinceFilled < maxUncertain && waited < maxBusy {
+			return "no apply has added a real server to virtual server " + name + " here yet"
 		}
 	}
 	return ""

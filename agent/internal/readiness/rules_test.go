@@ -81,6 +81,18 @@ func TestObstacle(t *testing.T) {
 	}
 }
 
+func TestEmptyServiceWaitsOutAPauseOfTheFirstApply(t *testing.T) {
+	t.Parallel()
+	own := director(spec.InstanceBackup, 150, 0, healthy)
+	clear(own.VirtualServers["shop"].RealServers)
+	for pause, waits := range map[time.Duration]bool{fillPause: true, maxUncertain - 1: true, maxUncertain: false} {
+		f := facts{sinceFilled: pause, own: own, others: serving.Cluster{"d2": nil}}
+		if got := f.obstacle("web", pause); (got != "") != waits {
+			t.Errorf("after a pause of %s, the reason is %q; want waiting: %t", pause, got, waits)
+		}
+	}
+}
+
 func TestOnlyTheFirstApplyCountsAsFilling(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
