@@ -20,6 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -99,10 +100,31 @@ func (p patient) ask(ctx context.Context, d *doctor.Director) error {
 		return err
 	}
 	d.Now, d.Own, d.Desired, d.Status = local.Status, snapshot, doctor.DesiredOf(snapshot), *status
+	if d.Serving = p.judgeNamed(ctx, snapshot); d.Serving != nil {
+		return nil
+	}
 	if d.Serving, err = local.Serving(ctx); client.IsStatus(err, http.StatusNotFound) {
 		return nil // an older agent
 	}
 	return err
+}
+
+// judgeNamed returns the verdict on this director and those of --partner, or nil if none is named or one cannot be read.
+func (p patient) judgeNamed(ctx context.Context, own *spec.Snapshot) *spec.Serving {
+	if len(p.partners) == 0 {
+		return nil
+	}
+	others, err := p.readPartners(ctx, own)
+	if err != nil {
+		return nil // the comparison reports it
+	}
+	directors := []spec.ClusterDirector{{Name: own.Name, Snapshot: own}}
+	for _, s := range others {
+		if s.Name != own.Name { // a script may name all directors, this one included
+			directors = append(directors, spec.ClusterDirector{Name: s.Name, Snapshot: s})
+		}
+	}
+	return serving.Report(directors)
 }
 
 // readPartners reads the directors of --partner, or else the known ones.

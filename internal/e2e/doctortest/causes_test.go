@@ -27,6 +27,8 @@ type cause struct {
 	where []string
 	// compares has doctor compare the director with its partner.
 	compares bool
+	// verdict has the consequences for clients that doctor reports next to the cause.
+	verdict []spec.WarningCode
 }
 
 func d1(p *pair) *director.Director { return p.D1 }
@@ -67,6 +69,16 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 			}
 			report := p.examine(t, c.on(p), arguments...)
 			name, _, _ := strings.Cut(c.name, ":")
+			var verdict []spec.WarningCode
+			report.Findings = slices.DeleteFunc(report.Findings, func(f doctor.Finding) bool {
+				if f.Name == "serving" {
+					verdict = append(verdict, f.Code)
+				}
+				return f.Name == "serving"
+			})
+			if verdict = slices.Compact(verdict); !slices.Equal(verdict, c.verdict) {
+				t.Errorf("the verdict is %q, want %q", verdict, c.verdict)
+			}
 			var names, where []string
 			for _, f := range report.Findings {
 				names, where = append(names, f.Name), append(where, f.Where)
@@ -111,8 +123,9 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 	return s.Warnings
 }
 
-// elsewhere are causes that have their own tests: followDoctor in servicetest, and foreignTable.
-func elsewhere() []string { return []string{"addresses_taken", "table_differs"} }
+// elsewhere are causes that have their own tests: followDoctor in servicetest, foreignTable, and the situations of
+// monitoringtest.
+func elsewhere() []string { return []string{"addresses_taken", "table_differs", "serving"} }
 
 func TestEveryCauseHasALab(t *testing.T) {
 	has := elsewhere()

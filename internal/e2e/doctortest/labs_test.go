@@ -22,6 +22,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func causes() []cause {
@@ -54,10 +55,14 @@ func causes() []cause {
 		{name: "disk_full", make: fullDisk, on: d1, where: []string{"state"}},
 		{name: "two_agents", make: secondAgent, on: d1, where: []string{"this machine"}},
 		{name: "keepalived_runs", make: keepalived, on: d1, where: []string{"keepalived.conf"}},
-		{name: "partner_differs", make: udpWithOnePacket, on: d1, where: []string{"director d2"}, compares: true},
-		{name: "warning", make: closedPort, on: d1, where: []string{"real server closed/192.0.2.21:9"}},
-		{name: "scheduler_missing", make: missingScheduler, on: d1, where: []string{"virtual server hashed"}},
-		{name: "ipvs_missing", make: missingIPVS, on: d1, where: []string{"IPVS"}},
+		{name: "partner_differs", make: udpWithOnePacket, on: d1, where: []string{"director d2"}, compares: true,
+			verdict: []spec.WarningCode{spec.WarningNotRedundant}},
+		{name: "warning", make: closedPort, on: d1, where: []string{"real server closed/192.0.2.21:9"},
+			verdict: []spec.WarningCode{spec.WarningNotServed}},
+		{name: "scheduler_missing", make: missingScheduler, on: d1, where: []string{"virtual server hashed"},
+			verdict: []spec.WarningCode{spec.WarningNotServed}},
+		{name: "ipvs_missing", make: missingIPVS, on: d1, where: []string{"IPVS"},
+			verdict: []spec.WarningCode{spec.WarningServingUnknown}},
 	}
 }
 
@@ -236,6 +241,8 @@ func defaultRouteElsewhere(t *testing.T, p *pair) (undo func()) {
 		ip route add default via 198.51.100.1
 		sysctl -qw net.ipv4.conf.eth0.rp_filter=1`)
 	shell(t, p.Client, `
+		ip neigh flush to 192.0.2.100
+		busybox ping -c 1 192.0.2.100 >/dev/null # an ARP request from the other address would be dropped uncounted
 		ip address add 203.0.113.9/32 dev lo
 		busybox ping -c 1 -W 1 -I 203.0.113.9 192.0.2.100 >/dev/null && exit 1
 		ip address del 203.0.113.9/32 dev lo`)
