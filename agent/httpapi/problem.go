@@ -78,6 +78,9 @@ func replaceHumaErrors(_ huma.Context, _ string, v any) (any, error) {
 	for _, d := range model.Errors {
 		errs = append(errs, spec.FieldError{Pointer: "", Detail: d.Location + ": " + d.Message})
 	}
+	if model.Status == http.StatusUnprocessableEntity && errs != nil {
+		return invalidFields(model.Status, errs), nil // huma's detail is only "validation failed"
+	}
 	return newProblem(model.Status, model.Detail, errs), nil
 }
 
