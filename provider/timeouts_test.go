@@ -30,10 +30,8 @@ func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, o objectCase, d1, d2 *testDirector, block string) {
 		const attribute = "timeouts"
-		config := block +
-			strings.Replace(o.config, "{\n", "{\n  "+attribute+" = { create = \"1s\", update = \"1s\", delete "+
-				"= \"1s\" }\n", 1)
-		update := strings.Replace(config, o.update[0], o.update[1], 1)
+		object := strings.Replace(o.config, "{\n", "{\n  "+attribute+` = { create = "1s", update = "1s", delete = "1s" }`+"\n", 1)
+		config, update := block+object, block+strings.Replace(object, o.update[0], o.update[1], 1)
 		d2.setFault(stallOnWrites)
 		runSteps(t,
 			resource.TestStep{Config: config,
