@@ -40,6 +40,7 @@ type writer struct {
 	// unanswered is the change that nobody answered: the server, and its weight or -1 when it was deleted.
 	unanswered string
 	weight     int
+	failure    error
 }
 
 func TestAcknowledgedWritesSurviveACrashAtEveryPoint(t *testing.T) {
@@ -63,10 +64,15 @@ func TestAcknowledgedWritesSurviveACrashAtEveryPoint(t *testing.T) {
 		for i, w := range all {
 			own := rand.New(rand.NewPCG(uint64(n), uint64(i)))
 			writing.Go(func() {
-				for count := 0; w.change(t, d, i, own); count++ {
+				count := 0
+				for ; w.change(t, d, i, own); count++ {
 					if count == warmUp && i == 0 {
 						arm(t, trigger, point)
 					}
+				}
+				if count <= warmUp && i == 0 { // otherwise the other writers would never end
+					t.Logf("round %d: a change failed before the failpoint was armed: %v", n+1, w.failure)
+					arm(t, trigger, point)
 				}
 			})
 		}
@@ -117,7 +123,7 @@ func (w *writer) change(t *testing.T, d *director.Director, number int, random *
 	status, answer, err := d.Call(t.Context(), method, path, body)
 	switch {
 	case err != nil:
-		w.unanswered, w.weight = server, weight
+		w.unanswered, w.weight, w.failure = server, weight, err
 		return false
 	case status >= 300:
 		t.Errorf("%s %s answered %d: %s", method, path, status, answer)
