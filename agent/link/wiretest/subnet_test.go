@@ -45,13 +45,18 @@ func TestKernel_RemovingVirtualAddressesKeepsOthers(t *testing.T) {
 		{"-6", "route", "add", "2001:db8:1::/48", "via", "2001:db8::1", "dev", "eth0", "proto", "static"},
 	}
 	virtual := prefixes("192.0.2.100/24", "192.0.2.101/24", "203.0.113.100/24", "198.51.100.1/24", "2001:db8::100/64")
-	removals := map[string]func(k *link.Kernel) error{
-		"the role goes":         func(k *link.Kernel) error { return k.Remove("eth0", virtual) },
-		"the instance goes":     func(k *link.Kernel) error { return k.Retain(nil) },
-		"one of them goes":      func(k *link.Kernel) error { return k.Retain(map[string][]netip.Prefix{"eth0": virtual[1:]}) },
-		"a dead agent's things": nil, // lvs-agent release
+	removeAll := func(k *link.Kernel) error { return k.Retain(nil) }
+	removals := map[string]struct {
+		remove func(k *link.Kernel) error
+		// reopen leaves the removal to a process that has only the ledger, as lvs-agent release does.
+		reopen bool
+	}{
+		"the role goes":         {remove: func(k *link.Kernel) error { return k.Remove("eth0", virtual) }},
+		"the instance goes":     {remove: removeAll},
+		"one of them goes":      {remove: func(k *link.Kernel) error { return k.Retain(map[string][]netip.Prefix{"eth0": virtual[1:]}) }},
+		"a dead agent's things": {remove: removeAll, reopen: true},
 	}
-	for name, remove := range removals {
+	for name, removal := range removals {
 		for _, late := range []bool{false, true} {
 			t.Run(name+map[bool]string{true: ", own addresses came later"}[late], func(t *testing.T) {
 				t.Parallel()
@@ -74,11 +79,10 @@ func TestKernel_RemovingVirtualAddressesKeepsOthers(t *testing.T) {
 					setUp()
 				}
 				before := routesOf(t, h)
-				if remove == nil {
+				if removal.reopen {
 					k = open(t, h, ledger)
-					remove = func(k *link.Kernel) error { return k.Retain(nil) }
 				}
-				if err := remove(k); err != nil {
+				if err := removal.remove(k); err != nil {
 					t.Fatal(err)
 				}
 				got := carried(t, h)
