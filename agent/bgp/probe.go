@@ -7,6 +7,7 @@ import (
 	"math"
 	"net"
 	"net/netip"
+	"sync"
 	"time"
 
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
@@ -69,11 +70,20 @@ func unconfirmedAS(established, candidate spec.BGPPeer) probeResult {
 		"fix local_as, or change the neighbor's AS on the router first", candidate.Address, established.LocalAS, candidate.LocalAS)}
 }
 
+// delayOpen is how long a probe waits for the router's OPEN message before it sends its own.
+const delayOpen = time.Second
+
 // exchangeOpen sends an OPEN message. responded is false if the router neither accepts nor rejects its contents.
+//
+// The router speaks first. Otherwise a busy FRR discards its queued OPEN when it resolves the collision, and looks like a
+// router that rejects a second connection unread.
 func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id netip.Addr) (result probeResult, responded bool) {
-	if open, err := openMessage(v, id); err != nil || send(connection, open) != nil {
+	open, err := openMessage(v, id)
+	if err != nil {
 		return probeResult{}, false
 	}
+	sendOpen := sync.OnceFunc(func() { _ = send(connection, open) }) // after an error, the next read fails too
+	defer time.AfterFunc(delayOpen, sendOpen).Stop()
 	for opened := false; ; opened = true {
 		message, err := readMessage(ctx, connection)
 		if err != nil {
@@ -84,6 +94,7 @@ func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id n
 			if reason := whyNotOpened(body, v); reason != "" {
 				return probeResult{rejection: reason}, true
 			}
+			sendOpen()
 		case *bgp.BGPNotification:
 			if body.ErrorCode != bgp.BGP_ERROR_CEASE {
 				return probeResult{rejection: whyNotified(body, v)}, true

@@ -76,7 +76,9 @@ router bgp 65000
 
 	d.ask(`{"up":false}`)
 	peer = strings.Replace(peer, "65001", "65002", 1)
-	d.ask(`{"try":{"router":{` + peer + `}}}`)
+	if got := d.ask(`{"try":{"router":{` + peer + `}}}`); got.Rejection != "" {
+		t.Fatalf("the new local AS was rejected: %s", got.Rejection)
+	}
 	r.awaitPaths(address, "*192.0.2.11 65002 65002 65002 65002")
 	d.ask(`{"up":true}`)
 
