@@ -49,9 +49,6 @@ func d2(p *pair) *director.Director { return p.D2 }
 func rs1(p *pair) *lab.Host         { return p.RS1.Host }
 func rs2(p *pair) *lab.Host         { return p.RS2.Host }
 
-// alertPoll is half the interval at which Prometheus evaluates the rules here.
-const alertPoll = 15 * time.Second / speed / 2
-
 // The dashboard has data. Each alert fires for its cause, is over after it, and does not fire in a healthy hour.
 func TestMonitoring(t *testing.T) {
 	p := newPair(t)
@@ -59,7 +56,7 @@ func TestMonitoring(t *testing.T) {
 		testmark.Long(t)
 		healthyHour(t, p)
 	})
-	p.watch(t, "15s")
+	p.watch(t)
 	t.Run("dashboard", func(t *testing.T) { dashboardHasData(t, p) })
 	fires := func(alert string) bool { return slices.Contains(p.firing(t), alert) }
 	for _, c := range causes() {
@@ -69,10 +66,10 @@ func TestMonitoring(t *testing.T) {
 			defer func() {
 				undo()
 				p.settle(t)
-				lab.Poll(t, alertPoll, "that is over", func() bool { return !slices.ContainsFunc(c.alerts, fires) })
+				lab.Poll(t, time.Second, "that is over", func() bool { return !slices.ContainsFunc(c.alerts, fires) })
 			}()
 			for _, alert := range c.alerts {
-				lab.Poll(t, alertPoll, alert+" fires", func() bool { return fires(alert) })
+				lab.Poll(t, time.Second, alert+" fires", func() bool { return fires(alert) })
 			}
 		})
 	}

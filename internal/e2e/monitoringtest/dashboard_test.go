@@ -50,7 +50,7 @@ func dashboardHasData(t *testing.T, p *pair) {
 		t.Fatal(err)
 	}
 	sendBrokenAdvert(t, p)
-	variables := strings.NewReplacer("$__rate_interval", "5s", "$__range", "1m", "$job", "lvs", "$director", ".*", "$service", ".*")
+	variables := strings.NewReplacer("$__rate_interval", "16s", "$__range", "1m", "$job", "lvs", "$director", ".*", "$service", ".*")
 	var queries []string
 	for _, v := range board.Templating.List {
 		if v.Type == "query" {

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
@@ -35,10 +36,15 @@ func healthyHour(t *testing.T, p *pair) {
 	hour := recording{}
 	for round := range rounds {
 		hour.add(t, asker, p.Agent.Token, p.D1, round)
-		if happen, ok := happens[round]; ok {
+		happen, eventful := happens[round]
+		if eventful {
 			happen() // between two answers, when what they say fits least
 		}
 		hour.add(t, asker, p.Agent.Token, p.D2, round)
+		if eventful {
+			// This round takes its real time. Otherwise a failback of three seconds would look like minutes to the rules.
+			time.Sleep(time.Hour / rounds)
+		}
 	}
 	file := filepath.Join(t.TempDir(), "hour.yml")
 	write(t, file, hour.test(t))

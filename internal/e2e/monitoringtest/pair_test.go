@@ -43,12 +43,12 @@ func newPair(t *testing.T) *pair {
 	return p
 }
 
-// watch starts Prometheus, which scrapes and evaluates at this interval before inFastMotion divides it.
-func (p *pair) watch(t *testing.T, interval string) {
+// watch starts Prometheus.
+func (p *pair) watch(t *testing.T) {
 	t.Helper()
 	tokenFile := filepath.Join(p.Agent.Dir, "token")
 	write(t, tokenFile, p.Agent.Token)
-	p.prometheus = startPrometheus(t, p.Client, interval, map[string]string{
+	p.prometheus = startPrometheus(t, p.Client, map[string]string{
 		"/etc/prometheus/lvs-ca.pem": p.Agent.CA.File(), "/etc/prometheus/lvs-token": tokenFile,
 	})
 }

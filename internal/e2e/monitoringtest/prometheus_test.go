@@ -30,6 +30,10 @@ const (
 // speed is how much faster than in its files everything is here.
 const speed = 15
 
+// scrapeInterval replaces the interval of the files before speed divides it. It is also the timeout of a scrape, which can
+// take more than a second in a guest on a busy host. A failed scrape restarts the "for" period of an alert.
+const scrapeInterval = "60s"
+
 // prometheus is one that runs on a host.
 type prometheus struct {
 	client http.Client
@@ -37,13 +41,13 @@ type prometheus struct {
 }
 
 // startPrometheus starts Prometheus with the configuration of the guide, whose files get these paths.
-func startPrometheus(t *testing.T, h *lab.Host, interval string, files map[string]string) *prometheus {
+func startPrometheus(t *testing.T, h *lab.Host, files map[string]string) *prometheus {
 	t.Helper()
 	dir := t.TempDir()
 	text := read(t, guide)
 	_, text, _ = strings.Cut(text, "```yaml\n")
 	text, _, _ = strings.Cut(text, "```")
-	paced := strings.NewReplacer("interval: 15s", "interval: "+interval)
+	paced := strings.NewReplacer("interval: 15s", "interval: "+scrapeInterval)
 	faster := filepath.Join(dir, "rules.yml")
 	write(t, faster, inFastMotion(paced.Replace(read(t, rules))))
 	files["/etc/prometheus/lvs-alerts.yml"] = faster

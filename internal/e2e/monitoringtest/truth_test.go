@@ -73,7 +73,7 @@ func newManagedPair(t *testing.T) *managedPair {
 		t.Fatal(err)
 	}
 	p.apply(t)
-	p.watch(t, "45s") // the guest has one processor
+	p.watch(t)
 	p.settle(t)
 	return p
 }
