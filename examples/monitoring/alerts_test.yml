@@ -142,7 +142,7 @@ tests:
           - labels: '{alertname="LVSDirectorCannotTakeOver"}'
             value: 1
 
-  - name: the role goes to and fro
+  - name: the role flaps
     interval: 15s
     input_series:
       - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d1",exported_instance="web"}'
