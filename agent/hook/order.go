@@ -7,10 +7,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// awaitTurn makes the programs for the different roles of one object run in the order of their events. Otherwise a slow
-// program for "active" could finish last on a backup.
+// awaitTurn makes the programs for the different states of one object run in the order of their events. Otherwise a slow
+// program for "active" could finish last on a backup, or one for "down" on a service that is up again.
 func (h *Hooks) awaitTurn(ctx context.Context, id spec.HookID, a attempt) {
-	if a.hook.Webhook != nil || a.notification.Event.State == nil || id.Kind != spec.KindVRRPInstance && id.Kind != spec.KindAnycastAddress {
+	if a.hook.Webhook != nil || a.notification.Event.State == nil {
 		return
 	}
 	for {
@@ -34,7 +34,7 @@ func (h *Hooks) precedingProgram(id spec.HookID, e spec.Event) <-chan struct{} {
 	defer h.mu.Unlock()
 	defined := h.definitions.find(object{id.Kind, id.Object}, desired)
 	for other, q := range h.queues {
-		if other.Kind != id.Kind || other.Object != id.Object || q.failing || len(q.waiting) == 0 || q.waiting[0].Event.Revision >= e.Revision {
+		if other.Kind != id.Kind || other.Object != id.Object || q.failing || !q.hasEarlier(e) {
 			continue
 		}
 		if v, ok := defined.Hook(other); ok && v.Webhook == nil && len(v.States) > 0 && !slices.Contains(v.States, e.State.To) {

@@ -37,6 +37,16 @@ func (q *hookQueue) add(n spec.Notification) (dropped, changed *spec.Notificatio
 	return &oldest, &next
 }
 
+// hasEarlier reports whether an earlier event of the same object is pending. Each real server is an object of its own.
+func (q *hookQueue) hasEarlier(e spec.Event) bool {
+	for i := 0; i < len(q.waiting) && q.waiting[i].Event.Revision < e.Revision; i++ {
+		if earlier := &q.waiting[i].Event; earlier.Kind == e.Kind && earlier.Server == e.Server {
+			return true
+		}
+	}
+	return false
+}
+
 // delivered removes the first notification after it was delivered or rejected.
 func (q *hookQueue) delivered(r Result, err error) (first spec.Notification) {
 	first, q.waiting = q.waiting[0], q.waiting[1:]
