@@ -94,6 +94,9 @@ func (k *Kernel) change(ctx context.Context, command uint8, attributes func(*enc
 	return k.withSocket(ctx, func(ctx context.Context) error {
 		r := k.socket.NewRequest()
 		r.Add(k.socket.family, 0, generic(command, familyVersion, attributes))
+		// Stopping a daemon whose thread has not run yet succeeds with EINTR, for which netlink sends no reply at all.
+		// So the acknowledgment is requested for a message after the command.
+		r.Add(syscall.NLMSG_NOOP, 0, func(b []byte) []byte { return b })
 		results, err := k.socket.Batch(ctx, r)
 		return errors.Join(append(results, err)...)
 	})
