@@ -53,7 +53,6 @@ type comparison struct {
 
 func (c *comparison) run(t *testing.T) {
 	anything := func(string) bool { return true }
-	waits := len(c.sample.find(`(nopreempt)`)) > 0
 	if len(c.sample.directors) > 1 { // started together on a busy machine, either may be active first
 		c.each(func(w *side) { w.directors[1].stop(t) })
 		c.wantSame(t, "with d1 alone", anything)
@@ -85,32 +84,51 @@ func (c *comparison) run(t *testing.T) {
 		p.start(t)
 		c.wantSame(t, fmt.Sprintf("after %s has started again", p.name), asFirst)
 	}
-	c.each(func(w *side) { w.directors[0].stop(t) })
-	before, after := c.keepalived.directors[0], c.agents.directors[0]
-	if diff := cmp.Diff(before.adverts.lastOnes(), after.adverts.lastOnes()); diff != "" {
-		t.Errorf("the last adverts of a director that stops differ (-keepalived +agent):\n%s", diff)
+	preempts := len(c.sample.find(`(nopreempt)`)) == 0
+	restart := func() {
+		c.each(func(w *side) { w.directors[0].start(t) })
+		c.wantSame(t, "after d1 has started again", func(now string) bool {
+			return asFirst(now) || !preempts && addresses(now) == addresses(first)
+		})
 	}
-	// keepalived exits without waiting for its notify scripts.
-	for end := time.Now().Add(lab.Patience); !slices.Equal(before.lastCalls(t), after.lastCalls(t)) && time.Now().Before(end); {
-		time.Sleep(round)
-	}
-	if diff := cmp.Diff(before.lastCalls(t), after.lastCalls(t)); diff != "" {
-		t.Errorf("what programs are told when a director stops differs (-keepalived +agent):\n%s", diff)
-	}
+	c.stopFirst(t, restart)
 	if len(c.sample.directors) == 1 {
 		return
 	}
 	active, _, _ := strings.Cut(first, "\n"+c.sample.directors[1]+"\n")
 	hasTaken := func(now string) bool { return addresses(now) == addresses(active) }
 	c.wantSame(t, "after d1 has stopped", hasTaken)
-	c.each(func(w *side) { w.directors[0].start(t) })
-	if waits {
-		c.wantSame(t, "after d1 has started again", func(now string) bool { return addresses(now) == addresses(first) })
+	restart()
+	if !preempts {
 		return // d1 is the backup
 	}
-	c.wantSame(t, "after d1 has started again", asFirst)
 	c.each(func(w *side) { w.directors[0].die(t) })
 	c.wantSame(t, "after d1 has died", hasTaken)
+}
+
+// stopFirst stops d1 and compares its last adverts and notify calls. keepalived exits 1 s after starting its notify
+// scripts, which kills one that a busy guest has not run yet. So a difference in the calls must show on every attempt.
+func (c *comparison) stopFirst(t *testing.T, restart func()) {
+	const attempts, scriptTime = 3, 20 * time.Second
+	before, after := c.keepalived.directors[0], c.agents.directors[0]
+	for attempt := 1; ; attempt++ {
+		c.each(func(w *side) { w.directors[0].stop(t) })
+		if diff := cmp.Diff(before.adverts.lastOnes(), after.adverts.lastOnes()); diff != "" {
+			t.Errorf("the last adverts of a director that stops differ (-keepalived +agent):\n%s", diff)
+		}
+		for end := time.Now().Add(scriptTime); !slices.Equal(before.lastCalls(t), after.lastCalls(t)) && time.Now().Before(end); {
+			time.Sleep(round)
+		}
+		diff := cmp.Diff(before.lastCalls(t), after.lastCalls(t))
+		if diff == "" {
+			return
+		}
+		t.Logf("attempt %d: the notify calls of a director that stops differ (-keepalived +agent):\n%s", attempt, diff)
+		if attempt == attempts {
+			t.FailNow()
+		}
+		restart()
+	}
 }
 
 // withoutCalls returns a picture without what programs were told, which is another thing after a change of roles.

@@ -62,9 +62,11 @@ func situations() []situation {
 			calls("d2", deleteCall, web+"/real-servers/192.0.2.21:80/drain", "")), true, "partially drained: web", "in maintenance", "LVSClusterIsInconsistent"},
 		{"a webhook always fails", failingWebhook, true, "1 warning", "failed the last time", "LVSHookFails"},
 		{"BFD is down", routerWithoutBFD, true, "1 warning", "BFD is down", "LVSBFDIsDown"},
-		{"a split brain", onPair(deafDirector), true, "web is active on d1 and d2", "Has A Split Brain", "LVSAddressHasTwoDirectors"},
+		{splitBrain, onPair(deafDirector), true, "web is active on d1 and d2", "Has A Split Brain", "LVSAddressHasTwoDirectors"},
 	}
 }
+
+const splitBrain = "a split brain"
 
 type maker = func(*testing.T, *managedPair) (undo func())
 

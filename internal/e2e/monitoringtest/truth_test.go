@@ -152,6 +152,10 @@ func (p *managedPair) observe(t *testing.T, s situation) (row string, changes bo
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 	defer cancel()
 	_, clientErr := traffic.Ask(ctx, p.Client, service, 2)
+	// Two active directors keep claiming the VIP, which resets a connection that is open at that moment.
+	for s.name == splitBrain && clientErr != nil && ctx.Err() == nil {
+		_, clientErr = traffic.Ask(ctx, p.Client, service, 2)
+	}
 	if served := clientErr == nil; served != s.served {
 		t.Errorf("the client is served: %t (%v)", served, clientErr)
 	}
