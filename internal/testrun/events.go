@@ -43,7 +43,7 @@ func readEvents(file string) ([]result, error) {
 		case e.Action == "fail":
 			failedTest := func(r result) bool { return r.ID.Package == e.Package && r.Status == failed }
 			if !completed[e.Package] || !slices.ContainsFunc(results, failedTest) {
-				results = append(results, result{id, failed, "build error, crash, timeout or failure outside a test"})
+				results = append(results, result{ID: id, Status: failed, Reason: "build error, crash, timeout or failure outside a test"})
 			}
 		}
 	}
@@ -52,6 +52,8 @@ func readEvents(file string) ([]result, error) {
 
 func (r *result) record(e event) {
 	switch {
+	case e.Action == "pause":
+		r.Parallel = true
 	case e.Action == "pass":
 		r.Status = passed
 	case e.Action == "fail":

@@ -94,6 +94,24 @@ func TestOnlyOrdinaryLabFailuresAreRerun(t *testing.T) {
 	}
 }
 
+func TestRerunOmitsParallelSubtestsThatPassedBesideAFailure(t *testing.T) {
+	const both = "TestFault TestFault/serial TestFault/good TestLongCases/ab TestFault:alone TestFault/serial:alone"
+	for fault, test := range map[string]struct {
+		success       bool
+		output, trace string
+	}{
+		"once":   {true, "FLAKY in lab: " + samplePackage + " TestFault/bad", both},
+		"always": {false, "FAILED in lab: " + samplePackage + " TestFault/bad", both},
+		"parent": {false, "FAILED in lab: " + samplePackage + " TestFault\n", both + " TestFault/good:alone"},
+	} {
+		t.Run(fault, func(t *testing.T) {
+			s := newSample(t, "parallel "+fault)
+			s.run(test.success, test.output, "-name=lab", "-rerun="+samplePackage, "--", "-short")
+			s.wantTrace(test.trace)
+		})
+	}
+}
+
 func TestRerunInALongSuiteKeepsItsSelection(t *testing.T) {
 	s := newSample(t, "long")
 	s.run(true, "", "-name=short", "--", "-short")

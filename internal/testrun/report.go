@@ -19,6 +19,12 @@ func (id testID) root() testID {
 	return id
 }
 
+// parent returns the test that ran a subtest, or the package's test binary.
+func (id testID) parent() testID {
+	id.Test = id.Test[:max(0, strings.LastIndex(id.Test, "/"))]
+	return id
+}
+
 type status string
 
 const (
@@ -34,6 +40,8 @@ type result struct {
 	Status status
 	// Reason explains an unavailable test, or a failure that a rerun must not excuse.
 	Reason string `json:",omitempty"`
+	// Parallel is set for a test that called t.Parallel.
+	Parallel bool `json:",omitempty"`
 }
 
 // report is the outcome of a suite.

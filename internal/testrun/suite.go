@@ -45,7 +45,10 @@ func (s suite) run() error {
 		fmt.Fprintf(s.output, "%s: rerunning %s alone\n", s.name, root)
 		solo := s
 		solo.name, solo.alone = fmt.Sprintf("%s-rerun-%d", s.name, i+1), true
-		// Subtests may depend on earlier ones, so all that ran before run again.
+		// Subtests may depend on earlier ones, so all that ran before run again, except independent ones that passed.
+		if skip := r.independentPasses(root); len(skip) > 0 {
+			solo.flags = append(slices.Clone(s.flags), "-skip="+runPattern(skip))
+		}
 		subset := slices.DeleteFunc(slices.Clone(tests), func(id testID) bool { return id.root() != root })
 		if len(subset) == 0 {
 			subset = []testID{root}
@@ -100,6 +103,18 @@ func (s suite) toRerun(r report) (roots []testID) {
 		return nil
 	}
 	return roots
+}
+
+// independentPasses returns the parallel subtests of root that passed beside one that failed. No sibling can depend on them.
+func (r report) independentPasses(root testID) (ids []testID) {
+	failures := r.with(failed)
+	for _, test := range r.Results {
+		isSibling := func(id testID) bool { return id.parent() == test.ID.parent() }
+		if test.Parallel && test.Status == passed && test.ID.root() == root && slices.ContainsFunc(failures, isSibling) {
+			ids = append(ids, test.ID)
+		}
+	}
+	return ids
 }
 
 // merge adds the results of a rerun.

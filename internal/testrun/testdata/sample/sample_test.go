@@ -31,7 +31,12 @@ func trace(t *testing.T) (first bool) {
 }
 
 func TestFault(t *testing.T) {
-	if first := trace(t); !first && os.Getenv("SAMPLE_FAULT") != "always" {
+	first := trace(t)
+	if fault, found := strings.CutPrefix(os.Getenv("SAMPLE_FAULT"), "parallel "); found {
+		parallelCases(t, fault == "always" || fault == "once" && first, fault == "parent")
+		return
+	}
+	if !first && os.Getenv("SAMPLE_FAULT") != "always" {
 		return
 	}
 	switch os.Getenv("SAMPLE_FAULT") {
@@ -45,6 +50,23 @@ func TestFault(t *testing.T) {
 		t.Skip()
 	case "unavailable":
 		testmark.Unavailable(t, "Terraform 9")
+	}
+}
+
+func parallelCases(t *testing.T, subtestFails, parentFails bool) {
+	t.Run("serial", func(t *testing.T) { trace(t) })
+	t.Run("good", func(t *testing.T) {
+		t.Parallel()
+		trace(t)
+	})
+	t.Run("bad", func(t *testing.T) {
+		t.Parallel()
+		if subtestFails {
+			t.Error("broken")
+		}
+	})
+	if parentFails {
+		t.Error("broken")
 	}
 }
 
