@@ -28,7 +28,7 @@ func TestAgentsDoWhatKeepalivedDoes(t *testing.T) {
 			name = "rest/" + name
 		}
 		t.Run(name, func(t *testing.T) {
-			// killall reads all of /proc on every run. With a second sample on the guest's one CPU, hooks time out.
+			// killall reads all of /proc on every run, which leaves a second sample too little of the guest's one CPU.
 			if len(s.find(`(killall)`)) == 0 {
 				t.Parallel()
 			}
@@ -67,6 +67,12 @@ func (c *comparison) run(t *testing.T) {
 			}
 		})
 		c.wantSame(t, fmt.Sprintf("after %s have died", dying), func(now string) bool {
+			// keepalived does not order its notify scripts, so these must have run before the servers come back.
+			for _, call := range c.sample.find(`(?:notify|quorum)_down "\S*/([^"]*)"`) {
+				if !strings.Contains(now, "told "+call) {
+					return false
+				}
+			}
 			return !slices.ContainsFunc(dying, func(at netip.AddrPort) bool {
 				return regexp.MustCompile(`-r \[?` + regexp.QuoteMeta(at.Addr().String()) + `\]?:.* -w [1-9]`).MatchString(now)
 			})
