@@ -94,7 +94,7 @@ func TestOnlyOrdinaryLabFailuresAreRerun(t *testing.T) {
 	}
 }
 
-func TestRerunOmitsParallelSubtestsThatPassedBesideAFailure(t *testing.T) {
+func TestRerunOmitsParallelSubtestsThatPassed(t *testing.T) {
 	const both = "TestFault TestFault/serial TestFault/good TestLongCases/ab TestFault:alone TestFault/serial:alone"
 	for fault, test := range map[string]struct {
 		success       bool

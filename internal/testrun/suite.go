@@ -105,7 +105,7 @@ func (s suite) toRerun(r report) (roots []testID) {
 	return roots
 }
 
-// independentPasses returns the parallel subtests of root that passed beside one that failed. No sibling can depend on them.
+// independentPasses returns the parallel subtests of root that passed while a sibling failed. No sibling can depend on them.
 func (r report) independentPasses(root testID) (ids []testID) {
 	failures := r.with(failed)
 	for _, test := range r.Results {
