@@ -47,12 +47,15 @@ type Cluster struct {
 	// lookers counts those who follow. stop ends the following.
 	lookers int
 	stop    context.CancelFunc
+	// linger ends the following after the last one has left.
+	linger *time.Timer
 	// followers are by name; the one of this director has the name "".
 	followers map[string]*follower
 	// changed is closed with the next change.
 	changed chan struct{}
-	// survey is the latest one, and previous the one before.
-	survey, previous *survey
+	// survey is the one that started last, and finished the newest that is done. surveys counts them.
+	survey, finished *survey
+	surveys          uint64
 }
 
 // New returns a Cluster that asks nobody yet.
@@ -136,9 +139,10 @@ func (c *Cluster) Follow() (leave func()) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.lookers--
-		if c.lookers == 0 {
-			time.AfterFunc(lingering, c.endUnwatched)
+		if c.linger != nil {
+			c.linger.Stop()
 		}
+		c.linger = time.AfterFunc(lingering, c.endUnwatched)
 	})
 }
 
@@ -146,10 +150,8 @@ func (c *Cluster) Follow() (leave func()) {
 func (c *Cluster) endUnwatched() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.lookers == 0 && c.stop != nil {
-		c.stop()
-		c.stop = nil
-		clear(c.followers)
+	if c.lookers == 0 {
+		c.stopFollowing()
 	}
 }
 
@@ -157,11 +159,23 @@ func (c *Cluster) endUnwatched() {
 func (c *Cluster) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.stopFollowing()
+}
+
+// stopFollowing requires c.mu.
+func (c *Cluster) stopFollowing() {
 	if c.stop != nil {
 		c.stop()
 		c.stop = nil
 		clear(c.followers)
+		c.expirePicture()
 	}
+}
+
+// expirePicture must follow every change of the picture, because pages cache it until then. It requires c.mu.
+func (c *Cluster) expirePicture() {
+	close(c.changed)
+	c.changed = make(chan struct{})
 }
 
 // Picture returns what is known of the cluster, and a channel that is closed when there is more. It has no directors
@@ -201,6 +215,7 @@ func (c *Cluster) follow(ctx context.Context) {
 		c.mu.Lock()
 		if ctx.Err() == nil {
 			c.followers[name] = f
+			c.expirePicture()
 		}
 		c.mu.Unlock()
 		go f.run(one, func(seen spec.ClusterDirector) { c.publish(name, f, seen) })
@@ -241,14 +256,12 @@ func (c *Cluster) publish(name string, f *follower, seen spec.ClusterDirector) {
 		return
 	}
 	f.seen = seen
-	close(c.changed)
-	c.changed = make(chan struct{})
+	c.expirePicture()
 }
 
 func (c *Cluster) forget(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.followers, name)
-	close(c.changed)
-	c.changed = make(chan struct{})
+	c.expirePicture()
 }

@@ -51,6 +51,7 @@ func (f *follower) connect(ctx context.Context, publish func(spec.ClusterDirecto
 	defer end()
 	director, err := f.open() // anew each time, because a certificate may have been mended
 	defer release(director, err)
+	var took time.Duration
 	for listens := false; ; {
 		begun := time.Now()
 		answering, cancel := context.WithTimeout(ctx, askTimeout)
@@ -59,7 +60,9 @@ func (f *follower) connect(ctx context.Context, publish func(spec.ClusterDirecto
 		if ctx.Err() != nil {
 			return
 		}
-		cost := time.Since(begun)
+		// A large director is slow every time. One delayed response must not freeze the picture.
+		previous := took
+		took = time.Since(begun)
 		seen.Events = f.latest()
 		publish(seen)
 		if seen.Status == nil {
@@ -70,11 +73,11 @@ func (f *follower) connect(ctx context.Context, publish func(spec.ClusterDirecto
 			listens = true
 			go f.listen(ctx, director, seen.Status.Events)
 		}
-		f.await(ctx, begun, cost)
+		f.await(ctx, begun, min(took, previous))
 	}
 }
 
-// await returns when it is time to ask again. The last question took cost.
+// await returns when it is time to ask again. A request takes cost.
 func (f *follower) await(ctx context.Context, begun time.Time, cost time.Duration) {
 	next := time.NewTimer(time.Until(begun.Add(max(counterInterval, shareOfTime*cost))))
 	defer next.Stop()

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// A survey is reused for shareOfTime times its own work, within these limits. That bounds the load of any number of callers.
+	// Probes reuse a survey for shareOfTime times its own work, within these limits. That bounds the load of any number of them.
 	minReuse, maxReuse = 250 * time.Millisecond, 5 * time.Second
 	// probePatience is how long a probe waits for the partners. Monitors give up after a second or more.
 	probePatience = 500 * time.Millisecond
@@ -19,8 +19,10 @@ const (
 	maxStandIn = time.Minute
 )
 
-// survey is one judgment of all directors' snapshots, which its callers share.
+// survey is one judgment of all directors' snapshots.
 type survey struct {
+	// number orders surveys by their start.
+	number uint64
 	// early is closed when interim is set, and done when the other fields are.
 	early, done     chan struct{}
 	interim, report *spec.Serving
@@ -29,9 +31,12 @@ type survey struct {
 	ended, stale time.Time
 }
 
-// Serving returns the verdict on the cluster's services, once every director has responded or timed out.
+// Serving returns the verdict on the cluster's services, once every director has responded or timed out. It always
+// starts a survey, because a caller may be checking a change that it has just made.
 func (c *Cluster) Serving(ctx context.Context) (*spec.Serving, error) {
-	s, _ := c.currentSurvey()
+	c.mu.Lock()
+	s := c.startSurvey()
+	c.mu.Unlock()
 	select {
 	case <-s.done:
 		return s.report, nil
@@ -71,10 +76,17 @@ func (c *Cluster) currentSurvey() (current, previous *survey) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.survey == nil || c.survey.isDone() && time.Now().After(c.survey.stale) {
-		c.previous, c.survey = c.survey, &survey{early: make(chan struct{}), done: make(chan struct{})}
-		go c.conduct(c.survey)
+		c.startSurvey()
 	}
-	return c.survey, c.previous
+	return c.survey, c.finished
+}
+
+// startSurvey requires c.mu.
+func (c *Cluster) startSurvey() *survey {
+	c.surveys++
+	c.survey = &survey{number: c.surveys, early: make(chan struct{}), done: make(chan struct{})}
+	go c.conduct(c.survey)
+	return c.survey
 }
 
 func (c *Cluster) conduct(s *survey) {
@@ -106,6 +118,11 @@ func (c *Cluster) conduct(s *survey) {
 	s.report, s.ended = serving.Report(all), time.Now()
 	s.complete = !slices.ContainsFunc(all, func(d spec.ClusterDirector) bool { return d.Snapshot == nil })
 	s.stale = s.ended.Add(min(max(minReuse, shareOfTime*(work+s.ended.Sub(begun))), maxReuse))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.finished == nil || c.finished.number < s.number {
+		c.finished = s
+	}
 	if close(s.done); s.interim == nil {
 		close(s.early)
 	}
