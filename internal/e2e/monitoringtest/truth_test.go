@@ -117,10 +117,15 @@ var (
 	findingCode = regexp.MustCompile(`"code":"(\w+)"`)
 )
 
-// pageVerdict returns the first line of d1's page.
-func (p *managedPair) pageVerdict(t *testing.T) string {
+// pageDelay is how far the page may lag behind status. It polls the directors, less often if they are slow.
+const pageDelay = 15 * time.Second
+
+// awaitPage opens d1's page, and waits until its first line has the text.
+func (p *managedPair) awaitPage(t *testing.T, want string) {
 	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), get, p.D1.Endpoint+"/page/live", nil)
+	ctx, cancel := context.WithTimeout(t.Context(), pageDelay)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, get, p.D1.Endpoint+"/page/live", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,12 +135,16 @@ func (p *managedPair) pageVerdict(t *testing.T) string {
 		t.Fatal(err)
 	}
 	defer func() { _ = response.Body.Close() }()
+	var shown []string
 	for lines := bufio.NewScanner(response.Body); lines.Scan(); {
 		if found := verdictPart.FindStringSubmatch(lines.Text()); found != nil {
-			return found[1]
+			if strings.Contains(found[1], want) {
+				return
+			}
+			shown = append(shown, found[1])
 		}
 	}
-	return ""
+	t.Errorf("the page shows %q, want %q", shown, want)
 }
 
 // observe checks every observer against the client. It returns a row of the table, and whether the plan has changes.
@@ -164,9 +173,7 @@ func (p *managedPair) observe(t *testing.T, s situation) (row string, changes bo
 	if err != nil || (code == http.StatusOK) != s.served {
 		t.Errorf("/servedz: %d %q, %v", code, probe, err)
 	}
-	if page := p.pageVerdict(t); !strings.Contains(page, s.verdict) {
-		t.Errorf("the page says %q", page)
-	}
+	p.awaitPage(t, s.verdict)
 	if doctorIsContent != well {
 		t.Errorf("doctor: %s", doctor)
 	}
