@@ -1,5 +1,5 @@
 // Command testrun runs the test suites of the GNUmakefile through gotestsum and accounts for every test: it records
-// which long tests a suite omitted, runs exactly those later, and reruns a failed lab test once while nothing else runs.
+// which long tests a suite omitted, runs exactly those later, and reruns a failed lab test while nothing else runs.
 //
 //	testrun run -name SUITE -packages 'IMPORT PATHS' [flags] -- [go test flags]
 //	testrun summary [-complete] SUITE...
@@ -40,7 +40,7 @@ func run(args []string, output io.Writer) error {
 	flags.StringVar(&s.omittedBy, "omitted-by", "", "run only the long tests that the last run of this `suite` omitted")
 	flags.BoolVar(&s.alone, "alone", false, "run while no other suite does")
 	packages := flags.String("packages", "", "import paths to test, separated by white space")
-	rerun := flags.String("rerun", "", "import paths whose failed tests are rerun once")
+	rerun := flags.String("rerun", "", "import paths whose failed tests are rerun")
 	if err := flags.Parse(args[1:]); err != nil {
 		return err
 	}

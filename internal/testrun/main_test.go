@@ -112,6 +112,25 @@ func TestRerunOmitsParallelSubtestsThatPassed(t *testing.T) {
 	}
 }
 
+func TestSubtestThatFirstFailsInARerunGetsItsOwn(t *testing.T) {
+	for failing, test := range map[string]struct {
+		success bool
+		output  string
+		reruns  int
+	}{
+		"a b":   {true, "FLAKY in lab: " + samplePackage + " TestFault/b", 2},
+		"a ab":  {false, "FAILED in lab: " + samplePackage + " TestFault/a", 1},
+		"a b b": {false, "FAILED in lab: " + samplePackage + " TestFault/b", 2},
+		"a b c": {false, "FAILED in lab: " + samplePackage + " TestFault/c", 2},
+	} {
+		t.Run(failing, func(t *testing.T) {
+			s := newSample(t, "serial "+failing)
+			s.run(test.success, test.output, "-name=lab", "-rerun="+samplePackage, "--", "-short")
+			s.wantTrace(shortTests + strings.Repeat(" TestFault:alone", test.reruns))
+		})
+	}
+}
+
 func TestRerunInALongSuiteKeepsItsSelection(t *testing.T) {
 	s := newSample(t, "long")
 	s.run(true, "", "-name=short", "--", "-short")

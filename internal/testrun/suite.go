@@ -18,6 +18,9 @@ import (
 // maxReruns is how many top-level tests of a suite may fail before that counts as breakage rather than flakiness.
 const maxReruns = 5
 
+// maxAttempts bounds the reruns of a top-level test. The second is for subtests that first failed during the first rerun.
+const maxAttempts = 2
+
 // suite is a set of packages that are tested with the same flags.
 type suite struct {
 	name, dir, gotestsum string
@@ -42,22 +45,16 @@ func (s suite) run() error {
 		return err
 	}
 	for i, root := range s.toRerun(r) {
-		fmt.Fprintf(s.output, "%s: rerunning %s alone\n", s.name, root)
-		solo := s
-		solo.name, solo.alone = fmt.Sprintf("%s-rerun-%d", s.name, i+1), true
-		// Subtests may depend on earlier ones, so all that ran before run again, except independent ones that passed.
-		if skip := r.independentPasses(root); len(skip) > 0 {
-			solo.flags = append(slices.Clone(s.flags), "-skip="+runPattern(skip))
+		for attempt := 1; attempt <= maxAttempts; attempt++ {
+			again, err := s.rerun(fmt.Sprintf("%s-rerun-%d-%d", s.name, i+1, attempt), root, tests, r)
+			if err != nil {
+				return err
+			}
+			retry := again.hasOnlyNewFailures(r)
+			if r.merge(again); !retry {
+				break
+			}
 		}
-		subset := slices.DeleteFunc(slices.Clone(tests), func(id testID) bool { return id.root() != root })
-		if len(subset) == 0 {
-			subset = []testID{root}
-		}
-		again, err := solo.goTest([]string{root.Package}, subset)
-		if err != nil {
-			return err
-		}
-		r.merge(again)
 	}
 	if err := r.save(file); err != nil {
 		return err
@@ -67,6 +64,31 @@ func (s suite) run() error {
 		return fmt.Errorf("%s: %d failed", s.name, n)
 	}
 	return nil
+}
+
+// rerun runs the selected tests under root again, while no other suite is running.
+func (s suite) rerun(name string, root testID, tests []testID, before report) (report, error) {
+	fmt.Fprintf(s.output, "%s: rerunning %s alone\n", s.name, root)
+	s.name, s.alone = name, true
+	// Subtests may depend on earlier ones, so all that ran before run again, except independent ones that passed.
+	if skip := before.independentPasses(root); len(skip) > 0 {
+		s.flags = append(slices.Clone(s.flags), "-skip="+runPattern(skip))
+	}
+	subset := slices.DeleteFunc(slices.Clone(tests), func(id testID) bool { return id.root() != root })
+	if len(subset) == 0 {
+		subset = []testID{root}
+	}
+	return s.goTest([]string{root.Package}, subset)
+}
+
+// hasOnlyNewFailures reports whether tests failed in a rerun, and none of them had failed before. A parent of a failed subtest
+// does not count.
+func (r report) hasOnlyNewFailures(before report) bool {
+	failures, earlier := r.with(failed), before.with(failed)
+	return len(failures) > 0 && !slices.ContainsFunc(r.Results, func(test result) bool {
+		isParent := slices.ContainsFunc(failures, func(id testID) bool { return id != test.ID && id.parent() == test.ID })
+		return test.Status == failed && (test.Reason != "" || !isParent && slices.Contains(earlier, test.ID))
+	})
 }
 
 // selection returns what to run. No tests means all tests of the packages.

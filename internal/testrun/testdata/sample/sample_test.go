@@ -36,6 +36,10 @@ func TestFault(t *testing.T) {
 		parallelCases(t, fault == "always" || fault == "once" && first, fault == "parent")
 		return
 	}
+	if failing, found := strings.CutPrefix(os.Getenv("SAMPLE_FAULT"), "serial "); found {
+		serialCases(t, strings.Fields(failing))
+		return
+	}
 	if !first && os.Getenv("SAMPLE_FAULT") != "always" {
 		return
 	}
@@ -67,6 +71,19 @@ func parallelCases(t *testing.T, subtestFails, parentFails bool) {
 	})
 	if parentFails {
 		t.Error("broken")
+	}
+}
+
+// serialCases fails the subtests whose letters are listed for this attempt.
+func serialCases(t *testing.T, failing []string) {
+	before, _ := os.ReadFile(filepath.Join(os.Getenv("SAMPLE_DIR"), "trace"))
+	attempt := strings.Count(string(before), "TestFault:alone")
+	for _, name := range []string{"a", "b", "c"} {
+		t.Run(name, func(t *testing.T) {
+			if attempt < len(failing) && strings.Contains(failing[attempt], name) {
+				t.Error("broken")
+			}
+		})
 	}
 }
 
