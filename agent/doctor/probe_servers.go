@@ -22,8 +22,9 @@ import (
 const (
 	probeAttempts = 3
 	probeTimeout  = 500 * time.Millisecond
-	dialTimeout   = time.Second
-	dialsAtOnce   = 64
+	// dialTimeout survives a lost packet: the kernel repeats a SYN or an address resolution after 1 s.
+	dialTimeout = 2500 * time.Millisecond
+	dialsAtOnce = 64
 	// anyPort is asked where a service has every port: a refusal is an answer.
 	anyPort = 80
 )

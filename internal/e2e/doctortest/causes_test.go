@@ -51,6 +51,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 			}
 		})
 	}
+	t.Run("healthy with a lost packet", p.lostPacket)
 	t.Run("table_differs", p.foreignTable)
 	sample := []string{"server_lacks_address: active director", "server_lacks_route", "server_answers_arp", "adverts_dropped: in"}
 	for _, c := range causes() {
@@ -93,6 +94,18 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// lostPacket drops the first response of a server that has no health check.
+func (p *pair) lostPacket(t *testing.T) {
+	testmark.Long(t)
+	const rule = " INPUT -p tcp --sport 83 -m statistic --mode nth --every 1000 --packet 0 -j DROP"
+	defer service(t, p, "extra", `{"address":"192.0.2.100","port":83,"forwarding_method":"dr","drain_timeout":"0s"}`, "192.0.2.21:83")()
+	shell(t, p.D1.Host, "iptables-legacy -I"+rule)
+	defer shell(t, p.D1.Host, "iptables-legacy -D"+rule)
+	if unseen := p.examine(t, p.D1).Unseen; slices.ContainsFunc(unseen, func(u doctor.Unseen) bool { return u.Name == "server_lacks_address" }) {
+		t.Errorf("a server counts as silent: %q", unseen)
 	}
 }
 
