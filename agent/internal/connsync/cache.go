@@ -63,6 +63,12 @@ func (c *cache) isPastHandshake(r record) bool {
 	return known && !c.slots[i].record.isHandshake() && c.slots[i].record[addressesAt:] == r[addressesAt:]
 }
 
+// isLatest reports whether a record is the last one seen of its connection.
+func (c *cache) isLatest(r record) bool {
+	i, known := c.index[r.key()]
+	return known && c.slots[i].record == r
+}
+
 // replay takes a record from a peer's cache. It returns false if this director knows the same or a newer state.
 func (c *cache) replay(r record, now time.Duration) (news bool) {
 	k := r.key()

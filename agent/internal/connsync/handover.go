@@ -14,8 +14,9 @@ const (
 	HandoverLead = 3500 * time.Millisecond
 	// handoverLease is how long a call of ExpectHandover lasts.
 	handoverLease = 6 * time.Second
-	// silenceLasts is how long the kernel keeps an order to drop strays. It is renewed twice as often.
-	silenceLasts = 4 * time.Second
+	// silenceLasts is how long the kernel keeps an order to drop strays. It is renewed every renewSilence, which leaves room
+	// for a stalled agent.
+	silenceLasts, renewSilence = 4 * time.Second, time.Second
 )
 
 // ExpectHandover prepares all directors for a VIP that moves within the next seconds. It returns how long the move should
@@ -115,28 +116,14 @@ func (s *session) assistOnce(ctx context.Context) {
 	defer reporting.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	reporting.Go(func() {
-		if err := s.network.WatchOpenings(ctx, s.Servers(), s.report); ctx.Err() == nil {
-			s.Log.Warn("cannot report new connections; a failover may break those of its last seconds", "error", err)
-		}
-	})
+	reporting.Go(func() { s.reportOpenings(ctx) })
 	for warned := false; ; {
 		if err := s.network.DropStrays(s.Remote(), silenceLasts); err != nil && !warned {
 			warned = true
 			s.Log.Warn("cannot suppress resets; a failover may break a connection that opens at the same moment", "error", err)
 		}
-		if !sleep(ctx, silenceLasts/2) || !s.isAssisting() {
+		if !sleep(ctx, renewSilence) || !s.isAssisting() {
 			return
 		}
-	}
-}
-
-// report sends a connection that has just begun to the other directors.
-func (s *session) report(o opening) {
-	records := o.records()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.cache.isPastHandshake(records[0]) {
-		_ = s.network.Send(kernelMessages(records, s.syncID)[0]) // as if it was lost
 	}
 }

@@ -26,13 +26,14 @@ type opening struct {
 	Destination
 }
 
-// records returns the sync records of an opening. Only an active one replaces a closed connection with the same ports and
-// another server. The inactive one then keeps an unfinished handshake from counting.
-func (o opening) records() []record {
-	inactive := recordOf(conntable.Entry{
+// records returns the sync records of an opening. The first is active, which makes a kernel replace a closed connection
+// with the same ports and another server. The second is inactive: it keeps an unfinished handshake from counting, and is
+// safe to repeat because it never moves a connection to another server.
+func (o opening) records() (replacing, adding record) {
+	adding = recordOf(conntable.Entry{
 		Protocol: "TCP", State: "SYN_RECV", Client: o.client, Virtual: o.virtual, Expires: openingLasts,
 	}, o.Destination)
-	return []record{inactive.withFlags(inactive.uint32At(flagsAt) &^ flagInactive), inactive}
+	return adding.withFlags(adding.uint32At(flagsAt) &^ flagInactive), adding
 }
 
 // synOffsets are where a client's IP header can be in a packet: at the start, or inside IP-in-IP, GRE or GUE.
@@ -75,7 +76,8 @@ func (s *sockets) WatchOpenings(ctx context.Context, servers Servers, report fun
 	}
 	defer func() { _ = f.Close() }()
 	m := synMatcher{servers: servers, neighbors: kernelNeighbors, pending: map[syn]netip.AddrPort{}}
-	return receive(ctx, f, func(frame []byte, from unix.Sockaddr) {
+	// A busy agent lags behind the kernel. If it stops, the connections in the socket's queue are the ones that move.
+	return receiveAll(ctx, f, func(frame []byte, from unix.Sockaddr) {
 		if link, ok := from.(*unix.SockaddrLinklayer); ok {
 			if o, found := m.see(frame, link); found {
 				report(o)

@@ -45,7 +45,7 @@ type network interface {
 	Send(message []byte) error
 	// Feed gives up to window messages to this host's backup daemon, and returns when that has read them.
 	Feed(ctx context.Context, messages [][]byte) error
-	// WatchOpenings reports the TCP connections that this host begins to forward, until the context ends.
+	// WatchOpenings reports each TCP connection that this host begins to forward before the context ends.
 	WatchOpenings(ctx context.Context, servers Servers, report func(opening)) error
 	// DropStrays makes this host drop, for some time, the packets to these services that IPVS does not know.
 	DropStrays(services []netip.AddrPort, lasts time.Duration) error
@@ -122,10 +122,14 @@ func (s *session) run(ctx context.Context) error {
 	defer tasks.Wait()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	tasks.Go(func() { fail(s.network.Listen(ctx, s.handle)) })
+	listening, stopListening := context.WithCancel(context.WithoutCancel(ctx))
+	tasks.Go(func() { fail(s.network.Listen(listening, s.handle)) })
 	s.seed(ctx)
 	tasks.Go(func() { s.learn(ctx) })
-	tasks.Go(func() { s.assist(ctx) })
+	tasks.Go(func() {
+		defer stopListening() // the last repeats depend on what the kernels report
+		s.assist(ctx)
+	})
 	tick := time.NewTicker(helloInterval)
 	defer tick.Stop()
 	for {

@@ -53,6 +53,7 @@ type host struct {
 	*session
 	lan   *lan
 	inbox chan func(handle func([]byte, arrival))
+	stop  func()
 	// The lan's mutex guards the rest.
 	kernel                       map[key]record
 	unplugged, dropsIn, dropsOut bool
@@ -68,7 +69,14 @@ func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {
 		Servers: func() Servers { return routed }, Remote: func() []netip.AddrPort { return nil },
 	}, h, testSyncID)
 	l.locked(func() { l.hosts = append(l.hosts, h) })
-	go func() { _ = h.run(t.Context()) }()
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { _ = h.run(ctx) })
+	h.stop = func() {
+		cancel()
+		running.Wait()
+	}
+	t.Cleanup(h.stop)
 	return h
 }
 

@@ -44,6 +44,7 @@ func openSockets(g group) (_ *sockets, err error) {
 		_ = s.Close() // some are not open
 		return nil, fmt.Errorf("open a socket for connection sync: %w", err)
 	}
+	go loadXFRM()
 	return s, nil
 }
 
@@ -153,7 +154,7 @@ func receive(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)
 				handle(buffer[:n], from)
 			case errors.Is(err, unix.EAGAIN):
 				return false
-			case !errors.Is(err, unix.EINTR) && !errors.Is(err, unix.ENETDOWN): // the socket works again when the link is up
+			case !isTransient(err):
 				failure = err
 			}
 			return true
@@ -161,6 +162,36 @@ func receive(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)
 	}
 	return cmp.Or(ctx.Err(), failure, err)
 }
+
+// receiveAll is like receive, and also reads the datagrams that are queued when the context ends.
+func receiveAll(ctx context.Context, f *os.File, handle func([]byte, unix.Sockaddr)) error {
+	return errors.Join(receive(ctx, f, handle), drain(f, handle))
+}
+
+// drain makes a socket accept no more datagrams, and reads those in its queue.
+func drain(f *os.File, handle func([]byte, unix.Sockaddr)) (failure error) {
+	raw, err := f.SyscallConn()
+	if err != nil {
+		return err
+	}
+	err = raw.Control(func(fd uintptr) {
+		failure = dropEverything(int(fd))
+		for buffer := make([]byte, 1<<16); failure == nil; {
+			if n, from, err := unix.Recvfrom(int(fd), buffer, 0); err == nil {
+				handle(buffer[:n], from)
+			} else if !isTransient(err) {
+				failure = err
+			}
+		}
+	})
+	if errors.Is(failure, unix.EAGAIN) {
+		return nil
+	}
+	return cmp.Or(err, failure)
+}
+
+// isTransient reports whether a socket works again after an error, at the latest when its link is up.
+func isTransient(err error) bool { return errors.Is(err, unix.EINTR) || errors.Is(err, unix.ENETDOWN) }
 
 // Send implements network.
 func (s *sockets) Send(message []byte) error {

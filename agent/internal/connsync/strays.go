@@ -11,6 +11,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// loadXFRM makes the kernel load the module for DropStrays. During a boot, that can take longer than HandoverLead.
+func loadXFRM() {
+	if fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_XFRM); err == nil { // DropStrays reports a failure
+		_ = unix.Close(fd)
+	}
+}
+
 // DropStrays implements network with inbound XFRM policies. The kernel checks those after IPVS has taken the packets that
 // it knows, and before TCP resets the rest. Unlike firewall rules they expire, so a crash leaves nothing behind.
 func (s *sockets) DropStrays(services []netip.AddrPort, lasts time.Duration) error {
