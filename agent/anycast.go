@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -139,14 +141,21 @@ func lastOf(name string, state spec.AnycastState, others []spec.ClusterDirector)
 		name, strings.Join(why, "; "))
 }
 
-// validatePeer reports a source address that this host does not have.
+// validatePeer reports an interface or a source address that this host does not have.
 func (a *Agent) validatePeer(_ context.Context, v spec.BGPPeer) spec.FieldErrors {
-	if !v.SourceAddress.IsValid() || a.plane.interfaces == nil {
-		return nil
+	if errs := v.LacksInterface(); errs != nil || !v.SourceAddress.IsValid() && v.Interface == "" || a.plane.interfaces == nil {
+		return errs
 	}
 	interfaces, err := a.plane.interfaces()
 	if err != nil {
-		return spec.FieldErrors{{Pointer: "/source_address", Detail: "it is not known whether this director has it: " + err.Error()}}
+		return spec.FieldErrors{{Detail: "cannot read this director's interfaces: " + err.Error()}}
+	}
+	if _, exists := interfaces[v.Interface]; v.Interface != "" && !exists {
+		return spec.FieldErrors{{Pointer: "/interface", Detail: fmt.Sprintf("this director has no interface %q: use one of %s",
+			v.Interface, strings.Join(slices.Sorted(maps.Keys(interfaces)), ", "))}}
+	}
+	if !v.SourceAddress.IsValid() {
+		return nil
 	}
 	var own []netip.Addr
 	for _, i := range interfaces {

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
+	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -29,6 +31,61 @@ func TestAddressMayNameARouterOfOtherDirectors(t *testing.T) {
 	runSteps(t,
 		resource.TestStep{Config: config},
 		resource.TestStep{Config: strings.Replace(config, "lvs_bgp_peer.rack.name", `"typo"`, 1), ExpectError: errorWith(`BGP peer "typo" does not exist`)},
+	)
+}
+
+const uplinkPeers = `
+resource "lvs_bgp_peer" "uplink" {
+  for_each  = toset(["eth0", "eth1"])
+  name      = each.key
+  address   = "fe80::1"
+  interface = each.key
+  remote_as = 65000
+  local_as  = 65001
+}
+
+resource "lvs_bgp_peer" "core" {
+  name         = "core"
+  address      = "192.0.2.1"
+  remote_as    = 65000
+  local_as     = 65001
+  multihop     = 3
+  ttl_security = true
+}
+`
+
+func TestPathToARouterIsImportedAndRestored(t *testing.T) {
+	t.Parallel()
+	directors := newDirectors(t, "d1", "d2")
+	config := providerBlock(directors) + uplinkPeers
+	edit := func(name string, change func(*spec.BGPPeer)) resource.TestStep {
+		var before spec.BGPPeer
+		return resource.TestStep{
+			PreConfig: func() {
+				before = directors["d2"].store.Desired().BGPPeers[name]
+				v := before
+				change(&v)
+				directors["d2"].change(spec.KindBGPPeer, name, v)
+			},
+			Config: config,
+			Check: func(*terraform.State) error {
+				if got := directors["d2"].store.Desired().BGPPeers[name]; !spec.Equal(got, before) {
+					return fmt.Errorf("the drift of %s remains", name)
+				}
+				return nil
+			},
+		}
+	}
+	runSteps(t,
+		resource.TestStep{Config: config},
+		edit("core", func(v *spec.BGPPeer) { v.TTLSecurity = false }),
+		edit("core", func(v *spec.BGPPeer) { v.Multihop = 0 }),
+		edit("eth1", func(v *spec.BGPPeer) { v.Interface = "eth2" }),
+		resource.TestStep{Config: strings.Replace(config, `for_each  = toset(["eth0", "eth1"])`, `for_each = toset([])`, 1)},
+		resource.TestStep{
+			ResourceName: "lvs_bgp_peer.core", ImportState: true, ImportStateId: "core", ImportStateVerify: true,
+			ImportStateVerifyIdentifierAttribute: "name",
+		},
 	)
 }
 

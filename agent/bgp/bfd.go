@@ -16,22 +16,23 @@ func (s *Server) startBFD(v spec.BGPPeer) {
 	}
 	speaker := s.speaker
 	err := s.bfd.Start(bfd.Config{
-		Router: v.Address, Source: v.SourceAddress, Interval: v.BFD.Interval.Std(), Multiplier: uint8(v.BFD.Multiplier), // #nosec G115 -- validated
+		Router: v.Router(), Source: v.Source(), Hops: v.Multihop,
+		Interval: v.BFD.Interval.Std(), Multiplier: uint8(v.BFD.Multiplier), // #nosec G115 -- validated
 		Resume: s.succeeds && v.GracefulRestart > 0,
 		Lost: func() {
 			s.setting.Lock()
 			defer s.setting.Unlock()
 			s.mu.Lock()
-			established := s.sessions[v.Address].Established
+			established := s.sessions[v.Router()].Established
 			s.mu.Unlock()
 			if established && s.speaker == speaker {
 				// It fails only if the peer has been deleted.
-				_ = speaker.ResetPeer(context.Background(), &api.ResetPeerRequest{Address: v.Address.String(), Communication: "BFD down"})
+				_ = speaker.ResetPeer(context.Background(), &api.ResetPeerRequest{Address: v.Router().String(), Communication: "BFD down"})
 			}
 		},
 	})
 	if err != nil { // BGP works without it, and the status reports that BFD is down
-		s.log.Warn("cannot start BFD", "address", v.Address, "error", err)
+		s.log.Warn("cannot start BFD", "address", v.Router(), "error", err)
 	}
 }
 
@@ -55,8 +56,8 @@ func (s *Server) setBFD(peers map[string]spec.BGPPeer) {
 		}
 	}
 	for _, v := range peers {
-		if _, started := s.watched[v.Address]; !started {
-			s.watched[v.Address] = v
+		if _, started := s.watched[v.Router()]; !started {
+			s.watched[v.Router()] = v
 			s.startBFD(v)
 		}
 	}

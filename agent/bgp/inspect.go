@@ -2,6 +2,7 @@ package bgp
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -39,14 +40,14 @@ func (s *Server) inspect(ctx context.Context) {
 		s.mu.Unlock()
 		var asking sync.WaitGroup
 		for _, v := range peers {
-			switch is := sessions[v.Address]; {
-			case is.deaf:
+			switch is := sessions[v.Router()]; {
+			case is.deaf, is.unconfirmed:
 			case !is.Established:
-				asking.Go(func() { s.noteReason(v.Address, false, ask(ctx, v, is.Reason)) })
-			case v.BFD != nil && !s.bfd.Up(v.Address) && time.Since(is.since) > inspectInterval:
-				s.noteReason(v.Address, true, fmt.Sprintf("BFD is down, so a cut is noticed late: see that %s has BFD for this neighbor, and that no firewall drops UDP port 3784", v.Address))
-			case v.BFD != nil && s.bfd.Up(v.Address):
-				s.noteReason(v.Address, true, "")
+				asking.Go(func() { s.noteReason(v.Router(), false, ask(ctx, v, is.Reason)) })
+			case v.BFD != nil && !s.bfd.Up(v.Router()) && time.Since(is.since) > inspectInterval:
+				s.noteReason(v.Router(), true, whyNoBFD(v))
+			case v.BFD != nil && s.bfd.Up(v.Router()):
+				s.noteReason(v.Router(), true, "")
 			}
 		}
 		asking.Wait()
@@ -59,11 +60,12 @@ func (s *Server) noteReason(at netip.Addr, established bool, reason string) {
 	was := s.sessions[at]
 	is := was
 	is.Reason, is.Begins = reason, false
-	if was.Established == established {
+	applies := was.Established == established && !was.unconfirmed
+	if applies {
 		s.sessions[at] = is
 	}
 	s.mu.Unlock()
-	if was.Established == established && was != is {
+	if applies && was != is {
 		s.changed()
 	}
 }
@@ -71,6 +73,9 @@ func (s *Server) noteReason(at netip.Addr, established bool, reason string) {
 // ask calls a router as the speaker does, and returns why there is no session. The router speaks first, so that it is not
 // asked for a session. A router may have said why before, and only hang up since.
 func ask(ctx context.Context, v spec.BGPPeer, before string) (reason string) {
+	if errs := v.LacksInterface(); errs != nil {
+		return errs[0].Detail
+	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	connection, err := dial(ctx, v)
@@ -80,6 +85,8 @@ func ask(ctx context.Context, v spec.BGPPeer, before string) (reason string) {
 	defer func() { _ = connection.Close() }()
 	message, err := readMessage(ctx, connection)
 	switch {
+	case v.TTLSecurity && hasExpired(ctx):
+		return whySilent(v)
 	case ctx.Err() != nil: // it waits for us to begin
 	case err != nil && before == "":
 		local, _ := connection.LocalAddr().(*net.TCPAddr)
@@ -105,9 +112,9 @@ func ask(ctx context.Context, v spec.BGPPeer, before string) (reason string) {
 func dial(ctx context.Context, v spec.BGPPeer) (net.Conn, error) {
 	dialer := net.Dialer{KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error { return prepare(c, v) }}
 	if v.SourceAddress.IsValid() {
-		dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(v.SourceAddress, 0))
+		dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(v.Source(), 0))
 	}
-	return dialer.DialContext(ctx, "tcp", net.JoinHostPort(v.Address.String(), strconv.Itoa(portBGP)))
+	return dialer.DialContext(ctx, "tcp", net.JoinHostPort(v.Router().String(), strconv.Itoa(portBGP)))
 }
 
 // readMessage reads a BGP message.
@@ -131,20 +138,18 @@ func readMessage(ctx context.Context, connection net.Conn) (*bgp.BGPMessage, err
 	return bgp.ParseBGPBody(&header, body)
 }
 
-// prepare has a socket sign its segments as the speaker does, and reach no further than to the next machine.
+// prepare gives a socket the password and the TTLs that the speaker uses.
 func prepare(socket syscall.RawConn, v spec.BGPPeer) (err error) {
 	controlled := socket.Control(func(fd uintptr) {
 		if v.Password != "" {
 			err = unix.SetsockoptTCPMD5Sig(int(fd), unix.IPPROTO_TCP, unix.TCP_MD5SIG, signature(v)) // #nosec G115 -- a descriptor
 		}
-		if err != nil || !v.External() {
-			return
+		level, ttl, minTTL := unix.IPPROTO_IP, unix.IP_TTL, unix.IP_MINTTL
+		if v.Address.Is6() {
+			level, ttl, minTTL = unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, unix.IPV6_MINHOPCOUNT
 		}
-		if v.Address.Is4() {
-			err = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_TTL, 1) // #nosec G115 -- a descriptor
-		} else {
-			err = unix.SetsockoptInt(int(fd), unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, 1) // #nosec G115 -- a descriptor
-		}
+		err = errors.Join(err, unix.SetsockoptInt(int(fd), level, ttl, sentTTL), // #nosec G115 -- a descriptor
+			unix.SetsockoptInt(int(fd), level, minTTL, v.MinTTL())) // #nosec G115 -- a descriptor
 	})
 	if controlled != nil {
 		return controlled

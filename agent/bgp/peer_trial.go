@@ -70,7 +70,7 @@ func (a *Announcer) runTrial(ctx context.Context, t peerTrial, peers map[string]
 		if result.rejection != "" {
 			return &spec.Regression{Reason: "the BGP session would go down: " + result.rejection}
 		}
-		if next.Address != peers[name].Address && !result.collides {
+		if next.Router() != peers[name].Router() && !result.collides {
 			t.alongside, awaited[i] = true, trialPeer
 		}
 	}
@@ -132,7 +132,7 @@ type peerTrial struct {
 // settingsFor returns the settings that the change gives to one of the peers.
 func (t *peerTrial) settingsFor(peers map[string]spec.BGPPeer, name string) spec.BGPPeer {
 	v := peers[name]
-	if name == t.name || v.Address == t.candidate.Address {
+	if name == t.name || v.Router() == t.candidate.Router() {
 		v = t.candidate
 	}
 	v.RouterID = spec.RouterID(spec.WithPeer(peers, t.name, t.candidate))

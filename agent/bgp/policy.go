@@ -32,7 +32,7 @@ func groupsOf(w Wanted) []group {
 		var peers []netip.Addr
 		for _, name := range w.Routes[a].Peers {
 			if v, ok := w.Peers[name]; ok && v.Address.Is4() == a.Is4() {
-				peers = append(peers, v.Address)
+				peers = append(peers, v.Router())
 			}
 		}
 		if len(peers) == 0 {
@@ -100,7 +100,7 @@ func policies(groups []group) *api.SetPoliciesRequest {
 		}
 		neighbors := &api.DefinedSet{DefinedType: api.DefinedType_DEFINED_TYPE_NEIGHBOR, Name: peers}
 		for _, a := range g.peers {
-			neighbors.List = append(neighbors.List, hostPrefix(a))
+			neighbors.List = append(neighbors.List, a.String())
 		}
 		r.DefinedSets = append(r.DefinedSets, prefixes, neighbors)
 		export.Statements = append(export.Statements, &api.Statement{

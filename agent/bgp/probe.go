@@ -31,13 +31,14 @@ type probeResult struct {
 // probe exchanges OPEN messages on a second connection. It sends no KEEPALIVE, so that connection never becomes a
 // session, and a router resolves a collision in favor of the established one (RFC 4271 §6.8).
 func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer) probeResult {
-	sameEndpoints := candidate.Address == established.Address && sourceOf(candidate) == sourceOf(established)
+	sameEndpoints := candidate.Router() == established.Router() && sourceOf(candidate) == sourceOf(established)
 	switch {
 	case !sameEndpoints:
 	case candidate.RemoteAS != established.RemoteAS:
 		return probeResult{rejection: wrongRemoteAS(established.RemoteAS, candidate)}
 	case candidate.LocalAS != established.LocalAS && established.GracefulRestart > 0:
 		return unconfirmedAS(established, candidate) // a second connection would end the session (RFC 4724 §5)
+	case candidate.MinTTL() > established.MinTTL(): // only the router's packets show whether they pass
 	case candidate.LocalAS == established.LocalAS && candidate.Password == established.Password && candidate.RouterID == established.RouterID:
 		return probeResult{collides: true} // only timers change
 	}
@@ -56,12 +57,20 @@ func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer)
 	switch {
 	case responded:
 		return result
+	case candidate.TTLSecurity && hasExpired(ctx):
+		return probeResult{rejection: whySilent(candidate)}
 	case !sameEndpoints:
 		return probeResult{rejection: whyHungUp(sourceOf(candidate), candidate)}
 	case candidate.LocalAS != established.LocalAS:
 		return unconfirmedAS(established, candidate) // some routers close a second connection unread
 	}
 	return probeResult{collides: true}
+}
+
+// hasExpired reports whether a context's deadline has passed. A read with that deadline can fail before the context ends.
+func hasExpired(ctx context.Context) bool {
+	deadline, _ := ctx.Deadline()
+	return !time.Now().Before(deadline)
 }
 
 // unconfirmedAS rejects a local AS that cannot be tested safely. Few routers accept two from one neighbor.
@@ -133,5 +142,5 @@ func sourceOf(v spec.BGPPeer) netip.Addr {
 	if v.SourceAddress.IsValid() {
 		return v.SourceAddress
 	}
-	return addressTowards(v.Address)
+	return addressTowards(v.Router())
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/bfd"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -36,32 +37,32 @@ func whyEnded(text string, v spec.BGPPeer) string {
 	if m := notification.FindStringSubmatch(text); m != nil {
 		switch m[1] + " " + m[2] + "/" + m[3] {
 		case "sent 6/4": // only a BFD failure resets a session
-			return fmt.Sprintf("nothing was heard of %s by BFD: see that the way between them works, and that no firewall drops UDP port 3784", v.Address)
+			return fmt.Sprintf("nothing was heard of %s by BFD: see that the way between them works, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
 		case "received 2/2":
-			return fmt.Sprintf("%s does not take this director for AS %d: fix local_as, or the neighbor's AS on the router", v.Address, v.LocalAS)
+			return fmt.Sprintf("%s does not take this director for AS %d: fix local_as, or the neighbor's AS on the router", v.Router(), v.LocalAS)
 		case "received 2/3":
-			return fmt.Sprintf("%s does not take this director's BGP identifier, which another one may have: give it one of its own in router_ids", v.Address)
+			return fmt.Sprintf("%s does not take this director's BGP identifier, which another one may have: give it one of its own in router_ids", v.Router())
 		case "received 2/6":
-			return fmt.Sprintf("%s rejects a hold time of %s: raise hold_time", v.Address, v.HoldTime)
+			return fmt.Sprintf("%s rejects a hold time of %s: raise hold_time", v.Router(), v.HoldTime)
 		case "received 2/7":
-			return fmt.Sprintf("%s takes no %s routes from this director: activate the neighbor for %s on the router", v.Address, family, family)
+			return fmt.Sprintf("%s takes no %s routes from this director: activate the neighbor for %s on the router", v.Router(), family, family)
 		case "received 6/1":
-			return fmt.Sprintf("%s takes no more routes from this director: raise the neighbor's limit of prefixes on the router, and clear the session there", v.Address)
+			return fmt.Sprintf("%s takes no more routes from this director: raise the neighbor's limit of prefixes on the router, and clear the session there", v.Router())
 		case "received 6/2":
-			return fmt.Sprintf("it was shut down on %s: start the neighbor there again", v.Address)
+			return fmt.Sprintf("it was shut down on %s: start the neighbor there again", v.Router())
 		case "received 6/3":
-			return fmt.Sprintf("%s does not have this director as a neighbor any more: add it there", v.Address)
+			return fmt.Sprintf("%s does not have this director as a neighbor any more: add it there", v.Router())
 		case "received 6/10":
-			return fmt.Sprintf("%s has not heard this director by BFD: see that the way between them works, and that no firewall drops UDP port 3784", v.Address)
+			return fmt.Sprintf("%s has not heard this director by BFD: see that the way between them works, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
 		}
 	}
 	switch text {
 	case "hold-timer-expired":
-		return fmt.Sprintf("nothing was heard of %s for the hold time", v.Address)
+		return fmt.Sprintf("nothing was heard of %s for the hold time", v.Router())
 	case "read-failed", "write-failed", "graceful-restart":
-		return fmt.Sprintf("the connection to %s was lost", v.Address)
+		return fmt.Sprintf("the connection to %s was lost", v.Router())
 	}
-	return fmt.Sprintf("the session with %s ended: %s", v.Address, text)
+	return fmt.Sprintf("the session with %s ended: %s", v.Router(), text)
 }
 
 // whyUnreached says why a router could not be called, and what to do.
@@ -70,24 +71,48 @@ func whyUnreached(err error, v spec.BGPPeer) string {
 	var timeout net.Error
 	switch {
 	case errors.Is(err, unix.EHOSTUNREACH):
-		return fmt.Sprintf("no machine answers to %s: see that it is the router's address, on a network of this director, and that the router runs", v.Address)
+		return fmt.Sprintf("no machine answers to %s: see that it is the router's address, on a network of this director, and that the router runs", v.Router())
 	case errors.Is(err, unix.ENETUNREACH):
-		return fmt.Sprintf("this director has no route to %s: the router has to be on a network of this director", v.Address)
+		return fmt.Sprintf("this director has no route to %s: fix the address, or add a route", v.Router())
+	case v.Interface != "" && (errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENODEV)):
+		return fmt.Sprintf("this director has no interface %q: fix interface", v.Interface)
+	case errors.Is(err, unix.EADDRNOTAVAIL) && !v.SourceAddress.IsValid():
+		return fmt.Sprintf("this director has no address from which to reach %s: check the addresses of its interface", v.Router())
 	case errors.Is(err, unix.EADDRNOTAVAIL):
 		return fmt.Sprintf("%s is not an address of this director any more: fix source_addresses", v.SourceAddress)
 	case errors.Is(err, unix.ECONNREFUSED):
-		return fmt.Sprintf("%s refuses %s: see that BGP runs there, and listens", v.Address, on)
+		return fmt.Sprintf("%s refuses %s: see that BGP runs there, and listens", v.Router(), on)
+	case errors.As(err, &timeout) && timeout.Timeout() && v.TTLSecurity:
+		return whySilent(v) + "; if it does, check the password and firewalls"
 	case errors.As(err, &timeout) && timeout.Timeout() && v.Password != "":
-		return fmt.Sprintf("%s does not answer on %s: see that it has the same password for this director, and that no firewall drops the packets", v.Address, on)
+		return fmt.Sprintf("%s does not answer on %s: see that it has the same password for this director, and that no firewall drops the packets", v.Router(), on)
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return fmt.Sprintf("%s does not answer on %s: see that it wants no password of this director, and that no firewall drops the packets", v.Address, on)
+		return fmt.Sprintf("%s does not answer on %s: see that it wants no password of this director, and that no firewall drops the packets", v.Router(), on)
 	}
-	return fmt.Sprintf("%s cannot be called on %s: %s", v.Address, on, err)
+	return fmt.Sprintf("%s cannot be called on %s: %s", v.Router(), on, err)
+}
+
+// whySilent explains a router that ttl_security may have silenced.
+func whySilent(v spec.BGPPeer) string {
+	return fmt.Sprintf("no BGP message from %s arrives with a TTL of at least %d: check that multihop covers the hops to the router, "+
+		"and that it has TTL security for this neighbor", v.Router(), v.MinTTL())
+}
+
+// whyUnconfirmed explains a session that only this director considers established.
+func whyUnconfirmed(v spec.BGPPeer) string {
+	return fmt.Sprintf("%s drops this director's packets after accepting the connection, so it has no routes: "+
+		"raise the hop count of its TTL security, or check its packet filters", v.Router())
+}
+
+// whyNoBFD explains an established session whose BFD is down.
+func whyNoBFD(v spec.BGPPeer) string {
+	return fmt.Sprintf("BFD is down, so a cut is noticed late: see that %s has BFD for this neighbor, that both or neither use multihop, "+
+		"and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
 }
 
 // whyHungUp says what a router lacks that ends the connection without a word.
 func whyHungUp(from netip.Addr, v spec.BGPPeer) string {
-	return fmt.Sprintf("%s hangs up at once: it needs %s as a neighbor in AS %d, activated for %s and not shut down", v.Address, from, v.LocalAS, spec.FamilyOf(v.Address))
+	return fmt.Sprintf("%s hangs up at once: it needs %s as a neighbor in AS %d, activated for %s and not shut down", v.Router(), from, v.LocalAS, spec.FamilyOf(v.Address))
 }
 
 // whyNotOpened says why no session can begin with a router that introduces itself so, or "".
@@ -105,7 +130,7 @@ func whyNotOpened(open *bgp.BGPOpen, v spec.BGPPeer) string {
 }
 
 func wrongRemoteAS(actual int64, v spec.BGPPeer) string {
-	return fmt.Sprintf("%s is in AS %d, and remote_as is %d: fix remote_as or address", v.Address, actual, v.RemoteAS)
+	return fmt.Sprintf("%s is in AS %d, and remote_as is %d: fix remote_as or address", v.Router(), actual, v.RemoteAS)
 }
 
 func familyOf(v spec.BGPPeer) bgp.Family {
@@ -137,5 +162,5 @@ func deaf(capabilities []bgp.ParameterCapabilityInterface, v spec.BGPPeer) strin
 	if !said && v.Address.Is4() {
 		return "" // a router that says nothing takes IPv4 (RFC 4760 §8)
 	}
-	return fmt.Sprintf("%s takes no %s routes in this session: activate the neighbor for %s on the router", v.Address, spec.FamilyOf(v.Address), spec.FamilyOf(v.Address))
+	return fmt.Sprintf("%s takes no %s routes in this session: activate the neighbor for %s on the router", v.Router(), spec.FamilyOf(v.Address), spec.FamilyOf(v.Address))
 }

@@ -61,7 +61,7 @@ func (r *retention) extendPeers(d spec.Desired, previous map[string]spec.BGPPeer
 			continue
 		}
 		for _, successor := range d.BGPPeers {
-			if successor.Address == v.Address { // a router has one session
+			if successor.Router() == v.Router() { // a router has one session
 				v = successor
 			}
 		}

@@ -1,6 +1,7 @@
 package bgp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,6 +57,8 @@ type session struct {
 	since time.Time
 	// deaf: it is there, and of no use.
 	deaf bool
+	// unconfirmed: the router has not acknowledged the message that completes the session on its side.
+	unconfirmed bool
 }
 
 // NewServer returns a speaker without peers. It calls changed when a session begins or ends.
@@ -106,8 +109,8 @@ func (s *Server) Peers() map[string]Session {
 	defer s.mu.Unlock()
 	all := map[string]Session{}
 	for name, v := range s.names {
-		is, known := s.sessions[v.Address]
-		is.Begins = !known
+		is, known := s.sessions[v.Router()]
+		is.Begins = is.Begins || !known
 		all[name] = is.Session
 	}
 	return all
@@ -120,7 +123,11 @@ func (s *Server) Stop(graceful bool) {
 	s.stop(graceful)
 }
 
-const portBGP = 179
+const (
+	portBGP = 179
+	// sentTTL suits every router: one with TTL security (RFC 5082) requires it, and the others accept any.
+	sentTTL = 255
+)
 
 // changesRouterID reports whether the speaker must restart with another BGP identifier. Deleting the peer that
 // configured the identifier is no reason to reset the other sessions.
@@ -187,11 +194,11 @@ func (s *Server) setPeers(peers map[string]spec.BGPPeer) error {
 		if is, stays := peers[name]; stays && is.SameSession(was) {
 			continue
 		}
-		if err := s.speaker.DeletePeer(ctx, &api.DeletePeerRequest{Address: was.Address.String()}); err != nil {
+		if err := s.speaker.DeletePeer(ctx, &api.DeletePeerRequest{Address: was.Router().String()}); err != nil {
 			errs = append(errs, fmt.Errorf("end the session with %s: %w", was, err))
 		}
 		s.mu.Lock()
-		delete(s.sessions, was.Address)
+		delete(s.sessions, was.Router())
 		s.mu.Unlock()
 	}
 	s.setBFD(peers)
@@ -213,24 +220,24 @@ func (s *Server) setPeers(peers map[string]spec.BGPPeer) error {
 func (s *Server) peer(v spec.BGPPeer) *api.Peer {
 	seconds := func(d spec.Duration) uint64 { return uint64(d.Std() / time.Second) } // #nosec G115 -- validated
 	family := &api.Family{Afi: api.Family_AFI_IP, Safi: api.Family_SAFI_UNICAST}
+	source := netip.IPv4Unspecified() // otherwise the speaker selects a link-local address once, and that may be a VIP
 	if v.Address.Is6() {
-		family.Afi = api.Family_AFI_IP6
+		family.Afi, source = api.Family_AFI_IP6, netip.IPv6Unspecified()
 	}
 	const retry = 2 // seconds, and the least that there is
 	p := &api.Peer{
 		Conf: &api.PeerConf{
-			NeighborAddress: v.Address.String(), AuthPassword: string(v.Password),
+			NeighborAddress: v.Router().String(), AuthPassword: string(v.Password),
 			PeerAsn: uint32(v.RemoteAS), LocalAsn: uint32(v.LocalAS), // #nosec G115 -- validated
 		},
 		Timers: &api.Timers{Config: &api.TimersConfig{
 			HoldTime: seconds(v.HoldTime), KeepaliveInterval: max(1, seconds(v.HoldTime)/3),
 			ConnectRetry: retry, IdleHoldTimeAfterReset: retry,
 		}},
-		Transport: &api.Transport{},
-		AfiSafis:  []*api.AfiSafi{{Config: &api.AfiSafiConfig{Family: family, Enabled: true}}},
-	}
-	if v.SourceAddress.IsValid() {
-		p.Transport.LocalAddress = v.SourceAddress.String()
+		Transport: &api.Transport{LocalAddress: cmp.Or(v.Source(), source).String()},
+		// This makes it send with sentTTL.
+		TtlSecurity: &api.TtlSecurity{Enabled: true, TtlMin: uint32(v.MinTTL())}, // #nosec G115 -- validated
+		AfiSafis:    []*api.AfiSafi{{Config: &api.AfiSafiConfig{Family: family, Enabled: true}}},
 	}
 	if v.GracefulRestart > 0 {
 		// We take no routes, so there is nothing to wait for before ours are announced again.
@@ -320,8 +327,12 @@ func (s *Server) peerChanged(e *apiutil.WatchEventMessage_PeerEvent, _ time.Time
 		is = session{since: time.Now()}
 		is.Reason = deaf(to.RemoteCap, v)
 		is.deaf = is.Reason != ""
-		is.Established = !is.deaf
-		is.rejected = is.deaf
+		if is.rejected = is.deaf; !is.deaf {
+			is.unconfirmed, is.Begins, is.Reason = true, !known || was.Begins, was.Reason
+			go s.confirm(v, is.since, e.Peer.Transport)
+		}
+	case to.SessionState == bgp.BGP_FSM_IDLE && was.unconfirmed && was.Reason == whyUnconfirmed(v):
+		is = session{Session: Session{Reason: was.Reason}} // more specific than the hold timer
 	case to.SessionState == bgp.BGP_FSM_IDLE && to.DisconnectMessage != "":
 		is = session{Session: Session{Reason: whyEnded(to.DisconnectMessage, v), rejected: rejectsOpen(to.DisconnectMessage)}}
 	}
@@ -338,7 +349,7 @@ func (s *Server) peerChanged(e *apiutil.WatchEventMessage_PeerEvent, _ time.Time
 // peerAt returns the peer at an address. The caller holds mu.
 func (s *Server) peerAt(a netip.Addr) (spec.BGPPeer, bool) {
 	for _, v := range s.names {
-		if v.Address == a {
+		if v.Router() == a {
 			return v, true
 		}
 	}
@@ -366,7 +377,7 @@ func identifier(peers map[string]spec.BGPPeer) netip.Addr {
 	sum := fnv.New32a()
 	_, _ = sum.Write([]byte(host)) // it never fails
 	for _, v := range peers {
-		if a := addressTowards(v.Address); a.IsValid() {
+		if a := addressTowards(v.Router()); a.IsValid() {
 			_, _ = sum.Write(a.AsSlice())
 			break
 		}

@@ -50,13 +50,13 @@ func (r Route) equal(other Route) bool { return reflect.DeepEqual(r, other) }
 func (w Wanted) byAddress() Wanted {
 	is := Wanted{Peers: map[string]spec.BGPPeer{}, Routes: map[netip.Addr]Route{}}
 	for _, v := range w.Peers {
-		is.Peers[v.Address.String()] = v
+		is.Peers[v.Router().String()] = v
 	}
 	for a, r := range w.Routes {
 		var peers []string
 		for _, name := range r.Peers {
 			if v, ok := w.Peers[name]; ok {
-				peers = append(peers, v.Address.String())
+				peers = append(peers, v.Router().String())
 			}
 		}
 		slices.Sort(peers)

@@ -124,7 +124,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "BFD between {{ $labels.instance }} and {{ $labels.bgp_peer }} is down, so a failure would be detected late"
-          action: "Enable BFD for this neighbor on the router, and allow UDP port 3784."
+          action: "Enable BFD for this neighbor on the router, and allow UDP port 3784, or 4784 with multihop."
 
       - alert: LVSHookFails
         expr: lvs_hook_failing == 1

@@ -37,7 +37,7 @@ func (v BGPPeer) SameSession(other BGPPeer) bool {
 func SessionsReset(peers map[string]BGPPeer, name string, v BGPPeer) []string {
 	newID := RouterID(WithPeer(peers, name, v)) != RouterID(peers)
 	return slices.DeleteFunc(sortedNames(peers), func(other string) bool {
-		replaced := other == name || peers[other].Address == v.Address
+		replaced := other == name || peers[other].Router() == v.Router()
 		return !newID && (!replaced || peers[other].SameSession(v))
 	})
 }

@@ -73,6 +73,11 @@ func TestValidateBGPPeer(t *testing.T) {
 		"a hold time of 3.5 s":      {func(v *BGPPeer) { v.HoldTime = Duration(3500 * time.Millisecond) }, "/hold_time", "3.5s is not a number of whole seconds"},
 		"graceful without BFD":      {func(v *BGPPeer) { v.GracefulRestart = Duration(time.Minute) }, "/graceful_restart", "without bfd the router would go on sending"},
 		"a password of 81 bytes":    {func(v *BGPPeer) { v.Password = Secret(strings.Repeat("a", 81)) }, "/password", "it has 81 bytes"},
+		"a zone":                    {func(v *BGPPeer) { v.Address = netip.MustParseAddr("fe80::1%eth0") }, "/address", `fe80::1%eth0 has a zone: remove it, and set interface to "eth0"`},
+		"a needless interface":      {func(v *BGPPeer) { v.Interface = "eth0" }, "/interface", "192.0.2.1 is not a link-local IPv6 address"},
+		"multihop of one hop":       {func(v *BGPPeer) { v.Multihop = 1 }, "/multihop", "1 is out of range"},
+		"multihop of 256 hops":      {func(v *BGPPeer) { v.Multihop = 256 }, "/multihop", "256 is out of range"},
+		"link-local and multihop":   {func(v *BGPPeer) { v.Address, v.Multihop = netip.MustParseAddr("fe80::1"), 2 }, "/multihop", "fe80::1 is link-local"},
 		"a source of another kind":  {func(v *BGPPeer) { v.SourceAddress = netip.MustParseAddr("2001:db8::1") }, "/source_address", "2001:db8::1 is not of the family"},
 		"an identifier of 16 bytes": {func(v *BGPPeer) { v.RouterID = netip.MustParseAddr("2001:db8::1") }, "/router_id", "2001:db8::1 is no BGP identifier"},
 	} {

@@ -15,7 +15,10 @@ import (
 // BGPPeer is a router to which a director announces addresses (BGP, RFC 4271). The director calls it, and takes no routes
 // from it.
 type BGPPeer struct {
-	Address         netip.Addr `json:"address" doc:"address of the router on a network of the director; routes of its family are announced to it"`
+	Address         netip.Addr `json:"address" doc:"address of the router; routes of its family are announced to it"`
+	Interface       string     `json:"interface,omitempty" required:"false" doc:"interface of the director on which a link-local IPv6 address is; only for such an address"`
+	Multihop        int        `json:"multihop,omitzero" required:"false" minimum:"0" maximum:"255" doc:"maximum number of hops to a router on another network, 2 to 255; selects multihop BFD (RFC 5883) and sets the limit of ttl_security"`
+	TTLSecurity     bool       `json:"ttl_security,omitzero" required:"false" doc:"drop BGP packets from further away than the router (RFC 5082); the router must send with TTL 255"`
 	RemoteAS        int64      `json:"remote_as" minimum:"1" maximum:"4294967295" doc:"number of the router's autonomous system"`
 	LocalAS         int64      `json:"local_as" minimum:"1" maximum:"4294967295" doc:"number of the director's autonomous system"`
 	HoldTime        Duration   `json:"hold_time" required:"false" doc:"default 9s; after so long without a message the other side counts as gone; 3s to 18h12m15s in whole seconds"`
@@ -41,6 +44,7 @@ const (
 	maxGracefulRestart = 4095 * time.Second // RFC 4724 §3
 	minBFDInterval     = 10 * time.Millisecond
 	maxBFDInterval     = 10 * time.Second
+	maxTTL             = 255
 	maxTCPKey          = 80 // TCP_MD5SIG_MAXKEYLEN
 )
 
@@ -67,6 +71,35 @@ func (v *BFD) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 // External reports whether the router is in another autonomous system.
 func (v *BGPPeer) External() bool { return v.RemoteAS != v.LocalAS }
 
+// Router returns the address that identifies the router on a director. A link-local one has its interface as the zone.
+func (v BGPPeer) Router() netip.Addr { return v.Address.WithZone(v.Interface) }
+
+// Source returns SourceAddress in a form that a socket can bind.
+func (v BGPPeer) Source() netip.Addr {
+	if needsZone(v.SourceAddress) {
+		return v.SourceAddress.WithZone(v.Interface)
+	}
+	return v.SourceAddress
+}
+
+// MinTTL returns the lowest TTL that a packet from the router may have.
+func (v BGPPeer) MinTTL() int {
+	if !v.TTLSecurity {
+		return 1
+	}
+	return maxTTL + 1 - max(1, v.Multihop)
+}
+
+// LacksInterface reports a link-local address without an interface. Validate accepts that, because older agents stored it.
+func (v BGPPeer) LacksInterface() (errs FieldErrors) {
+	if needsZone(v.Address) && v.Interface == "" {
+		errs.add("/interface", "%s is link-local: set interface to the interface that the router is on", v.Address)
+	}
+	return errs
+}
+
+func needsZone(a netip.Addr) bool { return a.Is6() && a.IsLinkLocalUnicast() }
+
 func (v *BGPPeer) secrets() []secretField {
 	return []secretField{{"/password", &v.Password, v.PasswordVersion}}
 }
@@ -74,9 +107,7 @@ func (v *BGPPeer) secrets() []secretField {
 // Validate reports everything that is wrong with the values themselves.
 func (v *BGPPeer) Validate() FieldErrors {
 	var errs FieldErrors
-	if problem := unicast(v.Address); problem != "" {
-		errs.add("/address", "%s", problem)
-	}
+	v.validatePath(&errs)
 	errs.autonomousSystem("/remote_as", v.RemoteAS)
 	errs.autonomousSystem("/local_as", v.LocalAS)
 	errs.seconds("/hold_time", v.HoldTime, minHoldTime, maxHoldTime)
@@ -108,6 +139,28 @@ func (v *BGPPeer) Validate() FieldErrors {
 	return errs
 }
 
+// validatePath checks the settings that say where the router is.
+func (v *BGPPeer) validatePath(errs *FieldErrors) {
+	if zone := v.Address.Zone(); zone != "" && needsZone(v.Address) {
+		errs.add("/address", "%s has a zone: remove it, and set interface to %q", v.Address, zone)
+	} else if problem := unicast(v.Address); problem != "" {
+		errs.add("/address", "%s", problem)
+	}
+	if v.Interface != "" {
+		errs.interfaceName("/interface", v.Interface)
+		if v.Address.IsValid() && !needsZone(v.Address) {
+			errs.add("/interface", "%s is not a link-local IPv6 address, so the routing table selects the interface: remove interface", v.Address)
+		}
+	}
+	switch {
+	case v.Multihop == 0:
+	case v.Multihop < 2 || v.Multihop > maxTTL:
+		errs.add("/multihop", "%d is out of range: use 2 to %d, or remove multihop for a directly connected router", v.Multihop, maxTTL)
+	case v.Address.IsLinkLocalUnicast():
+		errs.add("/multihop", "%s is link-local, so it is directly connected: remove multihop", v.Address)
+	}
+}
+
 func (e *FieldErrors) autonomousSystem(pointer string, number int64) {
 	if number < 1 || number > maxAS {
 		e.add(pointer, "%d is no number of an autonomous system: use 1 to %d, for yourself 64512 to 65534 or 4200000000 to 4294967294", number, int64(maxAS))
@@ -132,8 +185,8 @@ func (d Desired) FitBGPPeer(name string, v BGPPeer) Fit {
 		o := d.BGPPeers[other]
 		switch {
 		case other == name:
-		case o.Address == v.Address:
-			fit.Conflicts.add("/address", "%s is BGP peer %q already: a router is one peer", v.Address, other)
+		case o.Router() == v.Router():
+			fit.Conflicts.add("/address", "%s is BGP peer %q already: a router is one peer", v.Router(), other)
 		case d.BGPPeers[name].RouterID.IsValid(): // a new router ID reaches the peers one at a time
 		case v.RouterID.IsValid() && o.RouterID.IsValid() && v.RouterID != o.RouterID:
 			fit.Conflicts.add("/router_id", "it is %s for BGP peer %q: a director has one", o.RouterID, other)
@@ -158,7 +211,7 @@ const (
 )
 
 // String names the peer as a sentence does.
-func (v BGPPeer) String() string { return fmt.Sprintf("%s (AS %d)", v.Address, v.RemoteAS) }
+func (v BGPPeer) String() string { return fmt.Sprintf("%s (AS %d)", v.Router(), v.RemoteAS) }
 
 // renameAdvertisedTo updates the anycast addresses that are announced to a renamed BGP peer.
 func (d Desired) renameAdvertisedTo(peer, name string) (changes []Change) {

@@ -119,3 +119,26 @@ func TestRoutingDaemonsOfTheGuideAnnounceKernelRoutes(t *testing.T) {
 	}
 	awaitHops(t, r, "192.0.2.11", "192.0.2.12")
 }
+
+// The spine of the guide sends to both racks, and leaves out one whose director is a last resort.
+func TestRacksOfTheGuide(t *testing.T) {
+	t.Parallel()
+	core := lab.Start(t)
+	spine := core.Host(t, "spine", "192.0.2.1/24")
+	startDaemon(t, spine, "### One router and AS per rack", "FRR")
+	var directors []*director
+	for _, number := range []string{"101", "102"} {
+		rack, top := lab.Start(t), core.Host(t, "top"+number, "192.0.2."+number+"/24")
+		must(t, top.PlugInto(rack, "eth1", lab.Prefixes(t, []string{"198.51.100.1/25"})...))
+		config := strings.NewReplacer("router bgp 65000", "router bgp 65"+number+"\n bgp router-id 192.0.2."+number+"\n neighbor 192.0.2.1 remote-as 65000",
+			"192.0.2.1", "198.51.100.1").Replace(guide(t, "## The router", "FRR"))
+		_, err := top.StartFRR(t.Context(), config, "bfdd", "bgpd")
+		must(t, err)
+		directors = append(directors, startDirector(t, rack.Host(t, "d"+number, "198.51.100.11/25"),
+			`{"peers":{"rack`+number+`":{"address":"198.51.100.1","remote_as":65`+number+`,"local_as":65001}}}`,
+			`{"addresses":{"web":{"addresses":["203.0.113.100"],"peers":["rack101","rack102"]}}}`))
+	}
+	awaitHops(t, spine, "192.0.2.101", "192.0.2.102")
+	directors[0].ask(`{"up":false}`)
+	awaitHops(t, spine, "192.0.2.102")
+}

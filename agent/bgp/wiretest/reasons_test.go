@@ -28,6 +28,7 @@ router bgp 65000
  neighbor 192.0.2.16 remote-as 65001
  neighbor 192.0.2.17 remote-as 65001
  neighbor 192.0.2.18 remote-as 65001
+ neighbor 192.0.2.24 remote-as 65001
  address-family ipv4 unicast
   no neighbor 192.0.2.16 activate
   neighbor 192.0.2.17 maximum-prefix 1
@@ -36,6 +37,7 @@ router bgp 65000
 `)
 	const (
 		web  = `{"addresses":{"web":{"addresses":["203.0.113.100"],"peers":["router"]}}}`
+		web6 = `{"addresses":{"web":{"addresses":["2001:db8:1::100"],"peers":["router"]}}}`
 		four = `{"addresses":{"a":{"addresses":["203.0.113.1"],"peers":["router"],"communities":["65000:1"]},
 			"b":{"addresses":["203.0.113.2"],"peers":["router"],"communities":["65000:2"]},
 			"c":{"addresses":["203.0.113.3"],"peers":["router"],"communities":["65000:3"]},
@@ -52,7 +54,10 @@ router bgp 65000
 		{"no-bfd", "18", `"address":"192.0.2.1","remote_as":65000,"bfd":{}`, web, spec.PeerEstablished, "BFD is down, so a cut is noticed late: see that 192.0.2.1 has BFD"},
 		{"absent", "19", `"address":"192.0.2.2","remote_as":65000`, web, spec.PeerDown, "no machine answers to 192.0.2.2: see that"},
 		{"no-daemon", "20", `"address":"192.0.2.15","remote_as":65000`, web, spec.PeerDown, "192.0.2.15 refuses TCP port 179: see that BGP runs there"},
-		{"elsewhere", "21", `"address":"198.51.100.1","remote_as":65000`, web, spec.PeerDown, "this director has no route to 198.51.100.1: the router has to be on a network of this director"},
+		{"elsewhere", "21", `"address":"198.51.100.1","remote_as":65000`, web, spec.PeerDown, "this director has no route to 198.51.100.1: fix the address"},
+		{"no-zone", "22", `"address":"fe80::1","remote_as":65000`, web6, spec.PeerDown, "fe80::1 is link-local: set interface"},
+		{"no-interface", "23", `"address":"fe80::1","interface":"eth9","remote_as":65000`, web6, spec.PeerDown, `this director has no interface "eth9"`},
+		{"ttl", "24", `"address":"192.0.2.1","remote_as":65000,"ttl_security":true`, web, spec.PeerDown, "no BGP message from 192.0.2.1 arrives with a TTL of at least 255"},
 	} {
 		h := n.Host(t, tt.name, "192.0.2."+tt.at+"/24")
 		t.Run(tt.name, func(t *testing.T) {

@@ -38,14 +38,21 @@ func peerEdits(all scope) {
 	s.right(`router_ids.d1="10.0.0.1"`, shared, with(`/bgp_peer.*.router_ids.d1="10.0.0.1"`))
 
 	session := s.and(with(`address="192.0.2.50"; remote_as=65000; local_as=65001; password_wo=; password_wo_version=;
-		source_addresses=; bfd=; graceful_restart=`))
+		source_addresses=; bfd=; graceful_restart=; multihop=; ttl_security=`))
 	session.right(`address="192.0.2.51"`)
 	session.right(`password_wo="secret"; password_wo_version=2`, with(`address="192.0.2.52"; password_wo="secret"; password_wo_version=1`))
 	session.right(`remote_as=65010`, with(`address="192.0.2.53"`))
 	session.right(`local_as=65011`, with(`address="192.0.2.54"`))
+	session.right(`ttl_security=true; multihop=2`, with(`address="192.0.2.55"`))
+	session.wrong(`ttl_security=true; multihop=1`, tagged("wrong"))
 	session.right(`source_addresses.d1="192.0.2.111"`, shared)
 	session.right(`bfd.interval="2s"; bfd.multiplier=8; graceful_restart="5s"`, with(`bfd.interval="1s"; bfd.multiplier=5`))
 	s.each(Slip, `source_addresses.d1="192.0.2.200"`, shared)
+
+	// The routers have no IPv6, so a link-local peer gets no address to announce.
+	linkLocal := all.in("bgp_peer.spare", on(Anycast), family("BGP"), with(`name="spare"; address="fe80::50"; interface="eth0"; remote_as=65000; local_as=65001`))
+	linkLocal.right(`interface="eth1"`)
+	linkLocal.wrong(`interface="eht0"`)
 
 	perDirector := s.and(tagged("per-director"), given(`for_each=toset(local.directors); directors=[each.key];
 		/anycast_address.web.peers.0=values(lvs_bgp_peer.r1)[0].name`))

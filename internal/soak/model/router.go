@@ -32,6 +32,7 @@ var peerings = []struct {
 	{65000, 65001, `password "secret";`},
 	{65010, 65001, ""},
 	{65000, 65011, ""},
+	{65000, 65001, "ttl security on;"},
 }
 
 type router struct {

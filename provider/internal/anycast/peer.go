@@ -34,8 +34,8 @@ func bgpPeerKind() lifecycle.Kind[spec.BGPPeer, spec.BGPPeerState] {
 	k.Rules = conflicts.BGPPeer
 	k.Naming = lifecycle.Naming[spec.BGPPeer]{
 		Attribute: "name",
-		Same:      func(a, b spec.BGPPeer) bool { return a.Address == b.Address },
-		Needs:     []string{"address"},
+		Same:      func(a, b spec.BGPPeer) bool { return a.Router() == b.Router() },
+		Needs:     []string{"address", "interface"},
 	}
 	return k
 }

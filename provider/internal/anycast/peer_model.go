@@ -28,6 +28,9 @@ type bgpPeerModel struct {
 	lifecycle.TimeoutsModel
 	Name              types.String         `tfsdk:"name"`
 	Address           iptypes.IPAddress    `tfsdk:"address"`
+	Interface         types.String         `tfsdk:"interface"`
+	Multihop          types.Int64          `tfsdk:"multihop"`
+	TTLSecurity       types.Bool           `tfsdk:"ttl_security"`
 	RemoteAS          types.Int64          `tfsdk:"remote_as"`
 	LocalAS           types.Int64          `tfsdk:"local_as"`
 	HoldTime          timetypes.GoDuration `tfsdk:"hold_time"`
@@ -53,6 +56,8 @@ func (m *bgpPeerModel) CopyWriteOnly(config *bgpPeerModel) {
 func (m *bgpPeerModel) ToSpec(director string) spec.BGPPeer {
 	v := spec.DefaultBGPPeer()
 	v.Address = attribute.ParseAddress(m.Address)
+	v.Interface, v.Multihop = attribute.StringOr(m.Interface, ""), attribute.IntOr(m.Multihop, 0)
+	v.TTLSecurity = attribute.BoolOr(m.TTLSecurity, false)
 	v.RemoteAS, v.LocalAS = int64(attribute.IntOr(m.RemoteAS, 1)), int64(attribute.IntOr(m.LocalAS, 1))
 	v.HoldTime = attribute.DurationOr(m.HoldTime, v.HoldTime, v.HoldTime)
 	if o := m.BFD; !o.IsNull() {
@@ -85,6 +90,10 @@ func (m *bgpPeerModel) FromSpecs(actual map[string]spec.BGPPeer) {
 	shared.SourceAddress, shared.RouterID = netip.Addr{}, netip.Addr{}
 	v := drift.MergeAgreed(shared, common)
 	m.Address = attribute.AddressValue(v.Address, m.Address)
+	m.Interface, m.Multihop = attribute.StringOrNull(v.Interface, m.Interface), attribute.IntOrNull(v.Multihop, m.Multihop)
+	if v.TTLSecurity || !m.TTLSecurity.IsNull() {
+		m.TTLSecurity = types.BoolValue(v.TTLSecurity)
+	}
 	m.RemoteAS, m.LocalAS = types.Int64Value(v.RemoteAS), types.Int64Value(v.LocalAS)
 	m.HoldTime = attribute.DurationValue(v.HoldTime)
 	m.BFD = types.ObjectNull(bfdType().AttrTypes)
@@ -173,15 +182,21 @@ func bgpPeerSchema(ctx context.Context) schema.Schema {
 		MarkdownDescription: "A router to which directors announce addresses by BGP, so that it spreads connections over " +
 			"all of them: see `lvs_anycast_address`. The directors call the router, and take no routes from it.",
 		Attributes: map[string]schema.Attribute{
-			"name": attribute.MutableName("BGP peer", "Another name changes in place, and the sessions go on. With another `address` at "+
+			"name": attribute.MutableName("BGP peer", "Another name changes in place, and the sessions go on. With another `address` or `interface` at "+
 				"the same time it is another object, and forces replacement."),
 			"address": schema.StringAttribute{
-				CustomType:    iptypes.IPAddressType{},
-				Required:      true,
-				PlanModifiers: []planmodifier.String{attribute.UseStateForEqualAddress()},
-				MarkdownDescription: "Address of the router on a network that the directors are on. It hears of addresses " +
-					"of the same family: for both, make two peers.",
+				CustomType:          iptypes.IPAddressType{},
+				Required:            true,
+				PlanModifiers:       []planmodifier.String{attribute.UseStateForEqualAddress()},
+				MarkdownDescription: "Address of the router. It gets the routes of the same address family: for IPv4 and IPv6, create two peers.",
 			},
+			"interface": schema.StringAttribute{Optional: true,
+				MarkdownDescription: "Interface that the router is on. Required for a link-local IPv6 `address`, and not allowed otherwise."},
+			"multihop": schema.Int64Attribute{Optional: true,
+				MarkdownDescription: "Maximum number of hops to a router that is not directly connected, 2 to 255. It selects " +
+					"multihop BFD (RFC 5883) and sets the limit of `ttl_security`."},
+			"ttl_security": attribute.OptionalBool("Drop BGP packets that come from further away than the router (RFC 5082). " +
+				"Enable TTL security on the router first. A router can use it without this setting."),
 			"remote_as": schema.Int64Attribute{Required: true,
 				MarkdownDescription: "Number of the router's autonomous system, 1 to 4294967295."},
 			"local_as": schema.Int64Attribute{Required: true,

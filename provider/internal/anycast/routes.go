@@ -34,7 +34,7 @@ func routesVia(s *spec.Snapshot, peers []string) (routes []route) {
 		peer := s.BGPPeers[name]
 		for _, address := range announcedTo(s, name) {
 			for _, r := range routesOf(s, address) {
-				if r.router = peer.Spec.Address; peer.Status.State == spec.PeerEstablished && r.vip.Is4() == r.router.Is4() {
+				if r.router = peer.Spec.Router(); peer.Status.State == spec.PeerEstablished && r.vip.Is4() == r.router.Is4() {
 					routes = append(routes, r)
 				}
 			}

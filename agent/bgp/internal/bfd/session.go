@@ -13,7 +13,10 @@ import (
 
 // Config describes a session.
 type Config struct {
+	// Router has a zone if it is link-local.
 	Router netip.Addr
+	// Hops is the greatest distance of the router. Above 1, the session is multihop (RFC 5883).
+	Hops int
 	// Source is the local address. The zero value leaves it to the routing table.
 	Source     netip.Addr
 	Interval   time.Duration
@@ -127,6 +130,6 @@ func (s *session) end(silence time.Duration) {
 // send ignores errors: the router's timer reports a path that does not work.
 func (s *session) send(p wire.BFDHeader) {
 	if data, err := p.MarshalBinary(); err == nil {
-		_, _ = s.socket.WriteToUDPAddrPort(data, netip.AddrPortFrom(s.config.Router, port))
+		_, _ = s.socket.WriteToUDPAddrPort(data, netip.AddrPortFrom(s.config.Router, Port(s.config.Hops)))
 	}
 }

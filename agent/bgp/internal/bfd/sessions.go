@@ -13,10 +13,14 @@ import (
 
 // Sessions has one session per router. It listens only while it has any. The zero value is ready for use.
 type Sessions struct {
-	mu       sync.Mutex
-	byRouter map[netip.Addr]*session
-	// listeners are by network: udp4 and udp6.
-	listeners map[string]*net.UDPConn
+	mu        sync.Mutex
+	byRouter  map[netip.Addr]*session
+	listeners map[listenerKey]*net.UDPConn
+}
+
+type listenerKey struct {
+	network string
+	port    uint16
 }
 
 // Start starts a session with a router that has none.
@@ -24,15 +28,15 @@ func (s *Sessions) Start(c Config) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byRouter == nil {
-		s.byRouter, s.listeners = map[netip.Addr]*session{}, map[string]*net.UDPConn{}
+		s.byRouter, s.listeners = map[netip.Addr]*session{}, map[listenerKey]*net.UDPConn{}
 	}
-	if network := networkOf(c.Router); s.listeners[network] == nil {
-		listener, err := listen(c.Router)
+	if key := (listenerKey{networkOf(c.Router), Port(c.Hops)}); s.listeners[key] == nil {
+		listener, err := listen(c.Router, key.port)
 		if err != nil {
 			return err
 		}
-		s.listeners[network] = listener
-		go s.receive(listener)
+		s.listeners[key] = listener
+		go s.receive(listener, key.port)
 	}
 	socket, err := openSender(c.Router, c.Source)
 	if err != nil {
@@ -59,7 +63,7 @@ func (s *Sessions) Stop(router netip.Addr, silence time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if delete(s.byRouter, router); len(s.byRouter) == 0 {
-		maps.DeleteFunc(s.listeners, func(_ string, l *net.UDPConn) bool { _ = l.Close(); return true })
+		maps.DeleteFunc(s.listeners, func(_ listenerKey, l *net.UDPConn) bool { _ = l.Close(); return true })
 	}
 }
 
@@ -70,7 +74,7 @@ func (s *Sessions) find(router netip.Addr) *session {
 }
 
 // receive hands packets to their sessions until the listener is closed.
-func (s *Sessions) receive(listener *net.UDPConn) {
+func (s *Sessions) receive(listener *net.UDPConn, port uint16) {
 	data, control := make([]byte, 256), make([]byte, 64)
 	for {
 		n, controlBytes, _, from, err := listener.ReadMsgUDPAddrPort(data, control)
@@ -78,10 +82,10 @@ func (s *Sessions) receive(listener *net.UDPConn) {
 			return
 		}
 		var p wire.BFDHeader
-		if err != nil || !isFromNeighbor(control[:controlBytes]) || p.UnmarshalBinary(data[:n]) != nil {
+		if err != nil || p.UnmarshalBinary(data[:n]) != nil {
 			continue
 		}
-		if one := s.find(from.Addr().Unmap().WithZone("")); one != nil {
+		if one := s.find(from.Addr().Unmap()); one != nil && Port(one.config.Hops) == port && isWithin(control[:controlBytes], one.config.Hops) {
 			select {
 			case one.packets <- p:
 			default:

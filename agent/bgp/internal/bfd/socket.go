@@ -12,13 +12,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// RFC 5881 §4 and §5.
+// RFC 5881 §4 and §5, and RFC 5883 §5.
 const (
 	port            = 3784
+	multihopPort    = 4784
 	firstSourcePort = 49152
 	lastSourcePort  = 65535
 	hopLimit        = 255
 )
+
+// Port returns the UDP port of a session with a router that is up to this many hops away.
+func Port(hops int) uint16 {
+	if hops > 1 {
+		return multihopPort
+	}
+	return port
+}
 
 type socketOption struct{ level, name, value int }
 
@@ -29,13 +38,13 @@ func networkOf(a netip.Addr) string {
 	return "udp6"
 }
 
-// listen opens the socket that receives from all routers of one family.
-func listen(router netip.Addr) (*net.UDPConn, error) {
+// listen opens the socket that receives from all routers of one family on a port.
+func listen(router netip.Addr, port uint16) (*net.UDPConn, error) {
 	reportHops := socketOption{unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1}
 	if router.Is4() {
 		reportHops = socketOption{unix.IPPROTO_IP, unix.IP_RECVTTL, 1}
 	}
-	return open(networkOf(router), netip.Addr{}, port, reportHops, socketOption{unix.SOL_SOCKET, unix.SO_REUSEADDR, 1})
+	return open(networkOf(router), netip.Addr{}, int(port), reportHops, socketOption{unix.SOL_SOCKET, unix.SO_REUSEADDR, 1})
 }
 
 // openSender opens a session's socket. Its port derives from the router, so that a resumed session usually keeps it.
@@ -63,15 +72,16 @@ func open(network string, address netip.Addr, port int, options ...socketOption)
 		})
 		return errors.Join(controlErr, err)
 	}}
-	socket, err := config.ListenPacket(context.Background(), network, (&net.UDPAddr{IP: address.AsSlice(), Port: port}).String())
+	socket, err := config.ListenPacket(context.Background(), network, (&net.UDPAddr{IP: address.AsSlice(), Zone: address.Zone(), Port: port}).String())
 	if err != nil {
 		return nil, fmt.Errorf("open a BFD socket: %w", err)
 	}
 	return socket.(*net.UDPConn), nil
 }
 
-// isFromNeighbor reports whether a packet's control message, which is its TTL or hop limit, shows that no router forwarded it.
-func isFromNeighbor(control []byte) bool {
+// isWithin reports whether a packet's control message, which is its TTL or hop limit, shows that it came over at most
+// this many hops.
+func isWithin(control []byte, hops int) bool {
 	messages, err := unix.ParseSocketControlMessage(control)
-	return err == nil && len(messages) == 1 && len(messages[0].Data) >= 4 && binary.NativeEndian.Uint32(messages[0].Data) == hopLimit
+	return err == nil && len(messages) == 1 && len(messages[0].Data) >= 4 && int(binary.NativeEndian.Uint32(messages[0].Data)) > hopLimit-max(1, hops)
 }

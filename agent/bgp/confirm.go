@@ -1,0 +1,55 @@
+package bgp
+
+import (
+	"net"
+	"net/netip"
+	"time"
+
+	"github.com/osrg/gobgp/v4/pkg/apiutil"
+	"github.com/vishvananda/netlink"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	minConfirmPoll, maxConfirmPoll = 5 * time.Millisecond, 250 * time.Millisecond
+	// confirmTimeout covers three retransmissions, and is below the shortest hold time.
+	confirmTimeout = 2 * time.Second
+)
+
+// confirm counts a session as established once the router's TCP has acknowledged all that was sent. BGP has no such
+// acknowledgment: the speaker needs only the router's KEEPALIVE, which also comes if the router drops the speaker's. FRR
+// does that with TTL security, which it applies to a connection after accepting it.
+func (s *Server) confirm(v spec.BGPPeer, since time.Time, t apiutil.Transport) {
+	local := netip.AddrPortFrom(t.LocalAddress, uint16(t.LocalPort)) // #nosec G115 -- a port
+	for pause := minConfirmPoll; ; pause = min(2*pause, maxConfirmPoll) {
+		confirmed := !hasUnacknowledged(local, netip.AddrPortFrom(v.Router(), portBGP))
+		s.mu.Lock()
+		was := s.sessions[v.Router()]
+		is, current := was, was.unconfirmed && was.since.Equal(since)
+		switch {
+		case !current:
+		case confirmed:
+			s.sessions[v.Router()] = session{Session: Session{Established: true}, since: since}
+		case time.Since(since) > confirmTimeout:
+			is.Begins, is.Reason = false, whyUnconfirmed(v)
+			s.sessions[v.Router()] = is
+		}
+		changed := s.sessions[v.Router()] != was
+		s.mu.Unlock()
+		if changed {
+			s.changed()
+		}
+		if !current || confirmed {
+			return
+		}
+		time.Sleep(pause)
+	}
+}
+
+// hasUnacknowledged reports whether a TCP connection has data in its send queue. It is false if the kernel cannot say,
+// as without the module tcp_diag.
+func hasUnacknowledged(local, remote netip.AddrPort) bool {
+	socket, err := netlink.SocketGet(net.TCPAddrFromAddrPort(local), net.TCPAddrFromAddrPort(remote))
+	return err == nil && socket.WQueue > 0
+}
