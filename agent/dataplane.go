@@ -48,6 +48,8 @@ type dataplane struct {
 	interfaces func() (map[string]spec.NetworkInterface, error)
 	// isLocal reports whether the host accepts packets to an address; nil where it is not touched.
 	isLocal func(netip.Addr) bool
+	// routeProblem says why IPVS cannot send to a real server; nil where the host is not touched.
+	routeProblem func(server netip.Addr, direct bool) link.RouteProblem
 	// connections reads the connection table; nil where there is none.
 	connections func() iter.Seq[conntable.Entry]
 	// speaker announces anycast addresses; nil is one that speaks BGP.
@@ -128,7 +130,7 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 	if err != nil {
 		return dataplane{}, err
 	}
-	wakeupLatency := &vrrp.WakeupLatency{}
+	wakeupLatency, routes := &vrrp.WakeupLatency{}, &link.ServerRoutes{}
 	connector, err := check.NewConnector()
 	if err != nil {
 		return dataplane{}, err
@@ -148,10 +150,12 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		facts:         func() (spec.Facts, error) { return facts(wakeupLatency, balancing.modules) },
 		interfaces:    link.InterfaceFacts,
 		isLocal:       link.IsLocal,
+		routeProblem:  routes.Problem,
 		connections:   conntable.All,
 		wakeupLatency: wakeupLatency,
 		modules:       balancing.modules,
 		close: func() error {
+			routes.Close()
 			return errors.Join(programs.Close(), interfaces.Close(), balancing.close(), connector.Close())
 		},
 	}, nil

@@ -20,6 +20,7 @@ func (a *Agent) Status(ctx context.Context) spec.Status {
 	services, table, drift := a.balancer.Status(ctx)
 	a.addFacts(services)
 	a.addCheckWarnings(services)
+	a.addRouteProblems(services)
 	return a.status(ctx, events, services, table, drift)
 }
 
@@ -38,6 +39,7 @@ func (a *Agent) Measure(ctx context.Context) (spec.Status, iter.Seq2[string, spe
 			one := map[string]spec.VirtualServerStatus{name: service}
 			a.addFacts(one)
 			a.addCheckWarnings(one)
+			a.addRouteProblems(one)
 			warnOfLoops(desired, one, status)
 			if !yield(name, one[name]) {
 				return
@@ -144,6 +146,7 @@ func (a *Agent) groupStatus(_ context.Context, key string) (status spec.Status) 
 func (a *Agent) serviceStatus(ctx context.Context, key string) (status spec.Status) {
 	if status = a.groupStatus(ctx, key); status.VirtualServers != nil {
 		a.addCheckWarnings(status.VirtualServers)
+		a.addRouteProblems(status.VirtualServers)
 		a.addLoopWarningsOf(ctx, &status, key)
 	}
 	return status

@@ -16,7 +16,7 @@ import (
 )
 
 // A virtual link is a private macvlan interface with the MAC of a virtual router. It has the router's addresses all the
-// time.
+// time, and is in the VRF of its parent.
 //
 // In service it is up. On standby it is down, and the local routes of its addresses are removed: the kernel keeps those
 // of an interface that is merely down, and the machine would accept packets to the addresses.
@@ -87,6 +87,10 @@ func (d kernelDevice) ensureLink(l spec.VirtualLink) (netlink.Link, error) {
 		return nil, errors.New("there is one that is not ours: remove it, or give it another name")
 	case err == nil && !isVirtual(there, parent):
 		return nil, errors.New("there is another one instead of ours: remove it, or give it another name")
+	case err == nil && vrfOf(there) != vrfOf(parent): // a move would leave its local routes in an unknown state
+		if err := d.handle.LinkDel(there); err != nil {
+			return nil, fmt.Errorf("remove it from its previous VRF: %w", err)
+		}
 	case err == nil && there.Attrs().HardwareAddr.String() != mac.String():
 		return there, d.handle.LinkSetHardwareAddr(there, mac)
 	case err == nil && there.Attrs().RawFlags&unix.IFF_NOARP != 0: // after an interrupted cycleLink
@@ -101,6 +105,7 @@ func (d kernelDevice) ensureLink(l spec.VirtualLink) (netlink.Link, error) {
 	}
 	attrs := netlink.NewLinkAttrs()
 	attrs.Name, attrs.ParentIndex, attrs.HardwareAddr = l.Name, parent.Attrs().Index, mac
+	attrs.MasterIndex = vrfOf(parent)
 	if err := d.handle.LinkAdd(&netlink.Macvlan{LinkAttrs: attrs, Mode: netlink.MACVLAN_MODE_PRIVATE}); err != nil {
 		return nil, fmt.Errorf("add a macvlan: %w", err)
 	}
@@ -134,7 +139,7 @@ func (d kernelDevice) addStandbyAddresses(l netlink.Link, addresses []netip.Pref
 		requests = append(requests,
 			addressRequest(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_EXCL, l.Attrs().Index,
 				d.labels.virtualAddrOf(name, p)),
-			removeLocalRouteRequest(l.Attrs().Index, p.Addr())) // IPv6 routes, too, which exist until cycleLink
+			removeLocalRouteRequest(l, p.Addr())) // IPv6 routes, too, which exist until cycleLink
 	}
 	outcomes := d.batch.do(requests)
 	for i, p := range fresh {
@@ -264,7 +269,7 @@ func (d kernelDevice) withoutLocalRoute6(l netlink.Link) (unrouted []netip.Prefi
 	}
 	routes, err := retryInterrupted(func() ([]netlink.Route, error) {
 		return d.filtering.RouteListFiltered(netlink.FAMILY_V6,
-			&netlink.Route{Table: unix.RT_TABLE_LOCAL, LinkIndex: l.Attrs().Index, Type: unix.RTN_LOCAL},
+			&netlink.Route{Table: int(localTableOf(l)), LinkIndex: l.Attrs().Index, Type: unix.RTN_LOCAL},
 			netlink.RT_FILTER_TABLE|netlink.RT_FILTER_OIF|netlink.RT_FILTER_TYPE)
 	})
 	if err != nil {
@@ -321,7 +326,7 @@ func (d kernelDevice) removeLocalRoutes(l netlink.Link) error {
 	}
 	requests := make([]*nl.NetlinkRequest, len(list))
 	for i, a := range list {
-		requests[i] = removeLocalRouteRequest(l.Attrs().Index, a.prefix.Addr())
+		requests[i] = removeLocalRouteRequest(l, a.prefix.Addr())
 	}
 	for i, err := range d.batch.do(requests) {
 		if err != nil && !errors.Is(err, unix.ESRCH) {
@@ -370,10 +375,9 @@ func virtualAddrOf(p netip.Prefix) *netlink.Addr {
 }
 
 // removeLocalRouteRequest removes the route because of which the machine accepts packets to an address.
-func removeLocalRouteRequest(index int, a netip.Addr) *nl.NetlinkRequest {
+func removeLocalRouteRequest(l netlink.Link, a netip.Addr) *nl.NetlinkRequest {
 	head := &nl.RtMsg{RtMsg: unix.RtMsg{
-		Family: unix.AF_INET, Dst_len: uint8(a.BitLen()), Table: unix.RT_TABLE_LOCAL,
-		Type: unix.RTN_LOCAL, Scope: unix.RT_SCOPE_HOST,
+		Family: unix.AF_INET, Dst_len: uint8(a.BitLen()), Type: unix.RTN_LOCAL, Scope: unix.RT_SCOPE_HOST,
 	}}
 	if a.Is6() {
 		head.Family, head.Scope = unix.AF_INET6, unix.RT_SCOPE_UNIVERSE
@@ -381,6 +385,7 @@ func removeLocalRouteRequest(index int, a netip.Addr) *nl.NetlinkRequest {
 	r := nl.NewNetlinkRequest(unix.RTM_DELROUTE, 0)
 	r.AddData(head)
 	r.AddData(nl.NewRtAttr(unix.RTA_DST, a.AsSlice()))
-	r.AddData(nl.NewRtAttr(unix.RTA_OIF, nl.Uint32Attr(uint32(index))))
+	r.AddData(nl.NewRtAttr(unix.RTA_OIF, nl.Uint32Attr(uint32(l.Attrs().Index))))
+	r.AddData(nl.NewRtAttr(unix.RTA_TABLE, nl.Uint32Attr(localTableOf(l))))
 	return r
 }

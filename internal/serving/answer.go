@@ -34,6 +34,8 @@ const (
 	NotConfigured Reason = "not_configured"
 	// NotProgrammed means that the IPVS table lacks the service or its healthy servers.
 	NotProgrammed Reason = "not_programmed"
+	// NoRoute means that IPVS has no route to any healthy real server.
+	NoRoute Reason = "no_route"
 	// NoServers means that the service has no real servers.
 	NoServers Reason = "no_servers"
 	// NoWeight means that every real server is drained or has weight 0.

@@ -87,6 +87,7 @@ func TestCanServe(t *testing.T) {
 		{with(director("", passing, failing), func(s *service) { s.Status.FailingOpen = true }), "no fail_open"},
 		{with(director("", passing, failing), func(s *service) { s.Status.BackupsActive = true }), "no backup_servers"},
 		{with(director("", idle), func(s *service) { s.Status.State = spec.ServiceDegraded }), "no not_programmed"},
+		{with(director("", passing), func(s *service) { s.Status.NoRoute = "there is no route" }), "no no_route"},
 	} {
 		expect(t, fmt.Sprint(i, ": CanServe"), serving.CanServe(c.s, "web"), c.want)
 		web := c.s.VirtualServers["web"]

@@ -45,6 +45,7 @@ const (
 	WarningChangeStaged   WarningCode = "change_staged"
 	WarningOtherRouters   WarningCode = "other_routers"
 	WarningForwardingLoop WarningCode = "forwarding_loop"
+	WarningNoRoute        WarningCode = "no_route"
 
 	WarningFailingOpen              WarningCode = "failing_open"
 	WarningBackupsActive            WarningCode = "backups_active"

@@ -49,9 +49,9 @@ func peerEdits(all scope) {
 	session.right(`bfd.interval="2s"; bfd.multiplier=8; graceful_restart="5s"`, with(`bfd.interval="1s"; bfd.multiplier=5`))
 	s.each(Slip, `source_addresses.d1="192.0.2.200"`, shared)
 
-	// The routers have no IPv6, so a link-local peer gets no address to announce.
-	linkLocal := all.in("bgp_peer.spare", on(Anycast), family("BGP"), with(`name="spare"; address="fe80::50"; interface="eth0"; remote_as=65000; local_as=65001`))
-	linkLocal.right(`interface="eth1"`)
+	// The VIPs are IPv4, so a link-local peer has a session and no routes.
+	linkLocal := all.in("bgp_peer.spare", on(Anycast), family("BGP"), with(`name="spare"; address="fe80::50"; remote_as=65000; local_as=65001`))
+	linkLocal.right(`interface="eth0"`)
 	linkLocal.wrong(`interface="eht0"`)
 
 	perDirector := s.and(tagged("per-director"), given(`for_each=toset(local.directors); directors=[each.key];

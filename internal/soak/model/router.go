@@ -69,6 +69,7 @@ func (r *router) start(ctx context.Context, number byte) error {
 	for i := 1; i < len(peerings); i++ {
 		err = errors.Join(err, r.host.AddAddress(netip.PrefixFrom(hostAddress(number+byte(i)), 24)))
 	}
+	err = errors.Join(err, r.host.AddAddress(netip.PrefixFrom(linkLocal(number), 64)))
 	updates := make(chan netlink.RouteUpdate)
 	err = errors.Join(err, r.host.Do(func() (err error) {
 		r.routes, err = netlink.NewHandle(unix.NETLINK_ROUTE)
@@ -108,6 +109,8 @@ func (r *router) installLate(updates <-chan netlink.RouteUpdate) {
 	}
 }
 
+func linkLocal(number byte) netip.Addr { return netip.MustParseAddr(fmt.Sprintf("fe80::%d", number)) }
+
 func birdConfig(number byte) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, `router id %s;
@@ -115,7 +118,8 @@ func birdConfig(number byte) string {
 		protocol kernel { kernel table %d; merge paths on; ipv4 { export all; }; }
 		protocol bfd { interface "*" { interval 1 s; multiplier 5; }; }
 		template bgp director { passive on; strict bind on; error wait time 1, 1; ipv4 { import all; export none; }; }
-		`, hostAddress(number), learnedTable)
+		protocol bgp { local %s as 65000; neighbor range fe80::/64 as 65001; interface "eth0"; error wait time 1, 1; ipv6 { import all; export none; }; }
+		`, hostAddress(number), learnedTable, linkLocal(number))
 	for i, p := range peerings {
 		for _, neighbor := range []byte{11, 12, 13, 111} {
 			// BIRD allows one session per neighbor address and port. It never connects, so the port is otherwise unused.
