@@ -10,8 +10,8 @@ license: MPL-2.0
 section: net
 description: |-
   Linux Virtual Server director, for Terraform
-  The agent keeps the virtual addresses and the IPVS table of a load balancer as Terraform asks for, checks the real
-  servers, and shares the addresses with other directors by VRRP.
+  The agent applies a load balancer's Terraform configuration: it programs
+  IPVS, checks the real servers, and announces the VIPs with VRRP or BGP.
 
 recommends: [kmod]
 suggests: [ipvsadm]
@@ -20,6 +20,8 @@ overrides:
     depends: [systemd | systemd-standalone-sysusers] # for its users: a container needs no systemd
   rpm:
     depends: [systemd]
+rpm:
+  group: System Environment/Daemons
 
 scripts:
   preinstall: bin/package-files/preinstall.sh
@@ -44,12 +46,46 @@ contents:
     dst: /etc/needrestart/conf.d/lvs-agent.conf
     type: config
     packager: deb
+  - src: agent/packaging/lvs-agent.lintian-overrides
+    dst: /usr/share/lintian/overrides/lvs-agent
+    packager: deb
   - src: agent/packaging/agent.hcl
     dst: /usr/share/doc/lvs-agent/examples/agent.hcl
+    packager: deb
   - src: agent/packaging/copyright
     dst: /usr/share/doc/lvs-agent/copyright
+    packager: deb
+  - src: bin/package-files/debian-changelog.gz
+    dst: /usr/share/doc/lvs-agent/changelog.gz
+    packager: deb
+  - src: bin/package-files/changelog.gz
+    dst: /usr/share/doc/lvs-agent/NEWS.gz
+    packager: deb
+  - dst: /usr/share/doc/lvs-agent
+    type: dir
+    packager: rpm
+  - dst: /usr/share/doc/lvs-agent/examples
+    type: dir
+    packager: rpm
+  - src: agent/packaging/agent.hcl
+    dst: /usr/share/doc/lvs-agent/examples/agent.hcl
+    type: doc
+    packager: rpm
+  - src: agent/packaging/copyright
+    dst: /usr/share/doc/lvs-agent/copyright
+    type: doc
+    packager: rpm
+  - dst: /usr/share/licenses/lvs-agent
+    type: dir
+    packager: rpm
+  - src: LICENSE
+    dst: /usr/share/licenses/lvs-agent/LICENSE
+    type: license
+    packager: rpm
   - src: bin/package-files/changelog.gz
     dst: /usr/share/doc/lvs-agent/changelog.gz
+    type: doc
+    packager: rpm
   - src: bin/package-files/man/*.gz
     dst: /usr/share/man/man8/
   - src: bin/package-files/completions/lvs-agent.bash

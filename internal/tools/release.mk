@@ -18,6 +18,13 @@ packages: $(TOOLS)/nfpm ## bin/packages/: the agent as deb and rpm, for amd64 an
 	      $(TOOLS)/nfpm package --config agent/packaging/nfpm.yml --packager $$format --target '$(PACKAGES)/' >/dev/null; done; done
 	@ls '$(PACKAGES)'/*
 
+.PHONY: lint-packages
+lint-packages: NEEDED += lintian:lintian rpmlint:rpmlint rpm:rpm
+lint-packages: needed ## lintian and rpmlint; the overrides are in agent/packaging
+	@$(MAKE) packages PACKAGES=bin/lint-packages PACKAGE_ARCHS="$$($(GO) env GOARCH)" >/dev/null
+	@lintian --allow-root --fail-on error,warning bin/lint-packages/*.deb
+	@rpmlint --strict --config agent/packaging/rpmlint.toml bin/lint-packages/*.rpm
+
 .PHONY: release-check
 release-check: terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## dist/ as a release would be, checked, without signing or publishing it
 	@$(TOOLS)/goreleaser check

@@ -3,11 +3,13 @@ package main
 import (
 	"bytes"
 	"compress/gzip"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
@@ -55,6 +57,15 @@ func TestPackageFiles(t *testing.T) {
 	}
 	write(t, filepath.Join(dir, "preinstall.sh"), []byte(filled))
 	writeCompressed(t, filepath.Join(dir, "changelog.gz"), read(t, "../../../CHANGELOG.md"))
+	writeCompressed(t, filepath.Join(dir, "debian-changelog.gz"), debianChangelog())
+}
+
+// debianChangelog returns a changelog with one entry, for the version and time that `make packages` exports.
+func debianChangelog() []byte {
+	seconds, _ := strconv.ParseInt(os.Getenv("SOURCE_DATE_EPOCH"), 10, 64) // unset outside of make
+	return fmt.Appendf(nil, "lvs-agent (%s) unstable; urgency=medium\n\n  * See NEWS.gz.\n\n -- %s  %s\n",
+		strings.Replace(os.Getenv("VERSION"), "-", "~", 1), "lvs-director <lvs-director@users.noreply.github.com>",
+		time.Unix(seconds, 0).UTC().Format(time.RFC1123Z))
 }
 
 // manPages returns the man pages of all commands, by file name.

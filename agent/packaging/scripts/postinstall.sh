@@ -2,18 +2,23 @@
 # Runs when the package's files are there. dpkg says "configure" and the version before, if there was one, and rpm how
 # many versions there are.
 set -e
+# An rpm transaction cannot roll back, so its scriptlets report a failure and succeed.
+case "$1" in [0-9]*) trap 'exit 0' EXIT ;; esac
 
 first=
 case "$1" in
 configure) [ -n "$2" ] || first=yes ;;
 1) first=yes ;;
-2) ;;
+[2-9]) ;;
+abort-remove)
+	[ ! -d /run/systemd/system ] || deb-systemd-invoke start lvs-agent.service
+	exit 0
+	;;
 *) exit 0 ;;
 esac
 
 systemd-sysusers lvs-agent.conf
-rm -f /var/lib/lvs-agent-removed          # see preremove.sh
-command -v systemctl >/dev/null || exit 0 # a container
+rm -f /var/lib/lvs-agent-removed # see preremove.sh
 
 # The first release was installed by hand, with a unit in a folder that has precedence over the package's. That unit goes,
 # unless somebody has changed it.
@@ -41,14 +46,26 @@ if [ -e /etc/lvs-agent/ca-key.pem ] && [ -e /etc/lvs-agent/server.pem ] && [ ! -
 	lvs-agent renew --missing >/dev/null || echo 'lvs-agent: the page of this director does not show the others: run lvs-agent renew.'
 fi
 # Without agent.hcl the service does not start. So it can be enabled before lvs-agent init.
-if [ -n "$first" ]; then
-	systemctl --quiet --no-reload preset lvs-agent
-	[ -e /etc/lvs-agent/agent.hcl ] || echo 'lvs-agent: lvs-agent init makes this machine a director.'
+case "$1,$first" in
+configure,yes) deb-systemd-helper enable lvs-agent.service >/dev/null ;;
+configure,) deb-systemd-helper update-state lvs-agent.service >/dev/null ;;
+*,yes) systemctl --quiet --no-reload preset lvs-agent ;;
+esac
+if [ -n "$first" ] && [ ! -e /etc/lvs-agent/agent.hcl ]; then
+	echo 'lvs-agent: lvs-agent init makes this machine a director.'
 fi
 
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 systemctl is-active --quiet lvs-agent || exit 0
+if [ "$1" = configure ] && [ -x /usr/sbin/policy-rc.d ]; then
+	policy=0
+	/usr/sbin/policy-rc.d lvs-agent.service restart || policy=$?
+	if [ "$policy" = 101 ]; then
+		echo 'lvs-agent: policy-rc.d forbids restarts, so the previous version still runs. To start the new one, run lvs-agent upgrade.'
+		exit 0
+	fi
+fi
 # An upgrade does not restart the service, so nothing else would start these. systemctl reports a failure.
 systemctl start lvs-agent-hide-keys.path lvs-agent-hide-keys.service || :
 

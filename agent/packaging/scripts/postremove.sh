@@ -1,6 +1,8 @@
 #!/bin/sh
 # Runs when the package's files are gone. dpkg says "remove", and "purge" when nothing is to stay. rpm only says 0.
 set -e
+# An rpm transaction cannot roll back, so its scriptlets report a failure and succeed.
+case "$1" in [0-9]*) trap 'exit 0' EXIT ;; esac
 
 case "$1" in
 remove | 0)
@@ -14,7 +16,8 @@ purge)
 		rm /var/lib/lvs-agent-removed
 	fi
 	rm -rf /var/lib/lvs-agent /run/lvs-agent
-	rm -f /etc/systemd/system/multi-user.target.wants/lvs-agent.service
+	deb-systemd-helper purge lvs-agent.service >/dev/null
+	rm -f /etc/systemd/system/multi-user.target.wants/lvs-agent.service # if the helper has no record of it
 	cd /etc/lvs-agent 2>/dev/null || exit 0
 	rm -f agent.hcl server.pem server-key.pem reader.pem tokens
 	[ -e ca-key.pem ] || rm -f ca.pem

@@ -3,7 +3,7 @@
 set -e
 
 case "$1" in
-install | upgrade | 1 | 2) ;;
+install | upgrade | [1-9]) ;;
 *) exit 0 ;;
 esac
 

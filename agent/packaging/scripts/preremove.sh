@@ -1,17 +1,19 @@
 #!/bin/sh
 # Runs before the package's files go. dpkg says "remove" when no other version follows, and rpm 0.
 set -e
+# An rpm transaction cannot roll back, so its scriptlets report a failure and succeed.
+case "$1" in [0-9]*) trap 'exit 0' EXIT ;; esac
 
 case "$1" in
 remove | 0) ;;
 *) exit 0 ;;
 esac
 
-if [ -d /run/systemd/system ]; then
-	systemctl stop lvs-agent
-fi
-if [ "$1" = 0 ] && command -v systemctl >/dev/null; then
-	systemctl --quiet --no-reload disable lvs-agent # dpkg keeps that until the package is purged
+if [ "$1" = remove ]; then # it stays enabled until the package is purged
+	[ ! -d /run/systemd/system ] || deb-systemd-invoke stop lvs-agent.service
+else
+	[ ! -d /run/systemd/system ] || systemctl stop lvs-agent
+	systemctl --quiet --no-reload disable lvs-agent
 fi
 
 # The kernel goes on balancing. A copy of the program can end that later, by the state that stays.

@@ -80,6 +80,21 @@ func (p *pair) upgradePackage(version string) func(*testing.T) {
 	}
 }
 
+// installUnderPolicy installs a package on a host whose policy-rc.d forbids restarts.
+func (p *pair) installUnderPolicy(t *testing.T) {
+	installFile(t, p.d1, packageWith(t, "1.0.1", "", ""), "/root/lvs-agent.deb", 0o644)
+	output := shell(t, p.d1, `
+		printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
+		chmod +x /usr/sbin/policy-rc.d
+		before=$(systemctl show --property=MainPID --value lvs-agent)
+		dpkg --install /root/lvs-agent.deb 2>&1
+		rm /usr/sbin/policy-rc.d
+		[ "$(systemctl show --property=MainPID --value lvs-agent)" = "$before" ]`)
+	if !strings.Contains(output, "run lvs-agent upgrade") {
+		t.Errorf("the package does not say how to finish the upgrade:\n%s", output)
+	}
+}
+
 // refuseOlderPackage tries to go back to an agent that does not know the layout of the state.
 func (p *pair) refuseOlderPackage(t *testing.T) {
 	installFile(t, p.d1, packageWith(t, "0.9.0", "newest=", "newest=0 # "), "/root/older.deb", 0o644)
@@ -107,6 +122,7 @@ func removePackage(t *testing.T, m *machine.Machine) {
 	if left := shell(t, m, `
 		ipvsadm -Sn
 		ip -oneline address show to 192.0.2.100
+		find /etc/systemd /var/lib/systemd -name 'lvs-agent.service*' ! -name '*.d'
 		ls -d /etc/lvs-agent /var/lib/lvs-agent* /run/lvs-agent* /usr/bin/lvs-agent 2>/dev/null || :`); left != "" {
 		t.Errorf("after the purge there is still:\n%s\n%s", left, output)
 	}

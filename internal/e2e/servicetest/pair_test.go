@@ -58,6 +58,7 @@ func TestClientsAreServedThroughMaintenanceAndAPowerCut(t *testing.T) {
 			systemctl start lvs-agent
 			systemctl show --property=FragmentPath --value lvs-agent | grep '^\(/usr\)\?/lib/'`), returns},
 		{"IPVS timeouts", p.setTimeouts, stays},
+		{"package under a policy that forbids restarts", p.installUnderPolicy, stays},
 		{"package of the next version", p.upgradePackage("1.1.0"), stays},
 		{"package of an agent that does not know the state", p.refuseOlderPackage, stays},
 		{"an advertisement interval of 200 ms", func(t *testing.T) { p.advertise(t, "200ms") }, stays},
