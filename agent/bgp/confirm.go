@@ -22,8 +22,12 @@ const (
 // does that with TTL security, which it applies to a connection after accepting it.
 func (s *Server) confirm(v spec.BGPPeer, since time.Time, t apiutil.Transport) {
 	local := netip.AddrPortFrom(t.LocalAddress, uint16(t.LocalPort)) // #nosec G115 -- a port
-	for pause := minConfirmPoll; ; pause = min(2*pause, maxConfirmPoll) {
-		confirmed := !hasUnacknowledged(local, netip.AddrPortFrom(v.Router(), portBGP))
+	remote := netip.AddrPortFrom(v.Router(), portBGP)
+	for pause, failedBefore := minConfirmPoll, false; ; pause = min(2*pause, maxConfirmPoll) {
+		// The lookup fails without the module tcp_diag, and just before the speaker reports a closed connection.
+		socket, err := netlink.SocketGet(net.TCPAddrFromAddrPort(local), net.TCPAddrFromAddrPort(remote))
+		confirmed := err == nil && socket.WQueue == 0 || err != nil && failedBefore
+		failedBefore = err != nil
 		s.mu.Lock()
 		was := s.sessions[v.Router()]
 		is, current := was, was.unconfirmed && was.since.Equal(since)
@@ -45,11 +49,4 @@ func (s *Server) confirm(v spec.BGPPeer, since time.Time, t apiutil.Transport) {
 		}
 		time.Sleep(pause)
 	}
-}
-
-// hasUnacknowledged reports whether a TCP connection has data in its send queue. It is false if the kernel cannot say,
-// as without the module tcp_diag.
-func hasUnacknowledged(local, remote netip.AddrPort) bool {
-	socket, err := netlink.SocketGet(net.TCPAddrFromAddrPort(local), net.TCPAddrFromAddrPort(remote))
-	return err == nil && socket.WQueue > 0
 }

@@ -328,7 +328,7 @@ func (s *Server) peerChanged(e *apiutil.WatchEventMessage_PeerEvent, _ time.Time
 		is.Reason = deaf(to.RemoteCap, v)
 		is.deaf = is.Reason != ""
 		if is.rejected = is.deaf; !is.deaf {
-			is.unconfirmed, is.Begins, is.Reason = true, !known || was.Begins, was.Reason
+			is.unconfirmed, is.Begins, is.Reason = true, was.Reason == "", was.Reason
 			go s.confirm(v, is.since, e.Peer.Transport)
 		}
 	case to.SessionState == bgp.BGP_FSM_IDLE && was.unconfirmed && was.Reason == whyUnconfirmed(v):
