@@ -81,9 +81,13 @@ func TestServiceInAVRF(t *testing.T) {
 	const inVRF = "192.0.2.21 is on eth0, which is in a VRF"
 	p.wantServing(t, p.D1, "no: no_route", inVRF)
 
-	t.Log("a default route through a management network does not help direct routing")
-	ip(t, p.D1, "link add mgmt up type veth peer name switch\nlink set switch up\naddress add 198.51.100.11/24 dev mgmt\nroute add default via 198.51.100.1")
+	ip(t, p.D1, "route add 192.0.2.0/24 dev eth0")
 	ip(t, p.D2, "route add 192.0.2.0/24 dev eth0")
+	p.wantServing(t, p.D1, "ok", "")
+
+	t.Log("a default route through a management network does not help direct routing")
+	ip(t, p.D1, "link add mgmt up type veth peer name switch\nlink set switch up\naddress add 198.51.100.11/24 dev mgmt\n"+
+		"route add default via 198.51.100.1\nroute del 192.0.2.0/24 dev eth0")
 	p.wantServing(t, p.D1, "no: no_route", inVRF)
 	ip(t, p.D1, "route add 192.0.2.0/24 dev eth0")
 	p.wantServing(t, p.D1, "ok", "")

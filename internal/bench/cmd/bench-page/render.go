@@ -62,8 +62,8 @@ func render(r *results, out paths) (map[string]string, error) {
 		},
 	}
 	for _, document := range []struct{ file, before, template, after string }{
+		{out.readme, before + blockStart, readmeTemplate, blockEnd + after}, // first, so that it names only its own hosts
 		{out.page, "", pageTemplate, ""},
-		{out.readme, before + blockStart, readmeTemplate, blockEnd + after},
 	} {
 		t, err := template.New(document.file).Funcs(functions).Parse(document.template)
 		if err != nil {
