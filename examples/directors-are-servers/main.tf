@@ -50,4 +50,7 @@ resource "lvs_ipvs_settings" "all" {
     interface = var.interface
     follow    = lvs_vrrp_instance.web.name
   }
+
+  # A client that reconnects from the same port, as NFS does, leaves a dead server.
+  sysctls = { expire_nodest_conn = true }
 }

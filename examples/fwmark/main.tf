@@ -49,3 +49,8 @@ resource "lvs_real_server" "shop" {
   address        = each.value
   port           = 0 # the port that the client asked for
 }
+
+# A client that reconnects from the same port, as NFS and busy proxies do, leaves a dead server.
+resource "lvs_ipvs_settings" "all" {
+  sysctls = { expire_nodest_conn = true }
+}

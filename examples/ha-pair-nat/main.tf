@@ -34,4 +34,7 @@ module "web" {
 
   # A director that reaches no real server gives way to one that does.
   track_service_weight = -60
+
+  # A client that reconnects from the same port, as NFS does, leaves a dead server.
+  expire_nodest_conn = true
 }

@@ -44,3 +44,8 @@ resource "lvs_real_server" "web" {
   address        = each.value
   port           = 80
 }
+
+# A client that reconnects from the same port, as NFS and busy proxies do, leaves a dead server.
+resource "lvs_ipvs_settings" "all" {
+  sysctls = { expire_nodest_conn = true }
+}

@@ -30,7 +30,7 @@ resource "lvs_ipvs_settings" "this" {
 
   # Connections that are open when the role moves go on: the other director knows them.
   connection_sync = { interface = var.inside.interface, sync_id = var.inside.virtual_router_id }
-  sysctls         = { ip_forward = true }
+  sysctls         = { ip_forward = true, expire_nodest_conn = var.expire_nodest_conn }
 }
 
 resource "lvs_virtual_server" "this" {

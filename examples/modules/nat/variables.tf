@@ -65,3 +65,9 @@ variable "fail_open" {
   })
   default = null
 }
+
+variable "expire_nodest_conn" {
+  description = "With `true`, a client that reconnects from the same port, as NFS and busy proxies do, leaves a dead server. `null` keeps the host's value. Requires `settings`."
+  type        = bool
+  default     = null
+}
