@@ -2,6 +2,7 @@ package lab
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -35,6 +36,9 @@ type Guest struct {
 	// Pin, if positive, keeps the guest on one host CPU: the Pin-th of those available, wrapping around. Each system call
 	// in a guest switches between two host processes, which is much cheaper on the same CPU.
 	Pin int
+	// Stock boots the distribution's kernel under QEMU instead, for what the user-mode kernel lacks: nftables for IP. It
+	// takes about ten seconds longer, and the guest may not see later changes to files outside of MakeFolder.
+	Stock bool
 }
 
 // In the command's environment when it runs inside a guest.
@@ -63,11 +67,7 @@ func (g Guest) Run(ctx context.Context, output io.Writer, argv ...string) (exitS
 	if err := g.prepare(work, argv); err != nil {
 		return 0, fmt.Errorf("prepare the guest's folder: %w", err)
 	}
-	library, err := uml.PtraceLibrary(ctx, work)
-	if err != nil {
-		return 0, err
-	}
-	console, err := g.boot(ctx, work, library, output)
+	console, err := g.boot(ctx, work, output)
 	if ctx.Err() != nil {
 		return 0, fmt.Errorf("run %s in guest: %w", argv[0], context.Cause(ctx))
 	}
@@ -151,12 +151,25 @@ func (g Guest) onKernelThread(start func() error) error {
 	})
 }
 
-// boot runs the guest until it halts and returns the end of what its kernel said.
-func (g Guest) boot(ctx context.Context, work, library string, output io.Writer) (console string, err error) {
-	memory := g.Memory
-	if memory == "" {
-		memory = "2G"
+func (g Guest) memory() string { return cmp.Or(g.Memory, "2G") }
+
+// startUserMode boots the user-mode kernel, and returns a function with the end of its console output.
+func (g Guest) startUserMode(ctx context.Context, work string, serial *os.File) (exited chan struct{}, console func() string, err error) {
+	library, err := uml.PtraceLibrary(ctx, work)
+	if err != nil {
+		return nil, nil, err
 	}
+	kernel, err := uml.Start(ctx, g.onKernelThread, library, []*os.File{serial}, "ssl0=fd:3,fd:3",
+		"mem="+g.memory(), "root=/dev/root", "rootfstype=hostfs", "rootflags=/",
+		"init="+filepath.Join(work, "init"), "uml_dir="+filepath.Join(work, "uml"))
+	if err != nil {
+		return nil, nil, err
+	}
+	return kernel.Exited, kernel.Console.String, nil
+}
+
+// boot runs the guest until it halts and returns the end of what its kernel said.
+func (g Guest) boot(ctx context.Context, work string, output io.Writer) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	line, end, err := newChannel(filepath.Join(work, "outside"))
@@ -164,19 +177,21 @@ func (g Guest) boot(ctx context.Context, work, library string, output io.Writer)
 		return "", err
 	}
 	defer func() { _ = line.Close() }()
-	kernel, err := uml.Start(ctx, g.onKernelThread, library, []*os.File{end}, "ssl0=fd:3,fd:3",
-		"mem="+memory, "root=/dev/root", "rootfstype=hostfs", "rootflags=/",
-		"init="+filepath.Join(work, "init"), "uml_dir="+filepath.Join(work, "uml"))
+	start := g.startUserMode
+	if g.Stock {
+		start = g.startStock
+	}
+	exited, console, err := start(ctx, work, end)
 	if err != nil {
 		return "", err
 	}
 	_ = end.Close()
 	go serveOutside(ctx, line)
-	err = uml.CopyGrowing(filepath.Join(work, "output"), output, kernel.Exited)
+	err = uml.CopyGrowing(filepath.Join(work, "output"), output, exited)
 	if err != nil {
 		cancel() // nobody reads the output
 	}
-	<-kernel.Exited
+	<-exited
 	// Whether the command ended is in its status file.
-	return kernel.Console.String(), err
+	return console(), err
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 )
 
@@ -39,6 +40,8 @@ const (
 	NeedGuest
 	// NeedMachine is what it takes to boot whole machines.
 	NeedMachine
+	// NeedStockKernel is a distribution's kernel in a guest, which has both IPVS and nftables, and the program nft.
+	NeedStockKernel
 )
 
 // Set to 1 by whoever has seen to it that everything is installed: what is missing then is a failure,
@@ -79,7 +82,7 @@ func runTests(m interface{ Run() int }, output io.Writer, needs []Need) (exitSta
 	if err := Installed(); err != nil {
 		return skip(output, fmt.Errorf("a guest kernel is wanted: %w", err))
 	}
-	return runInGuest(output)
+	return runInGuest(Guest{Stock: slices.Contains(needs, NeedStockKernel)}, output)
 }
 
 // runHere runs the tests in this process. An interrupted run takes down what its tests made.
@@ -95,12 +98,12 @@ func runHere(m interface{ Run() int }) (exitStatus int) {
 }
 
 // runInGuest runs this same program in a guest.
-func runInGuest(output io.Writer) (exitStatus int) {
+func runInGuest(g Guest, output io.Writer) (exitStatus int) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	self, err := os.Executable()
 	if err == nil {
-		exitStatus, err = Guest{}.Run(ctx, output, append([]string{self}, os.Args[1:]...)...)
+		exitStatus, err = g.Run(ctx, output, append([]string{self}, os.Args[1:]...)...)
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -130,7 +133,7 @@ func report(output io.Writer, missing error) {
 func missingInKernel(needs []Need) error {
 	for _, need := range needs {
 		switch need {
-		case NeedOwnMachine:
+		case NeedOwnMachine, NeedStockKernel:
 			if os.Getenv(guestVariable) == "" {
 				return errors.New("others work on this machine")
 			}
@@ -153,6 +156,10 @@ func missingPrograms(needs []Need) error {
 		switch need {
 		case NeedRouters:
 			if err := errors.Join(FindFRR(), FindBIRD()); err != nil {
+				return err
+			}
+		case NeedStockKernel:
+			if err := FindStockKernel(); err != nil {
 				return err
 			}
 		case NeedRoot, NeedIPVS:

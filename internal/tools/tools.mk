@@ -57,5 +57,17 @@ $(TOOLS)/frr $(TOOLS)/bird:
 	@mkdir -p $(TOOLS) && download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && apt-get download -qq -o APT::Sandbox::User="$$(id -un)" $(UNPACKED) && \
 	  mkdir all && for package in *.deb; do dpkg-deb -x "$$package" all; done && mv all $@ && rm -r "$$download"
 
+# Debian's kernel for guests that need nftables, with the modules that a guest can use. Installing it would change how the
+# host boots. To test another, unpack it like this and set LVS_LAB_KERNEL.
+KERNEL_MODULES := net lib crypto arch drivers/virtio drivers/char/hw_random fs/9p fs/netfs fs/fscache \
+  $(addprefix drivers/net/,veth* macvlan* dummy* vrf*)
+$(TOOLS)/kernel: | needed
+	@mkdir -p $(TOOLS) && download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && \
+	  apt-get download -qq -o APT::Sandbox::User="$$(id -un)" "$$(apt-cache depends linux-image-amd64 | awk '/Depends: linux-image-/ {print $$2}')" && \
+	  mkdir all && dpkg-deb --fsys-tarfile linux-image-*.deb | tar -x -C all --wildcards './boot/vmlinuz-*' '*/modules.builtin*' '*/modules.order' \
+	    $(foreach m,$(KERNEL_MODULES),'*/kernel/$(m)') && \
+	  { [ -e all/lib ] || ln -s usr/lib all/lib; } && PATH="$$PATH:/usr/sbin:/sbin" depmod -b all "$$(ls all/lib/modules)" && \
+	  touch all/boot/lab-kernel && mv all $@ && rm -r "$$download"
+
 $(TOOLS)/%: internal/tools/go.mod
 	@echo 'building $*'; cd internal/tools && $(GO) build -o $@ $$($(GO) list -f '{{.ImportPath}}' tool | grep '/$*$$')

@@ -18,7 +18,7 @@ ulimit -n 65536
 
 # Modules are looked for under /lib/modules, where the host has its own kernel's, if any. An ordinary
 # user cannot make that folder where it is missing; modprobe can be told of another one.
-modules=/usr/lib/uml/modules/$(busybox uname -r)
+modules=${LVS_MODULES:-/usr/lib/uml/modules}/$(busybox uname -r)
 if busybox mkdir -p /lib/modules 2>/dev/null && busybox mount -t tmpfs tmpfs /lib/modules; then
 	busybox ln -s "$modules" /lib/modules/
 else
