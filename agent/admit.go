@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
@@ -16,6 +17,7 @@ func (a *Agent) newVerifier() *trial.Verifier {
 		Store: a.store, Checks: a.checker, Services: a.balancer, Instances: a.engine, Links: a.plane.links,
 		Unforwardable: a.networkProbe(doctor.Unforwardable), AddressConflict: a.networkProbe(doctor.AddressConflict),
 		Forwarding: a.forwarding, Log: a.log,
+		IsLocal: func(address netip.Addr) bool { return a.plane.isLocal == nil || a.plane.isLocal(address) },
 		Switch: func(ctx context.Context, service string) {
 			// The service moves before its old VIP is released. The parts log their failures and retry.
 			_ = errors.Join(a.applyService(ctx, service), a.applyEverything(ctx, ""))
@@ -48,7 +50,7 @@ func (a *Agent) networkProbe(probe func(context.Context, *doctor.Director) error
 		if a.plane.interfaces == nil {
 			return nil
 		}
-		host := doctor.Director{Desired: d}
+		host := doctor.Director{Desired: d, Translating: a.rules.Translates()}
 		host.Status.Facts.Interfaces, _ = a.plane.interfaces() // without them, less can be probed
 		return probe(ctx, &host)
 	}

@@ -3,6 +3,7 @@
 //	API -> store -> Apply -> vrrp -> link -> kernel
 //	                    \--> check --health--> vrrp, balance
 //	                    |\-> balance -> ipvs -> kernel
+//	                    |\-> ruleset -> nftables
 //	                    |\-> bgp -> routers
 //	                     \-> ipvssettings -> ipvs, sysctl
 package agent
@@ -31,7 +32,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntrack"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/readiness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -67,12 +70,17 @@ type Agent struct {
 	checker  *check.Checker
 	balancer *balance.Balancer
 	settings *ipvssettings.Reconciler
+	rules    *ruleset.Reconciler
 	hooks    *hook.Hooks
 	verifier *trial.Verifier
 	partners *partners
 	learner  *connsync.Learner
 	gate     *readiness.Gate
 	monitor  *readiness.Monitor
+	// translations are the conntrack entries that the learner copies.
+	translations conntrack.Table
+	// sources returns the source NAT addresses of the running state.
+	sources atomic.Pointer[func() connsync.Sources]
 	// announcer serves anycast addresses.
 	announcer *bgp.Announcer
 
@@ -162,6 +170,8 @@ func (a *Agent) assemble() {
 		Publish:      a.publish,
 	})
 	a.settings = newIPVSSettings(a.config, a.plane.settings, a.store, roles{a.store, a.engine, a.balancer}, a.followers, a.publish, a.log)
+	a.rules = a.newRules()
+	a.settings.SourceNAT = a.rules.Translates
 	a.announcer = a.newAnnouncer()
 	a.hooks = hook.New(hook.Config{
 		Director: a.config.Name, Events: a.events, Desired: a.store.Desired, Store: store.NotificationsOf(a.store),
@@ -176,7 +186,7 @@ func (a *Agent) assemble() {
 
 // listen makes the routes, and opens the listeners unless NewSuccessor has done so.
 func (a *Agent) listen() error {
-	counters := newCounters(a.checker, a.balancer, a.settings, a.engine, a.store.Desired)
+	counters := newCounters(a.checker, a.engine, a.store.Desired, a.balancer.Metrics, a.settings.Metrics, a.rules.Metrics)
 	verdicts := servingMetrics{a.partners.cluster.Probe}
 	live := web.NewLive(a.partners.cluster, httpapi.UntilShutdown)
 	a.routes = live.Handler(httpapi.Routes(httpapi.Config{
@@ -213,7 +223,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	// Start the parts, and give them the stored state or that of the agent before this one.
 	parts, working := errgroup.WithContext(working)
-	for _, run := range []func(context.Context) error{a.checker.Run, a.balancer.Run, a.settings.Run, a.announcer.Run, a.gate.Run} {
+	for _, run := range []func(context.Context) error{a.checker.Run, a.balancer.Run, a.settings.Run, a.rules.Run, a.announcer.Run, a.gate.Run} {
 		parts.Go(func() error { return run(working) })
 	}
 	// The learner reports new connections until the engine has handed its VIPs over.
@@ -329,7 +339,7 @@ func (a *Agent) releaseKernel(ctx context.Context) error {
 	last, end := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer end()
 	if a.reloaded.Load().OnStop == config.OnStopRelease {
-		return errors.Join(a.plane.links.SetLocal(nil), a.balancer.Release(last), a.settings.Release(last))
+		return errors.Join(a.plane.links.SetLocal(nil), a.balancer.Release(last), a.settings.Release(last), a.rules.Release())
 	}
 	return a.settings.BecomeBackup(last)
 }
@@ -357,6 +367,8 @@ func (a *Agent) Close() error {
 	var errs []error
 	if a.partners != nil {
 		a.partners.cluster.Close()
+		a.rules.Close()
+		a.translations.Close()
 	}
 	for _, s := range a.sockets.list() {
 		if err := s.Close(); err != nil && !errors.Is(err, net.ErrClosed) {

@@ -84,6 +84,8 @@ func (a *Agent) setDesired(changed ...string) (spec.Desired, error) {
 	a.applying.Lock()
 	defer a.applying.Unlock()
 	d := a.running()
+	err := a.setRules(d, changed...)
+	a.setSources(d)
 	a.gate.NoteServices(d, len(changed) > 0)
 	if len(changed) == 0 {
 		a.setLearner(d.IPVSSettings) // before anything asks whether it has learned
@@ -93,9 +95,9 @@ func (a *Agent) setDesired(changed ...string) (spec.Desired, error) {
 	a.announcer.Set(d)
 	a.noteFollowers()
 	if len(changed) > 0 { // nothing else has changed
-		return d, nil
+		return d, err
 	}
-	return d, a.setEngine(d)
+	return d, errors.Join(err, a.setEngine(d))
 }
 
 // noteFollowers has the settings follow virtual servers that follow VRRP instances. The caller holds applying.

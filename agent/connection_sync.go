@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
@@ -14,11 +15,27 @@ func (a *Agent) newLearner() *connsync.Learner {
 	return connsync.New(connsync.Config{
 		Table: conntable.All(), Remote: a.remoteServices, Prepared: a.preparedToLearn, Log: a.log,
 		Servers: func() connsync.Servers { return connsync.ServersOf(a.running()) },
+		Sources: func() connsync.Sources {
+			if sources := a.sources.Load(); sources != nil {
+				return (*sources)()
+			}
+			return nil
+		},
+		Conntrack: &a.translations,
 		Changed: func() {
 			a.gate.Trigger()
 			a.announcer.Trigger()
 		},
 	})
+}
+
+// setSources updates the source NAT addresses. Their index is built when the next sync message needs it.
+func (a *Agent) setSources(d spec.Desired) {
+	if a.rules.Translates() {
+		a.sources.Store(new(sync.OnceValue(func() connsync.Sources { return connsync.SourcesOf(d) })))
+	} else {
+		a.sources.Store(nil)
+	}
 }
 
 // setLearner gives the learner its settings. A simulated director has no connections.
@@ -73,6 +90,13 @@ func (a *Agent) connectionSyncWarnings() (all spec.Warnings) {
 		blocked.Message = fmt.Sprintf("the sync messages of director %s do not arrive, so a failover would break open connections", peer)
 		blocked.Fix = fmt.Sprintf("allow multicast UDP to %s port %d in its firewall and in the network on %s", v.Group, v.Port, v.Interface)
 		all = append(all, blocked)
+	}
+	if state.ConntrackError != nil {
+		all = append(all, spec.Warning{
+			Code: spec.WarningSyncBlocked, Object: spec.Subject{Name: "conntrack"},
+			Message: "cannot copy source NAT ports, so a failover would break open connections: " + state.ConntrackError.Error(),
+			Fix:     "raise net.netfilter.nf_conntrack_max if the table is full, and check that the module nf_conntrack_netlink can load",
+		})
 	}
 	if state.Overflowed {
 		all = append(all, spec.Warning{

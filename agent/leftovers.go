@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -91,11 +92,13 @@ func (l *Leftovers) ReleaseSettings(ctx context.Context) error {
 	return newIPVSSettings(l.config, settings, l.store, roles{}, nil, nil, l.log).Release(ctx)
 }
 
-// ReleaseServices removes our services from the kernel's IPVS table. Foreign ones stay.
+// ReleaseServices removes our services from the kernel's IPVS table, and their nftables rules. Foreign ones stay.
 func (l *Leftovers) ReleaseServices(ctx context.Context) error {
 	b := balance.New(balance.Config{
 		Kernel: l.table, Checks: check.New(check.Config{Prober: check.AlwaysHealthy{}, Log: l.log}),
 		Ledger: store.LedgerOf[ipvs.ServiceKey](l.store, ledgerServices), Log: l.log,
 	})
-	return b.Release(ctx)
+	rules := ruleset.New(ruleset.Config{Log: l.log})
+	defer rules.Close()
+	return errors.Join(b.Release(ctx), rules.Release())
 }

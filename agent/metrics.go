@@ -5,9 +5,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -33,27 +32,23 @@ const (
 // counters exports what the parts of the agent count.
 type counters struct {
 	checks                            checkCounters
-	balancer                          *balance.Balancer
-	settings                          *ipvssettings.Reconciler
+	reconcilers                       []func() drift.Metrics
 	engine                            *vrrp.Engine
 	desired                           func() spec.Desired
 	writes, drift, failures, lateness *prometheus.Desc
 	address                           *prometheus.Desc
 }
 
-func newCounters(
-	c *check.Checker, b *balance.Balancer, s *ipvssettings.Reconciler, e *vrrp.Engine, desired func() spec.Desired,
-) counters {
+func newCounters(c *check.Checker, e *vrrp.Engine, desired func() spec.Desired, reconcilers ...func() drift.Metrics) counters {
 	return counters{
-		checks:   newCheckCounters(c),
-		balancer: b,
-		settings: s,
-		engine:   e,
-		desired:  desired,
-		writes:   prometheus.NewDesc(metricWrites, "Writes to the kernel that changed its IPVS table or the settings of IPVS.", nil, nil),
-		drift:    prometheus.NewDesc(metricDrift, "Fields of the IPVS table, and settings of IPVS, that somebody else changed.", []string{"field"}, nil),
-		failures: prometheus.NewDesc(metricFailures, "Attempts that could not make the IPVS table, or the settings of IPVS, what is wanted.", nil, nil),
-		lateness: prometheus.NewDesc(metricLateness, "How much later than due adverts left.", nil, nil),
+		checks:      newCheckCounters(c),
+		reconcilers: reconcilers,
+		engine:      e,
+		desired:     desired,
+		writes:      prometheus.NewDesc(metricWrites, "Writes to the kernel that changed its IPVS table or the settings of IPVS.", nil, nil),
+		drift:       prometheus.NewDesc(metricDrift, "Fields of the IPVS table, and settings of IPVS, that somebody else changed.", []string{"field"}, nil),
+		failures:    prometheus.NewDesc(metricFailures, "Attempts that could not make the IPVS table, or the settings of IPVS, what is wanted.", nil, nil),
+		lateness:    prometheus.NewDesc(metricLateness, "How much later than due adverts left.", nil, nil),
 		address: prometheus.NewDesc(metricAddress, "1, with a virtual address that the active director of the instance has.",
 			[]string{"instance", "address", "interface", "virtual_router_id"}, nil),
 	}
@@ -71,17 +66,19 @@ func (c counters) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c counters) Collect(ch chan<- prometheus.Metric) {
-	table, settings := c.balancer.Metrics(), c.settings.Metrics()
-	ch <- prometheus.MustNewConstMetric(c.writes, prometheus.CounterValue, float64(table.Writes+settings.Writes))
-	ch <- prometheus.MustNewConstMetric(c.failures, prometheus.CounterValue, float64(table.Failures+settings.Failures))
-	ch <- histogram(c.lateness, c.engine.Lateness())
-	c.checks.collect(ch)
-	c.collectAddresses(ch)
-	for _, drift := range []map[string]uint64{table.Drift, settings.Drift} { // their fields have no name in common
-		for field, n := range drift {
+	var writes, failures uint64
+	for _, metrics := range c.reconcilers {
+		m := metrics()
+		writes, failures = writes+m.Writes, failures+m.Failures
+		for field, n := range m.Drift { // no two reconcilers have a field in common
 			ch <- prometheus.MustNewConstMetric(c.drift, prometheus.CounterValue, float64(n), field)
 		}
 	}
+	ch <- prometheus.MustNewConstMetric(c.writes, prometheus.CounterValue, float64(writes))
+	ch <- prometheus.MustNewConstMetric(c.failures, prometheus.CounterValue, float64(failures))
+	ch <- histogram(c.lateness, c.engine.Lateness())
+	c.checks.collect(ch)
+	c.collectAddresses(ch)
 }
 
 // collectAddresses sends the virtual addresses of all instances. Every director has the same ones.

@@ -27,6 +27,7 @@ func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err
 	a.loadFailure.Store(nil)
 	errs := []error{a.clientsRemoved(c), a.balancer.SetDriftPolicy(ctx, drift.Policy(c.DriftPolicy))}
 	a.settings.SetDriftPolicy(drift.Policy(c.DriftPolicy))
+	a.rules.SetDriftPolicy(drift.Policy(c.DriftPolicy))
 	a.setPrograms(c)
 	for _, l := range a.listeners {
 		errs = append(errs, l.reload())

@@ -20,7 +20,7 @@ func (a *Agent) Status(ctx context.Context) spec.Status {
 	services, table, drift := a.balancer.Status(ctx)
 	a.addFacts(services)
 	a.addCheckWarnings(services)
-	a.addRouteProblems(services)
+	a.addForwardingProblems(services)
 	return a.status(ctx, events, services, table, drift)
 }
 
@@ -39,7 +39,7 @@ func (a *Agent) Measure(ctx context.Context) (spec.Status, iter.Seq2[string, spe
 			one := map[string]spec.VirtualServerStatus{name: service}
 			a.addFacts(one)
 			a.addCheckWarnings(one)
-			a.addRouteProblems(one)
+			a.addForwardingProblems(one)
 			warnOfLoops(desired, one, status)
 			if !yield(name, one[name]) {
 				return
@@ -68,7 +68,7 @@ func (a *Agent) status(ctx context.Context, events spec.EventsStatus, services m
 		AnycastStatus:  spec.AnycastStatus{BGPPeers: peers, AnycastAddresses: anycast},
 		Hooks:          a.hooks.Status(),
 		Certificates:   tlsFiles(a.config).Certificates(),
-		Drift:          slices.Concat(drift, settingsDrift, repairedLately(a.events)),
+		Drift:          slices.Concat(drift, settingsDrift, a.rules.Drift(), repairedLately(a.events)),
 	}
 	if missed := a.store.Desired().MissedChanges(); len(missed) > 0 {
 		status.MissedChanges = missed
@@ -146,7 +146,7 @@ func (a *Agent) groupStatus(_ context.Context, key string) (status spec.Status) 
 func (a *Agent) serviceStatus(ctx context.Context, key string) (status spec.Status) {
 	if status = a.groupStatus(ctx, key); status.VirtualServers != nil {
 		a.addCheckWarnings(status.VirtualServers)
-		a.addRouteProblems(status.VirtualServers)
+		a.addForwardingProblems(status.VirtualServers)
 		a.addLoopWarningsOf(ctx, &status, key)
 	}
 	return status

@@ -194,7 +194,7 @@ func (a *Agent) handOverParts(ctx context.Context, next *handover.Successor) (re
 	}
 	undo = append(undo, a.balancer.Continue)
 	a.settings.Suspend()
-	undo = append(undo, a.settings.Continue)
+	undo = append(undo, a.settings.Continue, a.rules.Suspend())
 	if err := a.store.Suspend(); err != nil {
 		return resume, err
 	}

@@ -27,7 +27,7 @@ func (a *Agent) validateInstance(_ context.Context, v spec.VRRPInstance) spec.Fi
 }
 
 func (a *Agent) validateService(ctx context.Context, v spec.VirtualServer) spec.FieldErrors {
-	return append(a.balancer.Check(ctx, v), a.checkHooks(v.Notify)...)
+	return slices.Concat(a.balancer.Check(ctx, v), a.rules.Check(v), a.checkHooks(v.Notify))
 }
 
 func (a *Agent) validateScript(_ context.Context, v spec.CheckScript) spec.FieldErrors {

@@ -180,12 +180,12 @@ func keepUndecided(desired, actual ipvs.Service, sorry *spec.SorryServer, decide
 
 // serviceKey returns the kernel's key of a service.
 func serviceKey(v spec.VirtualServer) ipvs.ServiceKey {
-	if v.FirewallMark != 0 {
+	if mark := v.Mark(); mark != 0 {
 		family := ipvs.IPv4
-		if v.Family == spec.IPv6 {
+		if v.AddressFamily() == spec.IPv6 {
 			family = ipvs.IPv6
 		}
-		return ipvs.MarkKey(uint32(v.FirewallMark), family)
+		return ipvs.MarkKey(mark, family)
 	}
 	return ipvs.AddressKey(protocol(v.Protocol), netip.AddrPortFrom(v.Address, uint16(v.Port)))
 }

@@ -13,12 +13,19 @@ import (
 const connectionSample = 3000
 
 // natClients returns some clients that this director has recently forwarded, by VIP and port. It returns none if
-// netfilter may rewrite their addresses, because then the real servers need no route to them.
-func natClients(own map[netip.Addr]string) map[netip.AddrPort][]netip.Addr {
-	if on, err := sysctl.Named("net.ipv4.vs.conntrack").Int(); err != nil || on != 0 {
+// the user's netfilter rules may rewrite their addresses, because then the real servers need no route to them.
+func natClients(own map[netip.Addr]string, ownsConntrack func() bool) map[netip.AddrPort][]netip.Addr {
+	if on, err := sysctl.Named("net.ipv4.vs.conntrack").Int(); err != nil || on != 0 && !ownsConntrack() {
 		return nil
 	}
 	return clientsIn(conntable.All(), own)
+}
+
+// ownsConntrack reports whether net.ipv4.vs.conntrack is on for source NAT, and not at the user's request.
+func (d *Director) ownsConntrack() bool {
+	v := d.Desired.IPVSSettings
+	requested := v != nil && v.Sysctls != nil && v.Sysctls.Conntrack != nil
+	return !requested && (d.Translating || len(d.Desired.SourceNATServices()) > 0)
 }
 
 // clientsIn returns up to probeAttempts remote clients for each of the director's own VIPs, by port and under port 0.

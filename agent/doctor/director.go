@@ -21,6 +21,8 @@ type Director struct {
 	Status  spec.Status
 	// StateDir is the folder in which the agent keeps its state.
 	StateDir string
+	// Translating means that a service has source NAT, although Desired may omit that service.
+	Translating bool
 
 	// The rest is for causes that are not free.
 

@@ -36,6 +36,8 @@ type answer struct {
 	tunnel spec.TunnelOptions
 	// at is the destination of the SYN: the VIP, or with NAT the server.
 	at netip.AddrPort
+	// translated means that the only client is the source NAT address.
+	translated bool
 	// clients are the sources of the SYNs with NAT, where the route back depends on the client.
 	clients []netip.Addr
 	// router is the one between this machine and a real server in direct routing, which can have none.
@@ -68,7 +70,7 @@ func (a *answer) send(s *packetSocket, packet []byte) error {
 // firewall marks, whose addresses are not known.
 func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 	own := d.ownAddresses()
-	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr { return natClients(own) })
+	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr { return natClients(own, d.ownsConntrack) })
 	for key, v := range d.Desired.RealServers.All() {
 		service := d.Desired.VirtualServers[key.VirtualServer]
 		status, known := d.Status.VirtualServers[key.VirtualServer].RealServers[key.Address.String()]
@@ -81,7 +83,12 @@ func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 		a := answer{key: key, method: method, tunnel: v.TunnelOptions(&service), at: netip.AddrPortFrom(service.Address, port)}
 		if method == spec.NAT {
 			a.at = netip.AddrPortFrom(key.Address.Addr(), cmp.Or(key.Address.Port(), port))
-			if a.clients = clients()[netip.AddrPortFrom(service.Address, uint16(service.Port))]; a.clients == nil {
+			if source := service.SourceAddress(); !source.IsValid() {
+				a.clients = clients()[netip.AddrPortFrom(service.Address, uint16(service.Port))]
+			} else if _, held := own[source]; held {
+				a.clients, a.translated = []netip.Addr{source}, true
+			}
+			if a.clients == nil {
 				continue
 			}
 		}

@@ -15,7 +15,15 @@ func serverLacksRoute() Cause {
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			answers, err := d.answers()
 			for _, a := range answers {
-				if a.method == spec.NAT && a.asked() && !a.answered {
+				switch {
+				case a.method != spec.NAT || !a.asked() || a.answered:
+				case a.translated:
+					all = append(all, spec.Warning{
+						Object:  spec.KindRealServer.Named(a.key.String()),
+						Message: fmt.Sprintf("its responses to the source NAT address %s do not reach this director", a.clients[0]),
+						Fix:     "route that address to the directors, or set source_nat.address to a VIP that the server can reach",
+					})
+				default:
 					all = append(all, spec.Warning{
 						Object:  spec.KindRealServer.Named(a.key.String()),
 						Message: fmt.Sprintf("its responses to clients such as %s do not return through this director, which nat requires", a.clients[0]),

@@ -30,6 +30,7 @@ const defaultRefresh = time.Minute
 type needs struct {
 	followers Followers
 	anycast   bool
+	sourceNAT bool
 }
 
 // implied returns the sysctls that follow from the rest, as far as the machine has them. A director that is not active
@@ -41,11 +42,15 @@ type needs struct {
 //     forget any: they are known at the next takeover. It must be off where a service is in the table, because beside a
 //     backup daemon it ends all balancing.
 //
-// Beside an anycast address, connections come that began at another director, and ICMP errors about them.
+// Beside an anycast address, connections come that began at another director, and ICMP errors about them. Source NAT
+// works on conntrack entries, which IPVS otherwise discards.
 func implied(v *spec.IPVSSettings, needed needs, actual numbers) numbers {
 	n, f := numbers{}, needed.followers
 	if needed.anycast {
 		n[sysctlSloppyTCP], n[sysctlScheduleICMP] = 1, 1
+	}
+	if needed.sourceNAT {
+		n[sysctlConntrack] = 1
 	}
 	sync := v != nil && v.ConnectionSync != nil
 	if f == FollowersDiffer || f != NoFollowers && !sync {

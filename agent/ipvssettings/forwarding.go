@@ -7,12 +7,7 @@ import (
 // Forwarding reports whether the host forwards packets of an address family now, and whether it would with these
 // settings. A value that cannot be read counts as enabled.
 func (r *Reconciler) Forwarding(family spec.Family, v *spec.IPVSSettings) (now, then bool) {
-	f := sysctlIPForward
-	if family == spec.IPv6 {
-		f = sysctlIPv6Forward
-	}
-	value, err := r.Machine.Sysctl(f.key())
-	now = err != nil || value != 0
+	f, now := forwardingField(family), r.Forwards(family)
 	if value, set := requested(v)[f]; set {
 		return now, value != 0
 	}
@@ -21,4 +16,23 @@ func (r *Reconciler) Forwarding(family spec.Family, v *spec.IPVSSettings) (now, 
 		return now, original.Value != 0
 	}
 	return now, now
+}
+
+// Forwards is the first result of Forwarding.
+func (r *Reconciler) Forwards(family spec.Family) bool {
+	value, err := r.Machine.Sysctl(forwardingField(family).key())
+	return err != nil || value != 0
+}
+
+// KeepsConntrack reports whether IPVS keeps the conntrack entries of new connections.
+func (r *Reconciler) KeepsConntrack() bool {
+	value, err := r.Machine.Sysctl(sysctlConntrack.key())
+	return err == nil && value != 0
+}
+
+func forwardingField(family spec.Family) field {
+	if family == spec.IPv6 {
+		return sysctlIPv6Forward
+	}
+	return sysctlIPForward
 }

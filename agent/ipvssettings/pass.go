@@ -47,7 +47,8 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 		followers = r.Followers()
 	}
 	anycast := r.Anycast != nil && !releasing && r.Anycast()
-	err := r.makeSo(context.WithoutCancel(ctx), v, role, needs{followers, anycast}, e)
+	sourceNAT := r.SourceNAT != nil && !releasing && r.SourceNAT()
+	err := r.makeSo(context.WithoutCancel(ctx), v, role, needs{followers, anycast, sourceNAT}, e)
 	if err != nil {
 		r.counters.Failed()
 		err = &spec.ObjectError{Kind: spec.KindIPVSSettings, Name: spec.IPVSSettingsKey, Err: err}

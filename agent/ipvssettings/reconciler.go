@@ -35,8 +35,10 @@ type Config struct {
 	Followers func() Followers
 	// Anycast reports whether connections come from other directors that serve the same address. It may be nil.
 	Anycast func() bool
-	Ledger  Ledger
-	Log     *slog.Logger
+	// SourceNAT reports whether a virtual server has source NAT. It may be nil.
+	SourceNAT func() bool
+	Ledger    Ledger
+	Log       *slog.Logger
 	// Identity names the boot and the network namespace: what was recorded under another is void.
 	Identity string
 	// Publish gets the events of drift. It may be nil, and must not block.
@@ -150,8 +152,7 @@ func (r *Reconciler) Sync(ctx context.Context) error {
 // Resync compares the settings with what is asked for, as Run does from time to time, and returns after that.
 func (r *Reconciler) Resync(ctx context.Context) error { return r.reconcile(ctx, ownChanges) }
 
-// SyncFollowers returns when the sysctls are what virtual servers need that follow VRRP instances, and leaves the rest to
-// Run.
+// SyncFollowers returns when the sysctls are what the virtual servers need, and leaves the rest to Run.
 func (r *Reconciler) SyncFollowers(ctx context.Context) {
 	_ = r.reconcile(ctx, ownSysctls) // it has logged what failed
 	r.Trigger()

@@ -128,10 +128,14 @@ func virtualServer(of map[string]spec.VirtualServerStatus, holders []string) row
 
 // listens returns where a service listens, as people write it.
 func listens(i spec.Identity) string {
-	if i.FirewallMark != 0 {
+	if !i.Address.IsValid() {
 		return "mark " + strconv.FormatInt(i.FirewallMark, 10)
 	}
-	return net.JoinHostPort(i.Address.String(), strconv.Itoa(i.Port)) + " " + string(i.Protocol)
+	at := net.JoinHostPort(i.Address.String(), strconv.Itoa(i.Port)) + " " + string(i.Protocol)
+	if i.FirewallMark != 0 {
+		return at + " and more ports"
+	}
+	return at
 }
 
 // realServer says how a real server is, as the directors see it. The service is on so many directors.

@@ -83,6 +83,8 @@ func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer
 	fallback, replaced := fallbackOf(v, state)
 	serves := !replaced && (p.serving > 0 || standby && state.LiveWeight > 0)
 	switch {
+	case serves && state.NotForwarded != "":
+		return no(NotForwarded, state.NotForwarded)
 	case serves && state.NoRoute != "":
 		return no(NoRoute, state.NoRoute)
 	case serves && state.State == spec.ServiceDown:

@@ -205,6 +205,10 @@ func (d Desired) FitVirtualServer(name string, v VirtualServer) Fit {
 			fit.Conflicts.add(at, "%s is served by virtual server %q: a service has one owner", v.Endpoint(), other)
 		}
 	}
+	fit.Conflicts = append(fit.Conflicts, d.portConflicts(name, &v)...)
+	if conflict := d.IPVSSettings.SourceNATConflict(); conflict != "" && v.SourceNAT != nil {
+		fit.Conflicts.add("/source_nat", "%s", conflict)
+	}
 	for _, instance := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
 		o := d.VRRPInstances[instance]
 		if !o.AcceptMode && o.Priority != OwnerPriority && v.Address.IsValid() && o.has(v.Address) {

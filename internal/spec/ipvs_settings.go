@@ -131,6 +131,11 @@ func (e *FieldErrors) timeout(pointer string, d *Duration) {
 // FitIPVSSettings reports how settings would fit the other objects.
 func (d Desired) FitIPVSSettings(v IPVSSettings) Fit {
 	fit := Fit{Conflicts: d.AnycastConflicts(IPVSSettingsKey, v)}
+	if conflict := v.SourceNATConflict(); conflict != "" {
+		if names := d.SourceNATServices(); names != nil {
+			fit.Conflicts.add("/sysctls/conntrack", "virtual server %s: %s", FirstFew(names), conflict)
+		}
+	}
 	if v.ConnectionSync == nil {
 		return fit
 	}
@@ -165,4 +170,12 @@ func (d Desired) unsynced(service VirtualServer, server netip.Addr) FieldErrors 
 // crossesFamilies reports whether a tunnel carries the service's family inside another one.
 func crossesFamilies(service VirtualServer, server netip.Addr) bool {
 	return service.AddressFamily() != FamilyOf(server)
+}
+
+// ForwardingSysctl returns the name of the sysctl in IPVSSettings that turns on IP forwarding for a family.
+func ForwardingSysctl(family Family) string {
+	if family == IPv6 {
+		return "ipv6_forward"
+	}
+	return "ip_forward"
 }

@@ -25,8 +25,8 @@ type TrafficCounts struct {
 type Identity struct {
 	Address      netip.Addr `json:"address,omitzero"`
 	Port         int        `json:"port,omitzero"`
-	Protocol     Protocol   `json:"protocol,omitempty" doc:"left out with a firewall mark"`
-	FirewallMark int64      `json:"firewall_mark,omitzero"`
+	Protocol     Protocol   `json:"protocol,omitempty" doc:"omitted without an address"`
+	FirewallMark int64      `json:"firewall_mark,omitzero" doc:"together with an address: the mark that the agent sets for additional ports"`
 	Family       Family     `json:"family,omitempty"`
 }
 
@@ -35,7 +35,7 @@ func (v *VirtualServer) Identity() Identity {
 	if v.FirewallMark != 0 {
 		return Identity{FirewallMark: v.FirewallMark, Family: v.Family}
 	}
-	return Identity{Address: v.Address, Port: v.Port, Protocol: v.Protocol}
+	return Identity{Address: v.Address, Port: v.Port, Protocol: v.Protocol, FirewallMark: int64(v.Mark())}
 }
 
 // Labels returns the metric labels of a service, as names and values in turn. They are those of node_exporter. Labels

@@ -58,6 +58,7 @@ func SchedulerFlags() []string { return slices.Concat(schedulerFlags()["sh"], sc
 type VirtualServer struct {
 	Address          netip.Addr       `json:"address,omitzero" required:"false" doc:"virtual IP address of the service; an instance usually carries it"`
 	Port             int              `json:"port,omitzero" minimum:"0" maximum:"65535" doc:"port of the service, needed with an address; 0, with persistence alone, is every port that no other service has"`
+	AdditionalPorts  []string         `json:"additional_ports,omitempty" maxItems:"64" doc:"more ports and ranges of the same service, such as 443 and 30000-31000; needs nftables"`
 	FirewallMark     int64            `json:"firewall_mark,omitzero" minimum:"1" maximum:"4294967295" doc:"instead of an address and port: what the firewall has marked with this number"`
 	Family           Family           `json:"family,omitempty" enum:"ipv4,ipv6" doc:"family of what the firewall has marked, needed with a firewall mark"`
 	Protocol         Protocol         `json:"protocol" enum:"tcp,udp,sctp" required:"false" default:"tcp" doc:"transport protocol; with a firewall mark, that of what is marked, if it is but one"`
@@ -65,6 +66,7 @@ type VirtualServer struct {
 	SchedulerFlags   []string         `json:"scheduler_flags,omitempty" enum:"sh-fallback,sh-port,mh-fallback,mh-port" doc:"switches of the scheduler: fallback takes another server when the one that a client hashes to has weight 0, port hashes the client's port along"`
 	ForwardingMethod ForwardingMethod `json:"forwarding_method" enum:"nat,dr,tunnel" doc:"how packets reach the real servers; no default, because each needs the real servers set up its own way"`
 	Tunnel           *TunnelOptions   `json:"tunnel,omitzero" required:"false" doc:"how packets are wrapped, with the forwarding method tunnel; without it, IP in IP"`
+	SourceNAT        *SourceNAT       `json:"source_nat,omitzero" required:"false" doc:"with the forwarding method nat: also replace the client's address; needs nftables"`
 	Persistence      *Persistence     `json:"persistence,omitzero" required:"false" doc:"keeps a client with its real server; without it each connection goes where the scheduler sends it"`
 	OnePacket        bool             `json:"one_packet,omitzero" required:"false" doc:"each packet is scheduled by itself: for UDP whose requests are one packet"`
 	HealthCheck      *HealthCheck     `json:"health_check,omitzero" required:"false" doc:"how real servers are checked; without it every server counts as healthy"`
@@ -84,12 +86,13 @@ func DefaultVirtualServer() VirtualServer {
 	return VirtualServer{Protocol: TCP, Scheduler: "wlc", InitialState: InitialDown, DrainTimeout: DefaultDrainTimeout, Quorum: DefaultQuorum()}
 }
 
-// UnmarshalJSONFrom fills in the defaults, and puts the scheduler's flags, which are a set, in order.
+// UnmarshalJSONFrom fills in the defaults, and sorts the lists that are sets.
 func (v *VirtualServer) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	type plain VirtualServer
 	*v = DefaultVirtualServer()
 	err := json.UnmarshalDecode(dec, (*plain)(v))
 	slices.Sort(v.SchedulerFlags)
+	slices.Sort(v.AdditionalPorts)
 	return err
 }
 
@@ -97,6 +100,8 @@ func (v *VirtualServer) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 func (v *VirtualServer) Validate() FieldErrors {
 	var errs FieldErrors
 	v.validateIdentity(&errs)
+	errs = append(errs, v.validateAdditionalPorts().Under("/additional_ports")...)
+	errs = append(errs, v.validateSourceNAT().Under("/source_nat")...)
 	errs.oneOf("/protocol", string(v.Protocol), Protocols())
 	errs.oneOf("/scheduler", v.Scheduler, Schedulers())
 	v.validateSchedulerFlags(&errs)
@@ -221,12 +226,19 @@ func (v *VirtualServer) admit(address netip.AddrPort, server RealServer) FieldEr
 		errs.add("/address", "%s is not %s, as the service is: use a server of that family, or the forwarding method tunnel", address.Addr(), family)
 	}
 	switch port := int(address.Port()); {
+	case v.HasAdditionalPorts():
+		if port != 0 {
+			errs.add("/port", "with additional_ports, each connection keeps its port: use 0, and give the health check a port")
+		}
 	case method != NAT && v.FirewallMark != 0 && port != 0:
 		errs.add("/port", "forwarding_method %q keeps the port, whichever it is, with a firewall mark: use 0, or nat", method)
 	case method != NAT && v.FirewallMark == 0 && port != v.Port:
 		errs.add("/port", "forwarding_method %q keeps the port: use %d, the service's, or nat", method, v.Port)
 	case method == NAT && port == 0 && v.Port != 0:
 		errs.add("/port", "0 keeps the port that a client asked for, where a service has many: use 1 to 65535")
+	}
+	if v.SourceNAT != nil && v.ForwardingMethod == NAT && method != NAT {
+		errs.add("/forwarding_method", "the service has source_nat, which needs nat for all servers: remove %q", method)
 	}
 	if server.Tunnel != nil {
 		errs.noTunnel(method)
@@ -239,7 +251,10 @@ func (v *VirtualServer) Endpoint() string {
 	if v.FirewallMark != 0 {
 		return fmt.Sprintf("firewall mark %d (%s)", v.FirewallMark, v.Family)
 	}
-	return string(v.Protocol) + ":" + netip.AddrPortFrom(v.Address, uint16(v.Port)).String()
+	if v.HasAdditionalPorts() {
+		return v.listener() + " with additional ports"
+	}
+	return v.listener()
 }
 
 // oneOf reports a value that is not in the list.

@@ -46,6 +46,8 @@ const (
 	WarningOtherRouters   WarningCode = "other_routers"
 	WarningForwardingLoop WarningCode = "forwarding_loop"
 	WarningNoRoute        WarningCode = "no_route"
+	WarningNotForwarded   WarningCode = "not_forwarded"
+	WarningSourceSeparate WarningCode = "source_nat_separate"
 
 	WarningFailingOpen              WarningCode = "failing_open"
 	WarningBackupsActive            WarningCode = "backups_active"

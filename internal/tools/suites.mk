@@ -12,8 +12,8 @@ ifneq ($(shell id -u),0)
 GUEST += $(WIRE)
 endif
 
-# Their long tests would starve any other test: one runs at real-time priority, the other boots five guests.
-CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model
+# Their long tests run alone: the first at real-time priority, the second with five guests, the third on an emulated CPU.
+CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model ./internal/e2e/stocktest
 
 # Restricts every suite to some packages: make lab ONLY=./internal/e2e/pairtest
 ONLY ?= ./...
@@ -56,7 +56,7 @@ testrun: gotestsum
 	@$(GO) build -o bin/ ./internal/testrun
 unit-tools: testrun $(TOOLS)/frr $(TOOLS)/bird
 acc-tools: testrun terraform tofu build
-lab-tools: needed unit-tools terraform $(TOOLS)/prometheus build
+lab-tools: needed unit-tools terraform $(TOOLS)/prometheus $(TOOLS)/kernel build
 
 .PHONY: unit unit-long
 unit: unit-tools ## tests that need no guest kernel; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones

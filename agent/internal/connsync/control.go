@@ -8,10 +8,10 @@ import (
 // Agents talk to each other on the group and port of the sync daemons, so that they need no other setting or firewall
 // rule. The kernel ignores their messages, whose length field is 0:
 //
-//	0:u8 sync_id:u8 0:u16 "LVS1" kind:u8 from:u64 to:u64 first:u32 next:u32 records
+//	0:u8 sync_id:u8 0:u16 "LVS1" kind:u8 from:u64 to:u64 first:u32 next:u32 count:u16 source_ports records
 const (
 	controlMagic  = "\x00\x00LVS1"
-	controlHeader = 33
+	controlHeader = 35
 	maxPayload    = maxMessage - controlHeader
 )
 
@@ -29,6 +29,8 @@ const (
 	lastChunk
 	// handover announces that a VIP is about to move. It is repeated with each hello.
 	handover
+	// translated repeats records that the sender has sent, with their source ports.
+	translated
 )
 
 // endOfCache is the next slot after the last record.
@@ -42,6 +44,8 @@ type control struct {
 	from, to    peerID
 	first, next uint32
 	records     []byte
+	// sourcePorts has the port that source NAT uses for each record, or 0. It is empty if none has source NAT.
+	sourcePorts []uint16
 }
 
 func (c control) isHello() bool { return c.kind == hello || c.kind == helloBehind }
@@ -51,6 +55,10 @@ func (c control) encode(syncID uint8) []byte {
 	b = append(append(b, controlMagic...), byte(c.kind))
 	b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, uint64(c.from)), uint64(c.to))
 	b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, c.first), c.next)
+	b = binary.BigEndian.AppendUint16(b, uint16(len(c.sourcePorts)))
+	for _, port := range c.sourcePorts {
+		b = binary.BigEndian.AppendUint16(b, port)
+	}
 	return append(b, c.records...)
 }
 
@@ -59,8 +67,15 @@ func parseControl(b []byte, syncID uint8) (_ control, ok bool) {
 	if len(b) < controlHeader || b[0] != 0 || b[1] != syncID || string(b[2:8]) != controlMagic {
 		return control{}, false
 	}
-	return control{
+	c := control{
 		kind: kind(b[8]), from: peerID(binary.BigEndian.Uint64(b[9:])), to: peerID(binary.BigEndian.Uint64(b[17:])),
 		first: binary.BigEndian.Uint32(b[25:]), next: binary.BigEndian.Uint32(b[29:]), records: b[controlHeader:],
-	}, true
+	}
+	for range binary.BigEndian.Uint16(b[33:]) {
+		if len(c.records) < 2 {
+			return control{}, false
+		}
+		c.sourcePorts, c.records = append(c.sourcePorts, binary.BigEndian.Uint16(c.records)), c.records[2:]
+	}
+	return c, true
 }

@@ -100,11 +100,11 @@ func TestForwardedSYNShowsItsServer(t *testing.T) {
 			leaves []byte
 			want   Destination
 		}{
-			"dr":         {original, Destination{same, spec.DirectRouting, 0}},
-			"nat":        {synPacket(client, other), Destination{other, spec.NAT, 0}},
-			"IP-in-IP":   {ipPacket(virtual.Addr(), same.Addr(), unix.IPPROTO_IPIP, original), Destination{same, spec.Tunnel, 0}},
-			"GUE":        {ipPacket(virtual.Addr(), same.Addr(), unix.IPPROTO_UDP, append(make([]byte, 12), original...)), Destination{same, spec.Tunnel, 0}},
-			"mark":       {original, Destination{same, spec.DirectRouting, 7}},
+			"dr":         {original, Destination{Server: same, Method: spec.DirectRouting}},
+			"nat":        {synPacket(client, other), Destination{Server: other, Method: spec.NAT}},
+			"IP-in-IP":   {ipPacket(virtual.Addr(), same.Addr(), unix.IPPROTO_IPIP, original), Destination{Server: same, Method: spec.Tunnel}},
+			"GUE":        {ipPacket(virtual.Addr(), same.Addr(), unix.IPPROTO_UDP, append(make([]byte, 12), original...)), Destination{Server: same, Method: spec.Tunnel}},
+			"mark":       {original, Destination{Server: same, Method: spec.DirectRouting, Mark: 7}},
 			"no service": {synPacket(client, netip.AddrPortFrom(other.Addr(), 22)), Destination{}},
 		} {
 			v := spec.VirtualServer{Address: virtual.Addr(), Port: 80, Protocol: spec.TCP, ForwardingMethod: c.want.Method, FirewallMark: int64(c.want.Mark)}
@@ -112,7 +112,7 @@ func TestForwardedSYNShowsItsServer(t *testing.T) {
 				servers: ServersOf(spec.Desired{
 					VirtualServers: map[string]spec.VirtualServer{"web": v}, RealServers: spec.Servers[spec.RealServer]{"web": {same: {}, other: {}}},
 				}),
-				pending: map[syn]netip.AddrPort{},
+				pending: map[syn]netip.AddrPort{}, clients: map[uint32]netip.AddrPort{},
 				neighbors: func() map[nextHop][]netip.Addr {
 					return map[nextHop][]netip.Addr{{2, "second"}: {client.Addr(), same.Addr()}, {2, "first!"}: {other.Addr()}}
 				},

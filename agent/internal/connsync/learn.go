@@ -154,6 +154,8 @@ func (s *session) fetchWindow(ctx context.Context, from peerID, first uint32) (n
 			if c.from != from || c.first != next || c.next <= next {
 				continue
 			}
+			s.importEntries(ctx, s.entriesIn(c))
+			timeout.Reset(requestTimeout)
 			s.mu.Lock()
 			now := s.now()
 			for r := range recordsIn(c.records) {

@@ -23,6 +23,8 @@ const (
 	reopenInterval = time.Second
 	// overflowMemory is how long a record that did not fit is reported.
 	overflowMemory = 15 * time.Minute
+	// errorMemory is how long an error of the conntrack table is reported.
+	errorMemory = time.Minute
 )
 
 // Config is what a Learner needs. All fields are required.
@@ -32,6 +34,9 @@ type Config struct {
 	// Servers and Remote return ServersOf and RemoteServices for the present configuration.
 	Servers func() Servers
 	Remote  func() []netip.AddrPort
+	// Sources returns SourcesOf for the present configuration, and has to be cheap. Conntrack is used only with sources.
+	Sources   func() Sources
+	Conntrack Conntrack
 	// Prepared reports whether the sync daemons run and the real servers are in the IPVS table. The kernel does not
 	// count a connection for a server that is added later.
 	Prepared func(context.Context) bool
@@ -54,6 +59,8 @@ type State struct {
 	BlockedIn, BlockedOut bool
 	// Overflowed means that the cache lacks connections, because there were more than MaxRecords.
 	Overflowed bool
+	// ConntrackError is why source NAT ports could not be copied within the last minute.
+	ConntrackError error
 }
 
 // group is the part of the settings that selects the peers.

@@ -75,7 +75,7 @@ func (s *sockets) WatchOpenings(ctx context.Context, servers Servers, report fun
 		return err
 	}
 	defer func() { _ = f.Close() }()
-	m := synMatcher{servers: servers, neighbors: kernelNeighbors, pending: map[syn]netip.AddrPort{}}
+	m := synMatcher{servers: servers, neighbors: kernelNeighbors, pending: map[syn]netip.AddrPort{}, clients: map[uint32]netip.AddrPort{}}
 	// A busy agent lags behind the kernel. If it stops, the connections in the socket's queue are the ones that move.
 	return receiveAll(ctx, f, func(frame []byte, from unix.Sockaddr) {
 		if link, ok := from.(*unix.SockaddrLinklayer); ok {
@@ -102,6 +102,8 @@ type synMatcher struct {
 	servers Servers
 	// pending has the destinations of the SYNs that have arrived.
 	pending map[syn]netip.AddrPort
+	// clients has their sources by sequence number, which is all that source NAT leaves of a SYN.
+	clients map[uint32]netip.AddrPort
 	// known is the result of neighbors at the time read.
 	neighbors func() map[nextHop][]netip.Addr
 	known     map[nextHop][]netip.Addr
@@ -117,18 +119,24 @@ func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ opening
 		if id, virtual, ok := parseSYN(packet); ok {
 			if len(m.pending) >= maxPending {
 				clear(m.pending)
+				clear(m.clients)
 			}
-			m.pending[id] = virtual
+			m.pending[id], m.clients[id.sequence] = virtual, id.client
 		}
 		return opening{}, false
 	}
 	for _, offset := range synOffsets {
 		id, to, ok := parseSYN(packet[min(offset, len(packet)):])
+		_, sameSource := m.pending[id]
+		if !sameSource {
+			id.client = m.clients[id.sequence]
+		}
 		virtual, arrived := m.pending[id]
 		if !ok || !arrived {
 			continue
 		}
 		delete(m.pending, id)
+		delete(m.clients, id.sequence)
 		o := opening{client: id.client, virtual: virtual}
 		switch {
 		case offset > 0:
@@ -139,7 +147,7 @@ func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ opening
 		default:
 			o.Destination, found = m.directlyRouted(virtual, hop)
 		}
-		return o, found && o.Server.Addr().Is4() == virtual.Addr().Is4()
+		return o, found && (sameSource || o.Translated) && o.Server.Addr().Is4() == virtual.Addr().Is4()
 	}
 	return opening{}, false
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 	"iter"
+	"net/netip"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -24,7 +25,7 @@ const (
 
 	flagsAt, stateAt, portsAt, markAt, timeoutAt, addressesAt = 4, 8, 10, 16, 20, 24
 
-	flagInactive, flagTemplate                      = 0x100, 0x1000
+	methodMask, flagInactive, flagTemplate          = 0x7, 0x100, 0x1000
 	tcpEstablished, tcpSYNReceived, sctpEstablished = 1, 3, 8
 )
 
@@ -43,6 +44,16 @@ func (r record) addressSize() int {
 }
 
 func (r record) isTemplate() bool { return r.uint32At(flagsAt)&flagTemplate != 0 }
+
+func (r record) isNAT() bool { return r.uint32At(flagsAt)&methodMask == methodFlags[spec.NAT] }
+
+func (r record) endpoints() (client, virtual, server netip.AddrPort) {
+	at := func(i int) netip.AddrPort {
+		address, _ := netip.AddrFromSlice([]byte(r[addressesAt+i*r.addressSize():][:r.addressSize()]))
+		return netip.AddrPortFrom(address, r.uint16At(portsAt+2*i))
+	}
+	return at(0), at(1), at(2)
+}
 
 func (r record) isDatagramFlow() bool { return r[1] == unix.IPPROTO_UDP && !r.isTemplate() }
 

@@ -4,7 +4,8 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -14,6 +15,8 @@ type Destination struct {
 	Server netip.AddrPort
 	Method spec.ForwardingMethod
 	Mark   uint32
+	// Translated means that the server sees another source than the client.
+	Translated bool
 }
 
 // Servers looks up the real server of a connection. The port of server is the one in the forwarded packets.
@@ -22,34 +25,44 @@ type Servers func(protocol byte, virtual, server netip.AddrPort) (_ Destination,
 // ServersOf returns the lookup for a configuration. A connection does not show its firewall mark, so the first such
 // service with the server counts.
 func ServersOf(d spec.Desired) Servers {
-	type endpoint struct {
-		protocol byte
-		at       netip.AddrPort
-	}
-	names, marked := map[endpoint]string{}, map[netip.Addr][]Destination{}
+	index, marked := d.IndexServices(), map[netip.Addr][]Destination{}
 	for _, name := range slices.Sorted(maps.Keys(d.VirtualServers)) {
 		v := d.VirtualServers[name]
 		if v.FirewallMark == 0 {
-			names[endpoint{protocols[strings.ToUpper(string(v.Protocol))], netip.AddrPortFrom(v.Address, uint16(v.Port))}] = name
 			continue
 		}
 		for at, server := range d.RealServers[name] {
-			marked[at.Addr()] = append(marked[at.Addr()], Destination{at, server.Method(&v), uint32(v.FirewallMark)})
+			marked[at.Addr()] = append(marked[at.Addr()], Destination{Server: at, Method: server.Method(&v), Mark: v.Mark()})
 		}
 	}
 	return func(protocol byte, virtual, server netip.AddrPort) (Destination, bool) {
-		for _, port := range []uint16{virtual.Port(), 0} {
-			name, exists := names[endpoint{protocol, netip.AddrPortFrom(virtual.Addr(), port)}]
-			if method, found := methodOf(d, name, server); exists && found {
-				return Destination{Server: server, Method: method}, true
+		if name, exists := index.Find(protocolNames[protocol], virtual); exists {
+			v := d.VirtualServers[name]
+			if method, found := methodOf(d, name, server); found {
+				return Destination{Server: server, Method: method, Mark: v.Mark(), Translated: v.SourceNAT != nil}, true
 			}
 		}
 		for _, to := range marked[server.Addr()] {
 			if to.Server.Port() == 0 || to.Server == server {
-				return Destination{server, to.Method, to.Mark}, true
+				return Destination{Server: server, Method: to.Method, Mark: to.Mark}, true
 			}
 		}
 		return Destination{}, false
+	}
+}
+
+var protocolNames = map[byte]spec.Protocol{unix.IPPROTO_TCP: spec.TCP, unix.IPPROTO_UDP: spec.UDP, unix.IPPROTO_SCTP: spec.SCTP}
+
+// Sources looks up the source NAT address of a service, which is invalid if it has none.
+type Sources func(protocol byte, virtual netip.AddrPort) netip.Addr
+
+// SourcesOf returns the lookup for a configuration.
+func SourcesOf(d spec.Desired) Sources {
+	index := d.IndexServices()
+	return func(protocol byte, virtual netip.AddrPort) netip.Addr {
+		name, _ := index.Find(protocolNames[protocol], virtual)
+		v := d.VirtualServers[name]
+		return v.SourceAddress()
 	}
 }
 
@@ -82,8 +95,10 @@ func RemoteServices(d spec.Desired, own []netip.Addr) (services []netip.AddrPort
 		for at := range d.Drains[name] {
 			local = local || isLocal(at.Addr())
 		}
-		if !local && v.FirewallMark == 0 && v.Protocol == spec.TCP && v.Port != 0 {
-			services = append(services, netip.AddrPortFrom(v.Address, uint16(v.Port)))
+		for _, ports := range v.Ports() {
+			if !local && v.Protocol == spec.TCP && ports.First == ports.Last { // a range would take a policy for each port
+				services = append(services, netip.AddrPortFrom(v.Address, ports.First))
+			}
 		}
 	}
 	return services

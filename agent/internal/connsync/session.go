@@ -79,6 +79,7 @@ type session struct {
 	// incoming and outgoing are the hellos that the firewall has dropped in a row.
 	incoming, outgoing drops
 	handover           handoverState
+	translations       translationQueue
 }
 
 type drops struct{ first, last time.Time }
@@ -109,6 +110,7 @@ func newSession(c Config, n network, syncID uint8) *session {
 		Config: c, network: n, syncID: syncID, id: peerID(rand.Uint64()), began: time.Now(), // #nosec G404 -- no secret
 		due: make(chan struct{}, 1), chunks: make(chan control, 2*window), cache: newCache(MaxRecords), peers: map[peerID]*peer{},
 		early: map[key]struct{}{}, handover: handoverState{begun: make(chan struct{}, 1)},
+		translations: translationQueue{wake: make(chan struct{}, 1)},
 	}
 	s.cache.beginLearning()
 	return s
@@ -123,7 +125,12 @@ func (s *session) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	listening, stopListening := context.WithCancel(context.WithoutCancel(ctx))
-	tasks.Go(func() { fail(s.network.Listen(listening, s.handle)) })
+	copying, stopCopying := context.WithCancel(context.WithoutCancel(ctx))
+	tasks.Go(func() {
+		defer stopCopying()
+		fail(s.network.Listen(listening, func(message []byte, how arrival) { s.handle(listening, message, how) }))
+	})
+	tasks.Go(func() { s.copyTranslations(copying) })
 	s.seed(ctx)
 	tasks.Go(func() { s.learn(ctx) })
 	tasks.Go(func() {
@@ -171,14 +178,17 @@ func (s *session) sendHello() error {
 	return s.network.Send(c.encode(s.syncID))
 }
 
-func (s *session) handle(message []byte, how arrival) {
+func (s *session) handle(ctx context.Context, message []byte, how arrival) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c, isControl := parseControl(message, s.syncID)
 	switch {
 	case !isControl && how != onWire:
-		now := s.now()
+		now, sources := s.now(), s.Sources()
 		for r := range kernelRecords(message, s.syncID) {
+			if how == sent {
+				s.noteSent(r, sources)
+			}
 			if s.cache.observe(r, now); s.early != nil && how == received && len(s.early) < MaxRecords {
 				s.early[r.key()] = struct{}{}
 			}
@@ -192,9 +202,11 @@ func (s *session) handle(message []byte, how arrival) {
 		s.hear(c)
 	case c.kind == handover:
 		s.noteHandover()
+	case c.kind == translated:
+		s.noteTranslated(c)
 	case c.to != s.id || s.peers[c.from] == nil:
 	case c.kind == request:
-		s.respond(c)
+		s.respond(ctx, c)
 	default:
 		c.records = bytes.Clone(c.records)
 		select {
@@ -237,11 +249,15 @@ func (s *session) hear(c control) {
 	s.Changed()
 }
 
-func (s *session) respond(c control) {
+func (s *session) respond(ctx context.Context, c control) {
 	for i := 1; i <= window && c.first != endOfCache; i++ {
 		response := control{kind: chunk, from: s.id, to: c.from, first: c.first}
 		if response.records, response.next = s.cache.read(c.first, s.now()); i == window || response.next == endOfCache {
 			response.kind = lastChunk
+		}
+		var err error
+		if response.sourcePorts, err = s.sourcePorts(ctx, response.records); err != nil {
+			s.translations.failure, s.translations.failed = err, time.Now()
 		}
 		if s.network.Send(response.encode(s.syncID)) != nil {
 			return // the peer asks again
@@ -270,6 +286,9 @@ func (s *session) state() State {
 	state := State{
 		Learning: s.isLearning(), Learned: s.learned, Alone: true, BlockedIn: s.incoming.persist(), BlockedOut: s.outgoing.persist(),
 		Overflowed: s.cache.overflowed > 0 && s.now()-s.cache.overflowed < overflowMemory,
+	}
+	if time.Since(s.translations.failed) < errorMemory {
+		state.ConntrackError = s.translations.failure
 	}
 	caughtUp := false
 	for _, p := range s.peers {

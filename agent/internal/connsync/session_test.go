@@ -51,9 +51,10 @@ type lan struct {
 // host is a director whose kernel keeps the last record of each connection.
 type host struct {
 	*session
-	lan   *lan
-	inbox chan func(handle func([]byte, arrival))
-	stop  func()
+	lan       *lan
+	inbox     chan func(handle func([]byte, arrival))
+	stop      func()
+	conntrack fakeConntrack
 	// The lan's mutex guards the rest.
 	kernel                       map[key]record
 	unplugged, dropsIn, dropsOut bool
@@ -64,7 +65,9 @@ type host struct {
 
 func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {
 	h := &host{lan: l, inbox: make(chan func(func([]byte, arrival)), 4096), kernel: map[key]record{}}
+	h.conntrack.sources = map[netip.AddrPort]netip.AddrPort{}
 	h.session = newSession(Config{
+		Sources: func() Sources { return translating }, Conntrack: &h.conntrack,
 		Table: slices.Values(table), Prepared: h.prepared, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		Servers: func() Servers { return routed }, Remote: func() []netip.AddrPort { return nil },
 	}, h, testSyncID)
@@ -241,7 +244,7 @@ func TestReplayNeverReopensAConnection(t *testing.T) {
 			d1.beforeFeed = func() {
 				for _, m := range kernelMessages([]record{closed(0), closed(1999)}, testSyncID) {
 					d1.lan.locked(func() { d1.program(m) })
-					d1.handle(m, received)
+					d1.handle(t.Context(), m, received)
 				}
 			}
 		})

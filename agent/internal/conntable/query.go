@@ -78,14 +78,14 @@ func matcher(what, text string) (func(netip.AddrPort) bool, error) {
 
 // serviceIndex finds the service of an entry. The table does not show marks, so their services are found by real server.
 type serviceIndex struct {
-	byEndpoint map[spec.Identity]string
+	byEndpoint spec.ServiceIndex
 	byServer   map[netip.Addr]string
 }
 
 func indexServices(d spec.Desired) serviceIndex {
-	index := serviceIndex{map[spec.Identity]string{}, map[netip.Addr]string{}}
+	index := serviceIndex{d.IndexServices(), map[netip.Addr]string{}}
 	for name, v := range d.VirtualServers {
-		if index.byEndpoint[v.Identity()] = name; v.FirewallMark == 0 {
+		if v.FirewallMark == 0 {
 			continue
 		}
 		for _, key := range slices.Concat(d.ServersOf(name), d.Removing(name)) {
@@ -100,11 +100,8 @@ func indexServices(d spec.Desired) serviceIndex {
 }
 
 func (index serviceIndex) of(e Entry) string {
-	id := spec.Identity{Address: e.Virtual.Addr(), Protocol: spec.Protocol(strings.ToLower(e.Protocol))}
-	for _, id.Port = range []int{int(e.Virtual.Port()), 0} {
-		if name, ok := index.byEndpoint[id]; ok {
-			return name
-		}
+	if name, ok := index.byEndpoint.Find(spec.Protocol(strings.ToLower(e.Protocol)), e.Virtual); ok {
+		return name
 	}
 	return index.byServer[e.Server.Addr()]
 }

@@ -40,10 +40,11 @@ type path struct {
 	vip    netip.Addr
 	method spec.ForwardingMethod
 	tunnel spec.TunnelOptions
+	source netip.Addr
 }
 
 func pathOf(service *spec.VirtualServer, server spec.RealServer) path {
-	return path{service.Address, server.Method(service), server.TunnelOptions(service)}
+	return path{service.Address, server.Method(service), server.TunnelOptions(service), service.SourceAddress()}
 }
 
 // takesOut reports whether the change removes a matching server, or takes all of its primary weight.

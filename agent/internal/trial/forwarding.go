@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -41,7 +42,7 @@ func (v *Verifier) tryDirectRouting(ctx context.Context, c change) error {
 // tryPath rejects a change after which packets take a new path to some servers or to all, and those drop them.
 // Some networks hide the replies from the director, so silence counts only if the running form does better.
 func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPort) error {
-	if err := v.tryNAT(c); err != nil {
+	if err := cmp.Or(v.tryNAT(c), v.trySource(c)); err != nil {
 		return err
 	}
 	was, is := c.services()

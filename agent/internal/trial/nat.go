@@ -29,7 +29,7 @@ func (v *Verifier) admitSettings(w Write) error {
 		for _, name := range slices.Sorted(maps.Keys(running.VirtualServers)) {
 			if usesNAT(eligible(running, name, true), name, family) && v.levelOf(running, name) != down {
 				return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(name, fmt.Sprintf("it uses nat, and the change turns IP "+
-					"forwarding off. Keep sysctls.%s = true, or change or destroy the virtual server in an earlier apply", forwardingSysctl(family)))}
+					"forwarding off. Keep sysctls.%s = true, or change or destroy the virtual server in an earlier apply", spec.ForwardingSysctl(family)))}
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func (v *Verifier) tryNAT(c change) error {
 		return nil
 	}
 	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, fmt.Sprintf("nat needs IP forwarding, which is off. Set "+
-		"sysctls.%s = true in lvs_ipvs_settings, in an earlier apply or with depends_on", forwardingSysctl(family)))}
+		"sysctls.%s = true in lvs_ipvs_settings, in an earlier apply or with depends_on", spec.ForwardingSysctl(family)))}
 }
 
 func usesNAT(d spec.Desired, name string, family spec.Family) bool {
@@ -60,11 +60,14 @@ func usesNAT(d spec.Desired, name string, family spec.Family) bool {
 	return false
 }
 
-func forwardingSysctl(family spec.Family) string {
-	if family == spec.IPv6 {
-		return "ipv6_forward"
+// trySource rejects a source NAT address that would not be where the VIP is.
+func (v *Verifier) trySource(c change) error {
+	was, is := c.services()
+	problem := c.to.SourceSeparation(is)
+	if problem == "" || was.SourceAddress() == is.SourceAddress() || c.to.SourceOf(is.SourceAddress()) == nil && v.IsLocal(is.SourceAddress()) {
+		return nil
 	}
-	return "ip_forward"
+	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, problem+": "+spec.FixSourceSeparation)}
 }
 
 // tryAhead is the trial of a dry run. Only the active director sees the responses of NAT servers, and it is written

@@ -398,6 +398,7 @@ func TestEveryExampleIsTested(t *testing.T) {
 		"guides":    "provider", "modules": "provider, and by those that use them",
 		"migrate-from-keepalived": "by servicetest",
 		"monitoring":              "by make alerts",
+		"source-nat":              "by stocktest",
 		"anycast":                 "by demo-cluster",
 	}
 	for _, entry := range entries {

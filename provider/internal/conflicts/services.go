@@ -2,7 +2,9 @@ package conflicts
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 
@@ -17,8 +19,9 @@ type plannedServices struct {
 	mu     sync.Mutex
 	byName map[string]plannedService
 	// byEndpoint has the names of the services, by director and endpoint.
-	byEndpoint      map[string]string
-	serverResources map[string]string // type name of the resource that the real servers have, by service
+	byEndpoint          map[string]string
+	withAdditionalPorts []string
+	serverResources     map[string]string // type name of the resource that the real servers have, by service
 }
 
 type plannedService struct {
@@ -47,7 +50,21 @@ func (p *plannedServices) add(name string, s plannedService) spec.FieldErrors {
 		}
 		p.byEndpoint[at] = name
 	}
-	return nil
+	return p.portConflicts(name, s)
+}
+
+// portConflicts reports the ports that another planned service on the same directors has too. The caller holds mu.
+func (p *plannedServices) portConflicts(name string, s plannedService) (errs spec.FieldErrors) {
+	others := p.withAdditionalPorts
+	if s.spec.HasAdditionalPorts() {
+		others, p.withAdditionalPorts = slices.Sorted(maps.Keys(p.byName)), append(p.withAdditionalPorts, name)
+	}
+	for _, other := range others {
+		if o := p.byName[other]; other != name && len(cluster.Without(s.directors, o.directors)) < len(s.directors) {
+			errs = append(errs, s.spec.PortConflict(&o.spec, fmt.Sprintf("virtual server %q of this configuration", other))...)
+		}
+	}
+	return errs
 }
 
 func (p *plannedServices) get(name string) (plannedService, bool) {

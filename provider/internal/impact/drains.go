@@ -30,7 +30,7 @@ func (p *Plan) connections(ctx context.Context, director string, of *pool, addre
 	}
 	service := status.VirtualServers[of.name]
 	server := service.RealServers[address]
-	if service.Identity.Protocol == spec.UDP || service.Identity.FirewallMark != 0 { // the kernel counts UDP flows as inactive
+	if service.Identity.Protocol == spec.UDP || service.Identity.Protocol == "" { // the kernel counts UDP flows as inactive
 		return server.ActiveConnections + server.InactiveConnections
 	}
 	return server.ActiveConnections

@@ -39,7 +39,7 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 				diags.AddWarning(name+" Leaves Active Director "+director,
 					fmt.Sprintf("Connections to %s through %s fail for as long as that director has the VIP.", from, director))
 			}
-		case !c.Known("name", "address", "port", "protocol", "firewall_mark", "family"):
+		case !c.Known("name", "address", "port", "additional_ports", "protocol", "firewall_mark", "family"):
 			diags.AddWarning(name+" May Break Its Open Connections",
 				fmt.Sprintf("Its name or endpoint is not known before the apply. Open connections break unless it stays at %s.", from))
 		case c.Replaces:
@@ -51,6 +51,9 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 				fmt.Sprintf("The service moves from %s to %s, and clients have to reconnect there.", from, after.Endpoint()))
 		case reroutes(method, after.ForwardingMethod) && len(present.RealServers) > 0:
 			diags.Append(rerouteWarning(before.Key))
+		case before.Spec.SourceNAT != nil && (after.SourceAddress() != before.Spec.SourceAddress() || !c.Known("source_nat")):
+			diags.AddWarning(name+" May Break Its Open Connections", fmt.Sprintf("They keep the source NAT address %s, so they "+
+				"break when that address leaves, at the next failover, or when no service has source NAT any more.", before.Spec.SourceAddress()))
 		}
 	}
 	return diags

@@ -26,7 +26,7 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 		Attribute: "name",
 		Same:      func(a, b spec.VirtualServer) bool { return a.Endpoint() == b.Endpoint() },
 		Endpoint:  func(v spec.VirtualServer) string { return v.Endpoint() },
-		Needs:     []string{"address", "port", "protocol", "firewall_mark", "family"},
+		Needs:     []string{"address", "port", "additional_ports", "protocol", "firewall_mark", "family"},
 	}
 	k.Rules = conflicts.VirtualServer
 	k.Edits = edits.VirtualServer

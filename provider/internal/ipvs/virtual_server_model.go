@@ -27,6 +27,7 @@ type virtualServerModel struct {
 	Name             types.String         `tfsdk:"name"`
 	Address          iptypes.IPAddress    `tfsdk:"address"`
 	Port             types.Int64          `tfsdk:"port"`
+	AdditionalPorts  types.Set            `tfsdk:"additional_ports"`
 	FirewallMark     types.Int64          `tfsdk:"firewall_mark"`
 	Family           types.String         `tfsdk:"family"`
 	Protocol         types.String         `tfsdk:"protocol"`
@@ -34,6 +35,7 @@ type virtualServerModel struct {
 	SchedulerFlags   types.Set            `tfsdk:"scheduler_flags"`
 	ForwardingMethod types.String         `tfsdk:"forwarding_method"`
 	Tunnel           types.Object         `tfsdk:"tunnel"`
+	SourceNAT        types.Object         `tfsdk:"source_nat"`
 	Persistence      types.Object         `tfsdk:"persistence"`
 	OnePacket        types.Bool           `tfsdk:"one_packet"`
 	HealthCheck      types.Object         `tfsdk:"health_check"`
@@ -66,6 +68,7 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v := spec.DefaultVirtualServer()
 	v.Address = attribute.ParseAddress(m.Address)
 	v.Port = attribute.IntOr(m.Port, 0)
+	v.AdditionalPorts = attribute.StringSet(m.AdditionalPorts)
 	v.FirewallMark = int64(attribute.IntOr(m.FirewallMark, 0))
 	v.Family = attribute.StringOr[spec.Family](m.Family, "")
 	v.Protocol = attribute.StringOr(m.Protocol, v.Protocol)
@@ -73,6 +76,7 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v.SchedulerFlags = attribute.StringSet(m.SchedulerFlags)
 	v.ForwardingMethod = attribute.StringOr[spec.ForwardingMethod](m.ForwardingMethod, "")
 	v.Tunnel = tunnelSpec(m.Tunnel)
+	v.SourceNAT = sourceNATSpec(m.SourceNAT)
 	v.Persistence = persistenceSpec(m.Persistence)
 	v.OnePacket = attribute.BoolOr(m.OnePacket, false)
 	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
@@ -92,6 +96,7 @@ func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
 	v := drift.MergeAgreed(m.ToSpec(""), actual)
 	m.Address = attribute.AddressOrNull(v.Address)
 	m.Port = attribute.IntOrNull(v.Port, m.Port)
+	m.AdditionalPorts = attribute.StringSetOrNull(v.AdditionalPorts, m.AdditionalPorts)
 	m.FirewallMark = attribute.IntOrNull(int(v.FirewallMark), m.FirewallMark)
 	m.Family = attribute.StringOrNull(v.Family, m.Family)
 	m.Protocol = types.StringValue(string(v.Protocol))
@@ -99,6 +104,7 @@ func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
 	m.SchedulerFlags = attribute.StringSetValue(v.SchedulerFlags)
 	m.ForwardingMethod = types.StringValue(string(v.ForwardingMethod))
 	m.Tunnel = tunnelValue(v.Tunnel, m.Tunnel)
+	m.SourceNAT = sourceNATValue(v.SourceNAT)
 	m.Persistence = persistenceValue(v.Persistence, m.Persistence)
 	m.OnePacket = types.BoolValue(v.OnePacket)
 	m.HealthCheck = healthcheck.Value(v.HealthCheck, m.HealthCheck)
@@ -159,6 +165,13 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 				MarkdownDescription: "Port of the service, 1 to 65535, needed with an `address`. `0`, with " +
 					"`persistence` alone, is every port of the address that no other service has.",
 			},
+			"additional_ports": schema.SetAttribute{
+				ElementType: types.StringType,
+				Optional:    true,
+				MarkdownDescription: "Up to 64 more ports and ranges of the same service, such as `[443, \"30000-31000\"]`. They share " +
+					"servers and persistence with `port`, and connections keep their port. Requires nftables. Adding the first " +
+					"or removing the last breaks open connections. See [Several ports](../guides/ipvs.md#several-ports).",
+			},
 			"firewall_mark": schema.Int64Attribute{
 				Optional: true,
 				MarkdownDescription: "Instead of `address` and `port`: what the directors' firewall has marked with " +
@@ -194,6 +207,7 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			},
 			"tunnel": tunnelAttribute("How packets are wrapped, with the forwarding method `tunnel`. Left out, it " +
 				"is IP in IP."),
+			"source_nat":  sourceNATAttribute(),
 			"persistence": persistenceAttribute(),
 			"one_packet": attribute.Bool(false, "Whether each packet is scheduled by itself and none is remembered as "+
 				"a connection: for UDP, or a firewall mark, when requests are one packet, as of DNS."),

@@ -1,0 +1,61 @@
+# A service on a pair of directors whose real servers need no change: the directors replace the client's address.
+
+terraform {
+  required_version = ">= 1.11"
+  required_providers {
+    lvs = {
+      source = "lvs-director/lvs"
+    }
+  }
+}
+
+locals {
+  vip  = split("/", var.virtual_address)[0]
+  ipv6 = strcontains(local.vip, ":")
+}
+
+resource "lvs_vrrp_instance" "this" {
+  name              = var.name
+  virtual_router_id = var.virtual_router_id
+  interface         = var.interface
+  members           = { for name, priority in var.priorities : name => { priority = priority } }
+
+  # VRRP for IPv6 requires a link-local address first.
+  virtual_addresses = concat(local.ipv6 ? [format("fe80::%x/64", var.virtual_router_id)] : [], [var.virtual_address])
+
+  # A director that reaches no real server gives way to one that does.
+  track_virtual_servers = var.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = var.track_service_weight } }
+}
+
+resource "lvs_ipvs_settings" "this" {
+  count     = var.settings ? 1 : 0
+  directors = keys(var.priorities)
+
+  # Open connections and their source ports survive a failover.
+  connection_sync = { interface = var.interface, sync_id = var.virtual_router_id }
+
+  sysctls = {
+    ip_forward         = local.ipv6 ? null : true
+    ipv6_forward       = local.ipv6 ? true : null
+    expire_nodest_conn = true # a client that reconnects from the same port leaves a dead server
+  }
+}
+
+resource "lvs_virtual_server" "this" {
+  name              = var.name
+  address           = local.vip
+  port              = var.port
+  forwarding_method = "nat"
+  source_nat        = {}
+  health_check      = provider::lvs::strict("lvs_virtual_server.health_check", var.health_check)
+  fail_open         = var.fail_open
+  directors         = keys(var.priorities)
+
+  depends_on = [lvs_ipvs_settings.this] # IP forwarding comes first and goes last
+}
+
+resource "lvs_real_server_group" "this" {
+  virtual_server = lvs_virtual_server.this.name
+  servers        = var.servers
+  directors      = lvs_virtual_server.this.directors
+}

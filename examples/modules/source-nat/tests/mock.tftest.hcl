@@ -1,0 +1,33 @@
+# Without any director: terraform test -filter=tests/mock.tftest.hcl
+mock_provider "lvs" {}
+
+variables {
+  name              = "web"
+  priorities        = { d1 = 150, d2 = 100 }
+  virtual_router_id = 51
+  virtual_address   = "192.0.2.100/24"
+  servers           = { "198.51.100.21:80" = {}, "198.51.100.22:80" = {} }
+}
+
+run "ipv4" {
+  command = plan
+
+  assert {
+    condition     = lvs_virtual_server.this.source_nat != null && lvs_ipvs_settings.this[0].sysctls.ip_forward
+    error_message = "Responses would not return through the directors."
+  }
+}
+
+run "ipv6" {
+  command = plan
+
+  variables {
+    virtual_address = "2001:db8::100/64"
+    servers         = { "[2001:db8:1::21]:80" = {} }
+  }
+
+  assert {
+    condition     = output.service == "[2001:db8::100]:80" && lvs_ipvs_settings.this[0].sysctls.ipv6_forward
+    error_message = "The directors would not forward IPv6 to ${output.service}."
+  }
+}

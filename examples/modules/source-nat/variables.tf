@@ -1,0 +1,65 @@
+variable "name" {
+  description = "Name of the virtual server and of the VRRP instance."
+  type        = string
+}
+
+variable "priorities" {
+  description = "VRRP priority of each director, 1 to 254. The highest that is alive is active."
+  type        = map(number)
+}
+
+variable "virtual_router_id" {
+  description = "VRID, 1 to 255, unique on the network. It is also the ID of connection sync."
+  type        = number
+}
+
+variable "virtual_address" {
+  description = "VIP with its prefix length, IPv4 or IPv6. Real servers see it as the source of all connections."
+  type        = string
+}
+
+variable "servers" {
+  description = "Real servers on any routed network, by address and port: { \"198.51.100.21:80\" = { weight = 2 } }."
+  type = map(object({
+    weight = optional(number, 1)
+    backup = optional(bool)
+  }))
+}
+
+variable "interface" {
+  description = "Interface for the VIP and for connection sync."
+  type        = string
+  default     = "eth0"
+}
+
+variable "port" {
+  description = "TCP port of the service. The real servers may have another."
+  type        = number
+  default     = 80
+}
+
+variable "health_check" {
+  description = "health_check of lvs_virtual_server. By default, a server that accepts connections is healthy."
+  type        = any
+  default     = { tcp = {} }
+}
+
+variable "fail_open" {
+  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default."
+  type = object({
+    below_percent = optional(number)
+  })
+  default = null
+}
+
+variable "track_service_weight" {
+  description = "Added to a director's priority while the service is down there, -253 to 0. It has to exceed the distance between the priorities. 0 tracks nothing."
+  type        = number
+  default     = -60
+}
+
+variable "settings" {
+  description = "Whether the module turns on IP forwarding and connection sync. A director has one lvs_ipvs_settings, so use false in a second module."
+  type        = bool
+  default     = true
+}

@@ -1,0 +1,70 @@
+package stocktest
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+)
+
+// firewall filters the VIPs as firewalld and ufw do, and masquerades all that leaves for port 7.
+const firewall = `table inet host {
+	chain input {
+		type filter hook input priority 0;
+		meta l4proto != tcp accept; tcp dport 8443 accept;
+		ct state established,related accept; ct state invalid drop;
+		SERVICE accept; drop;
+	};
+	chain out { type nat hook postrouting priority 100; tcp dport 7 masquerade; };
+}`
+
+func TestDirectRoutingWorksBehindStatefulFirewalls(t *testing.T) {
+	for name, c := range map[string]struct {
+		rule string
+		// closes means that the firewall passes FINs without help from source NAT's conntrack entries.
+		closes bool
+	}{
+		"by port":           {"tcp dport { 7, 8 }", true},
+		"by port and state": {"ct state new tcp dport { 7, 8 }", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, "")
+			run(t, s.D1.Host, "nft", strings.Replace(firewall, "SERVICE", c.rule, 1))
+			near, far := listen(t, []*lab.Host{s.RS1.Host}, 7), listen(t, s.remote, 7)
+			s.serve(t, "v4", netip.AddrPortFrom(vip, 7), `"forwarding_method":"dr"`, "192.0.2.21:7")
+			s.serve(t, "v6", netip.AddrPortFrom(vip6, 7), `"forwarding_method":"dr"`, "[2001:db8::21]:7")
+			s.activate(t)
+			connect := func(when string) (links []link) {
+				t.Helper()
+				for _, address := range []netip.Addr{vip, vip6} {
+					l := near.connect(t, s.Client, netip.AddrPort{}, netip.AddrPortFrom(address, 7))
+					if talk(t, when, 100_000, l); l.server.RemoteAddr().String() != l.client.LocalAddr().String() {
+						t.Errorf("%s: the server sees %s as %s", when, l.client.LocalAddr(), l.server.RemoteAddr())
+					}
+					links = append(links, l)
+				}
+				return links
+			}
+			wantClosed := func(when string, left int, links []link) {
+				t.Helper()
+				for _, l := range links {
+					must(t, l.client.Close())
+				}
+				eventually(t, when+", IPVS sees the connections close", func() bool { return connectionsOn(t, s.D1) == left })
+			}
+			if c.closes {
+				wantClosed("without source NAT", 0, connect("without source NAT"))
+			}
+
+			older := connect("before source NAT")
+			s.serve(t, "translated", netip.AddrPortFrom(vip, 8), `"forwarding_method":"nat","source_nat":{}`, "198.51.100.21:7")
+			l := far.connect(t, s.Client, netip.AddrPort{}, netip.AddrPortFrom(vip, 8))
+			if seen := addressOf(l.server.RemoteAddr()).Addr(); seen != vip {
+				t.Errorf("the source is %s, want the VIP", seen)
+			}
+			talk(t, "with source NAT", 100_000, append(older, l)...)
+			wantClosed("with source NAT", len(older)+1, connect("with source NAT"))
+		})
+	}
+}
