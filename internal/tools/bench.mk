@@ -3,7 +3,7 @@
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 .PHONY: bench
 bench: ## run all benchmarks, as root (about 40 minutes), then bench-page
-	@status=0; for b in bench-vrrp bench-reboot bench-ipvs bench-check bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
+	@status=0; for b in bench-vrrp bench-reboot bench-ipvs bench-nftables bench-check bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
 	  $(MAKE) bench-page && exit $$status
 
 .PHONY: bench-page
@@ -24,6 +24,10 @@ bench-vrrp: needed build $(TOOLS)/frr ## VRRP beside keepalived and FRR, as root
 bench-reboot: needed build ## reboots of two machines with systemd, as root: broken connections beside keepalived, time and memory to learn 100,000
 	@$(MAKE) packages PACKAGES=bin/bench-package PACKAGE_ARCHS="$$($(GO) env GOARCH)" PACKAGE_FORMATS=deb >/dev/null
 	@$(GO) build -o bin/ ./internal/bench/cmd/bench-reboot && bin/bench-reboot -package bin/bench-package/*.deb $(BENCH)
+
+.PHONY: bench-nftables
+bench-nftables: needed build $(TOOLS)/kernel ## a change of one source NAT service among 10 and among 1,000
+	@$(GO) build -o bin/ ./internal/bench/cmd/bench-nftables && bin/bench-nftables $(BENCH)
 
 .PHONY: bench-ipvs
 bench-ipvs: needed build ## the kernel's table beside ipvsadm and moby/ipvs, in a guest: first apply, comparison, after a start, memory; BENCH='-parts table'

@@ -18,8 +18,14 @@ soak: needed terraform build ## random faults on a pair of directors, and rules 
 	@$(GO) build -o bin/soak ./internal/soak/cmd/soak && $(SHARING) bin/soak -terraform '$(TERRAFORM)' $(SOAK)
 
 .PHONY: model
-model: needed terraform build $(TOOLS)/bird ## 500 random Terraform edits under client traffic, in all topologies; MODEL='-seed 7', '-h' lists the edits
+model: needed terraform build $(TOOLS)/bird $(TOOLS)/kernel ## 500 random Terraform edits under client traffic, in all topologies; MODEL='-seed 7', '-h' lists the edits
 	@$(GO) build -o bin/model ./internal/soak/cmd/model && $(SHARING) bin/model -terraform '$(TERRAFORM)' $(MODEL)
+
+.PHONY: model-nftables
+model-nftables: ## the model's edits of source NAT and additional ports, on Debian's kernel
+	@$(MAKE) model MODEL="-guests 1 -topology pair -edit 'source_nat|additional_ports' \
+	  -replay 'pair/group/10: virtual_server.additional_ports=443; virtual_server.additional_ports=30050-31000 @reboot:1' \
+	  -replay 'pair/servers/1: virtual_server.source_nat.address=192.0.2.99; real_server.weight=5 @reinstall:1; real_server.weight=2 @down:1' $(MODEL)"
 
 .PHONY: moves
 moves: terraform ## 300 random renames, insertions and moves in configurations, beside which every server has to go on serving; MOVES=1000

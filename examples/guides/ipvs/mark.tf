@@ -1,6 +1,5 @@
-# By firewall mark: HTTP and HTTPS as one service, so that persistence keeps a client's both with one server.
-# The rule on the directors, which is not this provider's:
-#   nft add rule inet filter prerouting ip daddr 192.0.2.101 tcp dport { 80, 443 } meta mark set 1
+# By firewall mark: two addresses as one service. You manage the rule on the directors:
+#   nft add rule inet filter prerouting ip daddr { 192.0.2.101, 192.0.2.102 } tcp dport { 80, 443 } meta mark set 1
 resource "lvs_virtual_server" "shop" {
   name              = "shop"
   firewall_mark     = 1

@@ -138,6 +138,7 @@ func (s scope) add(class Class, name string, options ...option) {
 var catalog = func() (all []edit) {
 	for _, declare := range []func(scope){
 		serviceEdits, serverEdits, checkEdits, scriptEdits, vrrpEdits, settingsEdits, anycastEdits, peerEdits, migrationEdits,
+		nftablesEdits,
 	} {
 		declare(scope{catalog: &all})
 	}

@@ -21,6 +21,8 @@ type Service struct {
 	Endpoint netip.AddrPort
 	// Protocol, Scheduler and FirewallMark are the attributes of those names. FirewallMark may be empty.
 	Protocol, Scheduler, FirewallMark string
+	// SeveralPorts means that the agent marks its packets.
+	SeveralPorts bool
 	// Follows reports that only the director with the VIP programs the service.
 	Follows   bool
 	Directors []string
@@ -45,6 +47,7 @@ func (c Config) Services() (services []Service) {
 			Endpoint: netip.MustParseAddrPort(cmp.Or(c.get(path+".address"), c.get("local.vip")) + ":" + port),
 			Protocol: cmp.Or(c.get(path+".protocol"), "tcp"), Scheduler: c.get(path + ".scheduler"),
 			FirewallMark: c.get(path + ".firewall_mark"), Follows: c.has(path + ".follow"), Directors: c.directorsOf(path),
+			SeveralPorts: c.has(path + ".additional_ports"),
 		}
 		if path == service {
 			s.Servers = c.webServers()

@@ -24,6 +24,7 @@ func Generate(seed uint64, topologies []Topology, count int) []Sequence {
 	for _, e := range catalog {
 		g.families[e.family] = append(g.families[e.family], e.name)
 	}
+	delete(g.families, nftablesFamily)
 	perTopology := (count-1)/(sequenceLength*len(topologies)) + 1
 	sequences := make([]Sequence, min(count, perTopology*len(topologies)))
 	offset := g.random.IntN(len(Single.layouts()))

@@ -47,7 +47,9 @@ func (c Config) validForwarding(server string) bool {
 	quiesces := c.get(server+".on_failure") == "quiesce" || c.get(service+".on_failure") == "quiesce"
 	// Otherwise clients are still sent to a server with weight 0.
 	honorsZero := (scheduler != "sh" && scheduler != "mh" || c.has(service+".scheduler_flags")) && !c.has(service+".persistence")
-	return implies(method != "nat", c.get(server+".port") == cmp.Or(c.get(service+".port"), "0")) &&
+	severalPorts := c.has(service + ".additional_ports")
+	return implies(method != "nat" && !severalPorts, c.get(server+".port") == cmp.Or(c.get(service+".port"), "0")) &&
+		implies(severalPorts, c.get(server+".port") == "0") && implies(c.has(service+".source_nat"), method == "nat") &&
 		implies(method == "nat", c.get(settings+".sysctls.ip_forward") == "true" && c.advertInterface() == "eth0" && !c.has(service+".follow")) &&
 		implies(c.has(service+".firewall_mark"), method != "nat" && !c.has(service+".sorry_server")) &&
 		implies(quiesces || c.get(server+".weight") == "0", honorsZero)
@@ -58,7 +60,7 @@ func (c Config) validCheck(server string) bool {
 		path := c.get(check + ".http.path")
 		if !implies(path == "/blue" || path == "/green", path == c.colorPath(server)) ||
 			c.has(check+".script") && c.has(script+".process") ||
-			c.has(service+".firewall_mark") && (c.has(check+".only_when_active") || c.has(check+".http") && !c.has(check+".http.port")) {
+			(c.has(service+".firewall_mark") || c.has(service+".additional_ports")) && (c.has(check+".only_when_active") || c.has(check+".http") && !c.has(check+".http.port")) {
 			return false
 		}
 	}

@@ -46,7 +46,7 @@ var rules = []struct {
 var (
 	announcesElection = regexp.MustCompile(`Warning: .* Is Away For About (\S+)`)
 	announcesFailover = regexp.MustCompile(`Warning: .* (Hands Its Addresses Over|Loses Its Active Director|Is Away Briefly|Changes Its MAC)`)
-	announcesRisk     = regexp.MustCompile(`Warning: Virtual Server .* May Be Interrupted`)
+	announcesRisk     = regexp.MustCompile(`Warning: Virtual Server .* (May Be Interrupted|Breaks? Its Open Connections)`)
 	announcesOutage   = regexp.MustCompile(`Warning: .* Loses Its Last Server`)
 )
 

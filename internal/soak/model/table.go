@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // kernelMethods has the kernel's names of the forwarding methods.
@@ -42,6 +43,9 @@ func tableRows(s edit.Service) (rows, idle []string) {
 	key := strings.ToUpper(s.Protocol) + " " + s.Endpoint.String()
 	if mark, err := strconv.Atoi(s.FirewallMark); err == nil {
 		key = fmt.Sprintf("FWM %08X", mark)
+	}
+	if s.SeveralPorts {
+		key = fmt.Sprintf("FWM %08X", spec.ManagedMark(spec.ServiceMarks, s.Protocol+":"+s.Endpoint.String()))
 	}
 	rows = []string{key + " " + s.Scheduler}
 	for _, server := range s.Servers {

@@ -4,6 +4,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -20,8 +21,9 @@ func sourceNATAttribute() schema.Attribute {
 			"Requires nftables. See [Source NAT](../guides/source-nat.md). Off by default.",
 		Attributes: map[string]schema.Attribute{
 			"address": schema.StringAttribute{
-				CustomType: iptypes.IPAddressType{},
-				Optional:   true,
+				CustomType:    iptypes.IPAddressType{},
+				Optional:      true,
+				PlanModifiers: []planmodifier.String{attribute.UseStateForEqualAddress()},
 				MarkdownDescription: "Source address that real servers see, if they cannot reach the VIP. It has to move with " +
 					"the VIP: add it to the same VRRP instance, or to one in its `sync_group`.",
 			},

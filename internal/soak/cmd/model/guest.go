@@ -33,6 +33,7 @@ func runInGuest(ctx context.Context, slot int, progress io.Writer, job model.Job
 	}
 	// Signals are expensive in a guest.
 	guest := lab.Guest{Memory: "1G", Pin: slot, Env: append(os.Environ(), jobVariable+"="+dir, "GODEBUG=asyncpreemptoff=1")}
+	guest.Stock = job.Sequence.NeedsNftables()
 	status, err := guest.Run(ctx, progress, self)
 	if err != nil {
 		return report, err
