@@ -79,8 +79,8 @@ type Agent struct {
 	monitor  *readiness.Monitor
 	// translations are the conntrack entries that the learner copies.
 	translations conntrack.Table
-	// sources returns the source NAT addresses of the running state.
-	sources atomic.Pointer[func() connsync.Sources]
+	// sources is nil while no service has source NAT.
+	sources atomic.Pointer[natSources]
 	// announcer serves anycast addresses.
 	announcer *bgp.Announcer
 

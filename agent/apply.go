@@ -85,7 +85,7 @@ func (a *Agent) setDesired(changed ...string) (spec.Desired, error) {
 	defer a.applying.Unlock()
 	d := a.running()
 	err := a.setRules(d, changed...)
-	a.setSources(d)
+	a.setSources(d, changed...)
 	a.gate.NoteServices(d, len(changed) > 0)
 	if len(changed) == 0 {
 		a.setLearner(d.IPVSSettings) // before anything asks whether it has learned

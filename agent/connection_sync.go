@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
@@ -17,7 +18,7 @@ func (a *Agent) newLearner() *connsync.Learner {
 		Servers: func() connsync.Servers { return connsync.ServersOf(a.running()) },
 		Sources: func() connsync.Sources {
 			if sources := a.sources.Load(); sources != nil {
-				return (*sources)()
+				return sources.index()
 			}
 			return nil
 		},
@@ -29,12 +30,29 @@ func (a *Agent) newLearner() *connsync.Learner {
 	})
 }
 
+// natSources finds the source NAT addresses of some services.
+type natSources struct {
+	services map[string]spec.VirtualServer
+	index    func() connsync.Sources
+}
+
 // setSources updates the source NAT addresses. Their index is built when the next sync message needs it.
-func (a *Agent) setSources(d spec.Desired) {
-	if a.rules.Translates() {
-		a.sources.Store(new(sync.OnceValue(func() connsync.Sources { return connsync.SourcesOf(d) })))
-	} else {
+// The caller holds applying.
+func (a *Agent) setSources(d spec.Desired, changed ...string) {
+	before := a.sources.Load()
+	if !a.rules.Translates() {
 		a.sources.Store(nil)
+		return
+	}
+	a.sources.Store(&natSources{d.VirtualServers, sync.OnceValue(func() connsync.Sources { return connsync.SourcesOf(d) })})
+	if len(changed) == 0 {
+		changed = d.SourceNATServices()
+	}
+	if before == nil || slices.ContainsFunc(changed, func(name string) bool {
+		was, is := before.services[name], d.VirtualServers[name]
+		return is.SourceNAT != nil && (was.SourceAddress() != is.SourceAddress() || was.Endpoint() != is.Endpoint() || !slices.Equal(was.Ports(), is.Ports()))
+	}) {
+		a.learner.Refetch()
 	}
 }
 

@@ -45,7 +45,7 @@ func TestGuideToMetricsIsTrue(t *testing.T) {
 	httpapi.MetricsHandler(fullDirector{}).ServeHTTP(scraped, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	metrics := firstGroups(`(?m)^# TYPE (lvs_\w+)`, scraped.Body.String())
 	counted := make(chan *prometheus.Desc, 100)
-	newCounters(a.checker, a.balancer, a.settings, a.engine, a.store.Desired).Describe(counted)
+	newCounters(a.checker, a.engine, a.store.Desired).Describe(counted)
 	servingMetrics{}.Describe(counted)
 	close(counted)
 	for desc := range counted {

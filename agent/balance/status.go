@@ -193,6 +193,8 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 			VirtualServerState: state,
 			WarningFields:      fallbackWarnings(state).About(spec.KindVirtualServer.Named(name)).Fields(),
 			Identity:           v.Identity(),
+			AdditionalPorts:    v.AdditionalPorts,
+			SourceAddress:      v.SourceAddress(),
 			Traffic:            traffic(seen.stats[serviceKey(v)].Traffic),
 			RealServers:        map[string]spec.RealServerStatus{},
 		}

@@ -107,9 +107,9 @@ func virtualServer(of map[string]spec.VirtualServerStatus, holders []string) row
 		v := of[director]
 		states[v.State] = append(states[v.State], director)
 		if r.At == "" {
-			r.At = listens(v.Identity)
+			r.At = strings.TrimSuffix(listens(v.Identity)+"; "+v.Extras(), "; ")
 		}
-		r.Note = cmp.Or(r.Note, v.Reason, v.Fallback())
+		r.Note = cmp.Or(r.Note, v.Reason, v.NotForwarded, v.Fallback())
 		if slices.Contains(holders, director) || r.Weight == 0 {
 			r.Weight = v.LiveWeight
 		}
@@ -131,11 +131,7 @@ func listens(i spec.Identity) string {
 	if !i.Address.IsValid() {
 		return "mark " + strconv.FormatInt(i.FirewallMark, 10)
 	}
-	at := net.JoinHostPort(i.Address.String(), strconv.Itoa(i.Port)) + " " + string(i.Protocol)
-	if i.FirewallMark != 0 {
-		return at + " and more ports"
-	}
-	return at
+	return net.JoinHostPort(i.Address.String(), strconv.Itoa(i.Port)) + " " + string(i.Protocol)
 }
 
 // realServer says how a real server is, as the directors see it. The service is on so many directors.

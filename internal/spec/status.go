@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -183,10 +184,25 @@ const (
 // VirtualServerStatus adds the servers.
 type VirtualServerStatus struct {
 	VirtualServerState
-	Identity    Identity                    `json:"identity" doc:"what the kernel knows the service by"`
-	Traffic     Traffic                     `json:"traffic" doc:"what the kernel counts, servers that are gone included"`
-	RealServers map[string]RealServerStatus `json:"real_servers"`
+	Identity Identity `json:"identity" doc:"what the kernel knows the service by"`
+	// AdditionalPorts and SourceAddress are those of the configuration that runs.
+	AdditionalPorts []string                    `json:"additional_ports,omitempty"`
+	SourceAddress   netip.Addr                  `json:"source_nat_address,omitzero" doc:"what real servers see instead of the client's address"`
+	Traffic         Traffic                     `json:"traffic" doc:"what the kernel counts, servers that are gone included"`
+	RealServers     map[string]RealServerStatus `json:"real_servers"`
 	WarningFields
+}
+
+// Extras describes the additional ports and the source NAT of the service, or returns "".
+func (s VirtualServerStatus) Extras() string {
+	var parts []string
+	if len(s.AdditionalPorts) > 0 {
+		parts = append(parts, "also ports "+FirstFew(s.AdditionalPorts))
+	}
+	if s.SourceAddress.IsValid() {
+		parts = append(parts, "source NAT from "+s.SourceAddress.String())
+	}
+	return strings.Join(parts, "; ")
 }
 
 // RealServerState is the state of a real server: the weight is the one in the kernel's table, 0 when

@@ -1,10 +1,13 @@
 package connsync
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntrack"
 )
 
 const (
@@ -125,47 +128,53 @@ func (s *session) fetch(ctx context.Context, from peerID) (count int, err error)
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	for first, attempts := uint32(0), 0; first != endOfCache; {
-		news, next := s.fetchWindow(ctx, from, first)
+		w, next := s.fetchWindow(ctx, from, first)
 		if attempts++; next != first {
 			first, attempts = next, 0
 		}
-		if err := s.feed(ctx, news); err != nil {
+		if err := cmp.Or(s.feed(ctx, w.news), s.translate(ctx, w.untranslated, w.entries)); err != nil {
 			return count, err
 		}
-		if count += len(news); attempts >= requestAttempts {
+		if count += len(w.news); attempts >= requestAttempts {
 			return count, errors.New("it does not respond")
 		}
 	}
 	return count, s.feedCorrections(ctx)
 }
 
-// fetchWindow sends one request. It returns the new records up to the first lost chunk, and the slot to continue with.
-func (s *session) fetchWindow(ctx context.Context, from peerID, first uint32) (news []record, next uint32) {
+// fetched is what the kernel needs from the chunks of one request.
+type fetched struct {
+	news, untranslated []record
+	entries            []conntrack.Entry
+}
+
+// fetchWindow sends one request. It returns what has arrived up to the first lost chunk, and the slot to continue with.
+func (s *session) fetchWindow(ctx context.Context, from peerID, first uint32) (w fetched, next uint32) {
 	_ = s.network.Send(control{kind: request, from: s.id, to: from, first: first}.encode(s.syncID)) // as if it was lost
 	timeout := time.NewTimer(requestTimeout)
 	defer timeout.Stop()
 	for next = first; ; {
 		select {
 		case <-ctx.Done():
-			return news, next
+			return w, next
 		case <-timeout.C:
-			return news, next
+			return w, next
 		case c := <-s.chunks:
 			if c.from != from || c.first != next || c.next <= next {
 				continue
 			}
-			s.importEntries(ctx, s.entriesIn(c))
+			w.untranslated, w.entries = append(w.untranslated, s.untranslated(ctx, c)...), append(w.entries, s.entriesIn(c)...)
 			timeout.Reset(requestTimeout)
 			s.mu.Lock()
 			now := s.now()
 			for r := range recordsIn(c.records) {
 				if s.cache.replay(r, now) {
-					news = append(news, r)
+					w.news = append(w.news, r)
 				}
 			}
 			s.mu.Unlock()
 			if next = c.next; c.kind == lastChunk {
-				return news, next
+				return w, next
 			}
 		}
 	}

@@ -235,18 +235,23 @@ func (s *session) hear(c control) {
 	if p.retry = (time.Time{}); c.next == 0 {
 		s.learned = true
 	} else {
-		p.gaps++
-		s.cache.beginLearning()
-		select {
-		case s.due <- struct{}{}:
-		default:
-		}
+		s.noteGap(p)
 	}
 	if s.seeded && time.Since(s.greeted) >= helloInterval/10 { // the peer need not wait for the next one
 		s.greeted = time.Now()
 		_ = s.sendHello() // tick reports failures
 	}
 	s.Changed()
+}
+
+// noteGap has the connections of a peer fetched. It needs mu.
+func (s *session) noteGap(p *peer) {
+	p.gaps++
+	s.cache.beginLearning()
+	select {
+	case s.due <- struct{}{}:
+	default:
+	}
 }
 
 func (s *session) respond(ctx context.Context, c control) {

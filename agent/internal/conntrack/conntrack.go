@@ -54,16 +54,17 @@ func (t *Table) Close() {
 	}
 }
 
+// inBatches holds the socket for one batch at a time, so that a long list delays no other caller.
 func (t *Table) inBatches(entries []Entry, do func([]Entry) error) (err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.conn == nil && len(entries) > 0 {
-		if t.conn, err = nlbatch.Open(netns.None(), unix.NETLINK_NETFILTER, exchangeTimeout); err != nil {
-			return err
-		}
-	}
 	for batch := range slices.Chunk(entries, batchSize) {
-		if err := do(batch); err != nil {
+		t.mu.Lock()
+		if t.conn == nil {
+			t.conn, err = nlbatch.Open(netns.None(), unix.NETLINK_NETFILTER, exchangeTimeout)
+		}
+		if err == nil {
+			err = do(batch)
+		}
+		if t.mu.Unlock(); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package ruleset
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"slices"
@@ -116,6 +117,9 @@ func hasDirectServers(state spec.Desired, name string) bool {
 	v := state.VirtualServers[name]
 	if v.ForwardingMethod != spec.NAT || v.SourceNAT != nil {
 		return v.SourceNAT == nil
+	}
+	if v.SorryServer != nil && cmp.Or(v.SorryServer.ForwardingMethod, spec.NAT) != spec.NAT {
+		return true
 	}
 	for _, server := range state.RealServers[name] {
 		if server.Method(&v) != spec.NAT {

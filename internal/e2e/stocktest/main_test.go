@@ -103,10 +103,12 @@ func (s *site) serve(t *testing.T, name string, at netip.AddrPort, attributes st
 	s.put(t, "virtual-servers/"+name+"/real-servers", `{"servers":{"`+strings.Join(servers, `":{},"`)+`":{}}}`)
 }
 
+const settings = `{"connection_sync":{"interface":"eth0"},"sysctls":{"ip_forward":true,"ipv6_forward":true}}`
+
 // activate turns on forwarding and connection sync, and gives d1 the VIPs and a second address of each family.
 func (s *site) activate(t *testing.T) {
 	t.Helper()
-	s.put(t, "ipvs-settings", `{"connection_sync":{"interface":"eth0"},"sysctls":{"ip_forward":true,"ipv6_forward":true}}`)
+	s.put(t, "ipvs-settings", settings)
 	for i, d := range s.Directors {
 		for name, addresses := range map[string]string{
 			"web": `"192.0.2.100/24","192.0.2.99/24"`, "web6": `"fe80::33/64","2001:db8::100/64","2001:db8::99/64"`,

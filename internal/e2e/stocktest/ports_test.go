@@ -61,10 +61,19 @@ func TestAdditionalPortsShareServersAndPersistence(t *testing.T) {
 		}
 		return n == uint64(len(links))
 	})
-	s.failOver(t, vip, vip6)
+	if said, _ := s.command(t, s.D1, "status"); !strings.Contains(said, "also ports 30000-31000") {
+		t.Errorf("status omits the ports:\n%s", said)
+	}
+	failBack := s.failOver(t, vip, vip6)
 	talk(t, "after a failover", 1, links...)
 	clients[vip][0], clients[vip][1] = clients[vip][1], clients[vip][0] // round robin alone would swap their servers
 	connect("after a failover", 30000, 21)
+
+	failBack()
+	eventually(t, "doctor finds nothing", func() bool {
+		_, err := s.command(t, s.D1, "doctor")
+		return err == nil
+	})
 
 	status, answer, err := s.D1.Call(t.Context(), http.MethodPut, "/v1/virtual-servers/other", `{"address":"192.0.2.100","port":30001,"forwarding_method":"dr"}`)
 	if err != nil || status != http.StatusConflict || !strings.Contains(answer, "port 30001 of 192.0.2.100 also belongs to") {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -42,10 +44,13 @@ func TestSourceNATSurvivesEveryMoveWhenTheServerSpeaksFirst(t *testing.T) {
 	s := newSite(t, "")
 	accepted, clients := listen(t, s.remote, 7000, 7005), s.moreClients(t)
 	const nat = `"forwarding_method":"nat","source_nat":`
-	s.serve(t, "v4", netip.AddrPortFrom(vip, 7), nat+`{}`, "198.51.100.21:7000")
-	s.serve(t, "v6", netip.AddrPortFrom(vip6, 7), nat+`{"address":"2001:db8::99"}`, "[2001:db8:1::21]:7000")
-	s.serve(t, "range", netip.AddrPortFrom(vip, 7000), nat+`{"address":"192.0.2.99"},"additional_ports":["7001-7009"]`, "198.51.100.22:0")
-	s.serve(t, "udp", netip.AddrPortFrom(vip, 7), nat+`{},"protocol":"udp"`, "198.51.100.21:7000")
+	configure := func() {
+		s.serve(t, "v4", netip.AddrPortFrom(vip, 7), nat+`{}`, "198.51.100.21:7000")
+		s.serve(t, "v6", netip.AddrPortFrom(vip6, 7), nat+`{"address":"2001:db8::99"}`, "[2001:db8:1::21]:7000")
+		s.serve(t, "range", netip.AddrPortFrom(vip, 7000), nat+`{"address":"192.0.2.99"},"additional_ports":["7001-7009"]`, "198.51.100.22:0")
+		s.serve(t, "udp", netip.AddrPortFrom(vip, 7), nat+`{},"protocol":"udp"`, "198.51.100.21:7000")
+	}
+	configure()
 	s.activate(t)
 
 	var links []link
@@ -90,6 +95,18 @@ func TestSourceNATSurvivesEveryMoveWhenTheServerSpeaksFirst(t *testing.T) {
 	s.boot(t, s.D1)
 	wantActive(t, s.D1, s.D2, vip, vip6)
 	talk(t, "after a reboot, during which the connections were idle", 100, links...)
+
+	// A reinstalled director gets connection sync first, and learns the connections before it has their services.
+	must(t, s.D2.Kill())
+	must(t, s.D2.Host.Reboot())
+	must(t, os.Remove(filepath.Join(s.D2.StateDir(), "state.db")))
+	s.boot(t, s.D2)
+	s.put(t, "ipvs-settings", settings)
+	eventually(t, "d2 knows the connections", func() bool { return connectionsOn(t, s.D2) == len(links)-1 })
+	configure()
+	s.activate(t)
+	s.failOver(t, vip, vip6)
+	talk(t, "after a reinstallation", 100, links...)
 }
 
 // udpLink returns a UDP flow whose server is connected to the translated source.
@@ -185,6 +202,9 @@ func TestStatusReportsWhatStopsSourceNAT(t *testing.T) {
 			t.Errorf("%s, and status --check returns %v:\n%s", reason, err, said)
 		}
 		repair()
+		if said, _ := s.command(t, s.D1, "status"); !strings.Contains(said, "source NAT from 192.0.2.100") {
+			t.Errorf("status omits the source address:\n%s", said)
+		}
 		if problem := statusOf(t, s.D1).VirtualServers["echo"].NotForwarded; problem != "" {
 			t.Fatalf("after the repair: %s", problem)
 		}

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
@@ -56,39 +58,63 @@ func measure(ctx context.Context, r *bench.Report, program string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, p.Close()) }()
-	for d, services := range map[*director.Director]int{p.D1: few, p.D2: many} {
-		if err := d.Start(ctx); err != nil {
+	var clients [2]api
+	for i, services := range []int{few, many} {
+		if clients[i], err = start(ctx, p, p.Directors[i], services); err != nil {
 			return err
 		}
-		for port := 1; port <= services; port++ {
-			if err := put(ctx, d, port, 1); err != nil {
-				return err
-			}
-		}
 	}
-	seconds := map[*director.Director][]float64{}
-	for i := range changes {
-		for _, d := range p.Directors {
+	var seconds [2][]float64
+	for n := range changes {
+		for i, c := range clients {
 			began := time.Now()
-			if err := put(ctx, d, 1+i%few, 2+i/few); err != nil {
+			if err := c.put(ctx, 1+n%few, 2+n/few); err != nil {
 				return err
 			}
-			seconds[d] = append(seconds[d], time.Since(began).Seconds())
+			seconds[i] = append(seconds[i], time.Since(began).Seconds())
 		}
 	}
-	among := func(d *director.Director) float64 { return bench.Ours(seconds[d]...).Median() }
-	r.Add("Change the source NAT address of one of 10 services", bench.Seconds, bench.Bound{}, bench.Ours(among(p.D1)))
-	r.Add("  one of 1,000", bench.Seconds, bench.Bound{}, bench.Ours(among(p.D2)))
-	r.Add("  ratio", bench.Number, bench.Bound{Below: 1.5}, bench.Ours(among(p.D2)/among(p.D1)))
+	amongFew, amongMany := bench.Ours(seconds[0]...).Median(), bench.Ours(seconds[1]...).Median()
+	r.Add("Change the source NAT address of one of 10 services", bench.Seconds, bench.Bound{}, bench.Ours(amongFew))
+	r.Add("  one of 1,000", bench.Seconds, bench.Bound{}, bench.Ours(amongMany))
+	r.Add("  ratio", bench.Number, bench.Bound{Below: 1.5}, bench.Ours(amongMany/amongFew))
 	return nil
 }
 
-// put writes the service on a port, with a source NAT address that ends in source.
-func put(ctx context.Context, d *director.Director, port, source int) error {
-	status, answer, err := d.Call(ctx, http.MethodPut, fmt.Sprintf("/v1/virtual-servers/s%d", port),
-		fmt.Sprintf(`{"address":"192.0.2.100","port":%d,"forwarding_method":"nat","source_nat":{"address":"203.0.113.%d"}}`, port, source))
-	if err == nil && status >= http.StatusMultipleChoices {
-		err = fmt.Errorf("status %d: %s", status, answer)
+// api is one connection to an agent, so that TLS handshakes do not hide the cost of a change.
+type api struct {
+	client          *http.Client
+	endpoint, token string
+}
+
+// start starts an agent with some services.
+func start(ctx context.Context, p *fixture.Pair, d *director.Director, services int) (api, error) {
+	c := api{p.Agent.CA.Client(d.Host), d.Endpoint, p.Agent.Token}
+	if transport, ok := c.client.Transport.(*http.Transport); ok {
+		transport.DisableKeepAlives = false
 	}
-	return err
+	err := d.Start(ctx)
+	for port := 1; port <= services && err == nil; port++ {
+		err = c.put(ctx, port, 1)
+	}
+	return c, err
+}
+
+// put writes the service on a port, with a source NAT address that ends in source.
+func (c api) put(ctx context.Context, port, source int) error {
+	body := fmt.Sprintf(`{"address":"192.0.2.100","port":%d,"forwarding_method":"nat","source_nat":{"address":"203.0.113.%d"}}`, port, source)
+	request, err := http.NewRequestWithContext(ctx, http.MethodPut, fmt.Sprintf("%s/v1/virtual-servers/s%d", c.endpoint, port), strings.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Authorization", "Bearer "+c.token)
+	response, err := c.client.Do(request)
+	if err != nil {
+		return err
+	}
+	answer, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode >= http.StatusMultipleChoices {
+		err = fmt.Errorf("%s: %s", response.Status, answer)
+	}
+	return errors.Join(err, response.Body.Close())
 }

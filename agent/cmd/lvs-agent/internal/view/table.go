@@ -158,9 +158,9 @@ func instanceReason(v spec.VRRPInstanceStatus) string {
 	return v.Reason
 }
 
-// serviceReason returns why a virtual server is degraded or on standby, or which fallback it uses.
+// serviceReason returns why a virtual server is degraded or on standby, which fallback it uses, or else its extras.
 func serviceReason(v spec.VirtualServerStatus) string {
-	return cmp.Or(v.Reason, v.Fallback(), v.Standby)
+	return cmp.Or(v.Reason, v.NotForwarded, v.Fallback(), v.Standby, v.Extras())
 }
 
 func ipvsVersion(s spec.IPVSStatus) string {
