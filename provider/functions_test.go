@@ -53,7 +53,7 @@ func TestFunctionsSayWhichArgumentIsWrong(t *testing.T) {
 		`strict("lvs_vrrp_instance.virtual_routes", [{ to = "0.0.0.0/0" }])`: `virtual_routes[0]: there is no attribute "to"`,
 		`strict("lvs_real_server_group.servers", { "192.0.2.1:80" = { w = 1 } })`: `servers["192.0.2.1:80"]: there is no ` +
 			`attribute "w"`,
-		`strict("lvs_virtual_server.check", {})`: `there is no attribute "check": use address, `,
+		`strict("lvs_virtual_server.check", {})`: `there is no attribute "check": use additional_ports, address, `,
 		`strict("virtual_server.health_check", {})`: `Invalid value for "attribute" parameter: "virtual_server" is no ` +
 			`resource of this provider: use one of lvs_anycast_address, lvs_bgp_peer, lvs_check_script, `,
 		`virtual_mac(0, "ipv4")`:              `Invalid value for "virtual_router_id" parameter: 0 is out of range: use 1 to 255`,
