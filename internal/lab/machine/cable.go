@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
@@ -72,24 +71,4 @@ func (c *cable) plugIn() (tap *os.File, err error) {
 // connect connects the port to the switch, unless the cable is cut.
 func (c *cable) connect() error {
 	return c.network.SetTapConnected(c.port, !c.cut)
-}
-
-// setup returns the shell script that each boot begins with. It names the interfaces and, at the first boot, writes the
-// files of systemd-networkd.
-func (m *Machine) setup() []byte {
-	var script strings.Builder
-	for i, c := range m.cables {
-		fmt.Fprintf(&script, "ip link set vec%d name eth%d\n", i, i)
-		if len(c.addresses) == 0 {
-			continue
-		}
-		fmt.Fprintf(&script, "f=/etc/systemd/network/eth%d.network\n[ -e $f ] || cat >$f "+
-			"<<'END'\n[Match]\nName=eth%d\n\n[Network]\n", i, i)
-		for _, a := range c.addresses {
-			fmt.Fprintf(&script, "Address=%s\n", a)
-		}
-		// No lab router sends advertisements, and waiting for one delays network-online.target by over ten seconds.
-		script.WriteString("IPv6AcceptRA=no\nEND\n")
-	}
-	return []byte(script.String())
 }

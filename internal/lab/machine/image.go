@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -22,14 +23,34 @@ import (
 //go:embed build.sh lab.service
 var machineFiles embed.FS
 
-// machineImage returns the path of the disk that machines begin with. It is built once a user, in a minute or two, and
-// again when its recipe changes. Two who want it at once build it once.
+// recipe builds an image: a directory with the files that machines boot from.
+type recipe struct {
+	files    embed.FS
+	script   []string // one of files, and its arguments
+	products []string // what the script leaves in its directory
+	// inputs is what else the image depends on.
+	inputs []string
+}
+
+// machineImage returns the path of the disk that user-mode machines begin with.
 func machineImage(ctx context.Context) (string, error) {
+	// The modules are on the disk and have to be those of the kernel that boots.
+	modules, err := filepath.Glob("/usr/lib/uml/modules/*")
+	if err != nil {
+		return "", err
+	}
+	dir, err := recipe{files: machineFiles, script: []string{"build.sh"}, products: []string{"disk"}, inputs: modules}.image(ctx)
+	return filepath.Join(dir, "disk"), err
+}
+
+// image returns the image's directory. It is built once a user, in a minute or two, and again when the recipe changes.
+// Concurrent callers build it once.
+func (r recipe) image(ctx context.Context) (string, error) {
 	cache, err := uml.CacheDir()
 	if err != nil {
 		return "", fmt.Errorf("a machine's disk needs a folder that lasts: %w", err)
 	}
-	name, err := recipeName()
+	name, err := r.name()
 	if err != nil {
 		return "", err
 	}
@@ -39,35 +60,32 @@ func machineImage(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer unlock()
-	image := filepath.Join(dir, "disk")
-	if _, err := os.Stat(image); err == nil {
+	if _, err := os.Stat(filepath.Join(dir, "disk")); err == nil {
 		now := time.Now()
-		return image, errors.Join(os.Chtimes(dir, now, now), removeOldImages(cache))
+		return dir, errors.Join(os.Chtimes(dir, now, now), removeOldImages(cache))
 	}
-	if err := buildImage(ctx, dir); err != nil {
+	if err := r.build(ctx, dir); err != nil {
 		return "", fmt.Errorf("build the disk of the lab's machines: %w", err)
 	}
-	return image, nil
+	return dir, nil
 }
 
-// recipeName returns a name that changes with what the disk is made of.
-func recipeName() (string, error) {
+// name returns a name that changes with what the disk is made of.
+func (r recipe) name() (string, error) {
 	hash := sha256.New()
-	err := fs.WalkDir(machineFiles, ".", func(path string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(r.files, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		text, err := machineFiles.ReadFile(path)
+		text, err := r.files.ReadFile(path)
 		_, _ = fmt.Fprintf(hash, "%s %d\n%s", path, len(text), text)
 		return err
 	})
 	if err != nil {
 		return "", err
 	}
-	// The modules are on the disk and have to be those of the kernel that boots.
-	modules, err := filepath.Glob("/usr/lib/uml/modules/*")
-	_, _ = fmt.Fprintln(hash, modules)
-	return fmt.Sprintf("machine-%x", hash.Sum(nil)[:8]), err
+	_, _ = fmt.Fprintln(hash, slices.Concat(r.script[1:], r.inputs))
+	return fmt.Sprintf("machine-%x", hash.Sum(nil)[:8]), nil
 }
 
 // lockFile waits until nobody else holds the lock. It lasts until unlock is called or the process ends.
@@ -92,17 +110,17 @@ func lockFile(ctx context.Context, path string) (unlock func(), err error) {
 	}
 }
 
-// buildImage makes the folder of an image. It appears when it is complete.
-func buildImage(ctx context.Context, dir string) error {
+// build makes the folder of an image. It appears when it is complete.
+func (r recipe) build(ctx context.Context, dir string) error {
 	work, err := os.MkdirTemp(filepath.Dir(dir), "build-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(work) }()
-	if err := os.CopyFS(work, machineFiles); err != nil {
+	if err := os.CopyFS(work, r.files); err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, "bash", "build.sh")
+	cmd := exec.CommandContext(ctx, "bash", r.script...)
 	cmd.Dir = work
 	cmd.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGTERM) }
@@ -115,8 +133,10 @@ func buildImage(ctx context.Context, dir string) error {
 	if err := os.Mkdir(finished, 0o700); err != nil {
 		return err
 	}
-	if err := os.Rename(filepath.Join(work, "disk"), filepath.Join(finished, "disk")); err != nil {
-		return err
+	for _, name := range r.products {
+		if err := os.Rename(filepath.Join(work, name), filepath.Join(finished, name)); err != nil {
+			return err
+		}
 	}
 	return os.Rename(finished, dir)
 }

@@ -33,7 +33,8 @@ type Machine struct {
 	dir     string // its disk, and share
 	share   string // what passes between it and the lab; its /run/lab
 	memory  string
-	bare    bool // without a disk
+	bare    bool   // without a disk
+	stock   *Stock // nil for user-mode Linux
 
 	mu     sync.Mutex
 	cables []*cable
@@ -107,13 +108,18 @@ func (m *Machine) PowerOn(ctx context.Context) error {
 //go:embed serve.sh
 var machineServe []byte
 
-func (m *Machine) boot(ctx context.Context) error {
+// launcher starts a kernel that runs until alive is canceled. The files are its descriptors from 3 on: ttyS0, ttyS1, and a
+// tap for each cable.
+type launcher func(alive context.Context, files []*os.File) (*uml.Kernel, error)
+
+// firstTap is the descriptor of the first cable's tap.
+const firstTap = 5
+
+// umlLauncher prepares a boot of user-mode Linux.
+func (m *Machine) umlLauncher(ctx context.Context) (launcher, error) {
 	library, err := uml.PtraceLibrary(ctx, m.dir)
 	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(m.share, "serve"), machineServe, 0o644); err != nil {
-		return err
+		return nil, err
 	}
 	root := m.disk
 	if m.bare {
@@ -121,9 +127,29 @@ func (m *Machine) boot(ctx context.Context) error {
 	}
 	words, err := root(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	words = append(words, "mem="+m.memory, "uml_dir="+filepath.Join(m.dir, "uml"), "ssl0=fd:3", "ssl1=fd:4")
+	for i, c := range m.cables {
+		words = append(words, fmt.Sprintf("vec%d:transport=fd,fd=%d,vec=0,mac=%s", i, firstTap+i, c.mac))
+	}
+	return func(alive context.Context, files []*os.File) (*uml.Kernel, error) {
+		return uml.Start(alive, m.network.Do, library, files, words...)
+	}, nil
+}
+
+func (m *Machine) boot(ctx context.Context) error {
+	if err := os.WriteFile(filepath.Join(m.share, "serve"), machineServe, 0o644); err != nil {
+		return err
+	}
+	prepare := m.umlLauncher
+	if m.stock != nil {
+		prepare = m.qemuLauncher
+	}
+	launch, err := prepare(ctx)
+	if err != nil {
+		return err
+	}
 	line, itsLine, err := socketPair()
 	if err != nil {
 		return err
@@ -135,17 +161,16 @@ func (m *Machine) boot(ctx context.Context) error {
 	}
 	defer func() { _ = itsTerminal.Close() }()
 	files := []*os.File{itsLine, itsTerminal}
-	for i, c := range m.cables {
+	for _, c := range m.cables {
 		tap, err := c.plugIn()
 		if err != nil {
 			return err
 		}
 		defer func() { _ = tap.Close() }()
-		words = append(words, fmt.Sprintf("vec%d:transport=fd,fd=%d,vec=0,mac=%s", i, 3+len(files), c.mac))
 		files = append(files, tap)
 	}
 	alive, off := context.WithCancel(context.WithoutCancel(ctx))
-	m.kernel, err = uml.Start(alive, m.network.Do, library, files, words...)
+	m.kernel, err = launch(alive, files)
 	if err != nil {
 		off()
 		m.kernel = nil
@@ -289,6 +314,7 @@ func (m *Machine) ReadFile(ctx context.Context, path string) ([]byte, error) {
 }
 
 // Mount shows a folder of this machine on the other one, until that boots again. What is written there is written here.
+// It needs user-mode Linux.
 func (m *Machine) Mount(ctx context.Context, folder, at string) error {
 	_, err := m.Output(ctx, "mount", "--mkdir", "-t", "hostfs", "-o", folder, "lab", at)
 	return err
