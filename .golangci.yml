@@ -2,6 +2,7 @@ version: "2"
 
 run:
   timeout: 10m
+  build-tags: [grpcnotrace, stock]
   # Another clone on this machine may be at it, too.
   allow-parallel-runners: true
 
@@ -173,6 +174,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter
             - github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal
+            - github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal
           files: ["**/agent/*/*.go", "!**/agent/balance/*.go", "!**/agent/{ipvssettings,tune,flood}/*.go", "!**/agent/check/*.go", "!**/agent/hook/*.go", "!$test"]
           deny:

@@ -36,13 +36,20 @@ type Director struct {
 	Now func(context.Context) (*spec.Status, error)
 	// Partners reads what the other directors have. The error names those that cannot be reached, and why.
 	Partners func(context.Context) ([]*spec.Snapshot, error)
+	// PartnerEndpoints has the other directors' API endpoints, and Listen is the address of this director's API.
+	PartnerEndpoints spec.Partners
+	Listen           string
+	// Run runs a system program that lists firewall rules, and returns its output. The error is fs.ErrNotExist if the
+	// program is not installed.
+	Run func(ctx context.Context, program string, arguments ...string) ([]byte, error)
 
 	// found is what causes before this one have found.
 	found spec.Warnings
 	// These take time, and several causes want them. They look when they are first called.
-	adverts func() (adverts, error)
-	holders func() ([]holder, error)
-	answers func() ([]answer, error)
+	adverts  func() (adverts, error)
+	holders  func() ([]holder, error)
+	answers  func() ([]answer, error)
+	firewall func() (*survey, error)
 }
 
 // prepare makes the director ready for one look.
@@ -50,6 +57,7 @@ func (d *Director) prepare(ctx context.Context) *Director {
 	d.adverts = sync.OnceValues(func() (adverts, error) { return d.hearAdverts(ctx) })
 	d.holders = sync.OnceValues(func() ([]holder, error) { return d.askForHolders(ctx) })
 	d.answers = sync.OnceValues(func() ([]answer, error) { return d.probeServers(ctx) })
+	d.firewall = sync.OnceValues(func() (*survey, error) { return d.surveyFirewall(ctx) })
 	return d
 }
 

@@ -52,6 +52,10 @@ func Causes() []Cause {
 		advertsAtOdds(),
 		advertsDropped(),
 		advertsUnheard(),
+		firewallClosed(),
+		firewallZone(),
+		firewallReversePath(),
+		firewallTracking(),
 		reversePathFilter(),
 		arpIgnore(),
 		sendRedirects(),
@@ -78,7 +82,7 @@ type Finding struct {
 	// Where is the object, setting, file or machine that has it.
 	Where string `json:"where"`
 	Cause string `json:"cause"`
-	// Remedy is empty where Cause says it, too.
+	// Remedy is empty where Cause says it, too. Each line after its first is a shell command.
 	Remedy string `json:"remedy,omitempty"`
 }
 
@@ -111,6 +115,7 @@ func Examine(ctx context.Context, look func(context.Context) *Director) Report {
 	all.Go(func() { _, _ = d.adverts() })
 	all.Go(func() { _, _ = d.holders() })
 	all.Go(func() { _, _ = d.answers() })
+	all.Go(func() { _, _ = d.firewall() })
 	all.Wait()
 	first := examine(ctx, d, Causes())
 	if len(first.Findings) == 0 {

@@ -19,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
+	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -72,13 +73,16 @@ type patient struct {
 }
 
 func (p patient) look(ctx context.Context) *doctor.Director {
-	d := &doctor.Director{StateDir: config.DefaultStateDir}
+	d := &doctor.Director{StateDir: config.DefaultStateDir, Run: sandbox.SystemOutput}
 	d.Partners = func(ctx context.Context) ([]*spec.Snapshot, error) { return p.readPartners(ctx, d.Own) }
 	c, err := config.Load(p.file)
 	if d.Unstartable = err; err == nil {
-		d.StateDir = c.StateDir
+		d.StateDir, d.Listen = c.StateDir, c.Listen
 	}
 	d.Down = p.ask(ctx, d)
+	if d.Own != nil {
+		d.PartnerEndpoints = partner.Known(&c, d.Own.Partners)
+	}
 	if d.Down != nil && err == nil && p.file == defaultConfigFile {
 		d.Unstartable = errors.Join(agent.CheckStart(ctx, p.file, c)...)
 	}
@@ -175,7 +179,7 @@ func printReport(w io.Writer, r doctor.Report) {
 	for _, f := range r.Findings {
 		fmt.Fprintf(w, "%s\n    %s\n", f.Where, strings.ReplaceAll(printableLines(f.Cause), "\n", "\n    "))
 		if f.Remedy != "" {
-			fmt.Fprintf(w, "    -> %s\n", f.Remedy)
+			fmt.Fprintf(w, "    -> %s\n", strings.ReplaceAll(printableLines(f.Remedy), "\n", "\n       "))
 		}
 		fmt.Fprintln(w)
 	}

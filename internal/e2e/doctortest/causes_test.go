@@ -53,6 +53,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 	}
 	t.Run("healthy with a lost packet", p.lostPacket)
 	t.Run("table_differs", p.foreignTable)
+	t.Run("stateful firewall", p.statefulFirewall)
 	sample := []string{"server_lacks_address: active director", "server_lacks_route", "server_answers_arp", "adverts_dropped: in"}
 	for _, c := range causes() {
 		t.Run(c.name, func(t *testing.T) {
@@ -136,9 +137,11 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 	return s.Warnings
 }
 
-// elsewhere are causes that have their own tests: followDoctor in servicetest, foreignTable, and the situations of
-// monitoringtest.
-func elsewhere() []string { return []string{"addresses_taken", "table_differs", "serving"} }
+// elsewhere are causes that have their own tests: followDoctor and managedFirewalls in servicetest, foreignTable,
+// statefulFirewall, and the situations of monitoringtest.
+func elsewhere() []string {
+	return []string{"addresses_taken", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed", "firewall_tracking", "serving"}
+}
 
 func TestEveryCauseHasALab(t *testing.T) {
 	has := elsewhere()

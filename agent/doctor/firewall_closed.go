@@ -1,0 +1,54 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func firewallClosed() Cause {
+	return Cause{
+		Name:    "firewall_closed",
+		Symptom: "this host's firewall drops a service's port, VRRP, connection sync, BGP, BFD, or the API between directors",
+		Remedy:  "run the printed commands: see [Host firewalls](firewalls.md)",
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
+			s, err := d.firewall()
+			if err != nil {
+				return nil, err
+			}
+			return slices.DeleteFunc(s.closed().warnings(), func(w spec.Warning) bool {
+				return slices.ContainsFunc(d.found, func(o spec.Warning) bool { return o.Code == "adverts_dropped" && o.Object == w.Object })
+			}), nil
+		},
+	}
+}
+
+// closed returns the flows whose first packet is dropped, except for those that firewall_zone and firewall_rpfilter report.
+func (s *survey) closed() (all blockages) {
+	for _, f := range s.flows {
+		if _, moves := s.misplaced[f.packet.In]; moves {
+			continue
+		}
+		for _, b := range s.Blocks(f.packet) {
+			if !s.isReversePathFilter(f, b) {
+				all.add(f.object, drops(b, f.what, f.effect), s.Allow(b))
+			}
+		}
+	}
+	return all
+}
+
+// openingFor returns the commands that open the firewall for an object, or "" if no rule is known to block it.
+func (d *Director) openingFor(object spec.Subject) string {
+	s, err := d.firewall()
+	if err != nil {
+		return "" // firewall_closed reports the error
+	}
+	for _, b := range s.closed() {
+		if b.object == object {
+			return b.advice.String()
+		}
+	}
+	return ""
+}

@@ -1,0 +1,47 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func firewallReversePath() Cause {
+	return Cause{
+		Name:    "firewall_rpfilter",
+		Symptom: "with `virtual_mac`, IPv6 clients cannot connect: firewalld's strict reverse-path filter drops them",
+		Remedy:  "`IPv6_rpfilter=loose` in `/etc/firewalld/firewalld.conf`; before firewalld 2.2, `no`",
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
+			s, err := d.firewall()
+			if err != nil {
+				return nil, err
+			}
+			return s.reversePathDrops(), nil
+		},
+	}
+}
+
+func (s *survey) reversePathDrops() spec.Warnings {
+	for _, f := range s.flows {
+		if slices.ContainsFunc(s.Blocks(f.packet), func(b firewall.Block) bool { return s.isReversePathFilter(f, b) }) {
+			return spec.Warnings{{
+				Object: spec.Subject{Name: "IPv6_rpfilter"}, Fix: s.RelaxReversePath().String(),
+				Message: fmt.Sprintf("it is strict, so the firewall (firewalld) drops clients of %s that arrive on %s and are routed by %s",
+					f.object, f.packet.In, f.parent),
+			}}
+		}
+	}
+	return nil
+}
+
+// isReversePathFilter reports whether firewalld drops a flow only because of the interface that it arrives on.
+func (s *survey) isReversePathFilter(f flow, b firewall.Block) bool {
+	early := func(b firewall.Block) bool {
+		return b.Manager() == firewall.Firewalld && b.Hook() == firewall.Prerouting
+	}
+	f.packet.Asymmetric = false
+	return early(b) && !slices.ContainsFunc(s.Blocks(f.packet), early)
+}

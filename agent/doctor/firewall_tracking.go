@@ -1,0 +1,53 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func firewallTracking() Cause {
+	return Cause{
+		Name:    "firewall_tracking",
+		Symptom: "the service's port is open, but connections hang or never close: a stateful firewall drops their later packets",
+		Remedy:  "run the printed commands; for `nat` behind firewalld or ufw, `sysctls = { conntrack = true }` in `lvs_ipvs_settings`",
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
+			s, err := d.firewall()
+			if err != nil {
+				return nil, err
+			}
+			return s.misjudged().warnings(), nil
+		},
+	}
+}
+
+// misjudged returns the later packets of connections that opening the service's port does not let pass.
+func (s *survey) misjudged() (all blockages) {
+	for _, f := range s.flows {
+		closed := s.blocks(f, f.packet)
+		for _, later := range f.later {
+			later.packet.UntrackedIfInvalid = s.AgentUntracks && !later.nat
+			for _, b := range s.blocks(f, later.packet) {
+				if !slices.ContainsFunc(closed, b.SameRule) {
+					all.add(f.object, drops(b, later.what, later.effect), s.allowLater(later, b))
+				}
+			}
+		}
+	}
+	return all
+}
+
+func (s *survey) allowLater(later laterPacket, b firewall.Block) firewall.Advice {
+	managed := b.Manager() == firewall.Firewalld || b.Manager() == firewall.UFW
+	switch {
+	case managed && later.nat && later.packet.State != firewall.Established:
+		return firewall.Note("set sysctls = { conntrack = true } in lvs_ipvs_settings, after you have fixed any firewall finding " +
+			"of a dr or tunnel service")
+	case b.Configurable():
+		return s.Allow(b)
+	}
+	return firewall.Note("the agent's nftables table inet lvs-agent prevents this, but is not in place: run lvs-agent upgrade, " +
+		"and see lvs-agent status; on a kernel without nftables, accept the service's port before the rule that drops invalid packets")
+}

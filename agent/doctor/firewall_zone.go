@@ -1,0 +1,66 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func firewallZone() Cause {
+	return Cause{
+		Name:    "firewall_zone",
+		Symptom: "with `virtual_mac`, clients cannot connect: the macvlan is in firewalld's default zone",
+		Remedy:  "run the printed commands, which put it into the zone of its parent interface",
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
+			s, err := d.firewall()
+			if err != nil {
+				return nil, err
+			}
+			return s.zoneChanges(), nil
+		},
+	}
+}
+
+// wrongZone reports whether a flow is dropped on a macvlan that is in the default zone while its parent is not.
+func (s *survey) wrongZone(f flow) (zoneChange, bool) {
+	if f.parent == "" {
+		return zoneChange{}, false
+	}
+	zoneOn := func(iface string) string {
+		p := f.packet
+		p.In = iface
+		return s.ZoneOf(p)
+	}
+	change := zoneChange{from: zoneOn(f.packet.In), to: zoneOn(f.parent)}
+	return change, change.to != "" && change.from != change.to && change.from == zoneOn("") &&
+		slices.ContainsFunc(s.Blocks(f.packet), func(b firewall.Block) bool { return b.Zone() != "" })
+}
+
+// zoneChanges opens the new zone for all flows of a macvlan before it moves the macvlan, so that none is interrupted.
+func (s *survey) zoneChanges() (all spec.Warnings) {
+	for _, iface := range slices.Sorted(maps.Keys(s.misplaced)) {
+		var advice firewall.Advice
+		for _, f := range s.flows {
+			if f.packet.In != iface {
+				continue
+			}
+			for _, b := range s.blocks(f, f.packet) {
+				if !s.isReversePathFilter(f, b) {
+					advice.Add(s.Allow(b))
+				}
+			}
+		}
+		change := s.misplaced[iface]
+		advice.Add(firewall.JoinZone(iface, change.to))
+		all = append(all, spec.Warning{
+			Object: spec.Subject{Name: iface}, Fix: advice.String(),
+			Message: fmt.Sprintf("the firewall (firewalld) drops traffic on this virtual MAC interface: it is in the default zone %s, "+
+				"and its parent is in the zone %s", change.from, change.to),
+		})
+	}
+	return all
+}

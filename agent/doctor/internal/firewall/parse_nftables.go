@@ -1,0 +1,248 @@
+package firewall
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// parseNftables reads the output of nft --json list ruleset.
+func parseNftables(listed []byte) (all []*table, err error) {
+	var root node
+	if err := json.Unmarshal(listed, &root); err != nil {
+		return nil, fmt.Errorf("parse the output of nft: %w", err)
+	}
+	tables := map[[2]string]*nftTable{}
+	var rules []node
+	for _, item := range root.get("nftables").list {
+		kind, v := item.only()
+		family, name := v.get("family").text, v.get("name").text
+		t := tables[[2]string{family, v.get("table").text}]
+		switch {
+		case kind == "table" && slices.Contains([]string{"ip", "ip6", "inet"}, family):
+			t = &nftTable{&table{family: family, name: name, chains: map[string]*chain{}}, map[string]node{}}
+			tables[[2]string{family, name}], all = t, append(all, t.table)
+		case t == nil:
+		case kind == "chain":
+			c := &chain{table: t.table, name: name}
+			if v.get("type").text != "nat" {
+				c.hook, c.dropsByDefault = Hook(v.get("hook").text), v.get("policy").text == "drop"
+				c.priority, _ = strconv.Atoi(v.get("prio").text) // only base chains have one
+			}
+			t.chains[name] = c
+		case kind == "set", kind == "map":
+			t.sets[name] = v
+		case kind == "rule":
+			rules = append(rules, v)
+		}
+	}
+	for _, v := range rules {
+		t := tables[[2]string{v.get("family").text, v.get("table").text}]
+		if c := t.chains[v.get("chain").text]; c != nil {
+			c.rules = append(c.rules, t.rules(v.get("expr").list)...)
+		}
+	}
+	return all, nil
+}
+
+// nftTable is a table while it is parsed.
+type nftTable struct {
+	*table
+	sets map[string]node
+}
+
+// rules translates the statements of one rule. Each verdict, and each element of a verdict map, becomes a rule.
+func (t *nftTable) rules(statements []node) (all []rule) {
+	var matches []match
+	add := func(verdict node, also ...match) {
+		r := t.verdict(verdict)
+		r.matches = allOf(slices.Concat(matches, also)...)
+		all = append(all, r)
+	}
+	for _, statement := range statements {
+		switch kind, v := statement.only(); kind {
+		case "counter", "log", "mangle", "ct helper", "ct timeout", "set", "flow":
+		case "match":
+			matches = append(matches, t.comparison(v.get("left"), v.get("op").text, v.get("right")))
+		case "limit", "quota", "meter", "ct count":
+			matches = append(matches, always(maybe))
+		case "vmap":
+			elements, complete := t.elements(v.get("data"))
+			if !complete {
+				add(node{}, always(maybe))
+			}
+			for _, e := range elements {
+				if len(e.list) == 2 {
+					add(e.list[1], t.comparison(v.get("key"), "==", e.list[0].element()))
+				}
+			}
+		case "reject":
+			add(statement, rejectable(v.get("type").text))
+		default:
+			add(statement)
+		}
+	}
+	return all
+}
+
+// rejectable matches the packets that a type of reject applies to. nft implies this condition.
+func rejectable(with string) match {
+	switch with {
+	case "icmp":
+		return family("ip")
+	case "icmpv6":
+		return family("ip6")
+	case "tcp reset":
+		return protocol("tcp")
+	}
+	return always(yes)
+}
+
+var nftActions = map[string]action{
+	"accept": accept, "drop": drop, "reject": drop, "jump": jump, "goto": goTo, "return": back, "continue": proceed, "notrack": notrack,
+}
+
+func (t *nftTable) verdict(statement node) rule {
+	kind, v := statement.only()
+	action, known := nftActions[kind]
+	target := v.get("target").text
+	if !known || (action == jump || action == goTo) && t.chains[target] == nil {
+		action = undecidable
+	}
+	return rule{action: action, target: target}
+}
+
+// elements returns the members of a set, or a single value. A set that is filled at run time is not complete.
+func (t *nftTable) elements(v node) (all []node, complete bool) {
+	switch name, named := strings.CutPrefix(v.text, "@"); {
+	case named:
+		set, ok := t.sets[name]
+		flags := set.get("flags").words()
+		return set.get("elem").list, ok && !slices.Contains(flags, "dynamic") && !slices.Contains(flags, "timeout")
+	case v.get("set").list != nil:
+		return v.get("set").list, true
+	case v.has("set"):
+		return []node{v.get("set")}, true
+	case v.list != nil:
+		return v.list, true
+	}
+	return []node{v}, true
+}
+
+func (t *nftTable) comparison(left node, operator string, right node) match {
+	m, ok := flagComparison(left, operator, right)
+	if !ok {
+		m = t.membership(left, right)
+	}
+	switch operator {
+	case "==", "in":
+	case "!=":
+		m = not(m)
+	default:
+		m = always(maybe)
+	}
+	return allOf(hasHeaders(left), m)
+}
+
+func (t *nftTable) membership(left, right node) match {
+	elements, complete := t.elements(right)
+	var alternatives []match
+	if !complete {
+		alternatives = append(alternatives, always(maybe))
+	}
+	for _, e := range elements {
+		alternatives = append(alternatives, equals(left, e.element()))
+	}
+	return anyOf(alternatives...)
+}
+
+// flagComparison translates a test of TCP flags.
+func flagComparison(left node, operator string, right node) (match, bool) {
+	isFlags := func(n node) bool { return expressionName(n) == "tcp flags" }
+	switch masked := left.get("&").list; {
+	case right.words() == nil || strings.HasPrefix(right.text, "@"):
+		return nil, false
+	case len(masked) == 2 && isFlags(masked[0]):
+		return tcpFlags(masked[1].words(), right.words()), true
+	case isFlags(left) && operator == "in":
+		return not(tcpFlags(right.words(), nil)), true
+	case isFlags(left):
+		return tcpFlags([]string{"0xff"}, right.words()), true
+	}
+	return nil, false
+}
+
+// expressionName returns an expression as nft writes it, such as "tcp dport", or "" for a compound one.
+func expressionName(n node) string {
+	switch kind, v := n.only(); kind {
+	case "payload":
+		return v.get("protocol").text + " " + v.get("field").text
+	case "meta", "ct":
+		return kind + " " + v.get("key").text
+	case "fib":
+		flags := slices.DeleteFunc(v.get("flags").words(), func(flag string) bool { return flag == "mark" })
+		return strings.Join(slices.Concat([]string{kind}, flags, []string{v.get("result").text}), " ")
+	}
+	return ""
+}
+
+var nftFields = map[string]field{
+	"meta nfproto": family, "meta protocol": family, "meta l4proto": protocol, "ip protocol": protocol, "ip6 nexthdr": protocol,
+	"meta iif": inInterface, "meta iifname": inInterface, "meta oif": outInterface, "meta oifname": outInterface,
+	"ip saddr": side(source).address, "ip6 saddr": side(source).address,
+	"ip daddr": side(destination).address, "ip6 daddr": side(destination).address,
+	"tcp sport": side(source).port, "udp sport": side(source).port, "sctp sport": side(source).port, "th sport": side(source).port,
+	"tcp dport": side(destination).port, "udp dport": side(destination).port,
+	"sctp dport": side(destination).port, "th dport": side(destination).port,
+	"ct state": state, "ct status": connectionStatus, "meta pkttype": castType, "fib daddr type": castType,
+	"fib saddr iif oif": reversePath, "fib saddr iif check": reversePath,
+}
+
+func connectionStatus(value string) match {
+	if value == "dnat" {
+		return always(no) // IPVS does not set it
+	}
+	return always(maybe)
+}
+
+func reversePath(value string) match {
+	switch value {
+	case "true":
+		return symmetric
+	case "false", "0":
+		return not(symmetric)
+	}
+	return always(maybe)
+}
+
+func equals(left, right node) match {
+	if parts, values := left.get("concat").list, right.get("concat").list; parts != nil && len(parts) == len(values) {
+		var all []match
+		for i := range parts {
+			all = append(all, equals(parts[i], values[i]))
+		}
+		return allOf(all...)
+	}
+	f := nftFields[expressionName(left)]
+	if value, ok := right.literal(); ok && f != nil {
+		return f(value)
+	}
+	return always(maybe)
+}
+
+// hasHeaders matches the packets that have the headers which an expression reads. nft implies this condition.
+func hasHeaders(expression node) match {
+	var all []match
+	for _, part := range slices.Concat(expression.get("concat").list, expression.get("&").list) {
+		all = append(all, hasHeaders(part))
+	}
+	switch header := expression.get("payload", "protocol").text; header {
+	case "ip", "ip6":
+		all = append(all, family(header))
+	case "tcp", "udp", "sctp", "icmp", "icmpv6", "igmp", "udplite", "dccp", "esp", "ah", "gre":
+		all = append(all, protocol(header))
+	}
+	return allOf(all...)
+}
