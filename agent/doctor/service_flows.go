@@ -38,7 +38,7 @@ type entrance struct {
 var protocols = map[spec.Protocol]firewall.Protocol{spec.TCP: firewall.TCP, spec.UDP: firewall.UDP, spec.SCTP: firewall.SCTP}
 
 func (d *Director) serviceFlows(routes routing) (all []flow) {
-	carried := d.vipEntrances(routes)
+	carried := d.vipEntrances()
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VirtualServers)) {
 		v := d.Desired.VirtualServers[name]
 		for _, ports := range servicePorts(&v) {
@@ -74,7 +74,7 @@ func (d *Director) anyClient(vip netip.Addr) firewall.Endpoint {
 }
 
 // vipEntrances returns the entrance of each address of a VRRP instance.
-func (d *Director) vipEntrances(routes routing) map[netip.Addr][]entrance {
+func (d *Director) vipEntrances() map[netip.Addr][]entrance {
 	all := map[netip.Addr][]entrance{}
 	for _, v := range d.Desired.VRRPInstances {
 		link, virtual := v.VirtualLink()
@@ -82,8 +82,7 @@ func (d *Director) vipEntrances(routes routing) map[netip.Addr][]entrance {
 			for _, p := range addresses {
 				e := entrance{iface: iface}
 				if virtual && iface == v.Interface {
-					// The macvlan has no route to the VIP's subnet.
-					e = entrance{link.Name, iface, !slices.Contains(routes.gateways(p.Addr()), link.Name)}
+					e = entrance{link.Name, iface, len(v.VirtualRoutes) == 0} // the macvlan has no other routes
 				}
 				if iface != "lo" {
 					all[p.Addr()] = []entrance{e}

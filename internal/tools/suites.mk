@@ -21,6 +21,8 @@ ONLY ?= ./...
 # Omits the tests that call testmark.Long.
 SHORT = $(if $(LVS_ALL_CASES),,-short)
 
+COMMA := ,
+
 SHORT_SUITES := unit acc lab
 LONG_SUITES  := unit-long acc-long lab-long cluster
 
@@ -93,6 +95,12 @@ lab-long: lab-tools
 
 lab-cluster: lab-tools
 	@$(LAB_ENV); $(call run-suite,cluster,$(CLUSTER),,-omitted-by lab -alone -- -p 1)
+
+# The build tag keeps these tests out of the other suites.
+.PHONY: lab-stock
+lab-stock: NEEDED += qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils
+lab-stock: lab-tools ## as root on amd64: getting started and host firewalls on stock Debian 11 and 13, under QEMU
+	@$(LAB_ENV); $(call run-suite,stock,./internal/e2e/servicetest,,-- -tags=grpcnotrace$(COMMA)stock -run '^TestStock')
 
 # A binary built with the race detector does not start in a guest.
 .PHONY: test-race race-build

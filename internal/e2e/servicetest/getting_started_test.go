@@ -27,6 +27,17 @@ func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 	network := lab.Start(t)
 	p := bootPair(t, network, nil)
 	defer p.logJournals(t)
+	p.followGettingStarted(t, network)
+	if found := shell(t, p.d2, "ls /etc/lvs-agent"); found != "agent.hcl\nca.pem\nreader.pem\nserver-key.pem\nserver.pem\ntokens\n" {
+		t.Errorf("d2 has got\n%s", found)
+	}
+	wantValidateAsTheService(t, p.d1)
+	p.pullThePlug(t)
+}
+
+// followGettingStarted runs the commands of the guide, and waits until the client is served.
+func (p *pair) followGettingStarted(t *testing.T, network *lab.Network) {
+	t.Helper()
 	for _, m := range p.running {
 		installFile(t, m, packageWith(t, "1.0.0", "", ""), fmt.Sprintf("/root/lvs-agent_1.0.0_%s.deb", runtime.GOARCH), 0o644)
 	}
@@ -59,10 +70,11 @@ func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 	}
 
 	p.waitForBothServers(t)
-	if found := shell(t, p.d2, "ls /etc/lvs-agent"); found != "agent.hcl\nca.pem\nreader.pem\nserver-key.pem\nserver.pem\ntokens\n" {
-		t.Errorf("d2 has got\n%s", found)
-	}
-	wantValidateAsTheService(t, p.d1)
+}
+
+// pullThePlug cuts the power of the active director, and waits until the other one serves the client.
+func (p *pair) pullThePlug(t *testing.T) {
+	t.Helper()
 	holders := p.holders(t)
 	if len(holders) != 1 {
 		t.Fatalf("the address is on %q", holders)

@@ -23,7 +23,9 @@ type pair struct {
 	d1, d2  *machine.Machine
 	running []*machine.Machine // those that have power
 	client  *traffic.Probe
-	adverts adverts
+	// stopClient stops client.
+	stopClient func()
+	adverts    adverts
 }
 
 var virtualAddress = netip.MustParseAddr("192.0.2.100")
@@ -132,7 +134,7 @@ func (p *pair) startClient(t *testing.T, network *lab.Network) {
 	}
 	client := network.Host(t, "client", "192.0.2.1/24")
 	p.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 10*time.Millisecond)
-	lab.Background(t, p.client.Run)
+	p.stopClient = lab.Background(t, p.client.Run)
 	stop, err := traffic.Capture(client, unix.ETH_P_IP, p.adverts.see)
 	if err != nil {
 		t.Fatal(err)
