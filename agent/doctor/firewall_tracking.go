@@ -48,6 +48,6 @@ func (s *survey) allowLater(later laterPacket, b firewall.Block) firewall.Advice
 	case b.Configurable():
 		return s.Allow(b)
 	}
-	return firewall.Note("the agent's nftables table inet lvs-agent prevents this, but is not in place: run lvs-agent upgrade, " +
+	return firewall.Note("the agent's nftables table lvs-services prevents this, but is not in place: run lvs-agent upgrade, " +
 		"and see lvs-agent status; on a kernel without nftables, accept the service's port before the rule that drops invalid packets")
 }

@@ -34,7 +34,7 @@ func TestFlowsOfADirector(t *testing.T) {
 				"vrf":     {Interface: "red0", VirtualAddresses: vips("10.0.0.1/24")},
 			},
 			VirtualServers: map[string]spec.VirtualServer{
-				"anycast": {Address: address("203.0.113.53"), Port: 53, Protocol: spec.UDP, ForwardingMethod: spec.NAT},
+				"anycast": {Address: address("203.0.113.53"), Port: 53, AdditionalPorts: []string{"5300-5399"}, Protocol: spec.UDP, ForwardingMethod: spec.NAT},
 				"local":   {Address: address("198.51.100.100"), Port: 80, Protocol: spec.TCP, ForwardingMethod: spec.DirectRouting},
 				"marked":  {FirewallMark: 1, Family: spec.IPv4},
 				"web":     {Address: address("192.0.2.100"), Port: 80, Protocol: spec.TCP, ForwardingMethod: spec.DirectRouting},
@@ -63,6 +63,7 @@ func TestFlowsOfADirector(t *testing.T) {
 		"far: BGP to 203.0.113.1", "far: BGP from 203.0.113.1", "far: incoming BFD (UDP port 4784)", "far: outgoing BFD (UDP port 4784)",
 		"API listener: TCP port 8443 from the director 192.0.2.12", "API listener: TCP to the director 192.0.2.12:9443",
 		"anycast: udp port 53 of 203.0.113.53 on eth0, forward new",
+		"anycast: udp port 5300-5399 of 203.0.113.53 on eth0, forward new",
 		"local: tcp port 80 of 198.51.100.100 on eth1",
 		"web: tcp port 80 of 192.0.2.100 on " + macvlan + ", input new, input invalid",
 	}, got); diff != "" {

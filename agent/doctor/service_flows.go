@@ -13,11 +13,11 @@ import (
 
 // servicePorts returns the ports that clients of a service connect to. They are unknown for a service of a firewall mark
 // or of port 0.
-func servicePorts(v *spec.VirtualServer) []firewall.Ports {
-	if v.FirewallMark != 0 || v.Port == 0 {
-		return nil
+func servicePorts(v *spec.VirtualServer) (all []firewall.Ports) {
+	for _, r := range v.Ports() {
+		all = append(all, firewall.Ports(r))
 	}
-	return []firewall.Ports{port(v.Port)}
+	return all
 }
 
 // laterPacket is a packet of an open connection. IPVS makes connection tracking misjudge some of them.
@@ -147,6 +147,8 @@ func (d *Director) laterPackets(service string, first flow, routes routing) (all
 	}
 	const data, fin = "the packets that follow a client's SYN", "the clients' FIN packets"
 	switch {
+	case direct && d.ipvsTracks() && len(d.Desired.SourceNATServices()) > 0: // the agent's table tracks them in a zone of their own
+		all = append(all, laterPacket{data, hang, segment(firewall.ACK, firewall.New), false})
 	case direct && d.ipvsTracks():
 		all = append(all, laterPacket{data + ", which conntrack = true makes invalid", hang, segment(firewall.ACK, firewall.Invalid), false})
 	case direct:

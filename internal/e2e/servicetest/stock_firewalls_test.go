@@ -20,8 +20,8 @@ func (s *stockSite) managedFirewalls(t *testing.T) {
 	s.putBoth(t, ipvsSettings(false),
 		[2]string{"bgp-peers/router", `{"address":"192.0.2.3","remote_as":65000,"local_as":65001,"hold_time":"30s","bfd":{"interval":"1s","multiplier":10}}`},
 		[2]string{"vrrp-instances/web6", `{"virtual_router_id":52,"interface":"eth0","virtual_mac":true,"virtual_addresses":["fe80::34/64","2001:db8::100/64"]}`},
-		[2]string{"virtual-servers/web6", `{"address":"2001:db8::100","port":82,"forwarding_method":"dr"}`},
-		[2]string{"virtual-servers/web6/real-servers/[2001:db8::23]:82", "{}"},
+		[2]string{"virtual-servers/web6", `{"address":"2001:db8::100","port":82,"additional_ports":["30000-30010"],"forwarding_method":"dr"}`},
+		[2]string{"virtual-servers/web6/real-servers/[2001:db8::23]:0", "{}"},
 		[2]string{"virtual-servers/nat", `{"address":"192.0.2.100","port":81,"forwarding_method":"nat"}`},
 		[2]string{"virtual-servers/nat/real-servers/192.0.2.23:81", "{}"})
 	macvlan := spec.VirtualLinkOf("eth0", 52, spec.IPv6).Name
@@ -51,7 +51,7 @@ func (s *stockSite) wantEverythingAfterReboot(t *testing.T) {
 	t.Helper()
 	s.reboot(t)
 	s.wantServed(t, s.near, webService)
-	s.wantServed(t, s.far, natService, ipv6Service)
+	s.wantServed(t, s.far, natService, ipv6Service, rangeService)
 	s.wantBFD(t)
 	s.wantFindings(t, nil, nil)
 }

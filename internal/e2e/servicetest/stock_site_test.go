@@ -28,9 +28,10 @@ type stockSite struct {
 }
 
 var (
-	webService  = netip.AddrPortFrom(virtualAddress, 80)
-	natService  = netip.AddrPortFrom(virtualAddress, 81)
-	ipv6Service = netip.MustParseAddrPort("[2001:db8::100]:82")
+	webService   = netip.AddrPortFrom(virtualAddress, 80)
+	natService   = netip.AddrPortFrom(virtualAddress, 81)
+	ipv6Service  = netip.MustParseAddrPort("[2001:db8::100]:82")
+	rangeService = netip.AddrPortFrom(ipv6Service.Addr(), 30005)
 )
 
 func must(t *testing.T, errs ...error) {
@@ -55,6 +56,7 @@ func (s *stockSite) addHosts(t *testing.T, network *lab.Network) {
 		server.SetSysctl("net.ipv4.conf.all.accept_redirects", "0"), server.SetSysctl("net.ipv4.conf.eth0.accept_redirects", "0"))
 	traffic.ServeWeb(t, server, natService.Port())
 	traffic.ServeWeb(t, server, ipv6Service.Port())
+	traffic.ServeWeb(t, server, rangeService.Port())
 	var err error
 	s.bird, err = router.StartBIRD(t.Context(), `
 		router id 192.0.2.3;

@@ -93,7 +93,7 @@ type Packet struct {
 	State    State
 	// Asymmetric means that the route back to the source does not use In.
 	Asymmetric bool
-	// UntrackedIfInvalid means that an invalid packet becomes untracked between the prerouting and input hooks.
+	// UntrackedIfInvalid means that the agent's table makes the packet untracked if it is invalid.
 	UntrackedIfInvalid bool
 }
 

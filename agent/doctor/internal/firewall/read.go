@@ -17,8 +17,8 @@ import (
 // Runner runs a system program and returns its standard output.
 type Runner func(ctx context.Context, program string, arguments ...string) ([]byte, error)
 
-// agentTable is the agent's own nftables table, which is not part of the host's firewall.
-const agentTable = "lvs-agent"
+// agentTables are the agent's own nftables tables, which are not part of the host's firewall.
+var agentTables = []string{"lvs-agent", "lvs-services"}
 
 // Host is the firewall of this host.
 type Host struct {
@@ -90,12 +90,12 @@ func listChains() (all []*nftables.Chain, agentUntracks bool, _ error) {
 	for _, c := range chains {
 		switch {
 		case c.Hooknum == nil || c.Type == nftables.ChainTypeNAT || familyNames[c.Table.Family] == "":
-		case c.Table.Name != agentTable:
+		case !slices.Contains(agentTables, c.Table.Name):
 			all = append(all, c)
-		default:
+		case *c.Hooknum == *nftables.ChainHookInput:
 			rules, err := conn.GetRules(c.Table, c)
 			if err != nil {
-				return nil, false, fmt.Errorf("list the rules of the nftables table %s: %w", agentTable, err)
+				return nil, false, fmt.Errorf("list the rules of the nftables table %s: %w", c.Table.Name, err)
 			}
 			agentUntracks = agentUntracks || slices.ContainsFunc(rules, untracks)
 		}
@@ -153,7 +153,7 @@ func readNftables(ctx context.Context, run Runner, chains []*nftables.Chain) (al
 	native, err := parseNftables(listed)
 	for _, t := range native {
 		for _, c := range t.chains {
-			if t.name == agentTable || isSaved(t.family, t.name, c.name) {
+			if slices.Contains(agentTables, t.name) || isSaved(t.family, t.name, c.name) {
 				c.hook = ""
 			}
 		}

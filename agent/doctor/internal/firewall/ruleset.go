@@ -65,14 +65,17 @@ func newRuleset(tables []*table) *Ruleset {
 // Empty reports whether no rule or policy can drop a packet.
 func (r *Ruleset) Empty() bool { return len(r.bases) == 0 }
 
+// untrackPriority is where the agent's table acts in the input hook.
+const untrackPriority = -140
+
 // Blocks returns each base chain that is certain to drop the packet.
 func (r *Ruleset) Blocks(p Packet) (all []Block) {
 	states := []State{p.State}
 	for _, hook := range p.hooks() {
-		if i := slices.Index(states, Invalid); i >= 0 && hook == Input && p.UntrackedIfInvalid {
-			states[i] = Untracked
-		}
 		for _, base := range r.basesOf(hook, &p) {
+			if i := slices.Index(states, Invalid); i >= 0 && p.UntrackedIfInvalid && hook == Input && base.priority >= untrackPriority {
+				states[i] = Untracked
+			}
 			var passed []State
 			for _, p.State = range states {
 				passed = union(passed, passes(base, p))
