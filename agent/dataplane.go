@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -130,7 +131,7 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 	if err != nil {
 		return dataplane{}, err
 	}
-	wakeupLatency, routes := &vrrp.WakeupLatency{}, &link.ServerRoutes{}
+	wakeupLatency, routes, vips := &vrrp.WakeupLatency{}, &link.ServerRoutes{}, &vipprobe.Prober{}
 	connector, err := check.NewConnector()
 	if err != nil {
 		return dataplane{}, err
@@ -141,7 +142,7 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		links:         interfaces,
 		table:         balancing.table,
 		settings:      settings,
-		prober:        check.Network{Sandbox: programs},
+		prober:        check.Network{Sandbox: programs, VIPs: vips},
 		starter:       connector,
 		notifier:      hook.NewNetwork(programs),
 		checkCommand:  programs.Check,
@@ -156,6 +157,7 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		modules:       balancing.modules,
 		close: func() error {
 			routes.Close()
+			vips.Close()
 			return errors.Join(programs.Close(), interfaces.Close(), balancing.close(), connector.Close())
 		},
 	}, nil

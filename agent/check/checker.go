@@ -198,8 +198,9 @@ func (c *Checker) setAll(d spec.Desired, p planner) {
 
 // configured is what the checks of a virtual server's real servers follow from, beside scripts.
 type configured struct {
-	check   *spec.HealthCheck
-	address netip.Addr
+	check      *spec.HealthCheck
+	address    netip.Addr
+	forwarding forwarding
 	// onFailure and drainTimeout decide which servers are fenced.
 	onFailure    spec.FailureAction
 	drainTimeout spec.Duration
@@ -214,7 +215,7 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 	if !exists {
 		members = nil
 	}
-	if was.check != service.HealthCheck || was.address != service.Address ||
+	if was.check != service.HealthCheck || was.address != service.Address || was.forwarding != forwardingOf(&service) ||
 		was.onFailure != service.OnFailure || was.drainTimeout != service.DrainTimeout {
 		was = configured{}
 	}
@@ -241,7 +242,7 @@ func (c *Checker) setServers(d spec.Desired, p planner, name string, was configu
 		}
 	}
 	c.servers[name] = targets
-	c.configured[name] = configured{service.HealthCheck, service.Address, service.OnFailure, service.DrainTimeout, members}
+	c.configured[name] = configured{service.HealthCheck, service.Address, forwardingOf(&service), service.OnFailure, service.DrainTimeout, members}
 	if len(targets) == 0 {
 		delete(c.servers, name)
 		delete(c.configured, name)

@@ -154,7 +154,7 @@ func (p *plan) lostScript(next *plan) bool {
 func (p *plan) withoutScript() *plan {
 	server := *p.round.server
 	server.Script = nil
-	if server == (ServerCheck{Source: server.Source, FirewallMark: server.FirewallMark}) {
+	if server == (ServerCheck{Source: server.Source, FirewallMark: server.FirewallMark, VIP: server.VIP}) {
 		return nil
 	}
 	return p.with(server)
@@ -171,6 +171,7 @@ type planner struct {
 type checkOf struct {
 	check   *spec.HealthCheck
 	address netip.Addr
+	vip     spec.VIPPath
 }
 
 func newPlanner(d spec.Desired) planner {
@@ -186,10 +187,10 @@ func (p planner) server(key spec.ServerKey, service *spec.VirtualServer, server 
 	if v == nil {
 		return nil
 	}
-	of := checkOf{v, service.Address}
+	of := checkOf{v, service.Address, service.VIPPath(server)}
 	m, known := p.methods[of]
 	if !known {
-		m = p.method(v, service.Address)
+		m = p.method(of)
 		for _, t := range others {
 			if t.want != nil && t.want.method.equal(m) {
 				m = t.want.method
@@ -201,12 +202,14 @@ func (p planner) server(key spec.ServerKey, service *spec.VirtualServer, server 
 	return &plan{key, m}
 }
 
-// method returns how a health check of a service on that address is done.
-func (p planner) method(v *spec.HealthCheck, address netip.Addr) *method {
+// method returns how a health check is done.
+func (p planner) method(of checkOf) *method {
+	v := of.check
 	m := &method{rise: v.Rise, fall: v.Fall, damped: v.FlapDamping, clientCertificate: clientCertificate(v),
 		round: round{interval: v.Interval.Std(), timeout: v.Timeout.Std(), server: newServerCheck(v, p.scripts)}}
+	m.round.server.VIP = of.vip
 	if v.OnlyWhenActive {
-		m.activeAddress = address
+		m.activeAddress = of.address
 	}
 	m.canonical = m.round.canonical()
 	return m

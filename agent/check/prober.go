@@ -36,6 +36,8 @@ type ServerCheck struct {
 	// Source and FirewallMark are those of spec.HealthCheck. Scripts ignore them.
 	Source       string
 	FirewallMark int64
+	// VIP is set if the server must also respond on the VIP.
+	VIP spec.VIPPath
 }
 
 // newServerCheck returns the probes of a health check, with its script resolved.
@@ -98,6 +100,8 @@ type Network struct {
 	Sandbox *sandbox.Sandbox
 	// Dial replaces (*net.Dialer).DialContext if it is not nil.
 	Dial func(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error)
+	// VIPs probes the VIP for the checks that require it. If it is nil, they fail.
+	VIPs VIPProber
 }
 
 // Script implements Prober.
@@ -111,6 +115,14 @@ func (n Network) Script(ctx context.Context, script spec.CheckScript) error {
 
 // Server implements Prober. It runs all probes concurrently, with one deadline.
 func (n Network) Server(ctx context.Context, check ServerCheck) error {
+	if check.VIP != (spec.VIPPath{}) {
+		return n.serverWithVIP(ctx, check)
+	}
+	return n.runProbes(ctx, check)
+}
+
+// runProbes runs the kinds of a check.
+func (n Network) runProbes(ctx context.Context, check ServerCheck) error {
 	probes := n.probes(check)
 	if len(probes) == 0 {
 		return errors.New("the health check names nothing to check")

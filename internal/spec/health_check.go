@@ -29,6 +29,8 @@ type HealthCheck struct {
 	UDP         *UDPCheck    `json:"udp,omitzero" required:"false" doc:"a datagram is answered as expected, or not refused"`
 	Ping        *PingCheck   `json:"ping,omitzero" required:"false" doc:"an echo request is answered"`
 	Script      *ScriptCheck `json:"script,omitzero" required:"false" doc:"a check script passes: it exits with 0, or its process runs"`
+	// RequireVIP adds a probe along the clients' path: see VirtualServer.VIPPath.
+	RequireVIP bool `json:"require_vip,omitzero" required:"false" doc:"the server must also respond on the VIP, reached by direct routing or through the tunnel as clients reach it; default false"`
 	// Of all kinds but script:
 	Source       string `json:"source,omitempty" required:"false" doc:"address that packets come from, or network interface that they leave by; left out, the director's routes decide"`
 	FirewallMark int64  `json:"firewall_mark,omitzero" minimum:"0" maximum:"4294967295" required:"false" doc:"mark that packets bear, for the director's firewall and routing rules; left out, or 0, they have none"`

@@ -119,6 +119,7 @@ func (v *VirtualServer) Validate() FieldErrors {
 	if v.HealthCheck != nil {
 		errs = append(errs, v.HealthCheck.Validate().Under("/health_check")...)
 		errs = append(errs, v.admitHealthCheck(v.HealthCheck)...)
+		errs = append(errs, v.admitRequireVIP(v.HealthCheck, v.ForwardingMethod)...)
 		v.speaks(&errs, "/protocol", v.HealthCheck)
 	}
 	errs.oneOf("/initial_state", string(v.InitialState), InitialStates())
@@ -197,6 +198,7 @@ func (v *VirtualServer) Admit(address netip.AddrPort, server RealServer) FieldEr
 	errs := append(v.admit(address, server), v.admitFailure(server.OnFailure)...)
 	errs = append(errs, v.admitHealthCheck(server.HealthCheck)...)
 	errs = append(errs, v.admitFencing(server)...)
+	errs = append(errs, v.admitVIPProbe(address.Addr(), server)...)
 	if v.SorryServer != nil && v.SorryServer.AddrPort() == address {
 		errs.add("/address", "%s is the service's sorry server: it cannot be one of its real servers, too", address)
 	}

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"net/netip"
@@ -58,6 +59,9 @@ func (v *Verifier) try(ctx context.Context, c change, keep level) error {
 	if trial.weight >= needed {
 		return v.tryPath(ctx, c, trial.passing)
 	}
+	if was, is := c.services(); was.Address != is.Address && trial.weight+trial.withoutVIP >= needed {
+		return vipIgnoredError{errors.New(trial.explain(needed))}
+	}
 	// Servers that have just failed are not the change's fault. One lost packet must not excuse a mistake, though.
 	for range 2 {
 		now := count(v.Checks.RetryServers(ctx, c.from, c.name), c.from.RealServers[c.name], neededNow, false)
@@ -100,7 +104,9 @@ func (c change) startup() time.Duration {
 type tally struct {
 	passing         []netip.AddrPort
 	weight, failing int
-	inconclusive    bool
+	// withoutVIP is the weight of the servers that fail only on the VIP.
+	withoutVIP   int
+	inconclusive bool
 	// sample is the failing server that sorts first.
 	sample  netip.AddrPort
 	failure error
@@ -112,6 +118,9 @@ func count(results iter.Seq2[netip.AddrPort, spec.TrialResult], servers map[neti
 	for address, r := range results {
 		if r.Err != nil {
 			t.failing, t.inconclusive = t.failing+1, t.inconclusive || r.Inconclusive
+			if _, ok := errors.AsType[spec.VIPError](r.Err); ok {
+				t.withoutVIP += servers[address].Weight
+			}
 			if t.failure == nil || address.Compare(t.sample) < 0 {
 				t.sample, t.failure = address, r.Err
 			}

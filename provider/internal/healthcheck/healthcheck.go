@@ -33,6 +33,10 @@ func Attribute(description string) schema.Attribute {
 			"flap_damping": attribute.Bool(false, "Whether a server that fails again and again stays out for longer: "+
 				"each time more than 3 in an hour doubles the passes in a row that bring it in, up to 32 "+
 				"times `rise`."),
+			"require_vip": attribute.Bool(false, "Whether a server must also respond on the VIP, reached by direct "+
+				"routing or through the tunnel as clients reach it. Without it, a server that has lost the VIP passes "+
+				"the check and drops its share of connections. Not supported with `nat` or on a service by firewall "+
+				"mark. See [Checking the VIP](../guides/health-checks.md#checking-the-vip)."),
 			"source": schema.StringAttribute{
 				Optional: true,
 				MarkdownDescription: "IP address that the packets of all kinds but `script` come from, or network " +
@@ -66,6 +70,7 @@ func Spec(o, config types.Object) *spec.HealthCheck {
 	v.Fall = attribute.IntOr(attribute.Get[types.Int64](o, "fall"), v.Fall)
 	v.OnlyWhenActive = attribute.BoolOr(attribute.Get[types.Bool](o, "only_when_active"), false)
 	v.FlapDamping = attribute.BoolOr(attribute.Get[types.Bool](o, "flap_damping"), false)
+	v.RequireVIP = attribute.BoolOr(attribute.Get[types.Bool](o, "require_vip"), false)
 	v.Source = attribute.Get[types.String](o, "source").ValueString()
 	v.FirewallMark = int64(attribute.IntOr(attribute.Get[types.Int64](o, "firewall_mark"), 0))
 	for name, p := range probes {
@@ -89,6 +94,7 @@ func Value(v *spec.HealthCheck, prior types.Object) types.Object {
 		"rise":             types.Int64Value(int64(v.Rise)),
 		"fall":             types.Int64Value(int64(v.Fall)),
 		"only_when_active": types.BoolValue(v.OnlyWhenActive), "flap_damping": types.BoolValue(v.FlapDamping),
+		"require_vip":   types.BoolValue(v.RequireVIP),
 		"source":        attribute.StringValue(v.Source, prior, "source"),
 		"firewall_mark": attribute.IntValue(int(v.FirewallMark), attribute.Get[types.Int64](prior, "firewall_mark")),
 	}

@@ -1,0 +1,160 @@
+package vipprobe
+
+import (
+	"encoding/binary"
+	"net/netip"
+	"slices"
+
+	"golang.org/x/net/bpf"
+	"golang.org/x/sys/unix"
+)
+
+// A server that lacks the VIP may route the request to the active director, whose response would hide the fault. The hop
+// limits prevent that. A handshake gets one hop for a container on the server: IPVS would need a second one. An echo
+// request gets none, because the director itself would reply.
+const (
+	handshakeHops = 2
+	echoHops      = 1
+)
+
+const (
+	ipv4Header = 20
+	ipv6Header = 40
+	tcpHeader  = 20
+	icmpHeader = 8
+
+	flagSYN = 0x02
+	flagRST = 0x04
+	flagACK = 0x10
+
+	echoRequest4, echoReply4 = 8, 0
+	echoRequest6, echoReply6 = 128, 129
+)
+
+// request is a SYN, or an echo request if its ports are 0.
+type request struct {
+	from, to netip.AddrPort
+	// token comes back in the response: as the acknowledgment number, or as the echo identifier and sequence number.
+	token uint32
+}
+
+func (r request) isHandshake() bool { return r.to.Port() != 0 }
+
+func (r request) packet() []byte {
+	if r.isHandshake() {
+		// Some firewalls drop a SYN without a maximum segment size. This one is 1220.
+		return r.segment(r.token-1, flagSYN, 2, 4, 0x04, 0xc4)
+	}
+	vip := r.to.Addr()
+	message := binary.BigEndian.AppendUint32([]byte{byFamily[uint8](vip, echoRequest4, echoRequest6), 0, 0, 0}, r.token)
+	if vip.Is4() {
+		binary.BigEndian.PutUint16(message[2:], checksum(message))
+		return r.inIP(unix.IPPROTO_ICMP, echoHops, message)
+	}
+	binary.BigEndian.PutUint16(message[2:], r.transportChecksum(unix.IPPROTO_ICMPV6, message))
+	return r.inIP(unix.IPPROTO_ICMPV6, echoHops, message)
+}
+
+// reset aborts the handshake, so that the application never sees a connection.
+func (r request) reset() []byte { return r.segment(r.token, flagRST) }
+
+func (r request) segment(sequence uint32, flags byte, options ...byte) []byte {
+	s := append(make([]byte, tcpHeader), options...)
+	binary.BigEndian.PutUint16(s, r.from.Port())
+	binary.BigEndian.PutUint16(s[2:], r.to.Port())
+	binary.BigEndian.PutUint32(s[4:], sequence)
+	s[12], s[13] = byte(len(s)/4)<<4, flags
+	binary.BigEndian.PutUint16(s[14:], 0xffff) // window
+	binary.BigEndian.PutUint16(s[16:], r.transportChecksum(unix.IPPROTO_TCP, s))
+	return r.inIP(unix.IPPROTO_TCP, handshakeHops, s)
+}
+
+func (r request) addresses() []byte {
+	return slices.Concat(r.from.Addr().AsSlice(), r.to.Addr().AsSlice())
+}
+
+func (r request) inIP(protocol, hops byte, payload []byte) []byte {
+	if r.to.Addr().Is6() {
+		return slices.Concat([]byte{0x60, 0, 0, 0, 0, byte(len(payload)), protocol, hops}, r.addresses(), payload)
+	}
+	const dontFragment = 0x40
+	header := append([]byte{0x45, 0, 0, byte(ipv4Header + len(payload)), 0, 0, dontFragment, 0, hops, protocol, 0, 0}, r.addresses()...)
+	binary.BigEndian.PutUint16(header[10:], checksum(header))
+	return append(header, payload...)
+}
+
+// transportChecksum includes the pseudo-header, whose sum has the same terms in both families.
+func (r request) transportChecksum(protocol byte, payload []byte) uint16 {
+	return checksum(slices.Concat(r.addresses(), []byte{0, protocol, 0, byte(len(payload))}, payload))
+}
+
+// checksum is that of RFC 1071, for an even number of bytes.
+func checksum(data []byte) uint16 {
+	var sum uint32
+	for word := range slices.Chunk(data, 2) {
+		sum += uint32(binary.BigEndian.Uint16(word))
+		sum = sum&0xffff + sum>>16
+	}
+	return ^uint16(sum)
+}
+
+// response is a SYN-ACK, a reset or an echo reply.
+type response struct {
+	to      request
+	refused bool
+}
+
+// parseResponse reads an IP packet, which may be truncated after the transport header.
+func parseResponse(packet []byte) (_ response, ok bool) {
+	var protocol byte
+	var addresses, payload []byte
+	switch {
+	case len(packet) >= ipv4Header && packet[0]>>4 == 4:
+		protocol, addresses, payload = packet[9], packet[12:ipv4Header], packet[min(len(packet), int(packet[0]&0xf)*4):]
+	case len(packet) >= ipv6Header && packet[0]>>4 == 6:
+		protocol, addresses, payload = packet[6], packet[8:ipv6Header], packet[ipv6Header:]
+	default:
+		return response{}, false
+	}
+	vip, _ := netip.AddrFromSlice(addresses[:len(addresses)/2])
+	director, _ := netip.AddrFromSlice(addresses[len(addresses)/2:])
+	switch {
+	case protocol == unix.IPPROTO_TCP && len(payload) >= tcpHeader:
+		flags := payload[13] & (flagSYN | flagRST | flagACK)
+		return response{refused: flags&flagRST != 0, to: request{
+			from:  netip.AddrPortFrom(director, binary.BigEndian.Uint16(payload[2:])),
+			to:    netip.AddrPortFrom(vip, binary.BigEndian.Uint16(payload)),
+			token: binary.BigEndian.Uint32(payload[8:]),
+		}}, flags == flagSYN|flagACK || flags == flagRST|flagACK
+	case protocol == byFamily[uint8](vip, unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6) && len(payload) >= icmpHeader:
+		return response{to: request{
+			from: netip.AddrPortFrom(director, 0), to: netip.AddrPortFrom(vip, 0), token: binary.BigEndian.Uint32(payload[4:]),
+		}}, payload[0] == byFamily[uint8](vip, echoReply4, echoReply6)
+	}
+	return response{}, false
+}
+
+// maxHeaders is the most that parseResponse needs of a packet.
+const maxHeaders = 60 + tcpHeader
+
+// responseFilter passes the packets of a VIP's family whose token starts with tag. It runs for all client traffic.
+func responseFilter(vip netip.Addr, tag uint16) []bpf.Instruction {
+	headerLength, protocolAt := bpf.Instruction(bpf.LoadMemShift{Off: 0}), uint32(9)
+	if vip.Is6() {
+		headerLength, protocolAt = bpf.LoadConstant{Dst: bpf.RegX, Val: ipv6Header}, 6
+	}
+	return []bpf.Instruction{
+		headerLength,
+		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.IPPROTO_TCP, SkipFalse: 4},
+		bpf.LoadIndirect{Off: 13, Size: 1},
+		bpf.JumpIf{Cond: bpf.JumpBitsSet, Val: flagSYN | flagRST, SkipFalse: 6},
+		bpf.LoadIndirect{Off: 8, Size: 2},
+		bpf.Jump{Skip: 2},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(byFamily[uint8](vip, unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6)), SkipFalse: 3},
+		bpf.LoadIndirect{Off: 4, Size: 2},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(tag), SkipFalse: 1},
+		bpf.RetConstant{Val: maxHeaders},
+		bpf.RetConstant{Val: 0},
+	}
+}
