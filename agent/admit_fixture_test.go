@@ -20,8 +20,9 @@ import (
 )
 
 // backends simulates real servers: .2x respond to /v1, .3x to /v1 and /v2, and all others are dead. A script passes if
-// its last argument is "pass".
+// its last argument is "pass". They have the VIP .100, and all others once anyVIP is set. They have no GRE tunnel.
 type backends struct {
+	anyVIP atomic.Bool
 	outage atomic.Bool
 	probes atomic.Int64
 }
@@ -31,6 +32,8 @@ func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
 	switch generation := c.Server.Address.Addr().As4()[3] / 10; {
 	case b.outage.Load(), generation != 2 && generation != 3:
 		return errors.New("connection refused")
+	case c.VIP.VIP.IsValid() && c.VIP.VIP.As4()[3] != 100 && !b.anyVIP.Load(), c.VIP.Tunnel.Type == spec.GRE:
+		return spec.VIPError{Path: c.VIP}
 	case c.Script != nil:
 		return b.Script(ctx, spec.CheckScript{Command: c.Script.Command})
 	case c.HTTP.Path == "/v1", c.HTTP.Path == "/v2" && generation == 3:

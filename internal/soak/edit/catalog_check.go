@@ -21,6 +21,14 @@ func healthCheckEdits(all scope, path string) {
 	common.right(`interval="4s"; timeout="2800ms"; rise=2; fall=4; flap_damping=true; only_when_active=true; firewall_mark=9;
 		source="eth0"`)
 	common.wrong(`timeout="1us"; interval="1s"; source="eth1"; source="192.0.2.200"; firewall_mark=13`)
+	vip := common.and(when(isPlainDR))
+	vip.right(`require_vip=true`)
+	vip.right(`require_vip=true`, tagged("tunnel"), inheritedForwarding, given("/"+service+`.forwarding_method="tunnel"`))
+	vip.right(`require_vip=true`, tagged("follow"), onVRRP, given("/"+service+`.follow=lvs_vrrp_instance.web.name`))
+	vip.wrong(`require_vip=true`, tagged("closed-tunnel"), inheritedForwarding,
+		with("/"+service+`.forwarding_method="tunnel"; /`+service+`.tunnel=; /`+service+`.tunnel.type="gue"; /`+service+`.tunnel.port=6081`))
+	common.wrong(`require_vip=true`, tagged("nat"), natReady, inheritedForwarding,
+		given("/"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
 
 	// target declares the attributes that say where a probe goes.
 	target := func(kind, base, otherPort string, options ...option) scope {

@@ -64,7 +64,11 @@ func (c Config) validCheck(server string) bool {
 			return false
 		}
 	}
-	return !c.hasSecretInGroup()
+	direct := func(resource string) bool {
+		return c.inherited(resource, "forwarding_method") != "nat" && !c.has(service+".firewall_mark")
+	}
+	return !c.hasSecretInGroup() && implies(c.has(service+".health_check.require_vip"), direct(service)) &&
+		implies(c.has(server+".health_check.require_vip"), direct(server))
 }
 
 func (c Config) hasSecretInGroup() bool {
