@@ -56,6 +56,9 @@ resource "lvs_virtual_server" "web" {
     rise     = 1
     fall     = 2
     tcp      = {}
+
+    # A server that has lost the VIP fails the check.
+    require_vip = true
   }
 }
 

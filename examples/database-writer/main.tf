@@ -27,6 +27,9 @@ module "db" {
 
   # A director that reaches no real server gives way to one that does.
   track_service_weight = -60
+
+  # A server that has lost the VIP fails the check.
+  require_vip = true
 }
 
 # A client whose writer has gone hears of it at once, and connects again.

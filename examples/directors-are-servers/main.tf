@@ -31,7 +31,7 @@ resource "lvs_virtual_server" "web" {
   port              = var.port
   scheduler         = "rr"
   forwarding_method = "dr"
-  health_check      = { tcp = {} }
+  health_check      = { tcp = {}, require_vip = true }
 
   # Only the active machine balances. What it sends to the other one is answered there.
   follow = lvs_vrrp_instance.web.name

@@ -54,6 +54,9 @@ resource "lvs_virtual_server" "web" {
     fall     = 2
     tcp      = var.health_path == null ? {} : null
     http     = var.health_path == null ? null : { path = var.health_path }
+
+    # A server that has lost the VIP fails the check.
+    require_vip = var.forwarding_method != "nat"
   }
 
   # If every server fails its check, suspect the check and keep sending traffic.

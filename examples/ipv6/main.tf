@@ -32,7 +32,7 @@ resource "lvs_virtual_server" "web" {
   port              = 80
   scheduler         = "wlc"
   forwarding_method = "dr"
-  health_check      = { http = { path = "/" } }
+  health_check      = { http = { path = "/" }, require_vip = true }
 }
 
 resource "lvs_real_server" "web" {

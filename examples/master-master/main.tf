@@ -23,7 +23,7 @@ module "web" {
   virtual_router_id = 51
   virtual_address   = "192.0.2.100/24"
   priorities        = { d1 = 150, d2 = 100 }
-  health_check      = { http = { path = "/" } }
+  health_check      = { http = { path = "/" }, require_vip = true }
   servers = {
     "192.0.2.21:80" = {}
     "192.0.2.22:80" = {}
@@ -37,7 +37,7 @@ module "shop" {
   virtual_router_id = 52
   virtual_address   = "192.0.2.101/24"
   priorities        = { d1 = 100, d2 = 150 }
-  health_check      = { http = { path = "/" } }
+  health_check      = { http = { path = "/" }, require_vip = true }
   servers = {
     "192.0.2.21:80" = {}
     "192.0.2.22:80" = { weight = 2 }

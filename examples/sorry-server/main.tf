@@ -32,7 +32,7 @@ resource "lvs_virtual_server" "web" {
   port              = 80
   scheduler         = "wlc"
   forwarding_method = "dr"
-  health_check      = { interval = "1s", timeout = "500ms", fall = 2, http = { path = "/" } }
+  health_check      = { interval = "1s", timeout = "500ms", fall = 2, http = { path = "/" }, require_vip = true }
 
   quorum       = { weight = 1 }
   sorry_server = { address = "192.0.2.99", port = 80 }

@@ -34,7 +34,7 @@ resource "lvs_virtual_server" "web" {
   scheduler         = "wlc"
   forwarding_method = "tunnel"
   tunnel            = { type = "ipip" }
-  health_check      = { http = { path = "/" } }
+  health_check      = { http = { path = "/" }, require_vip = true }
 }
 
 resource "lvs_real_server" "web" {

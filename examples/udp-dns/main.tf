@@ -26,4 +26,7 @@ module "dns" {
 
   # If every server fails its check, suspect the check and keep sending traffic.
   fail_open = {}
+
+  # A server that has lost the VIP fails the check.
+  require_vip = true
 }

@@ -15,7 +15,7 @@ resource "lvs_virtual_server" "mail" {
   address           = "192.0.2.103"
   port              = 25
   forwarding_method = "dr"
-  health_check      = { tcp = {} }
+  health_check      = { tcp = {}, require_vip = true }
   follow            = lvs_vrrp_instance.mail.name
 }
 

@@ -37,6 +37,8 @@ resource "lvs_virtual_server" "this" {
     fall     = 2
     http     = var.writer_check.script == null ? { path = var.writer_check.path, port = var.writer_check.port } : null
     script   = var.writer_check.script == null ? null : { name = var.writer_check.script }
+
+    require_vip = var.require_vip
   }
 }
 

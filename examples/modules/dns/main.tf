@@ -35,6 +35,8 @@ resource "lvs_virtual_server" "this" {
 
   health_check = {
     dns = { name = var.question.name, type = var.question.type, protocol = each.key }
+
+    require_vip = var.require_vip
   }
 }
 

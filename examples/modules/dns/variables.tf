@@ -57,3 +57,9 @@ variable "fail_open" {
   })
   default = null
 }
+
+variable "require_vip" {
+  description = "Whether a server must also respond on the VIP to pass its check. Recommended with dr and tunnel; not supported with nat."
+  type        = bool
+  default     = false
+}

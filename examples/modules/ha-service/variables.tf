@@ -69,7 +69,7 @@ variable "forwarding_method" {
 }
 
 variable "health_check" {
-  description = "health_check of lvs_virtual_server. Left out, a server that accepts connections is healthy."
+  description = "health_check of lvs_virtual_server. Left out, a server that accepts connections is healthy. With dr and tunnel, add require_vip = true."
   type        = any
   default     = { tcp = {} }
 }

@@ -42,6 +42,8 @@ resource "lvs_virtual_server" "this" {
     tcp      = each.value.protocol == "tcp" && each.value.http_path == null ? {} : null
     http     = each.value.http_path == null ? null : { path = each.value.http_path }
     ping     = each.value.protocol == "tcp" ? null : {}
+
+    require_vip = var.require_vip
   }
 }
 

@@ -50,3 +50,9 @@ variable "forwarding_method" {
   type        = string
   default     = "dr"
 }
+
+variable "require_vip" {
+  description = "Whether a server must also respond on the VIP to pass its check. Recommended with dr and tunnel; not supported with nat."
+  type        = bool
+  default     = false
+}

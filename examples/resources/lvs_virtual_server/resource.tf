@@ -14,6 +14,9 @@ resource "lvs_virtual_server" "web" {
       path            = "/healthz"
       expected_status = ["200-299"]
     }
+
+    # A server that has lost the VIP fails the check.
+    require_vip = true
   }
 
   # Down when less than two of three servers of weight 1 are up; then another machine says so.

@@ -40,3 +40,16 @@ run "asks_a_script" {
     error_message = "The script is not asked."
   }
 }
+
+run "requires_the_vip" {
+  command = plan
+
+  variables {
+    require_vip = true
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this.health_check.require_vip
+    error_message = "The VIP is not checked."
+  }
+}

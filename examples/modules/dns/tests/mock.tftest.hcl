@@ -27,3 +27,16 @@ run "both_protocols" {
     error_message = "A name server is missing."
   }
 }
+
+run "requires_the_vip" {
+  command = plan
+
+  variables {
+    require_vip = true
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this["udp"].health_check.require_vip
+    error_message = "The VIP is not checked."
+  }
+}

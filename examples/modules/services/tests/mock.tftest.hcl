@@ -31,3 +31,16 @@ run "services_of_the_map" {
     error_message = "A service over UDP is checked over TCP."
   }
 }
+
+run "requires_the_vip" {
+  command = plan
+
+  variables {
+    require_vip = true
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this["web"].health_check.require_vip
+    error_message = "The VIP is not checked."
+  }
+}
