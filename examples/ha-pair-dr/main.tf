@@ -56,7 +56,7 @@ resource "lvs_virtual_server" "web" {
     http     = var.health_path == null ? null : { path = var.health_path }
 
     # A server that has lost the VIP fails the check.
-    require_vip = var.forwarding_method != "nat"
+    require_vip = var.require_vip && var.forwarding_method != "nat"
   }
 
   # If every server fails its check, suspect the check and keep sending traffic.

@@ -100,3 +100,9 @@ variable "check_command" {
   type        = list(string)
   default     = null
 }
+
+variable "require_vip" {
+  description = "Whether a real server must also respond on the VIP to pass its check. Ignored with nat."
+  type        = bool
+  default     = true
+}

@@ -10,12 +10,24 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// Health checks pass throughout: only a packet for the VIP shows these mistakes.
+// The servers respond on their own addresses throughout: only a packet for the VIP shows these mistakes.
 func TestServersThatIgnoreTheVIPGetNoTraffic(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
+	changeToServersWithoutVIP(t, "false", "through the tunnel", "ip address add 192.0.2.100/32")
+}
+
+func TestServersThatFailRequireVIPGetNoTraffic(t *testing.T) {
+	testmark.Long(t)
+	t.Parallel()
+	changeToServersWithoutVIP(t, "true", "through the ipip tunnel", "no response on the VIP 192.0.2.100:80")
+}
+
+// changeToServersWithoutVIP expects these errors for a missing tunnel and a missing VIP.
+func changeToServersWithoutVIP(t *testing.T, requireVIP, noTunnel, noVIP string) {
+	t.Helper()
 	const service = "192.0.2.100:80"
-	s := newDeployment(t, "ha-pair-dr", map[string]string{"check_interval": "5s", "check_timeout": "4s"})
+	s := newDeployment(t, "ha-pair-dr", map[string]string{"check_interval": "5s", "check_timeout": "4s", "require_vip": requireVIP})
 	web(t, s.Network, "old", "192.0.2.21/24", []uint16{80}, "192.0.2.100")
 	web(t, s.Network, "unprepared", "192.0.2.22/24", []uint16{80})
 	replacement := web(t, s.Network, "new", "192.0.2.23/24", []uint16{80}, "192.0.2.100")
@@ -44,10 +56,10 @@ func TestServersThatIgnoreTheVIPGetNoTraffic(t *testing.T) {
 	s.terraform(t, apply(21, "dr")...)
 	s.wantAnswers(t, service, "old")
 
-	rejected(apply(21, "tunnel"), "through the tunnel")
+	rejected(apply(21, "tunnel"), noTunnel)
 	servedBy("old", "0")
 
-	rejected(apply(22, "dr"), "ip address add 192.0.2.100/32")
+	rejected(apply(22, "dr"), noVIP)
 	servedBy("old", "1")
 	if _, plan, _ := s.tf.HasChanges(t.Context()); !strings.Contains(plan, "a change is incomplete") {
 		t.Errorf("the plan does not show the stage:\n%s", plan)
