@@ -73,8 +73,8 @@ test-all: ## everything: what CI runs (test, test-long, test-race), then test-ex
 	@.ci/run
 	@$(MAKE) test-extras
 
-test-extras: ## what CI does not run: testacc-tofu with its long tests, release-sample, lint-packages, lab-stock, crash and moves
-	@$(MAKE) -k testacc-tofu release-sample lint-packages lab-stock crash moves LVS_ALL_CASES=1
+test-extras: ## what CI does not run: testacc-tofu with its long tests, release-sample, lint-packages, lab-stock, model-nftables, crash and moves
+	@$(MAKE) -k testacc-tofu release-sample lint-packages lab-stock model-nftables crash moves LVS_ALL_CASES=1
 
 # Two minutes of random faults, the same each time. By itself `make soak` takes others each time.
 test: export SOAK := -seed 1 -duration 2m
