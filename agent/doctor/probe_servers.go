@@ -66,8 +66,8 @@ func (a *answer) send(s *packetSocket, packet []byte) error {
 	return s.send(a.index, a.mac, packet)
 }
 
-// probeServers sends a SYN to the real servers that pass their checks. It skips NAT services without clients, and
-// firewall marks, whose addresses are not known.
+// probeServers sends a SYN to the real servers that pass their checks, or may fail them for lack of the VIP. It skips NAT
+// services without clients, and firewall marks, whose addresses are not known.
 func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 	own := d.ownAddresses()
 	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr { return natClients(own, d.ownsConntrack) })
@@ -76,7 +76,7 @@ func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 		status, known := d.Status.VirtualServers[key.VirtualServer].RealServers[key.Address.String()]
 		method := v.Method(&service)
 		_, local := own[key.Address.Addr()]
-		if service.FirewallMark != 0 || local || known && !status.Healthy {
+		if service.FirewallMark != 0 || local || known && !status.Healthy && service.VIPPath(v) == (spec.VIPPath{}) {
 			continue
 		}
 		port := cmp.Or(uint16(service.Port), key.Address.Port(), anyPort)

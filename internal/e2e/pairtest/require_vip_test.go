@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -91,6 +92,12 @@ func TestServerThatLosesTheVIPFailsOnBothDirectors(t *testing.T) {
 				shell(t, p.RS2.Host, "ip "+s.fault)
 			}
 			want("no response on the VIP", "rs1")
+			if name == "dr" {
+				file := filepath.Join(p.Agent.Dir, "d1", "agent.hcl")
+				if said := shell(t, p.D1.Host, p.Agent.Binary+" doctor --config "+file+" || true"); !strings.Contains(said, "ip address add 192.0.2.100/32") {
+					t.Errorf("doctor does not print the fix:\n%s", said)
+				}
+			}
 			for _, s := range test.services {
 				shell(t, p.RS2.Host, "ip "+s.fix)
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 
 	"github.com/go-json-experiment/json"
 
@@ -22,12 +23,16 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 		if d.down {
 			continue
 		}
-		report, err := d.serving(ctx)
-		if err != nil {
+		report, err := get[spec.Serving](ctx, d, "/v1/serving")
+		status, errStatus := get[spec.Status](ctx, d, "/v1/status")
+		if err := errors.Join(err, errStatus); err != nil {
 			return err
 		}
 		for _, s := range tcpServices(c) {
 			verdict, known := report.Services[s.Name]
+			if staged, err := spec.ParseService(status.VirtualServers[s.Name].StagedEndpoint); err == nil && !settled {
+				s.Endpoint = netip.AddrPortFrom(staged.Address, uint16(staged.Port)) // the director says that it still serves there
+			}
 			conn, clientErr := r.dialer.open(s.Endpoint)
 			if clientErr == nil {
 				conn.close()
@@ -46,10 +51,10 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 	return nil
 }
 
-func (d *node) serving(ctx context.Context) (s spec.Serving, err error) {
-	status, body, err := d.Call(ctx, http.MethodGet, "/v1/serving", "")
+func get[T spec.Serving | spec.Status](ctx context.Context, d *node, path string) (s T, err error) {
+	status, body, err := d.Call(ctx, http.MethodGet, path, "")
 	if err != nil || status != http.StatusOK {
-		return s, errors.Join(err, fmt.Errorf("verdict of %s: status %d: %s", d.name, status, body))
+		return s, errors.Join(err, fmt.Errorf("%s of %s: status %d: %s", path, d.name, status, body))
 	}
 	err = json.Unmarshal([]byte(body), &s)
 	return s, err
