@@ -52,7 +52,7 @@ func (s *session) untranslated(ctx context.Context, c control) (records []record
 	return records
 }
 
-// translate makes the kernel create some connections anew, and then imports conntrack entries.
+// translate makes the kernel re-create some connections, and then imports conntrack entries.
 func (s *session) translate(ctx context.Context, stale []record, entries []conntrack.Entry) error {
 	var records []record
 	for _, r := range stale {

@@ -110,7 +110,7 @@ func lockFile(ctx context.Context, path string) (unlock func(), err error) {
 	}
 }
 
-// build makes the folder of an image. It appears when it is complete.
+// build makes the directory of an image. It appears when it is complete.
 func (r recipe) build(ctx context.Context, dir string) error {
 	work, err := os.MkdirTemp(filepath.Dir(dir), "build-")
 	if err != nil {

@@ -141,11 +141,10 @@ func TestASavedRulesetLoads(t *testing.T) {
 			t.Errorf("the ruleset lacks %q:\n%s", want, saved)
 		}
 	}
+	want := h.words()
 	h.nft("flush ruleset\n" + saved)
-	if lost := slices.DeleteFunc(strings.Split(saved, "\n"), func(line string) bool {
-		return !strings.Contains(line, "meta mark set") || strings.Contains(h.nft("list ruleset"), line)
-	}); len(lost) > 0 {
-		t.Errorf("these rules have changed: %q", lost)
+	if diff := cmp.Diff(want, h.words()); diff != "" {
+		t.Errorf("the ruleset has changed (-saved +loaded):\n%s", diff)
 	}
 }
 
