@@ -174,7 +174,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter
             - github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal
-            - github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal
           files: ["**/agent/*/*.go", "!**/agent/balance/*.go", "!**/agent/{ipvssettings,tune,flood}/*.go", "!**/agent/check/*.go", "!**/agent/hook/*.go", "!$test"]
           deny:

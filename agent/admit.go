@@ -16,7 +16,7 @@ func (a *Agent) newVerifier() *trial.Verifier {
 	return &trial.Verifier{
 		Store: a.store, Checks: a.checker, Services: a.balancer, Instances: a.engine, Links: a.plane.links,
 		Unforwardable: a.networkProbe(doctor.Unforwardable), AddressConflict: a.networkProbe(doctor.AddressConflict),
-		Forwarding: a.forwarding, Log: a.log,
+		Forwarding: a.forwarding, Dropped: a.dropped, Log: a.log,
 		IsLocal: func(address netip.Addr) bool { return a.plane.isLocal == nil || a.plane.isLocal(address) },
 		Switch: func(ctx context.Context, service string) {
 			// The service moves before its old VIP is released. The parts log their failures and retry.

@@ -33,6 +33,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntrack"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
@@ -71,6 +72,7 @@ type Agent struct {
 	balancer *balance.Balancer
 	settings *ipvssettings.Reconciler
 	rules    *ruleset.Reconciler
+	firewall *flows.Watch
 	hooks    *hook.Hooks
 	verifier *trial.Verifier
 	partners *partners
@@ -170,7 +172,7 @@ func (a *Agent) assemble() {
 		Publish:      a.publish,
 	})
 	a.settings = newIPVSSettings(a.config, a.plane.settings, a.store, roles{a.store, a.engine, a.balancer}, a.followers, a.publish, a.log)
-	a.rules = a.newRules()
+	a.rules, a.firewall = a.newRules(), a.newFirewallWatch()
 	a.settings.SourceNAT = a.rules.Translates
 	a.announcer = a.newAnnouncer()
 	a.hooks = hook.New(hook.Config{

@@ -43,6 +43,11 @@ func (a *Agent) addForwardingProblems(services map[string]spec.VirtualServerStat
 		return
 	}
 	d := a.running()
+	a.addRuleProblems(d, services)
+	a.addFirewallProblems(d, services)
+}
+
+func (a *Agent) addRuleProblems(d spec.Desired, services map[string]spec.VirtualServerStatus) {
 	for name, service := range services {
 		v := d.VirtualServers[name]
 		if v.SourceNAT == nil && !v.HasAdditionalPorts() {

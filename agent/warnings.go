@@ -149,6 +149,7 @@ func (a *Agent) logWarnings(ctx context.Context) {
 		maps.DeleteFunc(logged, func(_ spec.Warning, at time.Time) bool { return time.Since(at) >= warningRepeat })
 		// Omit the status of the virtual servers: reading the IPVS table is expensive.
 		all := a.status(ctx, spec.EventsStatus{}, nil, spec.IPVSStatus{}, nil).WarningDetails
+		all = append(all, a.firewallWarnings()...)
 		for name := range a.store.Desired().VirtualServers {
 			for _, w := range a.checker.Warnings(name) {
 				all = append(all, w.Qualified())

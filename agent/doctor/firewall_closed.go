@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -27,12 +28,12 @@ func firewallClosed() Cause {
 // closed returns the flows whose first packet is dropped, except for those that firewall_zone and firewall_rpfilter report.
 func (s *survey) closed() (all blockages) {
 	for _, f := range s.flows {
-		if _, moves := s.misplaced[f.packet.In]; moves {
+		if _, moves := s.misplaced[f.Packet.In]; moves {
 			continue
 		}
-		for _, b := range s.Blocks(f.packet) {
+		for _, b := range s.Blocks(f.Packet) {
 			if !s.isReversePathFilter(f, b) {
-				all.add(f.object, drops(b, f.what, f.effect), s.Allow(b))
+				all.add(f.Object, flows.Describe(b.String(), f.What, f.Effect), s.Allow(b))
 			}
 		}
 	}

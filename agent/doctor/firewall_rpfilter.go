@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -26,11 +27,11 @@ func firewallReversePath() Cause {
 
 func (s *survey) reversePathDrops() spec.Warnings {
 	for _, f := range s.flows {
-		if slices.ContainsFunc(s.Blocks(f.packet), func(b firewall.Block) bool { return s.isReversePathFilter(f, b) }) {
+		if slices.ContainsFunc(s.Blocks(f.Packet), func(b firewall.Block) bool { return s.isReversePathFilter(f, b) }) {
 			return spec.Warnings{{
 				Object: spec.Subject{Name: "IPv6_rpfilter"}, Fix: s.RelaxReversePath().String(),
 				Message: fmt.Sprintf("it is strict, so the firewall (firewalld) drops clients of %s that arrive on %s and are routed by %s",
-					f.object, f.packet.In, f.parent),
+					f.Object, f.Packet.In, f.Parent),
 			}}
 		}
 	}
@@ -38,10 +39,10 @@ func (s *survey) reversePathDrops() spec.Warnings {
 }
 
 // isReversePathFilter reports whether firewalld drops a flow only because of the interface that it arrives on.
-func (s *survey) isReversePathFilter(f flow, b firewall.Block) bool {
+func (s *survey) isReversePathFilter(f flows.Flow, b firewall.Block) bool {
 	early := func(b firewall.Block) bool {
 		return b.Manager() == firewall.Firewalld && b.Hook() == firewall.Prerouting
 	}
-	f.packet.Asymmetric = false
-	return early(b) && !slices.ContainsFunc(s.Blocks(f.packet), early)
+	f.Packet.Asymmetric = false
+	return early(b) && !slices.ContainsFunc(s.Blocks(f.Packet), early)
 }

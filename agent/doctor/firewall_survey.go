@@ -7,14 +7,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // survey is the host's firewall, and what the director needs from it.
 type survey struct {
 	*firewall.Host
-	flows []flow
+	flows []flows.Flow
 	// misplaced has the macvlans that firewalld blocks in its default zone. Their flows are those of the parent's zone.
 	misplaced map[string]zoneChange
 }
@@ -35,27 +36,35 @@ func (d *Director) surveyFirewall(ctx context.Context) (*survey, error) {
 	if rules.Empty() {
 		return &survey{}, nil
 	}
-	routes, err := readHostRoutes()
+	routes, err := flows.ReadRoutes()
 	if err != nil {
 		return nil, err
 	}
-	return newSurvey(rules, d.flows(routes)), nil
+	needs := flows.Director{
+		Desired: d.Desired, Interfaces: d.Status.Facts.Interfaces, Routes: routes, Partners: d.PartnerEndpoints, Listen: d.Listen,
+		Tracks: d.Status.IPVSSettings.Sysctls["net.ipv4.vs.conntrack"] != 0, Translates: len(d.Desired.SourceNATServices()) > 0,
+	}
+	needs.Desired.BGPPeers = map[string]spec.BGPPeer{}
+	for name, peer := range d.Own.BGPPeers {
+		needs.Desired.BGPPeers[name] = peer.Spec
+	}
+	return newSurvey(rules, needs.All()), nil
 }
 
-func newSurvey(rules *firewall.Host, flows []flow) *survey {
-	s := &survey{Host: rules, flows: flows, misplaced: map[string]zoneChange{}}
-	for _, f := range flows {
+func newSurvey(rules *firewall.Host, needed []flows.Flow) *survey {
+	s := &survey{Host: rules, flows: needed, misplaced: map[string]zoneChange{}}
+	for _, f := range needed {
 		if change, ok := s.wrongZone(f); ok {
-			s.misplaced[f.packet.In] = change
+			s.misplaced[f.Packet.In] = change
 		}
 	}
 	return s
 }
 
 // blocks returns the rules that drop a packet of a flow, once its interface is in the right zone.
-func (s *survey) blocks(f flow, p firewall.Packet) []firewall.Block {
+func (s *survey) blocks(f flows.Flow, p firewall.Packet) []firewall.Block {
 	if _, moves := s.misplaced[p.In]; moves {
-		p.In = f.parent
+		p.In = f.Parent
 	}
 	return s.Blocks(p)
 }
@@ -85,8 +94,4 @@ func (all blockages) warnings() (found spec.Warnings) {
 		found = append(found, spec.Warning{Object: b.object, Message: strings.Join(b.problems, "\n"), Fix: b.advice.String()})
 	}
 	return found
-}
-
-func drops(b firewall.Block, what, effect string) string {
-	return fmt.Sprintf("the firewall (%s) drops %s, so %s", b, what, effect)
 }

@@ -4,7 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -26,12 +27,12 @@ func firewallTracking() Cause {
 // misjudged returns the later packets of connections that opening the service's port does not let pass.
 func (s *survey) misjudged() (all blockages) {
 	for _, f := range s.flows {
-		closed := s.blocks(f, f.packet)
-		for _, later := range f.later {
-			later.packet.UntrackedIfInvalid = s.AgentUntracks && !later.nat
-			for _, b := range s.blocks(f, later.packet) {
+		closed := s.blocks(f, f.Packet)
+		for _, later := range f.Later {
+			later.Packet.UntrackedIfInvalid = s.AgentUntracks && !later.NAT
+			for _, b := range s.blocks(f, later.Packet) {
 				if !slices.ContainsFunc(closed, b.SameRule) {
-					all.add(f.object, drops(b, later.what, later.effect), s.allowLater(later, b))
+					all.add(f.Object, flows.Describe(b.String(), later.What, later.Effect), s.allowLater(later, b))
 				}
 			}
 		}
@@ -39,10 +40,10 @@ func (s *survey) misjudged() (all blockages) {
 	return all
 }
 
-func (s *survey) allowLater(later laterPacket, b firewall.Block) firewall.Advice {
+func (s *survey) allowLater(later flows.Later, b firewall.Block) firewall.Advice {
 	managed := b.Manager() == firewall.Firewalld || b.Manager() == firewall.UFW
 	switch {
-	case managed && later.nat && later.packet.State != firewall.Established:
+	case managed && later.NAT && later.Packet.State != firewall.Established:
 		return firewall.Note("set sysctls = { conntrack = true } in lvs_ipvs_settings, after you have fixed any firewall finding " +
 			"of a dr or tunnel service")
 	case b.Configurable():

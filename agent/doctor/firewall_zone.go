@@ -6,7 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -26,18 +27,18 @@ func firewallZone() Cause {
 }
 
 // wrongZone reports whether a flow is dropped on a macvlan that is in the default zone while its parent is not.
-func (s *survey) wrongZone(f flow) (zoneChange, bool) {
-	if f.parent == "" {
+func (s *survey) wrongZone(f flows.Flow) (zoneChange, bool) {
+	if f.Parent == "" {
 		return zoneChange{}, false
 	}
 	zoneOn := func(iface string) string {
-		p := f.packet
+		p := f.Packet
 		p.In = iface
 		return s.ZoneOf(p)
 	}
-	change := zoneChange{from: zoneOn(f.packet.In), to: zoneOn(f.parent)}
+	change := zoneChange{from: zoneOn(f.Packet.In), to: zoneOn(f.Parent)}
 	return change, change.to != "" && change.from != change.to && change.from == zoneOn("") &&
-		slices.ContainsFunc(s.Blocks(f.packet), func(b firewall.Block) bool { return b.Zone() != "" })
+		slices.ContainsFunc(s.Blocks(f.Packet), func(b firewall.Block) bool { return b.Zone() != "" })
 }
 
 // zoneChanges opens the new zone for all flows of a macvlan before it moves the macvlan, so that none is interrupted.
@@ -45,10 +46,10 @@ func (s *survey) zoneChanges() (all spec.Warnings) {
 	for _, iface := range slices.Sorted(maps.Keys(s.misplaced)) {
 		var advice firewall.Advice
 		for _, f := range s.flows {
-			if f.packet.In != iface {
+			if f.Packet.In != iface {
 				continue
 			}
-			for _, b := range s.blocks(f, f.packet) {
+			for _, b := range s.blocks(f, f.Packet) {
 				if !s.isReversePathFilter(f, b) {
 					advice.Add(s.Allow(b))
 				}

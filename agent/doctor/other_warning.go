@@ -16,8 +16,9 @@ func otherWarning() Cause {
 		Symptom: "the agent warns of something else, or something is out of service",
 		Remedy:  "what the finding says",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
+			_, unread := d.firewall() // the firewall's causes have the details
 			for _, w := range d.Status.AllWarnings() {
-				if d.found.Contains(w) {
+				if d.found.Contains(w) || w.Code == spec.WarningFirewallDrops && unread == nil {
 					continue
 				}
 				if w.Object.Kind == "" {

@@ -36,7 +36,8 @@ const (
 	NotProgrammed Reason = "not_programmed"
 	// NoRoute means that IPVS has no route to any healthy real server.
 	NoRoute Reason = "no_route"
-	// NotForwarded means that the director lacks something that source NAT or additional ports need.
+	// NotForwarded means that the director's firewall drops the traffic, or that the director lacks something that source
+	// NAT or additional ports need.
 	NotForwarded Reason = "not_forwarded"
 	// NoServers means that the service has no real servers.
 	NoServers Reason = "no_servers"

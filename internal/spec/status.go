@@ -154,7 +154,7 @@ type VirtualServerState struct {
 	Standby        string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
 	AddressMissing bool   `json:"address_missing,omitzero" doc:"no VRRP instance or anycast address has the VIP, and nothing else has put it on this host"`
 	NoRoute        string `json:"no_route,omitempty" doc:"why IPVS has no route to any of the healthy real servers"`
-	NotForwarded   string `json:"not_forwarded,omitempty" doc:"why source NAT or additional ports do not work on this director"`
+	NotForwarded   string `json:"not_forwarded,omitempty" doc:"why this director does not forward the traffic: its firewall drops it, or source NAT or additional ports do not work"`
 
 	StagedUntil    time.Time        `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration, which serves until this time at most"`
 	StagedEndpoint string           `json:"staged_endpoint,omitempty" doc:"with staged_until: where the previous configuration serves, such as tcp:192.0.2.100:80"`

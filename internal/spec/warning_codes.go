@@ -47,6 +47,7 @@ const (
 	WarningForwardingLoop WarningCode = "forwarding_loop"
 	WarningNoRoute        WarningCode = "no_route"
 	WarningNotForwarded   WarningCode = "not_forwarded"
+	WarningFirewallDrops  WarningCode = "firewall_drops"
 	WarningSourceSeparate WarningCode = "source_nat_separate"
 
 	WarningFailingOpen              WarningCode = "failing_open"

@@ -39,10 +39,19 @@ func (v *Verifier) tryDirectRouting(ctx context.Context, c change) error {
 	return nil
 }
 
+// tryFirewall rejects a change after which the host's firewall would drop all connections.
+func (v *Verifier) tryFirewall(c change) error {
+	reason := v.Dropped(c.to, c.name)
+	if reason == "" || v.Dropped(c.from, c.name) != "" {
+		return nil
+	}
+	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, reason+". Allow that traffic on each director first")}
+}
+
 // tryPath rejects a change after which packets take a new path to some servers or to all, and those drop them.
 // Some networks hide the replies from the director, so silence counts only if the running form does better.
 func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPort) error {
-	if err := cmp.Or(v.tryNAT(c), v.trySource(c)); err != nil {
+	if err := cmp.Or(v.tryNAT(c), v.trySource(c), v.tryFirewall(c)); err != nil {
 		return err
 	}
 	was, is := c.services()

@@ -41,7 +41,7 @@ func (p *pair) statefulFirewall(t *testing.T) {
 	}
 	if want := []string{
 		"firewall_closed virtual server dr4", "firewall_tracking virtual server dr4", "firewall_tracking virtual server tunnel4",
-		"firewall_tracking virtual server vgre", "firewall_tracking virtual server vgue",
+		"firewall_tracking virtual server vgre", "firewall_tracking virtual server vgue", "serving virtual server dr4",
 	}; !slices.Equal(found, want) {
 		t.Errorf("found %q, want %q", found, want)
 	}

@@ -32,6 +32,7 @@ func (s *stockSite) managedFirewalls(t *testing.T) {
 
 	// What is left has no command, or waits for a reboot. These are no false alarms.
 	printed = s.wantFindings(t, []string{"virtual server nat", "IPv6_rpfilter"}, []string{"virtual server nat"})
+	s.wantDropped(t, []string{"nat", "web6"}, []string{"nat"})
 	s.alone(t, s.d1, func() {
 		s.wantServedBy(t, s.d1, s.near, webService)
 		if s.responds(t, s.far, natService) || s.responds(t, s.near, ipv6Service) {
@@ -53,6 +54,7 @@ func (s *stockSite) wantEverythingAfterReboot(t *testing.T) {
 	s.wantServed(t, s.near, webService)
 	s.wantServed(t, s.far, natService, ipv6Service, rangeService)
 	s.wantBFD(t)
+	s.wantDropped(t, nil, nil)
 	s.wantFindings(t, nil, nil)
 }
 
@@ -93,6 +95,7 @@ func (s *stockSite) plainFirewalls(t *testing.T) {
 		"VRRP instance web", "VRRP instance web6", "connection_sync", "BGP peer router", "API listener",
 		"virtual server web", "virtual server web6", "virtual server nat",
 	}
+	s.wantDropped(t, []string{"nat", "web6"}, []string{"nat", "web6"})
 	s.runPrinted(t, s.wantFindings(t, all, all))
 	s.wantFindings(t, nil, nil)
 	s.wantEverythingAfterReboot(t)

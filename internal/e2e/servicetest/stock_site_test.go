@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -13,11 +14,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // stockSite is a pair with a router that speaks BGP, a client on each side of it, and a third real server.
@@ -128,7 +131,9 @@ func (s *stockSite) wantFindings(t *testing.T, onD1, onD2 []string) (printed [2]
 		t.Logf("doctor on %s:\n%s", s.running[i].Name(), printed[i])
 		var got []string
 		for _, finding := range firewallFinding.FindAllStringSubmatch(printed[i], -1) {
-			got = append(got, finding[1])
+			if !strings.Contains(finding[0], "director d") { // the verdict quotes either director
+				got = append(got, finding[1])
+			}
 		}
 		got = slices.Compact(slices.Sorted(slices.Values(got)))
 		if !slices.Equal(got, slices.Sorted(slices.Values(want))) || strings.Contains(printed[i], "not looked for: firewall") {
@@ -136,6 +141,21 @@ func (s *stockSite) wantFindings(t *testing.T, onD1, onD2 []string) (printed [2]
 		}
 	}
 	return printed
+}
+
+// wantDropped waits until each agent, which is not root, reports that its firewall drops exactly these services.
+func (s *stockSite) wantDropped(t *testing.T, services ...[]string) {
+	t.Helper()
+	for i, want := range services {
+		lab.Poll(t, time.Second, fmt.Sprintf("the status of %s blames the firewall for %q", s.running[i].Name(), want), func() bool {
+			var status spec.Status
+			must(t, json.Unmarshal([]byte(shell(t, s.running[i], "curl -fsS --unix-socket /var/lib/lvs-agent/api.sock http://localhost/v1/status")), &status))
+			maps.DeleteFunc(status.VirtualServers, func(_ string, v spec.VirtualServerStatus) bool {
+				return !strings.HasPrefix(v.NotForwarded, "the firewall")
+			})
+			return slices.Equal(slices.Sorted(maps.Keys(status.VirtualServers)), want)
+		})
+	}
 }
 
 // runPrinted runs the commands that doctor has printed.

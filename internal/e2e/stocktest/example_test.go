@@ -125,7 +125,7 @@ func TestExampleKeeps2000ConnectionsToNginx(t *testing.T) {
 	}
 }
 
-func TestApplyRejectsASourceThatWouldStopTheService(t *testing.T) {
+func TestMistakesAreRejectedOrReported(t *testing.T) {
 	s := newSite(t, "")
 	w := s.example(t)
 	edit := func(old, replacement string) {
@@ -142,17 +142,19 @@ func TestApplyRejectsASourceThatWouldStopTheService(t *testing.T) {
 
 	probe := traffic.NewProbe(s.Client, netip.AddrPortFrom(vip, 80), 100*time.Millisecond)
 	lab.Background(t, probe.Run)
-	const line = "source_nat        = {}"
-	for mistake, reason := range map[string]string{
-		`source_nat = { address = "192.0.2.98" }`:  "no VRRP instance has the source NAT address",
-		`source_nat = { address = "203.0.113.1" }`: "its responses to the source NAT address",
-		"# no source NAT":                          "do not return through this director",
+	run(t, s.D1.Host, "nft", "table inet host { chain input { type filter hook input priority 0; tcp dport 8080 drop; }; }")
+	const source = "source_nat        = {}"
+	for _, c := range []struct{ right, mistake, reason string }{
+		{source, `source_nat = { address = "192.0.2.98" }`, "no VRRP instance has the source NAT address"},
+		{source, `source_nat = { address = "203.0.113.1" }`, "its responses to the source NAT address"},
+		{source, "# no source NAT", "do not return through this director"},
+		{"var.port", "8080", "(nftables, chain inet host input) drops tcp port 8080"}, // only on the active director
 	} {
-		edit(line, mistake)
-		if output, err := w.Run(t.Context(), "apply", "-auto-approve"); err == nil || !strings.Contains(strings.Join(strings.Fields(output), " "), reason) {
-			t.Errorf("%s: the apply returned %v, without %q:\n%s", mistake, err, reason, output)
+		edit(c.right, c.mistake)
+		if output, err := w.Run(t.Context(), "apply", "-auto-approve"); err == nil || !strings.Contains(strings.Join(strings.Fields(output), " "), c.reason) {
+			t.Errorf("%s: the apply returned %v, without %q:\n%s", c.mistake, err, c.reason, output)
 		}
-		edit(mistake, line)
+		edit(c.mistake, c.right)
 	}
 	if changes, plan, err := w.HasChanges(t.Context()); err != nil || changes {
 		t.Errorf("the directors have kept a mistake (%v):\n%s", err, plan)
@@ -160,4 +162,5 @@ func TestApplyRejectsASourceThatWouldStopTheService(t *testing.T) {
 	if probe.Failures() > 0 || len(probe.Answers()) != 2 {
 		t.Errorf("%d requests failed, and the responses are from %v", probe.Failures(), probe.Answers())
 	}
+	s.dropResponses(t)
 }

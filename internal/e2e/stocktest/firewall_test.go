@@ -1,11 +1,17 @@
 package stocktest
 
 import (
+	"fmt"
+	"net/http"
 	"net/netip"
 	"strings"
 	"testing"
 
+	"github.com/go-json-experiment/json"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // firewall filters the VIPs as firewalld and ufw do, and masquerades all that leaves for port 7.
@@ -18,6 +24,39 @@ const firewall = `table inet host {
 	};
 	chain out { type nat hook postrouting priority 100; tcp dport 7 masquerade; };
 }`
+
+// dropResponses closes the forward chain of each director in turn, and compares the verdict with what a client gets.
+func (s *site) dropResponses(t *testing.T) {
+	t.Helper()
+	want := func(servedReason, redundantReason serving.Reason) {
+		t.Helper()
+		eventually(t, fmt.Sprintf("served is %s, and redundant is %s", servedReason, redundantReason), func() bool {
+			var report spec.Serving
+			must(t, json.Unmarshal([]byte(s.D2.MustCall(t, http.MethodGet, "/v1/serving", "")), &report))
+			web := report.Services["web"]
+			return web.Served.Reason == string(servedReason) && web.Redundant != nil && web.Redundant.Reason == string(redundantReason)
+		})
+		if _, err := dial(t, s.Client, "tcp", netip.AddrPort{}, netip.AddrPortFrom(vip, 80)); (err == nil) != (servedReason == serving.OK) {
+			t.Errorf("served is %s, and a client gets: %v", servedReason, err)
+		}
+	}
+	const closed = "table inet closed { chain forward { type filter hook forward priority 0; policy drop; }; }"
+	run(t, s.D2.Host, "nft", closed)
+	want(serving.OK, serving.NotForwarded)
+	if said, err := s.command(t, s.D1, "failover", "web"); err == nil {
+		t.Errorf("failover moved the VIP to a director that drops the responses:\n%s", said)
+	}
+	run(t, s.D2.Host, "nft", "delete table inet closed")
+	want(serving.OK, serving.OK)
+
+	run(t, s.D1.Host, "nft", closed)
+	want(serving.NotForwarded, serving.NotForwarded)
+	if said, err := s.command(t, s.D2, "status", "--check"); err == nil || !strings.Contains(said+err.Error(), "chain inet closed forward") {
+		t.Errorf("status does not name the chain (%v):\n%s", err, said)
+	}
+	run(t, s.D1.Host, "nft", "delete table inet closed")
+	want(serving.OK, serving.OK)
+}
 
 func TestDirectRoutingWorksBehindStatefulFirewalls(t *testing.T) {
 	for name, c := range map[string]struct {

@@ -36,7 +36,7 @@ func redundancyWarning(c serving.Cluster, name string) (condition string, _ spec
 		return "Has A Split Brain", spec.Warning{Code: spec.WarningSplitBrain, Object: subject, Message: active, Fix: "run lvs-agent doctor on each of them"}
 	}
 	switch answer := c.Redundant(name); answer.Reason {
-	case serving.ChecksFail, serving.NoWeight, serving.Ineligible, serving.NotProgrammed, serving.NoRoute:
+	case serving.ChecksFail, serving.NoWeight, serving.Ineligible, serving.NotProgrammed, serving.NoRoute, serving.NotForwarded:
 		return "Is Not Redundant", spec.Warning{Code: spec.WarningNotRedundant, Object: subject, Message: answer.String()}
 	}
 	return "", spec.Warning{}

@@ -1,4 +1,6 @@
-package doctor
+// Package flows lists the traffic that a director needs its host firewall to pass, and watches whether the firewall drops
+// that of a virtual server.
+package flows
 
 import (
 	"cmp"
@@ -10,20 +12,35 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/doctor/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// flow is traffic that the firewall has to pass.
-type flow struct {
-	object spec.Subject
-	// what names the traffic in a finding, and effect is what happens without it.
-	what, effect string
-	packet       firewall.Packet
-	// parent is set if the packet arrives on the macvlan of a virtual MAC.
-	parent string
-	// later lists the other packets of a connection that packet opens.
-	later []laterPacket
+// Flow is traffic that the firewall has to pass.
+type Flow struct {
+	Object spec.Subject
+	// What names the traffic in a message, and Effect is what happens without it.
+	What, Effect string
+	Packet       firewall.Packet
+	// Parent is set if the packet arrives on the macvlan of a virtual MAC.
+	Parent string
+	// Later lists the other packets of a connection that Packet opens.
+	Later []Later
+}
+
+// Director is what the flows depend on. Do not change it after its first use.
+type Director struct {
+	Desired    spec.Desired
+	Interfaces map[string]spec.NetworkInterface
+	Routes     Routes
+	// Partners has the other directors' API endpoints, and Listen is the address of this director's API.
+	Partners spec.Partners
+	Listen   string
+	// Tracks means that net.ipv4.vs.conntrack is on, and Translates that a service has source NAT.
+	Tracks, Translates bool
+
+	// carried caches the entrances of the VRRP instances' addresses.
+	carried map[netip.Addr][]entrance
 }
 
 func incoming(iface string, protocol firewall.Protocol, from, to firewall.Endpoint) firewall.Packet {
@@ -39,13 +56,20 @@ func host(a netip.Addr) firewall.Endpoint { return firewall.At(a, firewall.Ports
 
 func port(number int) firewall.Ports { return firewall.Port(uint16(number)) } // #nosec G115 -- validated
 
-// flows lists what this director needs from its firewall.
-func (d *Director) flows(routes routing) []flow {
-	all := slices.Concat(d.vrrpFlows(), d.syncFlows(), d.bgpFlows(routes), d.apiFlows(routes), d.serviceFlows(routes))
-	return slices.DeleteFunc(all, func(f flow) bool { return routes.inVRF(cmp.Or(f.packet.In, f.packet.Out)) })
+// All lists what the director needs from its firewall. The flows of an object are adjacent.
+func (d *Director) All() []Flow {
+	all := d.outsideVRFs(slices.Concat(d.vrrpFlows(), d.syncFlows(), d.bgpFlows(), d.apiFlows()))
+	for _, name := range slices.Sorted(maps.Keys(d.Desired.VirtualServers)) {
+		all = append(all, d.serviceFlows(Service{name, d.Desired.VirtualServers[name], d.Desired.RealServers[name]})...)
+	}
+	return all
 }
 
-func (d *Director) vrrpFlows() (all []flow) {
+func (d *Director) outsideVRFs(all []Flow) []Flow {
+	return slices.DeleteFunc(all, func(f Flow) bool { return d.Routes.inVRF(cmp.Or(f.Parent, f.Packet.In, f.Packet.Out)) })
+}
+
+func (d *Director) vrrpFlows() (all []Flow) {
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
 		v := d.Desired.VRRPInstances[name]
 		group := netip.MustParseAddr("224.0.0.18")
@@ -65,21 +89,21 @@ func (d *Director) vrrpFlows() (all []flow) {
 				out = append(out, outgoing(v.Interface, firewall.VRRP, host(peer)))
 			}
 		}
-		f := flow{object: spec.KindVRRPInstance.Named(name), effect: "two directors can be active"}
+		f := Flow{Object: spec.KindVRRPInstance.Named(name), Effect: "two directors can be active"}
 		link, virtual := v.VirtualLink()
-		for _, f.packet = range in {
-			f.what = "incoming VRRP on " + v.Interface
+		for _, f.Packet = range in {
+			f.What = "incoming VRRP on " + v.Interface
 			all = append(all, f)
 			if onLink := f; virtual && !v.Unicasts() {
-				onLink.what, onLink.packet.In, onLink.parent = "incoming VRRP on "+link.Name, link.Name, v.Interface
+				onLink.What, onLink.Packet.In, onLink.Parent = "incoming VRRP on "+link.Name, link.Name, v.Interface
 				all = append(all, onLink)
 			}
 		}
 		if virtual {
 			continue // its adverts leave through a packet socket, past the firewall
 		}
-		for _, f.packet = range out {
-			f.what = "outgoing VRRP on " + v.Interface
+		for _, f.Packet = range out {
+			f.What = "outgoing VRRP on " + v.Interface
 			all = append(all, f)
 		}
 	}
@@ -91,7 +115,7 @@ func (d *Director) neighbors(iface string, group netip.Addr) firewall.Endpoint {
 	if group.Is6() && group.IsLinkLocalMulticast() {
 		return firewall.Endpoint{Addresses: netip.MustParsePrefix("fe80::/10")}
 	}
-	for _, p := range d.Status.Facts.Interfaces[iface].Addresses {
+	for _, p := range d.Interfaces[iface].Addresses {
 		if group.Is4() && p.Addr().Is4() && !p.IsSingleIP() {
 			e := firewall.Endpoint{Addresses: p.Masked()}
 			for _, partner := range d.partnerAPIs() {
@@ -105,7 +129,7 @@ func (d *Director) neighbors(iface string, group netip.Addr) firewall.Endpoint {
 	return firewall.Anywhere(group)
 }
 
-func (d *Director) syncFlows() []flow {
+func (d *Director) syncFlows() []Flow {
 	if d.Desired.IPVSSettings == nil || d.Desired.IPVSSettings.ConnectionSync == nil {
 		return nil
 	}
@@ -113,9 +137,9 @@ func (d *Director) syncFlows() []flow {
 	object, group := spec.Subject{Name: "connection_sync"}, firewall.At(v.Group, port(v.Port))
 	const effect = "a failover would break open connections"
 	what := fmt.Sprintf("connection sync (UDP port %d) on %s", v.Port, v.Interface)
-	return []flow{
-		{object: object, what: "incoming " + what, effect: effect, packet: incoming(v.Interface, firewall.UDP, d.neighbors(v.Interface, v.Group), group)},
-		{object: object, what: "outgoing " + what, effect: effect, packet: outgoing(v.Interface, firewall.UDP, group)},
+	return []Flow{
+		{Object: object, What: "incoming " + what, Effect: effect, Packet: incoming(v.Interface, firewall.UDP, d.neighbors(v.Interface, v.Group), group)},
+		{Object: object, What: "outgoing " + what, Effect: effect, Packet: outgoing(v.Interface, firewall.UDP, group)},
 	}
 }
 
@@ -123,19 +147,16 @@ func (d *Director) syncFlows() []flow {
 const bgpPort, bfdPort, multihopBFDPort = 179, 3784, 4784
 
 // bgpFlows has no incoming connection, because the agent does not listen for BGP.
-func (d *Director) bgpFlows(routes routing) (all []flow) {
-	if d.Own == nil {
-		return nil
-	}
-	for _, name := range slices.Sorted(maps.Keys(d.Own.BGPPeers)) {
-		v := d.Own.BGPPeers[name].Spec
-		iface, own, ok := routes.to(v.Router())
+func (d *Director) bgpFlows() (all []Flow) {
+	for _, name := range slices.Sorted(maps.Keys(d.Desired.BGPPeers)) {
+		v := d.Desired.BGPPeers[name]
+		iface, own, ok := d.Routes.to(v.Router())
 		if !ok {
 			continue // the session's status reports it
 		}
 		own = cmp.Or(v.SourceAddress, own)
 		add := func(what, effect string, p firewall.Packet) {
-			all = append(all, flow{object: spec.KindBGPPeer.Named(name), what: what, effect: effect, packet: p})
+			all = append(all, Flow{Object: spec.KindBGPPeer.Named(name), What: what, Effect: effect, Packet: p})
 		}
 		const down = "the session cannot be established"
 		router := firewall.At(v.Address, port(bgpPort))
@@ -158,8 +179,8 @@ func (d *Director) bgpFlows(routes routing) (all []flow) {
 
 // partnerAPIs returns the API endpoints of the directors that are known by IP address. This one may be among them.
 func (d *Director) partnerAPIs() (all []netip.AddrPort) {
-	for _, name := range slices.Sorted(maps.Keys(d.PartnerEndpoints)) {
-		if u, err := url.Parse(d.PartnerEndpoints[name]); err == nil {
+	for _, name := range slices.Sorted(maps.Keys(d.Partners)) {
+		if u, err := url.Parse(d.Partners[name]); err == nil {
 			if at, err := netip.ParseAddrPort(net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))); err == nil {
 				all = append(all, at)
 			}
@@ -168,7 +189,7 @@ func (d *Director) partnerAPIs() (all []netip.AddrPort) {
 	return all
 }
 
-func (d *Director) apiFlows(routes routing) (all []flow) {
+func (d *Director) apiFlows() (all []Flow) {
 	address, portText, _ := net.SplitHostPort(d.Listen) // a Unix socket has no port
 	number, err := strconv.Atoi(portText)
 	listen, _ := netip.ParseAddr(address) // none stands for every address
@@ -176,7 +197,7 @@ func (d *Director) apiFlows(routes routing) (all []flow) {
 		return nil
 	}
 	for _, partner := range d.partnerAPIs() {
-		iface, own, ok := routes.to(partner.Addr())
+		iface, own, ok := d.Routes.to(partner.Addr())
 		if !ok {
 			continue
 		}
@@ -184,12 +205,12 @@ func (d *Director) apiFlows(routes routing) (all []flow) {
 			own = listen
 		}
 		object := spec.Subject{Name: "API listener"}
-		all = append(all, flow{
-			object: object, what: fmt.Sprintf("TCP port %d from the director %s", number, partner.Addr()),
-			effect: "that director cannot check this one", packet: incoming(iface, firewall.TCP, host(partner.Addr()), firewall.At(own, port(number))),
-		}, flow{
-			object: object, what: fmt.Sprintf("TCP to the director %s", partner), effect: "this director cannot check that one",
-			packet: outgoing(iface, firewall.TCP, firewall.At(partner.Addr(), firewall.Port(partner.Port()))),
+		all = append(all, Flow{
+			Object: object, What: fmt.Sprintf("TCP port %d from the director %s", number, partner.Addr()),
+			Effect: "that director cannot check this one", Packet: incoming(iface, firewall.TCP, host(partner.Addr()), firewall.At(own, port(number))),
+		}, Flow{
+			Object: object, What: fmt.Sprintf("TCP to the director %s", partner), Effect: "this director cannot check that one",
+			Packet: outgoing(iface, firewall.TCP, firewall.At(partner.Addr(), firewall.Port(partner.Port()))),
 		})
 	}
 	return all

@@ -1,4 +1,4 @@
-package doctor
+package flows
 
 import (
 	"fmt"
@@ -19,14 +19,14 @@ func (oneRouter) to(a netip.Addr) (string, netip.Addr, bool) {
 }
 func (oneRouter) gateways(netip.Addr) []string { return []string{"eth0"} }
 func (oneRouter) inVRF(iface string) bool      { return iface == "red0" }
+func (oneRouter) onlyHolds(iface string) bool  { return iface == "lo" }
 
 func TestFlowsOfADirector(t *testing.T) {
 	t.Parallel()
 	address := netip.MustParseAddr
 	vips := func(prefix string) []netip.Prefix { return []netip.Prefix{netip.MustParsePrefix(prefix)} }
 	d := &Director{
-		Listen: ":8443", PartnerEndpoints: spec.Partners{"d1": "https://192.0.2.11:8443", "d2": "https://192.0.2.12:9443", "d3": "https://d3.example:8443"},
-		Own: &spec.Snapshot{},
+		Routes: oneRouter{}, Listen: ":8443", Partners: spec.Partners{"d1": "https://192.0.2.11:8443", "d2": "https://192.0.2.12:9443", "d3": "https://d3.example:8443"},
 		Desired: spec.Desired{
 			VRRPInstances: map[string]spec.VRRPInstance{
 				"mac":     {Interface: "eth0", VirtualRouterID: 51, VirtualMAC: true, VirtualAddresses: vips("192.0.2.100/24")},
@@ -42,17 +42,15 @@ func TestFlowsOfADirector(t *testing.T) {
 			RealServers: spec.Servers[spec.RealServer]{},
 		},
 	}
-	d.Own.BGPPeers = map[string]spec.Object[spec.BGPPeer, spec.BGPPeerState]{
-		"far": {Spec: spec.BGPPeer{Address: address("203.0.113.1"), Multihop: 2, BFD: &spec.BFD{}}},
-	}
+	d.Desired.BGPPeers = map[string]spec.BGPPeer{"far": {Address: address("203.0.113.1"), Multihop: 2, BFD: &spec.BFD{}}}
 	for service, server := range map[string]string{"anycast": "192.0.2.21:53", "local": "192.0.2.11:80", "web": "192.0.2.21:80"} {
 		d.Desired.RealServers.Put(spec.ServerKey{VirtualServer: service, Address: netip.MustParseAddrPort(server)}, spec.RealServer{})
 	}
 	var got []string
-	for _, f := range d.flows(oneRouter{}) {
-		line := f.object.Name + ": " + f.what
-		for _, later := range f.later {
-			line += fmt.Sprintf(", %s %s", later.packet.Path, later.packet.State)
+	for _, f := range d.All() {
+		line := f.Object.Name + ": " + f.What
+		for _, later := range f.Later {
+			line += fmt.Sprintf(", %s %s", later.Packet.Path, later.Packet.State)
 		}
 		got = append(got, line)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -60,21 +61,33 @@ func Read(ctx context.Context, run Runner) (*Host, error) {
 
 func readLegacy(ctx context.Context, run Runner) (all []*table, _ error) {
 	for _, program := range []string{"iptables", "ip6tables"} {
-		if names, _ := os.ReadFile("/proc/net/" + strings.TrimSuffix(program, "tables") + "_tables_names"); len(names) == 0 {
-			continue
+		for _, name := range legacyTables(program) {
+			editor := program + "-legacy"
+			saved, err := run(ctx, editor+"-save", "-t", name)
+			if errors.Is(err, fs.ErrNotExist) { // before iptables 1.8
+				editor = program
+				saved, err = run(ctx, editor+"-save", "-t", name)
+			}
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, parseIptables(editor, string(saved))...)
 		}
-		saved, err := run(ctx, program+"-legacy-save")
-		if errors.Is(err, fs.ErrNotExist) { // before iptables 1.8
-			saved, err = run(ctx, program+"-save")
-		} else {
-			program += "-legacy"
-		}
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, parseIptables(program, string(saved))...)
 	}
 	return all, nil
+}
+
+// legacyTables returns the tables of iptables-legacy or ip6tables-legacy that can filter. Only root may read their names.
+// Other users get those whose module is loaded.
+func legacyTables(program string) []string {
+	listed, err := os.ReadFile("/proc/net/" + strings.TrimSuffix(program, "tables") + "_tables_names")
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(iptablesPriorities)), func(name string) bool {
+		if errors.Is(err, fs.ErrPermission) {
+			_, missing := os.Stat("/sys/module/" + strings.TrimSuffix(program, "s") + "_" + name)
+			return missing != nil
+		}
+		return !slices.Contains(strings.Fields(string(listed)), name)
+	})
 }
 
 // listChains returns the base chains that can filter IP packets, except for the agent's own.
@@ -159,4 +172,9 @@ func readNftables(ctx context.Context, run Runner, chains []*nftables.Chain) (al
 		}
 	}
 	return append(all, native...), err
+}
+
+// FromIptables returns the firewall that an output of iptables-save describes.
+func FromIptables(saved string) *Host {
+	return &Host{Ruleset: newRuleset(parseIptables("iptables", saved)), files: os.DirFS("/")}
 }

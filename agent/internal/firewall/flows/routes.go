@@ -1,0 +1,93 @@
+package flows
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+)
+
+// Routes is what flows need to know of the host's interfaces and routes.
+type Routes interface {
+	// to returns the interface and source address of packets to another host.
+	to(netip.Addr) (iface string, source netip.Addr, ok bool)
+	// gateways returns the interfaces that have a route through a router, in the family of an address.
+	gateways(netip.Addr) []string
+	// inVRF reports whether an interface is in a VRF, where rules see other interface names.
+	inVRF(iface string) bool
+	// onlyHolds reports whether an interface has addresses but receives no traffic: the loopback or a dummy.
+	onlyHolds(iface string) bool
+}
+
+type hostRoutes struct {
+	links map[int]netlink.Link
+	names map[string]netlink.Link
+	// viaRouters is read only on demand, because a host can have a full BGP table.
+	viaRouters func() []netlink.Route
+	hops       map[netip.Addr]hop
+}
+
+type hop struct {
+	iface  string
+	source netip.Addr
+}
+
+// ReadRoutes returns the routes of this host. They cache what they look up, and are not safe for concurrent use.
+func ReadRoutes() (Routes, error) {
+	links, err := netlink.LinkList()
+	if err != nil {
+		return nil, fmt.Errorf("list the interfaces: %w", err)
+	}
+	h := &hostRoutes{links: map[int]netlink.Link{}, names: map[string]netlink.Link{}, hops: map[netip.Addr]hop{}}
+	for _, l := range links {
+		h.links[l.Attrs().Index], h.names[l.Attrs().Name] = l, l
+	}
+	h.viaRouters = sync.OnceValue(func() (all []netlink.Route) {
+		err := netlink.RouteListFilteredIter(netlink.FAMILY_ALL, &netlink.Route{}, 0, func(r netlink.Route) bool {
+			same := func(o netlink.Route) bool { return o.LinkIndex == r.LinkIndex && o.Family == r.Family }
+			if r.Gw != nil && h.links[r.LinkIndex] != nil && !slices.ContainsFunc(all, same) {
+				all = append(all, r)
+			}
+			return true
+		})
+		if err != nil {
+			return nil // a partial list could name the wrong router as the only one
+		}
+		return all
+	})
+	return h, nil
+}
+
+func (h *hostRoutes) to(a netip.Addr) (iface string, source netip.Addr, ok bool) {
+	next, known := h.hops[a]
+	if !known {
+		routes, err := netlink.RouteGetWithOptions(a.AsSlice(), &netlink.RouteGetOptions{Oif: a.Zone()})
+		if err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_UNICAST && h.links[routes[0].LinkIndex] != nil {
+			source, _ = netip.AddrFromSlice(routes[0].Src)
+			next = hop{h.links[routes[0].LinkIndex].Attrs().Name, source.Unmap()}
+		}
+		h.hops[a] = next
+	}
+	return next.iface, next.source, next.source.IsValid()
+}
+
+func (h *hostRoutes) gateways(a netip.Addr) (all []string) {
+	for _, r := range h.viaRouters() {
+		if (r.Family == netlink.FAMILY_V6) == a.Is6() {
+			all = append(all, h.links[r.LinkIndex].Attrs().Name)
+		}
+	}
+	return all
+}
+
+func (h *hostRoutes) inVRF(iface string) bool {
+	l := h.names[iface]
+	return l != nil && h.links[l.Attrs().MasterIndex] != nil && h.links[l.Attrs().MasterIndex].Type() == "vrf"
+}
+
+func (h *hostRoutes) onlyHolds(iface string) bool {
+	return iface == "lo" || h.names[iface] != nil && h.names[iface].Type() == "dummy"
+}
