@@ -97,14 +97,17 @@ func configure(inputs []Input, texts [][]byte, include func(string) ([]byte, err
 		if bad := spec.ValidateName(name); bad != nil {
 			return nil, fmt.Errorf("the director of %s: %w", in.File, bad)
 		}
-		d, ids, err := readDirector(all, known, name, in.File, texts[i], include)
+		files := treeOf(in.File, len(inputs) == 1)
+		r := &lineReader{id: name, include: include, tree: files, pwd: files.top}
+		d, err := readDirector(all, known, name, in.File, texts[i], r)
 		if err != nil {
 			return nil, err
 		}
-		if len(ids) == 0 || !one {
+		ids := r.ids
+		if one = one && (len(inputs) == 1 || r.included == 0); len(ids) == 0 || !one {
 			if len(ids) > 0 && !slices.Contains(ids, name) {
-				d.look(&statement{text: "@" + strings.Join(ids, ", @"), at: position{in.File, 1}},
-					"no line of these is for %s: name the directors as the file does, such as %s=%s", name, ids[0], filepath.Base(in.File))
+				d.look(&statement{text: "@" + strings.Join(ids, ", @"), at: position{d.file, 1}},
+					"no line of these is for %s: name the directors as the file does, such as %s=%s", name, ids[0], filepath.Base(d.file))
 			}
 			directors = append(directors, d)
 			continue
@@ -114,7 +117,7 @@ func configure(inputs []Input, texts [][]byte, include func(string) ([]byte, err
 			ids = append(ids, "others")
 		}
 		for _, id := range ids[:min(len(ids), maxDirectors)] {
-			d, _, err := readDirector(all, known, objectName(id), in.File, texts[i], include, id)
+			d, err := readDirector(all, known, objectName(id), in.File, texts[i], &lineReader{id: id, include: include, tree: files, pwd: files.top})
 			if err != nil {
 				return nil, err
 			}
@@ -143,22 +146,21 @@ func isOneFile(inputs []Input, texts [][]byte) bool {
 	return true
 }
 
-// readDirector reads the configuration of one director, and returns the ids that its conditions name. The id is the
-// director's name, unless another is given.
-func readDirector(all *index, known vocabulary[*director], name, file string, text []byte, include func(string) ([]byte, error), id ...string) (*director, []string, error) {
-	r := &lineReader{id: append(id, name)[0], include: include}
+// readDirector reads the configuration of one director with a new lineReader.
+func readDirector(all *index, known vocabulary[*director], name, file string, text []byte, r *lineReader) (*director, error) {
 	if err := r.read(file, text); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
+	file = shownName(file)
 	top, odd := parse(r.lines)
-	if err := refuse(file, r.lines, top, known); err != nil {
-		return nil, nil, err
+	if err := rejectForeign(file, r, top, known); err != nil {
+		return nil, err
 	}
 	d := &director{name: name, file: file, globals: newGlobals()}
 	d.remarks = append(r.remarks, odd...)
 	known.read(all, d, top)
 	if len(d.instances) > maxInstances {
-		return nil, nil, fmt.Errorf("%s has %d instances: convert at most %d", file, len(d.instances), maxInstances)
+		return nil, fmt.Errorf("%s has %d instances: convert at most %d", file, len(d.instances), maxInstances)
 	}
 	d.completeSync()
 	d.completeVRRP()
@@ -166,45 +168,7 @@ func readDirector(all *index, known vocabulary[*director], name, file string, te
 	d.completeMails()
 	d.completeUser()
 	d.remarks = append(d.remarks, d.globals.remarks...)
-	return d, r.ids, nil
-}
-
-// refuse reports a file that is no keepalived.conf.
-func refuse(file string, lines []line, top []*statement, known vocabulary[*director]) error {
-	if len(top) == 0 {
-		return fmt.Errorf("%s is empty, but for comments: give the keepalived.conf of a director", file)
-	}
-	for i, l := range lines {
-		var next line
-		if i+1 < len(lines) {
-			next = lines[i+1]
-		}
-		if hasPlaceholder(l, next) {
-			return fmt.Errorf("%s is a template, which a tool makes a keepalived.conf of: line %d has a placeholder; give the file that is on a director", l.at.file, l.at.line)
-		}
-	}
-	for _, s := range top {
-		if _, is := known[s.words[0]]; is {
-			return nil
-		}
-	}
-	word := "this word" // which might be a secret
-	if s := top[0]; len(s.words[0]) < 32 && isIdentifier(s.words[0]) {
-		word = quote(s.words[0])
-	}
-	return fmt.Errorf("%s: keepalived does not know %s, nor anything else in the file: give a keepalived.conf, which has blocks such as vrrp_instance and virtual_server", top[0].at, word)
-}
-
-// hasPlaceholder reports whether a line has a word for a template: <% x %>, {% x %}, {{ x }}, or ${x} of an unknown x.
-// The next line is what follows a brace.
-func hasPlaceholder(l, next line) bool {
-	switch {
-	case strings.Contains(l.text, "<%"), l.text == "{" && strings.HasPrefix(next.text, "%"):
-		return true
-	case next.text != "{" || next.at != l.at:
-		return false
-	}
-	return l.text == "{" || strings.HasSuffix(l.text, "$")
+	return d, nil
 }
 
 // completeSync puts the connection sync together, which an instance may ask for, too.

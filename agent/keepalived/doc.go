@@ -2,7 +2,7 @@
 //
 // Each step has files of its own:
 //
-//   - source.go, lines.go and variables.go make lines of the text of the files;
+//   - source.go, includes.go, lines.go, variables.go and repeat.go turn the files into lines, and foreign.go rejects other formats;
 //   - statement.go makes a tree of statements of the lines;
 //   - director.go and the tables of keywords, *_words.go, make the objects of one director of these;
 //   - complete_*.go fills in what keepalived decides when it has read everything;

@@ -19,6 +19,9 @@ type lineReader struct {
 	id string
 	// include reads a file, and is nil where nothing may be included.
 	include func(name string) ([]byte, error)
+	tree    tree
+	// pwd is the directory of the file that is being read.
+	pwd dualPath
 	remarks
 	lines []line
 	// ids are those that @ conditions name, in their order.
@@ -26,14 +29,19 @@ type lineReader struct {
 	variables map[string][]string
 	// defining is the variable whose value goes on in the next line.
 	defining string
-	size     int
-	depth    int
+	// These count toward the limits.
+	size, depth, included, generated int
 }
 
 // read adds the lines of a text.
 func (r *lineReader) read(name string, text []byte) error {
+	name = shownName(name)
 	if r.size += len(text); r.size > maxInput {
 		return tooLarge(name)
+	}
+	if bare := bytes.TrimRight(text, "\r\n"); !bytes.Contains(bare, []byte("\n")) && bytes.Contains(bare, []byte("\r")) {
+		r.look(&statement{text: "CR line ends", at: position{name, 1}}, "keepalived reads this file as one line, so it runs another configuration")
+		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
 	lines, err := decode(name, text)
 	if err != nil {
@@ -41,12 +49,19 @@ func (r *lineReader) read(name string, text []byte) error {
 	}
 	r.lines = slices.Grow(r.lines, len(lines)+2*bytes.Count(text, []byte("{")))
 	for i, written := range lines {
-		if err := r.add(withoutComment(written), position{name, i + 1}, 0); err != nil {
+		text, at := withoutComment(written), position{name, i + 1}
+		if len(text) >= keepalivedLine {
+			r.look(&statement{text: "a long line", at: at}, "it is converted, but keepalived cannot read lines of %d bytes or more", keepalivedLine)
+		}
+		if err := r.add(text, at, 0); err != nil {
 			return err
 		}
 	}
 	return nil
 }
+
+// keepalivedLine is the length from which keepalived splits or ignores a line.
+const keepalivedLine = 1023
 
 // maxDepth is how often a line may be replaced. keepalived would go on for ever.
 const maxDepth = 64
@@ -65,6 +80,7 @@ func (r *lineReader) add(text string, at position, depth int) error {
 	}
 	s := statement{text: text, at: at}
 	if depth > maxDepth {
+		s.text, _, _ = strings.Cut(text, " ") // the rest may be a password
 		r.look(&s, "it repeats or contains itself without an end: it is left out")
 		return nil
 	}
@@ -82,7 +98,10 @@ func (r *lineReader) add(text string, at position, depth int) error {
 		return r.repeat(&s, depth)
 	}
 	if strings.IndexByte(text, '$') >= 0 {
-		if replaced, changed := r.replace(text); changed {
+		if replaced, changed := r.replace(text, at); changed {
+			if err := r.generate(len(replaced)-1, at); err != nil {
+				return err
+			}
 			for _, one := range replaced {
 				if err := r.add(withoutComment(one), at, depth+1); err != nil {
 					return err
@@ -105,57 +124,10 @@ func (r *lineReader) condition(text string) (rest string, applies bool) {
 		id, rest = id[:end], id[end:]
 	}
 	id, others := strings.CutPrefix(id, "^")
-	if !slices.Contains(r.ids, id) {
+	if (len(r.ids) < maxDirectors || id == r.id) && !slices.Contains(r.ids, id) {
 		r.ids = append(r.ids, id)
 	}
 	return strings.TrimLeft(rest, " \t"), (id == r.id) != others
-}
-
-// includes returns the pattern of an include, which may have a letter that says what to do without a file.
-func includes(text string) (pattern string, is bool) {
-	rest, is := strings.CutPrefix(text, "include")
-	if !is || rest == "" {
-		return "", false
-	}
-	if strings.IndexByte("rmwba", rest[0]) >= 0 {
-		rest = rest[1:]
-	}
-	if rest == "" || rest[0] != ' ' && rest[0] != '\t' {
-		return "", false
-	}
-	return strings.Trim(rest, " \t\""), true
-}
-
-func (r *lineReader) addIncluded(s *statement, pattern string) error {
-	if r.include == nil {
-		r.look(s, "it is not read: nothing can be included here")
-		return nil
-	}
-	if r.depth == maxIncludes {
-		r.look(s, "it is not read: more than %d files include one another", maxIncludes)
-		return nil
-	}
-	names, err := included(s.at.file, pattern)
-	if err != nil {
-		r.look(s, "%s", err)
-		return nil
-	}
-	if len(names) == 0 {
-		r.look(s, "no such file is here: copy it from the director beside this one, and convert again")
-		return nil
-	}
-	r.depth++
-	defer func() { r.depth-- }()
-	for _, name := range names {
-		text, err := r.include(name)
-		if err != nil {
-			return err
-		}
-		if err := r.read(name, text); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // split puts braces on lines of their own.

@@ -37,6 +37,9 @@ func TestLinesAreThoseThatKeepalivedReads(t *testing.T) {
 		"variables of many lines":    {"$A=b \\\n c \\\n d\n\nx\n$A", []string{"x", "b", "c", "d"}},
 		"sequences":                  {"~SEQ(N, 1, 3) a $N\n~SEQ(N, 4, -2, 0) ${N}b\n~SEQx(N, 9, 11) $N", []string{"a 1", "a 2", "a 3", "4b", "2b", "0b", "9", "a", "b"}},
 		"lists":                      {"~LST(N, x, y) a $N", []string{"a x", "a y"}},
+		"lists of rows":              {"~LST({A, B}, {1,2}, {3}) ~SEQ(C, 2) ${A}.${B}.$C", []string{"1.2.1", "1.2.2", "3..1", "3..2"}},
+		"CR line ends":               {"# a\rb\rc\r", []string{"b", "c"}},
+		"predefined variables":       {"a $_INSTANCE ${_RANDOM 5 9} b${_HASH}c ${_ENV HOME}d $_OTHER", []string{"a d1 5 b#c d $_OTHER"}},
 		"variables for single hosts": {"@d1 $A=1\n@d2 $A=2\nx $A", []string{"x 1"}},
 	} {
 		lines, _ := linesOf(t, "d1", tt.text)
@@ -53,7 +56,9 @@ func TestEndlessTextEnds(t *testing.T) {
 		"$A=$A\n$A",
 		"$A=$B\n$B=$A\nx ${A}",
 		"$A=$A $A $A $A\n$A",
-		"~SEQ(N, 1, 1000000) x",
+		"~SEQ(N, 1, 1000001) x",
+		strings.Repeat("~SEQ(N, 1, 9) ", 20),
+		"$A=x \\\n$A \\\n$A\n$A",
 		"~SEQ(A, 1, 9) ~SEQ(B, 1, 9) ~SEQ(C, 1, 9999999999) x",
 		"$A=~SEQ(N, 1, 60000) \\\n$A\n$A",
 	} {
@@ -68,15 +73,23 @@ func TestEndlessTextEnds(t *testing.T) {
 func TestWhatIsNoConfigurationIsRefused(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		"":                                    "a.conf is empty",
-		"# only a comment\n":                  "a.conf is empty",
-		"vrrp_instance x {\n\x00":             "line 2 has a NUL byte",
-		"\xff\xfev\x00":                       "UTF-16",
-		"frontend web\n  bind :80\n":          `a.conf:1: keepalived does not know "frontend"`,
-		"root:$6$secret:1:\n":                 "a.conf:1: keepalived does not know this word",
-		"vrrp_instance {{ name }} {\n}":       "line 1 has a placeholder",
-		"a\n{% if x %}\nvrrp_instance x {\n}": "line 2 has a placeholder",
-		"x <%= y %>":                          "line 1 has a placeholder",
+		"":                                   "a.conf is empty",
+		"# only a comment\n":                 "a.conf is empty",
+		"vrrp_instance x {\n\x00":            "line 2 has a NUL byte",
+		"\xff\xfev\x00":                      "UTF-16",
+		"worker_processes 1;\n":              `a.conf:1: keepalived does not know "worker_processes"`,
+		"global\nfrontend web\n  bind :80\n": "a.conf is an haproxy.cfg",
+		"autoreload=yes\nvirtual = 192.0.2.1:80\n\treal=192.0.2.2:80 gate\n": "a.conf is an ldirectord.cf",
+		"-A -t 192.0.2.1:80 -s rr\n":                                         "a.conf is ipvsadm-save output",
+		"set -e\n/sbin/ipvsadm -A -u $VIP:53\n":                              "an ipvsadm script",
+		"include conf.d/*\n":                                                 "a.conf has nothing to convert: a.conf:1: include",
+		"vrrp_instance x {\ninterface $IFACE\n}":                             "unrendered template: line 2",
+		"vrrp_instance x {\nvirtual_ipaddress {\n__VIP__/24\n}\n}":           "unrendered template: line 3",
+		"virtual_server <your VIP> 80 {\n}":                                  "unrendered template: line 1",
+		"root:$6$secret:1:\n":                                                "a.conf:1: keepalived does not know this word",
+		"vrrp_instance {{ name }} {\n}":                                      "line 1 has a placeholder",
+		"a\n{% if x %}\nvrrp_instance x {\n}":                                "line 2 has a placeholder",
+		"x <%= y %>":                                                         "line 1 has a placeholder",
 	} {
 		_, err := convert([]Input{{File: "a.conf"}}, [][]byte{[]byte(text)}, nil)
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -4,23 +4,30 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Limits of the input. keepalived has none, but a machine that it runs on never needs as much.
-const (
-	// maxInput is how many bytes all files of a director may have, and the text that variables and ~SEQ make of them.
-	maxInput = 16 << 20
-	// maxIncludes is how deep files may include one another.
-	maxIncludes = 16
-)
+// maxInput is how many bytes all files of a director may have, and the text that variables and ~SEQ make of them.
+const maxInput = 16 << 20
 
-// position is a line of a file.
+// shownName returns a file name that is safe in a comment and on a terminal.
+func shownName(name string) string {
+	if spec.Printable(name) == name {
+		return name
+	}
+	quoted := strconv.Quote(name)
+	return quoted[1 : len(quoted)-1]
+}
+
+// position is a line of a file, which has its shownName.
 type position struct {
 	file string
 	line int
@@ -37,13 +44,21 @@ func readFile(name string) ([]byte, error) {
 	case err != nil:
 		return nil, fmt.Errorf("read the configuration: %w", err)
 	case info.IsDir():
-		return nil, fmt.Errorf("%s is a folder: give the file in it, such as %s", name, filepath.Join(name, "keepalived.conf"))
+		return nil, fmt.Errorf("%s is a directory: give the file in it, such as %s", name, filepath.Join(name, "keepalived.conf"))
 	case info.Size() > maxInput:
 		return nil, tooLarge(name)
 	}
-	text, err := os.ReadFile(name)
+	file, err := os.Open(name)
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration: %w", err)
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, maxInput+1)) // a pipe has no size
+	if err != nil {
+		return nil, fmt.Errorf("read the configuration: %w", err)
+	}
+	if len(text) > maxInput {
+		return nil, tooLarge(name)
 	}
 	return text, nil
 }
@@ -74,21 +89,4 @@ func decode(name string, text []byte) ([]string, error) {
 		lines[i] = line
 	}
 	return lines, nil
-}
-
-// included returns the files that an include names, in keepalived's order. A relative pattern begins at the file that
-// includes.
-func included(from, pattern string) ([]string, error) {
-	if !filepath.IsAbs(pattern) {
-		pattern = filepath.Join(filepath.Dir(from), pattern)
-	}
-	names, err := filepath.Glob(pattern)
-	if err != nil {
-		return nil, fmt.Errorf("%q is not a pattern of file names: %w", pattern, err)
-	}
-	names = slices.DeleteFunc(names, func(name string) bool {
-		info, err := os.Stat(name)
-		return err != nil || !info.Mode().IsRegular()
-	})
-	return names, nil
 }

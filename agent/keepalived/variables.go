@@ -1,7 +1,8 @@
 package keepalived
 
 import (
-	"strconv"
+	"cmp"
+	"regexp"
 	"strings"
 )
 
@@ -12,13 +13,17 @@ func (r *lineReader) definition(text string) bool {
 	if !found || nameLength(name) != len(name) || name == "" {
 		return false
 	}
-	if r.variables == nil {
-		r.variables = map[string][]string{}
-	}
-	r.variables[name] = nil
+	r.set(name, nil)
 	r.defining = name
 	r.define(strings.TrimLeft(value, " \t"))
 	return true
+}
+
+func (r *lineReader) set(name string, lines []string) {
+	if r.variables == nil {
+		r.variables = map[string][]string{}
+	}
+	r.variables[name] = lines
 }
 
 // define adds a line to the variable that is being defined. The last one does not end in a backslash.
@@ -46,14 +51,18 @@ func nameLength(text string) int {
 const maxLine = 64 << 10
 
 // replace puts the values of variables in their places. A value of several lines makes several lines.
-func (r *lineReader) replace(text string) (lines []string, changed bool) {
+func (r *lineReader) replace(text string, at position) (lines []string, changed bool) {
+	whole := statement{text: text, at: at}
 	var b strings.Builder
 	for {
 		i := strings.IndexByte(text, '$')
-		if i < 0 || b.Len() > maxLine {
+		if i < 0 || b.Len() > maxLine || len(lines) > maxGenerated {
 			break
 		}
 		value, length := r.value(text[i:])
+		if length == 0 {
+			value, length = r.predefined(text[i:], &whole)
+		}
 		if length == 0 {
 			b.WriteString(text[:i+1])
 			text = text[i+1:]
@@ -92,93 +101,49 @@ func (r *lineReader) value(text string) (value []string, length int) {
 	} else if end != "" && !strings.Contains(" \t,)", end) {
 		return nil, 0
 	}
-	switch name = name[:n]; name {
-	case "_HASH":
-		return []string{`\#`}, length
-	case "_BANG":
-		return []string{`\!`}, length
-	}
-	value, known := r.variables[name]
+	value, known := r.variables[name[:n]]
 	if !known {
 		return nil, 0
 	}
 	return value, length
 }
 
-// repeat adds the line behind a ~SEQ(VAR, START, STEP, END) or ~LST(VAR, VALUE, ...) once for each value.
-func (r *lineReader) repeat(s *statement, depth int) error {
-	head, text, closed := strings.Cut(s.text, ")")
-	if strings.HasPrefix(s.text, "~LST") && strings.Contains(head, "{") {
-		r.look(s, "several variables in one ~LST are not read: write the lines out")
-		return nil
-	}
-	kind, list, opened := strings.Cut(head, "(")
-	name, rest, more := strings.Cut(list, ",")
-	name = strings.TrimSpace(name)
-	if !closed || !opened || !more || name == "" || nameLength(name) != len(name) {
-		r.look(s, "this is no ~SEQ(VAR, START, STEP, END) or ~LST(VAR, VALUE, ...): keepalived ignores it")
-		return nil
-	}
-	if replaced, _ := r.replace(rest); len(replaced) == 1 {
-		rest = replaced[0]
-	}
-	var values []string
-	for value := range strings.SplitSeq(rest, ",") {
-		values = append(values, strings.TrimSpace(value))
-	}
-	if strings.HasPrefix(kind, "~SEQ") {
-		var ok bool
-		if values, ok = sequence(values, strings.HasPrefix(kind, "~SEQx")); !ok {
-			r.look(s, "these are no numbers from START to END, at most %d: it is left out", maxSequence)
-			return nil
-		}
-	}
-	if r.variables == nil {
-		r.variables = map[string][]string{}
-	}
-	for _, value := range values {
-		r.variables[name] = []string{value}
-		if err := r.add(strings.TrimSpace(text), s.at, depth+1); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+var predefinedVariable = regexp.MustCompile(`^\$(?:\{(_[A-Z]+)(?:\s+([^\s}]+)[^}]*)?\}|(_[A-Z]+)(?:[\s,)]|$))`)
 
-// maxSequence is how many lines one ~SEQ may make.
-const maxSequence = 65536
-
-// sequence returns the numbers of a ~SEQ from its arguments: END, START and END, or START, STEP and END.
-func sequence(arguments []string, hexadecimal bool) (values []string, ok bool) {
-	numbers := make([]int, len(arguments))
-	for i, text := range arguments {
-		n, err := strconv.ParseInt(text, 0, 32)
-		if err != nil {
-			return nil, false
+// predefined is value for keepalived's own variables, in a line. Some depend on the director, and leave a remark.
+func (r *lineReader) predefined(text string, line *statement) (value []string, length int) {
+	if !strings.HasPrefix(text, "$_") && !strings.HasPrefix(text, "${_") {
+		return nil, 0
+	}
+	m := predefinedVariable.FindStringSubmatch(text)
+	if m == nil {
+		return nil, 0
+	}
+	name, argument, written := m[1], m[2], m[0]
+	if name == "" {
+		name, written = m[3], "$"+m[3]
+	}
+	var is, doubt string
+	switch _, including := includes(line.text); name {
+	case "_HASH":
+		is = `\#`
+	case "_BANG":
+		is = `\!`
+	case "_PWD":
+		if is = r.pwd.remote; !r.tree.known && !including {
+			doubt = "fix the path if the file is in another directory on the director"
 		}
-		numbers[i] = int(n)
+	case "_INSTANCE":
+		is, doubt = r.id, "keepalived uses the host name, so name the director as its host"
+	case "_RANDOM":
+		is, doubt = cmp.Or(argument, "0"), "keepalived picks another number at each start"
+	case "_ENV":
+		doubt = "keepalived's environment is not known here, so write the value into the copy"
+	default:
+		return nil, 0
 	}
-	var start, step, end int
-	switch len(numbers) {
-	case 1:
-		start, step, end = 1, 1, numbers[0]
-	case 2:
-		start, step, end = numbers[0], 1, numbers[1]
-		if end < start {
-			step = -1
-		}
-	case 3:
-		start, step, end = numbers[0], numbers[1], numbers[2]
+	if doubt != "" && !strings.HasPrefix(line.text, "router_id") {
+		r.look(&statement{text: written, at: line.at}, "it is taken as %q: %s", is, doubt)
 	}
-	if step == 0 || start < end && step < 0 || start > end && step > 0 || (end-start)/step >= maxSequence {
-		return nil, false
-	}
-	base := 10
-	if hexadecimal {
-		base = 16
-	}
-	for n := start; step > 0 && n <= end || step < 0 && n >= end; n += step {
-		values = append(values, strconv.FormatInt(int64(n), base))
-	}
-	return values, true
+	return []string{is}, len(written)
 }

@@ -4,16 +4,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // needsLook is the exit status of a conversion with remarks that somebody has to read.
@@ -50,6 +55,7 @@ a difference, 3 with some, and 1 when something cannot be read.`,
 			return cobra.MinimumNArgs(1)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			signal.Reset(os.Interrupt, syscall.SIGTERM) // there is nothing to clean up
 			if comparing {
 				return compare(cmd, args, asJSON)
 			}
@@ -128,22 +134,29 @@ func writeConfiguration(dir string, result *keepalived.Result) error {
 	return nil
 }
 
-// summarize prints the remarks, those that need a look first.
+// summarize prints the remarks: first those that need a look, and last one line for all routine ones.
 func summarize(w io.Writer, result *keepalived.Result) {
 	printRemarks(w, result.Remarks, true, "Needs a look:")
 	printRemarks(w, result.Remarks, false, "Works as before:")
+	routine := map[string]bool{}
+	for _, r := range result.Remarks {
+		routine[r.Topic()] = true
+	}
+	if delete(routine, ""); len(routine) > 0 {
+		fmt.Fprintln(w, "Not needed, and omitted:", strings.Join(slices.Sorted(maps.Keys(routine)), ", "))
+	}
 }
 
 // printRemarks prints the remarks that need a look, or the others, below a title.
 func printRemarks(w io.Writer, all []keepalived.Remark, look bool, title string) {
 	for _, r := range all {
-		if r.Look != look {
+		if r.Look != look || r.Topic() != "" {
 			continue
 		}
 		if title != "" {
 			fmt.Fprintln(w, title)
 			title = ""
 		}
-		fmt.Fprintln(w, "  "+r.String())
+		fmt.Fprintln(w, "  "+spec.Printable(r.String()))
 	}
 }

@@ -2,12 +2,16 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 )
 
 const plainInstance = `vrrp_instance web {
@@ -59,7 +63,11 @@ func TestConvertSaysByItsStatusWhetherSomebodyHasToLook(t *testing.T) {
 	if err != nil || !strings.Contains(out, "lb1 = { priority = 150 }") {
 		t.Errorf("a plain file: %v\n%s", err, out)
 	}
-	_, diagnostics, err := run(odd)
+	_, diagnostics, err := run(file("routine.conf", "global_defs {\nrouter_id a\nsmtp_server ::1\n}\n"+strings.Replace(plainInstance, "priority", "state MASTER\npriority", 1)))
+	if err != nil || diagnostics != "Not needed, and omitted: mail settings, router_id, state\n" {
+		t.Errorf("routine remarks: %v\n%s", err, diagnostics)
+	}
+	_, diagnostics, err = run(odd)
 	if !errors.Is(err, needsLook) || !strings.Contains(diagnostics, odd+":4: prioritiy 150: keepalived ignores this word: priority was probably meant") {
 		t.Errorf("a misspelt word: %v\n%s", err, diagnostics)
 	}
@@ -87,5 +95,37 @@ func TestConvertSaysByItsStatusWhetherSomebodyHasToLook(t *testing.T) {
 	}
 	if _, _, err = run(plain, "--json", "--out", filepath.Join(dir, "other")); err == nil {
 		t.Error("--json writes no folder, and --out is ignored in silence")
+	}
+}
+
+func TestConvertExitsOnASignal(t *testing.T) {
+	t.Parallel()
+	const variable = "LVS_TEST_CONVERT"
+	if file := os.Getenv(variable); file != "" {
+		os.Args = []string{"lvs-agent", "convert", file}
+		main()
+		return
+	}
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run=^"+t.Name()+"$")
+	cmd.Env = append(os.Environ(), variable+"="+pipe)
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	input, err := os.OpenFile(pipe, os.O_WRONLY, 0) // it returns once convert reads
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer input.Close()
+	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Wait(); err == nil || err.Error() != "signal: terminated" {
+		t.Errorf("convert exited with %v", err)
 	}
 }

@@ -16,7 +16,7 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
-# TODO language.conf:5: includer missing/*.conf: no such file is here: copy it from the director beside this one, and
+# TODO language.conf:5: includer missing/*.conf: testdata/missing/*.conf is missing: copy it from the director, and
 #   convert again
 # TODO language.conf:6: }: there is one closing brace too many: keepalived ignores it
 
