@@ -125,7 +125,7 @@ func TestExampleKeeps2000ConnectionsToNginx(t *testing.T) {
 	}
 }
 
-func TestMistakesAreRejectedOrReported(t *testing.T) {
+func TestApplyRejectsChangesThatWouldStopTheService(t *testing.T) {
 	s := newSite(t, "")
 	w := s.example(t)
 	edit := func(old, replacement string) {
@@ -162,5 +162,4 @@ func TestMistakesAreRejectedOrReported(t *testing.T) {
 	if probe.Failures() > 0 || len(probe.Answers()) != 2 {
 		t.Errorf("%d requests failed, and the responses are from %v", probe.Failures(), probe.Answers())
 	}
-	s.dropResponses(t)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -25,9 +26,13 @@ const firewall = `table inet host {
 	chain out { type nat hook postrouting priority 100; tcp dport 7 masquerade; };
 }`
 
-// dropResponses closes the forward chain of each director in turn, and compares the verdict with what a client gets.
-func (s *site) dropResponses(t *testing.T) {
-	t.Helper()
+func TestStatusReportsAForwardChainThatDropsResponses(t *testing.T) {
+	s := newSiteOf(t, fixture.Config{IPv6: true, Readers: true})
+	listen(t, s.remote, 80)
+	s.D1.MustCall(t, http.MethodPut, "/v1/partners", `{"d2":"`+s.D2.Endpoint+`"}`)
+	s.D2.MustCall(t, http.MethodPut, "/v1/partners", `{"d1":"`+s.D1.Endpoint+`"}`)
+	s.serve(t, "web", netip.AddrPortFrom(vip, 80), `"forwarding_method":"nat","source_nat":{}`, "198.51.100.21:80")
+	s.activate(t)
 	want := func(servedReason, redundantReason serving.Reason) {
 		t.Helper()
 		eventually(t, fmt.Sprintf("served is %s, and redundant is %s", servedReason, redundantReason), func() bool {

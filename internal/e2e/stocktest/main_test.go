@@ -48,11 +48,16 @@ type site struct {
 // newSite starts the agents with these options, and configures nothing.
 func newSite(t *testing.T, options string) *site {
 	t.Helper()
+	return newSiteOf(t, fixture.Config{IPv6: true, Options: options})
+}
+
+func newSiteOf(t *testing.T, config fixture.Config) *site {
+	t.Helper()
 	testmark.Long(t)
 	if runtime.GOARCH != "amd64" {
 		testmark.Unavailable(t, "an amd64 host")
 	}
-	s := &site{Pair: fixture.MustPair(t, fixture.Config{IPv6: true, Options: options}, vip, vip6)}
+	s := &site{Pair: fixture.MustPair(t, config, vip, vip6)}
 	s.router = s.Network.Host(t, "router", "192.0.2.2/24", "2001:db8::2/64")
 	behind := lab.Start(t)
 	must(t, s.router.PlugInto(behind, "eth1", lab.Prefixes(t, []string{"198.51.100.1/24", "2001:db8:1::1/64"})...))
