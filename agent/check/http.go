@@ -1,7 +1,6 @@
 package check
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -165,42 +163,6 @@ func (p httpProbe) newRequest(ctx context.Context, server netip.AddrPort, of spe
 		request.Header.Set(name, value)
 	}
 	return request, nil
-}
-
-// checkBody reads the complete answer. It only keeps the text if something is expected of it.
-func checkBody(ctx context.Context, of spec.HTTPRequest, answer io.Reader) error {
-	var kept bytes.Buffer
-	to := io.Discard
-	if of.ExpectsBody() {
-		to = &kept
-	}
-	switch n, err := io.Copy(to, io.LimitReader(answer, maxBody+1)); {
-	case err != nil:
-		return httpReason(ctx, err)
-	case n > maxBody:
-		return fmt.Errorf("the answer is longer than %d KiB: check a path with a short answer", maxBody>>10)
-	}
-	if !bytes.Contains(kept.Bytes(), []byte(of.ExpectedBody)) {
-		return fmt.Errorf("the answer does not contain the expected %q", oneLine(of.ExpectedBody))
-	}
-	if err := matches(of.ExpectedMatch, kept.Bytes()); err != nil {
-		return err
-	}
-	return checkJSON(of.ExpectedJSON, kept.Bytes())
-}
-
-func matches(expected string, answer []byte) error {
-	if expected == "" {
-		return nil
-	}
-	expression, err := regexp.Compile(expected)
-	if err != nil {
-		return fmt.Errorf("the regular expression %q cannot be used", oneLine(expected))
-	}
-	if !expression.Match(answer) {
-		return fmt.Errorf("the answer does not match the expected %q", oneLine(expected))
-	}
-	return nil
 }
 
 func expectedStatus(of spec.HTTPRequest, status int) bool {

@@ -38,6 +38,9 @@ type HTTPRequest struct {
 	ExpectedBody   string            `json:"expected_body,omitempty" required:"false" doc:"text that the answer's body holds, at most 4 KiB"`
 	ExpectedMatch  string            `json:"expected_match,omitempty" required:"false" doc:"regular expression (RE2) that the answer's body matches somewhere, at most 512 bytes"`
 	ExpectedJSON   map[string]string `json:"expected_json,omitempty" required:"false" doc:"values that the answer's body, which is JSON, has at JSON pointers (RFC 6901), such as /status"`
+	// UnexpectedMatch is the negation of ExpectedMatch. Both may be set.
+	UnexpectedMatch string `json:"unexpected_match,omitempty" required:"false" doc:"regular expression (RE2) that must not match anywhere in the response body, at most 512 bytes"`
+	ExpectedDigest  Digest `json:"expected_digest,omitempty" required:"false" doc:"MD5 or SHA-256 digest of the response body, as 32 or 64 hexadecimal digits"`
 }
 
 // AdditionalRequest is a request after the first.
@@ -196,18 +199,20 @@ func (v *HTTPRequest) validate() FieldErrors {
 			errs.add(fmt.Sprintf("/expected_status/%d", i), "%s is not a range of status codes: use 100 to 599, the smaller first", r)
 		}
 	}
-	if v.Method == http.MethodHead && v.ExpectsBody() {
+	if v.Method == http.MethodHead && (v.ExpectsBody() || v.ExpectedDigest != "") {
 		errs.add("/method", "an answer to HEAD has no body, of which something is expected: use GET")
 	}
 	errs.short("/expected_body", v.ExpectedBody)
 	errs.match("/expected_match", v.ExpectedMatch)
+	errs.match("/unexpected_match", v.UnexpectedMatch)
+	errs.digest("/expected_digest", v.ExpectedDigest)
 	errs.jsonValues("/expected_json", v.ExpectedJSON)
 	return errs
 }
 
-// ExpectsBody reports whether something of the answer's body is expected.
+// ExpectsBody reports whether the text of the response body is examined. A digest does not need it.
 func (v *HTTPRequest) ExpectsBody() bool {
-	return v.ExpectedBody != "" || v.ExpectedMatch != "" || len(v.ExpectedJSON) > 0
+	return v.ExpectedBody != "" || v.ExpectedMatch != "" || v.UnexpectedMatch != "" || len(v.ExpectedJSON) > 0
 }
 
 // jsonValues reports what is no JSON pointer (RFC 6901), and values that are too long.

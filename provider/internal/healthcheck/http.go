@@ -100,6 +100,16 @@ func httpRequestAttributes() map[string]schema.Attribute {
 			MarkdownDescription: "Regular expression ([RE2](https://github.com/google/re2/wiki/Syntax)) that the " +
 				"answer's body matches somewhere, at most 512 bytes.",
 		},
+		"unexpected_match": schema.StringAttribute{
+			Optional: true,
+			MarkdownDescription: "Regular expression ([RE2](https://github.com/google/re2/wiki/Syntax)) that must not " +
+				"match anywhere in the response body, at most 512 bytes.",
+		},
+		"expected_digest": schema.StringAttribute{
+			Optional: true,
+			MarkdownDescription: "MD5 or SHA-256 digest of the response body, as 32 or 64 hexadecimal digits. If " +
+				"nothing else is expected of the body, it may exceed 1 MiB.",
+		},
 		"expected_json": schema.MapAttribute{
 			ElementType: types.StringType,
 			Optional:    true,
@@ -164,6 +174,8 @@ func httpRequestSpec(o types.Object) spec.HTTPRequest {
 	}
 	v.ExpectedBody = attribute.Get[types.String](o, "expected_body").ValueString()
 	v.ExpectedMatch = attribute.Get[types.String](o, "expected_match").ValueString()
+	v.UnexpectedMatch = attribute.Get[types.String](o, "unexpected_match").ValueString()
+	v.ExpectedDigest = attribute.StringOr[spec.Digest](attribute.Get[types.String](o, "expected_digest"), "")
 	v.ExpectedJSON = attribute.StringMap(attribute.Get[types.Map](o, "expected_json"))
 	return v
 }
@@ -202,11 +214,13 @@ func httpRequestValues(v spec.HTTPRequest, prior types.Object) map[string]attr.V
 	return map[string]attr.Value{
 		"method": types.StringValue(v.Method), "path": types.StringValue(v.Path),
 		"host": attribute.StringValue(v.Host, prior, "host"), "headers": attribute.StringMapValue(v.Headers, prior, "headers"),
-		"body":            attribute.StringValue(v.Body, prior, "body"),
-		"expected_status": expected,
-		"expected_body":   attribute.StringValue(v.ExpectedBody, prior, "expected_body"),
-		"expected_match":  attribute.StringValue(v.ExpectedMatch, prior, "expected_match"),
-		"expected_json":   attribute.StringMapValue(v.ExpectedJSON, prior, "expected_json"),
+		"body":             attribute.StringValue(v.Body, prior, "body"),
+		"expected_status":  expected,
+		"expected_body":    attribute.StringValue(v.ExpectedBody, prior, "expected_body"),
+		"expected_match":   attribute.StringValue(v.ExpectedMatch, prior, "expected_match"),
+		"unexpected_match": attribute.StringValue(v.UnexpectedMatch, prior, "unexpected_match"),
+		"expected_digest":  attribute.StringValue(v.ExpectedDigest, prior, "expected_digest"),
+		"expected_json":    attribute.StringMapValue(v.ExpectedJSON, prior, "expected_json"),
 	}
 }
 
