@@ -294,6 +294,9 @@ func (c *Checker) startChecks(t *target) {
 	if s.join(t) {
 		c.reportHealth(t, before)
 	}
+	if waiting := s.end == nil && !s.due.IsZero(); waiting && s.retries() {
+		c.advance(s, s.round.retryInterval) // the other targets may be unhealthy already
+	}
 }
 
 // stopChecks removes the target from its series. A round without other targets is cancelled.

@@ -52,6 +52,7 @@ type method struct {
 // round is what to do in a round. Nothing that it points to is modified.
 type round struct {
 	interval, timeout time.Duration
+	retryInterval     time.Duration    // 0 if failed rounds are repeated at the interval
 	server            *ServerCheck     // whose Server is in the plan, or
 	script            spec.CheckScript // with the script's own interval
 }
@@ -66,12 +67,15 @@ type probeKey struct {
 // canonical returns the round as text without its server. Equal rounds have equal texts.
 func (r round) canonical() string {
 	what := struct {
-		Interval, Timeout spec.Duration
-		Server            *ServerCheck
-		Command           []string
-		Content           string
-		Processes         spec.Processes
-	}{spec.Duration(r.interval), spec.Duration(r.timeout), nil, r.script.Command, r.script.Content, r.script.Processes}
+		Interval, RetryInterval, Timeout spec.Duration
+		Server                           *ServerCheck
+		Command                          []string
+		Content                          string
+		Processes                        spec.Processes
+	}{
+		spec.Duration(r.interval), spec.Duration(r.retryInterval), spec.Duration(r.timeout), nil,
+		r.script.Command, r.script.Content, r.script.Processes,
+	}
 	if r.server != nil {
 		kinds := *r.server
 		kinds.Server = spec.ServerKey{}
@@ -208,6 +212,9 @@ func (p planner) method(of checkOf) *method {
 	m := &method{rise: v.Rise, fall: v.Fall, damped: v.FlapDamping, clientCertificate: clientCertificate(v),
 		round: round{interval: v.Interval.Std(), timeout: v.Timeout.Std(), server: newServerCheck(v, p.scripts)}}
 	m.round.server.VIP = of.vip
+	if v.RetryInterval != nil {
+		m.round.retryInterval = v.RetryInterval.Std()
+	}
 	if v.OnlyWhenActive {
 		m.activeAddress = of.address
 	}

@@ -227,11 +227,14 @@ func (c *Checker) handleTimeout(s *series, now time.Time, n *healthChanges) {
 		c.stuck++
 		c.counts.stuck++
 	}
-	c.running.put(s, now.Add(s.round.interval))
-	if len(s.targets) == 0 {
-		return
+	if len(s.targets) > 0 {
+		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck}, n)
 	}
-	c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck}, n)
+	gap := s.round.interval
+	if s.retries() {
+		gap = s.round.retryInterval
+	}
+	c.running.put(s, now.Add(gap))
 }
 
 // finishRound records the result of a round, unless the round was cancelled, and schedules the next one.
@@ -249,19 +252,14 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 	first := s.last.at.IsZero()
 	if first {
 		c.firstOver = c.firstOver.Add(-firstStep)
+		s.needsJitter = true
 	}
 	var changes healthChanges
 	if len(s.targets) > 0 && !stopped {
 		if !counted {
 			c.recordResult(s, r, &changes)
 		}
-		gap := s.round.interval
-		if first {
-			// From now on the rounds are at a random point of the interval.
-			gap = time.Duration((0.5 + c.jitter()) * float64(gap))
-		}
-		c.counts.skipped += uint64(s.schedule(r.at, gap)) // #nosec G115 -- not negative
-		c.waiting.add(s)
+		c.scheduleNext(s, r.at)
 		c.awaitProcesses(s, r.running)
 	}
 
@@ -273,6 +271,29 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 	}
 	c.mu.Unlock()
 	changes.notify(c)
+}
+
+// scheduleNext schedules the round after one that has ended now.
+func (c *Checker) scheduleNext(s *series, now time.Time) {
+	if s.retries() {
+		s.due = now.Add(s.round.retryInterval)
+	} else {
+		gap := s.round.interval
+		if s.needsJitter {
+			// From now on the rounds are at a random point of the interval.
+			s.needsJitter, gap = false, time.Duration((0.5+c.jitter())*float64(gap))
+		}
+		c.counts.skipped += uint64(s.schedule(now, gap)) // #nosec G115 -- not negative
+	}
+	c.waiting.add(s)
+}
+
+// advance makes the next round of a waiting series start within a delay.
+func (c *Checker) advance(s *series, delay time.Duration) {
+	if due := time.Now().Add(delay); due.Before(s.due) {
+		c.waiting.put(s, due)
+		c.wake()
+	}
 }
 
 // awaitProcesses starts the next round of a series as soon as one of the processes ends that the last round found.
@@ -391,6 +412,8 @@ type series struct {
 	end func(cause error)
 	// needsTimeout: Run has to cancel the current round at its timeout.
 	needsTimeout bool
+	// needsJitter: only the first round and its retries have run, which start together with those of other series.
+	needsJitter bool
 	// stuck: the current round hangs, and no longer counts towards the limit.
 	stuck bool
 	last  result
@@ -427,6 +450,12 @@ func newResult(at time.Time, took time.Duration, err error) result {
 		r.err, r.local = err, isLocal(err)
 	}
 	return r
+}
+
+// retries reports whether the retry interval applies to the next round. Targets may differ in fall: it applies until all
+// of them are unhealthy.
+func (s *series) retries() bool {
+	return s.round.retryInterval > 0 && slices.ContainsFunc(s.targets, (*target).failing)
 }
 
 // join adds a target. It starts with the last result, which is no older than an interval.

@@ -101,6 +101,11 @@ func (t *target) record(r result) (changed bool) {
 // which must be known to be healthy, and against a tracked script, which judges the director itself.
 func (t *target) inconclusive(r result) bool { return r.local && !t.fenced && t.id.script == "" }
 
+// failing reports whether the last round counted as a failure, but there have not been enough to make the target unhealthy.
+func (t *target) failing() bool {
+	return t.last.err != nil && !t.inconclusive(t.last) && t.counter.health != spec.Unhealthy
+}
+
 // setWeight takes over the weight from a result and reports whether it has changed.
 func (t *target) setWeight(r result) (changed bool) {
 	if r.err != nil {

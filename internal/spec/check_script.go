@@ -168,7 +168,7 @@ func (v *CheckScript) Validate() FieldErrors {
 		errs.content("/content", v.Content)
 	}
 	v.validate(&errs)
-	errs.interval(v.Interval)
+	errs.interval("/interval", v.Interval)
 	switch {
 	case v.Timeout <= 0:
 		errs.add("/timeout", "%s is no time to answer in: use more than 0s", v.Timeout)
@@ -185,9 +185,9 @@ const (
 )
 
 // interval reports an interval between two rounds of a check that is out of range.
-func (e *FieldErrors) interval(d Duration) {
+func (e *FieldErrors) interval(at string, d Duration) {
 	if d < Duration(minCheckInterval) || d > Duration(maxCheckInterval) {
-		e.add("/interval", "%s is out of range: use %s to %s", d, minCheckInterval, maxCheckInterval)
+		e.add(at, "%s is out of range: use %s to %s", d, minCheckInterval, maxCheckInterval)
 	}
 }
 

@@ -17,6 +17,8 @@ type HealthCheck struct {
 	Timeout  Duration `json:"timeout" required:"false" doc:"default 1s, or half the interval where that is 1s or less; a check without an answer by then has failed; less than the interval"`
 	Rise     int      `json:"rise" minimum:"1" maximum:"255" required:"false" default:"1" doc:"passes in a row that bring a server in"`
 	Fall     int      `json:"fall" minimum:"1" maximum:"255" required:"false" default:"3" doc:"failures in a row that take a server out"`
+	// RetryInterval is nil if failed checks are repeated at Interval.
+	RetryInterval *Duration `json:"retry_interval,omitzero" required:"false" doc:"time from the end of a failed check to the next check, until the server passes or has failed fall times; 10ms to 24h; if omitted, interval applies"`
 	// OnlyWhenActive spares the real servers the checks of directors that do not need them.
 	OnlyWhenActive bool `json:"only_when_active,omitzero" required:"false" doc:"checks run only while the service's address is active here; elsewhere servers stay what they last were, and one that was never checked counts as up; an address that belongs to no VRRP instance is always active; default false"`
 	// FlapDamping makes a server that fails again and again stay out for longer.
@@ -85,7 +87,10 @@ func (v *HealthCheck) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 // Validate reports everything that is wrong with the values themselves.
 func (v *HealthCheck) Validate() FieldErrors {
 	var errs FieldErrors
-	errs.interval(v.Interval)
+	errs.interval("/interval", v.Interval)
+	if v.RetryInterval != nil {
+		errs.interval("/retry_interval", *v.RetryInterval)
+	}
 	switch {
 	case v.Timeout <= 0:
 		errs.add("/timeout", "%s is no time to answer in: use more than 0s", v.Timeout)
@@ -101,6 +106,15 @@ func (v *HealthCheck) Validate() FieldErrors {
 	}
 	v.validateSocket(&errs)
 	return errs
+}
+
+// RecoveryTime returns how long the checks take at most to find a server healthy once it responds again.
+func (v *HealthCheck) RecoveryTime() time.Duration {
+	wait := time.Duration(v.Rise) * v.Interval.Std()
+	if v.RetryInterval != nil { // a new server that failed its first check waits for a retry
+		wait = max(wait, v.RetryInterval.Std())
+	}
+	return wait + v.Timeout.Std()
 }
 
 // validateSocket reports what is wrong with the source address and the mark.

@@ -231,7 +231,7 @@ func (f facts) recovering(instance string, waited time.Duration) string {
 func recoveryTime(service spec.VirtualServerSnapshot) (longest time.Duration) {
 	for _, server := range service.RealServers {
 		if c := service.Spec.Resolve(server.Spec).HealthCheck; c != nil {
-			longest = max(longest, time.Duration(c.Rise)*c.Interval.Std()+c.Timeout.Std())
+			longest = max(longest, c.RecoveryTime())
 		}
 	}
 	return longest

@@ -19,8 +19,8 @@ func healthCheckEdits(all scope, path string) {
 	slow := does(assigner(path, slowTiming))
 	common := s.and(with(`http.path="/healthz"`))
 	common.right(`interval="4s"; timeout="2800ms"; rise=2; fall=4; flap_damping=true; only_when_active=true; firewall_mark=9;
-		source="eth0"`)
-	common.wrong(`timeout="1us"; interval="1s"; source="eth1"; source="192.0.2.200"; firewall_mark=13`)
+		source="eth0"; retry_interval="1500ms"`)
+	common.wrong(`timeout="1us"; interval="1s"; source="eth1"; source="192.0.2.200"; firewall_mark=13; retry_interval="0s"`)
 	vip := common.and(when(isPlainDR))
 	vip.right(`require_vip=true`)
 	vip.right(`require_vip=true`, tagged("tunnel"), inheritedForwarding, given("/"+service+`.forwarding_method="tunnel"`))
@@ -93,6 +93,8 @@ func requestEdits(s scope) {
 		expected_body="up"; expected_match="u+p"; expected_json={ "/status" = "up" }`)
 	s.wrong(`path="/health"; host="wbe.test"; method="PUT"; headers={ X-Token = "stale" }; expected_status=["204"];
 		expected_body="OK"; expected_match="^up"; expected_json={ "/state" = "up" }`)
+	s.right(`unexpected_match="down|maintenance"; expected_digest="dd9d4a58130e9515374e60a55e9f3b51"`)
+	s.wrong(`unexpected_match="up"; expected_digest="0f6a7aaa1052305734b271e3e2df17e2"`)
 	s.right(`body="ping"`, with(`method="POST"`))
 	s.wrong(`body="pnig"`, with(`method="POST"`))
 }

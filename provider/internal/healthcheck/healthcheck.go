@@ -23,6 +23,9 @@ func Attribute(description string) schema.Attribute {
 		Attributes: map[string]schema.Attribute{
 			"interval": attribute.Duration(check.Interval, "Time between two checks of a server, from start to start: "+
 				"`10ms` to `24h`."),
+			"retry_interval": attribute.OptionalDuration("Time from the end of a failed check to the next check, " +
+				"until the server passes or has failed `fall` times: `10ms` to `24h`. A short one removes a dead " +
+				"server sooner without checking healthy servers more often. If omitted, `interval` applies."),
 			"timeout": checkTimeoutAttribute(check.Timeout),
 			"rise":    attribute.Int(check.Rise, "Passes in a row that bring a server in: 1 to 255."),
 			"fall":    attribute.Int(check.Fall, "Failures in a row that take a server out: 1 to 255."),
@@ -66,6 +69,7 @@ func Spec(o, config types.Object) *spec.HealthCheck {
 	v.Interval = attribute.DurationOr(attribute.Get[timetypes.GoDuration](o, "interval"), v.Interval, attribute.LongestInterval)
 	v.Timeout = attribute.DurationOr(attribute.Get[timetypes.GoDuration](o, "timeout"), spec.DefaultCheckTimeout(v.Interval),
 		attribute.ShortestTimeout)
+	v.RetryInterval = attribute.DurationPointer(attribute.Get[timetypes.GoDuration](o, "retry_interval"), attribute.LongestInterval)
 	v.Rise = attribute.IntOr(attribute.Get[types.Int64](o, "rise"), v.Rise)
 	v.Fall = attribute.IntOr(attribute.Get[types.Int64](o, "fall"), v.Fall)
 	v.OnlyWhenActive = attribute.BoolOr(attribute.Get[types.Bool](o, "only_when_active"), false)
@@ -90,6 +94,7 @@ func Value(v *spec.HealthCheck, prior types.Object) types.Object {
 	}
 	all := map[string]attr.Value{
 		"interval":         attribute.DurationValue(v.Interval),
+		"retry_interval":   attribute.DurationPointerValue(v.RetryInterval),
 		"timeout":          attribute.DurationValue(v.Timeout),
 		"rise":             types.Int64Value(int64(v.Rise)),
 		"fall":             types.Int64Value(int64(v.Fall)),
