@@ -29,6 +29,9 @@ func grants(c config.Config) []sandbox.Grant {
 			Program: p.Path, User: p.User, Capabilities: p.Capabilities, Arguments: p.Arguments,
 			Place: p.Place, Mistake: p.Mistake,
 		}
+		for _, call := range p.Allow {
+			all[i].Calls = append(all[i].Calls, sandbox.Call(call))
+		}
 	}
 	return all
 }

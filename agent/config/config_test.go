@@ -102,6 +102,33 @@ program "/c" "/d" {}
 	}
 }
 
+func TestParseReadsAllowBlocks(t *testing.T) {
+	t.Parallel()
+	c, err := Parse("agent.hcl", []byte(`
+program "/a" {
+  allow { arguments = [] }
+  allow {
+    arguments    = ["start", "web"]
+    user         = "root"
+    capabilities = []
+  }
+}
+program "/b" {
+  allow { user = "root" }
+}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []ProgramCall{{Arguments: []string{}}, {Arguments: []string{"start", "web"}, User: "root", Capabilities: []string{}}}
+	if diff := cmp.Diff(want, c.Programs[0].Allow); diff != "" || c.Programs[0].Mistake != nil {
+		t.Errorf("%v (-want +got):\n%s", c.Programs[0].Mistake, diff)
+	}
+	if err := c.Programs[1].Mistake; err == nil || !strings.Contains(err.Error(), `"arguments" is required`) {
+		t.Errorf("an allow block without arguments: %v", err)
+	}
+}
+
 func TestParseFillsInDefaults(t *testing.T) {
 	t.Parallel()
 	c, err := Parse("agent.hcl", nil)

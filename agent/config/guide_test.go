@@ -38,7 +38,7 @@ func TestGuideToTheFileIsTrue(t *testing.T) {
 			withSetting(t, name, value[1])
 		}
 		want := "upgrade"
-		if Reloadable(name) {
+		if Reloadable(name) || strings.HasPrefix(name, "program.allow.") && Reloadable("program.allow") {
 			want = "reload"
 		} else if TakesRestart(name) {
 			want = "restart"
@@ -71,7 +71,7 @@ func TestExampleOfThePackagesIsTrue(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{"name", "tls.cert_file", "tls.key_file", "tls.client_ca_file", "auth.token_file", "auth.clients",
-		"scripts.user", "program.user", "program.capabilities", "program.arguments", "metrics.listen", "partners.endpoints"}
+		"scripts.user", "program.user", "program.capabilities", "program.arguments", "program.allow", "metrics.listen", "partners.endpoints"}
 	if diff := cmp.Diff(want, example.Changed(defaults)); diff != "" {
 		t.Errorf("settings that are not the defaults (-want +got):\n%s", diff)
 	}
@@ -103,7 +103,7 @@ func settings(of reflect.Type, block string) (names []string) {
 		switch {
 		case name == "":
 		case kind == "block":
-			names = append(names, settings(f.Type.Elem(), name+".")...)
+			names = append(names, settings(f.Type.Elem(), block+name+".")...)
 		default:
 			names = append(names, block+name)
 		}

@@ -31,6 +31,16 @@ type programSettings struct {
 	Capabilities []string `hcl:"capabilities,optional"`
 	// Arguments are the only ones that a command may have. nil allows any.
 	Arguments []string `hcl:"arguments,optional"`
+	// Allow replaces Arguments for a program with several argument lists.
+	Allow []ProgramCall `hcl:"allow,block"`
+}
+
+// ProgramCall is an allow block: one argument list of a program.
+type ProgramCall struct {
+	Arguments []string `hcl:"arguments"`
+	// User and Capabilities override those of the program block if they are set.
+	User         string   `hcl:"user,optional"`
+	Capabilities []string `hcl:"capabilities,optional"`
 }
 
 // programBlocks are the blocks that decode reads one by one.

@@ -27,6 +27,8 @@ type Grant struct {
 	Capabilities []string
 	// Arguments are the only ones that a command may have. nil allows any.
 	Arguments []string
+	// Calls are the only argument lists that a command may have, instead of Arguments.
+	Calls []Call
 	// Place is where the administrator has written it, such as agent.hcl:12.
 	Place string
 	// Mistake is why it could not be read, with its place, or nil.
@@ -42,7 +44,10 @@ func (s *Sandbox) SetGrants(all []Grant) {
 	for _, g := range all {
 		g.Program = filepath.Clean(g.Program)
 		if other, twice := found[g.Program]; twice && g.Mistake == nil {
-			g.Mistake = g.explain(fmt.Errorf("%s is about the same program: make one block of both", other.Place))
+			g.Mistake = g.explain(fmt.Errorf("%s is about the same program: make one block of both, with an allow block for each argument list", other.Place))
+		}
+		if err := g.checkCalls(); err != nil && g.Mistake == nil {
+			g.Mistake = g.explain(err)
 		}
 		found[g.Program] = g
 	}
@@ -54,8 +59,10 @@ func (s *Sandbox) SetGrants(all []Grant) {
 func (s *Sandbox) endIdle() {
 	needed := map[rights]bool{}
 	for _, g := range *s.grants.Load() {
-		if r, err := s.rights(g, permittedCapabilities()); err == nil {
-			needed[r] = true
+		for _, one := range g.perCall() {
+			if r, err := s.rights(one, permittedCapabilities()); err == nil {
+				needed[r] = true
+			}
 		}
 	}
 	s.mu.Lock()
@@ -138,13 +145,14 @@ func (s *Sandbox) GrantErrorsOfService(ctx context.Context) []error {
 func (s *Sandbox) grantErrors(agent capabilities) (errs []error) {
 	all := *s.grants.Load()
 	for _, program := range slices.Sorted(maps.Keys(all)) {
-		g := all[program]
-		r, err := s.rights(g, agent)
-		if err == nil {
-			_, err = s.admission.admitGranted(program, r.as)
-		}
-		if err != nil {
-			errs = append(errs, g.explain(err))
+		for _, g := range all[program].perCall() {
+			r, err := s.rights(g, agent)
+			if err == nil {
+				_, err = s.admission.admitGranted(program, r.as)
+			}
+			if err = g.explain(err); err != nil && !slices.ContainsFunc(errs, func(e error) bool { return e.Error() == err.Error() }) {
+				errs = append(errs, err)
+			}
 		}
 	}
 	return errs
@@ -152,32 +160,21 @@ func (s *Sandbox) grantErrors(agent capabilities) (errs []error) {
 
 // admitGranted returns how to run a command whose program has a grant.
 func (s *Sandbox) admitGranted(g Grant, c Command) (request, rights, error) {
-	r, err := s.rights(g, permittedCapabilities())
+	written := c.Line
+	if c.Written != nil {
+		written = c.Written
+	}
+	one, err := g.forArguments(written[1:])
+	var r rights
+	if err == nil {
+		r, err = s.rights(one, permittedCapabilities())
+	}
 	var file string
 	if err == nil {
 		file, err = s.admission.admitGranted(g.Program, r.as)
-	}
-	if err == nil {
-		written := c.Line
-		if c.Written != nil {
-			written = c.Written
-		}
-		err = g.allows(written[1:])
 	}
 	if err != nil {
 		return request{}, rights{}, g.explain(err)
 	}
 	return request{File: file, Environment: []string{servicePath}}, r, nil
-}
-
-// allows reports why a command may not have these arguments.
-func (g Grant) allows(arguments []string) error {
-	if g.Arguments == nil || slices.Equal(g.Arguments, arguments) {
-		return nil
-	}
-	quoted := make([]string, 0, 1+len(g.Arguments))
-	for _, word := range append([]string{g.Program}, g.Arguments...) {
-		quoted = append(quoted, fmt.Sprintf("%q", word))
-	}
-	return fmt.Errorf("arguments allows nothing but command = [%s]", strings.Join(quoted, ", "))
 }

@@ -229,7 +229,7 @@ func TestTwoGrantsForOneProgramAreAMistake(t *testing.T) {
 	t.Parallel()
 	s := granting(t, Grant{Program: "/bin/true", User: "root"}, Grant{Program: "/bin//true"})
 	errs := s.GrantErrors()
-	want := `agent.hcl:2: program "/bin/true": agent.hcl:1 is about the same program: make one block of both`
+	want := `agent.hcl:2: program "/bin/true": agent.hcl:1 is about the same program: make one block of both, with an allow block for each argument list`
 	if len(errs) != 1 || errs[0].Error() != want {
 		t.Errorf("got %v, want %s", errs, want)
 	}

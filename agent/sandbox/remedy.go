@@ -61,7 +61,7 @@ func (s *Sandbox) remedy(r request, with rights, output string) string {
 				return fmt.Sprintf("%s has to include the group %d", pingGroups, with.as.group())
 			}
 			more := with.capabilities | 1<<needed.capability
-			return s.grantLine(r, fmt.Sprintf("capabilities = [%s]", strings.Join(quoted(more.names()), ", ")))
+			return s.grantLine(r, "capabilities = "+hclList(more.names()))
 		}
 	}
 	if !with.isRoot() {

@@ -1,0 +1,65 @@
+package sandbox
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Call is one of several argument lists that a Grant allows.
+type Call struct {
+	// Arguments must not be nil. An empty list allows the program without arguments.
+	Arguments []string
+	// User and Capabilities override those of the Grant if they are set.
+	User         string
+	Capabilities []string
+}
+
+// checkCalls reports why the calls of a grant are ambiguous.
+func (g Grant) checkCalls() error {
+	if len(g.Calls) > 0 && g.Arguments != nil {
+		return errors.New("it has both arguments and allow blocks: move arguments into an allow block")
+	}
+	for i, call := range g.Calls {
+		if call.Arguments == nil {
+			return errors.New("an allow block has no argument list: write arguments = [] to allow a command without arguments")
+		}
+		if slices.ContainsFunc(g.Calls[:i], func(other Call) bool { return slices.Equal(other.Arguments, call.Arguments) }) {
+			return fmt.Errorf("two allow blocks have arguments = %s: remove one", hclList(call.Arguments))
+		}
+	}
+	return nil
+}
+
+// perCall returns a grant without Calls for each call, or the grant itself if it has none.
+func (g Grant) perCall() []Grant {
+	if len(g.Calls) == 0 {
+		return []Grant{g}
+	}
+	all := make([]Grant, len(g.Calls))
+	for i, call := range g.Calls {
+		one := g
+		one.Calls, one.Arguments, one.User = nil, call.Arguments, cmp.Or(call.User, g.User)
+		if call.Capabilities != nil {
+			one.Capabilities = call.Capabilities
+		}
+		all[i] = one
+	}
+	return all
+}
+
+// forArguments returns the grant that applies to a command with these arguments, or why none does.
+func (g Grant) forArguments(arguments []string) (Grant, error) {
+	var allowed []string
+	for _, one := range g.perCall() {
+		if one.Arguments == nil || slices.Equal(one.Arguments, arguments) {
+			return one, nil
+		}
+		allowed = append(allowed, hclList(append([]string{g.Program}, one.Arguments...)))
+	}
+	return Grant{}, fmt.Errorf("arguments allows nothing but command = %s", strings.Join(allowed, " or "))
+}
+
+func hclList(words []string) string { return "[" + strings.Join(quoted(words), ", ") + "]" }
