@@ -45,7 +45,7 @@ func TestKinds_EachFieldOfDesiredStoresOneKind(t *testing.T) {
 func TestCheckKinds_MatchTheFieldsOfHealthCheck(t *testing.T) {
 	t.Parallel()
 	for field := range reflect.TypeFor[HealthCheck]().Fields() {
-		if field.Type.Kind() != reflect.Pointer {
+		if field.Type.Kind() != reflect.Pointer || field.Type.Elem().Kind() != reflect.Struct {
 			continue
 		}
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
