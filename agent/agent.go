@@ -145,7 +145,7 @@ func (a *Agent) assemble() {
 	a.upgrades = make(chan upgrade)
 	a.reloaded.Store(&a.config)
 	a.checker = check.New(check.Config{
-		Prober: a.plane.prober, Starter: a.plane.starter,
+		Prober: a.plane.prober, Starter: a.plane.starter, Files: a.plane.files,
 		Changed: a.healthChanged, Publish: a.publish, Log: a.log,
 		Presence: presence{a.store, func() *vrrp.Engine { return a.engine }},
 	})

@@ -42,6 +42,8 @@ type dataplane struct {
 	checkCommand func(sandbox.Command) spec.FieldErrors
 	// programs are run by prober and notifier; nil where nothing runs.
 	programs *sandbox.Sandbox
+	// files are the tracked files of check scripts; nil where none is read.
+	files *check.Files
 	// facts are those of the machine, and modules what its kernel's IPVS has; nil where it is not touched.
 	facts   func() (spec.Facts, error)
 	modules func() (ipvs.Modules, error)
@@ -136,13 +138,15 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 	if err != nil {
 		return dataplane{}, err
 	}
+	files := check.NewFiles(c.TrackedFiles)
 	return dataplane{
 		network:       vrrp.RawNetwork{},
 		timestamps:    timestamps,
 		links:         interfaces,
 		table:         balancing.table,
 		settings:      settings,
-		prober:        check.Network{Sandbox: programs, VIPs: vips},
+		prober:        check.Network{Sandbox: programs, VIPs: vips, Files: files},
+		files:         files,
 		starter:       connector,
 		notifier:      hook.NewNetwork(programs),
 		checkCommand:  programs.Check,
@@ -158,7 +162,7 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		close: func() error {
 			routes.Close()
 			vips.Close()
-			return errors.Join(programs.Close(), interfaces.Close(), balancing.close(), connector.Close())
+			return errors.Join(programs.Close(), interfaces.Close(), balancing.close(), connector.Close(), files.Close())
 		},
 	}, nil
 }

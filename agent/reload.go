@@ -29,6 +29,9 @@ func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err
 	a.settings.SetDriftPolicy(drift.Policy(c.DriftPolicy))
 	a.rules.SetDriftPolicy(drift.Policy(c.DriftPolicy))
 	a.setPrograms(c)
+	if a.plane.files != nil {
+		a.plane.files.Allow(c.TrackedFiles)
+	}
 	for _, l := range a.listeners {
 		errs = append(errs, l.reload())
 	}

@@ -34,6 +34,12 @@ func (a *Agent) validateScript(_ context.Context, v spec.CheckScript) spec.Field
 	if v.Process != "" {
 		return a.plane.checkProcess()
 	}
+	if v.File != "" {
+		if a.plane.files == nil {
+			return nil
+		}
+		return a.plane.files.Check(v.File)
+	}
 	errs := a.plane.checkCommand(sandbox.Command{Line: v.Command, Content: v.Content})
 	for i := range errs {
 		errs[i].Detail += check.SuggestProcess(v.Command)

@@ -104,7 +104,7 @@ func TestScriptContentThatADirectorForbidsIsAnErrorAtPlan(t *testing.T) {
 	wantRefusal(t, providerBlock(directors)+config, "On d2: "+why)
 }
 
-func TestProcessIsSetChangedAndRemoved(t *testing.T) {
+func TestProcessAndFileAreSetChangedAndRemoved(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	with := func(lines string) string {
@@ -116,7 +116,7 @@ func TestProcessIsSetChangedAndRemoved(t *testing.T) {
 			for name, d := range directors {
 				got := d.store.Desired().CheckScripts["gateway"]
 				if diff := cmp.Diff(want,
-					spec.CheckScript{Command: got.Command, Processes: got.Processes}); diff != "" {
+					spec.CheckScript{Command: got.Command, Processes: got.Processes, File: got.File}); diff != "" {
 					t.Errorf("%s (-want +got):\n%s", name, diff)
 				}
 			}
@@ -134,6 +134,9 @@ func TestProcessIsSetChangedAndRemoved(t *testing.T) {
 			PostApplyFunc: tell(spec.CheckScript{Processes: spec.Processes{Process: "haproxy",
 				Arguments: []string{"-f", "/etc/haproxy/web.cfg"}, Quorum: 2}})},
 		imported,
+		resource.TestStep{Config: with(`file = "/run/a"`), PostApplyFunc: tell(spec.CheckScript{File: "/run/a"})},
+		imported,
+		resource.TestStep{Config: with(`file = "/run/b"`), PostApplyFunc: tell(spec.CheckScript{File: "/run/b"})},
 		resource.TestStep{Config: with(`command = ["/scripts/ping"]`),
 			PostApplyFunc: tell(spec.CheckScript{Command: []string{"/scripts/ping"}})},
 	)

@@ -19,6 +19,8 @@ type Config struct {
 	Prober Prober
 	// Starter runs checks without a goroutine, usually a Connector. If it is nil, Prober runs all checks.
 	Starter Starter
+	// Files are those that Prober reads. A change to one starts a round immediately. It may be nil.
+	Files *Files
 	// Log gets changes of health at level Info, and single results at Debug. It may be nil.
 	Log *slog.Logger
 	// Changed is called after results have changed the health of something. It gets the names of the virtual servers,
@@ -40,6 +42,7 @@ type Config struct {
 // Checker checks what Set says, and knows the health of everything.
 type Checker struct {
 	prober          Prober
+	files           *Files
 	log             *slog.Logger
 	changed         func(virtualServers ...string)
 	publish         func(...spec.Event)
@@ -103,6 +106,7 @@ func New(c Config) *Checker {
 	}
 	return &Checker{
 		prober:          c.Prober,
+		files:           c.Files,
 		log:             c.Log,
 		changed:         c.Changed,
 		publish:         c.Publish,
@@ -306,7 +310,7 @@ func (c *Checker) stopChecks(t *target) {
 		return
 	}
 	delete(c.series, s.key())
-	s.stopAwaitingProcesses()
+	s.stopWatching()
 	switch {
 	case s.end != nil:
 		s.end(context.Canceled)

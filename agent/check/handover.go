@@ -115,6 +115,9 @@ func (c *Checker) resumeChecks(t *target, due time.Time) {
 			c.unscheduled = append(c.unscheduled, s)
 		} else {
 			c.waiting.add(s)
+			if s.round.trackedFile() != "" {
+				c.advance(s, 0) // the file is watched from its first round in this process
+			}
 		}
 	}
 	s.targets = append(s.targets, t)

@@ -72,9 +72,10 @@ func (r round) canonical() string {
 		Command                          []string
 		Content                          string
 		Processes                        spec.Processes
+		File                             string
 	}{
 		spec.Duration(r.interval), spec.Duration(r.retryInterval), spec.Duration(r.timeout), nil,
-		r.script.Command, r.script.Content, r.script.Processes,
+		r.script.Command, r.script.Content, r.script.Processes, r.script.File,
 	}
 	if r.server != nil {
 		kinds := *r.server
@@ -86,6 +87,14 @@ func (r round) canonical() string {
 		return fmt.Sprintf("%p: %v", r.server, err)
 	}
 	return string(text)
+}
+
+// trackedFile returns the path of the file that the round reads, or "".
+func (r round) trackedFile() string {
+	if r.server != nil && r.server.Script != nil {
+		return r.server.Script.File
+	}
+	return r.script.File
 }
 
 func (p *plan) key() probeKey {

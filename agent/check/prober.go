@@ -53,6 +53,7 @@ func newServerCheck(v *spec.HealthCheck, scripts map[string]spec.CheckScript) *S
 			Command:       script.Command,
 			Content:       script.Content,
 			Processes:     script.Processes,
+			File:          script.File,
 			DynamicWeight: v.Script.DynamicWeight,
 		}
 	}
@@ -68,17 +69,18 @@ func (c ServerCheck) onlyConnects() bool {
 // ServerScript is the check script of a health check.
 type ServerScript struct {
 	Name string
-	// Command, Content and Processes are those of the script, or empty if it does not exist.
+	// Command, Content, Processes and File are those of the script, or empty if it does not exist.
 	Command   []string
 	Content   string
 	Processes spec.Processes
+	File      string
 	// DynamicWeight is that of spec.ScriptCheck.
 	DynamicWeight bool
 }
 
 // missing reports whether the script does not exist.
 func (s *ServerScript) missing() bool {
-	return len(s.Command) == 0 && s.Content == "" && s.Processes.Process == ""
+	return len(s.Command) == 0 && s.Content == "" && s.Processes.Process == "" && s.File == ""
 }
 
 // Weight is a success with a weight for the server. It is returned as an error, like io.EOF.
@@ -102,12 +104,17 @@ type Network struct {
 	Dial func(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error)
 	// VIPs probes the VIP for the checks that require it. If it is nil, they fail.
 	VIPs VIPProber
+	// Files reads tracked files. If it is nil, their scripts fail.
+	Files *Files
 }
 
 // Script implements Prober.
 func (n Network) Script(ctx context.Context, script spec.CheckScript) error {
 	if script.Process != "" {
 		return findProcesses(script.Processes)
+	}
+	if script.File != "" {
+		return n.Files.probe(ctx, script.File)
 	}
 	command := sandbox.Command{Line: script.Command, Content: script.Content}
 	return scriptReason(n.Sandbox.Run(ctx, command), command)
@@ -190,7 +197,7 @@ func (n Network) probes(check ServerCheck) []namedProbe {
 			named,
 			namedProbe{
 				"script",
-				scriptProbe{sandbox: n.Sandbox, service: check.Server.VirtualServer, script: *check.Script},
+				scriptProbe{sandbox: n.Sandbox, files: n.Files, service: check.Server.VirtualServer, script: *check.Script},
 			},
 		)
 	}

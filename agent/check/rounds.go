@@ -57,7 +57,7 @@ func (c *Checker) stopRounds() {
 		s.end(context.Canceled)
 	}
 	for _, s := range c.series {
-		s.stopAwaitingProcesses()
+		s.stopWatching()
 	}
 	c.mu.Unlock()
 	over := make(chan struct{})
@@ -168,7 +168,8 @@ func inTurns(all []*series) []*series {
 
 // startRound starts a round of a series.
 func (c *Checker) startRound(ctx context.Context, s *series, now time.Time) {
-	s.stopAwaitingProcesses()
+	s.stopWatching()
+	s.fileChanged = c.files.nextChange(s.round.trackedFile())
 	c.counts.begun(now.Sub(s.due), s.round.interval)
 	s.lastDue = s.due
 	if s.needsTimeout = c.startWithoutGoroutine(s, now); s.needsTimeout {
@@ -260,7 +261,7 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 			c.recordResult(s, r, &changes)
 		}
 		c.scheduleNext(s, r.at)
-		c.awaitProcesses(s, r.running)
+		c.watch(s, r.running)
 	}
 
 	// Run sleeps until nextWakeup, and does not know of a free slot or an earlier round.
@@ -294,26 +295,6 @@ func (c *Checker) advance(s *series, delay time.Duration) {
 		c.waiting.put(s, due)
 		c.wake()
 	}
-}
-
-// awaitProcesses starts the next round of a series as soon as one of the processes ends that the last round found.
-func (c *Checker) awaitProcesses(s *series, found *RunningProcesses) {
-	if found == nil || len(found.processes) == 0 {
-		return
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	s.stopAwaiting = cancel
-	c.rounds.Go(func() {
-		if !found.wait(ctx) {
-			return
-		}
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if ctx.Err() == nil { // otherwise that round has started, or there will be none
-			c.waiting.put(s, time.Now())
-			c.wake()
-		}
-	})
 }
 
 // recordResult passes a result to all targets of a series.
@@ -417,8 +398,10 @@ type series struct {
 	// stuck: the current round hangs, and no longer counts towards the limit.
 	stuck bool
 	last  result
-	// stopAwaiting ends the wait for processes that the last round found. It is nil without such a wait.
-	stopAwaiting context.CancelFunc
+	// fileChanged is closed once the tracked file has changed since the last round started. It is nil without a file.
+	fileChanged <-chan struct{}
+	// cancelWatch ends the wait for a change between two rounds. It is nil without such a wait.
+	cancelWatch context.CancelFunc
 }
 
 // result is the result of a round.
@@ -481,14 +464,6 @@ func (s *series) leave(t *target) (abandoned bool) {
 	}
 	t.series = nil
 	return len(s.targets) == 0
-}
-
-// stopAwaitingProcesses ends the wait for processes, if there is one.
-func (s *series) stopAwaitingProcesses() {
-	if s.stopAwaiting != nil {
-		s.stopAwaiting()
-		s.stopAwaiting = nil
-	}
 }
 
 // schedule sets the time of the next round after one that has ended now, and returns how many rounds are skipped

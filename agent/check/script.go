@@ -25,6 +25,7 @@ const (
 // scriptProbe runs a check script for a real server.
 type scriptProbe struct {
 	sandbox *sandbox.Sandbox
+	files   *Files
 	service string
 	script  ServerScript
 }
@@ -36,6 +37,9 @@ func (p scriptProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	}
 	if p.script.Processes.Process != "" {
 		return findProcesses(p.script.Processes)
+	}
+	if p.script.File != "" {
+		return p.files.probe(ctx, p.script.File)
 	}
 	command := sandbox.Command{Content: p.script.Content, Environment: []string{
 		EnvVirtualServer + "=" + p.service,

@@ -44,6 +44,7 @@ func (c Config) Changed(other Config) []string {
 	programs("capabilities", func(p Program) any { return p.Capabilities })
 	programs("arguments", func(p Program) any { return p.Arguments })
 	programs("allow", func(p Program) any { return p.Allow })
+	compare("tracked_files", slices.Equal(c.TrackedFiles, other.TrackedFiles))
 	compare("metrics.listen", c.MetricsListen == other.MetricsListen)
 	compare("partners.endpoints", maps.Equal(c.Partners.Endpoints, other.Partners.Endpoints))
 	compare("partners.cert_file", c.Partners.CertFile == other.Partners.CertFile)
@@ -69,7 +70,7 @@ func byPath(programs []Program, setting func(Program) any) map[string]any {
 func Reloadable(name string) bool {
 	return slices.Contains([]string{
 		"drift_policy", "on_stop", "auth.clients", "program.user", "program.capabilities", "program.arguments",
-		"program.allow",
+		"program.allow", "tracked_files",
 		"partners.endpoints", "partners.cert_file", "partners.ca_file", "limits.objects", "limits.connections", "log.level",
 	}, name)
 }

@@ -92,6 +92,8 @@ type Config struct {
 	Scripts Scripts
 	// Programs have other rights than Scripts gives.
 	Programs []Program
+	// TrackedFiles are the only files that check scripts may read.
+	TrackedFiles []string
 	// MetricsListen is the address of a second listener that serves /metrics alone; "" for none.
 	MetricsListen string
 	Partners      Partners
@@ -191,6 +193,8 @@ type file struct {
 	StartupHold    *string `hcl:"startup_hold"`
 	LinkUpHold     *string `hcl:"link_up_hold"`
 
+	TrackedFiles []string `hcl:"tracked_files,optional"`
+
 	TLS     *TLS     `hcl:"tls,block"`
 	Auth    *Auth    `hcl:"auth,block"`
 	Scripts *Scripts `hcl:"scripts,block"`
@@ -271,6 +275,7 @@ func (f file) config() (Config, error) {
 		LinkUpHold:     DefaultLinkUpHold,
 		TLS:            f.TLS,
 		Auth:           f.Auth,
+		TrackedFiles:   f.TrackedFiles,
 	}
 	for _, d := range []struct {
 		name    string
@@ -377,6 +382,11 @@ func (c Config) Validate() error {
 	}
 	if !filepath.IsAbs(c.Scripts.Directory) {
 		refuse("scripts.directory: %q is not an absolute path", c.Scripts.Directory)
+	}
+	for _, file := range c.TrackedFiles {
+		if err := spec.ValidateTrackedFile(file); err != nil {
+			refuse("tracked_files: %w", err)
+		}
 	}
 	if d := c.Scripts.Limits.CPUTime; d < minScriptCPUTime || d > maxScriptCPUTime || d%time.Second != 0 {
 		refuse("scripts.cpu_time: %s is out of range: use %s to %s, in whole seconds", d, minScriptCPUTime, maxScriptCPUTime)

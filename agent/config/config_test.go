@@ -19,6 +19,7 @@ on_stop         = "keep"
 resync_interval = "10s"
 startup_hold    = "7s"
 link_up_hold    = "8s"
+tracked_files   = ["/etc/lvs-agent/maintenance"]
 
 tls {
   cert_file      = "/etc/lvs-agent/server.pem"
@@ -147,6 +148,7 @@ func TestParseRefuses(t *testing.T) {
 	for name, tt := range map[string]struct{ src, want string }{
 		"a misspelt key, with its line and the nearest known": {"\nlisten_ = \"127.0.0.1:1\"", `agent.hcl:2: Unsupported argument: An argument named "listen_" is not expected here. Did you mean "listen"?`},
 		"broken HCL":                         {"listen = ", "agent.hcl:1"},
+		"a relative tracked file":            {`tracked_files = ["down"]`, `tracked_files: "down" is not a valid file path`},
 		"an unknown data plane":              {`dataplane = "ebpf"`, `dataplane: "ebpf" is not known: use "kernel" or "memory"`},
 		"an unknown policy":                  {`drift_policy = "ignore"`, "drift_policy"},
 		"an unknown end":                     {`on_stop = "delete"`, "on_stop"},

@@ -14,12 +14,13 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// CheckScript is one of two things. It is a program on the director, which runs without a shell and passes with exit
-// status 0. Or it names processes that have to run there, and starts nothing.
+// CheckScript is a test on the director: a program that runs without a shell and passes with exit status 0, processes
+// that have to run, or a tracked file that passes unless it contains a nonzero number.
 type CheckScript struct {
 	Command []string `json:"command,omitempty" required:"false" minItems:"1" doc:"absolute path of the program inside the agent's scripts.directory, or of one that its file names, and its arguments; in those, ${address} and ${port} are the real server's that the script checks"`
 	Content string   `json:"content,omitempty" required:"false" maxLength:"65536" doc:"instead of a command: the text of the script, which begins with a line such as #!/bin/sh; only where the agent's file allows it (scripts.allow_inline)"`
 	Processes
+	File     string   `json:"file,omitzero" required:"false" doc:"instead of a command: absolute path of a file that tracked_files in agent.hcl lists; fails while the file starts with a nonzero number, and passes otherwise or if it is missing"`
 	Interval Duration `json:"interval" required:"false" doc:"default 1s; time between two runs, from start to start; 10ms to 24h"`
 	Timeout  Duration `json:"timeout" required:"false" doc:"default: the interval; after this the program and all it started are killed and the run has failed; at most the interval"`
 	Rise     int      `json:"rise" minimum:"1" maximum:"255" required:"false" default:"1" doc:"passes in a row that turn failing into passing"`
@@ -64,6 +65,15 @@ func (p Processes) validate(e *FieldErrors) {
 		}
 	}
 	e.within("/quorum", p.Quorum, 0, maxProcesses)
+}
+
+// ValidateTrackedFile reports why a path cannot name a tracked file. Paths are compared as text, so each has one form.
+func ValidateTrackedFile(file string) error {
+	if !path.IsAbs(file) || path.Clean(file) != file || file == "/" || strings.ContainsFunc(file, unicode.IsControl) {
+		return fmt.Errorf("%q is not a valid file path: use an absolute path without '.', '..', extra slashes or control "+
+			"characters, such as /etc/lvs-agent/maintenance", OneLine(file))
+	}
+	return nil
 }
 
 // Parts of a command's arguments that stand for the real server that is checked.
@@ -153,13 +163,19 @@ func (v *CheckScript) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 func (v *CheckScript) Validate() FieldErrors {
 	var errs FieldErrors
 	switch {
+	case v.File != "" && (v.Process != "" || v.Content != "" || len(v.Command) > 0):
+		errs.add("/file", "a check script with a file cannot have a command, content or process: remove one")
+	case v.File != "":
+		if err := ValidateTrackedFile(v.File); err != nil {
+			errs.add("/file", "%s", err)
+		}
 	case v.Process != "" && len(v.Command) > 0:
 		errs.add("/process", "a check script has a process or a command, not both: remove one")
 	case v.Process != "" && v.Content != "":
 		errs.add("/process", "a check script has a process or a content, not both: remove one")
 	case v.Process != "":
 	case v.Content == "" && len(v.Command) == 0:
-		errs.add("/command", "a command is needed: a list of the program's absolute path and its arguments; or content, the text of a script; or process, the name of one that has to run")
+		errs.add("/command", "a command is needed: a list of the program's absolute path and its arguments; or content, the text of a script; or process, the name of one that has to run; or file, the path of a tracked file")
 	case v.Content == "":
 		errs.command("/command", v.Command)
 	case len(v.Command) > 0:

@@ -377,7 +377,7 @@ func TestValidateCheckScript(t *testing.T) {
 		"good":           {func(*CheckScript) {}, nil},
 		"no arguments":   {func(v *CheckScript) { v.Command = v.Command[:1] }, nil},
 		"empty argument": {func(v *CheckScript) { v.Command[1] = "" }, nil},
-		"no command":     {func(v *CheckScript) { v.Command = nil }, one("/command", "a command is needed: a list of the program's absolute path and its arguments; or content, the text of a script; or process, the name of one that has to run")},
+		"no command":     {func(v *CheckScript) { v.Command = nil }, one("/command", "a command is needed: a list of the program's absolute path and its arguments; or content, the text of a script; or process, the name of one that has to run; or file, the path of a tracked file")},
 		"text":           {content("#!/bin/sh\nexit 0\n"), nil},
 		"text for an interpreter with an argument": {content("#! /usr/bin/awk  -f \nBEGIN {}"), nil},
 		"text and a command":                       {func(v *CheckScript) { v.Content = "#!/bin/sh\n" }, one("/content", "a check script has a command or a content, not both: remove one")},

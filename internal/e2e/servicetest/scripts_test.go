@@ -30,6 +30,8 @@ cat >/etc/lvs-agent/agent.hcl <<-'X'
 	program "/etc/keepalived/start.sh" {
 	  user         = "root"
 	  capabilities = []
+	  allow { arguments = ["api"] }
+	  allow { arguments = ["web"] }
 	}
 X
 mkdir -p /etc/keepalived
@@ -101,7 +103,13 @@ func TestScriptsInTheService(t *testing.T) {
 		call("--request", "PUT", "--data", string(body), "http://agent/v1/check-scripts/"+name)
 	}
 	call("--request", "PUT", "--data", `{"process":"haproxy","interval":"1h"}`, "http://agent/v1/check-scripts/process")
-	call("--request", "PUT", "--data", `{"command":["/etc/keepalived/start.sh"],"interval":"1h","timeout":"1m"}`,
+	const tracked = `{"file":"/etc/lvs-agent/maintenance","interval":"1h"}`
+	if got := call("--request", "PUT", "--data", tracked, "http://agent/v1/check-scripts/file"); !strings.Contains(got, "add it to tracked_files") {
+		t.Errorf("a file that agent.hcl does not list: %s", got)
+	}
+	shell(t, m, `echo 'tracked_files = ["/etc/lvs-agent/maintenance"]' >>/etc/lvs-agent/agent.hcl; systemctl reload lvs-agent`)
+	call("--request", "PUT", "--data", tracked, "http://agent/v1/check-scripts/file")
+	call("--request", "PUT", "--data", `{"command":["/etc/keepalived/start.sh","web"],"interval":"1h","timeout":"1m"}`,
 		"http://agent/v1/check-scripts/granted")
 
 	scripts := func() map[string]spec.CheckScriptStatus {
@@ -154,4 +162,14 @@ func TestScriptsInTheService(t *testing.T) {
 	eventually("the end of haproxy is noticed", func(all map[string]spec.CheckScriptStatus) bool {
 		return !all["process"].Passing && all["process"].Reason == "no process haproxy runs"
 	})
+	for _, step := range []struct{ command, reason string }{
+		{"umask 022; echo 1 >/etc/lvs-agent/maintenance", "/etc/lvs-agent/maintenance contains a nonzero number"},
+		{"chmod 600 /etc/lvs-agent/maintenance", "the agent cannot read /etc/lvs-agent/maintenance"},
+		{"rm /etc/lvs-agent/maintenance", ""},
+	} {
+		shell(t, m, step.command)
+		eventually(step.command, func(all map[string]spec.CheckScriptStatus) bool {
+			return all["file"].Passing == (step.reason == "") && strings.HasPrefix(all["file"].Reason, step.reason)
+		})
+	}
 }

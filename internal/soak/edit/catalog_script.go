@@ -29,9 +29,11 @@ func scriptEdits(all scope) {
 	timeoutEdits(s.in("timeouts"))
 	s.right(`name="gateway"; interval="12s"; rise=2; fall=2; directors=local.directors`)
 
-	s = s.and(with(`command=; content=; process=; arguments=; quorum=; timeout=`))
+	s = s.and(with(`command=; content=; process=; file=; arguments=; quorum=; timeout=`))
 	s.right(`command=["/run/scripts/true"]; content="#!/bin/sh\nexit 0"; process="lvs-agent"`)
 	s.wrong(`command=["/run/scripts/false"]; command=["/run/scripts/missing"]; content="#!/bin/sh\nexit 1"; process="haproxy"`)
+	s.right(`file="/run/scripts/maintenance"`)
+	s.wrong(`file="/run/scripts/unlisted"`)
 	s.right(`arguments=["run"]; quorum=1`, with(`process="lvs-agent"`))
 	s.wrong(`arguments=["serve"]; quorum=50`, with(`process="lvs-agent"`))
 	s.right(`timeout="9s"`, with(`command=["/run/scripts/sleep", "0.3"]`))
@@ -41,5 +43,5 @@ func scriptEdits(all scope) {
 		c.resetChecks()
 		c.addScript()
 		c.assign(service+".health_check", slowTiming+`; script.name=lvs_check_script.probe.name`)
-	})).wrong(`command=["/run/scripts/false"]`, with(`content=`))
+	})).wrong(`command=["/run/scripts/false"]`, with(`content=; file=`))
 }

@@ -49,7 +49,7 @@ func newSite(ctx context.Context, agent string, topology edit.Topology) (s *site
 		return nil, err
 	}
 	s = &site{topology: topology}
-	options := fmt.Sprintf("scripts {\n directory = %q\n allow_inline = true\n}", scriptDir)
+	options := fmt.Sprintf("scripts {\n directory = %q\n allow_inline = true\n}\ntracked_files = [%q]", scriptDir, scriptDir+"/maintenance")
 	if s.Site, err = fixture.NewSite(ctx, fixture.Config{Binary: agent, Dir: os.TempDir(), Options: options, Readers: true}); err != nil {
 		return nil, err
 	}

@@ -25,6 +25,7 @@ type checkScriptModel struct {
 	Process   types.String         `tfsdk:"process"`
 	Arguments types.List           `tfsdk:"arguments"`
 	Quorum    types.Int64          `tfsdk:"quorum"`
+	File      types.String         `tfsdk:"file"`
 	Interval  timetypes.GoDuration `tfsdk:"interval"`
 	Timeout   timetypes.GoDuration `tfsdk:"timeout"`
 	Rise      types.Int64          `tfsdk:"rise"`
@@ -45,6 +46,10 @@ func (m *checkScriptModel) ToSpec(string) spec.CheckScript {
 	if m.Process.IsUnknown() {
 		v.Process = "process" // any valid name will do until it is known
 	}
+	v.File = m.File.ValueString()
+	if m.File.IsUnknown() {
+		v.File = "/file" // any valid path will do until it is known
+	}
 	v.Interval = attribute.DurationOr(m.Interval, v.Interval, attribute.LongestInterval)
 	v.Timeout = attribute.DurationOr(m.Timeout, v.Interval, attribute.ShortestTimeout)
 	v.Rise, v.Fall = attribute.IntOr(m.Rise, v.Rise), attribute.IntOr(m.Fall, v.Fall)
@@ -58,6 +63,7 @@ func (m *checkScriptModel) FromSpecs(actual map[string]spec.CheckScript) {
 	m.Process = attribute.StringOrNull(v.Process, m.Process)
 	m.Arguments = attribute.StringListValue(v.Arguments, m.Arguments)
 	m.Quorum = attribute.IntOrNull(v.Quorum, m.Quorum)
+	m.File = attribute.StringOrNull(v.File, m.File)
 	m.Interval, m.Timeout = attribute.DurationValue(v.Interval), attribute.DurationValue(v.Timeout)
 	m.Rise, m.Fall = types.Int64Value(int64(v.Rise)), types.Int64Value(int64(v.Fall))
 }
@@ -77,8 +83,8 @@ func (m *checkScriptModel) SetComputed() {
 func checkScriptSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultCheckScript()
 	return schema.Schema{
-		MarkdownDescription: "A program on the directors whose exit status says pass (0) or fail (anything else), or " +
-			"a `process` that has to run there. A VRRP instance tracks it with `track_scripts`, and a virtual server " +
+		MarkdownDescription: "A program on the directors whose exit status says pass (0) or fail (anything else), " +
+			"a `process` that has to run there, or a tracked `file`. A VRRP instance tracks it with `track_scripts`, and a virtual server " +
 			"checks its real servers with it (`health_check.script`).",
 		Attributes: map[string]schema.Attribute{
 			"name": attribute.Name("check script"),
@@ -88,7 +94,7 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 				MarkdownDescription: "Absolute path of the program, and its arguments. It runs without a shell. It " +
 					"must be inside the agent's `scripts.directory`, or the agent's file must name it, and nobody but " +
 					"its owner may be able to write to it. In arguments, `$${address}` and `$${port}` are those of the real server that it checks. This, " +
-					"`content` or `process` is needed.",
+					"`content`, `process` or `file` is needed.",
 			},
 			"content": schema.StringAttribute{
 				Optional: true,
@@ -112,6 +118,12 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 				Optional: true,
 				MarkdownDescription: "With `process`: how many such processes have to run, up to 10,000. One, if it " +
 					"is left out.",
+			},
+			"file": schema.StringAttribute{
+				Optional: true,
+				MarkdownDescription: "Instead of a `command`: absolute path of a file on the director. The script " +
+					"fails while the file starts with a nonzero number, and passes otherwise or if the file is " +
+					"missing. `tracked_files` in `agent.hcl` must list the path.",
 			},
 			"interval": attribute.Duration(d.Interval, "Time between two runs, from start to start: `10ms` to `24h`."),
 			"timeout": schema.StringAttribute{
