@@ -162,12 +162,17 @@ func TestHTTPOfNginx(t *testing.T) {
 		check spec.HTTPCheck
 		want  string
 	}{
-		"healthy":                  {80, get("/health", json(map[string]string{"/status": "up", "/checks/0/ok": "true"})), "passed"},
-		"sick":                     {80, get("/sick"), "status 503, want 200-299"},
-		"sick in JSON":             {80, get("/sick", json(map[string]string{"/status": "up"}), func(v *spec.HTTPCheck) { v.ExpectedStatus = []spec.StatusRange{{First: 200, Last: 599}} }), `the answer has "down" at "/status", want "up"`},
-		"HEAD":                     {80, get("/private/page", who("lvs", "s3cret"), func(v *spec.HTTPCheck) { v.Method = "HEAD" }), "passed"},
-		"not there":                {80, get("/nowhere"), "status 404, want 200-299"},
-		"too large":                {80, get("/large"), "the answer is longer than 1024 KiB: check a path with a short answer"},
+		"healthy":          {80, get("/health", json(map[string]string{"/status": "up", "/checks/0/ok": "true"})), "passed"},
+		"sick":             {80, get("/sick"), "status 503, want 200-299"},
+		"sick in JSON":     {80, get("/sick", json(map[string]string{"/status": "up"}), func(v *spec.HTTPCheck) { v.ExpectedStatus = []spec.StatusRange{{First: 200, Last: 599}} }), `the answer has "down" at "/status", want "up"`},
+		"HEAD":             {80, get("/private/page", who("lvs", "s3cret"), func(v *spec.HTTPCheck) { v.Method = "HEAD" }), "passed"},
+		"not there":        {80, get("/nowhere"), "status 404, want 200-299"},
+		"too large":        {80, get("/large"), "the answer is longer than 1024 KiB: check a path with a short answer"},
+		"large, by digest": {80, get("/large", func(v *spec.HTTPCheck) { v.ExpectedDigest = "de89461b64701958984c95d1bfb0065a" }), "passed"},
+		"digest over HTTP/2": {443, get("/", over(known), in2, func(v *spec.HTTPCheck) {
+			v.ExpectedDigest = "c3f1ea7d791e44420736f6bc3317acd24da17a07dfb7c0826b2045cc3298bd07"
+		}), "passed"},
+		"unexpected match":         {80, get("/health", func(v *spec.HTTPCheck) { v.UnexpectedMatch = "d[ab]" }), `the response matches the unexpected "d[ab]"`},
 		"redirect":                 {80, get("/moved"), "status 302, want 200-299"},
 		"redirect, followed":       {80, get("/moved", follow, json(map[string]string{"/status": "up"})), "passed"},
 		"redirect to https":        {80, get("/secure", follow), "the server redirects to https://, where this check does not go"},

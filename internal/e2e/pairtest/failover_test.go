@@ -109,6 +109,15 @@ func TestUnhealthyServerGetsWeightZeroAndComesBack(t *testing.T) {
 	for _, d := range p.Directors {
 		wantTable(t, d, 1, 3)
 	}
+
+	// Without retry_interval, this check would take five minutes to remove the server.
+	put(t, p.D1, "/v1/virtual-servers/web", `{"address":"192.0.2.100","port":80,"scheduler":"wrr","forwarding_method":"dr",
+		"health_check":{"interval":"3s","retry_interval":"10ms","fall":100,"tcp":{}}}`)
+	wantTable(t, p.D1, 1, 3)
+	if err := p.RS2.Stop(); err != nil {
+		t.Fatal(err)
+	}
+	wantTable(t, p.D1, 1, 0)
 }
 
 func TestRepeatedPutWritesNothing(t *testing.T) {
