@@ -57,7 +57,7 @@ func (c *Checker) stopRounds() {
 		s.end(context.Canceled)
 	}
 	for _, s := range c.series {
-		s.stopAwaitingProcesses()
+		s.stopWatching()
 	}
 	c.mu.Unlock()
 	over := make(chan struct{})
@@ -168,7 +168,8 @@ func inTurns(all []*series) []*series {
 
 // startRound starts a round of a series.
 func (c *Checker) startRound(ctx context.Context, s *series, now time.Time) {
-	s.stopAwaitingProcesses()
+	s.stopWatching()
+	s.fileChanged = c.files.nextChange(s.round.trackedFile())
 	c.counts.begun(now.Sub(s.due), s.round.interval)
 	s.lastDue = s.due
 	if s.needsTimeout = c.startWithoutGoroutine(s, now); s.needsTimeout {
@@ -227,11 +228,14 @@ func (c *Checker) handleTimeout(s *series, now time.Time, n *healthChanges) {
 		c.stuck++
 		c.counts.stuck++
 	}
-	c.running.put(s, now.Add(s.round.interval))
-	if len(s.targets) == 0 {
-		return
+	if len(s.targets) > 0 {
+		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck}, n)
 	}
-	c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck}, n)
+	gap := s.round.interval
+	if s.retries() {
+		gap = s.round.retryInterval
+	}
+	c.running.put(s, now.Add(gap))
 }
 
 // finishRound records the result of a round, unless the round was cancelled, and schedules the next one.
@@ -249,20 +253,15 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 	first := s.last.at.IsZero()
 	if first {
 		c.firstOver = c.firstOver.Add(-firstStep)
+		s.needsJitter = true
 	}
 	var changes healthChanges
 	if len(s.targets) > 0 && !stopped {
 		if !counted {
 			c.recordResult(s, r, &changes)
 		}
-		gap := s.round.interval
-		if first {
-			// From now on the rounds are at a random point of the interval.
-			gap = time.Duration((0.5 + c.jitter()) * float64(gap))
-		}
-		c.counts.skipped += uint64(s.schedule(r.at, gap)) // #nosec G115 -- not negative
-		c.waiting.add(s)
-		c.awaitProcesses(s, r.running)
+		c.scheduleNext(s, r.at)
+		c.watch(s, r.running)
 	}
 
 	// Run sleeps until nextWakeup, and does not know of a free slot or an earlier round.
@@ -275,24 +274,27 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 	changes.notify(c)
 }
 
-// awaitProcesses starts the next round of a series as soon as one of the processes ends that the last round found.
-func (c *Checker) awaitProcesses(s *series, found *RunningProcesses) {
-	if found == nil || len(found.processes) == 0 {
-		return
+// scheduleNext schedules the round after one that has ended now.
+func (c *Checker) scheduleNext(s *series, now time.Time) {
+	if s.retries() {
+		s.due = now.Add(s.round.retryInterval)
+	} else {
+		gap := s.round.interval
+		if s.needsJitter {
+			// From now on the rounds are at a random point of the interval.
+			s.needsJitter, gap = false, time.Duration((0.5+c.jitter())*float64(gap))
+		}
+		c.counts.skipped += uint64(s.schedule(now, gap)) // #nosec G115 -- not negative
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	s.stopAwaiting = cancel
-	c.rounds.Go(func() {
-		if !found.wait(ctx) {
-			return
-		}
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if ctx.Err() == nil { // otherwise that round has started, or there will be none
-			c.waiting.put(s, time.Now())
-			c.wake()
-		}
-	})
+	c.waiting.add(s)
+}
+
+// advance makes the next round of a waiting series start within a delay.
+func (c *Checker) advance(s *series, delay time.Duration) {
+	if due := time.Now().Add(delay); due.Before(s.due) {
+		c.waiting.put(s, due)
+		c.wake()
+	}
 }
 
 // recordResult passes a result to all targets of a series.
@@ -391,11 +393,15 @@ type series struct {
 	end func(cause error)
 	// needsTimeout: Run has to cancel the current round at its timeout.
 	needsTimeout bool
+	// needsJitter: only the first round and its retries have run, which start together with those of other series.
+	needsJitter bool
 	// stuck: the current round hangs, and no longer counts towards the limit.
 	stuck bool
 	last  result
-	// stopAwaiting ends the wait for processes that the last round found. It is nil without such a wait.
-	stopAwaiting context.CancelFunc
+	// fileChanged is closed once the tracked file has changed since the last round started. It is nil without a file.
+	fileChanged <-chan struct{}
+	// cancelWatch ends the wait for a change between two rounds. It is nil without such a wait.
+	cancelWatch context.CancelFunc
 }
 
 // result is the result of a round.
@@ -429,6 +435,12 @@ func newResult(at time.Time, took time.Duration, err error) result {
 	return r
 }
 
+// retries reports whether the retry interval applies to the next round. Targets may differ in fall: it applies until all
+// of them are unhealthy.
+func (s *series) retries() bool {
+	return s.round.retryInterval > 0 && slices.ContainsFunc(s.targets, (*target).failing)
+}
+
 // join adds a target. It starts with the last result, which is no older than an interval.
 func (s *series) join(t *target) (changed bool) {
 	s.targets = append(s.targets, t)
@@ -452,14 +464,6 @@ func (s *series) leave(t *target) (abandoned bool) {
 	}
 	t.series = nil
 	return len(s.targets) == 0
-}
-
-// stopAwaitingProcesses ends the wait for processes, if there is one.
-func (s *series) stopAwaitingProcesses() {
-	if s.stopAwaiting != nil {
-		s.stopAwaiting()
-		s.stopAwaiting = nil
-	}
 }
 
 // schedule sets the time of the next round after one that has ended now, and returns how many rounds are skipped

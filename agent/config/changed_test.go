@@ -24,7 +24,7 @@ func TestChangedNamesEverySetting(t *testing.T) {
 	other.Scripts.AllowInline = !base.Scripts.AllowInline
 	var want []string
 	block := ""
-	for line := range strings.Lines(whole + "tls {\n minimum_version = 1\n}\nauth {\n clients = 1\n}\npartners {\n endpoints = 1\n}\n") {
+	for line := range strings.Lines(whole + "tls {\n minimum_version = 1\n}\nauth {\n clients = 1\n}\npartners {\n endpoints = 1\n}\nprogram {\n allow = 1\n}\n") {
 		if opens := regexp.MustCompile(`^(\w+) .*\{`).FindStringSubmatch(line); opens != nil {
 			block = opens[1] + "."
 		}
@@ -42,8 +42,8 @@ func TestChangedNamesEverySetting(t *testing.T) {
 		t.Errorf("named (-want +got):\n%s", diff)
 	}
 	// A field that is added belongs into the file above, and into Changed.
-	if n := reflect.TypeFor[Config]().NumField(); n != 17 {
-		t.Errorf("a configuration has %d fields, of which 17 are compared", n)
+	if n := reflect.TypeFor[Config]().NumField(); n != 18 {
+		t.Errorf("a configuration has %d fields, of which 18 are compared", n)
 	}
 	for _, name := range got {
 		if Reloadable(name) && TakesRestart(name) {
