@@ -160,6 +160,7 @@ func (a *Agent) assemble() {
 	a.engine = vrrp.NewEngine(vrrp.Config{
 		Interfaces: a.plane.links, Addresses: a.plane.links, VirtualLinks: a.plane.links,
 		PacketFilter: a.plane.links, Routes: a.plane.links, Network: a.plane.network,
+		Rules: a.plane.links, SourceWhileDown: a.plane.links.SourceWhileDown,
 		Scripts: a.checker, Services: a.balancer, LastResort: a.balancer.LastResort, Log: a.log,
 		StartupHold: a.config.StartupHold, LinkUpHold: a.config.LinkUpHold,
 		Timestamps: a.plane.timestamps,

@@ -73,9 +73,12 @@ type links interface {
 	vrrp.Interfaces
 	vrrp.Addresses
 	vrrp.Routes
+	vrrp.Rules
 	vrrp.VirtualLinks
 	vrrp.PacketFilter
 	bgp.Routes
+	// SourceWhileDown is Source for an interface that may be down or without carrier.
+	SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error)
 	// Check reports why this machine cannot have the instance. Interfaces and addresses that stored instances use may
 	// be missing for the moment.
 	Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstance) spec.FieldErrors

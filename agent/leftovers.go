@@ -74,11 +74,11 @@ func (l *Leftovers) Settings() ([]ipvssettings.Original, error) {
 	return slices.DeleteFunc(all, func(o ipvssettings.Original) bool { return o.Machine != machine }), err
 }
 
-// ReleaseAddresses removes virtual addresses, virtual routes and interfaces with virtual MACs. The machine's own
+// ReleaseAddresses removes virtual addresses, virtual routes and rules, and interfaces with virtual MACs. The machine's own
 // addresses stay.
 func (l *Leftovers) ReleaseAddresses() error {
 	return errors.Join(
-		l.links.RetainRoutes(nil), l.links.RetainLinks(nil), l.links.Retain(nil), l.links.DropPacketsTo(nil),
+		l.links.RetainRules(nil), l.links.RetainRoutes(nil), l.links.RetainLinks(nil), l.links.Retain(nil), l.links.DropPacketsTo(nil),
 		l.links.SetAnnounced(nil), l.links.SetLocal(nil),
 	)
 }

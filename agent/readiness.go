@@ -41,8 +41,9 @@ func (a *Agent) judgeJoining() bool {
 func (a *Agent) newMonitor() *readiness.Monitor {
 	return &readiness.Monitor{
 		Sources: a.readinessSources(), Partners: a.partners.known,
-		Remembers: func() bool { return len(a.store.Desired().Missed) > 0 },
-		Hold:      func(name string, atMost time.Duration) { _ = a.engine.Hold(name, atMost) }, // an active instance keeps its role
+		Remembers:       func() bool { return len(a.store.Desired().Missed) > 0 },
+		Hold:            func(name string, atMost time.Duration) { _ = a.engine.Hold(name, atMost) }, // an active instance keeps its role
+		Unauthenticated: a.engine.Unauthenticated, Wake: a.engine.UnauthenticatedHints(),
 		Forget: func(settled []spec.MissedChange) {
 			if err := a.forgetMissed(settled); err != nil {
 				a.log.Warn("cannot store that another director has caught up", "error", err)

@@ -147,7 +147,7 @@ func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 				block = fmt.Sprintf("provider \"lvs\" {\n  endpoint = %q\n}\n", directors["d1"].url)
 			}
 			w := newWorkspace(t, provider, filepath.Join("..", "examples", example), block)
-			w.env = append(w.env, "TF_VAR_webhook_secret=what-signs-all-the-webhooks-of-a-test")
+			w.env = append(w.env, "TF_VAR_webhook_secret=what-signs-all-the-webhooks-of-a-test", "TF_VAR_vrrp_key="+strings.Repeat("5a", 32))
 			w.must(t, "apply", "-auto-approve")
 			if output := w.must(t, "plan", "-detailed-exitcode"); !strings.Contains(output, "No changes.") {
 				t.Errorf("the second plan says:\n%s", output)

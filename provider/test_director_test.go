@@ -44,6 +44,8 @@ type testDirector struct {
 	priority   int               // effective, of all instances
 	scripts    map[string]spec.CheckScriptStatus
 	warning    string
+	oddity     string // of the adverts that all instances receive; "" if there are none
+	adverts    uint64
 	// addresses are the machine's own, and serviceWarnings those of virtual servers.
 	addresses       []netip.Addr
 	serviceWarnings spec.Warnings
@@ -159,6 +161,11 @@ func (d *testDirector) Status(context.Context) spec.Status {
 		if d.warning != "" {
 			instances[name] = spec.VRRPInstanceStatus{VRRPInstanceState: instances[name].VRRPInstanceState,
 				WarningFields: spec.Warnings{{Code: spec.WarningOtherRouters, Message: d.warning}}.Fields()}
+		}
+		if s := instances[name]; d.oddity != "" {
+			d.adverts++
+			s.ActiveRouter, s.AdvertsReceived, s.Oddities = "192.0.2.11", d.adverts, map[string]uint64{d.oddity: d.adverts}
+			instances[name] = s
 		}
 	}
 	services := map[string]spec.VirtualServerStatus{}

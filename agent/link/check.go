@@ -89,6 +89,9 @@ func checkMTU(v spec.VRRPInstance, mtu int) spec.FieldErrors {
 	if v.Version == spec.VRRPv2 {
 		overhead += spec.MaxAuthPass
 	}
+	if v.AuthHMAC != nil {
+		overhead += spec.HMACTrailerLen
+	}
 	most := (mtu - overhead) / size
 	if len(v.VirtualAddresses) <= most {
 		return nil

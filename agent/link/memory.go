@@ -36,6 +36,7 @@ type memoryDevice struct {
 	mu         sync.Mutex
 	interfaces map[string]*memoryInterface
 	routes     []spec.VirtualRoute
+	rules      []spec.VirtualRule
 	refused    []netip.Addr
 	links      map[string]spec.VirtualLink // by name
 	announced  []string
@@ -136,12 +137,17 @@ func (*Memory) SetLabels(map[string]map[netip.Prefix]string) {}
 // Source returns the index and address of an interface, or the failure that was set. The IPv6 address is fe80::1,
 // unless set otherwise.
 func (m *Memory) Source(iface string, family spec.Family) (index int, primary netip.Addr, err error) {
+	if _, err := m.Carrier(iface); err != nil {
+		return 0, netip.Addr{}, err
+	}
+	return m.SourceWhileDown(iface, family)
+}
+
+// SourceWhileDown is Source without the failure that was set.
+func (m *Memory) SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error) {
 	m.machine.mu.Lock()
 	defer m.machine.mu.Unlock()
 	i := m.machine.interfaceNamed(iface)
-	if i.failure != "" {
-		return 0, netip.Addr{}, errors.New(i.failure)
-	}
 	if own := i.own.Addr(); spec.FamilyOf(own) == family {
 		return i.index, own, nil
 	}

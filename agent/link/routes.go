@@ -46,6 +46,9 @@ func nameOf(r spec.VirtualRoute) string {
 	if r.Interface == "" {
 		return fmt.Sprintf("%s (%s)", r.Destination, r.Type)
 	}
+	if r.AnyInterface {
+		return fmt.Sprintf("%s via %s", r.Destination, r.Via)
+	}
 	return fmt.Sprintf("%s on %s", r.Destination, r.Interface)
 }
 
@@ -90,7 +93,12 @@ func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
 	if err != nil {
 		return err
 	}
-	if err = d.handle.RouteAdd(route); !errors.Is(err, unix.EEXIST) {
+	err = d.handle.RouteAdd(route)
+	if r.AnyInterface && (errors.Is(err, unix.ENETUNREACH) || errors.Is(err, unix.EHOSTUNREACH) || errors.Is(err, unix.ENETDOWN)) {
+		route.LinkIndex = 0
+		err = d.handle.RouteAdd(route)
+	}
+	if !errors.Is(err, unix.EEXIST) {
 		return err
 	}
 	family := netlink.FAMILY_V4
@@ -114,7 +122,7 @@ func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
 	return errors.New("there is one with this metric that is not ours: use another metric, or remove it")
 }
 
-// sameWay reports whether two routes with the same key lead to the same place.
+// sameWay reports whether two routes with the same key lead to the same place. b may leave the interface to the kernel.
 func sameWay(a, b netlink.Route, withSource bool) bool {
 	if a.Type != b.Type {
 		return false
@@ -122,7 +130,7 @@ func sameWay(a, b netlink.Route, withSource bool) bool {
 	if a.Type != unix.RTN_UNICAST { // of IPv6 such a route is on the loopback interface
 		return true
 	}
-	return a.LinkIndex == b.LinkIndex && a.Gw.Equal(b.Gw) && (!withSource || a.Src.Equal(b.Src)) &&
+	return (a.LinkIndex == b.LinkIndex || b.LinkIndex == 0) && a.Gw.Equal(b.Gw) && (!withSource || a.Src.Equal(b.Src)) &&
 		a.Flags&unix.RTNH_F_ONLINK == b.Flags&unix.RTNH_F_ONLINK
 }
 
@@ -133,6 +141,9 @@ func (d kernelDevice) removeRoute(r spec.VirtualRoute) error {
 	}
 	if err != nil {
 		return err
+	}
+	if r.AnyInterface {
+		route.LinkIndex = 0
 	}
 	if err = d.handle.RouteDel(route); errors.Is(err, syscall.ESRCH) {
 		return nil

@@ -20,6 +20,19 @@ func (k *Kernel) Source(iface string, family spec.Family) (index int, primary ne
 	if err != nil {
 		return 0, netip.Addr{}, err
 	}
+	return k.sourceOn(l, iface, family)
+}
+
+// SourceWhileDown is Source for an interface that may be down or without carrier.
+func (k *Kernel) SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error) {
+	l, err := k.upLink(iface)
+	if l == nil {
+		return 0, netip.Addr{}, err
+	}
+	return k.sourceOn(l, iface, family)
+}
+
+func (k *Kernel) sourceOn(l netlink.Link, iface string, family spec.Family) (index int, primary netip.Addr, err error) {
 	index = l.Attrs().Index
 	list, err := k.netlink.list(l)
 	interrupted := errors.Is(err, netlink.ErrDumpInterrupted)

@@ -21,6 +21,7 @@ type addressReconciler struct {
 	addresses Addresses
 	links     VirtualLinks
 	routes    Routes
+	rules     Rules
 	// roles is Config.Roles.
 	roles func(active map[string]bool)
 	// wakeup has room for one.
@@ -61,6 +62,7 @@ type desired struct {
 	// virtual is the name of the interface with the virtual MAC, or "".
 	virtual string
 	routes  []spec.VirtualRoute
+	rules   []spec.VirtualRule
 	// announcements counts the requests to announce the addresses. A change of the number is a new request.
 	announcements uint64
 	garp          spec.GARP
@@ -70,8 +72,9 @@ type desired struct {
 type applied struct {
 	// addresses may be on the interface: the reconciler has added them, or a killed process may have left them.
 	addresses []placedVIP
-	// routes may be in the kernel's tables.
+	// routes and rules may be in the kernel.
 	routes []spec.VirtualRoute
+	rules  []spec.VirtualRule
 	// fulfilled is the last desired state that was applied completely.
 	fulfilled *desired
 	// unannounced are to be announced at once, or at announceRetry if that has failed.
@@ -95,6 +98,7 @@ func newAddressReconciler(a Addresses, v VirtualLinks, r Routes) *addressReconci
 		addresses: a,
 		links:     v,
 		routes:    r,
+		rules:     noRules{},
 		wakeup:    make(chan struct{}, 1),
 		clients:   map[client]*applied{},
 	}
@@ -238,8 +242,8 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 	if !w.active {
 		w, standby = &desired{}, w.virtual
 	}
-	gone, routes := without(state.addresses, w.addresses), without(state.routes, w.routes)
-	if len(gone) == 0 && len(routes) == 0 {
+	gone, routes, rules := without(state.addresses, w.addresses), without(state.routes, w.routes), without(state.rules, w.rules)
+	if len(gone) == 0 && len(routes) == 0 && len(rules) == 0 {
 		state.removeRetry = time.Time{}
 		return false
 	}
@@ -247,6 +251,7 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 		return false
 	}
 	state.removeRetry = time.Time{}
+	ruleErr := a.rules.RemoveRules(rules) // a failure must not keep the addresses here
 	err := a.routes.RemoveRoutes(routes)
 	if err == nil {
 		err = byInterface(gone, func(iface string, addresses []netip.Prefix) error {
@@ -257,12 +262,13 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 			return a.addresses.Remove(iface, addresses)
 		})
 	}
-	if err != nil {
+	if err = errors.Join(ruleErr, err); err != nil {
 		state.removeRetry = time.Now().Add(addressRetry)
 		c.warn("take virtual addresses and routes away", err)
 		return false
 	}
 	state.addresses, state.routes = without(state.addresses, gone), without(state.routes, routes)
+	state.rules = without(state.rules, rules)
 	return true
 }
 
@@ -384,6 +390,7 @@ func (a *addressReconciler) addMissing(clients map[client]*desired) {
 func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, announce []placedVIP, err error) {
 	state.addresses = append(state.addresses, without(w.addresses, state.addresses)...)
 	state.routes = append(state.routes, without(w.routes, state.routes)...)
+	state.rules = append(state.rules, without(w.rules, state.rules)...)
 	if err != nil {
 		// The client decides what comes next.
 		state.forgetAnnouncements()
@@ -395,6 +402,9 @@ func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, a
 	}
 	if err := a.routes.EnsureRoutes(w.routes); err != nil {
 		c.warn("put the virtual routes in place", err) // the next pass tries again
+	}
+	if err := a.rules.EnsureRules(w.rules); err != nil {
+		c.warn("add the virtual rules", err)
 	}
 	if state.fulfilled == nil || state.fulfilled.announcements != w.announcements {
 		announce = w.addresses
@@ -460,7 +470,7 @@ func (a *addressReconciler) add(c client) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	w := c.desiredState()
-	state := &applied{addresses: w.addresses, routes: w.routes}
+	state := &applied{addresses: w.addresses, routes: w.routes, rules: w.rules}
 	a.clients[c] = state
 	a.removeUnwanted(c, state, w)
 	a.wake() // to retry what could not be removed
@@ -486,6 +496,7 @@ func (a *addressReconciler) addAnnounced(c client) {
 	state := &applied{
 		addresses: w.addresses,
 		routes:    w.routes,
+		rules:     w.rules,
 		fulfilled: &seen,
 		schedule:  announcementSchedule{garp: w.garp},
 	}
@@ -524,7 +535,7 @@ func (s *applied) isSettled(w *desired, now time.Time) bool {
 	case w.active:
 		return w == s.fulfilled
 	}
-	return s.fulfilled == nil && len(s.addresses) == 0 && len(s.routes) == 0
+	return s.fulfilled == nil && len(s.addresses) == 0 && len(s.routes) == 0 && len(s.rules) == 0
 }
 
 // forgetAnnouncements is called when the desired state is no longer applied.

@@ -73,6 +73,9 @@ func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d 
 	if drop := to.transport.checkPacket(parsed, to.own); drop != packet.Accepted {
 		return drop
 	}
+	if drop := to.authenticate(logs, now, d); drop != packet.Accepted {
+		return drop
+	}
 	advert := election.Advert{Source: d.Source, Priority: parsed.Priority, Interval: parsed.Interval}
 	empty := to.latest.n == 0
 	if !to.latest.add(receivedAdvert{advert, now}) {
@@ -185,6 +188,9 @@ type transport struct {
 	family         spec.Family
 	checksum       packet.Checksum
 	authentication packet.Authentication
+	// hmac may be nil. timeWindow is its Window.
+	hmac       *spec.AuthHMAC
+	timeWindow time.Duration
 	// peers are the unicast peers. Without any, adverts go to the multicast group.
 	peers []netip.Addr
 	// ttl is used for sending. Received adverts need minimumTTL.
@@ -207,6 +213,9 @@ func transportOf(v spec.VRRPInstance) transport {
 	if v.ChecksumCompatibility == spec.ChecksumRFC5798 {
 		t.checksum = packet.ChecksumPseudoHeader
 	}
+	if v.AuthHMAC != nil {
+		t.hmac, t.timeWindow = v.AuthHMAC, v.AuthHMAC.Window(v.AdvertisementInterval.Std())
+	}
 	if v.Unicasts() {
 		t.ttl = uint8(v.UnicastTTL)
 	}
@@ -216,7 +225,7 @@ func transportOf(v spec.VRRPInstance) transport {
 func (t *transport) equal(other *transport) bool {
 	return t.family == other.family && t.checksum == other.checksum && t.authentication == other.authentication &&
 		t.ttl == other.ttl && t.minimumTTL == other.minimumTTL && t.virtualMAC == other.virtualMAC &&
-		slices.Equal(t.peers, other.peers)
+		slices.Equal(t.peers, other.peers) && t.timeWindow == other.timeWindow && (t.hmac == other.hmac || spec.Equal(t.hmac, other.hmac))
 }
 
 // checkPath checks TTL, destination and source of a datagram. own is the instance's address.
@@ -264,7 +273,7 @@ func (t *transport) checkPacket(p packet.Packet, own election.Parameters) packet
 	return packet.Accepted
 }
 
-const numDropReasons = 17
+const numDropReasons = 22
 
 func dropReasons() [numDropReasons]packet.DropReason {
 	return [...]packet.DropReason{
@@ -284,6 +293,11 @@ func dropReasons() [numDropReasons]packet.DropReason {
 		packet.DropForeign,
 		packet.DropAuthentication,
 		packet.DropOwner,
+		packet.DropHMACMissing,
+		packet.DropHMACKey,
+		packet.DropHMACClock,
+		packet.DropHMACReplay,
+		packet.DropHMACDuplicate,
 		packet.DropBacklog,
 	}
 }

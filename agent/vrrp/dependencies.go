@@ -2,6 +2,7 @@ package vrrp
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
@@ -82,6 +83,30 @@ type Routes interface {
 	// RetainRoutes removes all of our routes that are not listed.
 	RetainRoutes(routes []spec.VirtualRoute) error
 }
+
+// Rules manages policy routing rules in the kernel. It marks its rules and touches no others.
+type Rules interface {
+	// EnsureRules adds missing rules. It tries all, even if one fails.
+	EnsureRules(rules []spec.VirtualRule) error
+	// RemoveRules removes rules, and ignores missing ones.
+	RemoveRules(rules []spec.VirtualRule) error
+	// RetainRules removes all of our rules that are not listed.
+	RetainRules(rules []spec.VirtualRule) error
+}
+
+// noRules is used without Rules.
+type noRules struct{}
+
+func (noRules) EnsureRules(rules []spec.VirtualRule) error {
+	if len(rules) > 0 {
+		return errors.ErrUnsupported
+	}
+	return nil
+}
+
+func (noRules) RemoveRules([]spec.VirtualRule) error { return nil }
+
+func (noRules) RetainRules([]spec.VirtualRule) error { return nil }
 
 // Scripts knows the results of check scripts.
 type Scripts interface {

@@ -29,6 +29,11 @@ type Config struct {
 	Routes       Routes
 	Network      Network
 	Scripts      Scripts
+	// Rules may be nil if no instance has virtual rules.
+	Rules Rules
+	// SourceWhileDown is Interfaces.Source for an interface that may be down or without carrier. It may be nil if every
+	// instance tracks its interface.
+	SourceWhileDown func(iface string, family spec.Family) (index int, primary netip.Addr, err error)
 	// Services may be nil if there are no virtual servers.
 	Services Services
 	// LastResort reports whether a virtual server is up only because it fails open. It may be nil.
@@ -70,6 +75,8 @@ type Engine struct {
 	// trigger has room for one. It is sent to when tracked objects may have changed.
 	trigger  chan struct{}
 	lateness realtime.Histogram
+	// unauthenticated has room for one. See UnauthenticatedHints.
+	unauthenticated chan struct{}
 	// awaitsServices: an instance is held back until virtual servers are checked, or may be by the end of an update.
 	awaitsServices atomic.Bool
 
@@ -111,6 +118,10 @@ type instance struct {
 	addressMissingSince time.Time
 	router              *virtualRouter // nil while not running
 	current             *instanceInput
+	// linkDown is why an interface that the instance does not track is unusable, or nil.
+	linkDown error
+	// sequence is the last sequence number of a signed advert, or nil.
+	sequence *atomic.Int64
 }
 
 // NewEngine returns an engine without instances. It does nothing before Run.
@@ -125,9 +136,13 @@ func NewEngine(c Config) *Engine {
 	if c.Services == nil {
 		c.Services = noServices{}
 	}
+	if c.Rules == nil {
+		c.Rules = noRules{}
+	}
 	return &Engine{
 		Config:              c,
 		trigger:             make(chan struct{}, 1),
+		unauthenticated:     make(chan struct{}, 1),
 		instances:           map[string]*instance{},
 		holds:               map[string]time.Time{},
 		ports:               map[interfaceFamily]*port{},
@@ -206,6 +221,7 @@ func (e *Engine) replaceInstances(next map[string]spec.VRRPInstance, changed []s
 func (e *Engine) retain() (err error) {
 	wanted := map[string][]netip.Prefix{}
 	var routes []spec.VirtualRoute
+	var rules []spec.VirtualRule
 	var links []spec.VirtualLink
 	for _, inst := range e.instances {
 		for _, p := range placeVIPs(inst.spec) {
@@ -215,6 +231,10 @@ func (e *Engine) retain() (err error) {
 			links = append(links, l)
 		}
 		routes = append(routes, inst.spec.Routes()...)
+		rules = append(rules, inst.spec.Rules()...)
+	}
+	if bad := e.Rules.RetainRules(rules); bad != nil {
+		err = errors.Join(err, fmt.Errorf("remove policy rules that no instance has any more: %w", bad))
 	}
 	if bad := e.Routes.RetainRoutes(routes); bad != nil {
 		err = errors.Join(err, fmt.Errorf("remove routes that no instance has any more: %w", bad))
@@ -264,6 +284,9 @@ func (e *Engine) stopInstance(inst *instance) {
 	})
 	l.Flush()
 	e.reconciler.remove(r)
+	if inst.sequence != nil {
+		inst.sequence.Store(0) // frees its slot in Timestamps
+	}
 	inst.router, inst.current = nil, nil
 }
 
@@ -283,7 +306,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	// Create the parts.
 	entries := make(chan logEntry, logQueueSize)
 	reconciler := newAddressReconciler(e.Addresses, e.VirtualLinks, e.Routes)
-	reconciler.roles = e.Roles
+	reconciler.roles, reconciler.rules = e.Roles, e.Rules
 	loop, err := newMachineLoop(reconciler, newLogQueue(entries), &e.lateness)
 	if err != nil {
 		return fmt.Errorf("start VRRP: %w", err)
@@ -489,7 +512,7 @@ func (e *Engine) Status() map[string]spec.VRRPInstanceStatus {
 	defer e.mu.Unlock()
 	all := make(map[string]spec.VRRPInstanceStatus, len(e.instances))
 	for name, inst := range e.instances {
-		all[name] = inst.status()
+		all[name] = inst.status(name)
 	}
 	return all
 }
@@ -500,7 +523,7 @@ func (e *Engine) InstanceStatus(name string) (status spec.VRRPInstanceStatus, ok
 	defer e.mu.Unlock()
 	inst, ok := e.instances[name]
 	if ok {
-		status = inst.status()
+		status = inst.status(name)
 	}
 	return status, ok
 }
@@ -517,10 +540,17 @@ func (e *Engine) States() map[string]spec.InstanceState {
 }
 
 // status returns the status of an instance. The caller holds mu.
-func (i *instance) status() spec.VRRPInstanceStatus {
+func (i *instance) status(name string) spec.VRRPInstanceStatus {
 	status := spec.VRRPInstanceStatus{VRRPInstanceState: i.state()}
 	if i.router != nil {
 		status = i.router.status()
+	}
+	if i.linkDown != nil {
+		status.WarningFields = append(status.WarningDetails, spec.Warning{
+			Code: spec.WarningInterfaceDown, Object: spec.KindVRRPInstance.Named(name),
+			Message: fmt.Sprintf("%v, so no adverts are exchanged, and another director may be active too", i.linkDown),
+			Fix:     "unless the other director is switched off, restore the link or stop one of the agents",
+		}).Fields()
 	}
 	l, _ := i.spec.VirtualLink()
 	status.VirtualMAC, status.VirtualInterface = l.MAC, l.Name

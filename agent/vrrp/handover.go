@@ -18,6 +18,8 @@ type Handover struct {
 	Instances map[string]InstanceHandover `json:"instances"`
 	// Holds are the ends of requested holds, by instance.
 	Holds map[string]time.Time `json:"holds,omitempty"`
+	// Senders are the replay marks of instances with auth_hmac.
+	Senders map[string][]SenderMark `json:"senders,omitempty"`
 }
 
 // InstanceHandover is the state of one instance.
@@ -66,6 +68,7 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 		r := e.newRouter(name, inst)
 		was.Machine = MachineState(election.MachineState(was.Machine).AfterPause(h.At.Std(), now))
 		r.restore(was)
+		r.authentication.restore(h.Senders[name])
 		inst.router, inst.current = r, in
 		taken = append(taken, r)
 		l.Post(func() {
@@ -133,6 +136,12 @@ func (e *Engine) Suspend() (Handover, error) {
 		h.At = spec.Duration(l.now)
 		for _, r := range l.routers {
 			r.suspend(l.now)
+			if marks := r.authentication.marks(); marks != nil {
+				if h.Senders == nil {
+					h.Senders = map[string][]SenderMark{}
+				}
+				h.Senders[r.name()] = marks
+			}
 			h.Instances[r.name()] = InstanceHandover{
 				Machine:   MachineState(r.machine.Snapshot()),
 				Shown:     *r.state.Load(),

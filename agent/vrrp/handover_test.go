@@ -248,3 +248,31 @@ func TestEngine_InstanceWithoutHandoverStartsAsAfterACrash(t *testing.T) {
 		t.Error("it takes over twice")
 	}
 }
+
+func TestEngine_HandoverKeepsAdvertsAuthenticated(t *testing.T) {
+	t.Parallel()
+	signed := func(priority int) map[string]spec.VRRPInstance {
+		v, a := instance(priority), spec.DefaultAuthHMAC()
+		a.ActiveKey, a.Keys = 1, map[string]*spec.HMACKey{"1": {Secret: "a-key-that-has-at-least-32-bytes"}}
+		v.AuthHMAC, v.AdvertisementInterval = &a, spec.Duration(5*interval)
+		return web(v)
+	}
+	network := vrrp.NewMemoryNetwork()
+	d, peer := start(t, network, "192.0.2.11/24", &link.MemoryLedger{}), start(t, network, "192.0.2.12/24", &link.MemoryLedger{})
+	d.set(signed(150))
+	eventually(t, "it is active", d.is(spec.InstanceActive))
+	peer.set(signed(100))
+	eventually(t, "its peer follows", func() bool { return peer.status().ActiveRouter == "192.0.2.11" })
+	d.handOver(d.successor(signed(150)))
+	received := peer.status().AdvertsReceived
+	eventually(t, "the next process is accepted", func() bool { return peer.status().AdvertsReceived > received+1 })
+	if s := peer.status(); len(s.Drops) > 0 || s.BecameActive > 0 {
+		t.Errorf("%+v", s)
+	}
+
+	next := peer.successor(signed(100))
+	peer.handOver(next)
+	if h, err := next.engine.Suspend(); err != nil || len(h.Senders["web"]) != 1 {
+		t.Errorf("marks after the handover: %v, %v", h.Senders, err)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
@@ -20,10 +21,15 @@ type instanceInput struct {
 	// placedVIPs are the virtual and the excluded addresses with their interfaces.
 	placedVIPs  []placedVIP
 	routes      []spec.VirtualRoute
+	rules       []spec.VirtualRule
 	garp        spec.GARP
 	hookTimeout time.Duration
 	transport   transport
 	port        *port
+	// sequence is nil without auth_hmac.
+	sequence *atomic.Int64
+	// ignoresLink is set with track_primary_interface = false.
+	ignoresLink bool
 	// virtualPort is the port of the interface with the virtual MAC, or nil.
 	virtualPort *port
 	// virtualLink is the name of that interface, or "".
@@ -46,7 +52,7 @@ func (in *instanceInput) equal(other *instanceInput) bool {
 		in.garp == other.garp && in.transport.equal(&other.transport) && maps.Equal(in.interfaces, other.interfaces) &&
 		slices.Equal(in.addresses, other.addresses) &&
 		slices.Equal(in.placedVIPs, other.placedVIPs) &&
-		slices.Equal(in.routes, other.routes)
+		slices.Equal(in.routes, other.routes) && slices.Equal(in.rules, other.rules) && in.ignoresLink == other.ignoresLink
 }
 
 // updateInstances works out the input of all instances, and passes on what has changed. The caller holds mu.
@@ -95,7 +101,7 @@ func (e *Engine) noteAwaited() {
 // inputsOf works out the input of these instances. With an instance it needs all members of its sync group, and all
 // instances of its identity. Names are in order.
 func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
-	interfaces := map[interfaceFamily]interfaceFacts{}
+	interfaces, untracked := map[interfaceFamily]interfaceFacts{}, e.inspectUntrackedInterfaces(names)
 	users := map[interfaceFamily]map[int]string{} // VRID -> instance
 	inputs := make(map[string]*instanceInput, len(names))
 	for _, name := range names {
@@ -106,6 +112,11 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 			f = e.inspectInterface(on)
 			interfaces[on] = f
 			users[on] = map[int]string{}
+		}
+		if inst.linkDown = nil; !inst.spec.TracksPrimaryInterface() {
+			if f = untracked[on]; f.err == nil {
+				_, inst.linkDown = e.Interfaces.Carrier(on.iface)
+			}
 		}
 		in := e.inputFor(inst, f)
 		if e.filterErr != nil && in.fault == "" && dropsPackets(inst.spec) {
@@ -148,6 +159,9 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 		placedVIPs:  placeVIPs(inst.spec),
 		virtualLink: virtualLinkName(inst.spec),
 		routes:      inst.spec.Routes(),
+		rules:       inst.spec.Rules(),
+		sequence:    e.sequenceOf(inst),
+		ignoresLink: !inst.spec.TracksPrimaryInterface(),
 		garp:        inst.spec.GARP,
 		hookTimeout: longestHookTimeout(inst.spec.Notify),
 		transport:   transportOf(inst.spec),
@@ -235,9 +249,9 @@ func (e *Engine) toleratesMissingAddress(inst *instance, f interfaceFacts) bool 
 }
 
 // addressesFailed keeps a router in fault for a while after its addresses could not be added. If the interface is down,
-// that is a fault by itself, which ends when the interface is up again.
+// and tracked, that is a fault by itself, which ends when the interface is up again.
 func (e *Engine) addressesFailed(r *virtualRouter, err error) {
-	if _, _, down := e.Interfaces.Source(r.iface, r.family); down == nil {
+	if _, _, down := e.Interfaces.Source(r.iface, r.family); down == nil || r.ignoresLink.Load() {
 		r.failure.Store(&failure{err: err, until: time.Now().Add(addressFailureHold)})
 	}
 	e.Trigger()
@@ -304,5 +318,6 @@ func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 		e.lastAdvertOf(name, inst),
 	)
 	r.publish, r.onPreempting = e.Publish, e.OnPreempting
+	r.authentication.hints = e.unauthenticated
 	return r
 }

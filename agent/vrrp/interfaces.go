@@ -19,11 +19,38 @@ type interfaceFacts struct {
 // new port. One that is merely down keeps its port.
 func (e *Engine) inspectInterface(on interfaceFamily) interfaceFacts {
 	index, primary, err := e.Interfaces.Source(on.iface, on.family)
+	if held := e.linkUpHold(on.iface, index); held != nil {
+		return interfaceFacts{port: e.ports[on], err: held}
+	}
+	return e.factsOf(on, index, primary, err)
+}
+
+// inspectUntrackedInterfaces is inspectInterface for the instances that ignore the state of their link. It comes first,
+// because it may replace a port that the other instances would still refer to.
+func (e *Engine) inspectUntrackedInterfaces(names []string) map[interfaceFamily]interfaceFacts {
+	source := e.SourceWhileDown
+	if source == nil {
+		source = e.Interfaces.Source
+	}
+	all := map[interfaceFamily]interfaceFacts{}
+	for _, name := range names {
+		inst := e.instances[name]
+		if inst.spec.TracksPrimaryInterface() {
+			continue
+		}
+		on := inst.interfaceFamily()
+		if _, done := all[on]; !done {
+			index, primary, err := source(on.iface, on.family)
+			all[on] = e.factsOf(on, index, primary, err)
+		}
+	}
+	return all
+}
+
+// factsOf completes the result of Interfaces.Source with a port.
+func (e *Engine) factsOf(on interfaceFamily, index int, primary netip.Addr, err error) interfaceFacts {
 	p := e.ports[on]
 	there := p != nil && p.index == index
-	if held := e.linkUpHold(on.iface, index); held != nil {
-		return interfaceFacts{port: p, err: held}
-	}
 	if err != nil && !there {
 		return interfaceFacts{port: p, err: err}
 	}

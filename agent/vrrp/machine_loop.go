@@ -155,7 +155,10 @@ func (l *machineLoop) prepareSleep() (until time.Duration) {
 		if l.suspended {
 			deadline, pending = r.repeater.nextAdvert, !r.repeater.done
 		}
-		if pending && (l.suspended || !l.standing.add(r, deadline)) {
+		if pending && !l.suspended {
+			deadline = l.standing.schedule(r, deadline, l.now)
+		}
+		if pending {
 			until = min(until, deadline)
 		}
 	}

@@ -41,9 +41,15 @@ const (
 	MismatchChecksum     Mismatch = Mismatch(packet.DropChecksum)
 	MismatchNoAddress    Mismatch = Mismatch(packet.DropCount)
 	MismatchFirstAddress Mismatch = Mismatch(packet.DropAddress)
+	MismatchHMACMissing  Mismatch = Mismatch(packet.DropHMACMissing)
+	MismatchHMACKey      Mismatch = Mismatch(packet.DropHMACKey)
+	MismatchHMACClock    Mismatch = Mismatch(packet.DropHMACClock)
+	MismatchHMACReplay   Mismatch = Mismatch(packet.DropHMACReplay)
+	// MismatchHMACUnexpected: the adverts are signed, and the instance has no auth_hmac. They are accepted.
+	MismatchHMACUnexpected Mismatch = "hmac_unexpected"
 )
 
-const numMismatches = 14
+const numMismatches = 19
 
 func allMismatches() [numMismatches]Mismatch {
 	return [...]Mismatch{
@@ -61,6 +67,11 @@ func allMismatches() [numMismatches]Mismatch {
 		MismatchChecksum,
 		MismatchNoAddress,
 		MismatchFirstAddress,
+		MismatchHMACMissing,
+		MismatchHMACKey,
+		MismatchHMACClock,
+		MismatchHMACReplay,
+		MismatchHMACUnexpected,
 	}
 }
 
@@ -80,7 +91,8 @@ func mismatchOf(drop packet.DropReason) Mismatch {
 		return MismatchInterval
 	case packet.DropOwner:
 		return MismatchTwoOwners
-	case packet.DropTTL, packet.DropDestination, packet.DropOwn, packet.DropPeer, packet.DropChecksum, packet.DropCount, packet.DropAddress:
+	case packet.DropTTL, packet.DropDestination, packet.DropOwn, packet.DropPeer, packet.DropChecksum, packet.DropCount, packet.DropAddress,
+		packet.DropHMACMissing, packet.DropHMACKey, packet.DropHMACClock, packet.DropHMACReplay:
 		return Mismatch(drop)
 	}
 	return ""
@@ -137,6 +149,21 @@ func (o Mismatch) explain() (message, fix string) {
 	case MismatchFirstAddress:
 		return "another router's adverts do not begin with a link-local address and are dropped, so that both may be active",
 			"put the link-local address first there, as in virtual_addresses"
+	case MismatchHMACMissing:
+		return "another router's adverts are not signed; enforce mode drops them, so both may be active",
+			"configure the same auth_hmac on that router; if it is not yours, find out who sends the adverts"
+	case MismatchHMACKey:
+		return "another router's adverts are signed with an unknown key; enforce mode drops them, so both may be active",
+			"use the same secret under the same key ID on every router; if in doubt, rotate to a new ID"
+	case MismatchHMACClock:
+		return "the timestamps in another router's adverts differ from this clock by more than half of time_window; beyond the window, enforce mode can drop them, so both may be active",
+			"synchronize the clocks with NTP, or raise auth_hmac.time_window; if the clocks agree, a host is replaying old adverts"
+	case MismatchHMACReplay:
+		return "another router's adverts are older than ones already received; enforce mode drops them, so both may be active",
+			"if that router's clock was set back, restart the agent on this director; otherwise a host is replaying adverts"
+	case MismatchHMACUnexpected:
+		return "another router signs its adverts, and this instance has no auth_hmac; that router may drop ours, so both may be active",
+			"configure the same auth_hmac here"
 	}
 	return "", ""
 }

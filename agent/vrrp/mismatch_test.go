@@ -35,6 +35,10 @@ func TestMismatch_DropsBecauseOfConfigurationAreCounted(t *testing.T) {
 		packet.DropChecksum:       MismatchChecksum,
 		packet.DropCount:          MismatchNoAddress,
 		packet.DropAddress:        MismatchFirstAddress,
+		packet.DropHMACMissing:    MismatchHMACMissing,
+		packet.DropHMACKey:        MismatchHMACKey,
+		packet.DropHMACClock:      MismatchHMACClock,
+		packet.DropHMACReplay:     MismatchHMACReplay,
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
@@ -165,6 +166,7 @@ type listener struct {
 	own       election.Parameters
 	transport transport
 	addresses []netip.Addr
+	keys      auth.Keys // protected by the port's lock
 	*listenerState
 }
 

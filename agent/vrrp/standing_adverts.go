@@ -22,6 +22,24 @@ type standingAdverts struct {
 // maxStandingSleep bounds how stale the lateness metrics get.
 const maxStandingSleep = time.Second
 
+// maxSignedAhead is how long before its deadline an advert may be signed, and so the largest error of its timestamp.
+const maxSignedAhead = 250 * time.Millisecond
+
+// schedule prepares a router's adverts if possible, and returns when the sleep must end for that router. A signed advert
+// can be sent only once, so the sleep ends right after it. The thread then has a whole interval to sign the next one.
+func (s *standingAdverts) schedule(r *virtualRouter, deadline, now time.Duration) (until time.Duration) {
+	signed := r.authentication.key != nil && r.machine.Repeats()
+	switch {
+	case signed && deadline-now > maxSignedAhead:
+		return deadline - maxSignedAhead
+	case !s.add(r, deadline):
+		return deadline
+	case signed:
+		return deadline + 1
+	}
+	return rawsys.Never
+}
+
 // truncate keeps the first n adverts, and the buffers of the rest for reuse.
 func (s *standingAdverts) truncate(n int) { s.Datagrams, s.routers = s.Datagrams[:n], s.routers[:n] }
 
@@ -54,7 +72,7 @@ func (s *standingAdverts) addTo(r *virtualRouter, deadline time.Duration, conn C
 	p, interval := &s.Datagrams[n], r.machine.Parameters().Interval
 	p.Interval, p.Next, p.Early = interval, deadline, interval/earlyAdvertShare
 	p.SentAt, p.Sent = r.lastAdvert, &r.sent
-	s.out = r.appendAdvert(s.out[:0], to, advert)
+	s.out = r.encodeAdvert(s.out, to, advert)
 	c.Prepare(&p.Datagram, s.out)
 	return true
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
@@ -71,7 +72,10 @@ type virtualRouter struct {
 	// preemptingSince is when the machine began to need a permit, or 0.
 	preemptingSince atomic.Int64
 	// repeater sends adverts while the router is suspended.
-	repeater advertRepeater
+	repeater       advertRepeater
+	authentication authentication
+	// ignoresLink is set with track_primary_interface = false.
+	ignoresLink atomic.Bool
 	// lastAdvert is the time of the last advert, or 0 while not active. It outlives the process.
 	lastAdvert *atomic.Int64
 }
@@ -107,7 +111,7 @@ func newVirtualRouter(
 	}
 	r.setName(name, log)
 	r.desired.Store(
-		&desired{addresses: placeVIPs(v), virtual: virtualLinkName(v), routes: v.Routes(), garp: v.GARP},
+		&desired{addresses: placeVIPs(v), virtual: virtualLinkName(v), routes: v.Routes(), rules: v.Rules(), garp: v.GARP},
 	)
 	r.updateState()
 	return r
@@ -206,12 +210,15 @@ func (r *virtualRouter) advert(priority uint8) packet.Packet {
 	}
 }
 
-func (r *virtualRouter) appendAdvert(b []byte, destination netip.Addr, advert packet.Packet) []byte {
-	return packet.AppendDatagram(b, r.machine.Parameters().Primary, destination, r.transport.ttl, advert, r.transport.checksum)
+// encodeAdvert returns the datagram of an advert, signed if so configured. It overwrites the buffer.
+func (r *virtualRouter) encodeAdvert(buffer []byte, destination netip.Addr, advert packet.Packet) []byte {
+	source := r.machine.Parameters().Primary
+	datagram := packet.AppendDatagram(buffer[:0], source, destination, r.transport.ttl, advert, r.transport.checksum)
+	return r.authentication.sign(datagram, source, r.transport.timeWindow)
 }
 
 func (r *virtualRouter) sendTo(l *machineLoop, conn Conn, destination netip.Addr, advert packet.Packet) {
-	l.out = r.appendAdvert(l.out[:0], destination, advert)
+	l.out = r.encodeAdvert(l.out, destination, advert)
 	if err := conn.Send(l.out); err != nil {
 		r.unsent.Add(1)
 		if r.limit.allow("send", l.now) {
@@ -297,15 +304,17 @@ func (r *virtualRouter) apply(l *machineLoop, now time.Duration, in instanceInpu
 	}
 	r.addresses = addrs(in.addresses)
 	r.transport = in.transport
+	r.authentication.configure(in)
+	r.ignoresLink.Store(in.ignoresLink)
 	r.listenerState = r.moveListener(r.port, in.port, r.listenerState, in.params)
 	r.virtualListenerState = r.moveListener(r.virtualPort, in.virtualPort, r.virtualListenerState, in.params)
 	r.port, r.virtualPort = in.port, in.virtualPort
 	if w := r.desired.Load(); !slices.Equal(w.addresses, in.placedVIPs) || !slices.Equal(w.routes, in.routes) ||
-		w.garp != in.garp ||
+		!slices.Equal(w.rules, in.rules) || w.garp != in.garp ||
 		w.virtual != in.virtualLink {
 		changed := *w
 		changed.addresses, changed.routes, changed.garp = in.placedVIPs, in.routes, in.garp
-		changed.virtual = in.virtualLink
+		changed.virtual, changed.rules = in.virtualLink, in.rules
 		r.desired.Store(&changed)
 		l.reconciler.wake()
 	}
@@ -357,7 +366,7 @@ func (r *virtualRouter) moveListener(from, to *port, h *listenerState, own elect
 	}
 	if to != nil {
 		to.listeners[r.vrid].Store(
-			&listener{router: r, own: own, transport: r.transport, addresses: r.addresses, listenerState: h},
+			&listener{router: r, own: own, transport: r.transport, addresses: r.addresses, keys: auth.NewKeys(r.transport.hmac), listenerState: h},
 		)
 	}
 	return h

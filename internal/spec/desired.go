@@ -144,6 +144,7 @@ func (d Desired) FitVRRPInstance(name string, v VRRPInstance) Fit {
 			}
 		}
 	}
+	fit.Conflicts = append(fit.Conflicts, v.AuthHMAC.replacedKeys(d.VRRPInstances[name].AuthHMAC)...)
 	if !v.AcceptMode && v.Priority != OwnerPriority {
 		for _, service := range slices.Sorted(maps.Keys(d.VirtualServers)) {
 			if at := d.VirtualServers[service].Address; at.IsValid() && v.has(at) {

@@ -86,7 +86,7 @@ type StateChange struct {
 
 // OddityEvent says how the adverts of another router do not match.
 type OddityEvent struct {
-	Oddity string `json:"oddity" enum:"checksum_rfc5798,virtual_router_id,address_list,interval,two_owners,version,authentication,ttl,destination,own,peer,checksum,count,address"`
+	Oddity string `json:"oddity" enum:"checksum_rfc5798,virtual_router_id,address_list,interval,two_owners,version,authentication,ttl,destination,own,peer,checksum,count,address,hmac_missing,hmac_key,hmac_clock,hmac_replay,hmac_unexpected"`
 	Source string `json:"source" doc:"address of the other router"`
 }
 

@@ -21,10 +21,13 @@ type VirtualRoute struct {
 	Via         netip.Addr   `json:"via,omitzero" doc:"next router; left out, the network is on the link"`
 	OnLink      bool         `json:"onlink,omitzero" doc:"via is on the link, although no address of the interface is in its network"`
 	Type        RouteType    `json:"type,omitempty" enum:"blackhole,unreachable,prohibit,throw" required:"false" doc:"instead of a way: blackhole drops packets, unreachable and prohibit also tell the sender, throw goes on with the next routing table; left out, they are forwarded"`
-	Interface   string       `json:"interface,omitempty" doc:"network interface; the instance's where it is left out"`
+	Interface   string       `json:"interface,omitempty" doc:"network interface; defaults to the instance's, or to the one that via is on"`
 	Source      netip.Addr   `json:"source,omitzero" doc:"preferred source address, usually a virtual one"`
 	Metric      int          `json:"metric,omitempty" minimum:"0" maximum:"4294967295" doc:"lower ones are preferred; left out, the kernel's default"`
 	Table       int          `json:"table,omitempty" minimum:"0" maximum:"4294967295" doc:"routing table; left out, the main one"`
+
+	// AnyInterface lets the kernel choose the interface if Via is not on Interface. Only Routes sets it.
+	AnyInterface bool `json:"-"`
 }
 
 // RouteType is what the kernel does with packets for which a route is no way to anywhere.
@@ -199,6 +202,7 @@ func (v *VRRPInstance) Routes() []VirtualRoute {
 	for i, r := range v.VirtualRoutes {
 		if r.Interface == "" && r.Type == "" {
 			r.Interface = v.Interface
+			r.AnyInterface = r.Via.IsValid() && !r.OnLink && !linkLocal6(r.Via)
 		}
 		if r.Table == 0 {
 			r.Table = mainTable

@@ -139,7 +139,7 @@ type VRRPInstanceStatus struct {
 	AddressesRestored uint64            `json:"addresses_restored" doc:"virtual addresses that were missing while the instance was active, and were put back"`
 	AddressesEvicted  uint64            `json:"addresses_evicted,omitzero" doc:"virtual addresses that were on an interface while the instance was not active, and were taken off"`
 	Drops             map[string]uint64 `json:"drops,omitempty" doc:"adverts that were dropped, by reason"`
-	Oddities          map[string]uint64 `json:"oddities,omitempty" doc:"adverts, taken or dropped, that show another router's configuration to be at odds with this one: checksum_rfc5798, virtual_router_id, address_list, interval, two_owners, version, authentication, ttl, destination, own, peer, checksum, count, address"`
+	Oddities          map[string]uint64 `json:"oddities,omitempty" doc:"adverts, taken or dropped, that show another router's configuration to be at odds with this one: checksum_rfc5798, virtual_router_id, address_list, interval, two_owners, version, authentication, ttl, destination, own, peer, checksum, count, address, hmac_missing, hmac_key, hmac_clock, hmac_replay, hmac_unexpected"`
 	WarningFields
 }
 

@@ -7,7 +7,7 @@ import (
 
 // Hears reports whether a director with this instance accepts the adverts of a director with the other one, if both are
 // on the same network. Two directors that do not hear one another are both active. Passwords are compared by
-// auth_pass_version alone, since answers do not have them.
+// auth_pass_version and keys by ID, since answers do not have them.
 //
 // A list of addresses may change on one director after the other, but not all of it at once: to a director without an
 // address in common the other one is another virtual router (SameVirtualRouter).
@@ -17,7 +17,7 @@ func (v *VRRPInstance) Hears(o *VRRPInstance) bool {
 		return false
 	case v.Version == VRRPv2 && (v.AdvertisementInterval != o.AdvertisementInterval || v.AuthPassVersion != o.AuthPassVersion):
 		return false
-	case v.Unicasts() != o.Unicasts():
+	case v.Unicasts() != o.Unicasts(), !v.AuthHMAC.accepts(o.AuthHMAC):
 		return false
 	case !v.VirtualMAC && !SameVirtualRouter(v.advertised(), o.advertised()):
 		return false

@@ -27,6 +27,7 @@ type VRRPInstance struct {
 	ChecksumCompatibility ChecksumCompatibility           `json:"checksum_compatibility" enum:"rfc9568,rfc5798" required:"false" default:"rfc9568" doc:"checksum of IPv4 adverts of version 3 that are sent: rfc9568, or with pseudo-header as keepalived takes it by default; both are understood"`
 	AuthPass              Secret                          `json:"auth_pass,omitempty" required:"false" maxLength:"8" doc:"version 2: password in clear that adverts carry (authentication type 1), at most 8 bytes; taken, and never answered"`
 	AuthPassVersion       int                             `json:"auth_pass_version,omitzero" required:"false" minimum:"0" doc:"a number of your own that goes with auth_pass, and is answered"`
+	AuthHMAC              *AuthHMAC                       `json:"auth_hmac,omitzero" required:"false" doc:"authenticates adverts, compatible with auth_hmac of keepalived 2.4"`
 	UnicastSource         netip.Addr                      `json:"unicast_source,omitzero" required:"false" doc:"address of the interface that unicast adverts come from"`
 	UnicastPeers          []netip.Addr                    `json:"unicast_peers,omitempty" required:"false" doc:"addresses of the other routers: adverts go to each of them, and not to the multicast group"`
 	UnicastTTL            int                             `json:"unicast_ttl" minimum:"1" maximum:"255" required:"false" default:"255" doc:"TTL or hop limit of unicast adverts that are sent"`
@@ -35,8 +36,10 @@ type VRRPInstance struct {
 	AcceptMode            bool                            `json:"accept_mode" required:"false" default:"true" doc:"version 3: take packets to the virtual addresses while active; without, they are dropped, but for neighbour discovery and what the director sends to itself; an owner takes them in any case"`
 	ExcludedAddresses     []ExcludedAddress               `json:"excluded_addresses,omitempty" doc:"addresses of any family that are on the active director, too, and not in adverts"`
 	VirtualRoutes         []VirtualRoute                  `json:"virtual_routes,omitempty" doc:"routes that the active director has"`
+	VirtualRules          []VirtualRule                   `json:"virtual_rules,omitempty" doc:"policy routing rules that the active director has"`
 	GARP                  GARP                            `json:"garp" required:"false" doc:"how often the active director announces its addresses"`
 	SyncGroup             string                          `json:"sync_group,omitempty" pattern:"^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$" doc:"name that instances share which are active together or not at all"`
+	TrackPrimaryInterface *bool                           `json:"track_primary_interface,omitzero" required:"false" doc:"whether the instance is in fault while its interface is down or has no carrier; defaults to true"`
 	TrackScripts          map[string]Track                `json:"track_scripts,omitempty" doc:"check scripts that move the priority, by name"`
 	TrackInterfaces       map[string]Track                `json:"track_interfaces,omitempty" doc:"network interfaces that move the priority, by name; one passes while it is up and has a carrier"`
 	TrackVirtualServers   map[string]Track                `json:"track_virtual_servers,omitempty" doc:"virtual servers that move the priority, by name; one passes while its state is up"`
@@ -85,7 +88,16 @@ func DefaultVRRPInstance() VRRPInstance {
 func (v *VRRPInstance) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	type plain VRRPInstance
 	*v = DefaultVRRPInstance()
-	return json.UnmarshalDecode(dec, (*plain)(v))
+	err := json.UnmarshalDecode(dec, (*plain)(v))
+	if v.TracksPrimaryInterface() {
+		v.TrackPrimaryInterface = nil // the default has one encoding
+	}
+	return err
+}
+
+// TracksPrimaryInterface reports whether the instance is in fault while its interface is down or has no carrier.
+func (v *VRRPInstance) TracksPrimaryInterface() bool {
+	return v.TrackPrimaryInterface == nil || *v.TrackPrimaryInterface
 }
 
 // interfaceName is what the kernel takes as the name of a network interface (dev_valid_name), less
@@ -134,6 +146,8 @@ func (v *VRRPInstance) Validate() FieldErrors {
 	v.validateAddressOptions(&errs)
 	v.validateUnicast(&errs)
 	v.validateExtras(&errs)
+	v.validateRules(&errs)
+	v.AuthHMAC.validate(&errs)
 	errs = append(errs, v.GARP.validate("/garp")...)
 	if v.SyncGroup != "" {
 		if bad := misnamed(v.SyncGroup); bad != "" {
@@ -169,5 +183,5 @@ func (v *VRRPInstance) secrets() (all []secretField) {
 	if v.Version == VRRPv2 {
 		all = append(all, secretField{"/auth_pass", &v.AuthPass, v.AuthPassVersion})
 	}
-	return append(all, hookSecrets(v.Notify)...)
+	return slices.Concat(all, v.AuthHMAC.secrets(), hookSecrets(v.Notify))
 }

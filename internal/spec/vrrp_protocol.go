@@ -113,7 +113,7 @@ func (v *VRRPInstance) validateAuthPass(errs *FieldErrors) {
 	case v.AuthPass == "":
 		return
 	case v.Version != VRRPv2:
-		errs.add("/auth_pass", "VRRP version 3 has no authentication (RFC 9568 §9): remove the password, or use version 2")
+		errs.add("/auth_pass", "VRRP version 3 has no authentication (RFC 9568 §9): use auth_hmac instead, or use version 2")
 	case len(v.AuthPass) > MaxAuthPass:
 		errs.add("/auth_pass", "the password has %d bytes, and an advert has room for %d: use a shorter one", len(v.AuthPass), MaxAuthPass)
 	}

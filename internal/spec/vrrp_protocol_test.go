@@ -62,7 +62,7 @@ func TestVRRPInstance_ValidatesTheProtocol(t *testing.T) {
 		"14 password that is too long": {list(version2, password("123456789")), one("/auth_pass", "the password has 9 bytes, and an advert has room for 8: use a shorter one")},
 		"14 password with a byte 0":    {list(version2, password("a\x00b")), one("/auth_pass", "the password has a byte 0, which adverts fill up with: use another one")},
 		"14 password in version 3": {list(password("s3cret")),
-			one("/auth_pass", "VRRP version 3 has no authentication (RFC 9568 §9): remove the password, or use version 2")},
+			one("/auth_pass", "VRRP version 3 has no authentication (RFC 9568 §9): use auth_hmac instead, or use version 2")},
 
 		"20 IPv6, link-local first":   {list(virtual("fe80::51/64", "2001:db8::100/64")), nil},
 		"20 IPv6, another one first":  {list(virtual("2001:db8::100/64", "fe80::51/64")), one("/virtual_addresses/0", "2001:db8::100/64 is not link-local: the first address of an IPv6 virtual router is of fe80::/10 (RFC 9568 §5.2.9), such as fe80::33/64")},

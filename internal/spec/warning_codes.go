@@ -44,6 +44,7 @@ const (
 	WarningVIPNotAccepted WarningCode = "vip_not_accepted"
 	WarningChangeStaged   WarningCode = "change_staged"
 	WarningOtherRouters   WarningCode = "other_routers"
+	WarningInterfaceDown  WarningCode = "interface_down"
 	WarningForwardingLoop WarningCode = "forwarding_loop"
 	WarningNoRoute        WarningCode = "no_route"
 	WarningNotForwarded   WarningCode = "not_forwarded"

@@ -27,6 +27,10 @@ type Monitor struct {
 	Forget    func([]spec.MissedChange)
 	// Hold keeps a VRRP instance from becoming active.
 	Hold func(instance string, atMost time.Duration)
+	// Unauthenticated returns the backup instances that receive only adverts that fail authentication. It may be nil.
+	Unauthenticated func() []string
+	// Wake receives when Unauthenticated may have a new result. It may be nil.
+	Wake <-chan struct{}
 
 	// holding means that the last survey has held an instance back.
 	holding bool
@@ -62,21 +66,29 @@ func (m *Monitor) Silent() string {
 func (m *Monitor) Run(ctx context.Context) error {
 	m.unasked = maps.Clone(m.Partners())
 	var asked time.Time
-	for open, last := time.Now(), [4]bool{}; ; {
-		questions := [4]bool{len(m.unasked) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone}
+	for open, last := time.Now(), [5]bool{}; ; {
+		questions := [5]bool{len(m.unasked) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone, len(m.unauthenticated()) > 0}
 		if questions != last || m.holding {
 			open, last = time.Now(), questions
 		}
-		if questions != [4]bool{} && time.Since(asked) >= min(time.Since(open)/10, maxSurvey) && len(m.Partners()) > 0 {
+		if questions != [5]bool{} && time.Since(asked) >= min(time.Since(open)/10, maxSurvey) && len(m.Partners()) > 0 {
 			asked = time.Now()
 			m.survey(ctx)
 		}
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-m.Wake:
 		case <-time.After(minSurvey):
 		}
 	}
+}
+
+func (m *Monitor) unauthenticated() []string {
+	if m.Unauthenticated == nil {
+		return nil
+	}
+	return m.Unauthenticated()
 }
 
 func (m *Monitor) survey(ctx context.Context) {
@@ -98,6 +110,12 @@ func (m *Monitor) survey(ctx context.Context) {
 			m.Hold(c.Key, holdLasts)
 		}
 	}
+	for _, instance := range m.unauthenticated() { // the API tells a director with a wrong clock from a replay
+		if len(f.activeElsewhere(instance)) > 0 {
+			m.holding = true
+			m.Hold(instance, holdLasts)
+		}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if missed != nil || !slices.Contains(slices.Collect(maps.Values(f.others)), nil) { // an unreachable director may still remember
@@ -109,6 +127,14 @@ func (m *Monitor) survey(ctx context.Context) {
 // isDeaf reports whether another director holds a VIP of an instance, which does not accept its adverts. The instance would
 // take the silence for a failure, and cause a split brain.
 func (f facts) isDeaf(instance string) bool {
+	own := f.own.VRRPInstances[instance].Spec
+	return slices.ContainsFunc(f.activeElsewhere(instance), func(other spec.VRRPInstance) bool {
+		return !own.Hears(&other) || own.Interface != other.Interface
+	})
+}
+
+// activeElsewhere returns the active instances of other directors that hold a VIP of an instance.
+func (f facts) activeElsewhere(instance string) (active []spec.VRRPInstance) {
 	own, exists := f.own.VRRPInstances[instance]
 	for _, s := range f.others {
 		if s == nil || !exists {
@@ -116,11 +142,10 @@ func (f facts) isDeaf(instance string) bool {
 		}
 		for _, other := range s.VRRPInstances {
 			if other.Status.State == spec.InstanceActive && len(addressesOf(own.Spec)) > 0 &&
-				spec.SameVirtualRouter(addressesOf(own.Spec), addressesOf(other.Spec)) &&
-				(!own.Spec.Hears(&other.Spec) || own.Spec.Interface != other.Spec.Interface) {
-				return true
+				spec.SameVirtualRouter(addressesOf(own.Spec), addressesOf(other.Spec)) {
+				active = append(active, other.Spec)
 			}
 		}
 	}
-	return false
+	return active
 }

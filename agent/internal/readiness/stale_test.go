@@ -142,3 +142,31 @@ func TestMonitorHoldsAnInstanceThatMissedANewVRID(t *testing.T) {
 		})
 	}
 }
+
+func TestMonitorHoldsAnInstanceThatRejectsTheActiveDirector(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[spec.InstanceState]bool{spec.InstanceActive: true, spec.InstanceFault: false} {
+		synctest.Test(t, func(t *testing.T) {
+			own, peer := director(spec.InstanceBackup, 100, 0, healthy), director(state, 150, 0, healthy)
+			var rejects, held atomic.Bool
+			wake := make(chan struct{})
+			m := &Monitor{
+				Sources: Sources{
+					Self:        func(context.Context) *spec.Snapshot { return own },
+					Others:      func(context.Context) serving.Cluster { return serving.Cluster{"d2": peer} },
+					Connections: func() connsync.State { return connsync.State{} },
+				},
+				Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
+				Hold: func(string, time.Duration) { held.Store(true) }, Wake: wake,
+				Unauthenticated: func() []string { return map[bool][]string{true: {"web"}}[rejects.Load()] },
+			}
+			go func() { _ = m.Run(t.Context()) }()
+			synctest.Wait()
+			rejects.Store(true)
+			wake <- struct{}{}
+			if synctest.Wait(); held.Load() != want {
+				t.Errorf("the other director is %s: held: %t", state, held.Load())
+			}
+		})
+	}
+}

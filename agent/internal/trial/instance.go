@@ -76,7 +76,7 @@ func (v *Verifier) tryInstance(ctx context.Context, name string, before, after s
 
 // interfaceFault checks the interfaces that an instance starts to depend on.
 func (v *Verifier) interfaceFault(was, is spec.VRRPInstance) *spec.Regression {
-	if was.Interface != is.Interface || was.Family() != is.Family() {
+	if was.Interface != is.Interface || was.Family() != is.Family() || !was.TracksPrimaryInterface() && is.TracksPrimaryInterface() {
 		if _, _, err := v.Links.Source(is.Interface, is.Family()); err != nil {
 			return &spec.Regression{Reason: err.Error()}
 		}

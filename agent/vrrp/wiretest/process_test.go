@@ -71,16 +71,18 @@ func direct(ctx context.Context, dir string) (err error) {
 	}
 	known := &verdicts{}
 	engine := vrrp.NewEngine(vrrp.Config{
-		Interfaces:   kernel,
-		Addresses:    kernel,
-		VirtualLinks: kernel,
-		PacketFilter: kernel,
-		Routes:       kernel,
-		Network:      vrrp.RawNetwork{},
-		Scripts:      known,
-		LinkUpHold:   30 * time.Second,
-		Timestamps:   traces,
-		Log:          slog.New(slog.NewTextHandler(os.Stderr, nil)),
+		Interfaces:      kernel,
+		Addresses:       kernel,
+		VirtualLinks:    kernel,
+		PacketFilter:    kernel,
+		Routes:          kernel,
+		Rules:           kernel,
+		SourceWhileDown: kernel.SourceWhileDown,
+		Network:         vrrp.RawNetwork{},
+		Scripts:         known,
+		LinkUpHold:      30 * time.Second,
+		Timestamps:      traces,
+		Log:             slog.New(slog.NewTextHandler(os.Stderr, nil)),
 		Publish: func(events ...spec.Event) {
 			for _, e := range events {
 				_, _ = fmt.Fprintln(os.Stderr, e.Type, e.Name, e.State, e.Reason)

@@ -91,6 +91,7 @@ func TestWire_ExcludedAddressesAndRoutesGoWithTheRole(t *testing.T) {
 		for _, argv := range [][]string{
 			{"ip", "-br", "address", "show", "dev", "eth0"}, {"ip", "-br", "address", "show", "dev", "inside"},
 			{"ip", "-o", "address", "show", "label", "eth0:*"}, {"ip", "route", "show", "proto", "112"}, {"ip", "-6", "route", "show", "proto", "112"},
+			{"ip", "rule", "show"},
 		} {
 			out, err := d.host.Output(t.Context(), argv...)
 			if err != nil {
@@ -115,7 +116,10 @@ func TestWire_ExcludedAddressesAndRoutesGoWithTheRole(t *testing.T) {
 			Source:      netip.MustParseAddr("198.51.100.1"),
 		},
 	}
+	v.VirtualRules = []spec.VirtualRule{{Priority: 100, Table: 50}, {Priority: 101, Table: 51}}
 	all := []string{
+		"lookup 50",
+		"lookup 51",
 		"203.0.113.1/32",
 		"198.51.100.1/24",
 		"2001:db8::1/64",
@@ -149,23 +153,29 @@ func TestWire_ExcludedAddressesAndRoutesGoWithTheRole(t *testing.T) {
 		t.Errorf("tentative: %s, %v", out, err)
 	}
 
-	// Without one address and one route, the others stay.
+	if err := d.host.IP(t.Context(), "rule del priority 100\nlink set other mtu 1400"); err != nil { // the second is a hint
+		t.Fatal(err)
+	}
+	lab.Eventually(t, "a deleted rule is restored", func() bool { return has(all) == len(all) })
+
+	// Without one address, one route and one rule, the others stay.
+	v.VirtualRules = v.VirtualRules[:1]
 	v.ExcludedAddresses, v.VirtualRoutes = v.ExcludedAddresses[:2], v.VirtualRoutes[:1]
 	d.set(web(v))
-	lab.Eventually(t, "what is not wanted is gone", func() bool { return has(all) == 4 })
+	lab.Eventually(t, "what is not wanted is gone", func() bool { return has(all) == 5 })
 
 	// An address gets another label in place.
 	v.AddressOptions = map[netip.Prefix]spec.AddressOptions{v.VirtualAddresses[0]: {Label: "eth0:vip"}}
 	d.set(web(v))
-	lab.Eventually(t, "it has the label", func() bool { return has([]string{"eth0:vip"}) == 1 && has(all) == 4 })
+	lab.Eventually(t, "it has the label", func() bool { return has([]string{"eth0:vip"}) == 1 && has(all) == 5 })
 	if !d.is(spec.InstanceActive) {
 		t.Error("a label costs the role")
 	}
 
 	// A killed director's addresses are removed at its next start if it is not active any more.
 	d.kill()
-	if n := has(all); n != 4 {
-		t.Errorf("%d are left by the crash, want 4", n)
+	if n := has(all); n != 5 {
+		t.Errorf("%d are left by the crash, want 5", n)
 	}
 	d.start()
 	d.set(map[string]spec.VRRPInstance{})

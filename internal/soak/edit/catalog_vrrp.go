@@ -36,6 +36,11 @@ func vrrpEdits(all scope) {
 	route.right(`via="192.0.2.25"; onlink=true`, with(`via="192.0.2.25"; interface="eth0"`))
 	route.each(Slip, `via="198.18.9.1"; interface="down0"`)
 
+	rule := s.and(with(`virtual_rules=`)).in("virtual_rules.0", with(`priority=100; table=50`))
+	rule.right(`priority=200; table=51; family="ipv6"; from="198.18.0.0/24"; to="198.18.1.0/24"; firewall_mark=8;
+		firewall_mask=15; input_interface="eth1"; output_interface="eth1"`)
+	s.right(`track_primary_interface=false`)
+
 	electionEdits(s.and(family("election")))
 	trackerEdits(s.and(family("tracker")))
 }
@@ -54,6 +59,7 @@ func electionEdits(s scope) {
 	password.right(`auth_pass_wo_version=2`, with(`auth_pass_wo="second"`))
 	password.right(`auth_pass="third"`, with(`auth_pass_version=3`))
 	password.right(`auth_pass_version=4`, with(`auth_pass="fourth"`))
+	hmacEdits(s.and(with(`auth_hmac=`)).in("auth_hmac"))
 
 	s = s.and(onPairs, when(func(c Config) bool { return len(c.Carriers()) == 2 }))
 	s.right(`members.d2.priority=200; members.d1.priority=50; members.d1=; members.d2=`, forced)
@@ -65,6 +71,17 @@ func electionEdits(s scope) {
 	s.right(`unicast_ttl=64; unicast_minimum_ttl=60; additional_unicast_peers=["192.0.2.25"];
 		members.d1.unicast_address="192.0.2.111"`, given(unicast))
 	s.each(Slip, `members.d2.unicast_address="192.0.2.200"`, given(unicast))
+}
+
+// hmacEdits declares the edits that enable authentication, or rotate its key. Each key ID always has the same secret.
+func hmacEdits(s scope) {
+	const (
+		first  = `keys.("1").secret_wo="the-first-key-of-at-least-32-bytes"`
+		second = `keys.("2").secret_wo="the-second-key-of-at-least-32-bytes"`
+	)
+	s.right(first, with(`active_key=1`))
+	s.right(`active_key=2`, with(second))
+	s.right(`mode="permissive"; mode="receive_only"; anti_replay="monotonic"; time_window="30s"`, with(first+`; active_key=1`))
 }
 
 func trackerEdits(s scope) {

@@ -42,6 +42,18 @@ type Transition struct {
 	Forced bool
 }
 
+// changes reports whether the edits change anything at or below a path.
+func (t Transition) changes(path string) bool {
+	for _, c := range []Config{t.Prepared, t.Edited} {
+		for p := range c.values {
+			if within(p, path) && t.Prepared.values[p] != t.Edited.values[p] {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // LeavesDirectRouting reports whether a server changes from direct routing, which breaks its open connections: IPVS
 // caches one route per server, for the connections of both methods.
 func LeavesDirectRouting(before, after Config) bool { return entersDirectRouting(after, before) }
@@ -144,7 +156,7 @@ func (s Step) eventFits(t Transition) bool {
 		// With one director left, following the wrong instance is no mistake yet.
 		return redundant && t.Edited.get(service+".follow") != "api" &&
 			t.Edited.get("virtual_server.udp.directors") == "" && t.Edited.get("bgp_peer.r3.directors") == "" &&
-			!t.Edited.has("bgp_peer.r1.for_each")
+			!t.Edited.has("bgp_peer.r1.for_each") && !t.changes(instance+".auth_hmac") // which requires every member
 	case Alone:
 		initialChecks := t.Prepared.clone()
 		initialChecks.resetChecks()

@@ -93,14 +93,14 @@ func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spe
 	return statuses
 }
 
-func (r *clusterResource[Spec, State, M]) putTo(m M, o ownership.Owner,
+func (r *clusterResource[Spec, State, M]) putTo(m M, want func(director string) Spec, o ownership.Owner,
 	options client.PutOptions,
 ) func(context.Context, *cluster.Director) (Spec, error) {
 	if names := m.Placement().DirectorNames(); len(names) < len(r.cluster.Directors) {
 		options.Directors = names
 	}
 	return func(ctx context.Context, d *cluster.Director) (Spec, error) {
-		v, err := r.kind.put(ctx, d, m.Key(), m.ToSpec(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, options)))
+		v, err := r.kind.put(ctx, d, m.Key(), want(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, options)))
 		if err != nil {
 			return v, err
 		}

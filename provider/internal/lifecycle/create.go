@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -51,7 +50,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	}
 
 	// Write to all of them, and undo it if one fails.
-	written := r.createOn(ctx, ready, m, r.putTo(m, o, options))
+	written := r.createOn(ctx, ready, m, r.putTo(m, m.ToSpec, o, options))
 	if failed := written.Errs(); len(failed) > 0 || len(ready) == 0 {
 		r.addErrors(&resp.Diagnostics, schemaType, m, "Create", failed)
 		if !r.cluster.AdoptExisting {
@@ -77,7 +76,7 @@ func (r *clusterResource[Spec, State, M]) createOn(ctx context.Context, director
 	}
 	plan := r.kind.Creation(ctx, rollout.Change[Spec]{Cluster: r.cluster, ID: r.kind.id(m.Key()), Keep: directors, Want: m.ToSpec})
 	return rollout.Run(ctx, plan, rollout.Writer[Spec]{
-		Put: func(ctx context.Context, d *cluster.Director, _ time.Duration) (Spec, error) { return put(ctx, d) },
+		Put: func(ctx context.Context, d *cluster.Director, _ rollout.Step) (Spec, error) { return put(ctx, d) },
 	}).Written
 }
 

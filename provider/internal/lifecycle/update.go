@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -122,14 +121,19 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, m, prior 
 			return r.kind.readAll(ctx, slices.Concat(keep, former), m.Key())
 		},
 	}
+	stages := []func(director string) Spec{m.ToSpec}
+	change.Interim = func(specs map[string]Spec) rollout.Stage {
+		stages = append(stages, func(director string) Spec { return specs[director] })
+		return rollout.Stage(len(stages) - 1)
+	}
 	for _, name := range skipped {
 		change.Skipped[name] = prior.ToSpec(name)
 	}
 	return rollout.Run(ctx, r.kind.Rollout(ctx, change), rollout.Writer[Spec]{
-		Put: func(ctx context.Context, d *cluster.Director, hold time.Duration) (Spec, error) {
+		Put: func(ctx context.Context, d *cluster.Director, step rollout.Step) (Spec, error) {
 			options := r.kind.UpdateOptions
-			options.Hold = hold
-			return r.putTo(m, o, options)(ctx, d)
+			options.Hold = step.Hold
+			return r.putTo(m, stages[step.Stage], o, options)(ctx, d)
 		},
 		Delete: func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
 			return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Cascade: true, Plan: spec.AnyPlan})

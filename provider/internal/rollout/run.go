@@ -32,6 +32,8 @@ type Step struct {
 	Directors []*cluster.Director
 	// Deletes removes the object instead of writing it.
 	Deletes bool
+	// Stage selects the spec that is written. The zero value is the planned one.
+	Stage Stage
 	// Hold keeps a director from becoming active for this long, or until a later step writes to it.
 	Hold time.Duration
 	// Lock, if set, is held during the step, to exclude the disruptive steps of other resources.
@@ -40,9 +42,12 @@ type Step struct {
 	Before, After func(context.Context, *cluster.Director) error
 }
 
+// Stage identifies specs that directors get before the planned one. Change.Interim returns it.
+type Stage int
+
 // Writer changes the object on one director.
 type Writer[Spec any] struct {
-	Put    func(ctx context.Context, d *cluster.Director, hold time.Duration) (Spec, error)
+	Put    func(ctx context.Context, d *cluster.Director, step Step) (Spec, error)
 	Delete func(context.Context, *cluster.Director) (spec.KeptReason, error)
 }
 
@@ -65,7 +70,7 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 			maps.Copy(result.Removed, runStep(ctx, step, w.Delete))
 		} else {
 			maps.Copy(result.Written, runStep(ctx, step, func(ctx context.Context, d *cluster.Director) (Spec, error) {
-				return w.Put(ctx, d, step.Hold)
+				return w.Put(ctx, d, step)
 			}))
 		}
 		for _, d := range step.Directors {

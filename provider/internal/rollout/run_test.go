@@ -47,8 +47,8 @@ func TestRolloutStopsAtTheFirstFailure(t *testing.T) {
 			{Directors: d[2:], Before: call("before"), After: call("after")},
 			{Directors: d[:1]},
 		}}, Writer[int]{
-			Put: func(ctx context.Context, d *cluster.Director, hold time.Duration) (int, error) {
-				if hold > 0 {
+			Put: func(ctx context.Context, d *cluster.Director, step Step) (int, error) {
+				if step.Hold > 0 {
 					return 0, call("hold")(ctx, d)
 				}
 				return 0, call("put")(ctx, d)
@@ -80,7 +80,7 @@ func TestOnlyAnUninterruptibleRolloutSurvivesCancellation(t *testing.T) {
 	for uninterruptible, want := range map[bool]int{false: 1, true: 2} {
 		ctx, cancel := context.WithCancel(t.Context())
 		result := Run(ctx, Plan{Uninterruptible: uninterruptible, Steps: []Step{{Directors: d[:1]}, {Directors: d[1:]}}},
-			Writer[int]{Put: func(ctx context.Context, _ *cluster.Director, _ time.Duration) (int, error) {
+			Writer[int]{Put: func(ctx context.Context, _ *cluster.Director, _ Step) (int, error) {
 				defer cancel()
 				return 0, ctx.Err()
 			}})

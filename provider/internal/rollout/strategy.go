@@ -24,6 +24,8 @@ type Change[Spec any] struct {
 	Current func(context.Context) map[string]Spec
 	// Want returns the spec that a director gets.
 	Want func(director string) Spec
+	// Interim registers specs, by director, that steps can write before those of Want. It is nil for a create.
+	Interim func(map[string]Spec) Stage
 }
 
 // AllAtOnce changes all directors in parallel.

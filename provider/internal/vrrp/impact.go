@@ -131,7 +131,7 @@ func nextActive(c change, active string) (next string) {
 func preempts(v spec.VRRPInstance) bool { return v.Preempt || v.Priority == spec.OwnerPriority }
 
 func sameFaultCauses(a, b spec.VRRPInstance) bool {
-	return a.Interface == b.Interface && maps.Equal(a.TrackScripts, b.TrackScripts) &&
+	return a.Interface == b.Interface && a.TracksPrimaryInterface() == b.TracksPrimaryInterface() && maps.Equal(a.TrackScripts, b.TrackScripts) &&
 		maps.Equal(a.TrackInterfaces, b.TrackInterfaces) && maps.Equal(a.TrackVirtualServers, b.TrackVirtualServers)
 }
 

@@ -43,9 +43,11 @@ type instanceModel struct {
 	AddressOptions        types.Map            `tfsdk:"address_options"`
 	ExcludedAddresses     types.List           `tfsdk:"excluded_addresses"`
 	VirtualRoutes         types.List           `tfsdk:"virtual_routes"`
+	VirtualRules          types.List           `tfsdk:"virtual_rules"`
 	GARP                  types.Object         `tfsdk:"garp"`
 	Members               types.Map            `tfsdk:"members"`
 	SyncGroup             types.String         `tfsdk:"sync_group"`
+	TrackPrimaryInterface types.Bool           `tfsdk:"track_primary_interface"`
 	TrackScripts          types.Map            `tfsdk:"track_scripts"`
 	TrackInterfaces       types.Map            `tfsdk:"track_interfaces"`
 	TrackVirtualServers   types.Map            `tfsdk:"track_virtual_servers"`
@@ -61,7 +63,7 @@ func (m *instanceModel) Key() string { return m.Name.ValueString() }
 
 // CopyWriteOnly copies the values that Terraform passes in the configuration alone.
 func (m *instanceModel) CopyWriteOnly(config *instanceModel) {
-	m.copyAuthPass(config.protocolModel)
+	m.copySecrets(config.protocolModel)
 	m.webhookSecrets = notify.WebhookSecrets(config.Notify)
 }
 
@@ -99,8 +101,12 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.AddressOptions = addressOptionsSpec(m.AddressOptions)
 	v.ExcludedAddresses = excludedAddressesSpec(m.ExcludedAddresses)
 	v.VirtualRoutes = virtualRoutesSpec(m.VirtualRoutes)
+	v.VirtualRules = virtualRulesSpec(m.VirtualRules)
 	v.GARP = garpSpec(m.GARP)
 	v.SyncGroup = m.SyncGroup.ValueString()
+	if !attribute.BoolOr(m.TrackPrimaryInterface, true) {
+		v.TrackPrimaryInterface = new(false)
+	}
 	v.TrackScripts = tracksSpec(m.TrackScripts)
 	v.TrackInterfaces = tracksSpec(m.TrackInterfaces)
 	v.TrackVirtualServers = tracksSpec(m.TrackVirtualServers)
@@ -160,10 +166,14 @@ func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
 	m.AddressOptions = addressOptionsValue(v.AddressOptions, m.AddressOptions)
 	m.ExcludedAddresses = excludedAddressesValue(v.ExcludedAddresses, m.ExcludedAddresses)
 	m.VirtualRoutes = virtualRoutesValue(v.VirtualRoutes, m.VirtualRoutes)
+	m.VirtualRules = virtualRulesValue(v.VirtualRules, m.VirtualRules)
 	m.GARP = garpValue(v.GARP)
 	m.SyncGroup = types.StringNull()
 	if v.SyncGroup != "" {
 		m.SyncGroup = types.StringValue(v.SyncGroup)
+	}
+	if !v.TracksPrimaryInterface() || !m.TrackPrimaryInterface.ValueBool() { // an explicit true stays
+		m.TrackPrimaryInterface = types.BoolPointerValue(v.TrackPrimaryInterface)
 	}
 	m.TrackScripts = tracksValue(v.TrackScripts, m.TrackScripts)
 	m.TrackInterfaces = tracksValue(v.TrackInterfaces, m.TrackInterfaces)
@@ -245,6 +255,7 @@ func instanceSchema(ctx context.Context) schema.Schema {
 			"address_options":    addressOptionsAttribute(),
 			"excluded_addresses": excludedAddressesAttribute(),
 			"virtual_routes":     virtualRoutesAttribute(),
+			"virtual_rules":      virtualRulesAttribute(),
 			"garp":               garpAttribute(),
 			"members":            membersAttribute(),
 			"sync_group": schema.StringAttribute{
@@ -253,6 +264,9 @@ func instanceSchema(ctx context.Context) schema.Schema {
 				MarkdownDescription: "Name that instances share which are active together or not at all: 1 to 63 of " +
 					"`A-Z`, `a-z`, `0-9`, `_`, `.` and `-`. A group exists while an instance names it.",
 			},
+			"track_primary_interface": attribute.OptionalBool("Whether the instance is in `fault` while its `interface` is " +
+				"down or has no carrier. Defaults to `true`. Set it to `false` if adverts use a direct cable, and note the " +
+				"[risk of a split brain](../guides/vrrp.md#direct-cable)."),
 			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "its last runs exited with 0, or "+
 				"its process runs"),
 			"track_interfaces": trackAttribute("Network interfaces of the directors",

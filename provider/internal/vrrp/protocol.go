@@ -23,6 +23,7 @@ type protocolModel struct {
 	AuthPassWOVersion     types.Int64  `tfsdk:"auth_pass_wo_version"`
 	AuthPass              types.String `tfsdk:"auth_pass"`
 	AuthPassVersion       types.Int64  `tfsdk:"auth_pass_version"`
+	AuthHMAC              types.Object `tfsdk:"auth_hmac"`
 	Unicast               types.Bool   `tfsdk:"unicast"`
 	AdditionalPeers       types.List   `tfsdk:"additional_unicast_peers"`
 	UnicastTTL            types.Int64  `tfsdk:"unicast_ttl"`
@@ -30,6 +31,8 @@ type protocolModel struct {
 
 	// configAuthPass is the password of the configuration. It is null in a plan and a state.
 	configAuthPass spec.Secret
+	// hmacSecrets are the secrets of the configuration's auth_hmac, by key ID.
+	hmacSecrets map[string]spec.Secret
 }
 
 func addProtocolAttributes(attributes map[string]schema.Attribute) {
@@ -49,6 +52,7 @@ func addProtocolAttributes(attributes map[string]schema.Attribute) {
 			"(authentication type PASS). Authentication by AH, which RFC 3768 took out of VRRP, is not spoken.",
 			"auth_pass_wo_version"),
 		"auth_pass_wo_version": attribute.SecretVersion("auth_pass_wo"),
+		"auth_hmac":            authHMACAttribute(),
 		"unicast": attribute.Bool(false, "Whether adverts go to the other members, each at its `unicast_address`, and "+
 			"not to a multicast group: for networks that do not carry multicast. Adverts of anybody else are "+
 			"dropped, but for `additional_unicast_peers`."),
@@ -71,8 +75,9 @@ func addProtocolAttributes(attributes map[string]schema.Attribute) {
 	attribute.AddFormerSecret(attributes, "auth_pass")
 }
 
-// copyAuthPass copies the password from the configuration.
-func (m *protocolModel) copyAuthPass(config protocolModel) {
+// copySecrets copies the password and the keys from the configuration.
+func (m *protocolModel) copySecrets(config protocolModel) {
+	m.hmacSecrets = hmacSecrets(config.AuthHMAC)
 	m.configAuthPass = attribute.StringOr(config.AuthPassWO, attribute.StringOr[spec.Secret](config.AuthPass, ""))
 }
 
@@ -90,6 +95,7 @@ func (m *protocolModel) protocolToSpec(v *spec.VRRPInstance) {
 	v.ChecksumCompatibility = attribute.StringOr(m.ChecksumCompatibility, v.ChecksumCompatibility)
 	v.AuthPass = m.configAuthPass
 	v.AuthPassVersion = attribute.ReadSecretVersion(m.AuthPassWOVersion, m.AuthPassVersion)
+	v.AuthHMAC = authHMACSpec(m.AuthHMAC, m.hmacSecrets)
 	v.UnicastTTL = attribute.IntOr(m.UnicastTTL, v.UnicastTTL)
 	v.UnicastMinimumTTL = attribute.IntOr(m.UnicastMinimumTTL, 0)
 }
@@ -101,6 +107,7 @@ func (m *protocolModel) protocolFromSpec(v spec.VRRPInstance) {
 	m.AuthPass, m.AuthPassWO = types.StringNull(), types.StringNull()
 	m.AuthPassWOVersion, m.AuthPassVersion = attribute.SecretVersionValues(v.AuthPassVersion, m.AuthPassWOVersion,
 		m.AuthPassVersion)
+	m.AuthHMAC = authHMACValue(v.AuthHMAC, m.AuthHMAC)
 	m.UnicastTTL = types.Int64Value(int64(v.UnicastTTL))
 	m.UnicastMinimumTTL = attribute.IntValue(v.UnicastMinimumTTL, m.UnicastMinimumTTL)
 }

@@ -26,9 +26,18 @@ const (
 	electionPoll = 200 * time.Millisecond
 )
 
-// planRollout changes the backups first. It holds them if they would stop hearing the active director.
+// planRollout plans the update of an instance.
 func planRollout(ctx context.Context, c rollout.Change[spec.VRRPInstance]) rollout.Plan {
-	before, after := c.Current(ctx), map[string]spec.VRRPInstance{}
+	before := c.Current(ctx)
+	if changesAuth(c, before) {
+		return planAuthRollout(ctx, c, before)
+	}
+	return planInOrder(ctx, c, before)
+}
+
+// planInOrder changes the backups first. It holds them if they would stop hearing the active director.
+func planInOrder(ctx context.Context, c rollout.Change[spec.VRRPInstance], before map[string]spec.VRRPInstance) rollout.Plan {
+	after := map[string]spec.VRRPInstance{}
 	for _, d := range c.Keep {
 		after[d.Name] = c.Want(d.Name)
 	}

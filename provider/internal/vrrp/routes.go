@@ -46,7 +46,7 @@ func virtualRoutesAttribute() schema.Attribute {
 			},
 			"interface": schema.StringAttribute{
 				Optional:            true,
-				MarkdownDescription: "Network interface of the directors. Left out, the one of the instance.",
+				MarkdownDescription: "Network interface of the directors. Defaults to the instance's, or to the one that `via` is on.",
 			},
 			"source": schema.StringAttribute{
 				CustomType:          iptypes.IPAddressType{},

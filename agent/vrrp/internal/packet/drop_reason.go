@@ -23,6 +23,12 @@ const (
 	DropAuthentication DropReason = "authentication" // version 2: wrong type or password (RFC 3768 §7.1)
 	DropOwner          DropReason = "owner"          // version 2: we own the addresses (RFC 3768 §7.1)
 
+	DropHMACMissing   DropReason = "hmac_missing"   // not signed
+	DropHMACKey       DropReason = "hmac_key"       // unknown key ID or wrong signature
+	DropHMACClock     DropReason = "hmac_clock"     // timestamp outside the window
+	DropHMACReplay    DropReason = "hmac_replay"    // older than the sender's last advert
+	DropHMACDuplicate DropReason = "hmac_duplicate" // the sender's last advert again
+
 	DropBacklog DropReason = "backlog" // too many concurrent senders
 
 	// Accepted means that the datagram was not dropped.

@@ -133,6 +133,9 @@ func ParseInto(
 	if len(message) < end || version == Version2 && len(message) < end+authenticationLen {
 		return Packet{}, 0, DropLength
 	}
+	if source.Is4() { // see AppendTrailer
+		message, _ = SplitTrailer(message, size)
+	}
 	checksum := verify(message, version, source, destination)
 	if checksum == 0 {
 		return Packet{}, 0, DropChecksum
