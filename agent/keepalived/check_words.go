@@ -2,10 +2,12 @@ package keepalived
 
 import (
 	"encoding/hex"
+	"math"
 	"net/netip"
 	"regexp"
-	"strconv"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -14,9 +16,9 @@ import (
 type check struct {
 	remarks
 	spec.HealthCheck
-	kind    string
-	at      *statement
-	retries int // of its kind
+	kind     string
+	at       *statement
+	defaults checkKind
 	timing
 	// address and port are the target, where it is not the server.
 	address netip.Addr
@@ -32,6 +34,13 @@ type check struct {
 	alpha          *bool
 	// hosted is set when a host block of a SMTP_CHECK has been read.
 	hosted bool
+	// runs is set if the check has everything that it needs.
+	runs bool
+	// named is set when a DNS_CHECK has a name.
+	named bool
+	// sourceAddress and sourceInterface are bindto and bind_if.
+	sourceAddress   netip.Addr
+	sourceInterface string
 }
 
 // checkKind is a kind of checker: what it knows, and how it begins.
@@ -40,6 +49,8 @@ type checkKind struct {
 	begin func(*check)
 	// retries is how often it is repeated where nothing says so.
 	retries int
+	// retryDelay is the default of delay_before_retry. 0 means delay_loop.
+	retryDelay time.Duration
 }
 
 // url is one request of an HTTP_GET.
@@ -48,27 +59,24 @@ type url struct {
 	request spec.HTTPRequest
 	options string
 	regex   *statement
+	// negated is set by regex_no_match.
+	negated bool
+	codes   []spec.StatusRange
 }
 
 func checkKinds(all *index) map[string]checkKind {
 	type word = keyword[*check]
-	common := append(timingWords[*check](),
-		word{name: "alpha", take: func(c *check, s *statement) { on := isTrue(s); c.alpha = &on }},
+	common := append(timingWords[*check](checkRetries),
+		word{name: "alpha", take: boolean(func(c *check, _ *statement, on bool) { c.alpha = &on })},
 		word{name: "log_all_failures", idle: "events have each change, and lvs-agent status the last failure"},
 	)
 	connection := append([]word{
 		{name: "connect_ip", take: argument(readTarget)},
-		{name: "connect_port", take: number(1, 65535, func(c *check, n int) { c.port = &n })},
-		{name: "bindto", take: argument(func(c *check, _ *statement, value string) { c.Source = value })},
-		{name: "bind_if", take: argument(func(c *check, s *statement, value string) {
-			if c.Source != "" {
-				c.look(s, "a check has an address or an interface as its source, not both")
-				return
-			}
-			c.Source = value
-		})},
+		{name: "connect_port", take: number(bounds{low: 1, high: math.MaxUint16}, func(c *check, n int) { c.port = &n })},
+		{name: "bindto", take: argument(func(c *check, s *statement, value string) { c.sourceAddress, _ = hostOf(c, s, value) })},
+		{name: "bind_if", take: argument(func(c *check, _ *statement, value string) { c.sourceInterface = value })},
 		{name: "bind_port", lost: "the kernel chooses the port"},
-		{name: "fwmark", take: number(0, 1<<32-1, func(c *check, n int) { c.FirewallMark = int64(n) })},
+		{name: "fwmark", take: number(bounds{high: maxUnsigned}, func(c *check, n int) { c.FirewallMark = int64(n) })},
 	}, common...)
 	requests := urlWords(all)
 	get := append([]word{
@@ -78,7 +86,7 @@ func checkKinds(all *index) map[string]checkKind {
 			requests.read(all, u, s.body)
 			u.end(s)
 		}},
-		{name: "nb_get_retry", take: says(saidRetry, number(0, 1<<31-1, func(c *check, n int) { c.retry = &n }))},
+		{name: "nb_get_retry", take: says(saidRetry, number(checkRetries, func(c *check, n int) { c.retry = &n }))},
 		{name: "virtualhost", take: argument(func(c *check, _ *statement, value string) { c.host = value })},
 		{name: "http_protocol", idle: "agents speak HTTP/1.1"},
 		{name: "enable_sni", idle: "agents always name the host they ask"},
@@ -93,47 +101,47 @@ func checkKinds(all *index) map[string]checkKind {
 		{name: "tls_compliant", idle: notNeeded},
 	}, connection...)
 	kinds := map[string]checkKind{
-		"TCP_CHECK": {words: words(all, "TCP_CHECK", connection...), begin: func(c *check) { c.TCP = &spec.TCPCheck{} }, retries: 1},
+		"TCP_CHECK": {words: words(all, "TCP_CHECK", connection...), begin: func(c *check) { c.TCP = &spec.TCPCheck{} }, retries: 1, retryDelay: time.Second},
 		"HTTP_GET": {words: words(all, "HTTP_GET", get...), begin: func(c *check) {
 			get := spec.DefaultHTTPCheck()
 			c.HTTP = &get
-		}, retries: 1},
+		}, retries: 1, retryDelay: 3 * time.Second},
 		"SSL_GET": {words: words(all, "SSL_GET", get...), begin: func(c *check) {
 			get := spec.DefaultHTTPCheck()
 			get.TLS = &spec.TLSCheck{MinimumVersion: spec.TLS12}
 			c.HTTP = &get
-		}, retries: 1},
-		"SMTP_CHECK": {begin: func(c *check) { c.SMTP = &spec.SMTPCheck{Hello: "smtpchecker.keepalived.org"} }, retries: 1},
+		}, retries: 1, retryDelay: 3 * time.Second},
+		"SMTP_CHECK": {begin: func(c *check) { c.SMTP = &spec.SMTPCheck{Hello: "smtpchecker.keepalived.org"} }, retries: 1, retryDelay: time.Second},
 		"DNS_CHECK": {words: words(all, "DNS_CHECK", append([]word{
-			{name: "type", take: argument(func(c *check, _ *statement, value string) { c.DNS.Type = strings.ToUpper(value) })},
-			{name: "name", take: argument(func(c *check, _ *statement, value string) { c.DNS.Name = value })},
+			{name: "type", take: value(readRecordType)},
+			{name: "name", take: once(func(c *check) bool { return c.named }, value(func(c *check, _ *statement, value string) { c.DNS.Name, c.named = value, true }))},
 		}, connection...)...), begin: func(c *check) {
 			question := spec.DefaultDNSCheck()
 			question.Type, question.Name = "SOA", "."
 			c.DNS = &question
 		}, retries: 3},
-		"PING_CHECK": {words: words(all, "PING_CHECK", connection...), begin: func(c *check) { c.Ping = &spec.PingCheck{} }, retries: 1},
+		"PING_CHECK": {words: words(all, "PING_CHECK", connection...), begin: func(c *check) { c.Ping = &spec.PingCheck{} }, retries: 1, retryDelay: time.Second},
 		"UDP_CHECK": {words: words(all, "UDP_CHECK", append([]word{
 			{name: "payload", take: readPayload},
 			{name: "require_reply", take: readReply},
 			{name: "min_reply_length", lost: "expect or expect_hex says what has to come back"},
 			{name: "max_reply_length", lost: "expect or expect_hex says what has to come back"},
-		}, connection...)...), begin: func(c *check) { c.UDP = &spec.UDPCheck{} }, retries: 1},
+		}, connection...)...), begin: func(c *check) { c.UDP = &spec.UDPCheck{} }, retries: 1, retryDelay: time.Second},
 		"MISC_CHECK": {words: words(all, "MISC_CHECK", append([]word{
 			{name: "misc_path", take: func(c *check, s *statement) {
-				if p := programOf(commandLine(s)); !p.empty() {
+				if p := readProgram(c, s); !p.empty() {
 					replace(c, s)
 					c.script, c.scriptAt = &p, s
 				}
 			}},
-			{name: "misc_timeout", take: seconds(func(c *check, d spec.Duration) { c.limit = &d })},
+			{name: "misc_timeout", take: wholeSeconds(bounds{high: maxSeconds}, func(c *check, d spec.Duration) { c.limit = &d })},
 			{name: "misc_dynamic", take: func(c *check, s *statement) {
 				if c.dynamic = true; len(s.words) > 1 {
 					c.look(s, "an exit status of 2 to 255 is the weight plus 2, and no more")
 				}
 			}},
 			{name: "user", take: func(c *check, s *statement) { replace(c, s); c.user = s }},
-		}, common...)...), begin: func(*check) {}, retries: 0},
+		}, common...)...), begin: func(*check) {}, retryDelay: time.Second},
 	}
 	smtp := kinds["SMTP_CHECK"]
 	host := words(all, "host", connection...)
@@ -144,7 +152,9 @@ func checkKinds(all *index) map[string]checkKind {
 				c.leave(s, "left out: a server has one check of each kind; write a check script for this one")
 				return
 			}
-			c.hosted = true
+			if c.hosted = true; c.at.find("connect_ip", "connect_port", "connect_timeout", "bindto", "bind_port", "bind_if", "fwmark") != c.at {
+				c.differ(s, "keepalived runs one check with the connection options outside this block, and another for the block: here they are one check")
+			}
 			host.read(all, c, s.body)
 		}},
 	}, connection...)...)
@@ -161,6 +171,16 @@ func readTarget(c *check, s *statement, value string) {
 	}
 }
 
+func readRecordType(c *check, s *statement, value string) {
+	value = strings.ToUpper(value)
+	if !slices.Contains([]string{"A", "AAAA", "CNAME", "DNSKEY", "MX", "NS", "RRSIG", "SOA", "TXT"}, value) {
+		c.look(s, "keepalived ignores it: it does not know this record type")
+		return
+	}
+	replace(c, s)
+	c.DNS.Type = value
+}
+
 func readPayload(c *check, s *statement) {
 	digits := strings.Join(s.words[1:], "")
 	if _, err := hex.DecodeString(digits); err != nil || digits == "" {
@@ -173,9 +193,10 @@ func readPayload(c *check, s *statement) {
 func readReply(c *check, s *statement) {
 	digits := strings.Join(s.words[1:], "")
 	if _, err := hex.DecodeString(digits); err != nil || digits == "" {
-		c.look(s, "a datagram has to come back, and expect or expect_hex has to say what is in it")
+		c.differ(s, "a datagram has to come back, and expect or expect_hex has to say what is in it")
 		return
 	}
+	c.note(s, "an agent accepts these bytes anywhere in the response, keepalived only at its start")
 	c.UDP.ExpectHex = strings.ToLower(digits)
 }
 
@@ -186,17 +207,20 @@ func urlWords(all *index) vocabulary[*url] {
 		word{name: "status_code", take: readStatusCodes},
 		word{name: "virtualhost", take: argument(func(u *url, _ *statement, value string) { u.request.Host = value })},
 		word{name: "digest", lost: "no check compares the page's MD5: say in expected_body what has to be in it"},
-		word{name: "regex", take: func(u *url, s *statement) { u.regex = s }},
+		word{name: "regex", take: readRegex},
 		word{name: "regex_options", take: func(u *url, s *statement) {
 			for _, option := range s.words[1:] {
 				flag, known := map[string]string{"caseless": "i", "multiline": "m", "dotall": "s"}[option]
 				if !known {
-					u.look(s, "expected_match is in the syntax of RE2, which has no %s", option)
+					u.differ(s, "expected_match is in the syntax of RE2, which has no %s", option)
 				}
 				u.options += flag
 			}
 		}},
-		word{name: "regex_no_match", lost: "a text that must not be in the page needs a check script"},
+		word{name: "regex_no_match", take: func(u *url, s *statement) {
+			u.negated = true
+			u.differ(s, "the body is not checked: a text that must not be in the page needs a check script")
+		}},
 		word{name: "regex_min_offset", lost: "expected_match looks at the whole page"},
 		word{name: "regex_max_offset", lost: "expected_match looks at the whole page"},
 		word{name: "regex_stack", idle: notNeeded},
@@ -204,18 +228,27 @@ func urlWords(all *index) vocabulary[*url] {
 	)
 }
 
+func readRegex(u *url, s *statement) {
+	if len(s.arguments()) != 1 {
+		u.look(s, "keepalived ignores it: the expression must be one word, or in quotes")
+		return
+	}
+	if strings.Contains(s.text, `\`) {
+		u.differ(s, "keepalived 2.2.7 removes one level of backslashes, and an agent gets them as written: check expected_match")
+	}
+	replace(u, s)
+	u.regex = s
+}
+
+// readStatusCodes adds to the codes of earlier lines.
 func readStatusCodes(u *url, s *statement) {
-	var codes []spec.StatusRange
 	for _, value := range s.words[1:] {
 		var r spec.StatusRange
 		if err := r.UnmarshalText([]byte(value)); err != nil || r.First < 100 || r.Last > 599 || r.First > r.Last {
 			u.look(s, "keepalived ignores %q: it is no status code", value)
 			continue
 		}
-		codes = append(codes, r)
-	}
-	if codes != nil {
-		u.request.ExpectedStatus = codes
+		u.codes = append(u.codes, r)
 	}
 }
 
@@ -225,26 +258,22 @@ func (u *url) end(s *statement) {
 		u.look(s, "keepalived ignores it: it has no path")
 		return
 	}
-	if u.regex != nil {
-		expression := strings.Join(u.regex.words[1:], " ")
+	if u.codes != nil {
+		u.request.ExpectedStatus = u.codes
+	}
+	if u.regex != nil && u.negated {
+		u.note(u.regex, "omitted with regex_no_match")
+	} else if u.regex != nil {
+		expression := u.regex.arguments()[0]
 		if u.options != "" {
 			expression = "(?" + u.options + ")" + expression
 		}
 		if _, err := regexp.Compile(expression); err != nil {
-			u.look(u.regex, "left out: it is not in the syntax of RE2, which expected_match has")
+			u.differ(u.regex, "left out: it is not in the syntax of RE2, which expected_match has")
 		} else {
 			u.note(u.regex, "it has to be in the page: keepalived finds it in the header of some answers, too")
 			u.request.ExpectedMatch = expression
 		}
 	}
 	u.requests = append(u.requests, u.request)
-}
-
-// portOf reads a port, where 0 and none are the same.
-func portOf(text string) (int, bool) {
-	if text == "" {
-		return 0, true
-	}
-	n, err := strconv.Atoi(text)
-	return n, err == nil && n >= 0 && n <= 65535
 }

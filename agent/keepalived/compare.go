@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"maps"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -143,7 +144,31 @@ func (x *Expected) Compare(m Machine) *Comparison {
 	if m.Addresses != nil {
 		x.compareInstances(m)
 	}
+	x.unobservable()
 	return &Comparison{Director: x.of.name, Differences: x.sorted()}
+}
+
+// unobservable adds what the current state of a host cannot show: known differences in behavior, and reactions to
+// failures.
+func (x *Expected) unobservable() {
+	observed := map[position]bool{}
+	for _, r := range x.remarks {
+		if r.Look {
+			observed[position{r.File, r.Line}] = true
+		}
+	}
+	for _, r := range x.leftOut {
+		if r.differs && !observed[position{r.File, r.Line}] {
+			r.Detail = "it cannot be checked on this host, and convert reports: " + r.Detail
+			x.remarks = append(x.remarks, r)
+		}
+	}
+	for _, v := range x.instances {
+		names := slices.Concat(slices.Sorted(maps.Keys(v.TrackScripts)), slices.Sorted(maps.Keys(v.TrackInterfaces)))
+		if len(names) > 0 {
+			x.note(v.at, "its reaction to a failure of %s cannot be checked on a running host", described(names))
+		}
+	}
 }
 
 // unexpected names something that is on the machine, and not in the configuration. If the conversion has left it out, it

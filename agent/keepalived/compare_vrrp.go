@@ -157,7 +157,7 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 	for i, p := range v.VirtualAddresses {
 		mine[i] = p.Addr()
 	}
-	if more, missing := missingFrom(mine, a.Addresses), missingFrom(a.Addresses, mine); len(more)+len(missing) > 0 {
+	if more, missing := missingFrom(mine, a.Addresses), missingFrom(a.Addresses, mine); len(more)+len(missing) > 0 || len(mine) != len(a.Addresses) {
 		x.look(v.at.find("virtual_ipaddress"), "%s the addresses %s, %s %s: keepalived up to 2.3.2 drops adverts with another list, and both are active",
 			who, listed(a.Addresses), and, listed(mine))
 	}
@@ -245,8 +245,8 @@ func (x *Expected) compareRoutes(v expectedInstance, m Machine) {
 	for i, r := range v.VirtualRoutes {
 		want := wayOf(r, v.Interface)
 		at := v.at.find("virtual_routes")
-		if i < len(at.body) {
-			at = at.body[i]
+		if i < len(v.routes) {
+			at = v.routes[i].at
 		}
 		same := slices.IndexFunc(m.Routes, func(o spec.VirtualRoute) bool { return sameRoute(o, want) })
 		switch {

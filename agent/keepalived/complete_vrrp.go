@@ -2,7 +2,6 @@ package keepalived
 
 import (
 	"fmt"
-	"math"
 	"net/netip"
 	"slices"
 	"time"
@@ -13,18 +12,32 @@ import (
 // completeVRRP fills in what keepalived decides when it has read everything: defaults, and settings that exclude one
 // another.
 func (d *director) completeVRRP() {
+	taken := map[string]bool{}
 	for _, v := range d.scripts {
-		v.complete()
+		if v.complete(); v.runs() || v.shell != "" {
+			v.name = unique(objectName(v.name), taken)
+		}
+	}
+	for _, v := range d.instances {
+		v.owner = v.Priority == spec.OwnerPriority || v.Priority == 0 && v.state == "MASTER"
 	}
 	d.joinGroups()
 	for _, v := range d.instances {
 		v.complete(d)
 	}
+	for _, g := range d.groups {
+		if len(g.instances) > 0 {
+			g.checkPriorities()
+		}
+	}
 	for _, v := range d.scripts {
 		if !v.tracked {
 			v.remarks = nil
-			v.leave(v.at, "left out: no instance tracks it, and keepalived does not run it")
+			v.add(v.at, v.at.shown(true), false, "left out: no instance tracks it, and keepalived does not run it")
 		}
+	}
+	if g := d.globals; g.sync != nil && g.sync.words[0] == "lvs_sync_daemon_interface" {
+		g.settings.ConnectionSync.SyncID = 0 // only lvs_sync_daemon defaults to the instance's ID
 	}
 }
 
@@ -45,51 +58,48 @@ func (v *script) complete() {
 		v.remarks = nil
 		v.leave(v.at, "left out: it runs nothing, and keepalived ignores it")
 	}
-	if v.Interval == 0 {
-		v.Interval = spec.Duration(time.Second)
-	}
-	if !v.limited || v.Timeout == 0 {
+	if !v.limited {
 		v.Timeout = v.Interval
 	}
-	if v.Timeout > v.Interval {
-		v.note(v.at, "it runs every %s, because a run may take so long", short(v.Timeout))
+	switch {
+	case v.Timeout <= v.Interval:
+	case v.Process != "":
+		v.Timeout = v.Interval
+		v.idle(v.at.find("timeout"), "looking for a process starts no program")
+	default:
+		v.differ(v.at, "it runs every %s instead of every %s, because a timeout cannot exceed the interval: to fail over as fast as before, lower both",
+			short(v.Timeout), short(v.Interval))
 		v.Interval = v.Timeout
 	}
 }
 
-// joinGroups puts what sync groups say into their members.
+// joinGroups connects sync groups and their members. The first member gets the group's hooks and remarks.
 func (d *director) joinGroups() {
 	for _, g := range d.groups {
-		var members []*instance
+		found := 0
 		for _, v := range d.instances {
-			if slices.Contains(g.members, v.name) {
-				members = append(members, v)
+			if !slices.Contains(g.members, v.name) {
+				continue
 			}
+			if found++; v.group != nil {
+				v.look(g.at, "%s is in another sync group already", v.name)
+				continue
+			}
+			v.group, v.SyncGroup, g.instances = g, objectName(g.name), append(g.instances, v)
 		}
-		if len(members) == 0 {
+		if len(g.instances) == 0 {
 			d.remarks = append(d.remarks, g.remarks...)
 			d.leave(g.at, "left out: none of its instances is here")
 			continue
 		}
-		if len(members) < len(g.members) {
-			members[0].look(g.at, "some of its members are no instances")
+		if found < len(g.members) {
+			g.look(g.at, "some of its members are no instances")
 		}
-		for _, v := range members {
-			if v.SyncGroup != "" {
-				v.look(g.at, "%s is in another sync group already", v.name)
-				continue
-			}
-			v.SyncGroup = objectName(g.name)
-		}
-		first := members[0]
+		g.resolve(d)
+		first := g.instances[0]
 		first.remarks = append(first.remarks, g.remarks...)
 		first.use(g.programs...)
 		first.groups = append(first.groups, g.at)
-		first.scripts = append(first.scripts, g.scripts...)
-		first.processes = append(first.processes, g.processes...)
-		for name, track := range g.TrackInterfaces {
-			first.trackInterface(name, track)
-		}
 		for name, hook := range g.Notify {
 			if hook.Style == spec.HookKeepalived {
 				hook.Style = spec.HookKeepalivedGroup
@@ -99,15 +109,6 @@ func (d *director) joinGroups() {
 			}
 			first.Notify["group-"+name] = hook
 		}
-	}
-}
-
-func (v *instance) trackInterface(name string, track spec.Track) {
-	if v.TrackInterfaces == nil {
-		v.TrackInterfaces = map[string]spec.Track{}
-	}
-	if _, there := v.TrackInterfaces[name]; !there {
-		v.TrackInterfaces[name] = track
 	}
 }
 
@@ -121,89 +122,55 @@ func (v *instance) complete(d *director) {
 		strict = *v.strict
 	}
 	v.completeAddresses()
+	v.completeRoutes()
 	v.completeVersion(g)
+	v.completeInterval()
 	v.completePriority()
-	v.completePreemption()
+	v.completeAccept(strict)
+	v.completePreemption(strict)
 	v.completePassword(strict)
 	v.completeUnicast()
-	if strict && v.Priority != spec.OwnerPriority {
-		v.look(v.at, "vrrp_strict made keepalived drop packets to its addresses, ping among them: here they are taken")
+	v.GARP = g.garp
+	for _, change := range v.garpChanges {
+		change(&v.GARP)
 	}
-	v.GARP = mixGARP(v.GARP, v.garpSet, g)
-	v.track(v.scripts, d)
-	v.track(v.processes, d)
+	v.completeTracking(d)
 	if v.HasIdleWeight() {
 		v.look(v.noPreempt, "with it, a tracked weight never moves the role, as in keepalived: to fail over, remove preempt = false or use weight = 0")
 	}
 }
 
-// mixGARP takes what the instance does not say from the global settings.
-func mixGARP(own spec.GARP, said map[string]bool, g *globals) spec.GARP {
-	mixed := g.garp
-	if said["delay"] {
-		mixed.Delay = own.Delay
-	}
-	if said["repeat"] {
-		mixed.Repeat = own.Repeat
-	}
-	if said["refresh"] {
-		mixed.Refresh = own.Refresh
-	}
-	if said["refresh_repeat"] {
-		mixed.RefreshRepeat = own.RefreshRepeat
-	}
-	return mixed
-}
-
 // completeAddresses sorts the addresses into those of the adverts and others.
 func (v *instance) completeAddresses() {
-	family := spec.Family("")
-	for _, a := range v.addresses {
-		if !a.excluded {
-			family = spec.FamilyOf(a.Addr())
-			break
-		}
-	}
-	type place struct {
-		netip.Addr
-		on string
-	}
-	taken := map[place]bool{}
-	for _, a := range v.addresses {
-		if a.on == v.Interface {
-			a.on = ""
-		}
-		// Addresses of the adverts are there once, whatever their interface.
-		where := place{a.Addr(), a.on}
-		if taken[where] || !a.excluded && taken[place{a.Addr(), "*"}] {
-			v.note(a.at, "left out, as keepalived does: the address stands there twice")
-			continue
-		}
-		if taken[where] = true; !a.excluded {
-			taken[place{a.Addr(), "*"}] = true
-		}
-		if a.noTrack && (a.excluded || a.on == "") {
-			v.note(a.at, "no_track: the interface is not tracked")
-		}
-		if a.excluded {
-			v.ExcludedAddresses = append(v.ExcludedAddresses, spec.ExcludedAddress{Address: a.Prefix, Interface: a.on, Label: a.label})
-			if a.on != "" && !a.noTrack {
-				v.trackInterface(a.on, spec.Track{})
+	first := map[netip.Addr]address{}
+	for _, excluded := range []bool{false, true} {
+		for _, a := range v.addresses {
+			if a.excluded != excluded {
+				continue
 			}
-			continue
+			if a.on == v.Interface {
+				a.on = ""
+			}
+			if before, twice := first[a.Addr()]; twice {
+				v.reportDuplicate(a, before)
+				continue
+			}
+			if first[a.Addr()] = a; a.noTrack && (a.excluded || a.on == "") {
+				v.note(a.at, "no_track: the interface is not tracked")
+			}
+			if excluded {
+				v.ExcludedAddresses = append(v.ExcludedAddresses, spec.ExcludedAddress{Address: a.Prefix, Interface: a.on, Label: a.label})
+				continue
+			}
+			v.VirtualAddresses = append(v.VirtualAddresses, a.Prefix)
+			v.addressOptions(a)
 		}
-		if spec.FamilyOf(a.Addr()) != family {
-			v.look(a.at, "left out, as keepalived does: the instance is %s; make an instance of its own for it", family)
-			continue
-		}
-		v.VirtualAddresses = append(v.VirtualAddresses, a.Prefix)
-		v.addressOptions(a)
 	}
 	if v.VirtualMAC && len(v.AddressesOn()[v.Interface]) == 0 {
 		v.VirtualMAC = false
 		v.look(v.at, "use_vmac has no effect: no address is on %s, where it could have the virtual MAC", v.Interface)
 	}
-	if family == spec.IPv6 && len(v.VirtualAddresses) > 0 && !v.VirtualAddresses[0].Addr().IsLinkLocalUnicast() {
+	if v.family == spec.IPv6 && len(v.VirtualAddresses) > 0 && !v.VirtualAddresses[0].Addr().IsLinkLocalUnicast() {
 		first := slices.IndexFunc(v.VirtualAddresses, func(p netip.Prefix) bool { return p.Addr().IsLinkLocalUnicast() })
 		if first > 0 {
 			p := v.VirtualAddresses[first]
@@ -217,6 +184,19 @@ func (v *instance) completeAddresses() {
 	}
 }
 
+// reportDuplicate reports an address that is omitted because the instance already has it.
+func (v *instance) reportDuplicate(a, first address) {
+	switch {
+	case !a.excluded:
+		v.differ(a.at, "the address is listed twice, and an agent advertises it once; keepalived up to 2.3.2 advertises both and drops "+
+			"adverts with another list, so both directors become active: remove the duplicate from keepalived.conf on all directors first")
+	case a.Prefix != first.Prefix || a.on != first.on:
+		v.differ(a.at, "the address is listed twice, with another interface or prefix length: only %s counts", first.at.near(a.at))
+	default:
+		v.note(a.at, "omitted: the address is listed twice")
+	}
+}
+
 // addressOptions says on which interface and with which label an address of the adverts is.
 func (v *instance) addressOptions(a address) {
 	if a.on == "" && a.label == "" {
@@ -226,87 +206,104 @@ func (v *instance) addressOptions(a address) {
 		v.AddressOptions = map[netip.Prefix]spec.AddressOptions{}
 	}
 	v.AddressOptions[a.Prefix] = spec.AddressOptions{Interface: a.on, Label: a.label}
-	weighted := v.TrackInterfaces[a.on].Weight != 0
-	switch {
-	case a.on == "":
-	case a.noTrack && weighted:
-		v.note(a.at, "no_track: the weight of %s in track_interfaces counts", a.on)
-	case a.noTrack:
-		v.look(a.at, "no_track: the instance is in fault while %s is down, unless track_interfaces gives it a weight", a.on)
-	case weighted:
-		v.look(a.at, "keepalived is in fault while %s is down, whatever weight it has in track_interface: here the weight counts", a.on)
-	}
 }
 
 func (v *instance) completeVersion(g *globals) {
+	if v.Family() == spec.IPv6 {
+		if v.Version == spec.VRRPv2 {
+			v.differ(v.at, "IPv6 needs version 3, and keepalived sends version 2 here: change keepalived.conf on all directors first")
+		}
+		v.Version = spec.VRRPv3
+	}
 	if v.Version == 0 {
 		v.Version = g.version
 	}
-	if v.Family() == spec.IPv6 && v.Version == spec.VRRPv2 {
-		v.Version = spec.VRRPv3
-	}
 	if v.Version != spec.VRRPv3 || v.Family() != spec.IPv4 {
 		v.ChecksumCompatibility = spec.ChecksumRFC9568 // the default: there is one checksum alone
-	} else if v.ChecksumCompatibility == "" {
-		v.ChecksumCompatibility = g.checksum
-	}
-	if v.Version == spec.VRRPv3 {
-		if v.Family() == spec.IPv4 && v.ChecksumCompatibility == spec.ChecksumRFC9568 {
-			v.look(v.at, `a keepalived before 2.2.8 ignores v3_checksum_as_v2, drops adverts with this checksum, and both are active: `+
-				`beside one set checksum_compatibility = "rfc5798" until it is gone`)
-		}
 		return
 	}
-	if whole := math.Ceil(v.AdvertisementInterval.Std().Seconds()); whole != v.AdvertisementInterval.Std().Seconds() {
-		v.AdvertisementInterval = spec.Duration(time.Duration(whole) * time.Second)
-		v.look(v.at, "version 2 has whole seconds: its interval is %s", short(v.AdvertisementInterval))
+	if v.ChecksumCompatibility == "" {
+		v.ChecksumCompatibility = g.checksum
 	}
-	if !v.AcceptMode {
-		v.AcceptMode = true
-		v.look(v.at, "no_accept goes with version 3: packets to the addresses are taken")
+	if v.ChecksumCompatibility == spec.ChecksumRFC9568 {
+		v.look(v.at, `a keepalived before 2.2.8 ignores v3_checksum_as_v2, drops adverts with this checksum, and both are active: `+
+			`beside one set checksum_compatibility = "rfc5798" until it is gone`)
+	}
+}
+
+// completeInterval rounds the advertisement interval to what an advert of the version can carry.
+func (v *instance) completeInterval() {
+	step, steps := 10*time.Millisecond, time.Duration(4095)
+	if v.Version == spec.VRRPv2 {
+		step, steps = time.Second, 255
+	}
+	if d := spec.Duration(min(max(v.AdvertisementInterval.Std().Round(step), step), steps*step)); d != v.AdvertisementInterval {
+		v.AdvertisementInterval = d
+		v.note(v.at.find("advert_int"), "keepalived rounds it to %s for version %d", short(d), v.Version)
 	}
 }
 
 func (v *instance) completePriority() {
-	if v.Priority == 0 {
-		v.Priority = spec.DefaultPriority
-		if v.state == "MASTER" {
-			v.Priority = spec.OwnerPriority
-		}
-	}
-	if v.Priority == spec.OwnerPriority {
+	switch {
+	case v.owner:
 		v.Priority = spec.OwnerPriority - 1
 		v.look(v.at, "its priority is 254: 255 is for a machine that has the addresses as its own, also while it is not active")
+	case v.Priority == 0:
+		v.Priority = spec.DefaultPriority
 	}
 }
 
-func (v *instance) completePreemption() {
-	v.Preempt = true
-	if v.noPreempt != nil {
-		if v.state == "MASTER" {
-			v.look(v.noPreempt, "it never worked beside state MASTER, and does not here: for what was meant, set preempt = false")
-		} else {
-			v.Preempt = false
-		}
+// completeAccept decides whether packets to the VIPs are accepted. An address owner always accepts them.
+func (v *instance) completeAccept(strict bool) {
+	switch {
+	case v.owner && !v.AcceptMode:
+		v.AcceptMode = true
+		v.note(v.accept, "it has no effect at priority 255")
+	case v.owner:
+	case !v.AcceptMode && v.Version == spec.VRRPv2:
+		v.AcceptMode = true
+		v.differ(v.at, "no_accept goes with version 3: packets to the addresses are taken")
+	case strict && (v.accept == nil || v.Version == spec.VRRPv2):
+		v.look(v.at, "vrrp_strict made keepalived drop packets to its addresses, ping among them: here they are taken")
 	}
-	if v.preemptDelay == nil || v.PreemptDelay == 0 {
-		return
+}
+
+// startsActive reports whether keepalived's initial state is MASTER, which disables nopreempt and preempt_delay.
+func (v *instance) startsActive(strict bool) bool {
+	if strict || v.state == "" {
+		return v.owner
+	}
+	return v.state == "MASTER" && (v.owner || !v.usesAH(strict))
+}
+
+func (v *instance) usesAH(strict bool) bool {
+	return v.authType == "AH" && v.password != nil && !strict && v.Version == spec.VRRPv2
+}
+
+func (v *instance) completePreemption(strict bool) {
+	active := v.startsActive(strict)
+	v.Preempt = v.noPreempt == nil || active || v.owner
+	if v.Preempt && v.noPreempt != nil {
+		v.note(v.noPreempt, "keepalived ignores it with state MASTER or priority 255: to enable it, set preempt = false")
 	}
 	switch {
-	case v.state == "MASTER":
-		v.look(v.preemptDelay, "it never worked beside state MASTER, and does not here: for what was meant, set preempt_delay = %q", short(v.PreemptDelay))
-		v.PreemptDelay = 0
+	case v.PreemptDelay == 0:
+		return
+	case active || strict:
+		v.note(v.preemptDelay, "keepalived ignores it with state MASTER or in strict mode: to enable it, set preempt_delay = %q", short(v.PreemptDelay))
 	case !v.Preempt:
 		v.note(v.preemptDelay, "it has no effect beside nopreempt")
-		v.PreemptDelay = 0
+	default:
+		return
 	}
+	v.PreemptDelay = 0
 }
 
 // completePassword puts the password into AuthPass as keepalived sends it.
 func (v *instance) completePassword(strict bool) {
 	s := v.password
-	if v.authType == "AH" {
-		v.look(v.at, "auth_type AH does not exist here, and protects nothing: take it out of keepalived.conf on all directors first")
+	if v.usesAH(strict) {
+		v.differ(v.at, "auth_type AH does not exist here, and protects nothing: take it out of keepalived.conf on all directors first")
 		return
 	}
 	switch {
@@ -339,7 +336,14 @@ func (v *instance) completeUnicast() {
 			v.note(v.peerAt, "there are no peers, so adverts go to the multicast group")
 		}
 		for _, s := range v.unicast {
-			v.note(s, "it has no effect without unicast peers: adverts go to the multicast group")
+			if s.words[0] == "unicast_ttl" {
+				v.note(s, "it has no effect without unicast peers: adverts go to the multicast group")
+			} else {
+				v.idle(s, "multicast adverts come from the interface's primary address, which only breaks ties in priority")
+			}
+		}
+		if v.needsPeers != nil {
+			v.differ(v.needsPeers, "keepalived stays in fault because there are no peers; an agent uses multicast and can become active")
 		}
 		v.UnicastSource, v.UnicastTTL = netip.Addr{}, spec.DefaultTTL
 		return
@@ -348,37 +352,5 @@ func (v *instance) completeUnicast() {
 		if peer != v.UnicastSource && !slices.Contains(v.UnicastPeers, peer) {
 			v.UnicastPeers = append(v.UnicastPeers, peer)
 		}
-	}
-}
-
-// track resolves the scripts and processes that an instance names.
-func (v *instance) track(list []tracked, d *director) {
-	for _, t := range list {
-		i := slices.IndexFunc(d.scripts, func(s *script) bool { return s.name == t.name })
-		if i < 0 {
-			v.look(t.at, "keepalived ignores it: there is no such script")
-			continue
-		}
-		s := d.scripts[i]
-		s.tracked = true
-		track := spec.Track{Weight: s.weight, Inverse: s.inverse}
-		if t.weight != nil {
-			track.Weight = *t.weight
-		}
-		if t.inverse != nil {
-			track.Inverse = *t.inverse
-		}
-		if s.shell != "" {
-			v.look(t.at, "not tracked, because the script is left out: add it as track_scripts = { %s = { weight = %d } }", objectName(s.name), track.Weight)
-			continue
-		}
-		if !s.runs() {
-			v.look(t.at, "keepalived ignores it: the script runs nothing")
-			continue
-		}
-		if v.TrackScripts == nil {
-			v.TrackScripts = map[string]spec.Track{}
-		}
-		v.TrackScripts[objectName(s.name)] = track
 	}
 }

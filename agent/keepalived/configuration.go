@@ -137,7 +137,7 @@ func (c *configuration) validate() {
 		r.leave(r.at, "not converted: %s", errs)
 		for _, m := range r.members {
 			for _, group := range m.groups {
-				r.leave(group, "what it tracks and tells is left out with %s, its first member", m.name)
+				r.leave(group, "its notify scripts are omitted with %s, its first member", m.name)
 			}
 		}
 		c.remarks = append(c.remarks, r.remarks...)

@@ -181,7 +181,7 @@ func TestDirectorsAndObjectsAreToldApart(t *testing.T) {
 			texts: []string{"global_defs {\n lvs_timeouts tcp 60\n}", instanceOf("a", 1, "") + "global_defs {\n lvs_sync_daemon eth0 a\n}"},
 			want:  `TODO d2.conf:10: lvs_sync_daemon eth0 a: d1 has no connection sync(?s:.*)follow += lvs_vrrp_instance.a.name`,
 		},
-		"timeouts out of range": {texts: []string{"global_defs {\n lvs_timeouts tcp 999999999\n}"}, want: `d1.conf:2: lvs_timeouts tcp 999999999: not converted`},
+		"timeouts out of range": {texts: []string{"global_defs {\n lvs_timeouts tcp 999999999\n}"}, want: `d1.conf:2: lvs_timeouts tcp 999999999: keepalived ignores`},
 		"timeouts that differ":  {texts: []string{"global_defs {\n lvs_timeouts tcp 60\n}", "global_defs {\n lvs_timeouts tcp 90\n}"}, want: `d2.conf:2: lvs_timeouts tcp 90: they differ`},
 		"sync that follows the other's name": {
 			texts: []string{instanceOf("a", 1, ""), instanceOf("b", 1, "") + "global_defs {\n lvs_sync_daemon eth0 b\n}"},
@@ -211,7 +211,7 @@ func TestDirectorsAndObjectsAreToldApart(t *testing.T) {
 		},
 		"weight that is none": {
 			texts: []string{instanceOf("a", 1, "track_interface {\n x weight 5\n}\nvirtual_ipaddress {\n 192.0.2.9 dev x\n}")},
-			want:  `TODO d1.conf:11: 192.0.2.9 dev x: keepalived is in fault while x is down`,
+			want:  `the instance is in fault while x is down(?s:.*)track_interfaces += { x = {} }`, not: `TODO`,
 		},
 		"address that is not tracked": {
 			texts: []string{instanceOf("a", 1, "virtual_ipaddress {\n 192.0.2.9 dev x no_track\n}")},
@@ -239,11 +239,11 @@ func TestDirectorsAndObjectsAreToldApart(t *testing.T) {
 		},
 		"sync group of an instance that is left out": {
 			texts: []string{"vrrp_sync_group g {\n group {\n a\n b\n }\n notify /x\n}\nvrrp_instance a {\n}\n" + instanceOf("b", 1, "")},
-			want:  `notify /x }: what it tracks and tells is left out with a, its first member`,
+			want:  `notify /x }: its notify scripts are omitted with a, its first member`,
 		},
 		"unicast without peers": {
 			texts: []string{instanceOf("a", 1, "unicast_src_ip 192.0.2.3\nunicast_ttl 9")},
-			want:  `unicast_src_ip 192.0.2.3: it has no effect without(?s:.*)unicast_ttl 9: it has no effect without`,
+			want:  `unicast_ttl 9: it has no effect without(?s:.*)Not needed here: unicast_src_ip 192.0.2.3`,
 		},
 		"checks of each server itself": {
 			texts: []string{"virtual_server 192.0.2.1 80 {\n protocol TCP\n real_server 192.0.2.2 80 {\n TCP_CHECK {\n connect_ip 192.0.2.2\n }\n }\n" +

@@ -2,6 +2,7 @@ package keepalived
 
 import (
 	"fmt"
+	"math"
 	"net/netip"
 	"path"
 	"slices"
@@ -49,10 +50,15 @@ type script struct {
 	user *statement
 }
 
-// syncGroup is a vrrp_sync_group. What it tracks and tells is the first instance's here.
+// syncGroup is a vrrp_sync_group. Each member gets its trackers, and the first one its hooks.
 type syncGroup struct {
 	instance
 	members []string
+	// instances are the members that exist, and shared the trackers that apply to each.
+	instances []*instance
+	shared    []tracker
+	// weighted is set if members may track scripts with a weight.
+	weighted bool
 }
 
 // endpoint is one line of a virtual_server_group: an address and port, or a firewall mark.
@@ -81,16 +87,20 @@ func roots(all *index) vocabulary[*director] {
 			if len(d.instances) > maxInstances {
 				return // the file is refused
 			}
-			if twice := slices.ContainsFunc(d.instances, func(v *instance) bool { return v.name == s.word(1) }); twice || len(s.words) < 2 {
-				d.leave(s, "keepalived ignores it: it has no name, or that of another instance")
+			if twice := slices.ContainsFunc(d.instances, func(v *instance) bool { return v.name == s.word(1) }); twice || len(s.words) != 2 {
+				d.leave(s, "keepalived ignores it: an instance needs one unique name")
 				return
 			}
-			v := newInstance(s)
+			v := newInstance(d, s)
 			instances.read(all, v, s.body)
 			d.instances = append(d.instances, v)
 		}},
 		word{name: "vrrp_sync_group", take: func(d *director, s *statement) {
-			g := &syncGroup{instance: *newInstance(s)}
+			if len(s.words) != 2 || slices.ContainsFunc(d.groups, func(g *syncGroup) bool { return g.name == s.word(1) }) {
+				d.leave(s, "keepalived ignores it: a sync group needs one unique name")
+				return
+			}
+			g := &syncGroup{instance: *newInstance(d, s)}
 			groups.read(all, g, s.body)
 			d.groups = append(d.groups, g)
 		}},
@@ -144,23 +154,21 @@ func newScript(s *statement) *script {
 
 func scriptWords(all *index) vocabulary[*script] {
 	type word = keyword[*script]
+	inARow := bounds{low: 1, high: math.MaxInt32, limit: 255, resets: true, fallback: 1}
 	return words(all, "vrrp_script",
 		word{name: "script", take: func(v *script, s *statement) {
-			if len(s.arguments()) > 1 {
-				v.look(s, "keepalived runs the first word alone, because there are no quotes: all of it is meant here")
-			}
 			replace(v, s)
 			line := commandLine(s)
-			v.run(s, programOf(line))
+			v.run(s, readProgram(v, s))
 			if v.Process != "" && path.Base(commandWords(line, false)[0]) == "pidof" {
 				v.note(s, "on Debian, keepalived starts it as killall5, which always fails: here it finds the process")
 			}
 		}},
-		word{name: "interval", take: seconds(func(v *script, d spec.Duration) { v.Interval = d })},
-		word{name: "timeout", take: seconds(func(v *script, d spec.Duration) { v.Timeout, v.limited = d, true })},
-		word{name: "weight", take: func(v *script, s *statement) { v.weight, v.inverse = readWeight(v, s) }},
-		word{name: "rise", take: number(1, 255, func(v *script, n int) { v.Rise = n })},
-		word{name: "fall", take: number(1, 255, func(v *script, n int) { v.Fall = n })},
+		word{name: "interval", take: scriptSeconds(func(v *script, d spec.Duration) { v.Interval = d })},
+		word{name: "timeout", take: scriptSeconds(func(v *script, d spec.Duration) { v.Timeout, v.limited = d, true })},
+		word{name: "weight", take: valueWithOptions(readWeight)},
+		word{name: "rise", take: number(inARow, func(v *script, n int) { v.Rise = n })},
+		word{name: "fall", take: number(inARow, func(v *script, n int) { v.Fall = n })},
 		word{name: "user", take: func(v *script, s *statement) {
 			replace(v, s)
 			v.user = s
@@ -172,17 +180,17 @@ func scriptWords(all *index) vocabulary[*script] {
 func processWords(all *index) vocabulary[*script] {
 	type word = keyword[*script]
 	return words(all, "vrrp_track_process",
-		word{name: "process", take: func(v *script, s *statement) {
-			replace(v, s)
+		word{name: "process", take: once(func(v *script) bool { return v.Process != "" }, func(v *script, s *statement) {
 			v.Process = s.word(1)
 			if len(s.words) > 2 {
 				v.Arguments = s.words[2:]
+				v.differ(s, "keepalived needs exactly these arguments; an agent also counts processes with others before and after them")
 			}
-		}},
+		})},
 		word{name: "param_match", lost: "arguments may have others before and after them"},
 		word{name: "full_command", idle: "arguments are looked for in the whole command line"},
-		word{name: "weight", take: func(v *script, s *statement) { v.weight, v.inverse = readWeight(v, s) }},
-		word{name: "quorum", take: number(1, 10000, func(v *script, n int) { v.Quorum = n })},
+		word{name: "weight", take: once(func(v *script) bool { return v.weight != 0 }, valueWithOptions(readWeight))},
+		word{name: "quorum", take: number(bounds{low: 1, high: math.MaxUint16, limit: 10000}, func(v *script, n int) { v.Quorum = n })},
 		word{name: "quorum_max", lost: "there may be any number of them"},
 		word{name: "delay", lost: "say it in intervals: rise and fall"},
 		word{name: "terminate_delay", lost: "say it in intervals: fall"},
@@ -207,32 +215,32 @@ func (v *script) run(s *statement, p program) {
 	}
 }
 
-func readWeight(to noted, s *statement) (weight int, inverse bool) {
-	n, err := strconv.Atoi(s.word(1))
-	if err != nil || n < -254 || n > 254 {
-		to.list().look(s, "keepalived ignores it: it is no number from -253 to 253")
-		return 0, false
+// readWeight reads the default weight of a script or process. A later line does not undo reverse.
+func readWeight(v *script, s *statement, text string) {
+	n, _ := bounds{low: math.MinInt, high: math.MaxInt}.read(v, s, text)
+	replace(v, s)
+	if v.weight = max(-maxTrackWeight, min(maxTrackWeight, n)); v.weight != n {
+		v.differ(s, "%d is out of range: %d is used", n, v.weight)
 	}
-	replace(to, s)
-	if rest := s.words[2:]; len(rest) > 0 {
-		if inverse = rest[0] == "reverse"; !inverse {
-			to.list().look(s, "keepalived ignores %q", strings.Join(rest, " "))
-		}
+	v.inverse = v.inverse || s.word(2) == "reverse"
+	if rest := s.words[2:]; len(rest) > 0 && rest[0] != "reverse" {
+		v.look(s, "keepalived ignores %q", strings.Join(rest, " "))
 	}
-	return max(-253, min(253, n)), inverse
 }
 
 // groupWords are those of a sync group. It tracks and tells as an instance does.
 func groupWords(all *index, instances vocabulary[*instance]) vocabulary[*syncGroup] {
 	type word = keyword[*syncGroup]
 	list := []word{
-		{name: "group", take: func(g *syncGroup, s *statement) {
+		{name: "group", take: once(func(g *syncGroup) bool { return g.members != nil }, func(g *syncGroup, s *statement) {
 			for _, one := range s.body {
 				g.members = append(g.members, one.words...)
 			}
+		})},
+		{name: "sync_group_tracking_weight", also: []string{"global_tracking"}, take: func(g *syncGroup, s *statement) {
+			g.weighted = true
+			g.idle(s, "the weights of members always count")
 		}},
-		{name: "global_tracking", idle: "what a member tracks decides for its group"},
-		{name: "sync_group_tracking_weight", idle: "all members have the lowest of their priorities"},
 	}
 	for _, name := range []string{"track_interface", "track_script", "track_process", "track_file", "track_bfd", "smtp_alert", "notify_priority_changes",
 		"notify", "notify_master", "notify_backup", "notify_fault", "notify_stop"} {
@@ -249,21 +257,21 @@ func readIdentity(d *director, v *service) bool {
 		v.group = second
 		return true
 	case "fwmark":
-		n, err := strconv.ParseInt(second, 0, 64)
-		if err != nil || n < 1 || n > 1<<32-1 {
-			d.leave(v.at, "keepalived ignores it: it is no firewall mark")
+		n, ok := markOf(v, v.at, second)
+		if !ok {
+			d.leave(v.at, "left out: a firewall mark is a decimal number above 0")
 			return false
 		}
 		v.FirewallMark = n
 		return true
 	}
 	a, err := netip.ParseAddr(first)
-	port, ok := portOf(second)
+	port, ok := portOf(v, v.at, second)
 	if err != nil || !ok {
 		d.leave(v.at, "left out: a virtual server has an IP address and a port")
 		return false
 	}
-	v.Address, v.Port = a.Unmap(), port
+	v.Address, v.Port, v.Family = a.Unmap(), port, spec.FamilyOf(a.Unmap())
 	return true
 }
 
@@ -276,20 +284,20 @@ func readEndpoints(d *director, s *statement) []endpoint {
 	for _, one := range s.body {
 		e := endpoint{at: one}
 		if one.words[0] == "fwmark" {
-			n, err := strconv.ParseInt(one.word(1), 0, 64)
+			n, ok := markOf(d, one, one.word(1))
 			family, known := map[string]spec.Family{"": "", "inet": spec.IPv4, "inet6": spec.IPv6}[one.word(2)]
-			if err != nil || n < 1 || n > 1<<32-1 || !known {
-				d.look(one, "keepalived ignores it: it is no firewall mark")
+			if !ok || !known {
+				d.look(one, "left out: a firewall mark is a decimal number above 0, optionally followed by inet or inet6")
 				continue
 			}
 			e.mark, e.family = n, family
 			list = append(list, e)
 			continue
 		}
-		port, ok := portOf(one.word(1))
+		port, ok := portOf(d, one, one.word(1))
 		addresses, err := addressRange(one.words[0])
-		if err != nil || !ok {
-			d.look(one, "left out: it is no IP address and port, or more than %d of them", maxRange)
+		if err != nil || !ok || len(addresses) == 0 {
+			d.look(one, "left out: it is not a valid address or range with a port, or has more than %d addresses", maxRange)
 			continue
 		}
 		for _, a := range addresses {
@@ -304,8 +312,11 @@ func readEndpoints(d *director, s *statement) []endpoint {
 func addressRange(text string) ([]netip.Addr, error) {
 	first, last, isRange := strings.Cut(text, "-")
 	if p, err := netip.ParsePrefix(text); err == nil {
+		if p != p.Masked() {
+			return nil, fmt.Errorf("%s has host bits", text)
+		}
 		var all []netip.Addr
-		for a := p.Masked().Addr(); p.Contains(a); a = a.Next() {
+		for a := p.Addr(); p.Contains(a); a = a.Next() {
 			if all = append(all, a); len(all) > maxRange {
 				return nil, fmt.Errorf("%s has too many addresses", text)
 			}
@@ -327,8 +338,8 @@ func addressRange(text string) ([]netip.Addr, error) {
 			return nil, fmt.Errorf("%q is no end of a range: %w", last, err)
 		}
 		to, err = netip.ParseAddr(first[:strings.LastIndex(first, separator)+1] + last)
-		if err != nil {
-			return nil, err
+		if err != nil || to == from {
+			return nil, fmt.Errorf("%q is no end of a range", last)
 		}
 	}
 	var all []netip.Addr

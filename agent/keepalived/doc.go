@@ -4,7 +4,8 @@
 //
 //   - source.go, lines.go and variables.go make lines of the text of the files;
 //   - statement.go makes a tree of statements of the lines;
-//   - director.go and the tables of keywords, *_words.go, make the objects of one director of these;
+//   - director.go and the tables of keywords, *_words.go, make the objects of one director of these; number.go,
+//     routes.go and tracking.go follow keepalived's rules for numbers, routes and trackers;
 //   - complete_*.go fills in what keepalived decides when it has read everything;
 //   - configuration.go and merge_*.go make one configuration of the objects of all directors;
 //   - write.go and hcl.go write it.

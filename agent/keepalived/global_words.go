@@ -1,8 +1,8 @@
 package keepalived
 
 import (
+	"cmp"
 	"net/netip"
-	"strconv"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -14,7 +14,8 @@ type globals struct {
 	version int
 	strict  bool
 	garp    spec.GARP
-	garpSet map[string]bool
+	// rateSet is set once an interval between announcements has been read.
+	rateSet bool
 	// defaultInterface is that of instances without one.
 	defaultInterface string
 	// mails are the settings for mails, which matter where something would send one.
@@ -30,7 +31,7 @@ type globals struct {
 }
 
 func newGlobals() *globals {
-	return &globals{version: spec.VRRPv2, checksum: spec.ChecksumRFC5798, garp: spec.DefaultGARP(), garpSet: map[string]bool{}}
+	return &globals{version: spec.VRRPv2, checksum: spec.ChecksumRFC5798, garp: spec.DefaultGARP()}
 }
 
 func globalWords(all *index) vocabulary[*globals] {
@@ -38,16 +39,13 @@ func globalWords(all *index) vocabulary[*globals] {
 	mail := func(g *globals, s *statement) { s.read = false; g.mails = append(g.mails, s) }
 	alert := func(g *globals, s *statement) { g.alert(s) }
 	list := []word{
-		{name: "vrrp_version", take: number(2, 3, func(g *globals, n int) { g.version = n })},
+		{name: "vrrp_version", take: number(bounds{low: 2, high: 3}, func(g *globals, n int) { g.version = n })},
 		{name: "v3_checksum_as_v2", take: func(g *globals, _ *statement) { g.checksum = spec.ChecksumRFC9568 }},
-		{name: "vrrp_strict", take: func(g *globals, s *statement) { g.strict = isTrue(s); g.idle(s, "%s", strictIs) }},
+		{name: "vrrp_strict", take: func(g *globals, s *statement) { g.strict = true; g.idle(s, "%s", strictIs) }},
 		{name: "default_interface", take: argument(func(g *globals, _ *statement, value string) { g.defaultInterface = value })},
 		{name: "lvs_sync_daemon", here: "connection_sync of lvs_ipvs_settings", take: readSync},
 		{name: "lvs_timeouts", take: readTimeouts},
-		{name: "vrrp_garp_master_delay", take: seconds(func(g *globals, d spec.Duration) { g.garp.Delay = d; g.garpSet["delay"] = true })},
-		{name: "vrrp_garp_master_repeat", take: number(0, 100, func(g *globals, n int) { g.garp.Repeat = n; g.garpSet["repeat"] = true })},
-		{name: "vrrp_garp_master_refresh", take: seconds(func(g *globals, d spec.Duration) { g.garp.Refresh = d; g.garpSet["refresh"] = true })},
-		{name: "vrrp_garp_master_refresh_repeat", take: number(1, 100, func(g *globals, n int) { g.garp.RefreshRepeat = n; g.garpSet["refresh_repeat"] = true })},
+		{name: "vrrp_min_garp", take: boolean(readMinimalGARP)},
 		{name: "vrrp_garp_interval", take: argument(readGARPInterval)},
 		{name: "vrrp_gna_interval", take: argument(readGARPInterval)},
 		{name: "smtp_alert", take: alert},
@@ -73,6 +71,7 @@ func globalWords(all *index) vocabulary[*globals] {
 		{name: "nftables_ipvs", lost: "write one lvs_virtual_server for all addresses by a firewall mark"},
 		{name: "max_auto_priority", idle: byManager},
 	}
+	list = append(list, garpWords("vrrp_", func(g *globals, change func(*spec.GARP)) { change(&g.garp) })...)
 	for _, name := range []string{"router_id", "notification_email", "notification_email_from", "smtp_server", "smtp_connect_timeout", "smtp_helo_name", "no_email_faults", "no_checker_emails"} {
 		list = append(list, word{name: name, take: mail})
 	}
@@ -87,7 +86,7 @@ func globalWords(all *index) vocabulary[*globals] {
 			"checker_priority", "checker_no_swap", "checker_rt_priority", "checker_cpu_affinity", "checker_rlimit_rttime", "checker_rlimit_rtime",
 			"bfd_priority", "bfd_no_swap", "bfd_rt_priority", "bfd_cpu_affinity", "bfd_rlimit_rttime", "bfd_rlimit_rtime", "umask", "set_supplementary_groups"},
 		notNeeded: {"process_names", "process_name", "vrrp_process_name", "checker_process_name", "lvs_process_name", "bfd_process_name", "use_symlink_paths",
-			"startup_script_timeout", "shutdown_script_timeout", "disable_local_igmp", "vrrp_min_garp", "vrrp_garp_extra_if", "vrrp_vmac_garp_intvl", "vrrp_iptables", "vrrp_ipsets",
+			"startup_script_timeout", "shutdown_script_timeout", "disable_local_igmp", "vrrp_garp_extra_if", "vrrp_vmac_garp_intvl", "vrrp_iptables", "vrrp_ipsets",
 			"nftables", "nftables_priority", "nftables_ifindex", "nftables_counters", "nftables_ipvs_priority", "nftables_ipvs_start_fwmark", "vrrp_notify_priority_changes",
 			"fifo_write_vrrp_states_on_reload", "vrrp_netlink_cmd_rcv_bufs", "vrrp_netlink_cmd_rcv_bufs_force", "vrrp_netlink_monitor_rcv_bufs", "vrrp_netlink_monitor_rcv_bufs_force",
 			"process_monitor_rcv_bufs", "process_monitor_rcv_bufs_force", "lvs_netlink_cmd_rcv_bufs", "lvs_netlink_cmd_rcv_bufs_force", "lvs_netlink_monitor_rcv_bufs",
@@ -103,18 +102,47 @@ func globalWords(all *index) vocabulary[*globals] {
 
 // readGARPInterval turns the time between two announcements into a rate.
 func readGARPInterval(g *globals, s *statement, value string) {
-	d, ok := parseSeconds(value)
+	d, ok := anyTime.read(g, s, value)
 	switch {
 	case !ok:
-		g.look(s, "keepalived ignores it: it is no number of seconds")
 	case d == 0:
 		g.note(s, "0 is no limit; an agent sends a thousand a second")
 	default:
 		rate := int(min(100_000, max(1, time.Second/d.Std())))
-		if !g.garpSet["rate"] || rate < g.garp.Rate {
+		if !g.rateSet || rate < g.garp.Rate {
 			g.garp.Rate = rate
 		}
-		g.garpSet["rate"] = true
+		g.rateSet = true
+	}
+}
+
+// garpWords are the settings for gratuitous ARP, which global_defs has with a prefix.
+func garpWords[T noted](prefix string, apply func(to T, change func(*spec.GARP))) []keyword[T] {
+	rounds := bounds{high: maxUnsigned, limit: 100}
+	return []keyword[T]{
+		{name: prefix + "garp_master_delay", take: wholeSeconds(bounds{high: maxSeconds, limit: 3600}, func(to T, d spec.Duration) {
+			apply(to, func(g *spec.GARP) { g.Delay = d })
+		})},
+		{name: prefix + "garp_master_repeat", take: number(rounds, func(to T, n int) { apply(to, func(g *spec.GARP) { g.Repeat = max(1, n) }) })},
+		{name: prefix + "garp_master_refresh", take: wholeSeconds(bounds{high: maxUnsigned, limit: 86400, resets: true}, func(to T, d spec.Duration) {
+			apply(to, func(g *spec.GARP) { g.Refresh = d })
+		})},
+		{name: prefix + "garp_master_refresh_repeat", take: number(rounds, func(to T, n int) { apply(to, func(g *spec.GARP) { g.RefreshRepeat = max(1, n) }) })},
+	}
+}
+
+// readMinimalGARP reduces the settings that still have their defaults to a single announcement.
+func readMinimalGARP(g *globals, s *statement, on bool) {
+	if !on {
+		g.idle(s, "it is the default")
+		return
+	}
+	usual := spec.DefaultGARP()
+	if g.garp.Repeat == usual.Repeat {
+		g.garp.Repeat = 1
+	}
+	if g.garp.Delay == usual.Delay {
+		g.garp.Delay = 0
 	}
 }
 
@@ -126,63 +154,76 @@ func readSync(g *globals, s *statement) {
 	}
 	sync := spec.DefaultConnectionSync()
 	sync.Interface, g.sync = s.words[1], s
+	read := func(text string, low, high int, set func(int)) {
+		if n, ok := (bounds{low: low, high: high, strict: true}).read(g, s, text); ok {
+			set(n)
+		}
+	}
+	setID := func(n int) { g.syncID = &n }
 	for i := 2; i < len(s.words); i++ {
 		word, value := s.words[i], s.word(i+1)
-		n, err := strconv.Atoi(value)
 		switch word {
 		case "inst":
-			g.follow, err = value, nil
+			g.follow = cmp.Or(g.follow, value)
 		case "id":
-			g.syncID = &n
+			read(value, 0, 255, setID)
 		case "maxlen":
-			sync.MaxLength = n
+			read(value, 1, 65507, func(n int) { sync.MaxLength = n })
 		case "port":
-			sync.Port = n
+			read(value, 1, 65535, func(n int) { sync.Port = n })
 		case "ttl":
-			sync.TTL = n
+			read(value, 1, 255, func(n int) { sync.TTL = n })
 		case "group":
-			sync.Group, err = netip.ParseAddr(value)
+			if a, err := netip.ParseAddr(value); err == nil && a.IsMulticast() {
+				sync.Group = a
+			} else {
+				g.look(s, "keepalived ignores %s %s", word, value)
+			}
 		default:
-			if i == 2 {
+			switch i {
+			case 2:
 				g.follow = word
-				continue
-			}
-			id, bad := strconv.Atoi(word)
-			if i != 3 || bad != nil {
+			case 3:
+				read(word, 0, 255, setID)
+			default:
 				g.look(s, "keepalived ignores %q", word)
-				continue
 			}
-			g.syncID = &id
 			continue
-		}
-		if err != nil {
-			g.look(s, "keepalived ignores %s %s", word, value)
 		}
 		i++
 	}
 	g.settings.ConnectionSync = &sync
 }
 
+// maxTimeout is keepalived's limit for the timeouts of IPVS, in seconds.
+const maxTimeout = 31 * 86400
+
+// readTimeouts reads lvs_timeouts. A later line changes only the timeouts that it names.
 func readTimeouts(g *globals, s *statement) {
 	g.timeouts = s
-	timeouts := spec.IPVSTimeouts{}
-	for i := 1; i < len(s.words); i += 2 {
-		word, value := s.words[i], s.word(i+1)
+	timeouts := *cmp.Or(g.settings.Timeouts, &spec.IPVSTimeouts{})
+	for i := 1; i < len(s.words); i++ {
+		word := s.words[i]
 		field := map[string]**spec.Duration{"tcp": &timeouts.TCP, "tcpfin": &timeouts.TCPFin, "udp": &timeouts.UDP}[word]
-		n, err := strconv.Atoi(value)
-		if field == nil || err != nil || n < 0 {
-			g.look(s, "keepalived ignores %s %s", word, value)
+		if i++; field == nil || i == len(s.words) {
+			g.look(s, "keepalived ignores %q", word)
+			i--
 			continue
 		}
-		if n == 0 {
+		n, ok := bounds{high: maxTimeout, limit: 576 * 3600, strict: true}.read(g, s, s.words[i])
+		if ok && *field != nil {
+			g.note(s, "it replaces an earlier %s of %s", word, short(**field))
+		}
+		switch {
+		case !ok:
+		case n == 0:
+			*field = nil
 			g.note(s, "%s 0 leaves the kernel's own", word)
-			continue
+		default:
+			*field = new(spec.Duration(time.Duration(n) * time.Second))
 		}
-		d := spec.Duration(time.Duration(n) * time.Second)
-		*field = &d
 	}
-	if timeouts != (spec.IPVSTimeouts{}) {
-		replace(g, s)
+	if g.settings.Timeouts = nil; timeouts != (spec.IPVSTimeouts{}) {
 		g.settings.Timeouts = &timeouts
 	}
 }

@@ -107,20 +107,21 @@ func (r *remarks) grant(all []grant, lines []use, command []string) []grant {
 
 // todo says what to write into the agent's file.
 func (g grant) todo() string {
-	if g.arguments == nil {
-		todo := fmt.Sprintf("let it run there, as keepalived does: program %q { user = %q } in agent.hcl on each director", g.path, g.user)
-		if home := g.home(); home != "" {
-			todo += "; " + hiddenHome(home)
-		}
-		return todo
+	todo := fmt.Sprintf("let it run there, as keepalived does: program %q { user = %q } in agent.hcl on each director", g.path, g.user)
+	if g.arguments != nil {
+		todo = fmt.Sprintf("let it run: program %q in agent.hcl on each director, with user = %q and arguments = %s", g.path, g.user, render(listOf(g.arguments)))
 	}
-	return fmt.Sprintf("let it run: program %q in agent.hcl on each director, with user = %q and arguments = %s", g.path, g.user, render(listOf(g.arguments)))
+	if home := g.home(); home != "" {
+		todo += "; " + hiddenHome(home)
+	}
+	return todo
 }
 
 // home returns the folder of the program's path that the agent's service does not see, or "".
 func (g grant) home() string {
 	for _, folder := range []string{"/root", "/home", "/run/user"} {
-		if strings.HasPrefix(g.path, folder+"/") {
+		inside := func(name string) bool { return strings.HasPrefix(name, folder+"/") }
+		if inside(g.path) || slices.ContainsFunc(g.arguments, inside) {
 			return folder
 		}
 	}

@@ -1,9 +1,11 @@
 package keepalived
 
 import (
+	"cmp"
+	"math"
+	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,13 +24,15 @@ type service struct {
 	weight         int
 	inhibit, alpha bool
 	virtualHost    string
-	persistent     bool
+	engine         *statement // persistence_engine
 	onlyWhenActive bool
 	protocolSet    bool
 	sorryAt        *statement
 	servers        []*server
-	forwarding     *statement
-	flags          []*statement
+	// sorry is the forwarding of the sorry server, and sorryOwn is set if a line of its own specifies that.
+	sorry    forwarding
+	sorryOwn bool
+	flags    []*statement
 }
 
 // server is a real_server.
@@ -36,23 +40,42 @@ type server struct {
 	remarks
 	uses
 	spec.RealServer
-	at       *statement
-	address  netip.Addr
-	port     int
-	weighted bool
+	at      *statement
+	address netip.Addr
+	port    int
+	// checkPort is the port as written. Checks use it even if forwarding changes the port.
+	checkPort int
+	weighted  bool
 	timing
 	inhibit, alpha *bool
 	virtualHost    string
 	checks         []*check
 	up, down       *spec.Hook
+	// inherited is the forwarding that the service had where the server is defined. A later lvs_method only applies to
+	// servers that inherited none.
+	inherited forwarding
+	// outer is the timing of the service.
+	outer *timing
 }
+
+// forwarding is a forwarding method with its tunnel options, which are nil by default.
+type forwarding struct {
+	method spec.ForwardingMethod
+	tunnel *spec.TunnelOptions
+}
+
+func (f forwarding) options() spec.TunnelOptions {
+	return *cmp.Or(f.tunnel, new(spec.DefaultTunnelOptions()))
+}
+
+func (v *service) forwarding() forwarding { return forwarding{v.ForwardingMethod, v.Tunnel} }
 
 // timing is when to check. What is nil is as the block around it says.
 type timing struct {
-	loop, timeout *spec.Duration
-	retry         *int
+	loop, timeout, retryDelay *spec.Duration
+	retry                     *int
 	// said has the statements that say so.
-	said [3]*statement
+	said [4]*statement
 }
 
 // Places in timing.said.
@@ -60,6 +83,7 @@ const (
 	saidLoop = iota
 	saidTimeout
 	saidRetry
+	saidRetryDelay
 )
 
 // or fills in what is not said.
@@ -72,6 +96,9 @@ func (t timing) or(outer timing) timing {
 	}
 	if t.retry == nil {
 		t.retry, t.said[saidRetry] = outer.retry, outer.said[saidRetry]
+	}
+	if t.retryDelay == nil {
+		t.retryDelay, t.said[saidRetryDelay] = outer.retryDelay, outer.said[saidRetryDelay]
 	}
 	return t
 }
@@ -109,30 +136,37 @@ type timed interface {
 
 func (t *timing) times() *timing { return t }
 
+// The bounds of retry. Only a check may have 0.
+var (
+	checkRetries  = bounds{high: maxUnsigned, limit: 254}
+	serverRetries = bounds{low: 1, high: maxUnsigned, limit: 254, strict: true}
+)
+
 // timingWords are those that stand in a virtual server, a real server and a check.
-func timingWords[T timed]() []keyword[T] {
+func timingWords[T timed](retries bounds) []keyword[T] {
 	return []keyword[T]{
-		{name: "delay_loop", take: says(saidLoop, seconds(func(to T, d spec.Duration) { to.times().loop = &d }))},
-		{name: "connect_timeout", take: says(saidTimeout, seconds(func(to T, d spec.Duration) { to.times().timeout = &d }))},
-		{name: "retry", take: says(saidRetry, number(0, 1<<31-1, func(to T, n int) { to.times().retry = &n }))},
-		{name: "delay_before_retry", idle: "a check is repeated after its interval"},
+		{name: "delay_loop", take: says(saidLoop, seconds(positiveTime, func(to T, d spec.Duration) { to.times().loop = &d }))},
+		{name: "connect_timeout", take: says(saidTimeout, seconds(span{time.Microsecond, maxUnsigned * time.Microsecond}, func(to T, d spec.Duration) { to.times().timeout = &d }))},
+		{name: "retry", take: says(saidRetry, number(retries, func(to T, n int) { to.times().retry = &n }))},
+		{name: "delay_before_retry", take: says(saidRetryDelay, seconds(anyTime, func(to T, d spec.Duration) { to.times().retryDelay = &d }))},
 		{name: "warmup", idle: "first checks are spread by themselves"},
 	}
 }
 
 func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 	type word = keyword[*service]
-	list := append(timingWords[*service](),
-		word{name: "lvs_sched", also: []string{"lb_algo"}, take: argument(func(v *service, s *statement, value string) {
+	list := append(timingWords[*service](serverRetries),
+		word{name: "lvs_sched", also: []string{"lb_algo"}, take: value(func(v *service, s *statement, value string) {
 			if !slices.Contains(spec.Schedulers(), value) {
-				v.look(s, "keepalived ignores it and takes wlc: it is no scheduler of the kernel's")
+				v.look(s, "keepalived ignores it and takes %s: it is no scheduler of the kernel's", v.Scheduler)
 				return
 			}
+			replace(v, s)
 			v.Scheduler = value
 		})},
 		word{name: "lvs_method", also: []string{"lb_kind"}, take: func(v *service, s *statement) {
-			v.forwarding = s
-			v.ForwardingMethod, v.Tunnel = readMethod(v, s, v.ForwardingMethod)
+			f := readMethod(v, s, v.forwarding())
+			v.ForwardingMethod, v.Tunnel = f.method, f.tunnel
 		}},
 		word{name: "protocol", take: argument(func(v *service, s *statement, value string) {
 			p := spec.Protocol(strings.ToLower(value))
@@ -148,17 +182,20 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 				v.look(s, "keepalived ignores it: it is inet or inet6")
 				return
 			}
-			if v.Family = family; v.FirewallMark == 0 {
+			if v.Family != "" && v.Family != family {
+				v.look(s, "keepalived ignores it: the service is already %s", v.Family)
+				return
+			}
+			if v.Family = family; v.Address.IsValid() {
 				v.note(s, "the address says the family")
 			}
 		})},
 		word{name: "persistence_timeout", take: readPersistence},
 		word{name: "persistence_granularity", take: argument(readGranularity)},
-		word{name: "persistence_engine", take: argument(func(v *service, _ *statement, value string) { v.persist().Engine = value })},
+		word{name: "persistence_engine", take: argument(func(v *service, s *statement, _ string) { v.engine = s })},
 		word{name: "ops", take: func(v *service, _ *statement) { v.OnePacket = true }},
-		word{name: "flag-1", lost: "flags have names here: scheduler_flags"},
-		word{name: "flag-2", lost: "flags have names here: scheduler_flags"},
-		word{name: "flag-3", lost: "flags have names here: scheduler_flags"},
+		word{name: "flag-1", also: []string{"flag-2"}, take: func(v *service, s *statement) { v.flags = append(v.flags, s) }},
+		word{name: "flag-3", idle: "no scheduler uses it"},
 		word{name: "hashed", idle: "the kernel sets it"},
 		word{name: "ha_suspend", take: func(v *service, _ *statement) { v.onlyWhenActive = true }},
 		word{name: "virtualhost", take: argument(func(v *service, _ *statement, value string) { v.virtualHost = value })},
@@ -166,9 +203,9 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 		word{name: "alpha", take: func(v *service, _ *statement) { v.alpha = true }},
 		word{name: "omega", idle: "when an agent stops, its services go on"},
 		word{name: "inhibit_on_failure", take: func(v *service, _ *statement) { v.inhibit = true }},
-		word{name: "quorum", take: number(1, 1<<31-1, func(v *service, n int) { v.Quorum.Weight = n })},
-		word{name: "hysteresis", take: number(0, 1<<31-1, func(v *service, n int) { v.Quorum.Hysteresis = n })},
-		word{name: "weight", take: number(1, spec.MaxWeight, func(v *service, n int) { v.weight = n })},
+		word{name: "quorum", take: number(bounds{low: 1, high: maxUnsigned, resets: true, fallback: 1}, func(v *service, n int) { v.Quorum.Weight = n })},
+		word{name: "hysteresis", take: number(bounds{high: maxUnsigned}, func(v *service, n int) { v.Quorum.Hysteresis = n })},
+		word{name: "weight", take: number(bounds{low: 1, high: math.MaxInt32, limit: spec.MaxWeight}, func(v *service, n int) { v.weight = n })},
 		word{name: "quorum_up", take: serviceHook("quorum-up", spec.ServiceUp)},
 		word{name: "quorum_down", take: serviceHook("quorum-down", spec.ServiceDown)},
 		word{name: "smtp_alert", take: func(v *service, s *statement) {
@@ -181,124 +218,133 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 				v.look(s, "keepalived ignores it: it stands before the sorry server")
 				return
 			}
-			method, tunnel := readMethod(v, s, "")
-			if v.SorryServer.ForwardingMethod = method; tunnel != nil {
-				v.look(s, "a sorry server has the tunnel of its service")
-			}
+			v.sorry, v.sorryOwn = readMethod(v, s, v.sorry), true
 		}},
 		word{name: "real_server", take: func(v *service, s *statement) { readServer(all, server, v, s) }},
 	)
 	for _, flag := range spec.SchedulerFlags() {
-		list = append(list, word{name: flag, take: func(v *service, s *statement) { v.flags = append(v.flags, s) }})
+		list = append(list, word{name: flag, take: func(v *service, s *statement) {
+			if !strings.HasPrefix(flag, v.Scheduler+"-") {
+				v.note(s, "keepalived ignores it: the scheduler at this line is %s", v.Scheduler)
+				return
+			}
+			v.flags = append(v.flags, s)
+		}})
 	}
 	return words(all, "virtual_server", list...)
 }
 
 func serverWords(all *index, checks map[string]checkKind) vocabulary[*server] {
 	type word = keyword[*server]
-	list := append(timingWords[*server](),
-		word{name: "weight", take: number(0, spec.MaxWeight, func(v *server, n int) { v.Weight, v.weighted = n, true })},
-		word{name: "lvs_method", take: func(v *server, s *statement) { v.ForwardingMethod, v.Tunnel = readMethod(v, s, "") }},
-		word{name: "uthreshold", take: number(0, 1<<31-1, func(v *server, n int) { v.UpperThreshold = n })},
-		word{name: "lthreshold", take: number(0, 1<<31-1, func(v *server, n int) { v.LowerThreshold = n })},
-		word{name: "inhibit_on_failure", take: func(v *server, s *statement) { on := isTrue(s); v.inhibit = &on }},
-		word{name: "alpha", take: func(v *server, s *statement) { on := isTrue(s); v.alpha = &on }},
+	threshold := bounds{high: maxUnsigned, limit: math.MaxInt32}
+	list := append(timingWords[*server](serverRetries),
+		word{name: "weight", take: number(bounds{high: math.MaxInt32, limit: spec.MaxWeight}, func(v *server, n int) { v.Weight, v.weighted = n, true })},
+		word{name: "lvs_method", take: func(v *server, s *statement) {
+			if f := readMethod(v, s, v.forwarding()); s.counts {
+				v.ForwardingMethod, v.Tunnel = f.method, f.tunnel
+			}
+		}},
+		word{name: "uthreshold", take: number(threshold, func(v *server, n int) { v.UpperThreshold = n })},
+		word{name: "lthreshold", take: number(threshold, func(v *server, n int) { v.LowerThreshold = n })},
+		word{name: "inhibit_on_failure", take: boolean(func(v *server, _ *statement, on bool) { v.inhibit = &on })},
+		word{name: "alpha", take: boolean(func(v *server, _ *statement, on bool) { v.alpha = &on })},
 		word{name: "virtualhost", take: argument(func(v *server, _ *statement, value string) { v.virtualHost = value })},
 		word{name: "snmp_name", idle: "a server is named by its address"},
 		word{name: "smtp_alert", take: func(v *server, s *statement) {
 			v.alert(s)
 		}},
-		word{name: "notify_up", take: func(v *server, s *statement) { v.up = serverHook(v, s, spec.ServerHealthy) }},
-		word{name: "notify_down", take: func(v *server, s *statement) { v.down = serverHook(v, s, spec.ServerUnhealthy) }},
+		word{name: "notify_up", take: once(func(v *server) bool { return v.up != nil }, func(v *server, s *statement) { v.up = serverHook(v, s, spec.ServerHealthy) })},
+		word{name: "notify_down", take: once(func(v *server) bool { return v.down != nil }, func(v *server, s *statement) { v.down = serverHook(v, s, spec.ServerUnhealthy) })},
 		word{name: "FILE_CHECK", lost: "check with a script that reads the file"},
 		word{name: "BFD_CHECK", lost: "check with a script that asks the BFD daemon"},
 	)
 	for name, kind := range checks {
 		list = append(list, word{name: name, take: func(v *server, s *statement) {
-			c := &check{kind: name, at: s, retries: kind.retries}
+			c := &check{kind: name, at: s, defaults: kind}
 			kind.begin(c)
 			kind.words.read(all, c, s.body)
+			if c.SMTP != nil { // only this kind inherits its timeout where it is defined
+				now := c.timing.or(v.timing).or(*v.outer)
+				c.timeout, c.said[saidTimeout] = cmp.Or(now.timeout, new(defaultTimeout)), now.said[saidTimeout]
+			}
 			v.checks = append(v.checks, c)
 		}})
 	}
 	return words(all, "real_server", list...)
 }
 
+// forwarding returns the server's own forwarding, or else what it has inherited.
+func (r *server) forwarding() forwarding {
+	if r.ForwardingMethod == "" {
+		return r.inherited
+	}
+	return forwarding{r.ForwardingMethod, r.Tunnel}
+}
+
+const defaultPersistence = spec.Duration(6 * time.Minute)
+
 func (v *service) persist() *spec.Persistence {
 	if v.Persistence == nil {
-		v.Persistence = &spec.Persistence{Timeout: spec.Duration(6 * time.Minute)}
+		v.Persistence = &spec.Persistence{Timeout: defaultPersistence}
 	}
 	return v.Persistence
 }
 
 func readPersistence(v *service, s *statement) {
-	if len(s.words) < 2 {
+	switch s.word(1) {
+	case "":
 		replace(v, s)
-		v.persist()
-		v.persistent = true
-		return
+		v.persist().Timeout = defaultPersistence
+	case "0":
+		v.note(s, "keepalived ignores 0")
+	default:
+		wholeSeconds(bounds{low: 1, high: maxTimeout, strict: true}, func(v *service, d spec.Duration) { v.persist().Timeout = d })(v, s)
 	}
-	n, err := strconv.Atoi(s.words[1])
-	switch {
-	case err == nil && n == 0:
-		v.note(s, "keepalived refuses 0, and there is no persistence")
-		return
-	case err != nil || n < 0 || n > 2678400:
-		v.look(s, "keepalived ignores it: it is no number of seconds")
-		return
-	}
-	replace(v, s)
-	v.persist().Timeout = spec.Duration(time.Duration(n) * time.Second)
-	v.persistent = true
 }
 
-// readGranularity reads a netmask, or a prefix length for IPv6.
+// readGranularity reads a netmask for IPv4, or a prefix length for IPv6. It sets the family of a service without one.
 func readGranularity(v *service, s *statement, value string) {
-	if n, err := strconv.Atoi(value); err == nil && n > 0 && n <= 128 {
-		v.persist().PrefixLength = n
+	if v.Family == spec.IPv6 || v.Family == "" && !strings.Contains(value, ".") {
+		if n, ok := (bounds{low: 1, high: 128, strict: true}).read(v, s, value); ok {
+			v.Family, v.persist().PrefixLength = spec.IPv6, n
+		}
 		return
 	}
 	mask, err := netip.ParseAddr(value)
-	if err != nil || !mask.Is4() {
+	if _, rest := leadingInteger(value); rest != "" && (err != nil || !mask.Is4()) {
 		v.look(s, "keepalived ignores it: it is no netmask")
 		return
 	}
-	bits := 0
-	b := mask.As4()
-	n := uint32(b[0])<<24 | uint32(b[1])<<16 | uint32(b[2])<<8 | uint32(b[3])
-	for ; n&(1<<31) != 0; n <<= 1 {
-		bits++
-	}
-	if n != 0 || bits == 0 {
-		v.look(s, "left out: a prefix length cannot say this mask")
-		return
-	}
-	if v.persist().PrefixLength = bits; bits == 32 {
-		v.Persistence.PrefixLength = 0
+	ones, _ := net.IPMask(mask.AsSlice()).Size()
+	switch v.Family, v.persist().PrefixLength = spec.IPv4, ones%32; ones {
+	case 0:
+		v.differ(s, "omitted: keepalived reads it as a netmask, and no prefix_length matches that mask")
+	case 32:
 		v.note(s, "it is the default")
 	}
 }
 
-// readMethod reads a forwarding method: NAT, DR or TUN with its options.
-func readMethod(to noted, s *statement, before spec.ForwardingMethod) (spec.ForwardingMethod, *spec.TunnelOptions) {
+// readMethod reads a forwarding method: NAT, DR or TUN with its options. With an invalid option keepalived changes the
+// method, and keeps the earlier options.
+func readMethod(to noted, s *statement, before forwarding) forwarding {
 	method, known := map[string]spec.ForwardingMethod{"NAT": spec.NAT, "DR": spec.DirectRouting, "TUN": spec.Tunnel}[s.word(1)]
 	if !known {
 		to.list().look(s, "keepalived ignores it: it is NAT, DR or TUN")
-		return before, nil
+		return before
 	}
 	replace(to, s)
 	if len(s.words) == 2 {
-		return method, nil
+		return forwarding{method: method}
 	}
-	tunnel := spec.DefaultTunnelOptions()
-	for i := 2; i < len(s.words); i++ {
-		switch word := s.words[i]; word {
+	tunnel, valid := spec.DefaultTunnelOptions(), true
+	for i := 2; i < len(s.words) && valid; i++ {
+		switch s.words[i] {
 		case "type":
 			i++
 			tunnel.Type = spec.TunnelType(s.word(i))
 		case "port":
 			i++
-			tunnel.Port, _ = strconv.Atoi(s.word(i)) // Validate refuses 0
+			tunnel.Port, valid = bounds{low: 1, high: math.MaxUint16, strict: true}.read(to, s, s.word(i))
 		case "nocsum":
 			tunnel.Checksum = spec.NoChecksum
 		case "csum":
@@ -306,40 +352,57 @@ func readMethod(to noted, s *statement, before spec.ForwardingMethod) (spec.Forw
 		case "remcsum":
 			tunnel.Checksum = spec.RemoteChecksum
 		default:
-			to.list().look(s, "keepalived ignores %q", word)
+			valid = false
 		}
 	}
-	return method, &tunnel
+	if !valid || tunnel.Validate() != nil {
+		to.list().look(s, "keepalived ignores what follows %s: these are not valid tunnel options", s.word(1))
+		return forwarding{method, before.tunnel}
+	}
+	return forwarding{method, &tunnel}
 }
 
 func readSorryServer(v *service, s *statement) {
 	a, ok := hostOf(v, s, s.word(1))
-	if !ok {
+	port, valid := portOf(v, s, s.word(2)) // without one it is the service's
+	if !ok || !valid {
 		return
 	}
 	replace(v, s)
-	port, _ := strconv.Atoi(s.word(2)) // without one it is the service's
 	v.SorryServer, v.sorryAt = &spec.SorryServer{Address: a, Port: port}, s
+	v.sorry, v.sorryOwn = v.forwarding(), false
+}
+
+// admits reports whether keepalived accepts a server's family. The first server that needs no tunnel sets the family of
+// a service without one.
+func (v *service) admits(a netip.Addr, f forwarding) bool {
+	if f.method == spec.Tunnel {
+		return true
+	}
+	v.Family = cmp.Or(v.Family, spec.FamilyOf(a))
+	return v.Family == spec.FamilyOf(a)
 }
 
 func readServer(all *index, known vocabulary[*server], v *service, s *statement) {
-	r := &server{RealServer: spec.DefaultRealServer(), at: s}
-	a, err := netip.ParseAddr(s.word(1))
-	port, bad := strconv.Atoi(s.word(2))
-	if s.word(2) == "" {
-		bad = nil
-	}
-	if err != nil || bad != nil || port < 0 || port > 65535 {
+	r := &server{RealServer: spec.DefaultRealServer(), at: s, inherited: v.forwarding(), outer: &v.timing}
+	host, _, _ := strings.Cut(s.word(1), "/")
+	a, err := netip.ParseAddr(host)
+	port, ok := portOf(r, s, s.word(2))
+	if err != nil || !ok {
 		v.leave(s, "keepalived ignores it: a real server has an IP address and a port")
 		return
 	}
-	r.address, r.port = a.Unmap(), port
+	r.address, r.port, r.checkPort = a.Unmap(), port, port
 	known.read(all, r, s.body)
+	if !v.admits(r.address, r.forwarding()) {
+		v.leave(s, "left out, as keepalived does: it is not %s, as the service is", v.Family)
+		return
+	}
 	v.servers = append(v.servers, r)
 }
 
 func serviceHook(name, state string) func(*service, *statement) {
-	return func(v *service, s *statement) {
+	return once(func(v *service) bool { return v.Notify[name].Command != nil }, func(v *service, s *statement) {
 		hook, run := readHook(v, s, spec.HookEvent)
 		if run == nil {
 			return
@@ -350,7 +413,7 @@ func serviceHook(name, state string) func(*service, *statement) {
 		}
 		v.Notify[name] = hook
 		v.use(*run)
-	}
+	})
 }
 
 func serverHook(v *server, s *statement, state string) *spec.Hook {

@@ -3,13 +3,9 @@ package keepalived
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/agext/levenshtein"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // noted is an object that remarks belong to.
@@ -86,7 +82,7 @@ func (v vocabulary[T]) read(all *index, to T, body []*statement) {
 			s.read = true
 			k.take(to, s)
 		case k.lost != "":
-			to.list().look(s, "%s", k.lost)
+			to.list().differ(s, "%s", k.lost)
 		default:
 			to.list().idle(s, "%s", k.idle)
 		}
@@ -171,55 +167,51 @@ func argument[T noted](set func(to T, s *statement, value string)) func(T, *stat
 	})
 }
 
+// value takes one value, and reports any further ones.
 func value[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
+	return valueWithOptions(func(to T, s *statement, value string) {
+		if len(s.words) > 2 {
+			to.list().note(s, "keepalived reads the first value alone")
+		}
+		set(to, s, value)
+	})
+}
+
+// valueWithOptions takes a value, and leaves further words to set.
+func valueWithOptions[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if len(s.words) < 2 {
 			to.list().look(s, "it has no value: keepalived ignores it")
 			return
 		}
-		if len(s.words) > 2 {
-			to.list().note(s, "keepalived reads the first value alone")
-		}
 		set(to, s, s.words[1])
 	}
 }
 
-// number takes a whole number.
-func number[T noted](low, high int, set func(to T, n int)) func(T, *statement) {
-	return value(func(to T, s *statement, value string) {
-		n, err := strconv.Atoi(value)
-		if err != nil || n < low || n > high {
-			to.list().look(s, "keepalived ignores it: it is no number from %d to %d", low, high)
-			return
-		}
-		replace(to, s)
-		set(to, n)
-	})
-}
-
-// seconds takes a time in seconds, which may have a fraction.
-func seconds[T noted](set func(to T, d spec.Duration)) func(T, *statement) {
-	return value(func(to T, s *statement, value string) {
-		d, ok := parseSeconds(value)
-		if !ok {
-			to.list().look(s, "keepalived ignores it: it is no number of seconds")
-			return
-		}
-		replace(to, s)
-		set(to, d)
-	})
-}
-
-func parseSeconds(value string) (spec.Duration, bool) {
-	n, err := strconv.ParseFloat(value, 64)
-	if err != nil || !(n >= 0 && n <= 1e9) {
-		return 0, false
-	}
-	return spec.Duration(time.Duration(n * float64(time.Second)).Round(time.Millisecond)), true
-}
-
-// isTrue reads what keepalived takes for a boolean. A word without a value is true.
+// isTrue reads a boolean. A keyword without a value is true.
 func isTrue(s *statement) bool {
-	value := strings.ToLower(s.word(1))
-	return value != "false" && value != "off" && value != "no"
+	return !slices.Contains([]string{"false", "off", "no"}, s.word(1))
+}
+
+// boolean takes a keyword with an optional boolean. keepalived knows only the lowercase spellings.
+func boolean[T noted](set func(to T, s *statement, on bool)) func(T, *statement) {
+	return func(to T, s *statement) {
+		if isTrue(s) && !slices.Contains([]string{"", "true", "on", "yes"}, s.word(1)) {
+			to.list().look(s, "keepalived ignores it: the value must be true, on, yes, false, off or no")
+			return
+		}
+		replace(to, s)
+		set(to, s, isTrue(s))
+	}
+}
+
+// once takes a keyword of which keepalived uses the first valid statement.
+func once[T noted](isSet func(T) bool, take func(T, *statement)) func(T, *statement) {
+	return func(to T, s *statement) {
+		if isSet(to) {
+			to.list().look(s, "keepalived ignores it: only the first %s counts", s.words[0])
+			return
+		}
+		take(to, s)
+	}
 }

@@ -19,10 +19,12 @@ type program struct {
 	// command is where it was, and agent.hcl has to name it. Without an absolute path it is copied to the agent's folder.
 	command []string
 	from    string
-	// ofSystem is set for a program such as curl, which agent.hcl lets run with these arguments alone.
+	// ofSystem is set for a program such as curl or an interpreter, which agent.hcl lets run with these arguments alone.
 	ofSystem bool
 	// asRoot is set where sudo starts it.
 	asRoot bool
+	// trimmed is set if shell syntax was removed from the line.
+	trimmed bool
 	// shell is a line that cannot run without a shell.
 	shell string
 }
@@ -35,29 +37,58 @@ var quiet = regexp.MustCompile(`\s*(&>|[12]?>>?)\s*(/dev/null|&1|&2)|\s*\|\|\s*e
 // shellWords matches what only a shell understands.
 var shellWords = regexp.MustCompile("[|&;<>`$*]")
 
-// programOf reads the command line of a script.
+// quoted matches the parts of a command line in which no character is special.
+var quoted = regexp.MustCompile(`'[^']*'|"[^"]*"|\\.`)
+
+// readProgram reads the command of a script or misc_path.
+func readProgram(to noted, s *statement) program {
+	if len(s.arguments()) > 1 {
+		to.list().differ(s, "keepalived runs only the first word, because there are no quotes: the whole line is used here")
+	}
+	p := programOf(commandLine(s))
+	p.report(to, s)
+	return p
+}
+
+// report adds a TODO if the command is not the one that keepalived runs.
+func (p program) report(to noted, s *statement) {
+	if p.trimmed {
+		to.list().differ(s, "its redirection or exit is removed: keepalived uses no shell, and passes those words as arguments")
+	}
+}
+
+// programOf reads the command line of a script. keepalived splits it into words and starts it without a shell.
 func programOf(line string) program {
 	line = strings.TrimSpace(line)
-	plain := strings.TrimSpace(quiet.ReplaceAllString(line, ""))
+	plain := line
+	if shellWords.MatchString(quoted.ReplaceAllString(line, "")) {
+		plain = strings.TrimSpace(quiet.ReplaceAllString(line, ""))
+	}
 	argv := commandWords(plain, false)
-	if len(argv) > 1 && isShell(argv[0]) && argv[1] == "-c" {
-		return programOf(strings.Join(argv[2:], " "))
-	}
-	if process, ok := processOf(argv); ok && !shellWords.MatchString(plain) {
-		return program{process: process}
-	}
 	if len(argv) == 0 {
 		return program{}
 	}
+	if shellWords.MatchString(quoted.ReplaceAllString(plain, "")) {
+		return program{shell: line}
+	}
+	if len(argv) == 3 && isShell(argv[0]) && argv[1] == "-c" {
+		if inner := programOf(argv[2]); inner.process.Process != "" {
+			return inner
+		}
+	}
+	if process, ok := processOf(argv); ok {
+		return program{process: process}
+	}
 	asRoot := len(argv) > 1 && path.Base(argv[0]) == "sudo" && path.IsAbs(argv[1])
-	if asRoot || len(argv) > 1 && isInterpreter(argv[0]) && path.IsAbs(argv[1]) {
+	if asRoot {
 		argv = argv[1:]
 	}
 	name := path.Base(argv[0])
-	if shellWords.MatchString(plain) || name == "/" || name == "." {
+	if name == "/" || name == "." {
 		return program{shell: line}
 	}
-	p := program{command: slices.Clone(argv), from: argv[0], ofSystem: ofSystem(argv[0]), asRoot: asRoot}
+	p := program{command: slices.Clone(argv), from: argv[0], asRoot: asRoot, trimmed: plain != line}
+	p.ofSystem = ofSystem(p.from) || path.IsAbs(p.from) && isInterpreter(p.from)
 	switch {
 	case path.IsAbs(p.from):
 		p.command[0] = path.Clean(p.from)
@@ -99,11 +130,15 @@ func processOf(argv []string) (spec.Processes, bool) {
 	}
 	name := argv[len(argv)-1]
 	options := argv[1 : len(argv)-1]
-	if strings.HasPrefix(name, "-") || strings.ContainsAny(name, "^$.*[(\\") || strings.Contains(name, "/") && !path.IsAbs(name) {
+	if strings.HasPrefix(name, "-") || strings.ContainsAny(name, "^$.*[(\\|+?") || strings.Contains(name, "/") && !path.IsAbs(name) {
 		return spec.Processes{}, false
 	}
+	tool := path.Base(argv[0])
+	if (tool == "pgrep" || tool == "pkill") && !slices.Contains(options, "-x") {
+		return spec.Processes{}, false // it matches any part of a name
+	}
 	var allowed []string
-	switch path.Base(argv[0]) {
+	switch tool {
 	case "killall", "pkill":
 		if !slices.Contains(options, "-0") {
 			return spec.Processes{}, false

@@ -19,6 +19,8 @@ type Remark struct {
 	Look bool `json:"look"`
 	// idle is set where the statement needs nothing here, so that a comment can name it with others.
 	idle bool
+	// differs is set if agents are known to behave differently from keepalived.
+	differs bool
 }
 
 // String returns the remark as one line: file:line: statement: detail.
@@ -40,6 +42,12 @@ type remarks []Remark
 // look adds a remark that somebody has to read.
 func (r *remarks) look(s *statement, format string, args ...any) {
 	r.add(s, s.shown(false), true, format, args...)
+}
+
+// differ adds a TODO about a known difference in behavior. A comparison reports it, too.
+func (r *remarks) differ(s *statement, format string, args ...any) {
+	r.look(s, format, args...)
+	(*r)[len(*r)-1].differs = true
 }
 
 // note adds a remark about something that works as before.

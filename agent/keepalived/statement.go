@@ -18,11 +18,8 @@ type statement struct {
 	before *statement
 	// counts is set when keepalived can read its value, and used when something here has that value.
 	counts, used bool
-}
-
-// isSecret reports whether a keyword's arguments are secret, also if it is misspelt.
-func isSecret(word string) bool {
-	return secretWords[word] || closest(word, []string{"auth_pass", "password"}) != ""
+	// hidden is set if even the first word may be part of a secret.
+	hidden bool
 }
 
 // near names the statement's line for somebody who looks at another one.
@@ -41,14 +38,14 @@ func (s *statement) word(i int) string {
 	return ""
 }
 
-// secretWords are keywords whose arguments are never shown.
-var secretWords = map[string]bool{"auth_pass": true, "password": true, "key": true}
-
 // shown is the statement as remarks have it: on one line, not too long, and without secrets. What is in its block belongs to
 // it, unless that speaks for itself. Whole is with it in any case.
 func (s *statement) shown(whole bool) string {
 	if len(s.words) > 0 && isSecret(s.words[0]) {
 		return s.words[0] + " …"
+	}
+	if s.hidden {
+		return "…"
 	}
 	enough := 160
 	if whole || s.block && !s.read {
@@ -88,6 +85,7 @@ func parse(lines []line) (top []*statement, odd remarks) {
 	open := []level{{body: &top}}
 	// All statements are in one slice, which never grows, and their words in another: there may be a million.
 	all, words := make([]statement, 0, len(lines)), make([]string, 0, 3*len(lines))
+	var secrets redactor
 	for _, l := range lines {
 		here := open[len(open)-1]
 		if len(open) > maxNesting {
@@ -118,6 +116,7 @@ func parse(lines []line) (top []*statement, odd remarks) {
 			}
 			all = append(all, statement{words: words[first:len(words):len(words)], text: l.text, at: l.at})
 			s := &all[len(all)-1]
+			secrets.redact(s, here.of)
 			if !closed {
 				odd.look(s, "a quote is not closed: keepalived ignores what follows it")
 			}

@@ -1,10 +1,11 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
-	"strconv"
 	"strings"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -25,14 +26,28 @@ type instance struct {
 	authType                string
 	authAt                  *statement
 	addresses               []address
+	routes                  []route
 	scripts, processes      []tracked
+	interfaces              []tracked
+	// definedScripts is how many scripts are defined above the block. keepalived finds no others.
+	definedScripts int
+	group          *syncGroup
+	// family is set by the first statement that implies one. keepalived ignores later ones of the other family.
+	family spec.Family
+	// owner is set if the priority is 255 in keepalived.
+	owner bool
+	// accept is the last accept or no_accept.
+	accept *statement
+	// needsPeers is a unicast_fault_no_peer.
+	needsPeers *statement
 	// strict is what the instance says itself; nil is as the global settings say.
 	strict  *bool
 	peers   []netip.Addr
 	peerAt  *statement
 	unicast []*statement // what has no effect without peers
 	groups  []*statement // sync groups that track and tell what this instance does here
-	garpSet map[string]bool
+	// garpChanges are applied to the global settings.
+	garpChanges []func(*spec.GARP)
 	// misread is a line that has no address where one belongs.
 	misread *statement
 }
@@ -47,15 +62,6 @@ type address struct {
 	at       *statement
 }
 
-// tracked names a script or process that an instance tracks.
-type tracked struct {
-	name   string
-	weight *int
-	// inverse is set where the instance says so itself.
-	inverse *bool
-	at      *statement
-}
-
 const (
 	noEffect    = "an agent does that always"
 	notNeeded   = "it is not needed here"
@@ -65,16 +71,17 @@ const (
 
 func instanceWords(all *index) vocabulary[*instance] {
 	auth := words(all, "authentication",
-		keyword[*instance]{name: "auth_type", take: argument(func(v *instance, s *statement, value string) { v.authType, v.authAt = value, s })},
+		keyword[*instance]{name: "auth_type", take: value(readAuthType)},
 		keyword[*instance]{name: "auth_pass", take: argument(func(v *instance, s *statement, _ string) { v.password = s })},
 	)
-	return words(all, "vrrp_instance",
-		keyword[*instance]{name: "state", take: argument(readState)},
+	garp := garpWords("", func(v *instance, change func(*spec.GARP)) { v.garpChanges = append(v.garpChanges, change) })
+	return words(all, "vrrp_instance", append(garp,
+		keyword[*instance]{name: "state", take: value(readState)},
 		keyword[*instance]{name: "interface", take: argument(func(v *instance, _ *statement, value string) { v.Interface = value })},
-		keyword[*instance]{name: "virtual_router_id", take: number(1, 255, func(v *instance, n int) { v.VirtualRouterID = n })},
-		keyword[*instance]{name: "priority", take: number(1, 255, func(v *instance, n int) { v.Priority = n })},
-		keyword[*instance]{name: "advert_int", take: seconds(func(v *instance, d spec.Duration) { v.AdvertisementInterval = d })},
-		keyword[*instance]{name: "version", take: number(2, 3, func(v *instance, n int) { v.Version = n })},
+		keyword[*instance]{name: "virtual_router_id", take: number(bounds{low: 1, high: 255, strict: true}, func(v *instance, n int) { v.VirtualRouterID = n })},
+		keyword[*instance]{name: "priority", take: number(bounds{low: 1, high: 255, strict: true, resets: true, fallback: spec.DefaultPriority}, func(v *instance, n int) { v.Priority = n })},
+		keyword[*instance]{name: "advert_int", take: seconds(span{10 * time.Millisecond, 255 * time.Second}, func(v *instance, d spec.Duration) { v.AdvertisementInterval = d })},
+		keyword[*instance]{name: "version", take: value(readVersion)},
 		keyword[*instance]{name: "authentication", take: func(v *instance, s *statement) { auth.read(all, v, s.body) }},
 		keyword[*instance]{name: "auth_hmac", lost: "there is no such authentication here"},
 		keyword[*instance]{name: "virtual_ipaddress", take: func(v *instance, s *statement) { readAddresses(v, s, false) }},
@@ -85,17 +92,20 @@ func instanceWords(all *index) vocabulary[*instance] {
 		keyword[*instance]{name: "unicast_peer", take: readPeers},
 		keyword[*instance]{name: "unicast_src_ip", take: argument(readSource)},
 		keyword[*instance]{name: "unicast_ttl", take: func(v *instance, s *statement) {
-			number(1, 255, func(v *instance, n int) { v.UnicastTTL = n })(v, s)
+			number(bounds{high: 255, strict: true}, func(v *instance, n int) { v.UnicastTTL = n })(v, s)
 			v.unicast = append(v.unicast, s)
 		}},
 		keyword[*instance]{name: "check_unicast_src", idle: noEffect},
-		keyword[*instance]{name: "unicast_fault_no_peer", idle: "unicast without peers is refused here"},
+		keyword[*instance]{name: "unicast_fault_no_peer", take: func(v *instance, s *statement) {
+			v.needsPeers = s
+			v.idle(s, "an agent rejects unicast without peers")
+		}},
 		keyword[*instance]{name: "old_unicast_checksum", idle: "agents accept both checksums"},
-		keyword[*instance]{name: "v3_checksum_as_v2", take: readChecksum},
+		keyword[*instance]{name: "v3_checksum_as_v2", take: boolean(readChecksum)},
 		keyword[*instance]{name: "nopreempt", take: func(v *instance, s *statement) { v.noPreempt = s }},
 		keyword[*instance]{name: "preempt", take: func(v *instance, s *statement) { v.noPreempt = nil; v.idle(s, "it is the default") }},
 		keyword[*instance]{name: "preempt_delay", take: argument(readPreemptDelay)},
-		keyword[*instance]{name: "track_interface", take: readInterfaces},
+		keyword[*instance]{name: "track_interface", take: func(v *instance, s *statement) { v.interfaces = append(v.interfaces, readTracked(v, s)...) }},
 		keyword[*instance]{name: "track_script", take: func(v *instance, s *statement) { v.scripts = append(v.scripts, readTracked(v, s)...) }},
 		keyword[*instance]{name: "track_process", take: func(v *instance, s *statement) { v.processes = append(v.processes, readTracked(v, s)...) }},
 		keyword[*instance]{name: "track_file", lost: "track a check script that reads the file"},
@@ -114,31 +124,31 @@ func instanceWords(all *index) vocabulary[*instance] {
 		keyword[*instance]{name: "use_vmac", take: func(v *instance, s *statement) {
 			v.VirtualMAC = true
 			v.note(s, "an address brings no route to its network: the interface's own address does, or one in virtual_routes")
-			if len(s.words) > 1 {
-				v.note(s, "the interface has a name of its own here")
+			for _, word := range s.words[1:] {
+				if strings.Contains(word, ":") {
+					v.differ(s, "the MAC address %s is not supported: an agent uses the standard virtual MAC; update whatever depends on it", word)
+				} else {
+					v.note(s, "the interface has a name of its own here")
+				}
 			}
 		}},
 		keyword[*instance]{name: "vmac_xmit_base", lost: "adverts come from the virtual MAC, as RFC 9568 has it"},
 		keyword[*instance]{name: "use_vmac_addr", lost: "only the addresses of the instance's own interface have the virtual MAC"},
 		keyword[*instance]{name: "use_ipvlan", lost: "an ipvlan has its parent's MAC: the addresses are on the interface itself"},
-		keyword[*instance]{name: "accept", take: func(v *instance, s *statement) { v.AcceptMode = true; v.idle(s, "it is the default") }},
-		keyword[*instance]{name: "no_accept", take: func(v *instance, _ *statement) { v.AcceptMode = false }},
-		keyword[*instance]{name: "strict_mode", take: func(v *instance, s *statement) { on := isTrue(s); v.strict = &on; v.idle(s, "%s", strictIs) }},
+		keyword[*instance]{name: "accept", take: func(v *instance, s *statement) { v.AcceptMode, v.accept = true, s; v.idle(s, "it is the default") }},
+		keyword[*instance]{name: "no_accept", take: func(v *instance, s *statement) { v.AcceptMode, v.accept = false, s }},
+		keyword[*instance]{name: "strict_mode", take: boolean(func(v *instance, s *statement, on bool) { v.strict = &on; v.idle(s, "%s", strictIs) })},
 		keyword[*instance]{name: "skip_check_adv_addr", idle: "every advert is checked"},
-		keyword[*instance]{name: "mcast_src_ip", idle: "adverts come from the interface's primary address, which it usually is"},
+		keyword[*instance]{name: "mcast_src_ip", take: argument(readSource)},
 		keyword[*instance]{name: "mcast_dst_ip", lost: "adverts go to the group that the RFC names: routers with another one do not hear these"},
 		keyword[*instance]{name: "track_src_ip", idle: noEffect},
 		keyword[*instance]{name: "vrf", lost: "name an interface of the VRF"},
-		keyword[*instance]{name: "native_ipv6", idle: "the addresses say the family"},
-		keyword[*instance]{name: "dont_track_primary", idle: "an interface that is down cannot send adverts"},
+		keyword[*instance]{name: "native_ipv6", take: readNativeIPv6},
+		keyword[*instance]{name: "dont_track_primary", lost: "the instance is in fault while its interface is down, and releases its VIPs; keepalived keeps them"},
 		keyword[*instance]{name: "linkbeat_use_polling", idle: "the kernel reports the carrier"},
 		keyword[*instance]{name: "promote_secondaries", idle: "an agent never removes an interface's primary address"},
 		keyword[*instance]{name: "debug", idle: `log { level = "debug" } in agent.hcl does that`},
 		keyword[*instance]{name: "lvs_sync_daemon_interface", here: "connection_sync of lvs_ipvs_settings", take: argument(func(v *instance, s *statement, _ string) { v.sync = s })},
-		keyword[*instance]{name: "garp_master_delay", take: seconds(func(v *instance, d spec.Duration) { v.GARP.Delay = d; v.garpSet["delay"] = true })},
-		keyword[*instance]{name: "garp_master_repeat", take: number(0, 100, func(v *instance, n int) { v.GARP.Repeat = n; v.garpSet["repeat"] = true })},
-		keyword[*instance]{name: "garp_master_refresh", take: seconds(func(v *instance, d spec.Duration) { v.GARP.Refresh = d; v.garpSet["refresh"] = true })},
-		keyword[*instance]{name: "garp_master_refresh_repeat", take: number(1, 100, func(v *instance, n int) { v.GARP.RefreshRepeat = n; v.garpSet["refresh_repeat"] = true })},
 		keyword[*instance]{name: "garp_lower_prio_delay", idle: lowerPriority},
 		keyword[*instance]{name: "garp_lower_prio_repeat", idle: lowerPriority},
 		keyword[*instance]{name: "garp_extra_if", also: []string{"vmac_garp_intvl"}, idle: "addresses are announced where they are"},
@@ -148,7 +158,7 @@ func instanceWords(all *index) vocabulary[*instance] {
 		keyword[*instance]{name: "timer_expired_backup", also: []string{"thread_timer_expired"}, idle: noEffect},
 		keyword[*instance]{name: "owner_ignore_adverts", idle: notNeeded},
 		keyword[*instance]{name: "kernel_rx_buf_size", idle: notNeeded},
-	)
+	)...)
 }
 
 const (
@@ -156,13 +166,18 @@ const (
 	strictIs      = "agents keep to the RFC always"
 )
 
-func newInstance(s *statement) *instance {
-	v := &instance{VRRPInstance: spec.DefaultVRRPInstance(), name: s.word(1), at: s, garpSet: map[string]bool{}}
+func newInstance(d *director, s *statement) *instance {
+	v := &instance{VRRPInstance: spec.DefaultVRRPInstance(), name: s.word(1), at: s, definedScripts: len(d.scripts)}
 	v.Priority, v.Version, v.ChecksumCompatibility = 0, 0, "" // until it is known what they are by default
 	return v
 }
 
 func readState(v *instance, s *statement, value string) {
+	if v.state == "MASTER" && value == "BACKUP" {
+		v.note(s, "keepalived ignores it after state MASTER")
+		return
+	}
+	replace(v, s)
 	switch v.state = value; value {
 	case "MASTER", "BACKUP":
 		v.idle(s, "the priority alone decides who is active")
@@ -173,7 +188,8 @@ func readState(v *instance, s *statement, value string) {
 }
 
 func readSource(v *instance, s *statement, value string) {
-	if a, ok := hostOf(v, s, value); ok {
+	v.UnicastSource = netip.Addr{} // an invalid address also clears an earlier one
+	if a, ok := hostOf(v, s, value); ok && v.admits(s, a) {
 		v.UnicastSource = a
 		v.unicast = append(v.unicast, s)
 	}
@@ -196,30 +212,90 @@ func readPeers(v *instance, s *statement) {
 	v.peerAt = s
 	for _, one := range s.body {
 		a, ok := hostOf(v, one, one.words[0])
-		if !ok {
+		if !ok || !v.admits(one, a) {
 			continue
 		}
-		if len(one.words) > 1 {
-			v.look(one, "what follows the address is not carried over: unicast_minimum_ttl lets routers be between")
+		least := readPeerTTL(v, one)
+		if len(v.peers) > 0 && least != v.UnicastMinimumTTL {
+			least = min(least, v.UnicastMinimumTTL)
+			v.differ(one, "the peers differ in min_ttl: the lowest counts for all")
 		}
-		v.peers = append(v.peers, a)
+		v.peers, v.UnicastMinimumTTL = append(v.peers, a), least
 	}
 }
 
-func readChecksum(v *instance, s *statement) {
+// readPeerTTL returns the lowest TTL that adverts of a peer may arrive with. By default keepalived accepts any, so
+// peers may be behind routers.
+func readPeerTTL(v *instance, s *statement) int {
+	least := 1
+	for i := 1; i < len(s.words); i += 2 {
+		n, ok := bounds{high: 255, strict: true}.read(v, s, s.word(i+1))
+		switch option := s.words[i]; {
+		case !ok:
+		case option == "min_ttl":
+			least = max(1, n)
+		case option == "max_ttl" && n == 255:
+			v.note(s, "max_ttl 255 is no limit")
+		case option == "max_ttl":
+			v.differ(s, "max_ttl is not supported: an agent also accepts adverts with a higher TTL")
+		default:
+			v.look(s, "keepalived ignores %q and what follows it", option)
+			return least
+		}
+	}
+	return least
+}
+
+// admits reports whether an address is of the instance's family. The first address sets the family.
+func (v *instance) admits(s *statement, a netip.Addr) bool {
+	if v.family = cmp.Or(v.family, spec.FamilyOf(a)); v.family != spec.FamilyOf(a) {
+		v.look(s, "left out, as keepalived does: the instance is %s; make an instance of its own for it", v.family)
+		return false
+	}
+	return true
+}
+
+func readNativeIPv6(v *instance, s *statement) {
+	if v.family == spec.IPv4 {
+		v.note(s, "keepalived ignores it after an IPv4 address")
+		return
+	}
+	v.family, v.Version = spec.IPv6, spec.VRRPv3
+	v.idle(s, "the addresses determine the family")
+}
+
+func readVersion(v *instance, s *statement, value string) {
+	n, ok := bounds{low: 2, high: 3}.read(v, s, value)
+	switch {
+	case !ok:
+	case v.Version == n:
+		v.note(s, "the version is already %d", n)
+	case v.Version != 0 || n == spec.VRRPv2 && v.family == spec.IPv6:
+		v.note(s, "keepalived ignores it: an earlier line determines the version")
+	default:
+		v.Version = n
+	}
+}
+
+func readAuthType(v *instance, s *statement, value string) {
+	if value != "PASS" && value != "AH" {
+		v.look(s, "keepalived ignores it: the type must be PASS or AH")
+		return
+	}
+	replace(v, s)
+	v.authType, v.authAt = value, s
+}
+
+func readChecksum(v *instance, s *statement, on bool) {
 	v.note(s, "agents accept both checksums, and send the one that this says")
-	if v.ChecksumCompatibility = spec.ChecksumRFC5798; isTrue(s) {
+	if v.ChecksumCompatibility = spec.ChecksumRFC5798; on {
 		v.ChecksumCompatibility = spec.ChecksumRFC9568
 	}
 }
 
 func readPreemptDelay(v *instance, s *statement, value string) {
-	d, ok := parseSeconds(value)
-	if !ok || d.Std().Seconds() > 1000 {
-		v.look(s, "keepalived ignores it: it is no number of seconds up to 1000")
-		return
-	}
-	v.PreemptDelay, v.preemptDelay = d, s
+	v.PreemptDelay, _ = span{0, 1000 * time.Second}.read(v, s, value) // an invalid value clears an earlier one
+	v.preemptDelay = s
 }
 
 // addressWords are the options of a virtual address. An argument follows those that have one.
@@ -236,7 +312,7 @@ func addressWords() map[string]struct {
 		"label":         {argument: true}, // taken
 		"brd":           {argument: true, idle: "the kernel needs no broadcast address"},
 		"broadcast":     {argument: true, idle: "the kernel needs no broadcast address"},
-		"scope":         {argument: true, idle: "addresses have the scope global"},
+		"scope":         {argument: true, lost: "addresses always have the scope global"},
 		"peer":          {argument: true, lost: "addresses have no peer here"},
 		"no_track":      {},
 		"home":          {lost: "it is left out"},
@@ -250,48 +326,77 @@ func addressWords() map[string]struct {
 }
 
 func readAddresses(v *instance, s *statement, excluded bool) {
-	options := addressWords()
 	for _, one := range s.body {
 		if len(v.addresses) > 2*spec.MaxAddresses {
 			v.look(one, "left out, with all that follow: an instance has at most %d addresses", spec.MaxAddresses)
 			return
 		}
-		p, err := parsePrefix(one.words[0])
+		p, err := parsePrefix(v, one, one.words[0])
 		if err != nil {
 			v.look(one, "keepalived ignores it: %s", err)
 			v.misread = one
 			continue
 		}
 		a := address{Prefix: p, excluded: excluded, at: one}
-		for i := 1; i < len(one.words); i++ {
-			word := one.words[i]
-			option, known := options[word]
-			switch {
-			case !known:
-				v.look(one, "keepalived ignores %q: an address has a line of its own", word)
-			case word == "dev":
-				a.on = one.word(i + 1)
-			case word == "label" && p.Addr().Is4():
-				a.label = one.word(i + 1)
-			case word == "label":
-				v.note(one, "label: IPv6 addresses have none")
-			case word == "no_track":
-				a.noTrack = true
-			case option.lost != "":
-				v.look(one, "%s: %s", word, option.lost)
-			default:
-				v.note(one, "%s: %s", word, option.idle)
-			}
-			if option.argument {
-				i++
-			}
+		if why := a.readOptions(v); why != "" {
+			v.look(one, "keepalived ignores the whole address: %s", why)
+			continue
 		}
-		v.addresses = append(v.addresses, a)
+		if excluded || v.admits(one, p.Addr()) {
+			v.addresses = append(v.addresses, a)
+		}
 	}
 }
 
+// maxLabel is the length of an interface name, in bytes.
+const maxLabel = 15
+
+// readOptions reads what follows an address. It returns why keepalived rejects the line, or "".
+func (a *address) readOptions(v *instance) string {
+	s, options := a.at, addressWords()
+	for i := 1; i < len(s.words); i++ {
+		word, value := s.words[i], s.word(i+1)
+		option, known := options[word]
+		switch {
+		case !known:
+			v.look(s, "keepalived ignores %q: an address has a line of its own", word)
+		case option.argument && i+1 == len(s.words):
+			return word + " has no value"
+		case word == "dev" && a.on != "":
+			return "dev appears twice"
+		case word == "dev":
+			a.on = value
+		case word == "label" && len(value) > maxLabel:
+			return "its label is too long"
+		case word == "label" && a.Addr().Is4():
+			a.label = value
+		case word == "label":
+			v.note(s, "label: IPv6 addresses have none")
+		case (word == "brd" || word == "broadcast") && !a.takesBroadcast(value):
+			return "its broadcast address is invalid"
+		case word == "scope" && (value == "global" || value == "universe" || value == "0" || a.Addr().Is6()):
+			v.note(s, "scope: it is the default")
+		case word == "no_track":
+			a.noTrack = true
+		case option.lost != "":
+			v.differ(s, "%s: %s", word, option.lost)
+		default:
+			v.note(s, "%s: %s", word, option.idle)
+		}
+		if option.argument {
+			i++
+		}
+	}
+	return ""
+}
+
+func (a *address) takesBroadcast(text string) bool {
+	broadcast, _ := netip.ParseAddr(text)
+	return a.Addr().Is4() && (broadcast.Is4() || text == "+" || text == "-")
+}
+
 // parsePrefix reads an address, whose prefix length is that of one host where it is left out.
-func parsePrefix(text string) (netip.Prefix, error) {
+func parsePrefix(to noted, s *statement, text string) (netip.Prefix, error) {
 	host, bits, found := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(host)
 	if err != nil {
@@ -301,55 +406,8 @@ func parsePrefix(text string) (netip.Prefix, error) {
 	if !found {
 		return netip.PrefixFrom(a, a.BitLen()), nil
 	}
-	n, err := strconv.Atoi(bits)
-	if err != nil || n < 0 || n > a.BitLen() {
-		return netip.Prefix{}, fmt.Errorf("%q is no prefix length", bits)
-	}
+	n, _ := bounds{high: a.BitLen(), resets: true, fallback: a.BitLen()}.read(to, s, bits)
 	return netip.PrefixFrom(a, n), nil
-}
-
-func readInterfaces(v *instance, s *statement) {
-	if v.TrackInterfaces == nil {
-		v.TrackInterfaces = map[string]spec.Track{}
-	}
-	for _, t := range readTracked(v, s) {
-		track := spec.Track{}
-		if t.weight != nil {
-			track.Weight = *t.weight
-		}
-		if t.inverse != nil {
-			track.Inverse = *t.inverse
-		}
-		v.TrackInterfaces[t.name] = track
-	}
-}
-
-// readTracked reads lines such as "chk_haproxy weight -20 reverse".
-func readTracked(to noted, s *statement) []tracked {
-	var list []tracked
-	for _, one := range s.body {
-		t := tracked{name: one.words[0], at: one}
-		rest := one.words[1:]
-		if len(rest) > 1 && rest[0] == "weight" {
-			n, err := strconv.Atoi(rest[1])
-			if err != nil || n < -254 || n > 254 {
-				to.list().look(one, "keepalived ignores the weight: it is no number from -253 to 253")
-			} else {
-				n = max(-253, min(253, n))
-				t.weight = &n
-			}
-			rest = rest[2:]
-			if len(rest) > 0 && (rest[0] == "reverse" || rest[0] == "noreverse") {
-				inverse := rest[0] == "reverse"
-				t.inverse, rest = &inverse, rest[1:]
-			}
-		}
-		if len(rest) > 0 {
-			to.list().look(one, "keepalived ignores %q", strings.Join(rest, " "))
-		}
-		list = append(list, t)
-	}
-	return list
 }
 
 // hookWord makes a hook of a notify script. Name is the hook's.
@@ -374,10 +432,13 @@ func hookWord(name string, style spec.HookStyle, states ...spec.InstanceState) f
 	}
 }
 
+// longestHook is the longest timeout that a hook may have.
+const longestHook = spec.Duration(5 * time.Minute)
+
 // readHook reads the program of a notify script, or returns nil.
 func readHook(to noted, s *statement, style spec.HookStyle) (spec.Hook, *use) {
 	hook := spec.DefaultHook()
-	hook.Style = style
+	hook.Style, hook.Timeout = style, longestHook
 	words := s.arguments()
 	if len(words) == 0 {
 		to.list().look(s, "it has no value: keepalived ignores it")
@@ -388,8 +449,9 @@ func readHook(to noted, s *statement, style spec.HookStyle) (spec.Hook, *use) {
 	if p.process.Process != "" {
 		p.shell = line
 	}
+	p.report(to, s)
 	if p.shell != "" {
-		to.list().look(s, "left out: %s, and name that in a hook", needsShell)
+		to.list().differ(s, "left out: %s, and name that in a hook", needsShell)
 		return hook, nil
 	}
 	if len(p.command) == 0 {
@@ -397,82 +459,6 @@ func readHook(to noted, s *statement, style spec.HookStyle) (spec.Hook, *use) {
 		return hook, nil
 	}
 	hook.Command = p.command
+	to.list().note(s, "it is killed after %s, the longest hook timeout; keepalived sets no limit", short(longestHook))
 	return hook, &use{program: p, at: s, user: userOf(to, s, words[1:])}
-}
-
-func readRoutes(v *instance, s *statement) {
-	for _, one := range s.body {
-		r, ok := readRoute(v, one)
-		if ok {
-			v.VirtualRoutes = append(v.VirtualRoutes, r)
-		}
-	}
-}
-
-// readRoute reads a route as ip(8) writes it.
-func readRoute(v *instance, s *statement) (r spec.VirtualRoute, ok bool) {
-	destination := ""
-	for i := 0; i < len(s.words); i++ {
-		word, value := s.words[i], s.word(i+1)
-		var err error
-		switch word {
-		case "via", "gw":
-			if value == "inet" || value == "inet6" {
-				i++
-				value = s.word(i + 1)
-			}
-			r.Via, err = netip.ParseAddr(value)
-		case "src":
-			r.Source, err = netip.ParseAddr(value)
-		case "dev", "oif":
-			r.Interface = value
-		case "metric", "priority", "preference":
-			r.Metric, err = strconv.Atoi(value)
-		case "table":
-			if value != "main" {
-				r.Table, err = strconv.Atoi(value)
-			}
-		case "to":
-			destination = value
-		case "scope", "protocol":
-			v.note(s, "%s: an agent sets it itself", word)
-		case "no_track":
-			v.note(s, "no_track: routes are not tracked")
-			continue
-		case "blackhole", "unreachable", "prohibit", "throw":
-			r.Type = spec.RouteType(word)
-			continue
-		case "onlink":
-			r.OnLink = true
-			continue
-		case "nexthop", "or":
-			v.look(s, "left out: there is no %s here; add the route to the machine's network configuration", word)
-			return r, false
-		default:
-			if destination != "" {
-				v.look(s, "left out: %q is not known here; add the route to the machine's network configuration", word)
-				return r, false
-			}
-			destination = word
-			continue
-		}
-		if err != nil {
-			v.look(s, "left out: %s %s cannot be read", word, value)
-			return r, false
-		}
-		i++
-	}
-	if destination == "default" || destination == "default6" {
-		destination = "0.0.0.0/0"
-		if r.Via.Is6() {
-			destination = "::/0"
-		}
-	}
-	p, err := parsePrefix(destination)
-	if err != nil {
-		v.look(s, "left out: %s", err)
-		return r, false
-	}
-	r.Destination = p.Masked()
-	return r, true
 }

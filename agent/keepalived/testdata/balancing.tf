@@ -19,6 +19,8 @@ provider "lvs" {
 # vrrp_instance front (balancing.conf:2)
 # TODO balancing.conf:10: notify "/etc/keepalived/tell.sh front": let it run there, as keepalived does: program
 #   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
+# balancing.conf:10: notify "/etc/keepalived/tell.sh front": it is killed after 5m, the longest hook timeout; keepalived
+#   sets no limit
 resource "lvs_vrrp_instance" "front" {
   name              = "front"
   virtual_router_id = 41
@@ -26,7 +28,11 @@ resource "lvs_vrrp_instance" "front" {
   version           = 2
   virtual_addresses = ["192.0.2.41/24", "192.0.2.42/24"]
   notify = {
-    all = { command = ["/etc/keepalived/tell.sh", "front"], style = "keepalived" }
+    all = {
+      command = ["/etc/keepalived/tell.sh", "front"]
+      style   = "keepalived"
+      timeout = "5m"
+    }
   }
   members = { d1 = { priority = 100 } }
   depends_on = [
@@ -37,6 +43,8 @@ resource "lvs_vrrp_instance" "front" {
 }
 
 # virtual_server group fronts (balancing.conf:18)
+# TODO balancing.conf:27, 32: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
+#   after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts" {
   name              = "fronts"
   address           = "192.0.2.41"
@@ -59,6 +67,8 @@ resource "lvs_real_server" "fronts" {
 }
 
 # virtual_server group fronts (balancing.conf:18)
+# TODO balancing.conf:27, 32: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
+#   after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts_192_0_2_42" {
   name              = "fronts-192.0.2.42"
   address           = "192.0.2.42"

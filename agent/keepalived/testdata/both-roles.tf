@@ -1,4 +1,5 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
+# What somebody has to look at is marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,12 +18,13 @@ provider "lvs" {
 
 # vrrp_instance web (both-roles.d1.conf:2)
 resource "lvs_vrrp_instance" "web" {
-  name              = "web"
-  virtual_router_id = 45
-  interface         = "eth0"
-  version           = 2
-  virtual_addresses = ["192.0.2.45/24"]
-  unicast           = true
+  name                = "web"
+  virtual_router_id   = 45
+  interface           = "eth0"
+  version             = 2
+  virtual_addresses   = ["192.0.2.45/24"]
+  unicast_minimum_ttl = 1
+  unicast             = true
   members = {
     d1 = { priority = 150, unicast_address = "192.0.2.3" }
     d2 = { priority = 100, unicast_address = "192.0.2.4" }
@@ -30,6 +32,8 @@ resource "lvs_vrrp_instance" "web" {
 }
 
 # virtual_server 192.0.2.45 80 (both-roles.d1.conf:15)
+# TODO both-roles.d1.conf:22, 27, both-roles.d2.conf:22, 27: TCP_CHECK: keepalived retries a failed check after 1s
+#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 # only the active director has it: keepalived has it on the backup, too, which sends some connections back
 resource "lvs_virtual_server" "http" {
   name              = "http"

@@ -19,6 +19,16 @@ provider "lvs" {
 # virtual_server 192.0.2.51 80 (checks.conf:2)
 # TODO checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": let it run there, as keepalived does:
 #   program "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
+# TODO checks.conf:13: HTTP_GET: keepalived retries a failed check after 3s (delay_before_retry), and an agent after the
+#   interval of 2s: adjust interval or fall to detect a failure as fast
+# checks.conf:7: quorum_up "/etc/keepalived/tell.sh quorum web up": it is killed after 5m, the longest hook timeout;
+#   keepalived sets no limit
+# checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": it is killed after 5m, the longest hook timeout;
+#   keepalived sets no limit
+# checks.conf:11: notify_up "/etc/keepalived/tell.sh server web up": it is killed after 5m, the longest hook timeout;
+#   keepalived sets no limit
+# checks.conf:12: notify_down "/etc/keepalived/tell.sh server web down": it is killed after 5m, the longest hook
+#   timeout; keepalived sets no limit
 # checks.conf:20: regex "serv[a-z]+": it has to be in the page: keepalived finds it in the header of some answers, too
 resource "lvs_virtual_server" "http" {
   name              = "http"
@@ -41,18 +51,22 @@ resource "lvs_virtual_server" "http" {
     quorum-down = {
       command = ["/etc/keepalived/tell.sh", "quorum", "web", "down"]
       states  = ["down"]
+      timeout = "5m"
     }
     quorum-up = {
       command = ["/etc/keepalived/tell.sh", "quorum", "web", "up"]
       states  = ["up"]
+      timeout = "5m"
     }
     server-down = {
       command = ["/etc/keepalived/tell.sh", "server", "web", "down"]
       states  = ["unhealthy"]
+      timeout = "5m"
     }
     server-up = {
       command = ["/etc/keepalived/tell.sh", "server", "web", "up"]
       states  = ["healthy"]
+      timeout = "5m"
     }
   }
 }
@@ -64,6 +78,8 @@ resource "lvs_real_server" "http" {
 }
 
 # virtual_server 192.0.2.51 443 (checks.conf:26)
+# TODO checks.conf:33: SSL_GET: keepalived retries a failed check after 3s (delay_before_retry), and an agent after the
+#   interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "https" {
   name              = "https"
   address           = "192.0.2.51"
@@ -82,6 +98,8 @@ resource "lvs_real_server" "https" {
 }
 
 # virtual_server 192.0.2.51 25 (checks.conf:43)
+# TODO checks.conf:50: SMTP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
+#   the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "smtp" {
   name              = "smtp"
   address           = "192.0.2.51"
@@ -119,6 +137,8 @@ resource "lvs_real_server" "dns" {
 }
 
 # virtual_server 192.0.2.51 514 (checks.conf:74)
+# TODO checks.conf:81: UDP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
+#   the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "syslog" {
   name              = "syslog"
   address           = "192.0.2.51"
@@ -138,6 +158,8 @@ resource "lvs_real_server" "syslog" {
 }
 
 # virtual_server 192.0.2.51 8000 (checks.conf:88)
+# TODO checks.conf:95: PING_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
+#   the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "port_8000" {
   name              = "port-8000"
   address           = "192.0.2.51"

@@ -19,13 +19,20 @@ provider "lvs" {
 # vrrp_instance cloud (cloud.conf:1)
 # TODO cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": let it run there, as keepalived does: program
 #   "/opt/cloud/take.sh" { user = "root" } in agent.hcl on each director
+# cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": it is killed after 5m, the longest hook timeout;
+#   keepalived sets no limit
 resource "lvs_vrrp_instance" "cloud" {
-  name              = "cloud"
-  virtual_router_id = 24
-  interface         = "ens5"
-  version           = 2
+  name                = "cloud"
+  virtual_router_id   = 24
+  interface           = "ens5"
+  version             = 2
+  unicast_minimum_ttl = 1
   notify = {
-    active = { command = ["/opt/cloud/take.sh", "203.0.113.24"], states = ["active"] }
+    active = {
+      command = ["/opt/cloud/take.sh", "203.0.113.24"]
+      states  = ["active"]
+      timeout = "5m"
+    }
   }
   virtual_addresses        = []
   unicast                  = true
@@ -36,15 +43,21 @@ resource "lvs_vrrp_instance" "cloud" {
 # vrrp_instance inner (cloud.conf:19)
 # TODO cloud.conf:16: notify "/opt/cloud/tell.sh": let it run there, as keepalived does: program "/opt/cloud/tell.sh" {
 #   user = "root" } in agent.hcl on each director
+# cloud.conf:16: notify "/opt/cloud/tell.sh": it is killed after 5m, the longest hook timeout; keepalived sets no limit
 resource "lvs_vrrp_instance" "inner" {
-  name              = "inner"
-  virtual_router_id = 25
-  interface         = "ens5"
-  version           = 2
-  virtual_addresses = ["192.0.2.37/24"]
-  sync_group        = "pair"
+  name                = "inner"
+  virtual_router_id   = 25
+  interface           = "ens5"
+  version             = 2
+  virtual_addresses   = ["192.0.2.37/24"]
+  unicast_minimum_ttl = 1
+  sync_group          = "pair"
   notify = {
-    group-all = { command = ["/opt/cloud/tell.sh"], style = "keepalived_group" }
+    group-all = {
+      command = ["/opt/cloud/tell.sh"]
+      style   = "keepalived_group"
+      timeout = "5m"
+    }
   }
   unicast                  = true
   additional_unicast_peers = ["192.0.2.35"]

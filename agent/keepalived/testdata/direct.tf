@@ -56,6 +56,8 @@ resource "lvs_vrrp_instance" "web" {
 }
 
 # virtual_server 192.0.2.33 443 (direct.d1.conf:30)
+# TODO direct.d1.conf:41, 47, direct.d2.conf:41, 47: TCP_CHECK: keepalived retries a failed check after 1s
+#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "https" {
   name              = "https"
   address           = "192.0.2.33"
@@ -80,8 +82,6 @@ resource "lvs_real_server" "https" {
 }
 
 # virtual_server fwmark 7 (direct.d1.conf:53)
-# direct.d1.conf:62, 68, direct.d2.conf:62, 68: MISC_CHECK: its interval is 11s instead of 10s, because an answer may
-#   take 10s
 resource "lvs_virtual_server" "mark_7" {
   name              = "mark-7"
   firewall_mark     = 7
@@ -91,8 +91,8 @@ resource "lvs_virtual_server" "mark_7" {
   forwarding_method = "dr"
   persistence       = { timeout = "1m", prefix_length = 24 }
   health_check = {
-    interval = "11s"
-    timeout  = "10s"
+    interval = "10s"
+    timeout  = "9.99s"
     fall     = 1
     script   = { name = lvs_check_script.answers.name }
   }

@@ -1,5 +1,4 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,10 +16,10 @@ provider "lvs" {
 }
 
 # vrrp_instance ground (first-state.conf:1)
-# TODO first-state.conf:3: nopreempt: it never worked beside state MASTER, and does not here: for what was meant, set
-#   preempt = false
-# TODO first-state.conf:4: preempt_delay 30: it never worked beside state MASTER, and does not here: for what was meant,
-#   set preempt_delay = "30s"
+# first-state.conf:3: nopreempt: keepalived ignores it with state MASTER or priority 255: to enable it, set preempt =
+#   false
+# first-state.conf:4: preempt_delay 30: keepalived ignores it with state MASTER or in strict mode: to enable it, set
+#   preempt_delay = "30s"
 # Not needed here: state MASTER (line 2)
 resource "lvs_vrrp_instance" "ground" {
   name              = "ground"

@@ -17,12 +17,13 @@ provider "lvs" {
 
 # vrrp_instance shared (hosts.conf:5)
 resource "lvs_vrrp_instance" "shared" {
-  name              = "shared"
-  virtual_router_id = 20
-  interface         = "eth0"
-  version           = 2
-  virtual_addresses = ["198.51.100.20/26"]
-  unicast           = true
+  name                = "shared"
+  virtual_router_id   = 20
+  interface           = "eth0"
+  version             = 2
+  virtual_addresses   = ["198.51.100.20/26"]
+  unicast_minimum_ttl = 1
+  unicast             = true
   members = {
     east = { priority = 210, unicast_address = "198.51.100.3" }
     west = { priority = 190, unicast_address = "198.51.100.4" }

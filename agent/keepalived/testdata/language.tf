@@ -30,11 +30,14 @@ resource "lvs_ipvs_settings" "all" {
 }
 
 # vrrp_instance web (parts/10-web.conf:1)
-# TODO parts/10-web.conf:5: priority 0x64: keepalived ignores it: it is no number from 1 to 255
+# TODO parts/10-web.conf:5: priority 0x64: keepalived uses 100: "0x64" is not an integer from 1 to 255
 # TODO parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": let it run there, as keepalived does: program
 #   "/usr/local/bin/tell" { user = "root" } in agent.hcl on each director
+# parts/10-web.conf:5: priority 0x64: it stands there again, and the later one counts
 # parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: brd: the kernel needs no broadcast address
-# parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: scope: addresses have the scope global
+# parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: scope: it is the default
+# parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": it is killed after 5m, the longest hook timeout;
+#   keepalived sets no limit
 resource "lvs_vrrp_instance" "web" {
   name              = "web"
   virtual_router_id = 26
@@ -42,13 +45,19 @@ resource "lvs_vrrp_instance" "web" {
   version           = 2
   virtual_addresses = ["192.0.2.26/24"]
   notify = {
-    all = { command = ["/usr/local/bin/tell", "\"a", "b\"", "c d"], style = "keepalived" }
+    all = {
+      command = ["/usr/local/bin/tell", "\"a", "b\"", "c d"]
+      style   = "keepalived"
+      timeout = "5m"
+    }
   }
   members    = { d1 = { priority = 100 } }
   depends_on = [lvs_real_server.fronts]
 }
 
 # virtual_server group fronts (parts/20-server.conf:5)
+# TODO parts/20-server.conf:10: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
+#   after the interval of 5s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts" {
   name              = "fronts"
   address           = "192.0.2.26"
@@ -68,6 +77,8 @@ resource "lvs_real_server" "fronts" {
 }
 
 # virtual_server group fronts (parts/20-server.conf:5)
+# TODO parts/20-server.conf:10: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
+#   after the interval of 5s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts_192_0_2_27" {
   name              = "fronts-192.0.2.27"
   address           = "192.0.2.27"
@@ -87,6 +98,8 @@ resource "lvs_real_server" "fronts_192_0_2_27" {
 }
 
 # virtual_server group fronts (parts/20-server.conf:5)
+# TODO parts/20-server.conf:10: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
+#   after the interval of 5s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts_192_0_2_28" {
   name              = "fronts-192.0.2.28"
   address           = "192.0.2.28"

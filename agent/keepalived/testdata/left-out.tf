@@ -19,14 +19,15 @@ provider "lvs" {
 # TODO left-out.conf:6: static_routes { 198.51.100.0/26 via 192.0.2.1 dev eth0; 198.51.100.64/26 via 192.0.2.1 dev eth0;
 #   198.51.100.128/26 via 192.0.2.1 dev eth0; 198.51.100.192/26 via 192.0.2.1 dev eth0 }: routes that do not move belong
 #   into the machine's network configuration
-# TODO left-out.conf:13: vrrp_instance { interface eth0; virtual_router_id 41 }: keepalived ignores it: it has no name,
-#   or that of another instance
+# TODO left-out.conf:13: vrrp_instance { interface eth0; virtual_router_id 41 }: keepalived ignores it: an instance
+#   needs one unique name
 # TODO left-out.conf:34: vrrp_instance template { interface eth0; virtual_router_id 42; virtual_ipaddress {
 #   VIRTUAL_ADDRESS }; track_script { away } }: not converted: virtual_addresses: "VIRTUAL_ADDRESS" (line 38) is no IP
 #   address, and there is no other: write one, and convert again
-# TODO left-out.conf:66: virtual_server_group forgotten { 192.0.2.44 25 }: left out: no virtual_server has this group
 # left-out.conf:18: vrrp_script away { script "/etc/keepalived/away.sh"; weight 5 }: left out with the instance that
 #   tracks it
+# left-out.conf:66: virtual_server_group forgotten { 192.0.2.44 25 }: left out: no virtual_server uses this group, or an
+#   earlier group has its name
 
 # vrrp_script page (left-out.conf:23)
 # TODO left-out.conf:24: script "/usr/bin/curl -fs http://127.0.0.1/": let it run: program "/usr/bin/curl" in agent.hcl
@@ -47,6 +48,9 @@ resource "lvs_check_script" "mail" {
 }
 
 # vrrp_instance twice (left-out.conf:45)
+# TODO left-out.conf:54: 192.0.2.43/32: the address is listed twice, and an agent advertises it once; keepalived up to
+#   2.3.2 advertises both and drops adverts with another list, so both directors become active: remove the duplicate
+#   from keepalived.conf on all directors first
 # TODO left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: let it run there, as
 #   keepalived does: program "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
 # TODO left-out.conf:62: notify_backup "/etc/keepalived/tell.sh down": an agent runs /etc/keepalived/tell.sh as one user
@@ -55,21 +59,36 @@ resource "lvs_check_script" "mail" {
 #   as line 24 does: write a script for this one in /etc/lvs-agent/scripts
 # left-out.conf:48: unicast_src_ip 192.0.2.11/24: a host's address has no prefix length
 # left-out.conf:50: 192.0.2.12/24: a host's address has no prefix length
-# left-out.conf:54: 192.0.2.43/32: left out, as keepalived does: the address stands there twice
+# left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: it is killed after 5m, the longest
+#   hook timeout; keepalived sets no limit
+# left-out.conf:62: notify_backup "/etc/keepalived/tell.sh down": it is killed after 5m, the longest hook timeout;
+#   keepalived sets no limit
+# left-out.conf:63: notify_stop "/usr/bin/curl -fs http://192.0.2.9/stopped": it is killed after 5m, the longest hook
+#   timeout; keepalived sets no limit
 # Not needed here: // The old machine. (line 60)
 resource "lvs_vrrp_instance" "twice" {
-  name              = "twice"
-  virtual_router_id = 43
-  interface         = "eth0"
-  version           = 2
-  virtual_addresses = ["192.0.2.43/24"]
-  track_scripts     = { (lvs_check_script.mail.name) = {}, (lvs_check_script.page.name) = {} }
+  name                = "twice"
+  virtual_router_id   = 43
+  interface           = "eth0"
+  version             = 2
+  virtual_addresses   = ["192.0.2.43/24"]
+  unicast_minimum_ttl = 1
+  track_scripts       = { (lvs_check_script.mail.name) = {}, (lvs_check_script.page.name) = {} }
   notify = {
-    active = { command = ["/etc/keepalived/tell.sh", "up"], states = ["active"] }
-    backup = { command = ["/etc/keepalived/tell.sh", "down"], states = ["backup"] }
+    active = {
+      command = ["/etc/keepalived/tell.sh", "up"]
+      states  = ["active"]
+      timeout = "5m"
+    }
+    backup = {
+      command = ["/etc/keepalived/tell.sh", "down"]
+      states  = ["backup"]
+      timeout = "5m"
+    }
     stop = {
       command = ["/usr/bin/curl", "-fs", "http://192.0.2.9/stopped"]
       states  = ["initialize"]
+      timeout = "5m"
     }
   }
   unicast                  = true
@@ -95,9 +114,15 @@ resource "lvs_real_server" "port_9000" {
 }
 
 # virtual_server 192.0.2.43 25 (left-out.conf:78)
+# TODO left-out.conf:83: SMTP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
+#   the interval of 8s: adjust interval or fall to detect a failure as fast
+# TODO left-out.conf:85: host: keepalived runs one check with the connection options outside this block, and another for
+#   the block: here they are one check
 # TODO left-out.conf:89: host { connect_ip 192.0.2.52 }: left out: a server has one check of each kind; write a check
 #   script for this one
 # TODO left-out.conf:93: TCP_CHECK: all checks of a server have one source: "192.0.2.11" counts, and not "192.0.2.10"
+# TODO left-out.conf:93: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
+#   the interval of 8s: adjust interval or fall to detect a failure as fast
 # Not needed here: connect_timeout 4 (line 82)
 resource "lvs_virtual_server" "smtp" {
   name              = "smtp"

@@ -1,4 +1,5 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
+# What somebody has to look at is marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -40,6 +41,8 @@ resource "lvs_vrrp_instance" "six" {
 }
 
 # virtual_server 2001:db8::35 80 (modern.d1.conf:29)
+# TODO modern.d1.conf:36, 41, modern.d2.conf:36, 41: TCP_CHECK: keepalived retries a failed check after 1s
+#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "2001:db8::35"

@@ -1,4 +1,5 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
+# What somebody has to look at is marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -44,7 +45,8 @@ resource "lvs_vrrp_instance" "inside" {
 }
 
 # virtual_server 192.0.2.31 80 (nat.d1.conf:35)
-# Not needed here: delay_before_retry 1 (line 53, 65, nat.d2.conf:53, 65)
+# TODO nat.d1.conf:53, 65, nat.d2.conf:53, 65: delay_before_retry 1: keepalived retries a failed check after 1s
+#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.31"

@@ -16,7 +16,8 @@ provider "lvs" {
 }
 
 # vrrp_instance router (other-interface.conf:2)
-# other-interface.conf:13: 203.0.113.9/29 dev wan0 no_track: no_track: the weight of wan0 in track_interfaces counts
+# other-interface.conf:19: default via 203.0.113.14 dev wan0 metric 50: the instance is in fault while wan0 is down, as
+#   with keepalived: its weight in track_interface has no effect
 # Not needed here: state BACKUP (line 3)
 resource "lvs_vrrp_instance" "router" {
   name                   = "router"
@@ -34,7 +35,7 @@ resource "lvs_vrrp_instance" "router" {
     { destination = "0.0.0.0/0", via = "203.0.113.14", interface = "wan0", metric = 50 },
     { destination = "198.51.100.0/24", type = "blackhole" },
   ]
-  track_interfaces = { wan0 = { weight = -40 } }
+  track_interfaces = { wan0 = {} }
   members          = { d1 = { priority = 120 } }
 }
 

@@ -17,12 +17,14 @@ provider "lvs" {
 }
 
 # virtual_server 192.0.2.16 443 (pages.conf:1)
-# TODO its quorum is 4, the sum of all weights, as with keepalived
 # TODO pages.conf:11: real_server 192.0.2.68 443: inhibit_on_failure is left out: "quiesce" would not keep clients away:
 #   scheduler mh goes on sending its share of clients to a server of weight 0, which drops them: use "remove", or leave
 #   it out
+# TODO pages.conf:14: SSL_GET: keepalived retries a failed check after 3s (delay_before_retry), and an agent after the
+#   interval of 15s: adjust interval or fall to detect a failure as fast
 # TODO pages.conf:25: digest 00112233445566778899aabbccddeeff: no check compares the page's MD5: say in expected_body
 #   what has to be in it
+# its quorum is 4, the sum of all weights, as with keepalived
 # pages.conf:19: regex "state: (ready|busy)": it has to be in the page: keepalived finds it in the header of some
 #   answers, too
 # Not needed here: enable_sni (line 15)

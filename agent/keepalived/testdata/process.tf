@@ -29,6 +29,10 @@ resource "lvs_check_script" "proxy" {
 #   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
 # TODO process.d1.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": let it run there, as keepalived does:
 #   program "/etc/keepalived/take.sh" { user = "root" } in agent.hcl on each director
+# process.d1.conf:20, process.d2.conf:20: notify "/etc/keepalived/tell.sh": it is killed after 5m, the longest hook
+#   timeout; keepalived sets no limit
+# process.d1.conf:21, process.d2.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": it is killed after 5m, the
+#   longest hook timeout; keepalived sets no limit
 # Not needed here: state BACKUP (line 10, process.d2.conf:10)
 resource "lvs_vrrp_instance" "edge_1" {
   name              = "EDGE_1"
@@ -38,8 +42,12 @@ resource "lvs_vrrp_instance" "edge_1" {
   virtual_addresses = ["192.0.2.43/24"]
   track_scripts     = { (lvs_check_script.proxy.name) = { weight = -60 } }
   notify = {
-    active = { command = ["/etc/keepalived/take.sh", "192.0.2.43"], states = ["active"] }
-    all    = { command = ["/etc/keepalived/tell.sh"], style = "keepalived" }
+    active = {
+      command = ["/etc/keepalived/take.sh", "192.0.2.43"]
+      states  = ["active"]
+      timeout = "5m"
+    }
+    all = { command = ["/etc/keepalived/tell.sh"], style = "keepalived", timeout = "5m" }
   }
   members = { d1 = { priority = 150 }, d2 = { priority = 100 } }
 }

@@ -24,7 +24,8 @@ resource "lvs_check_script" "check" {
 }
 
 # virtual_server 192.0.2.15 1812 (script-arguments.conf:1)
-# script-arguments.conf:8, 14: MISC_CHECK: its interval is 16s instead of 10s, because an answer may take 15s
+# TODO script-arguments.conf:8, 14: MISC_CHECK: its interval is 16s instead of 10s, because it must exceed the timeout
+#   of 15s: to detect a failure as fast as before, lower both
 resource "lvs_virtual_server" "radius_udp" {
   name              = "radius-udp"
   address           = "192.0.2.15"

@@ -19,8 +19,8 @@ provider "lvs" {
 # TODO shell-check.conf:8: vrrp_script disk { script "df /var | awk '{ exit $5 > 90 }'"; interval 30; weight -5 }: left
 #   out: it needs a shell: write a script for it in /etc/lvs-agent/scripts, or set scripts { allow_inline = true } in
 #   agent.hcl and use content = "#!/bin/sh\n…"
-# TODO shell-check.conf:14: vrrp_script spare { script "/etc/keepalived/spare.sh" }: left out: no instance tracks it,
-#   and keepalived does not run it
+# shell-check.conf:14: vrrp_script spare { script "/etc/keepalived/spare.sh" }: left out: no instance tracks it, and
+#   keepalived does not run it
 
 # vrrp_script proxy (shell-check.conf:1)
 # shell-check.conf:2: script "/usr/bin/pidof squid": on Debian, keepalived starts it as killall5, which always fails:
@@ -35,7 +35,7 @@ resource "lvs_check_script" "proxy" {
 # vrrp_instance proxy (shell-check.conf:18)
 # TODO shell-check.conf:27: disk weight -10: not tracked, because the script is left out: add it as track_scripts = {
 #   disk = { weight = -10 } }
-# TODO shell-check.conf:28: cpu: keepalived ignores it: there is no such script
+# TODO shell-check.conf:28: cpu: keepalived ignores it: no vrrp_script of this name runs anything
 resource "lvs_vrrp_instance" "proxy" {
   name              = "proxy"
   virtual_router_id = 8

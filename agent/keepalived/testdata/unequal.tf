@@ -27,13 +27,13 @@ resource "lvs_check_script" "line" {
 
 # vrrp_instance mail (unequal.d1.conf:7)
 # TODO the weight -15 of line can never hand the role over at the priorities 180 and 120: use more than 60
-# TODO unequal.d1.conf:12: preempt_delay 60: it never worked beside state MASTER, and does not here: for what was meant,
-#   set preempt_delay = "1m"
 # TODO unequal.d2.conf:1: vrrp_instance POST: d2 lacks 192.0.2.22/24, which others have: all have it here; keepalived up
 #   to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right
 # TODO unequal.d2.conf:1: vrrp_instance POST: d2 does not track the script line, and others do: it counts for all here
 # TODO unequal.d2.conf:1: vrrp_instance POST: advertisement_interval differs: "3s" for d2, "1s" for d1, whose value
 #   counts for all here
+# unequal.d1.conf:12: preempt_delay 60: keepalived ignores it with state MASTER or in strict mode: to enable it, set
+#   preempt_delay = "1m"
 # unequal.d2.conf:3: nopreempt: it has no effect on d2, which has the lowest priority and takes over from nobody
 # Not needed here: state MASTER (line 8), state BACKUP (unequal.d2.conf:2)
 resource "lvs_vrrp_instance" "mail" {

@@ -1,4 +1,5 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
+# What somebody has to look at is marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -22,6 +23,7 @@ resource "lvs_vrrp_instance" "dns" {
   interface              = "eth0"
   virtual_addresses      = ["192.0.2.36/24"]
   checksum_compatibility = "rfc5798"
+  unicast_minimum_ttl    = 1
   unicast                = true
   members = {
     d1 = { priority = 150, unicast_address = "192.0.2.3" }
@@ -31,6 +33,8 @@ resource "lvs_vrrp_instance" "dns" {
 }
 
 # virtual_server 192.0.2.36 5353 (unicast.d1.conf:16)
+# TODO unicast.d1.conf:24, 30, unicast.d2.conf:24, 30: TCP_CHECK: keepalived retries a failed check after 1s
+#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "port_5353_udp" {
   name              = "port-5353-udp"
   address           = "192.0.2.36"

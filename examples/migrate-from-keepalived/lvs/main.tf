@@ -38,6 +38,7 @@ resource "lvs_vrrp_instance" "web" {
 }
 
 # virtual_server 192.0.2.100 80 (d1/keepalived.conf:20)
+# Not needed here: delay_before_retry 2 (line 22, d2/keepalived.conf:22)
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.100"
@@ -57,7 +58,8 @@ resource "lvs_real_server" "http" {
   weight         = each.value
 }
 
-# virtual_server 192.0.2.100 5672 (d1/keepalived.conf:48)
+# virtual_server 192.0.2.100 5672 (d1/keepalived.conf:49)
+# Not needed here: delay_before_retry 2 (line 51, d2/keepalived.conf:51)
 resource "lvs_virtual_server" "amqp" {
   name              = "amqp"
   address           = "192.0.2.100"

@@ -1,7 +1,6 @@
 package convertedtest
 
 import (
-	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -28,14 +27,6 @@ const writesDown = "#!/bin/sh\ntrap '' TERM\necho \"${0##*/} $*\" >>\"${0%/*}/$(
 
 // programPath matches the path of one of them.
 var programPath = regexp.MustCompile(`(?:/[\w.-]+)+/(` + strings.ReplaceAll(strings.Join(slices.Sorted(maps.Keys(programs)), "|"), ".", `\.`) + `)\b`)
-
-var hookCommand = regexp.MustCompile(`\bcommand\s*= \["[^"]*/(?:take|tell)\.sh"`)
-
-// withLongHookTimeouts gives the hooks of a configuration as long as the test waits for them. keepalived sets no limit,
-// and a starved guest can take more than the default 10 s to start a program.
-func withLongHookTimeouts(configuration string) string {
-	return hookCommand.ReplaceAllString(configuration, fmt.Sprintf("timeout = %q, $0", lab.Patience))
-}
 
 // writePrograms writes the programs into a folder of the sample's own: a later one may get the same namespaces.
 func writePrograms(t *testing.T) (folder string) {

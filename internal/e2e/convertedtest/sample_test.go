@@ -24,6 +24,9 @@ type sample struct {
 
 const samplesFolder = "../../../agent/keepalived/testdata"
 
+// pace matches TODOs about how soon a failure is detected. The test compares only settled states.
+var pace = regexp.MustCompile(`^(keepalived retries a failed check|its interval is|it runs every|all checks of a server have one interval)`)
+
 // samples returns the samples that convert whole: nobody has to decide anything. That agent.hcl
 // has to name a program is no decision, and the test does it.
 func samples(t *testing.T) (all []*sample) {
@@ -42,7 +45,9 @@ func samples(t *testing.T) (all []*sample) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if slices.ContainsFunc(result.Remarks, func(r keepalived.Remark) bool { return r.Look && !programPath.MatchString(r.Text) }) {
+		if slices.ContainsFunc(result.Remarks, func(r keepalived.Remark) bool {
+			return r.Look && !programPath.MatchString(r.Text) && !pace.MatchString(r.Detail)
+		}) {
 			continue
 		}
 		s := &sample{name: name, directors: result.Directors, texts: map[string]string{}, result: result}

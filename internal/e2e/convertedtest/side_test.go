@@ -218,7 +218,7 @@ func (w *side) apply(t *testing.T, dir, scripts string, variables map[string]str
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{
-		"main.tf":      programPath.ReplaceAllString(withLongHookTimeouts(w.sample.result.Main), scripts+"/$1"),
+		"main.tf":      programPath.ReplaceAllString(w.sample.result.Main, scripts+"/$1"),
 		"variables.tf": w.sample.result.Variables,
 	} {
 		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o644); err != nil {

@@ -1,0 +1,143 @@
+package keepalived
+
+import (
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// route is a line of virtual_routes.
+type route struct {
+	spec.VirtualRoute
+	// tracked is set if the instance is in fault while the route's interface is down.
+	tracked bool
+	at      *statement
+}
+
+func readRoutes(v *instance, s *statement) {
+	for _, one := range s.body {
+		if r, ok := readRoute(v, one); ok {
+			v.routes = append(v.routes, r)
+		}
+	}
+}
+
+// readRoute reads a route as ip(8) writes it.
+func readRoute(v *instance, s *statement) (r route, ok bool) {
+	r.at = s
+	destination, noTrack := "", false
+	for i := 0; i < len(s.words); i++ {
+		word, value := s.words[i], s.word(i+1)
+		var err error
+		switch word {
+		case "via", "gw":
+			if value == "inet" || value == "inet6" {
+				i++
+				value = s.word(i + 1)
+			}
+			r.Via, err = netip.ParseAddr(value)
+		case "src":
+			r.Source, err = netip.ParseAddr(value)
+		case "dev", "oif":
+			r.Interface = value
+		case "metric", "priority", "preference":
+			if r.Metric, ok = (bounds{high: maxUnsigned, strict: true}).read(v, s, value); !ok {
+				v.look(s, "omitted, as in keepalived: its metric is invalid")
+				return r, false
+			}
+		case "table":
+			r.Table, err = tableOf(value)
+		case "to":
+			destination = value
+		case "scope", "protocol":
+			v.note(s, "%s: an agent sets it itself", word)
+		case "no_track":
+			v.note(s, "no_track: its interface is not tracked")
+			noTrack = true
+			continue
+		case "blackhole", "unreachable", "prohibit", "throw":
+			r.Type = spec.RouteType(word)
+			continue
+		case "onlink":
+			r.OnLink = true
+			continue
+		case "nexthop", "or":
+			v.look(s, "left out: there is no %s here; add the route to the machine's network configuration", word)
+			return r, false
+		default:
+			if destination != "" {
+				v.look(s, "left out: %q is not known here; add the route to the machine's network configuration", word)
+				return r, false
+			}
+			destination = word
+			continue
+		}
+		if err != nil {
+			v.look(s, "left out: %s %s cannot be read", word, value)
+			return r, false
+		}
+		i++
+	}
+	r.tracked = r.Interface != "" && !noTrack
+	return r, r.setDestination(v, destination)
+}
+
+// tableOf reads a routing table. Unlike keepalived's other numbers, it may be octal or hexadecimal.
+func tableOf(text string) (int, error) {
+	if text == "main" {
+		return 0, nil
+	}
+	n, err := strconv.ParseInt(text, 0, 64)
+	if err == nil && (n < 0 || n > maxUnsigned) {
+		err = strconv.ErrRange
+	}
+	return int(n), err
+}
+
+// setDestination reports whether the destination is valid, and of the family of the route's other addresses.
+func (r *route) setDestination(v *instance, text string) bool {
+	switch text {
+	case "default6":
+		text = "::/0"
+	case "default", "any", "all":
+		if text = "0.0.0.0/0"; r.Via.Is6() || r.Source.Is6() {
+			text = "::/0"
+		}
+	}
+	p, err := parsePrefix(v, r.at, text)
+	if err != nil {
+		v.look(r.at, "left out: %s", err)
+		return false
+	}
+	for _, a := range []netip.Addr{r.Via, r.Source} {
+		if a.IsValid() && a.Is4() != p.Addr().Is4() {
+			v.look(r.at, "omitted, as in keepalived: it mixes IPv4 and IPv6")
+			return false
+		}
+	}
+	if r.Destination = p.Masked(); r.Destination != p && p.Addr().Is4() {
+		v.differ(r.at, "the kernel rejects keepalived's route because of its host bits: an agent adds %s", r.Destination)
+	}
+	return true
+}
+
+// completeRoutes gives each route an interface. Without dev, keepalived lets the kernel find the gateway's interface,
+// and an agent uses the instance's. The file only shows the networks of the VIPs.
+func (v *instance) completeRoutes() {
+	for _, r := range v.routes {
+		if r.Interface == "" && r.Type == "" {
+			i := slices.IndexFunc(v.addresses, func(a address) bool { return a.Contains(r.Via) && !r.Via.IsLinkLocalUnicast() })
+			switch {
+			case !r.Via.IsValid():
+				v.differ(r.at, "the kernel rejects keepalived's route, which has neither via nor dev: an agent adds it on %s", v.Interface)
+			case i < 0:
+				v.differ(r.at, "it has no dev, and an agent uses %s: if ip route get %s shows another interface, set interface in this route", v.Interface, r.Via)
+			case v.addresses[i].on != v.Interface:
+				r.Interface = v.addresses[i].on
+			}
+		}
+		v.VirtualRoutes = append(v.VirtualRoutes, r.VirtualRoute)
+	}
+}
