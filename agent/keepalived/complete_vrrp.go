@@ -134,6 +134,12 @@ func (v *instance) complete(d *director) {
 	for _, change := range v.garpChanges {
 		change(&v.GARP)
 	}
+	if v.GARP.RefreshRepeat == 0 { // vrrp_min_garp, with which a refresh sends nothing
+		if v.GARP.Refresh != 0 {
+			v.note(v.at.find("garp_master_refresh"), "vrrp_min_garp disables garp_master_refresh")
+		}
+		v.GARP.Refresh, v.GARP.RefreshRepeat = 0, 1
+	}
 	v.completeTracking(d)
 	if v.HasIdleWeight() {
 		v.look(v.noPreempt, "with it, a tracked weight never moves the role, as in keepalived: to fail over, remove preempt = false or use weight = 0")

@@ -144,6 +144,9 @@ func readMinimalGARP(g *globals, s *statement, on bool) {
 	if g.garp.Delay == usual.Delay {
 		g.garp.Delay = 0
 	}
+	if g.garp.RefreshRepeat == usual.RefreshRepeat {
+		g.garp.RefreshRepeat = 0
+	}
 }
 
 // readSync reads lvs_sync_daemon INTERFACE [INSTANCE [ID]] [inst INSTANCE] [id ID] [maxlen N] [port N] [ttl N] [group A].

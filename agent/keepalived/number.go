@@ -99,6 +99,10 @@ func (p span) read(to noted, s *statement, text string) (spec.Duration, bool) {
 		micro, _ := leadingInteger(strings.Replace(digits, ".", "", 1))
 		actual = time.Duration(min(micro, 2e15)) * time.Microsecond
 	}
+	if actual > p.high && p.high == anyTime.high {
+		to.list().differ(s, "omitted: %q exceeds the maximum of an agent", text)
+		return 0, false
+	}
 	if strings.HasPrefix(text, "-") || actual < p.low || actual > p.high {
 		to.list().look(s, "keepalived ignores %q: it is not a valid number of seconds", text)
 		return 0, false

@@ -16,6 +16,8 @@ type route struct {
 	at      *statement
 }
 
+const addRoute = "add the route to the host's network configuration, and its interface to track_interfaces"
+
 func readRoutes(v *instance, s *statement) {
 	for _, one := range s.body {
 		if r, ok := readRoute(v, one); ok {
@@ -64,11 +66,11 @@ func readRoute(v *instance, s *statement) (r route, ok bool) {
 			r.OnLink = true
 			continue
 		case "nexthop", "or":
-			v.look(s, "left out: there is no %s here; add the route to the machine's network configuration", word)
+			v.differ(s, "left out: there is no %s here; %s", word, addRoute)
 			return r, false
 		default:
 			if destination != "" {
-				v.look(s, "left out: %q is not known here; add the route to the machine's network configuration", word)
+				v.differ(s, "left out: %q is not known here; %s", word, addRoute)
 				return r, false
 			}
 			destination = word

@@ -27,6 +27,13 @@ model-nftables: ## the model's edits of source NAT and additional ports, on Debi
 	  -replay 'pair/group/10: virtual_server.additional_ports=443; virtual_server.additional_ports=30050-31000 @reboot:1' \
 	  -replay 'pair/servers/1: virtual_server.source_nat.address=192.0.2.99; real_server.weight=5 @reinstall:1; real_server.weight=2 @down:1' $(MODEL)"
 
+# VRRP needs no IPVS, so that half runs outside a guest, which is much faster. It generates 1,100,
+# because keepalived rejects some.
+.PHONY: differential
+differential: needed ## convert 1,000 generated keepalived.conf files and compare with keepalived, as root; DIFFERENTIAL='-seed 5000'
+	@for half in vrrp ipvs; do \
+	  $(GO) test -count 1 -timeout 30m -v -exec 'env -u GOGC' ./internal/e2e/differentialtest -only $$half -configurations 1100 $(DIFFERENTIAL) || exit; done
+
 .PHONY: moves
 moves: terraform ## 300 random renames, insertions and moves in configurations, beside which every server has to go on serving; MOVES=1000
 	@TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' $(GO) test -count 1 -timeout 60m ./provider -run TestMovesTakeNothingOutOfService -moves $(or $(MOVES),300)
