@@ -67,14 +67,16 @@ func TestNoSilentDifference(t *testing.T) {
 	}
 	var total tally
 	failures := 0
-	for _, batch := range batches() {
-		if failures >= maxFailures {
-			break
-		}
+	for queue := batches(); len(queue) > 0 && failures < maxFailures; queue = queue[1:] {
+		batch := queue[0]
 		write(batch...)
 		found, accepted := o.run(t, file, batch[0].balances)
 		if !accepted {
-			total.rejected += len(batch)
+			if len(batch) > 1 { // find the configuration that keepalived rejects
+				queue = slices.AppendSeq(queue, slices.Chunk(batch, (len(batch)+1)/2))
+			} else {
+				total.rejected++
+			}
 			continue
 		}
 		for _, c := range batch {
