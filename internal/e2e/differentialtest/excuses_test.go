@@ -36,7 +36,7 @@ var excuses = map[string][]excuse{
 	"track_interface":     {{"virtual_ipaddress", `^no_track: the instance is in fault|always in fault`}, {"virtual_routes", `its interface to track_interfaces`}, {"vrrp_sync_group", `different weights`}},
 	"track_script":        {{"vrrp_sync_group", `different weights`}},
 	"virtual_mac":         {{"use_vmac", `the MAC address`}, {"vrrp_instance", `use_vmac has no effect`}},
-	"notify": {{"vrrp_sync_group", `its notify scripts are omitted`}},
+	"notify":              {{"vrrp_sync_group", `its notify scripts are omitted`}},
 	"max_ttl":             {{"unicast_peer", `max_ttl is not supported`}},
 	"min_ttl":             {{"unicast_peer", `the peers differ in min_ttl`}},
 	"dont_track_primary":  {{"dont_track_primary", `in fault while its interface is down`}},
