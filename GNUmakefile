@@ -10,7 +10,7 @@ TOOLS     := $(CURDIR)/bin/tools
 REPORT    := $(CURDIR)/bin/test
 
 # What the lab needs from Debian or Ubuntu, as program:package.
-NEEDED := linux.uml:user-mode-linux modprobe:kmod ipvsadm:ipvsadm ip:iproute2 busybox:busybox-static killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light gcc:gcc curl:curl mmdebstrap:mmdebstrap mke2fs:e2fsprogs chromium:chromium git:git qemu-system-x86_64:qemu-system-x86 nft:nftables xz:xz-utils
+NEEDED := linux.uml:user-mode-linux modprobe:kmod ipvsadm:ipvsadm ip:iproute2 busybox:busybox-static killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light gcc:gcc curl:curl mmdebstrap:mmdebstrap mke2fs:e2fsprogs chromium:chromium git:git qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils nft:nftables xz:xz-utils
 
 # Programs, tests and linters share what the compiler makes: on a new machine that is half of the work. The race detector
 # wants another, and CGO. What debuggers read is left out, which compiles and links faster.

@@ -98,7 +98,6 @@ lab-cluster: lab-tools
 
 # The build tag keeps these tests out of the other suites.
 .PHONY: lab-stock
-lab-stock: NEEDED += qemu-img:qemu-utils
 lab-stock: lab-tools ## as root on amd64: getting started and host firewalls on stock Debian 11 and 13, under QEMU
 	@$(LAB_ENV); $(call run-suite,stock,./internal/e2e/servicetest,,-- -tags=grpcnotrace$(COMMA)stock -run '^TestStock')
 
