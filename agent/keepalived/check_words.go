@@ -59,8 +59,8 @@ type url struct {
 	request spec.HTTPRequest
 	options string
 	regex   *statement
-	// negated is set by regex_no_match.
-	negated bool
+	// negated is the regex_no_match.
+	negated *statement
 	codes   []spec.StatusRange
 }
 
@@ -206,7 +206,7 @@ func urlWords(all *index) vocabulary[*url] {
 		word{name: "path", take: argument(func(u *url, _ *statement, value string) { u.request.Path = value })},
 		word{name: "status_code", take: readStatusCodes},
 		word{name: "virtualhost", take: argument(func(u *url, _ *statement, value string) { u.request.Host = value })},
-		word{name: "digest", lost: "no check compares the page's MD5: say in expected_body what has to be in it"},
+		word{name: "digest", take: once(func(u *url) bool { return u.request.ExpectedDigest != "" }, value(readDigest))},
 		word{name: "regex", take: readRegex},
 		word{name: "regex_options", take: func(u *url, s *statement) {
 			for _, option := range s.words[1:] {
@@ -217,15 +217,23 @@ func urlWords(all *index) vocabulary[*url] {
 				u.options += flag
 			}
 		}},
-		word{name: "regex_no_match", take: func(u *url, s *statement) {
-			u.negated = true
-			u.differ(s, "the body is not checked: a text that must not be in the page needs a check script")
-		}},
+		word{name: "regex_no_match", take: func(u *url, s *statement) { u.negated = s }},
 		word{name: "regex_min_offset", lost: "expected_match looks at the whole page"},
 		word{name: "regex_max_offset", lost: "expected_match looks at the whole page"},
 		word{name: "regex_stack", idle: notNeeded},
 		word{name: "tls_compliant", idle: notNeeded},
 	)
+}
+
+func readDigest(u *url, s *statement, digits string) {
+	if sum, err := hex.DecodeString(digits); err != nil || len(sum) != 16 {
+		u.look(s, "keepalived ignores it: an MD5 digest has 32 hexadecimal digits")
+		return
+	}
+	u.request.ExpectedDigest = spec.Digest(strings.ToLower(digits))
+	if protocol := u.at.find("http_protocol"); protocol.word(1) == "1.1" {
+		u.differ(s, "with http_protocol 1.1, keepalived's digest includes any chunk headers: compare it with curl -s URL | md5sum")
+	}
 }
 
 func readRegex(u *url, s *statement) {
@@ -261,19 +269,27 @@ func (u *url) end(s *statement) {
 	if u.codes != nil {
 		u.request.ExpectedStatus = u.codes
 	}
-	if u.regex != nil && u.negated {
-		u.note(u.regex, "omitted with regex_no_match")
-	} else if u.regex != nil {
-		expression := u.regex.arguments()[0]
-		if u.options != "" {
-			expression = "(?" + u.options + ")" + expression
-		}
-		if _, err := regexp.Compile(expression); err != nil {
-			u.differ(u.regex, "left out: it is not in the syntax of RE2, which expected_match has")
-		} else {
-			u.note(u.regex, "it has to be in the page: keepalived finds it in the header of some answers, too")
-			u.request.ExpectedMatch = expression
-		}
+	if u.regex != nil {
+		u.endRegex()
+	} else if u.negated != nil {
+		u.note(u.negated, "it has no effect without regex")
 	}
 	u.requests = append(u.requests, u.request)
+}
+
+func (u *url) endRegex() {
+	expression := u.regex.arguments()[0]
+	if u.options != "" {
+		expression = "(?" + u.options + ")" + expression
+	}
+	if _, err := regexp.Compile(expression); err != nil {
+		u.differ(u.regex, "left out: it is not in the syntax of RE2, which expected_match has")
+		return
+	}
+	u.note(u.regex, "only the body is searched: keepalived also searches the header of some responses")
+	if u.negated != nil {
+		u.request.UnexpectedMatch = expression
+	} else {
+		u.request.ExpectedMatch = expression
+	}
 }

@@ -165,6 +165,9 @@ func (x *Expected) unobservable() {
 	}
 	for _, v := range x.instances {
 		names := slices.Concat(slices.Sorted(maps.Keys(v.TrackScripts)), slices.Sorted(maps.Keys(v.TrackInterfaces)))
+		if len(v.rules) > 0 {
+			x.note(v.rules[0].at, "its rules are not checked: compare them with the output of ip rule")
+		}
 		if len(names) > 0 {
 			x.note(v.at, "its reaction to a failure of %s cannot be checked on a running host", described(names))
 		}

@@ -22,6 +22,7 @@ func (d *director) completeVRRP() {
 		v.owner = v.Priority == spec.OwnerPriority || v.Priority == 0 && v.state == "MASTER"
 	}
 	d.joinGroups()
+	d.completeRules()
 	for _, v := range d.instances {
 		v.complete(d)
 	}
@@ -128,6 +129,7 @@ func (v *instance) complete(d *director) {
 	v.completePriority()
 	v.completeAccept(strict)
 	v.completePreemption(strict)
+	v.completeHMAC(strict)
 	v.completePassword(strict)
 	v.completeUnicast()
 	v.GARP = g.garp

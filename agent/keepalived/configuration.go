@@ -20,7 +20,8 @@ type configuration struct {
 	syncOn   map[string]string // interface of connection sync, by director
 	follow   string
 	at       *statement // of the settings
-	granted  []grant
+	granted  []*grant
+	files    []string // that check scripts track
 }
 
 func newConfiguration(directors []*director) *configuration {
@@ -34,7 +35,7 @@ func newConfiguration(directors []*director) *configuration {
 	}
 	c.validate()
 	c.dropUntracked()
-	c.granted = c.grants()
+	c.granted, c.files = c.grants(), c.trackedFiles()
 	c.name()
 	return c
 }
@@ -214,7 +215,7 @@ func (r *router) unicasts() bool {
 func (c *configuration) result() *Result {
 	w := &writer{defaults: newDefaults(), c: c, folder: commonFolder(c.directors)}
 	w.write()
-	result := &Result{Main: w.main(), Variables: w.variables(), Programs: programsFile(c.granted), Remarks: w.all.sorted()}
+	result := &Result{Main: w.main(), Variables: w.variables(), Programs: programsFile(c.granted, c.files), Remarks: w.all.sorted()}
 	for _, d := range c.directors {
 		result.Directors = append(result.Directors, d.name)
 	}

@@ -164,7 +164,7 @@ func readDirector(all *index, known vocabulary[*director], name, file string, te
 	}
 	d.completeSync()
 	d.completeVRRP()
-	d.checkPasswords(text, include)
+	d.checkPasswords(text, r.include)
 	d.completeIPVS()
 	d.completeMails()
 	d.completeUser()

@@ -248,7 +248,7 @@ func TestDirectorsAndObjectsAreToldApart(t *testing.T) {
 		"checks of each server itself": {
 			texts: []string{"virtual_server 192.0.2.1 80 {\n protocol TCP\n real_server 192.0.2.2 80 {\n TCP_CHECK {\n connect_ip 192.0.2.2\n }\n }\n" +
 				" real_server 192.0.2.3 81 {\n TCP_CHECK {\n connect_ip 192.0.2.3\n connect_port 81\n }\n }\n}"},
-			want: `"lvs_virtual_server" "http" \{(?s:.*)health_check += \{ interval = "1m", timeout = "5s", fall = 2, tcp = \{} }(?s:.*)"lvs_real_server"`,
+			want: `"lvs_virtual_server" "http" \{(?s:.*)health_check = \{[^}]* tcp += \{}\s+}(?s:.*)"lvs_real_server"`,
 		},
 		"scripts that differ": {
 			texts: []string{

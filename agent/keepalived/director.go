@@ -33,7 +33,7 @@ type addressGroup struct {
 	used      bool
 }
 
-// script is a vrrp_script or vrrp_track_process, or what a MISC_CHECK runs.
+// script is a vrrp_script, vrrp_track_process or track_file, or what a MISC_CHECK runs.
 type script struct {
 	remarks
 	uses
@@ -130,7 +130,7 @@ func roots(all *index) vocabulary[*director] {
 		word{name: "static_routes", lost: "routes that do not move belong into the machine's network configuration"},
 		word{name: "static_rules", lost: "rules that do not move belong into the machine's network configuration"},
 		word{name: "track_group", idle: notNeeded},
-		word{name: "vrrp_track_file", also: []string{"track_file"}, lost: "track a check script that reads the file"},
+		trackedFileWord(all),
 		word{name: "bfd_instance", lost: "track a check script that asks the BFD daemon"},
 		word{name: "garp_group", lost: "say garp = { rate = N } on each instance"},
 		word{name: "interface_up_down_delays", lost: "an interface without carrier cannot send adverts: an instance gives way at once"},
@@ -198,8 +198,8 @@ func processWords(all *index) vocabulary[*script] {
 	)
 }
 
-// runs reports whether there is a program to run or a process to look for.
-func (v *script) runs() bool { return v.Process != "" || len(v.Command) > 0 }
+// runs reports whether there is a program to run, a process to look for, or a file to read.
+func (v *script) runs() bool { return v.Process != "" || v.File != "" || len(v.Command) > 0 }
 
 // run sets what a script runs.
 func (v *script) run(s *statement, p program) {

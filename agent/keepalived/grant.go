@@ -36,17 +36,26 @@ func userOf(to noted, s *statement, words []string) string {
 
 // grant lets agents run a program, in the words of their file.
 type grant struct {
-	path, user string
-	// arguments are the only ones that it may have. nil allows any.
-	arguments []string
-	// copied is set for a program in the agents' own folder, which needs no grant.
+	path  string
+	calls []call
+	// exact is set if the program may have only the arguments of its calls.
+	exact bool
+	// copied is set for a program in the agents' own directory, which needs no grant.
 	copied bool
-	by     *statement
+	// first are the remarks of the object that needs the grant first.
+	first *remarks
+}
+
+// call is one way in which a program runs.
+type call struct {
+	arguments []string
+	user      string
+	by        *statement
 }
 
 // grants returns what agents have to be granted for what the configuration runs. The object that needs one first says so.
-func (c *configuration) grants() []grant {
-	var all []grant
+func (c *configuration) grants() []*grant {
+	var all []*grant
 	for _, s := range c.scripts {
 		all = s.grant(all, s.programs, s.Command)
 	}
@@ -62,18 +71,23 @@ func (c *configuration) grants() []grant {
 			all = b.grant(all, b.programs, b.Notify[name].Command)
 		}
 	}
-	all = slices.DeleteFunc(all, func(g grant) bool { return g.copied })
+	for _, g := range all {
+		if !g.copied {
+			g.first.look(g.calls[0].by, "%s", g.todo())
+		}
+	}
+	all = slices.DeleteFunc(all, func(g *grant) bool { return g.copied })
 	for _, d := range c.directors {
 		if s := d.globals.user; s != nil && !s.used {
 			c.idle(s, "nothing runs as this user")
 		}
 	}
-	slices.SortFunc(all, func(a, b grant) int { return cmp.Compare(a.path, b.path) })
+	slices.SortFunc(all, func(a, b *grant) int { return cmp.Compare(a.path, b.path) })
 	return all
 }
 
 // grant adds what a command needs that one of the lines runs.
-func (r *remarks) grant(all []grant, lines []use, command []string) []grant {
+func (r *remarks) grant(all []*grant, lines []use, command []string) []*grant {
 	for _, u := range lines {
 		if !slices.Equal(u.command, command) || len(command) == 0 {
 			continue
@@ -81,35 +95,41 @@ func (r *remarks) grant(all []grant, lines []use, command []string) []grant {
 		if u.byDefault != nil {
 			u.byDefault.used = u.byDefault.used || u.ofSystem || path.IsAbs(u.from)
 		}
-		g := grant{path: command[0], user: cmp.Or(u.user, "root"), copied: !u.ofSystem && !path.IsAbs(u.from), by: u.at}
+		one := call{arguments: command[1:], user: cmp.Or(u.user, "root"), by: u.at}
 		if u.asRoot {
-			g.user = "root"
+			one.user = "root"
 		}
-		if u.ofSystem {
-			g.arguments = append([]string{}, command[1:]...)
-		}
-		i := slices.IndexFunc(all, func(o grant) bool { return o.path == g.path })
-		switch {
-		case i < 0:
-			if all = append(all, g); g.copied {
+		i := slices.IndexFunc(all, func(o *grant) bool { return o.path == command[0] })
+		if i < 0 {
+			i, all = len(all), append(all, &grant{path: command[0], exact: u.ofSystem, copied: !u.ofSystem && !path.IsAbs(u.from), first: r})
+			if all[i].copied {
 				r.look(u.at, "copy %s to %s on each director, where an agent runs programs, without privileges", u.from, scriptsFolder)
-				continue
 			}
-			r.look(u.at, "%s", g.todo())
-		case all[i].user != g.user:
-			r.look(u.at, "an agent runs %s as one user alone: as %s, which %s wants", g.path, all[i].user, all[i].by.near(u.at))
-		case !slices.Equal(all[i].arguments, g.arguments):
-			r.look(u.at, "an agent may run %s only as %s does: write a script for this one in %s", g.path, all[i].by.near(u.at), scriptsFolder)
 		}
+		all[i].add(r, one)
 	}
 	return all
 }
 
-// todo says what to write into the agent's file.
-func (g grant) todo() string {
-	todo := fmt.Sprintf("let it run there, as keepalived does: program %q { user = %q } in agent.hcl on each director", g.path, g.user)
-	if g.arguments != nil {
-		todo = fmt.Sprintf("let it run: program %q in agent.hcl on each director, with user = %q and arguments = %s", g.path, g.user, render(listOf(g.arguments)))
+func (g *grant) add(to *remarks, one call) {
+	switch i := slices.IndexFunc(g.calls, func(o call) bool { return slices.Equal(o.arguments, one.arguments) }); {
+	case i < 0:
+		g.calls = append(g.calls, one)
+		g.exact = g.exact || one.user != g.calls[0].user
+	case g.calls[i].user != one.user:
+		to.differ(one.by, "an agent runs a command as only one user: as %s, as in %s", g.calls[i].user, g.calls[i].by.near(one.by))
+	}
+}
+
+// todo says what to write into agent.hcl.
+func (g *grant) todo() string {
+	first := g.calls[0]
+	todo := fmt.Sprintf("let it run there, as keepalived does: program %q { user = %q } in agent.hcl on each director", g.path, first.user)
+	switch {
+	case g.exact && len(g.calls) > 1:
+		todo = fmt.Sprintf("let it run: program %q in agent.hcl on each director, with an allow block for each of its %d commands", g.path, len(g.calls))
+	case g.exact:
+		todo = fmt.Sprintf("let it run: program %q in agent.hcl on each director, with user = %q and arguments = %s", g.path, first.user, render(listOf(first.arguments)))
 	}
 	if home := g.home(); home != "" {
 		todo += "; " + hiddenHome(home)
@@ -117,12 +137,12 @@ func (g grant) todo() string {
 	return todo
 }
 
-// home returns the folder of the program's path that the agent's service does not see, or "".
-func (g grant) home() string {
-	for _, folder := range []string{"/root", "/home", "/run/user"} {
-		inside := func(name string) bool { return strings.HasPrefix(name, folder+"/") }
-		if inside(g.path) || slices.ContainsFunc(g.arguments, inside) {
-			return folder
+// home returns the directory of the program or its arguments that the agent's service does not see, or "".
+func (g *grant) home() string {
+	for _, dir := range []string{"/root", "/home", "/run/user"} {
+		inside := func(name string) bool { return strings.HasPrefix(name, dir+"/") }
+		if inside(g.path) || g.exact && slices.ContainsFunc(g.calls, func(c call) bool { return slices.ContainsFunc(c.arguments, inside) }) {
+			return dir
 		}
 	}
 	return ""
@@ -132,25 +152,45 @@ func hiddenHome(folder string) string {
 	return "the agent's service does not see " + folder + ": move the program, or set ProtectHome=read-only with systemctl edit lvs-agent"
 }
 
-// programsFile returns the blocks for the agents' file, or "".
-func programsFile(all []grant) string {
-	if len(all) == 0 {
+// programsFile returns the lines for agent.hcl, or "".
+func programsFile(all []*grant, files []string) string {
+	if len(all)+len(files) == 0 {
 		return ""
 	}
 	var b strings.Builder
 	b.WriteString("# What agents need to run the programs that keepalived runs. Add it to /etc/lvs-agent/agent.hcl on each director.\n")
+	if len(files) > 0 {
+		b.WriteString("\n")
+		writeFields(&b, object{{"tracked_files", listOf(files)}}, "")
+	}
 	for _, g := range all {
-		fields := object{{"user", g.user}}
-		if g.arguments != nil {
-			fields.set("arguments", listOf(g.arguments))
-		}
 		b.WriteString("\n")
 		if home := g.home(); home != "" {
 			wrap(&b, "TODO "+hiddenHome(home))
 		}
-		b.WriteString("program " + quote(g.path) + " {\n")
-		writeFields(&b, fields, "  ")
-		b.WriteString("}\n")
+		g.write(&b)
 	}
 	return b.String()
+}
+
+func (g *grant) write(b *strings.Builder) {
+	fields := object{{"user", g.calls[0].user}}
+	if g.exact && len(g.calls) == 1 {
+		fields.set("arguments", listOf(g.calls[0].arguments))
+	}
+	b.WriteString("program " + quote(g.path) + " {\n")
+	writeFields(b, fields, "  ")
+	for _, c := range g.calls {
+		if !g.exact || len(g.calls) == 1 {
+			break
+		}
+		allowed := object{{"arguments", listOf(c.arguments)}}
+		if c.user != g.calls[0].user {
+			allowed.set("user", c.user)
+		}
+		b.WriteString("  allow {\n")
+		writeFields(b, allowed, "    ")
+		b.WriteString("  }\n")
+	}
+	b.WriteString("}\n")
 }

@@ -76,6 +76,8 @@ func (v vocabulary[T]) read(all *index, to T, body []*statement) {
 			to.list().idle(s, "keepalived has forgotten this word long ago, and ignores it")
 		case !known && strings.HasPrefix(s.words[0], "//"):
 			to.list().idle(s, "keepalived ignores it: a comment begins with # or !")
+		case !known && s.words[0] == "nb_get_retry":
+			to.list().note(s, "keepalived reads it only in HTTP_GET and SSL_GET, so it has no effect: for more retries, raise fall")
 		case !known:
 			to.list().look(s, "%s", all.unknown(s.words[0], v.names))
 		case k.take != nil:
@@ -115,9 +117,6 @@ var formerly = map[string]bool{"lvs_id": true, "nat_mask": true}
 // unknown says what a word was probably meant to be that keepalived does not know in a block.
 func (x *index) unknown(word string, names func() []string) string {
 	const ignored = "keepalived ignores this word"
-	if word == "nb_get_retry" {
-		return ignored + " here, so a server is out after two failures in a row: for more of them, set fall"
-	}
 	if blocks := x.blocks[word]; len(blocks) > 0 {
 		slices.Sort(blocks)
 		return ignored + " here: it belongs into " + strings.Join(slices.Compact(blocks), ", ")

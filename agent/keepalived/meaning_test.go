@@ -30,18 +30,43 @@ func groupWith(group, first string) string {
 	return oneLine("vrrp_script s { script /x; weight 9 }; vrrp_sync_group g { group { a; b }; "+group+" }; ") + routerWith(first) + instanceOf("b", 2, "")
 }
 
+func fileWith(own, tracked string) string {
+	return oneLine("vrrp_track_file f { file /run/f; "+own+" }; ") + routerWith("track_file { f "+tracked+" }")
+}
+
+// hmacKey is a valid key of auth_hmac.
+const hmacKey = "lantern-lantern-lantern-lantern-lantern"
+
 func TestMeaningIsKeptOrATODO(t *testing.T) {
 	t.Parallel()
 	const server, vip = "192.0.2.2 80", "192.0.2.1 80"
 	for name, tt := range map[string]struct{ text, want, not string }{
-		"IPv6 default route":       {routerWith("virtual_routes { default6 dev eth1 }"), `destination = "::/0"`, "TODO"},
-		"interface of a route":     {routerWith("virtual_routes { 10.0.0.0/8 dev x }"), `track_interfaces = \{ x = \{} }`, "TODO"},
-		"untracked route":          {routerWith("virtual_routes { 10.0.0.0/8 dev x no_track }"), `interface = "x"`, "track_interfaces"},
-		"gateway anywhere":         {routerWith("virtual_routes { 10.0.0.0/8 via 198.51.100.1 }"), `TODO \S+ 10.0.0.0/8 via 198.51.100.1: it has no dev`, ""},
+		"IPv6 default route":   {routerWith("virtual_routes { default6 dev eth1 }"), `destination = "::/0"`, "TODO"},
+		"interface of a route": {routerWith("virtual_routes { 10.0.0.0/8 dev x }"), `track_interfaces = \{ x = \{} }`, "TODO"},
+		"untracked route":      {routerWith("virtual_routes { 10.0.0.0/8 dev x no_track }"), `interface = "x"`, "track_interfaces"},
+		"gateway anywhere":     {routerWith("virtual_routes { 10.0.0.0/8 via 198.51.100.1 }"), `via = "198.51.100.1" }`, "TODO"},
+		"link-local gateway":   {routerWith("virtual_routes { 2001:db8::/32 via fe80::1 }"), `TODO .* it has no dev`, ""},
+		"rules": {
+			routerWith("virtual_rules { from 10.0.0.9/8 table 7; fwmark 0x10/0xff iif x lookup main; to 2001:db8::/32 table 7 priority 5 }"),
+			`priority = 16384, table = 7, from = "10.0.0.0/8".* priority = 16383 table = 254 family = "ipv4" firewall_mark = 16 firewall_mask = 255 input_interface = "x".* priority = 5, table = 7, to`, "TODO",
+		},
+		"negated rule": {routerWith("virtual_rules { not from 10.0.0.0/8 table 7 }"), `TODO .* "not" is not supported`, "virtual_rules ="},
+		"signed adverts": {
+			routerWith("authentication { auth_type PASS; auth_pass a }; auth_hmac { key 2 " + hmacKey + "; key 3 file:/k; active_key 3; mode receive-only }"),
+			`"2" = \{ secret_wo = var.a_hmac_key_2 }.* active_key = 3 mode = "receive_only".* contents of /k`, "auth_pass_wo",
+		},
+		"no active key":           {routerWith("auth_hmac { key 2 " + hmacKey + " }"), `TODO .* names no valid key`, "auth_hmac ="},
+		"tracked file":            {fileWith("weight 0", ""), `file = "/run/f".* \(lvs_check_script.f.name\) = \{} .* tracked_files = \["/run/f"]`, "multiplies"},
+		"file that means fault":   {fileWith("", "weight 254 reverse"), `\.name\) = \{}`, "multiplies"},
+		"file that adds priority": {fileWith("weight 20", ""), `TODO .* multiplies.* weight = -20, inverse = true`, ""},
+		"several argument lists": {
+			routerWith(`notify_master "/bin/systemctl start a"; notify_backup "/bin/systemctl stop a" b`),
+			`user = "root" allow \{ arguments = \["start", "a"] } allow \{ arguments = \["stop", "a"] user = "b" } }`, "write a script",
+		},
 		"gateway next to a VIP":    {routerWith("virtual_ipaddress { 198.51.100.9/24 dev x }; virtual_routes { 10.0.0.0/8 via 198.51.100.1 }"), `via = "198.51.100.1", interface = "x"`, "TODO"},
 		"address listed twice":     {routerWith("virtual_ipaddress { 192.0.2.1 label eth1:1 }"), `TODO .* listed twice`, ""},
 		"custom MAC":               {routerWith("use_vmac v 02:00:00:00:00:07"), `TODO .* MAC address 02:00:00:00:00:07`, ""},
-		"untracked own interface":  {routerWith("dont_track_primary"), `TODO \S+ dont_track_primary`, ""},
+		"untracked own interface":  {routerWith("dont_track_primary"), `track_primary_interface = false`, "TODO"},
 		"routed unicast peers":     {routerWith("unicast_peer { 198.51.100.1 }"), `unicast_minimum_ttl = 1 `, "TODO"},
 		"interval of version 2":    {routerWith("advert_int 2.4"), `advertisement_interval = "2s"`, "TODO"},
 		"invalid priority":         {routerWith("state MASTER; priority 150x"), `TODO .* priority = 100`, ""},
@@ -63,13 +88,14 @@ func TestMeaningIsKeptOrATODO(t *testing.T) {
 			oneLine("virtual_server_group g { 192.0.2.1 25; 192.0.2.1 587 }; ") + checkedBy("group g", "192.0.2.2", "TCP_CHECK { connect_port 587 }"),
 			`port = 25 .* tcp = \{ port = 587 }.* port = 587 .* tcp = \{}`, "",
 		},
-		"retry delay":           {checkedBy(vip, server, "TCP_CHECK { retry 4; delay_before_retry 2 }"), `TODO \S+ delay_before_retry 2: keepalived retries`, ""},
-		"default retry delay":   {checkedBy(vip, server, "TCP_CHECK { }"), `TODO .* retries a failed check after 1s`, ""},
+		"retry delay":           {checkedBy(vip, server, "TCP_CHECK { retry 4; delay_before_retry 2 }"), `fall = 5 retry_interval = "2s"`, "TODO"},
+		"default retry delay":   {checkedBy(vip, server, "TCP_CHECK { }"), `retry_interval = "1s"`, "TODO"},
+		"two retry delays":      {checkedBy(vip, server, "TCP_CHECK { }; HTTP_GET { url { path / } }"), `TODO .* one retry_interval: 3s`, ""},
 		"time with a unit":      {checkedBy(vip, server, "TCP_CHECK { connect_timeout 3s }"), `TODO .* 3 microseconds.* timeout = "3s"`, ""},
 		"decimal firewall mark": {checkedBy("fwmark 010", "192.0.2.2", ""), `firewall_mark = 10 `, ""},
 		"two status lines":      {requestWith("status_code 204; status_code 301"), `expected_status = \["204", "301"]`, "TODO"},
-		"negated match":         {requestWith("regex down; regex_no_match"), `TODO \S+ regex_no_match`, "expected_match"},
-		"digest":                {requestWith("digest 0123456789abcdef0123456789abcdef"), `TODO \S+ digest`, ""},
+		"negated match":         {requestWith("regex down; regex_no_match"), `unexpected_match = "down"`, " expected_match"},
+		"digest":                {requestWith("digest 0123456789ABCDEF0123456789abcdef"), `expected_digest = "(0123456789abcdef){2}"`, "TODO"},
 	} {
 		text := textOf(convertTexts(t, tt.text))
 		if !regexp.MustCompile(tt.want).MatchString(text) || tt.not != "" && strings.Contains(text, tt.not) {
@@ -92,6 +118,8 @@ func TestPasswordsAppearInNoOutput(t *testing.T) {
 		"track_interface { x auth_pass lantern }",
 		"virtual_ipaddress { 192.0.2.9 auth_pass lantern }",
 		"auth_hmac { key 1 lantern }",
+		"auth_hmac { key 1 " + hmacKey + "; key 1 " + hmacKey + "; active_key 1; mode lantern }",
+		"auth_hmac { key " + hmacKey + " }",
 	} {
 		for _, text := range []string{routerWith(lines), routerWith("") + routerWith(lines)} {
 			if output := fmt.Sprintf("%+v", *convertTexts(t, text)); strings.Contains(output, "lantern") {
@@ -107,9 +135,10 @@ func TestComparisonReportsWhatItCannotCheck(t *testing.T) {
 		text, want string
 		differs    bool
 	}{
-		{routerWith("dont_track_primary"), "dont_track_primary: it cannot be checked", true},
+		{routerWith("down_timer_adverts 5"), "down_timer_adverts 5: it cannot be checked", true},
 		{routerWith("virtual_ipaddress { 192.0.2.1 }"), "listed twice", true},
-		{routerWith("virtual_routes { 10.0.0.0/8 via 198.51.100.1 }"), "it has no dev", true},
+		{routerWith("virtual_routes { 10.0.0.0/8 }"), "it has no dev", true},
+		{routerWith("virtual_rules { from 10.0.0.0/8 table 7 }"), "its rules are not checked", false},
 		{routerWith("virtual_routes { 10.0.0.0/8 dev x }"), "a failure of x cannot be checked", false},
 		{scriptWith(`script "pgrep mysql"`), "a failure of s cannot be checked", false},
 	} {

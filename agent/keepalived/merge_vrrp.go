@@ -216,6 +216,7 @@ func (r *router) compare() {
 					name, shownValue(fields.get(name)), m.director, shownValue(usual.get(name)), first.director)
 			}
 		}
+		r.compareKeys(first, m)
 		if m.AuthPass != first.AuthPass {
 			r.look(m.at, "%s and %s have different passwords, so they ignore each other's adverts and both are active: give the right one", first.director, m.director)
 		}

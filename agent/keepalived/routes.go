@@ -125,18 +125,16 @@ func (r *route) setDestination(v *instance, text string) bool {
 	return true
 }
 
-// completeRoutes gives each route an interface. Without dev, keepalived lets the kernel find the gateway's interface,
-// and an agent uses the instance's. The file only shows the networks of the VIPs.
+// completeRoutes keeps the routes. Without dev, both keepalived and an agent let the kernel find the gateway's interface.
+// It is named if the gateway is in the network of a VIP, which the kernel knows only while the instance is active.
 func (v *instance) completeRoutes() {
 	for _, r := range v.routes {
 		if r.Interface == "" && r.Type == "" {
 			i := slices.IndexFunc(v.addresses, func(a address) bool { return a.Contains(r.Via) && !r.Via.IsLinkLocalUnicast() })
 			switch {
-			case !r.Via.IsValid():
-				v.differ(r.at, "the kernel rejects keepalived's route, which has neither via nor dev: an agent adds it on %s", v.Interface)
-			case i < 0:
-				v.differ(r.at, "it has no dev, and an agent uses %s: if ip route get %s shows another interface, set interface in this route", v.Interface, r.Via)
-			case v.addresses[i].on != v.Interface:
+			case !r.Via.IsValid(), r.OnLink, r.Via.Is6() && r.Via.IsLinkLocalUnicast():
+				v.differ(r.at, "the kernel rejects keepalived's route, because it has no dev: an agent adds it on %s", v.Interface)
+			case i >= 0 && v.addresses[i].on != v.Interface:
 				r.Interface = v.addresses[i].on
 			}
 		}

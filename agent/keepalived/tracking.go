@@ -39,7 +39,7 @@ func readTracked(to noted, s *statement) []tracked {
 				continue
 			}
 			if n, ok := (bounds{low: -254, high: 254}).read(to, one, one.words[2]); ok {
-				t.weight = new(max(-maxTrackWeight, min(maxTrackWeight, n)))
+				t.weight = &n
 			}
 			rest := one.words[3:]
 			if option := one.word(3); option == "reverse" || option == "noreverse" {
@@ -77,6 +77,10 @@ func (v *instance) trackers(d *director) (all []tracker) {
 		if t.inverse != nil {
 			one.Inverse = *t.inverse
 		}
+		if s != nil && s.File != "" {
+			one.Track = fileTrack(v, t.at, one.Track)
+		}
+		one.Weight = max(-maxTrackWeight, min(maxTrackWeight, one.Weight))
 		all = append(all, one)
 	}
 	for _, t := range v.interfaces {
@@ -85,10 +89,10 @@ func (v *instance) trackers(d *director) (all []tracker) {
 	for _, kind := range []struct {
 		block string
 		lines []tracked
-	}{{"vrrp_script", v.scripts}, {"vrrp_track_process", v.processes}} {
+	}{{"vrrp_script", v.scripts}, {"vrrp_track_process", v.processes}, {"track_file", v.files}} {
 		for _, t := range kind.lines {
 			i := slices.IndexFunc(d.scripts, func(s *script) bool {
-				return s.at.words[0] == kind.block && s.at.word(1) == t.name && (s.runs() || s.shell != "")
+				return strings.HasSuffix(s.at.words[0], kind.block) && s.at.word(1) == t.name && (s.runs() || s.shell != "")
 			})
 			switch {
 			case i < 0:
@@ -112,7 +116,7 @@ func (set trackSet) add(name string, track spec.Track) {
 	}
 }
 
-// completeTracking sets what the instance tracks: its own lines, the interfaces of its addresses and routes, and the
+// completeTracking sets what the instance tracks: its own lines, the interfaces of its addresses, routes and rules, and the
 // lines of its sync group, in this order.
 func (v *instance) completeTracking(d *director) {
 	interfaces, scripts := trackSet{}, trackSet{}
@@ -159,6 +163,12 @@ func (v *instance) completeTracking(d *director) {
 	for _, r := range v.routes {
 		if r.tracked {
 			require(r.Interface, r.at)
+		}
+	}
+	for _, r := range v.rules {
+		if !r.noTrack {
+			require(r.InputInterface, r.at)
+			require(r.OutputInterface, r.at)
 		}
 	}
 	if v.group != nil {

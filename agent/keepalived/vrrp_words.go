@@ -27,8 +27,10 @@ type instance struct {
 	authAt                  *statement
 	addresses               []address
 	routes                  []route
+	rules                   []rule
+	keys                    map[string]*statement // of auth_hmac, by ID
 	scripts, processes      []tracked
-	interfaces              []tracked
+	interfaces, files       []tracked
 	// definedScripts is how many scripts are defined above the block. keepalived finds no others.
 	definedScripts int
 	group          *syncGroup
@@ -83,12 +85,12 @@ func instanceWords(all *index) vocabulary[*instance] {
 		keyword[*instance]{name: "advert_int", take: seconds(span{10 * time.Millisecond, 255 * time.Second}, func(v *instance, d spec.Duration) { v.AdvertisementInterval = d })},
 		keyword[*instance]{name: "version", take: value(readVersion)},
 		keyword[*instance]{name: "authentication", take: func(v *instance, s *statement) { auth.read(all, v, s.body) }},
-		keyword[*instance]{name: "auth_hmac", lost: "there is no such authentication here"},
+		hmacWord(all),
 		keyword[*instance]{name: "virtual_ipaddress", take: func(v *instance, s *statement) { readAddresses(v, s, false) }},
 		keyword[*instance]{name: "virtual_ipaddress_excluded", take: func(v *instance, s *statement) { readAddresses(v, s, true) }},
 		keyword[*instance]{name: "no_virtual_ipaddress", idle: notNeeded},
 		keyword[*instance]{name: "virtual_routes", take: readRoutes},
-		keyword[*instance]{name: "virtual_rules", lost: "policy rules can stand while the director is backup: put them into the machine's network configuration"},
+		keyword[*instance]{name: "virtual_rules", take: readRules},
 		keyword[*instance]{name: "unicast_peer", take: readPeers},
 		keyword[*instance]{name: "unicast_src_ip", take: argument(readSource)},
 		keyword[*instance]{name: "unicast_ttl", take: func(v *instance, s *statement) {
@@ -108,7 +110,7 @@ func instanceWords(all *index) vocabulary[*instance] {
 		keyword[*instance]{name: "track_interface", take: func(v *instance, s *statement) { v.interfaces = append(v.interfaces, readTracked(v, s)...) }},
 		keyword[*instance]{name: "track_script", take: func(v *instance, s *statement) { v.scripts = append(v.scripts, readTracked(v, s)...) }},
 		keyword[*instance]{name: "track_process", take: func(v *instance, s *statement) { v.processes = append(v.processes, readTracked(v, s)...) }},
-		keyword[*instance]{name: "track_file", lost: "track a check script that reads the file"},
+		keyword[*instance]{name: "track_file", take: func(v *instance, s *statement) { v.files = append(v.files, readTracked(v, s)...) }},
 		keyword[*instance]{name: "track_bfd", lost: "track a check script that asks the BFD daemon"},
 		keyword[*instance]{name: "notify", take: hookWord("all", spec.HookKeepalived)},
 		keyword[*instance]{name: "notify_master", take: hookWord("active", spec.HookEvent, spec.InstanceActive)},
@@ -144,7 +146,7 @@ func instanceWords(all *index) vocabulary[*instance] {
 		keyword[*instance]{name: "track_src_ip", idle: noEffect},
 		keyword[*instance]{name: "vrf", lost: "name an interface of the VRF"},
 		keyword[*instance]{name: "native_ipv6", take: readNativeIPv6},
-		keyword[*instance]{name: "dont_track_primary", lost: "the instance is in fault while its interface is down, and releases its VIPs; keepalived keeps them"},
+		keyword[*instance]{name: "dont_track_primary", take: func(v *instance, _ *statement) { v.TrackPrimaryInterface = new(false) }},
 		keyword[*instance]{name: "linkbeat_use_polling", idle: "the kernel reports the carrier"},
 		keyword[*instance]{name: "promote_secondaries", idle: "an agent never removes an interface's primary address"},
 		keyword[*instance]{name: "debug", idle: `log { level = "debug" } in agent.hcl does that`},

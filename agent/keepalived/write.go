@@ -303,6 +303,9 @@ func (w *writer) router(r *router) {
 		fields.set("auth_pass_wo", w.password(r))
 		fields.set("auth_pass_wo_version", numeral("1"))
 	}
+	if r.AuthHMAC != nil {
+		fields.set("auth_hmac", w.hmac(r))
+	}
 	if tracks, has := fields.get("track_scripts").(object); has {
 		for i, f := range tracks {
 			tracks[i].name = w.scriptName(f.name)

@@ -43,8 +43,6 @@ resource "lvs_vrrp_instance" "front" {
 }
 
 # virtual_server group fronts (balancing.conf:18)
-# TODO balancing.conf:27, 32: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
-#   after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts" {
   name              = "fronts"
   address           = "192.0.2.41"
@@ -53,7 +51,7 @@ resource "lvs_virtual_server" "fronts" {
   scheduler_flags   = ["mh-port"]
   forwarding_method = "tunnel"
   tunnel            = { type = "gue", port = 6080 }
-  health_check      = { fall = 2, tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
 }
@@ -67,8 +65,6 @@ resource "lvs_real_server" "fronts" {
 }
 
 # virtual_server group fronts (balancing.conf:18)
-# TODO balancing.conf:27, 32: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
-#   after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts_192_0_2_42" {
   name              = "fronts-192.0.2.42"
   address           = "192.0.2.42"
@@ -77,7 +73,7 @@ resource "lvs_virtual_server" "fronts_192_0_2_42" {
   scheduler_flags   = ["mh-port"]
   forwarding_method = "tunnel"
   tunnel            = { type = "gue", port = 6080 }
-  health_check      = { fall = 2, tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
 }

@@ -1,5 +1,4 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -32,8 +31,6 @@ resource "lvs_vrrp_instance" "web" {
 }
 
 # virtual_server 192.0.2.45 80 (both-roles.d1.conf:15)
-# TODO both-roles.d1.conf:22, 27, both-roles.d2.conf:22, 27: TCP_CHECK: keepalived retries a failed check after 1s
-#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 # only the active director has it: keepalived has it on the backup, too, which sends some connections back
 resource "lvs_virtual_server" "http" {
   name              = "http"
@@ -41,7 +38,7 @@ resource "lvs_virtual_server" "http" {
   port              = 80
   scheduler         = "rr"
   forwarding_method = "dr"
-  health_check      = { fall = 2, tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
   follow            = lvs_vrrp_instance.web.name

@@ -19,8 +19,6 @@ provider "lvs" {
 # virtual_server 192.0.2.51 80 (checks.conf:2)
 # TODO checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": let it run there, as keepalived does:
 #   program "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
-# TODO checks.conf:13: HTTP_GET: keepalived retries a failed check after 3s (delay_before_retry), and an agent after the
-#   interval of 2s: adjust interval or fall to detect a failure as fast
 # checks.conf:7: quorum_up "/etc/keepalived/tell.sh quorum web up": it is killed after 5m, the longest hook timeout;
 #   keepalived sets no limit
 # checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": it is killed after 5m, the longest hook timeout;
@@ -29,7 +27,7 @@ provider "lvs" {
 #   keepalived sets no limit
 # checks.conf:12: notify_down "/etc/keepalived/tell.sh server web down": it is killed after 5m, the longest hook
 #   timeout; keepalived sets no limit
-# checks.conf:20: regex "serv[a-z]+": it has to be in the page: keepalived finds it in the header of some answers, too
+# checks.conf:20: regex "serv[a-z]+": only the body is searched: keepalived also searches the header of some responses
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.51"
@@ -37,7 +35,8 @@ resource "lvs_virtual_server" "http" {
   scheduler         = "rr"
   forwarding_method = "nat"
   health_check = {
-    fall = 2
+    fall           = 2
+    retry_interval = "3s"
     http = {
       path            = "/ready"
       host            = "www.example.com"
@@ -78,15 +77,13 @@ resource "lvs_real_server" "http" {
 }
 
 # virtual_server 192.0.2.51 443 (checks.conf:26)
-# TODO checks.conf:33: SSL_GET: keepalived retries a failed check after 3s (delay_before_retry), and an agent after the
-#   interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "https" {
   name              = "https"
   address           = "192.0.2.51"
   port              = 443
   scheduler         = "rr"
   forwarding_method = "nat"
-  health_check      = { fall = 2, http = { tls = { verify = false } } }
+  health_check      = { fall = 2, retry_interval = "3s", http = { tls = { verify = false } } }
   initial_state     = "up"
   on_failure        = "remove"
 }
@@ -98,15 +95,13 @@ resource "lvs_real_server" "https" {
 }
 
 # virtual_server 192.0.2.51 25 (checks.conf:43)
-# TODO checks.conf:50: SMTP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
-#   the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "smtp" {
   name              = "smtp"
   address           = "192.0.2.51"
   port              = 25
   scheduler         = "rr"
   forwarding_method = "nat"
-  health_check      = { fall = 2, smtp = { hello = "d1.example.com" } }
+  health_check      = { fall = 2, retry_interval = "1s", smtp = { hello = "d1.example.com" } }
   initial_state     = "up"
   on_failure        = "remove"
 }
@@ -137,8 +132,6 @@ resource "lvs_real_server" "dns" {
 }
 
 # virtual_server 192.0.2.51 514 (checks.conf:74)
-# TODO checks.conf:81: UDP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
-#   the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "syslog" {
   name              = "syslog"
   address           = "192.0.2.51"
@@ -146,7 +139,7 @@ resource "lvs_virtual_server" "syslog" {
   protocol          = "udp"
   scheduler         = "rr"
   forwarding_method = "nat"
-  health_check      = { fall = 2, udp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", udp = {} }
   initial_state     = "up"
   on_failure        = "remove"
 }
@@ -158,15 +151,13 @@ resource "lvs_real_server" "syslog" {
 }
 
 # virtual_server 192.0.2.51 8000 (checks.conf:88)
-# TODO checks.conf:95: PING_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
-#   the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "port_8000" {
   name              = "port-8000"
   address           = "192.0.2.51"
   port              = 8000
   scheduler         = "rr"
   forwarding_method = "nat"
-  health_check      = { fall = 2, ping = {} }
+  health_check      = { fall = 2, retry_interval = "1s", ping = {} }
   initial_state     = "up"
   on_failure        = "remove"
 }

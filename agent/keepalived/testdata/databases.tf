@@ -28,17 +28,21 @@ resource "lvs_vrrp_instance" "db" {
 }
 
 # virtual_server 192.0.2.23 3306 (databases.d1.conf:11)
-# TODO databases.d1.conf:16: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
-#   after the interval of 3s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "mysql_d1" {
   name              = "mysql-d1"
   address           = "192.0.2.23"
   port              = 3306
   forwarding_method = "dr"
-  health_check      = { interval = "3s", timeout = "2s", fall = 2, tcp = {} }
-  initial_state     = "up"
-  on_failure        = "remove"
-  directors         = ["d1"]
+  health_check = {
+    interval       = "3s"
+    timeout        = "2s"
+    fall           = 2
+    retry_interval = "1s"
+    tcp            = {}
+  }
+  initial_state = "up"
+  on_failure    = "remove"
+  directors     = ["d1"]
 }
 
 resource "lvs_real_server" "mysql_d1" {
@@ -49,16 +53,20 @@ resource "lvs_real_server" "mysql_d1" {
 }
 
 # virtual_server 192.0.2.23 80 (databases.d1.conf:22)
-# TODO databases.d1.conf:27, databases.d2.conf:27: TCP_CHECK: keepalived retries a failed check after 1s
-#   (delay_before_retry), and an agent after the interval of 3s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.23"
   port              = 80
   forwarding_method = "dr"
-  health_check      = { interval = "3s", timeout = "2s", fall = 2, tcp = {} }
-  initial_state     = "up"
-  on_failure        = "remove"
+  health_check = {
+    interval       = "3s"
+    timeout        = "2s"
+    fall           = 2
+    retry_interval = "1s"
+    tcp            = {}
+  }
+  initial_state = "up"
+  on_failure    = "remove"
 }
 
 resource "lvs_real_server" "http" {
@@ -70,17 +78,21 @@ resource "lvs_real_server" "http" {
 # virtual_server 192.0.2.23 3306 (databases.d2.conf:11)
 # TODO d1 and d2 differ in it (real servers 192.0.2.31:3306 and 192.0.2.32:3306), so each keeps its own: make them equal
 #   where that is a mistake
-# TODO databases.d2.conf:16: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
-#   after the interval of 3s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "mysql_d2" {
   name              = "mysql-d2"
   address           = "192.0.2.23"
   port              = 3306
   forwarding_method = "dr"
-  health_check      = { interval = "3s", timeout = "2s", fall = 2, tcp = {} }
-  initial_state     = "up"
-  on_failure        = "remove"
-  directors         = ["d2"]
+  health_check = {
+    interval       = "3s"
+    timeout        = "2s"
+    fall           = 2
+    retry_interval = "1s"
+    tcp            = {}
+  }
+  initial_state = "up"
+  on_failure    = "remove"
+  directors     = ["d2"]
 }
 
 resource "lvs_real_server" "mysql_d2" {

@@ -56,14 +56,12 @@ resource "lvs_vrrp_instance" "web" {
 }
 
 # virtual_server 192.0.2.33 443 (direct.d1.conf:30)
-# TODO direct.d1.conf:41, 47, direct.d2.conf:41, 47: TCP_CHECK: keepalived retries a failed check after 1s
-#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "https" {
   name              = "https"
   address           = "192.0.2.33"
   port              = 443
   forwarding_method = "dr"
-  health_check      = { fall = 2, tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "quiesce"
 }

@@ -56,15 +56,13 @@ resource "lvs_vrrp_instance" "web" {
 }
 
 # virtual_server group fronts (parts/20-server.conf:5)
-# TODO parts/20-server.conf:10: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
-#   after the interval of 5s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts" {
   name              = "fronts"
   address           = "192.0.2.26"
   port              = 80
   scheduler         = "sh"
   forwarding_method = "nat"
-  health_check      = { interval = "5s", fall = 2, tcp = {} }
+  health_check      = { interval = "5s", fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
 }
@@ -77,15 +75,13 @@ resource "lvs_real_server" "fronts" {
 }
 
 # virtual_server group fronts (parts/20-server.conf:5)
-# TODO parts/20-server.conf:10: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
-#   after the interval of 5s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts_192_0_2_27" {
   name              = "fronts-192.0.2.27"
   address           = "192.0.2.27"
   port              = 80
   scheduler         = "sh"
   forwarding_method = "nat"
-  health_check      = { interval = "5s", fall = 2, tcp = {} }
+  health_check      = { interval = "5s", fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
 }
@@ -98,15 +94,13 @@ resource "lvs_real_server" "fronts_192_0_2_27" {
 }
 
 # virtual_server group fronts (parts/20-server.conf:5)
-# TODO parts/20-server.conf:10: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
-#   after the interval of 5s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "fronts_192_0_2_28" {
   name              = "fronts-192.0.2.28"
   address           = "192.0.2.28"
   port              = 80
   scheduler         = "sh"
   forwarding_method = "nat"
-  health_check      = { interval = "5s", fall = 2, tcp = {} }
+  health_check      = { interval = "5s", fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
 }

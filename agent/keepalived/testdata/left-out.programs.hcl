@@ -2,11 +2,23 @@
 
 program "/etc/keepalived/tell.sh" {
   user = "root"
+  allow {
+    arguments = ["up"]
+  }
+  allow {
+    arguments = ["down"]
+    user      = "monitor"
+  }
 }
 
 program "/usr/bin/curl" {
-  user      = "monitor"
-  arguments = ["-fs", "http://127.0.0.1/"]
+  user = "monitor"
+  allow {
+    arguments = ["-fs", "http://127.0.0.1/"]
+  }
+  allow {
+    arguments = ["-fs", "http://192.0.2.9/stopped"]
+  }
 }
 
 program "/usr/bin/postqueue" {

@@ -31,7 +31,7 @@ provider "lvs" {
 
 # vrrp_script page (left-out.conf:23)
 # TODO left-out.conf:24: script "/usr/bin/curl -fs http://127.0.0.1/": let it run: program "/usr/bin/curl" in agent.hcl
-#   on each director, with user = "monitor" and arguments = ["-fs", "http://127.0.0.1/"]
+#   on each director, with an allow block for each of its 2 commands
 resource "lvs_check_script" "page" {
   name     = "page"
   command  = ["/usr/bin/curl", "-fs", "http://127.0.0.1/"]
@@ -51,12 +51,8 @@ resource "lvs_check_script" "mail" {
 # TODO left-out.conf:54: 192.0.2.43/32: the address is listed twice, and an agent advertises it once; keepalived up to
 #   2.3.2 advertises both and drops adverts with another list, so both directors become active: remove the duplicate
 #   from keepalived.conf on all directors first
-# TODO left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: let it run there, as
-#   keepalived does: program "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
-# TODO left-out.conf:62: notify_backup "/etc/keepalived/tell.sh down": an agent runs /etc/keepalived/tell.sh as one user
-#   alone: as root, which line 61 wants
-# TODO left-out.conf:63: notify_stop "/usr/bin/curl -fs http://192.0.2.9/stopped": an agent may run /usr/bin/curl only
-#   as line 24 does: write a script for this one in /etc/lvs-agent/scripts
+# TODO left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: let it run: program
+#   "/etc/keepalived/tell.sh" in agent.hcl on each director, with an allow block for each of its 2 commands
 # left-out.conf:48: unicast_src_ip 192.0.2.11/24: a host's address has no prefix length
 # left-out.conf:50: 192.0.2.12/24: a host's address has no prefix length
 # left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: it is killed after 5m, the longest
@@ -114,15 +110,11 @@ resource "lvs_real_server" "port_9000" {
 }
 
 # virtual_server 192.0.2.43 25 (left-out.conf:78)
-# TODO left-out.conf:83: SMTP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
-#   the interval of 8s: adjust interval or fall to detect a failure as fast
 # TODO left-out.conf:85: host: keepalived runs one check with the connection options outside this block, and another for
 #   the block: here they are one check
 # TODO left-out.conf:89: host { connect_ip 192.0.2.52 }: left out: a server has one check of each kind; write a check
 #   script for this one
 # TODO left-out.conf:93: TCP_CHECK: all checks of a server have one source: "192.0.2.11" counts, and not "192.0.2.10"
-# TODO left-out.conf:93: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent after
-#   the interval of 8s: adjust interval or fall to detect a failure as fast
 # Not needed here: connect_timeout 4 (line 82)
 resource "lvs_virtual_server" "smtp" {
   name              = "smtp"
@@ -130,12 +122,13 @@ resource "lvs_virtual_server" "smtp" {
   port              = 25
   forwarding_method = "nat"
   health_check = {
-    interval = "8s"
-    timeout  = "3s"
-    fall     = 2
-    tcp      = {}
-    smtp     = { hello = "smtpchecker.keepalived.org" }
-    source   = "192.0.2.11"
+    interval       = "8s"
+    timeout        = "3s"
+    fall           = 2
+    retry_interval = "1s"
+    tcp            = {}
+    smtp           = { hello = "smtpchecker.keepalived.org" }
+    source         = "192.0.2.11"
   }
   initial_state = "up"
   on_failure    = "remove"

@@ -1,5 +1,4 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -41,15 +40,13 @@ resource "lvs_vrrp_instance" "six" {
 }
 
 # virtual_server 2001:db8::35 80 (modern.d1.conf:29)
-# TODO modern.d1.conf:36, 41, modern.d2.conf:36, 41: TCP_CHECK: keepalived retries a failed check after 1s
-#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "2001:db8::35"
   port              = 80
   scheduler         = "rr"
   forwarding_method = "nat"
-  health_check      = { fall = 2, tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
 }

@@ -1,5 +1,4 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -45,8 +44,6 @@ resource "lvs_vrrp_instance" "inside" {
 }
 
 # virtual_server 192.0.2.31 80 (nat.d1.conf:35)
-# TODO nat.d1.conf:53, 65, nat.d2.conf:53, 65: delay_before_retry 1: keepalived retries a failed check after 1s
-#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.31"
@@ -54,7 +51,7 @@ resource "lvs_virtual_server" "http" {
   scheduler         = "wrr"
   forwarding_method = "nat"
   persistence       = {}
-  health_check      = { fall = 2, http = { expected_status = ["200"] } }
+  health_check      = { fall = 2, retry_interval = "1s", http = { expected_status = ["200"] } }
   initial_state     = "up"
   on_failure        = "remove"
   quorum            = { weight = 2 }

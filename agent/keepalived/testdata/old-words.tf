@@ -23,19 +23,23 @@ provider "lvs" {
 
 # virtual_server 192.0.2.14 8080 (old-words.conf:10)
 # TODO old-words.conf:11: delay_lop 6: keepalived ignores this word: delay_loop was probably meant
-# TODO old-words.conf:19, 26: TCP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an agent
-#   after the interval of 1m: adjust interval or fall to detect a failure as fast
-# TODO old-words.conf:21: nb_get_retry 5: keepalived ignores this word here, so a server is out after two failures in a
-#   row: for more of them, set fall
 # old-words.conf:14: persistence_timeout 0: keepalived ignores 0
+# old-words.conf:21: nb_get_retry 5: keepalived reads it only in HTTP_GET and SSL_GET, so it has no effect: for more
+#   retries, raise fall
 resource "lvs_virtual_server" "port_8080" {
   name              = "port-8080"
   address           = "192.0.2.14"
   port              = 8080
   forwarding_method = "tunnel"
-  health_check      = { interval = "1m", timeout = "4s", fall = 2, tcp = {} }
-  initial_state     = "up"
-  on_failure        = "remove"
+  health_check = {
+    interval       = "1m"
+    timeout        = "4s"
+    fall           = 2
+    retry_interval = "1s"
+    tcp            = {}
+  }
+  initial_state = "up"
+  on_failure    = "remove"
 }
 
 resource "lvs_real_server" "port_8080" {

@@ -20,13 +20,9 @@ provider "lvs" {
 # TODO pages.conf:11: real_server 192.0.2.68 443: inhibit_on_failure is left out: "quiesce" would not keep clients away:
 #   scheduler mh goes on sending its share of clients to a server of weight 0, which drops them: use "remove", or leave
 #   it out
-# TODO pages.conf:14: SSL_GET: keepalived retries a failed check after 3s (delay_before_retry), and an agent after the
-#   interval of 15s: adjust interval or fall to detect a failure as fast
-# TODO pages.conf:25: digest 00112233445566778899aabbccddeeff: no check compares the page's MD5: say in expected_body
-#   what has to be in it
 # its quorum is 4, the sum of all weights, as with keepalived
-# pages.conf:19: regex "state: (ready|busy)": it has to be in the page: keepalived finds it in the header of some
-#   answers, too
+# pages.conf:19: regex "state: (ready|busy)": only the body is searched: keepalived also searches the header of some
+#   responses
 # Not needed here: enable_sni (line 15)
 resource "lvs_virtual_server" "https" {
   name              = "https"
@@ -36,16 +32,23 @@ resource "lvs_virtual_server" "https" {
   scheduler_flags   = ["mh-port"]
   forwarding_method = "dr"
   health_check = {
-    interval = "15s"
-    timeout  = "4s"
-    fall     = 5
+    interval       = "15s"
+    timeout        = "4s"
+    fall           = 5
+    retry_interval = "3s"
     http = {
-      tls                 = { verify = false }
-      path                = "/ready?full=1"
-      host                = "www.example.com"
-      expected_status     = ["200", "204-206"]
-      expected_match      = "(?i)state: (ready|busy)"
-      additional_requests = [{ path = "/news", host = "news.example.com" }]
+      tls             = { verify = false }
+      path            = "/ready?full=1"
+      host            = "www.example.com"
+      expected_status = ["200", "204-206"]
+      expected_match  = "(?i)state: (ready|busy)"
+      additional_requests = [
+        {
+          path            = "/news"
+          host            = "news.example.com"
+          expected_digest = "00112233445566778899aabbccddeeff"
+        },
+      ]
     }
   }
   initial_state = "up"

@@ -19,18 +19,17 @@ provider "lvs" {
 # virtual_server 192.0.2.19 25 (sorry-server.conf:1)
 # TODO sorry-server.conf:5: sorry_server 192.0.2.70 25: left out, because it is one of the real servers: when all checks
 #   fail, nobody answers any more; use another machine
-# TODO sorry-server.conf:8, 14: SMTP_CHECK: keepalived retries a failed check after 1s (delay_before_retry), and an
-#   agent after the interval of 20s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "smtp" {
   name              = "smtp"
   address           = "192.0.2.19"
   port              = 25
   forwarding_method = "nat"
   health_check = {
-    interval = "20s"
-    timeout  = "6s"
-    fall     = 2
-    smtp     = { hello = "d1.example.com" }
+    interval       = "20s"
+    timeout        = "6s"
+    fall           = 2
+    retry_interval = "1s"
+    smtp           = { hello = "d1.example.com" }
   }
   initial_state = "up"
   on_failure    = "remove"

@@ -1,5 +1,4 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -33,8 +32,6 @@ resource "lvs_vrrp_instance" "dns" {
 }
 
 # virtual_server 192.0.2.36 5353 (unicast.d1.conf:16)
-# TODO unicast.d1.conf:24, 30, unicast.d2.conf:24, 30: TCP_CHECK: keepalived retries a failed check after 1s
-#   (delay_before_retry), and an agent after the interval of 2s: adjust interval or fall to detect a failure as fast
 resource "lvs_virtual_server" "port_5353_udp" {
   name              = "port-5353-udp"
   address           = "192.0.2.36"
@@ -43,7 +40,7 @@ resource "lvs_virtual_server" "port_5353_udp" {
   scheduler         = "rr"
   forwarding_method = "nat"
   one_packet        = true
-  health_check      = { fall = 2, tcp = { port = 80 } }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = { port = 80 } }
   initial_state     = "up"
   on_failure        = "remove"
 }

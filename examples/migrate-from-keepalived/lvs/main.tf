@@ -38,14 +38,13 @@ resource "lvs_vrrp_instance" "web" {
 }
 
 # virtual_server 192.0.2.100 80 (d1/keepalived.conf:20)
-# Not needed here: delay_before_retry 2 (line 22, d2/keepalived.conf:22)
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.100"
   port              = 80
   scheduler         = "wrr"
   forwarding_method = "dr"
-  health_check      = { fall = 2, http = { expected_status = ["200"] } }
+  health_check      = { fall = 2, retry_interval = "3s", http = { expected_status = ["200"] } }
   initial_state     = "up"
   on_failure        = "remove"
 }
@@ -58,15 +57,14 @@ resource "lvs_real_server" "http" {
   weight         = each.value
 }
 
-# virtual_server 192.0.2.100 5672 (d1/keepalived.conf:49)
-# Not needed here: delay_before_retry 2 (line 51, d2/keepalived.conf:51)
+# virtual_server 192.0.2.100 5672 (d1/keepalived.conf:48)
 resource "lvs_virtual_server" "amqp" {
   name              = "amqp"
   address           = "192.0.2.100"
   port              = 5672
   forwarding_method = "dr"
   persistence       = { timeout = "10m" }
-  health_check      = { fall = 2, tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
 }

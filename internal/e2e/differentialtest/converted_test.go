@@ -99,7 +99,10 @@ func (f fields) convertedInstance(r instance) {
 		"advert_int", text(v.AdvertisementInterval.Std()), "sync_group", v.SyncGroup, "preempt", text(v.Preempt), "preempt_delay", text(v.PreemptDelay.Std()),
 		"accept", text(v.AcceptMode), "authentication", authentication, "garp_delay", text(v.GARP.Delay.Std()), "garp_repeat", text(v.GARP.Repeat),
 		"garp_refresh", text(v.GARP.Refresh.Std()), "garp_refresh_repeat", text(v.GARP.RefreshRepeat), "virtual_mac", text(v.VirtualMAC),
-		"dont_track_primary", "false", "down_timer_adverts", "3", "virtual_rules", "false")
+		"dont_track_primary", text(v.TrackPrimaryInterface != nil && !*v.TrackPrimaryInterface), "down_timer_adverts", "3")
+	for _, r := range v.Rules() {
+		f.addRule(r)
+	}
 	for name, hook := range v.Notify {
 		target := f
 		name, ofGroup := strings.CutPrefix(name, "group-")
@@ -121,6 +124,9 @@ func (f fields) convertedInstance(r instance) {
 		via := ""
 		if route.Via.IsValid() {
 			via = route.Via.String()
+		}
+		if route.AnyInterface {
+			route.Interface = interfaceOf(via)
 		}
 		f.addRoute(route.Destination, string(route.Type), via, route.Interface, route.Metric, route.Table, "")
 	}
@@ -193,7 +199,7 @@ func (f fields) convertedServer(e endpoint, v *spec.VirtualServer, server resour
 		c.setAll(hasCheck, "true", "interval", text(h.Interval.Std()), "timeout", checkTimeout(h.Timeout.Std()), "fall", text(h.Fall),
 			"on_failure", text(action == spec.Quiesce), "ha_suspend", text(h.OnlyWhenActive))
 		if h.Fall > 1 {
-			c.set("retry_delay", text(h.Interval.Std()))
+			c.set("retry_delay", text(cmp.Or(h.RetryInterval, &h.Interval).Std()))
 		}
 		return c
 	}
@@ -229,6 +235,8 @@ func (f fields) convertedServer(e endpoint, v *spec.VirtualServer, server resour
 		for i, request := range append([]spec.AdditionalRequest{{HTTPRequest: c.HTTPRequest}}, c.AdditionalRequests...) {
 			get.addRequest(i, request.Path, request.Host, request.ExpectedStatus)
 			get.addToRequest(i, "regex", request.ExpectedMatch)
+			get.addToRequest(i, "regex_no_match", request.UnexpectedMatch)
+			get.addToRequest(i, "digest", string(request.ExpectedDigest))
 		}
 	}
 }

@@ -155,9 +155,12 @@ func (f fields) addCheck(s, service, host string) {
 				codes = append(codes, spec.StatusRange{First: number(first), Last: number(cmp.Or(last, first))})
 			}
 			f.addRequest(i, find(u, `url = (\S+)`), cmp.Or(find(u, `Virtual host = (\S+)`), find(s, `Virtualhost = (\S+)`), host), codes)
-			for field, value := range map[string]string{"digest": find(u, `digest = (\S+)`), "regex": find(u, `Regex = "(.*)"`), "regex_no_match": find(u, `Regex (no match)`)} {
-				f.addToRequest(i, field, value)
+			match := "regex"
+			if strings.Contains(u, "Regex no match") {
+				match = "regex_no_match"
 			}
+			f.addToRequest(i, match, find(u, `Regex = "(.*)"`))
+			f.addToRequest(i, "digest", find(u, `digest = (\S+)`))
 		}
 	}
 }

@@ -2,10 +2,14 @@ package differentialtest
 
 import (
 	"cmp"
+	"fmt"
+	"math"
 	"net/netip"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // sections splits a dump at the lines that match. A section ends at the next one, or at a top-level heading.
@@ -122,7 +126,10 @@ func (f fields) addInstance(s string, owner bool) {
 		"garp_delay", text(duration(find(s, `ARP delay = (\d+)`), "s")), "garp_repeat", find(s, `ARP repeat = (\d+)`),
 		"garp_refresh", text(duration(find(s, `ARP refresh = (\d+)`), "s")), "garp_refresh_repeat", find(s, `ARP refresh repeat = (\d+)`),
 		"virtual_mac", has(s, "Use VMAC, ")+find(s, ` MAC = (\S+)`), "dont_track_primary", has(s, "interface tracking disabled"),
-		"down_timer_adverts", find(s, `Down timer adverts = (\d+)`), "virtual_rules", has(s, "Virtual Rules"))
+		"down_timer_adverts", find(s, `Down timer adverts = (\d+)`))
+	for _, one := range entries(s, "Virtual Rules") {
+		f.addDumpedRule(one)
+	}
 	if strings.Contains(s, "ARP refresh repeat = 0\n") { // a refresh sends nothing
 		f.setAll("garp_refresh", "0s", "garp_refresh_repeat", "1")
 	}
@@ -139,11 +146,7 @@ func (f fields) addInstance(s string, owner bool) {
 	f.set("advertised", addressList(advertised))
 	for _, one := range entries(s, "Virtual Routes") {
 		via, dev := find(one, `via inet6? (\S+)`), find(one, ` dev (\S+)`)
-		for name, network := range networks { // the kernel finds the gateway's interface
-			if dev == "" && strings.HasPrefix(via, network) {
-				dev = name
-			}
-		}
+		dev = cmp.Or(dev, interfaceOf(via))
 		f.addRoute(prefix(find(one, `^\w+ (?:[a-z]+ )?(\S+)`)), find(one, `^\w+ ([a-z]+) `), via, dev, number(find(one, `metric (\d+)`)),
 			cmp.Or(number(find(one, `table (\d+)`)), 254), find(one, `(mtu \d+)`))
 	}
@@ -179,6 +182,36 @@ func (f fields) addAddress(p netip.Prefix, dev, scope, label string) {
 	}
 	f.addToSet("address", item, p.String()+" dev "+dev+" scope "+scope)
 }
+
+// interfaceOf returns the interface that the kernel finds for a gateway, or "".
+func interfaceOf(gateway string) string {
+	for name, network := range networks {
+		if strings.HasPrefix(gateway, network) {
+			return name
+		}
+	}
+	return ""
+}
+
+func (f fields) addDumpedRule(line string) {
+	r := spec.VirtualRule{
+		Family: spec.IPv4, Priority: number(find(line, `priority (\d+)`)), Table: number(find(line, `lookup (\d+)`)),
+		InputInterface: find(line, `iif (\S+)`), OutputInterface: find(line, `oif (\S+)`),
+	}
+	for word, p := range map[string]*netip.Prefix{"from": &r.From, "to": &r.To} {
+		if written := find(line, `\b`+word+` (\d\S*)`); written != "" {
+			*p = prefix(written)
+			r.Family = spec.FamilyOf(p.Addr())
+		}
+	}
+	if _, mark, marked := strings.Cut(line, "fwmark "); marked {
+		r.FirewallMask = math.MaxUint32
+		_, _ = fmt.Sscanf(mark, "0x%x/0x%x", &r.FirewallMark, &r.FirewallMask) // the mask is optional
+	}
+	f.addRule(r)
+}
+
+func (f fields) addRule(r spec.VirtualRule) { f.addToSet("rule", "", fmt.Sprintf("%+v", r)) }
 
 func (f fields) addRoute(to netip.Prefix, kind, via, dev string, metric, table int, more string) {
 	item := to.Addr().String()

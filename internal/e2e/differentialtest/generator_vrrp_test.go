@@ -90,7 +90,8 @@ func (g *generator) instance(name string, number int) node {
 		g.some(30, "advert_int #<1|2|0.5|1.4|0.104|50>", "version #<2|3>", "nopreempt", "preempt_delay #<5|0.5>"),
 		g.some(10, garpTemplates...), g.some(6, "preempt", "accept", "no_accept", "strict_mode ?", "use_vmac<|| vm"+name+"| vm"+name+" 02:00:00:00:00:0"+name+">"),
 		g.some(3, "dont_track_primary", "down_timer_adverts 5", "lvs_sync_daemon_interface eth2", "promote_secondaries"),
-		g.maybe(3, g.list("virtual_rules", g.one("from 10.9.0.0/16 table 9 priority 9"))...),
+		g.maybe(15, g.list("virtual_rules", g.some(50, "from <10.9.0.0/16|10.9.0.1|2001:db8:9::/48> table <9|0x10>< priority 9| preference 10|>",
+			"<to 10.8.0.0/16|fwmark 0x20|fwmark 4/0xc|iif eth2|iif eth1 no_track|oif eth2> lookup <7|main>< order 20|>"))...),
 		g.maybe(40, g.block(object{}, "authentication", g.some(90, "auth_type "+g.usually("PASS", "AH", "pass"), "auth_pass <lantern|a-long-password>"))),
 		unicast, routes, g.trackers(), g.notifications())
 }

@@ -1,0 +1,296 @@
+package keepalived
+
+import (
+	"cmp"
+	"net/netip"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// completeChecks makes one health check of all checks of a server. It belongs to the service where all servers have the
+// same one.
+func (v *service) completeChecks(d *director) (checked bool) {
+	for _, r := range v.servers {
+		r.HealthCheck = r.health(v, d)
+		v.remarks = append(v.remarks, r.remarks...)
+		for _, c := range r.checks {
+			v.remarks = append(v.remarks, c.remarks...)
+		}
+		r.completeAlpha(v)
+		checked = checked || r.HealthCheck != nil
+	}
+	v.unused(&v.remarks)
+	for _, r := range v.servers {
+		r.unused(&v.remarks)
+		for _, c := range r.checks {
+			c.unused(&v.remarks)
+		}
+	}
+	if !checked {
+		return false
+	}
+	first := v.servers[0].HealthCheck
+	if first != nil && !slices.ContainsFunc(v.servers, func(r *server) bool { return r.HealthCheck == nil || !reflect.DeepEqual(first, r.HealthCheck) }) {
+		v.HealthCheck = first
+		for _, r := range v.servers {
+			r.HealthCheck = nil
+		}
+	}
+	return true
+}
+
+// completeAlpha makes a server start as down if any of its checks does.
+func (r *server) completeAlpha(v *service) {
+	if slices.ContainsFunc(r.checks, func(c *check) bool { return c.alpha != nil }) {
+		r.alpha = new(slices.ContainsFunc(r.checks, func(c *check) bool { return c.runs && *cmp.Or(c.alpha, r.alpha, &v.alpha) }))
+	}
+}
+
+func (r *server) health(v *service, d *director) *spec.HealthCheck {
+	var all *spec.HealthCheck
+	var included []*check
+	for _, c := range r.checks {
+		one := c.health(r, v, d)
+		switch c.runs = one != nil; {
+		case one == nil:
+			continue
+		case all == nil:
+			all = one
+		case !addKind(all, one):
+			c.leave(c.at, "left out: a server has one check of each kind; write a check script for the second")
+			continue
+		default:
+			if one.Source != all.Source {
+				c.differ(c.at, "all checks of a server have one source: %q counts, and not %q", all.Source, one.Source)
+			}
+			if one.FirewallMark != all.FirewallMark {
+				c.differ(c.at, "all checks of a server have one firewall mark: %d counts, and not %d", all.FirewallMark, one.FirewallMark)
+			}
+			if one.Interval != all.Interval || one.Timeout != all.Timeout || one.Fall != all.Fall {
+				all.Interval, all.Timeout, all.Fall = max(all.Interval, one.Interval), max(all.Timeout, one.Timeout), max(all.Fall, one.Fall)
+				c.differ(c.at, "all checks of a server have one interval, timeout and fall: %s, %s and %d", short(all.Interval), short(all.Timeout), all.Fall)
+			}
+		}
+		included = append(included, c)
+	}
+	if all != nil {
+		all.RetryInterval = retryInterval(included, r.timing.or(v.timing), all.Interval)
+	}
+	return all
+}
+
+// retryInterval returns the longest delay_before_retry of the checks that retry, or nil if that is the interval.
+func retryInterval(checks []*check, outer timing, interval spec.Duration) *spec.Duration {
+	const shortest, longest = spec.Duration(10 * time.Millisecond), spec.Duration(24 * time.Hour)
+	var common spec.Duration
+	for _, c := range checks {
+		t := c.timing.or(outer)
+		if *cmp.Or(t.retry, &c.defaults.retries) == 0 {
+			continue
+		}
+		t.took(saidRetryDelay)
+		at := cmp.Or(t.said[saidRetryDelay], c.at)
+		written := *cmp.Or(t.retryDelay, new(cmp.Or(spec.Duration(c.defaults.retryDelay), *cmp.Or(t.loop, new(defaultLoop)))))
+		delay := min(max(written, shortest), longest)
+		switch {
+		case delay != written:
+			c.differ(at, "the retry delay is out of range: %s is used", short(delay))
+		case delay == interval && at != c.at:
+			c.idle(at, "it equals the interval")
+		}
+		if common != 0 && delay != common {
+			c.differ(c.at, "all checks of a server have one retry_interval: %s", short(max(common, delay)))
+		}
+		common = max(common, delay)
+	}
+	if common == 0 || common == interval {
+		return nil
+	}
+	return &common
+}
+
+// addKind puts the kind of one health check into another, unless that has it.
+func addKind(all, one *spec.HealthCheck) bool {
+	switch {
+	case one.TCP != nil && all.TCP == nil:
+		all.TCP = one.TCP
+	case one.HTTP != nil && all.HTTP == nil:
+		all.HTTP = one.HTTP
+	case one.SMTP != nil && all.SMTP == nil:
+		all.SMTP = one.SMTP
+	case one.DNS != nil && all.DNS == nil:
+		all.DNS = one.DNS
+	case one.UDP != nil && all.UDP == nil:
+		all.UDP = one.UDP
+	case one.Ping != nil && all.Ping == nil:
+		all.Ping = one.Ping
+	case one.Script != nil && all.Script == nil:
+		all.Script = one.Script
+	default:
+		return false
+	}
+	return true
+}
+
+// health returns the check as a health check with this kind alone, or nil.
+func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
+	h := c.HealthCheck
+	t := c.timing.or(r.timing).or(v.timing)
+	h.Interval, h.Timeout, h.Rise, h.OnlyWhenActive = defaultLoop, defaultTimeout, 1, v.onlyWhenActive
+	if t.loop != nil {
+		h.Interval = *t.loop
+	}
+	if t.timeout != nil {
+		h.Timeout = *t.timeout
+	}
+	h.Fall = c.defaults.retries + 1
+	if t.retry != nil {
+		h.Fall = *t.retry + 1
+	}
+	port := c.port
+	switch {
+	case port != nil || c.kind == "PING_CHECK" || c.kind == "MISC_CHECK":
+	case r.checkPort != 0:
+		port = &r.checkPort
+	case r.port == 0:
+		c.leave(c.at, "left out: it has no port to go to; give it one")
+		return nil
+	default:
+		c.differ(c.at, "it has no port, so keepalived connects to port 0 and always fails: an agent checks port %d", r.port)
+	}
+	if h.Source = c.sourceInterface; c.sourceAddress.IsValid() {
+		if h.Source = c.sourceAddress.String(); c.sourceInterface != "" {
+			c.differ(c.at, "bind_if is omitted: a check has an address or an interface as its source, not both")
+		}
+	}
+	// The server's own address and port need not be said, so that one check may be that of all servers.
+	if port != nil && *port == r.port {
+		port = nil
+	}
+	if c.address == r.address {
+		c.address = netip.Addr{}
+	}
+	switch {
+	case h.TCP != nil:
+		h.TCP.Address, h.TCP.Port = c.address, port
+	case h.HTTP != nil:
+		if !c.completeHTTP(r, v) {
+			return nil
+		}
+		h.HTTP = c.HTTP
+		h.HTTP.Address, h.HTTP.Port = c.address, port
+	case h.SMTP != nil:
+		h.SMTP.Address, h.SMTP.Port = c.address, port
+	case h.DNS != nil:
+		h.DNS.Address, h.DNS.Port = c.address, port
+	case h.UDP != nil:
+		h.UDP.Address, h.UDP.Port = c.address, port
+	case h.Ping != nil:
+		h.Ping.Address = c.address
+	default:
+		one := c.scriptHealth(h, r, v, d)
+		if one != nil {
+			t.took(saidLoop)
+			t.took(saidRetry)
+		}
+		return one
+	}
+	for _, what := range []int{saidLoop, saidTimeout, saidRetry} {
+		t.took(what)
+	}
+	return c.inTime(h)
+}
+
+// inTime makes the interval longer than the timeout. keepalived needs no such rule: its interval starts when a check ends.
+func (c *check) inTime(h spec.HealthCheck) *spec.HealthCheck {
+	const margin = spec.Duration(10 * time.Millisecond)
+	if h.Timeout == h.Interval && h.Timeout > margin {
+		h.Timeout -= margin
+	}
+	if h.Timeout >= h.Interval {
+		longer := h.Timeout + spec.Duration(time.Second)
+		c.differ(c.at, "its interval is %s instead of %s, because it must exceed the timeout of %s: to detect a failure as fast as before, lower both", short(longer), short(h.Interval), short(h.Timeout))
+		h.Interval = longer
+	}
+	return &h
+}
+
+// scriptHealth is the health check of a MISC_CHECK, or nil where its program cannot run.
+func (c *check) scriptHealth(h spec.HealthCheck, r *server, v *service, d *director) *spec.HealthCheck {
+	switch {
+	case c.script == nil:
+		c.look(c.at, "keepalived ignores it: it runs nothing")
+		return nil
+	case c.script.shell != "":
+		c.leave(c.at, "left out, so the server counts as healthy: %s", needsShell)
+		return nil
+	}
+	if h.Timeout = *cmp.Or(v.loop, new(defaultLoop)); c.limit != nil && *c.limit > 0 {
+		h.Timeout = *c.limit
+	}
+	if len(c.script.command) > 0 {
+		c.script.command = forEachServer(c.script.command, r)
+	}
+	h.Script = &spec.ScriptCheck{Name: d.checkScript(c), DynamicWeight: c.dynamic}
+	return c.inTime(h)
+}
+
+// checkScript returns the name of the check script for a program with its arguments.
+func (d *director) checkScript(c *check) string {
+	run := use{program: *c.script, at: c.scriptAt}
+	if c.user != nil {
+		run.user = userOf(c, c.user, c.user.words[1:])
+	}
+	for _, s := range d.scripts {
+		if s.at == nil && slices.Equal(s.Command, c.script.command) && s.Process == c.script.process.Process {
+			if last := s.programs[len(s.programs)-1]; last.user != run.user {
+				s.use(run)
+			}
+			return s.name
+		}
+	}
+	base := c.script.process.Process
+	if base == "" {
+		base = path.Base(c.script.command[0])
+	}
+	taken := map[string]bool{}
+	for _, s := range d.scripts {
+		taken[objectName(s.name)] = true
+	}
+	s := &script{CheckScript: spec.DefaultCheckScript(), tracked: true}
+	s.Timeout = s.Interval
+	s.name = unique(objectName(strings.TrimSuffix(path.Base(base), path.Ext(base))), taken)
+	s.Command, s.Processes = c.script.command, c.script.process
+	s.use(run)
+	d.scripts = append(d.scripts, s)
+	return s.name
+}
+
+// completeHTTP puts the requests together, and reports whether there is one.
+func (c *check) completeHTTP(r *server, v *service) bool {
+	if len(c.requests) == 0 {
+		c.look(c.at, "keepalived ignores it: it has no url with a path")
+		return false
+	}
+	get := *c.HTTP
+	get.AdditionalRequests = nil
+	for i, request := range c.requests {
+		for _, host := range []string{c.host, r.virtualHost, v.virtualHost} {
+			if request.Host == "" {
+				request.Host = host
+			}
+		}
+		if i == 0 {
+			get.HTTPRequest = request
+			continue
+		}
+		get.AdditionalRequests = append(get.AdditionalRequests, spec.AdditionalRequest{HTTPRequest: request})
+	}
+	c.HTTP = &get
+	return true
+}
