@@ -63,6 +63,22 @@ func TestRetryIntervalStartsWhenTheFailedCheckEnds(t *testing.T) {
 	})
 }
 
+func TestRoundThatOutlastsTheIntervalIsFollowedByAPause(t *testing.T) {
+	t.Parallel()
+	long := checked(retried(), func(v *spec.HealthCheck) {
+		v.Interval, v.Timeout, v.RetryInterval = spec.Duration(2*time.Second), spec.Duration(5*time.Second), new(spec.Duration(time.Second))
+	})
+	onBench(t, long, func(b bench) {
+		b.pass(3 * time.Second)
+		b.prober.slow(ofOne, 3*time.Second)
+		b.pass(5 * time.Second)
+		b.wantServer(key(one), spec.Healthy, "")
+		b.prober.slow(ofOne, time.Hour)
+		b.pass(28 * time.Second)
+		b.wantTimes(ofOne, atSeconds(0, 2, 4, 9, 15, 21, 28, 35)...)
+	})
+}
+
 func TestRetryIntervalAppliesToAStuckCheck(t *testing.T) {
 	t.Parallel()
 	onBench(t, retried(), func(b bench) {

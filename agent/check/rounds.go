@@ -276,10 +276,12 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 
 // scheduleNext schedules the round after one that has ended now.
 func (c *Checker) scheduleNext(s *series, now time.Time) {
-	if s.retries() {
+	switch gap := s.round.interval; {
+	case s.retries():
 		s.due = now.Add(s.round.retryInterval)
-	} else {
-		gap := s.round.interval
+	case s.round.retryInterval > 0 && s.round.timeout >= gap && now.Sub(s.lastDue) >= gap:
+		s.due = now.Add(gap) // the round was allowed to outlast the interval, so none was skipped
+	default:
 		if s.needsJitter {
 			// From now on the rounds are at a random point of the interval.
 			s.needsJitter, gap = false, time.Duration((0.5+c.jitter())*float64(gap))

@@ -80,6 +80,9 @@ func (r *server) health(v *service, d *director) *spec.HealthCheck {
 	}
 	if all != nil {
 		all.RetryInterval = retryInterval(included, r.timing.or(v.timing), all.Interval)
+		if all.RetryInterval == nil && all.Timeout >= all.Interval { // only then may a round outlast the interval
+			all.RetryInterval = new(all.Interval)
+		}
 	}
 	return all
 }
@@ -203,20 +206,6 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 	for _, what := range []int{saidLoop, saidTimeout, saidRetry} {
 		t.took(what)
 	}
-	return c.inTime(h)
-}
-
-// inTime makes the interval longer than the timeout. keepalived needs no such rule: its interval starts when a check ends.
-func (c *check) inTime(h spec.HealthCheck) *spec.HealthCheck {
-	const margin = spec.Duration(10 * time.Millisecond)
-	if h.Timeout == h.Interval && h.Timeout > margin {
-		h.Timeout -= margin
-	}
-	if h.Timeout >= h.Interval {
-		longer := h.Timeout + spec.Duration(time.Second)
-		c.differ(c.at, "its interval is %s instead of %s, because it must exceed the timeout of %s: to detect a failure as fast as before, lower both", short(longer), short(h.Interval), short(h.Timeout))
-		h.Interval = longer
-	}
 	return &h
 }
 
@@ -237,7 +226,7 @@ func (c *check) scriptHealth(h spec.HealthCheck, r *server, v *service, d *direc
 		c.script.command = forEachServer(c.script.command, r)
 	}
 	h.Script = &spec.ScriptCheck{Name: d.checkScript(c), DynamicWeight: c.dynamic}
-	return c.inTime(h)
+	return &h
 }
 
 // checkScript returns the name of the check script for a program with its arguments.

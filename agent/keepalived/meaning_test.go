@@ -88,14 +88,15 @@ func TestMeaningIsKeptOrATODO(t *testing.T) {
 			oneLine("virtual_server_group g { 192.0.2.1 25; 192.0.2.1 587 }; ") + checkedBy("group g", "192.0.2.2", "TCP_CHECK { connect_port 587 }"),
 			`port = 25 .* tcp = \{ port = 587 }.* port = 587 .* tcp = \{}`, "",
 		},
-		"retry delay":           {checkedBy(vip, server, "TCP_CHECK { retry 4; delay_before_retry 2 }"), `fall = 5 retry_interval = "2s"`, "TODO"},
-		"default retry delay":   {checkedBy(vip, server, "TCP_CHECK { }"), `retry_interval = "1s"`, "TODO"},
-		"two retry delays":      {checkedBy(vip, server, "TCP_CHECK { }; HTTP_GET { url { path / } }"), `TODO .* one retry_interval: 3s`, ""},
-		"time with a unit":      {checkedBy(vip, server, "TCP_CHECK { connect_timeout 3s }"), `TODO .* 3 microseconds.* timeout = "3s"`, ""},
-		"decimal firewall mark": {checkedBy("fwmark 010", "192.0.2.2", ""), `firewall_mark = 10 `, ""},
-		"two status lines":      {requestWith("status_code 204; status_code 301"), `expected_status = \["204", "301"]`, "TODO"},
-		"negated match":         {requestWith("regex down; regex_no_match"), `unexpected_match = "down"`, " expected_match"},
-		"digest":                {requestWith("digest 0123456789ABCDEF0123456789abcdef"), `expected_digest = "(0123456789abcdef){2}"`, "TODO"},
+		"retry delay":                 {checkedBy(vip, server, "TCP_CHECK { retry 4; delay_before_retry 2 }"), `fall = 5 retry_interval = "2s"`, "TODO"},
+		"default retry delay":         {checkedBy(vip, server, "TCP_CHECK { }"), `retry_interval = "1s"`, "TODO"},
+		"timeout beyond the interval": {checkedBy(vip, server, "TCP_CHECK { retry 0; connect_timeout 15 }"), `interval = "10s" timeout = "15s" fall = 1 retry_interval = "10s"`, "TODO"},
+		"two retry delays":            {checkedBy(vip, server, "TCP_CHECK { }; HTTP_GET { url { path / } }"), `TODO .* one retry_interval: 3s`, ""},
+		"time with a unit":            {checkedBy(vip, server, "TCP_CHECK { connect_timeout 3s }"), `TODO .* 3 microseconds.* timeout = "3s"`, ""},
+		"decimal firewall mark":       {checkedBy("fwmark 010", "192.0.2.2", ""), `firewall_mark = 10 `, ""},
+		"two status lines":            {requestWith("status_code 204; status_code 301"), `expected_status = \["204", "301"]`, "TODO"},
+		"negated match":               {requestWith("regex down; regex_no_match"), `unexpected_match = "down"`, " expected_match"},
+		"digest":                      {requestWith("digest 0123456789ABCDEF0123456789abcdef"), `expected_digest = "(0123456789abcdef){2}"`, "TODO"},
 	} {
 		text := textOf(convertTexts(t, tt.text))
 		if !regexp.MustCompile(tt.want).MatchString(text) || tt.not != "" && strings.Contains(text, tt.not) {

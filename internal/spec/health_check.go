@@ -14,7 +14,7 @@ import (
 // HealthCheck is how the real servers of a service are checked. Every kind that is named must pass.
 type HealthCheck struct {
 	Interval Duration `json:"interval" required:"false" doc:"default 2s; time between two checks of a server, from start to start; 10ms to 24h"`
-	Timeout  Duration `json:"timeout" required:"false" doc:"default 1s, or half the interval where that is 1s or less; a check without an answer by then has failed; less than the interval"`
+	Timeout  Duration `json:"timeout" required:"false" doc:"default 1s, or half the interval where that is 1s or less; a check without an answer by then has failed; less than the interval, unless retry_interval is set"`
 	Rise     int      `json:"rise" minimum:"1" maximum:"255" required:"false" default:"1" doc:"passes in a row that bring a server in"`
 	Fall     int      `json:"fall" minimum:"1" maximum:"255" required:"false" default:"3" doc:"failures in a row that take a server out"`
 	// RetryInterval is nil if failed checks are repeated at Interval.
@@ -94,8 +94,12 @@ func (v *HealthCheck) Validate() FieldErrors {
 	switch {
 	case v.Timeout <= 0:
 		errs.add("/timeout", "%s is no time to answer in: use more than 0s", v.Timeout)
+	case v.RetryInterval != nil:
+		if v.Timeout > Duration(maxCheckInterval) {
+			errs.add("/timeout", "%s is out of range: use at most %s", v.Timeout, maxCheckInterval)
+		}
 	case v.Timeout >= v.Interval:
-		errs.add("/timeout", "%s is not shorter than the interval of %s: use less", v.Timeout, v.Interval)
+		errs.add("/timeout", "%s is not shorter than the interval of %s: use less, or set retry_interval", v.Timeout, v.Interval)
 	}
 	errs.inARow(v.Rise, v.Fall)
 	if v.kinds() == nil {

@@ -273,8 +273,8 @@ func TestValidateHealthCheck(t *testing.T) {
 		"too fast":                       {rhythm(9*time.Millisecond, 8*time.Millisecond), one("/interval", "9ms is out of range: use 10ms to 24h0m0s")},
 		"too slow":                       {rhythm(25*time.Hour, time.Second), one("/interval", "25h0m0s is out of range: use 10ms to 24h0m0s")},
 		"no timeout":                     {rhythm(time.Second, 0), one("/timeout", "0s is no time to answer in: use more than 0s")},
-		"timeout beyond":                 {rhythm(time.Second, 1001*time.Millisecond), one("/timeout", "1.001s is not shorter than the interval of 1s: use less")},
-		"timeout as long":                {rhythm(time.Second, time.Second), one("/timeout", "1s is not shorter than the interval of 1s: use less")},
+		"timeout beyond":                 {rhythm(time.Second, 1001*time.Millisecond), one("/timeout", "1.001s is not shorter than the interval of 1s: use less, or set retry_interval")},
+		"timeout as long":                {rhythm(time.Second, time.Second), one("/timeout", "1s is not shorter than the interval of 1s: use less, or set retry_interval")},
 		"rise and fall":                  {func(v *HealthCheck) { v.Rise, v.Fall = 256, -1 }, FieldErrors{{"/rise", "256 is out of range: use 1 to 255"}, {"/fall", "-1 is out of range: use 1 to 255"}}},
 		"what TCP is to send and expect": {func(v *HealthCheck) { v.TCP = &TCPCheck{Send: strings.Repeat("a", 4096), Expect: "b"} }, nil},
 		"what TCP cannot": {func(v *HealthCheck) {

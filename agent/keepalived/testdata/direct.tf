@@ -89,10 +89,11 @@ resource "lvs_virtual_server" "mark_7" {
   forwarding_method = "dr"
   persistence       = { timeout = "1m", prefix_length = 24 }
   health_check = {
-    interval = "10s"
-    timeout  = "9.99s"
-    fall     = 1
-    script   = { name = lvs_check_script.answers.name }
+    interval       = "10s"
+    timeout        = "10s"
+    fall           = 1
+    retry_interval = "10s"
+    script         = { name = lvs_check_script.answers.name }
   }
   initial_state = "up"
   on_failure    = "remove"

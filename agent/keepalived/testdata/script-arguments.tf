@@ -24,8 +24,6 @@ resource "lvs_check_script" "check" {
 }
 
 # virtual_server 192.0.2.15 1812 (script-arguments.conf:1)
-# TODO script-arguments.conf:8, 14: MISC_CHECK: its interval is 16s instead of 10s, because it must exceed the timeout
-#   of 15s: to detect a failure as fast as before, lower both
 resource "lvs_virtual_server" "radius_udp" {
   name              = "radius-udp"
   address           = "192.0.2.15"
@@ -42,19 +40,21 @@ resource "lvs_real_server" "radius_udp" {
     "192.0.2.66" = {
       port = 1812
       health_check = {
-        interval = "16s"
-        timeout  = "15s"
-        fall     = 1
-        script   = { name = lvs_check_script.check.name }
+        interval       = "10s"
+        timeout        = "15s"
+        fall           = 1
+        retry_interval = "10s"
+        script         = { name = lvs_check_script.check.name }
       }
     }
     "192.0.2.67" = {
       port = 11812
       health_check = {
-        interval = "16s"
-        timeout  = "15s"
-        fall     = 1
-        script   = { name = lvs_check_script.check.name, dynamic_weight = true }
+        interval       = "10s"
+        timeout        = "15s"
+        fall           = 1
+        retry_interval = "10s"
+        script         = { name = lvs_check_script.check.name, dynamic_weight = true }
       }
     }
   }

@@ -25,7 +25,7 @@ type sample struct {
 const samplesFolder = "../../../agent/keepalived/testdata"
 
 // pace matches TODOs about how soon a failure is detected. The test compares only settled states.
-var pace = regexp.MustCompile(`^(its interval is|it runs every|all checks of a server have one interval)`)
+var pace = regexp.MustCompile(`^(it runs every|all checks of a server have one interval)`)
 
 // samples returns the samples that convert whole: nobody has to decide anything. That agent.hcl
 // has to name a program is no decision, and the test does it.

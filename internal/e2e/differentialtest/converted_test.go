@@ -196,7 +196,7 @@ func (f fields) convertedServer(e endpoint, v *spec.VirtualServer, server resour
 	check := func(kind string) fields {
 		c := f
 		c.check = kind
-		c.setAll(hasCheck, "true", "interval", text(h.Interval.Std()), "timeout", checkTimeout(h.Timeout.Std()), "fall", text(h.Fall),
+		c.setAll(hasCheck, "true", "interval", text(h.Interval.Std()), "timeout", text(h.Timeout.Std()), "fall", text(h.Fall),
 			"on_failure", text(action == spec.Quiesce), "ha_suspend", text(h.OnlyWhenActive))
 		if h.Fall > 1 {
 			c.set("retry_delay", text(cmp.Or(h.RetryInterval, &h.Interval).Std()))

@@ -130,14 +130,14 @@ func (f fields) addCheck(s, service, host string) {
 	kind := strings.TrimRight(f.check, "+")
 	if kind == "script" {
 		timeout := cmp.Or(duration(find(s, ` timeout = (\d+)`), "s"), duration(find(service, `delay_loop = (\S+)`), "s"))
-		f.setAll("command", find(s, `script = (.*)`), "timeout", checkTimeout(timeout), "dynamic", has(s, "dynamic = YES"))
+		f.setAll("command", find(s, `script = (.*)`), "timeout", text(timeout), "dynamic", has(s, "dynamic = YES"))
 		return
 	}
 	target := find(s, `Dest = \[(.*)\]`)
 	if kind != "ping" {
 		target += " " + text(number(find(s, `Dest = .*\]:(\d+)`)))
 	}
-	f.setAll("target", target, "timeout", checkTimeout(duration(find(s, `Timeout = (\S+)`), "s")),
+	f.setAll("target", target, "timeout", text(duration(find(s, `Timeout = (\S+)`), "s")),
 		"source", find(s, `Bind to = \[(.*)\]`)+find(s, `Bind i/f = (\S+)`), "mark", text(number(find(s, `Mark = (\d+)`))))
 	switch kind {
 	case "smtp":

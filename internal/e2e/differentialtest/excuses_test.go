@@ -65,7 +65,7 @@ var excuses = map[string][]excuse{
 
 	hasCheck:      {{anyCheck, `one check of each kind|it has no port to go to`}},
 	"alpha":       {{anyCheck, `it has no port to go to`}},
-	"interval":    {{"delay_loop", microseconds + "|" + overLimit}, {anyCheck, `its interval is`}, mergedChecks},
+	"interval":    {{"delay_loop", microseconds + "|" + overLimit}, mergedChecks},
 	"timeout":     {{"connect_timeout|delay_loop", microseconds}, {"delay_loop", overLimit}, mergedChecks},
 	"fall":        {{"retry|nb_get_retry", overLimit}, mergedChecks},
 	"retry_delay": {{"delay_before_retry|delay_loop|" + anyCheck, `the retry delay is out of range|have one retry_interval`}, {"delay_before_retry|delay_loop", microseconds + "|" + overLimit}, mergedChecks},

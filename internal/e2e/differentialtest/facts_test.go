@@ -79,9 +79,6 @@ const global = "global"
 
 func text[T bool | int | int64 | time.Duration](value T) string { return fmt.Sprint(value) }
 
-// checkTimeout rounds to 100 ms: an agent needs a timeout below the interval, so convert shortens an equal one by 10 ms.
-func checkTimeout(d time.Duration) string { return text(d.Round(100 * time.Millisecond)) }
-
 // serviceOwner returns the virtual_server that the generator gives an address or a firewall mark.
 func serviceOwner(a netip.Addr, mark int) string {
 	if mark == 0 {

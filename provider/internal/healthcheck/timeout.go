@@ -20,8 +20,8 @@ func checkTimeoutAttribute(usual spec.Duration) schema.Attribute {
 		Optional:      true,
 		Computed:      true, // planned from the interval when omitted, so it is never unknown alone
 		PlanModifiers: []planmodifier.String{checkTimeoutFromInterval{}, attribute.UseStateForEqualDuration()},
-		MarkdownDescription: "A check without an answer by then has failed: more than `0s`, less than `interval`. " +
-			"The default is `" + usual.String() +
+		MarkdownDescription: "A check without an answer by then has failed: more than `0s`, and less than `interval` " +
+			"unless `retry_interval` is set. The default is `" + usual.String() +
 			"`, or half of `interval` where that is `1s` or less.",
 	}
 }
