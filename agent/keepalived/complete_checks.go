@@ -79,7 +79,7 @@ func (r *server) health(v *service, d *director) *spec.HealthCheck {
 		included = append(included, c)
 	}
 	if all != nil {
-		all.RetryInterval = retryInterval(included, r.timing.or(v.timing), all.Interval)
+		all.RetryInterval = retryInterval(included, r.or(v.timing), all.Interval)
 		if all.RetryInterval == nil && all.Timeout >= all.Interval { // only then may a round outlast the interval
 			all.RetryInterval = new(all.Interval)
 		}
@@ -92,7 +92,7 @@ func retryInterval(checks []*check, outer timing, interval spec.Duration) *spec.
 	const shortest, longest = spec.Duration(10 * time.Millisecond), spec.Duration(24 * time.Hour)
 	var common spec.Duration
 	for _, c := range checks {
-		t := c.timing.or(outer)
+		t := c.or(outer)
 		if *cmp.Or(t.retry, &c.defaults.retries) == 0 {
 			continue
 		}

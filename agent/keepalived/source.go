@@ -52,7 +52,7 @@ func readFile(name string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration: %w", err)
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }()
 	text, err := io.ReadAll(io.LimitReader(file, maxInput+1)) // a pipe has no size
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration: %w", err)

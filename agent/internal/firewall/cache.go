@@ -111,7 +111,7 @@ func readGeneration(last generation) generation {
 	if err != nil {
 		return g
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	const headerSize = 4 // struct nfgenmsg
 	replies, err := conn.Execute(netlink.Message{
 		Header: netlink.Header{Type: unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_GETGEN, Flags: netlink.Request},
