@@ -28,12 +28,12 @@ type tree struct {
 	known bool
 	// root is the local directory that stands for the director's /.
 	root string
-	// alone means that no other director is converted, so this host may be the director.
-	alone bool
+	// single means that no other director is converted, so this host may be the director.
+	single bool
 }
 
-func treeOf(file string, alone bool) tree {
-	t := tree{top: dualPath{filepath.Dir(file), homes[1]}, root: filepath.Dir(file), alone: alone}
+func treeOf(file string, single bool) tree {
+	t := tree{top: dualPath{filepath.Dir(file), homes[1]}, root: filepath.Dir(file), single: single}
 	dir, _ := filepath.Abs(t.top.local) // without it, the directory counts as a copy
 	for _, home := range homes {
 		if root, is := strings.CutSuffix(dir, home); is {
@@ -131,7 +131,7 @@ func (r *lineReader) find(s *statement, pattern string) []dualPath {
 		r.look(s, "%q is not a valid pattern: %v", pattern, err)
 		return nil
 	}
-	if len(files) == 0 && r.tree.alone && filepath.IsAbs(pattern) {
+	if len(files) == 0 && r.tree.single && filepath.IsAbs(pattern) {
 		if files, _ = glob(dualPath{"/", "/"}, pattern); len(files) > 0 {
 			r.look(s, "it is read from this host: if that is not the director, copy the director's files to %s", shownName(wanted))
 		}
