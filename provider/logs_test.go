@@ -54,6 +54,8 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 		"lvs_vrrp_instance.auth_pass":    instanceN + "version = 2\n auth_pass = SECRET\n}",
 		"lvs_bgp_peer.password_wo":       peerN + "password_wo = SECRET\n}",
 		"lvs_vrrp_instance.auth_pass_wo": instanceN + "version = 2\n auth_pass_wo = SECRET\n}",
+		"lvs_vrrp_instance.auth_hmac.keys.secret_wo": instanceN +
+			`auth_hmac = { active_key = 1, keys = { 1 = { secret_wo = format("%s-with-padding-for-the-key-length", SECRET) } } }` + "\n}",
 	}
 	for of, begin := range map[string]string{"lvs_vrrp_instance": instanceN, "lvs_virtual_server": serviceN,
 		"lvs_anycast_address": anycastN} {

@@ -35,6 +35,7 @@ func newConfiguration(directors []*director) *configuration {
 	}
 	c.validate()
 	c.dropUntracked()
+	c.checkFollowed()
 	c.granted, c.files = c.grants(), c.trackedFiles()
 	c.name()
 	return c
@@ -175,6 +176,22 @@ func (c *configuration) validate() {
 		}
 		return true
 	})
+}
+
+// followedRouter returns the instance that connection sync follows, or nil.
+func (c *configuration) followedRouter() *router {
+	for _, r := range c.routers {
+		if slices.ContainsFunc(r.members, func(m member) bool { return m.name == c.follow }) {
+			return r
+		}
+	}
+	return nil
+}
+
+func (c *configuration) checkFollowed() {
+	if c.settings != nil && c.follow != "" && c.followedRouter() == nil {
+		c.differ(c.at, "the instance %q is not converted, so both sync daemons always run", c.follow)
+	}
 }
 
 // dropUntracked leaves out the scripts of instances that are left out.

@@ -253,12 +253,8 @@ func (w *writer) settings() {
 	}
 	fields := w.without(fieldsOf(w.c.settings), nil)
 	if sync, has := fields.get("connection_sync").(object); has {
-		if w.c.follow != "" {
-			for _, r := range w.c.routers {
-				if slices.ContainsFunc(r.members, func(m member) bool { return m.name == w.c.follow }) {
-					sync.set("follow", expression("lvs_vrrp_instance."+r.label+".name"))
-				}
-			}
+		if r := w.c.followedRouter(); r != nil {
+			sync.set("follow", expression("lvs_vrrp_instance."+r.label+".name"))
 		}
 		others := object{}
 		for _, d := range w.c.directors {

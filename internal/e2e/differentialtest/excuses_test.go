@@ -45,7 +45,7 @@ var excuses = map[string][]excuse{
 	"garp_repeat":         {{`\w*garp_master_repeat`, overLimit}},
 	"garp_refresh":        {{`\w*garp_master_refresh`, overLimit}},
 	"garp_refresh_repeat": {{`\w*garp_master_refresh_repeat`, overLimit}},
-	"sync":                {{"lvs_sync_daemon", `there is no instance`}},
+	"sync":                {{`lvs_sync_daemon\w*`, `there is no instance|is not converted, so both sync daemons`}},
 
 	"script_interval": {{"interval", `drops the fraction`}, {"vrrp_script", `it runs every`}},
 	"script_timeout":  {{"timeout|interval", `drops the fraction`}},
