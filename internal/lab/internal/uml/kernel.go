@@ -38,6 +38,7 @@ func Start(ctx context.Context, on func(func() error) error, library string, fil
 			err := cmd.Start()
 			if err == nil {
 				kernel.PID = cmd.Process.Pid
+				go keepTicking(cmd.Process, kernel.Exited)
 			}
 			started <- err
 			if err == nil {
