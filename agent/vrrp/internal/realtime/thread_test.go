@@ -72,13 +72,19 @@ func TestInRealtime_ThreadRemainsAfterTheWork(t *testing.T) {
 }
 
 // A thread that came back more urgent than it left would hand that on to all threads that it creates.
+//
+// The test keeps its thread until the process exits. The runtime may have started another test's child from that
+// thread, and the child would die with it.
 func TestInRealtime_GivesTheFormerPriorityBack(t *testing.T) {
 	t.Parallel()
 	const nice = 7
 	found := make(chan int32)
 	go func() {
-		runtime.LockOSThread() // for good: the thread ends with this goroutine
-		defer close(found)
+		runtime.LockOSThread()
+		defer func() {
+			close(found)
+			select {}
+		}()
 		if err := unix.Setpriority(unix.PRIO_PROCESS, 0, nice); err != nil {
 			t.Error(err)
 			return
