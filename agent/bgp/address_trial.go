@@ -30,7 +30,8 @@ func (a *Announcer) regression(name string, candidate spec.AnycastAddress) (reas
 	if !state.Serves() || len(reachable) == 0 {
 		return "", false
 	}
-	if reason, pending = a.lostRoute(current, candidate, reachable, peers); reason == "" && state == spec.AnycastAdvertised {
+	fit := state == spec.AnycastAdvertised || a.verdicts[name].hold != notHeld
+	if reason, pending = a.lostRoute(current, candidate, reachable, peers); reason == "" && fit {
 		reason, pending = a.failingTracker(current, candidate)
 	}
 	if reason == "" {

@@ -79,7 +79,9 @@ type Announcer struct {
 	settled  bool
 	// returning has the addresses whose services were all down, and until when those that still are hold them back.
 	returning map[string]time.Time
-	failure   string
+	// reconnected has the addresses that lost all sessions, and when the first came back. That is zero until then.
+	reconnected map[string]time.Time
+	failure     string
 	// inForce is the desired state of the last pass, including what is retained, and verdicts are its decisions.
 	inForce  spec.Desired
 	verdicts map[string]verdict
@@ -110,7 +112,7 @@ func (a *Announcer) Set(d spec.Desired) {
 	a.mu.Lock()
 	idle := a.isIdle()
 	a.desired = spec.Desired{BGPPeers: d.BGPPeers, AnycastAddresses: d.AnycastAddresses, VirtualServers: d.VirtualServers,
-		Ownerships: d.Ownerships}
+		RealServers: d.RealServers, Ownerships: d.Ownerships}
 	idle = idle && a.isIdle()
 	a.mu.Unlock()
 	if !idle {

@@ -240,7 +240,7 @@ func TestAnnouncer_SaysThatNoRouterHearsIt(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.deaf = true
 		b.begin()
-		b.wants("with a router that does not answer", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(false))
+		b.wants("with a router that does not answer", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(true))
 	})
 }
 
@@ -252,7 +252,7 @@ func TestAnnouncer_WaitsForTheSessionBeforeItSaysThatThereIsNone(t *testing.T) {
 		b.wants("while the session begins", spec.AnycastWithdrawn, "BGP peer router: the session begins", announced(false))
 		b.begins, b.deaf = false, true
 		b.again()
-		b.wants("when the router has not answered", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(false))
+		b.wants("when the router has not answered", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(true))
 		if diff := cmp.Diff([]string{"anycast_address  -> withdrawn", "bgp_peer  -> down", "anycast_address withdrawn -> no_peer"}, b.happened); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}

@@ -86,6 +86,7 @@ func TestTryPeer_RestoresTheSession(t *testing.T) {
 		if _, err := b.TryPeer(ctx, "router", typo); !errors.Is(err, context.DeadlineExceeded) {
 			b.t.Errorf("error = %v, want that of the context", err)
 		}
+		synctest.Wait()
 		b.wants("after the client has gone", spec.AnycastAdvertised, "", announced(false))
 	})
 }

@@ -16,6 +16,7 @@ type verdict struct {
 	state  spec.AnycastState
 	reason string
 	waits  bool // for something that is sure to come
+	hold   holdPhase
 }
 
 // judge decides about all addresses, and says when to do so again.
@@ -55,6 +56,9 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 		}
 	}
 	waits = a.admit(desired, verdicts) || waits
+	if left := a.holdReconnecting(desired, verdicts); left > 0 && (again == 0 || left < again) {
+		again = left
+	}
 	left, unnoticed := time.Until(a.deadline), a.unnoticed(desired.BGPPeers)
 	if !waits || left <= 0 {
 		left = unnoticed
@@ -214,7 +218,12 @@ func (a *Announcer) observe(desired spec.Desired, verdicts map[string]verdict, w
 	for name, v := range verdicts {
 		is := spec.AnycastAddressState{State: v.state, Reason: v.reason, Since: now, Failover: a.away[name],
 			Addresses: desired.AnycastAddresses[name].Addresses}
-		if reason, begins := unheard(desired, name, peers); reason != "" && v.state.Serves() {
+		reason, begins := unheard(desired, name, peers)
+		if reason == "" && v.hold == disconnected { // a session came up during this pass
+			reason = v.reason
+			a.wakeRun()
+		}
+		if reason != "" && v.state.Serves() {
 			is.State, is.Reason = spec.AnycastNoPeer, reason
 			if begins {
 				is.State = spec.AnycastWithdrawn
