@@ -35,7 +35,7 @@ func TestCommandQueue_RunPostedDoesNotWaitForCallers(t *testing.T) {
 
 // Go starts processes from any thread. If the thread ended, the kernel would kill those with PR_SET_PDEATHSIG.
 func TestInRealtime_ThreadRemainsAfterTheWork(t *testing.T) {
-	t.Parallel()
+	// Not parallel: the runtime may hand the thread to another test, which would end it or change its policy.
 	child := exec.Command("sleep", "60")
 	child.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	thread := make(chan int)
@@ -72,19 +72,13 @@ func TestInRealtime_ThreadRemainsAfterTheWork(t *testing.T) {
 }
 
 // A thread that came back more urgent than it left would hand that on to all threads that it creates.
-//
-// The test keeps its thread until the process exits. The runtime may have started another test's child from that
-// thread, and the child would die with it.
 func TestInRealtime_GivesTheFormerPriorityBack(t *testing.T) {
 	t.Parallel()
 	const nice = 7
 	found := make(chan int32)
 	go func() {
-		runtime.LockOSThread()
-		defer func() {
-			close(found)
-			select {}
-		}()
+		runtime.LockOSThread() // for good: the thread ends with this goroutine
+		defer close(found)
 		if err := unix.Setpriority(unix.PRIO_PROCESS, 0, nice); err != nil {
 			t.Error(err)
 			return
