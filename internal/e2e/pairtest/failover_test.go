@@ -171,11 +171,12 @@ func TestTrackedScriptMovesTheRole(t *testing.T) {
 	p := newPair(t)
 	dir := t.TempDir()
 	flag := filepath.Join(dir, "gateway-is-down")
+	script := p.script(t, "gateway", "#!/bin/sh\n[ ! -e \"$1\" ]\n")
 	for _, d := range p.Directors {
 		// Only d1 checks the flag. The script of d2 checks a file that never exists.
 		path := map[bool]string{true: flag, false: flag + "-of-d2"}[d == p.D1]
 		put(t, d, "/v1/check-scripts/gateway", fmt.Sprintf(`{"command":[%q,%q],"interval":"1s","fall":1,"rise":1}`,
-			p.script(t, "gateway", "#!/bin/sh\n[ ! -e \"$1\" ]\n"), path))
+			script, path))
 	}
 	p.configure(t, `,"track_scripts":{"gateway":{"weight":-60}}`)
 	if err := os.WriteFile(flag, nil, 0o600); err != nil {
