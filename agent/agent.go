@@ -155,7 +155,7 @@ func (a *Agent) assemble() {
 		Places:      store.LedgerOf[balance.Place](a.store, ledgerPlaces),
 		DriftPolicy: drift.Policy(a.config.DriftPolicy), ResyncInterval: a.config.ResyncInterval,
 		EndsConnections: a.plane.settings.endsConnections,
-		Publish:         a.publish, Log: a.log,
+		Publish:         a.tableChanged, Log: a.log,
 	})
 	a.engine = vrrp.NewEngine(vrrp.Config{
 		Interfaces: a.plane.links, Addresses: a.plane.links, VirtualLinks: a.plane.links,

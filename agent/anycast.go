@@ -26,7 +26,7 @@ func (a *Agent) newAnnouncer() *bgp.Announcer {
 	announcer = bgp.NewAnnouncer(bgp.Config{
 		Speaker: speaker, Routes: a.plane.links, Services: a.balancer, LastResort: a.balancer.LastResort, Scripts: a.checker,
 		Prepared: a.preparedForOthers, OnJoining: a.judgeJoining, StartupHold: a.config.StartupHold, Publish: a.publish, Log: a.log,
-		Unheard: a.plane.speaker != nil,
+		Recovered: a.balancer.Recovered, Unheard: a.plane.speaker != nil,
 	})
 	return announcer
 }

@@ -116,6 +116,14 @@ func (a *Agent) setEngine(d spec.Desired, changed ...string) error {
 	return err
 }
 
+// tableChanged publishes the balancer's events, and wakes the announcer, which may be waiting for the kernel's table.
+func (a *Agent) tableChanged(events ...spec.Event) {
+	a.publish(events...)
+	if len(events) > 0 {
+		a.announcer.Trigger()
+	}
+}
+
 // healthChanged wakes the parts that act on health: that of a check script, or of the servers of virtual servers.
 func (a *Agent) healthChanged(virtualServers ...string) {
 	// Servers come and go all the time among thousands, and few instances depend on them.

@@ -91,6 +91,24 @@ func (b *Balancer) LastResort(name string) bool {
 	return possible && b.currentPool(name).lastResort
 }
 
+// Recovered reports whether all servers of a virtual server are healthy, both in the kernel's table and by the latest
+// check results. Until then, this director may hash a connection to another server than the other directors do.
+func (b *Balancer) Recovered(name string) bool {
+	desired, seen, ok := b.currentOf(name)
+	if !ok || seen.degraded[name] != "" {
+		return false
+	}
+	v := desired.VirtualServers[name]
+	for address, server := range desired.RealServers[name] {
+		key := spec.ServerKey{VirtualServer: name, Address: address}
+		applied := seen.states.server(key)
+		if applied.health != spec.Healthy || applied.after(checkedHealth(&v, server, key, b.health)).health != spec.Healthy {
+			return false
+		}
+	}
+	return true
+}
+
 // currentPool returns the state of a virtual server by the latest check results, which no pass may have seen yet.
 func (b *Balancer) currentPool(name string) poolState {
 	desired, seen, ok := b.currentOf(name)

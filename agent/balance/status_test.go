@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -69,6 +70,30 @@ func TestService_CountsTheWeightsOfCheckScripts(t *testing.T) {
 				t.Errorf("with weight %d it is up: %t, and by its status %s", weight, up, status["web"].State)
 			}
 		}
+	})
+}
+
+func TestRecovered_WaitsForEveryServerAndForTheKernel(t *testing.T) {
+	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
+		wants := func(when string, want bool) {
+			t.Helper()
+			if got := d.Recovered("web"); got != want {
+				t.Errorf("%s: recovered is %t, want %t", when, got, want)
+			}
+		}
+		wants("without the service", false)
+		d.checks.set(a, spec.Healthy)
+		d.checks.set(b, spec.Unhealthy)
+		d.Set(web(a, 1, b, 1))
+		d.sync()
+		synctest.Wait()
+		wants("with one server of two", false)
+		d.checks.set(b, spec.Healthy)
+		wants("before the table is written", false)
+		d.sync()
+		wants("with both servers in the table", true)
+		d.checks.set(a, spec.Unhealthy)
+		wants("after a failed check that no pass has seen", false)
 	})
 }
 

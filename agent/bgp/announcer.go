@@ -40,6 +40,8 @@ type Config struct {
 	Scripts  Scripts
 	// LastResort reports whether a virtual server is up only because it fails open. It may be nil.
 	LastResort func(virtualServer string) bool
+	// Recovered reports whether all servers of a virtual server are healthy and in the kernel's table. It may be nil.
+	Recovered func(virtualServer string) bool
 	// Prepared says why connections that come from other directors would not go on here yet, or "", and when to ask
 	// again.
 	Prepared func() (reason string, again time.Duration)

@@ -42,6 +42,7 @@ type bench struct {
 	happened []string
 
 	lastResort string // a service that fails open
+	recovering string // a service that is up without some of its servers
 }
 
 func onBench(t *testing.T, test func(b *bench)) {
@@ -59,6 +60,7 @@ func onBench(t *testing.T, test func(b *bench)) {
 		b.Announcer = NewAnnouncer(Config{
 			Speaker: b.routers, Routes: b, Services: b, Scripts: b, StartupHold: 5 * time.Second, Log: slog.New(slog.DiscardHandler),
 			LastResort: func(service string) bool { return service == b.lastResort },
+			Recovered:  func(service string) bool { return service != b.down && service != b.recovering },
 			Prepared:   func() (string, time.Duration) { return b.lacks, 0 },
 			Publish: func(events ...spec.Event) {
 				for _, e := range events {

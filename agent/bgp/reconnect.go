@@ -69,13 +69,13 @@ func connectivity(v spec.AnycastAddress, sessions map[string]Session) (connected
 }
 
 // catchingUp returns what the health checks of an address have yet to show, some time after it reconnected, and for how
-// long that matters. A service that stays down beyond its recovery time is not down because of the link.
+// long that matters. A server that stays down beyond its recovery time is not down because of the link.
 func (a *Announcer) catchingUp(desired spec.Desired, v spec.AnycastAddress, elapsed time.Duration) (reason string, left time.Duration) {
 	services, _ := requiredServices(desired, v)
 	for _, name := range append(servicesAt(desired, v), services...) {
 		inFlight, recovery := checkTimes(desired, name)
 		problem, limit := "the health checks of virtual server %s may still time out", inFlight
-		if up, _ := a.Services.Service(name); !up || a.LastResort != nil && a.LastResort(name) {
+		if a.Recovered != nil && !a.Recovered(name) {
 			problem, limit = "virtual server %s has not recovered yet", inFlight+recovery
 		}
 		if remaining := min(limit, longestWait) - elapsed; remaining > left {

@@ -71,8 +71,9 @@ func TestReconnect_WaitsForChecksInFlight(t *testing.T) {
 // After a short cut only some services are down, and some go down after the session is back.
 func TestReconnect_WaitsUntilEveryServiceRecovers(t *testing.T) {
 	for name, fail := range map[string]func(*bench){
-		"down":         func(b *bench) { b.down = "mail" },
-		"failing open": func(b *bench) { b.lastResort = "mail" },
+		"down":            func(b *bench) { b.down = "mail" },
+		"failing open":    func(b *bench) { b.lastResort, b.recovering = "mail", "mail" },
+		"missing servers": func(b *bench) { b.recovering = "mail" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			onBench(t, func(b *bench) {
@@ -85,7 +86,7 @@ func TestReconnect_WaitsUntilEveryServiceRecovers(t *testing.T) {
 				elapse(checkRecovery / 2)
 				b.wants("before it recovers", spec.AnycastLastResort, notRecovered, announced(true))
 				b.again()
-				b.down, b.lastResort = "", ""
+				b.down, b.lastResort, b.recovering = "", "", ""
 				b.again()
 				b.wants("when it has recovered", spec.AnycastAdvertised, "", announced(false))
 			})
