@@ -13,6 +13,7 @@ import (
 // first results of new trackers and sessions, and returns a *spec.Regression if the director advertises the address
 // now and would not afterward.
 func (a *Announcer) TryAddress(ctx context.Context, name string, candidate spec.AnycastAddress) error {
+	a.awaitConfirmation(ctx)
 	return await(ctx, func() (string, bool) { return a.regression(name, candidate) })
 }
 

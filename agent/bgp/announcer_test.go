@@ -43,6 +43,8 @@ type bench struct {
 
 	lastResort string // a service that fails open
 	recovering string // a service that is up without some of its servers
+
+	confirmedAt time.Time // when the router acknowledges the session
 }
 
 func onBench(t *testing.T, test func(b *bench)) {
@@ -117,6 +119,10 @@ func (r routers) Peers() map[string]Session {
 	for name, v := range r.current().Peers {
 		if v.LocalAS == wrongAS {
 			all[name] = Session{Reason: "bad AS"}
+			continue
+		}
+		if time.Now().Before(r.b.confirmedAt) {
+			all[name] = Session{Begins: true, confirming: true}
 			continue
 		}
 		all[name] = Session{Established: !r.b.deaf && !r.b.begins, Begins: r.b.begins, Reason: map[bool]string{true: "it does not answer"}[r.b.deaf]}

@@ -1,8 +1,11 @@
 package bgp
 
 import (
+	"context"
+	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/osrg/gobgp/v4/pkg/apiutil"
@@ -49,4 +52,21 @@ func (s *Server) confirm(v spec.BGPPeer, since time.Time, t apiutil.Transport) {
 		}
 		time.Sleep(pause)
 	}
+}
+
+// awaitConfirmation delays a trial while a session awaits its confirmation. Routers install routes sooner than they
+// acknowledge them, so such a session may carry traffic that the trial has to protect.
+func (a *Announcer) awaitConfirmation(ctx context.Context) {
+	confirming := func() bool {
+		return slices.ContainsFunc(slices.Collect(maps.Values(a.Speaker.Peers())), func(s Session) bool { return s.confirming })
+	}
+	if !confirming() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	for confirming() && ctx.Err() == nil {
+		wait(ctx, trialPoll)
+	}
+	a.Sync()
 }

@@ -27,6 +27,7 @@ const (
 //
 // After a success the change stays in force until done is called, which the caller does after Set.
 func (a *Announcer) TryPeer(ctx context.Context, name string, candidate spec.BGPPeer) (done func(), err error) {
+	a.awaitConfirmation(ctx)
 	if _, atRisk := a.sessionsAtRisk(name, candidate); len(atRisk) == 0 {
 		return func() {}, nil
 	}

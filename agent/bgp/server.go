@@ -111,6 +111,7 @@ func (s *Server) Peers() map[string]Session {
 	for name, v := range s.names {
 		is, known := s.sessions[v.Router()]
 		is.Begins = is.Begins || !known
+		is.confirming = is.unconfirmed && time.Since(is.since) <= confirmTimeout
 		all[name] = is.Session
 	}
 	return all

@@ -42,6 +42,8 @@ type Session struct {
 	Reason string
 	// rejected means that the router objects to the settings, so a retry will not help.
 	rejected bool
+	// confirming means that it is about to count as established, or to get a reason. The router may have the routes already.
+	confirming bool
 }
 
 func (r Route) equal(other Route) bool { return reflect.DeepEqual(r, other) }

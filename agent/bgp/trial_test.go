@@ -123,6 +123,29 @@ func TestTrials_NeverDelayAChangeDuringAnOutage(t *testing.T) {
 	})
 }
 
+func TestTrials_ProtectASessionThatAwaitsItsConfirmation(t *testing.T) {
+	for reason, change := range map[string]func(*bench) error{
+		"bad AS": func(b *bench) error {
+			typo := b.desired.BGPPeers["router"]
+			typo.LocalAS = wrongAS
+			_, err := b.TryPeer(b.t.Context(), "router", typo)
+			return err
+		},
+		"virtual server mail is down": func(b *bench) error {
+			return b.editAddress(func(v *spec.AnycastAddress) { v.TrackVirtualServers = []string{"mail"} })
+		},
+	} {
+		t.Run(reason, func(t *testing.T) {
+			onBench(t, func(b *bench) {
+				const delayedACK = 200 * time.Millisecond
+				b.down, b.confirmedAt = "mail", time.Now().Add(delayedACK)
+				b.begin()
+				wantRegression(b.t, change(b), reason)
+			})
+		})
+	}
+}
+
 func TestTryAddress_RejectsRegressions(t *testing.T) {
 	for reason, edit := range map[string]func(*spec.AnycastAddress){
 		"check script bad fails: exit status 1": func(v *spec.AnycastAddress) { v.TrackScripts = []string{"bad"} },

@@ -43,6 +43,7 @@ func TestMistakeInAPeerLeavesTheOnlyRouteInPlace(t *testing.T) {
 				peer := workingPeer + options
 				d := startDirector(t, n.Host(t, "d1", "192.0.2.11/24", "192.0.2.99/24"), `{"peers":{"router":{`+peer+`}}}`, webAddress)
 				awaitHops(t, r, "192.0.2.11")
+				d.awaitState("web", spec.AnycastAdvertised, "")
 				changes := monitorRoutes(t, r)
 				d.try(strings.Replace(peer, "65000", "65008", 1), "192.0.2.1 is in AS 65000")
 				d.try(strings.Replace(peer, "65001", "65010", 1), "AS 65010: fix local_as")
@@ -72,6 +73,7 @@ router bgp 65000
 	peer := workingPeer + `,"bfd":{"interval":"1s"}`
 	d := startDirector(t, n.Host(t, "d1", "192.0.2.11/24"), `{"peers":{"router":{`+peer+`}}}`, webAddress)
 	r.awaitPaths(address, "*192.0.2.11 65001")
+	d.awaitState("web", spec.AnycastAdvertised, "")
 	d.try(peer+`,"hold_time":"3s"`, "raise hold_time")
 
 	d.ask(`{"up":false}`)
