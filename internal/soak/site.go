@@ -140,11 +140,11 @@ func build(ctx context.Context, p Programs, dir string, progress func(string, ..
 	if err := s.addHosts(ctx, p.Agent, dir); err != nil {
 		return nil, err
 	}
-	for name, d := range s.directors {
+	for _, name := range directors() {
 		if err := s.startAgent(ctx, name); err != nil {
 			return nil, err
 		}
-		if err := configure(ctx, name, d.Director); err != nil {
+		if err := configure(ctx, name, s.directors[name].Director); err != nil {
 			return nil, err
 		}
 	}
@@ -236,8 +236,11 @@ func configure(ctx context.Context, name string, d *director.Director) error {
 			return err
 		}
 	}
-	return put("/v1/virtual-servers/"+writtenService,
-		`{"address":"192.0.2.100","port":81,"scheduler":"wrr","forwarding_method":"nat"}`)
+	if err := put("/v1/virtual-servers/"+writtenService,
+		`{"address":"192.0.2.100","port":81,"scheduler":"wrr","forwarding_method":"nat"}`); err != nil {
+		return err
+	}
+	return put("/v1/virtual-servers/"+writtenService+"/real-servers/"+permanentServer, `{"weight":1}`)
 }
 
 // close stops the clients and removes the fixture.

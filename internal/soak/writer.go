@@ -15,6 +15,10 @@ import (
 // writtenService is the virtual server whose real servers are written all the time.
 const writtenService = "written"
 
+// permanentServer is the one server of writtenService that the writer leaves alone. A new director delays preemption for
+// up to a minute while one of its services is empty.
+const permanentServer = "192.0.2.21:999"
+
 // writer changes the real servers of one service of a director, and remembers what was acknowledged.
 type writer struct {
 	director *director.Director
@@ -33,7 +37,7 @@ const (
 )
 
 func newWriter(d *director.Director) *writer {
-	return &writer{director: d, weights: map[string][]int{}}
+	return &writer{director: d, weights: map[string][]int{permanentServer: {1}}}
 }
 
 // run writes until the context ends.
