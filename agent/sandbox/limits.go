@@ -97,19 +97,23 @@ func markChildren(mark int, of uint64) error {
 // applyLimits limits a program that was just started, and its children so far. Later ones inherit the limits.
 //
 // The limits cannot be set before the program starts: Go runs nothing between fork and exec, and a launcher would take
-// more time than most scripts. applyLimits runs in the job that has started the program, so any process without hard
-// limits belongs to this program.
+// more time than most scripts. So a process that is being forked or orphaned at that moment can be missed. The next call
+// limits it, as a member of the run that it was born in.
 func (s *supervisorProcess) applyLimits(l Limits, run uint64, leader int) error {
-	limits := l.rlimits(run)
 	limited := map[int]bool{}
 	for more := true; more; {
 		more = false
 		for _, pid := range descendants(append(s.orphans(), leader)...) {
-			if limit, err := readLimit(pid, runMark); err != nil || isMark(limit.Max) || limited[pid] {
+			mark, err := readLimit(pid, runMark)
+			if err != nil || isMark(mark.Max) || limited[pid] {
 				continue
 			}
 			limited[pid], more = true, true
-			for _, limit := range limits {
+			of := run
+			if isMark(mark.Cur) {
+				of = mark.Cur - firstMark
+			}
+			for _, limit := range l.rlimits(of) {
 				if err := lowerLimit(pid, limit); err != nil {
 					return err
 				}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -118,5 +119,26 @@ func TestProgramIsMarkedFromItsBirth(t *testing.T) {
 			t.Error(err)
 		}
 		_ = cmd.Wait()
+	}
+}
+
+// A process that was missed when its program started must not be killed with the next program.
+func TestLateLimitsKeepAProcessInItsRun(t *testing.T) {
+	const own, next = 1, 2
+	s := &supervisorProcess{leaders: map[int]uint64{}}
+	cmd := exec.CommandContext(t.Context(), "sleep", "60")
+	if err := s.start(cmd, own); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() })
+	limits := Limits{CPUTime: spec.Duration(time.Minute), Memory: 1 << 30, Processes: 300}
+	if err := s.applyLimits(limits, next, cmd.Process.Pid); err != nil {
+		t.Fatal(err)
+	}
+	if got, ok := readMark(cmd.Process.Pid, runMark); !ok || got != own {
+		t.Errorf("the process belongs to run %d, %v, want %d", got, ok, own)
+	}
+	if got, err := readLimit(cmd.Process.Pid, unix.RLIMIT_DATA); err != nil || got.Max != limits.Memory {
+		t.Errorf("its memory limit is %d, %v, want %d", got.Max, err, limits.Memory)
 	}
 }
