@@ -10,6 +10,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -31,6 +32,9 @@ func (p *pair) statefulFirewall(t *testing.T) {
 	if served() {
 		t.Fatal("the firewall does not close the port")
 	}
+	// Doctor reads the rules itself, but gets its verdict from the agent, which caches them.
+	warned := func() bool { return strings.Contains(status(t, p.D1), string(spec.WarningFirewallDrops)) }
+	lab.Poll(t, time.Second, "status reports the closed port", warned)
 
 	var found []string
 	for _, f := range p.examine(t, p.D1).Findings {
@@ -55,6 +59,7 @@ func (p *pair) statefulFirewall(t *testing.T) {
 			return strings.Contains(line, web.String()) && strings.Contains(line, "FIN_WAIT")
 		})
 	})
+	lab.Poll(t, time.Second, "status reports the open port", func() bool { return !warned() })
 	if left := p.examine(t, p.D1).Findings; len(left) > 0 {
 		t.Errorf("after the commands doctor finds %q", left)
 	}
