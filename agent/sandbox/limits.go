@@ -31,6 +31,8 @@ const (
 	maxFile = 1 << 30
 	// maxDescriptors is the usual limit of services.
 	maxDescriptors = 1024
+	// maxProcesses is the most that Linux can have (PID_MAX_LIMIT).
+	maxProcesses = 1 << 22
 )
 
 // Marks identify the run and the supervisor that a process belongs to. A process cannot lose its mark by changing its
@@ -94,9 +96,30 @@ func markChildren(mark int, of uint64) error {
 	return nil
 }
 
+// withProcessLimit calls start with a lower soft limit on processes, which the started program inherits. A fork bomb
+// would outrun applyLimits. This process cannot keep the limit, because it needs new threads while a bomb runs.
+//
+// A program also starts if its user has reached the limit, because it may not need to fork. Then the limit is doubled
+// until start succeeds.
+func withProcessLimit(processes uint64, start func() error) error {
+	var own unix.Rlimit
+	if err := unix.Prlimit(0, unix.RLIMIT_NPROC, nil, &own); err != nil {
+		return fmt.Errorf("read the limit on processes: %w", err)
+	}
+	defer func() { _ = unix.Prlimit(0, unix.RLIMIT_NPROC, &own, nil) }() // within the hard limit, so it cannot fail
+	for limit := max(processes, 1); ; limit *= 2 {
+		if err := unix.Prlimit(0, unix.RLIMIT_NPROC, &unix.Rlimit{Cur: min(limit, own.Cur), Max: own.Max}, nil); err != nil {
+			return fmt.Errorf("limit the program's processes: %w", err)
+		}
+		if err := start(); !errors.Is(err, unix.EAGAIN) || limit >= min(own.Cur, maxProcesses) {
+			return err
+		}
+	}
+}
+
 // applyLimits limits a program that was just started, and its children so far. Later ones inherit the limits.
 //
-// The limits cannot be set before the program starts: Go runs nothing between fork and exec, and a launcher would take
+// The hard limits cannot be set before the program starts: Go runs nothing between fork and exec, and a launcher would take
 // more time than most scripts. So a process that is being forked or orphaned at that moment can be missed. The next call
 // limits it, as a member of the run that it was born in.
 func (s *supervisorProcess) applyLimits(l Limits, run uint64, leader int) error {

@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"strings"
@@ -64,6 +65,40 @@ func TestForkBombIsContained(t *testing.T) {
 	})
 	if got := runScript(t, s, patience, write(t, dir, "pass", "exit 0")); got != "passed" {
 		t.Errorf("the next script: %s", got)
+	}
+}
+
+func TestProgramInheritsTheProcessLimit(t *testing.T) {
+	before, err := readLimit(0, unix.RLIMIT_NPROC)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := min(before.Cur, maxProcesses) - 1
+	cmd := exec.CommandContext(t.Context(), "sleep", "60")
+	if err := withProcessLimit(want, cmd.Start); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() })
+	if got, err := readLimit(cmd.Process.Pid, unix.RLIMIT_NPROC); err != nil || got.Cur != want {
+		t.Errorf("the program's limit is %d, %v, want %d", got.Cur, err, want)
+	}
+	if after, err := readLimit(0, unix.RLIMIT_NPROC); err != nil || after != before {
+		t.Errorf("the supervisor's limit is %v, %v, want %v", after, err, before)
+	}
+}
+
+// The supervisor's threads alone exceed this limit.
+func TestScriptThatDoesNotForkRunsAtTheProcessLimit(t *testing.T) {
+	dir := scriptFolder(t)
+	s := limited(t, dir, "nobody", Limits{CPUTime: spec.Duration(time.Minute), Memory: 1 << 30, Processes: 1})
+	if got := runScript(t, s, patience, write(t, dir, "pass", "exit 0")); got != "passed" {
+		t.Error(got)
+	}
+}
+
+func TestStartFailsIfNoProcessLimitHelps(t *testing.T) {
+	if err := withProcessLimit(maxProcesses/4, func() error { return unix.EAGAIN }); !errors.Is(err, unix.EAGAIN) {
+		t.Errorf("got %v, want %v", err, unix.EAGAIN)
 	}
 }
 

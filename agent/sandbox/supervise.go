@@ -144,27 +144,23 @@ func (s *supervisorProcess) runJob(job func()) {
 // run runs a program until it or the context ends, and returns when none of its processes remains.
 func (s *supervisorProcess) run(ctx context.Context, r request) response {
 	var out output
-	cmd := exec.CommandContext(ctx, r.File, r.Line[1:]...) // #nosec G204 -- the agent has admitted it
-	cmd.Args[0] = r.Line[0]
-	cmd.Dir = "/"
-	cmd.Env = append([]string{searchPath}, r.Environment...)
-	if r.Input != nil {
-		cmd.Stdin = bytes.NewReader(r.Input)
-	}
-	cmd.Stdout, cmd.Stderr = &out, &out
-	cmd.WaitDelay = pipeGrace
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: unix.SIGKILL}
+	var files []*os.File
 	if r.Content != "" {
 		script, err := sealedFile(r.Content)
 		if err != nil {
 			return response{Run: r.Run, Unstarted: err.Error(), Errno: errnoOf(err)}
 		}
 		defer func() { _ = script.Close() }()
-		cmd.ExtraFiles = []*os.File{script} // the first is inlineDescriptor
+		files = []*os.File{script} // the first is inlineDescriptor
 	}
+	var cmd *exec.Cmd
 	var err, unlimited error
 	s.runJob(func() {
-		if err = s.start(cmd, r.Run); err == nil {
+		err = withProcessLimit(r.Limits.Processes, func() error {
+			cmd = r.command(ctx, &out, files)
+			return s.start(cmd, r.Run)
+		})
+		if err == nil {
 			unlimited = s.applyLimits(r.Limits, r.Run, cmd.Process.Pid)
 		}
 	})
@@ -196,6 +192,21 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 	a := r.ended(err, &out)
 	a.Leftovers = leftovers
 	return a
+}
+
+// command prepares one attempt to start the requested program.
+func (r request) command(ctx context.Context, out io.Writer, files []*os.File) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, r.File, r.Line[1:]...) // #nosec G204 -- the agent has admitted it
+	cmd.Args[0] = r.Line[0]
+	cmd.Dir = "/"
+	cmd.Env = append([]string{searchPath}, r.Environment...)
+	if r.Input != nil {
+		cmd.Stdin = bytes.NewReader(r.Input)
+	}
+	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = out, out, files
+	cmd.WaitDelay = pipeGrace
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: unix.SIGKILL}
+	return cmd
 }
 
 // start starts the program of a run, which is marked from birth. It is only called in jobs.
