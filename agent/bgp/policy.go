@@ -3,57 +3,41 @@ package bgp
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net/netip"
-	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/osrg/gobgp/v4/api"
+	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 	"github.com/osrg/gobgp/v4/pkg/server"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Names of the policies. Nothing is taken but our own routes, and each goes to its own peers.
+// The import policy accepts only our own routes. The export policy sends a route to the routers whose tags it carries, and
+// strips the tags. It names no address, so a change of one route sends only that route.
 const (
 	policyImport = "own-routes"
 	policyExport = "own-peers"
 )
 
-// group is addresses that go to the same peers.
-type group struct {
-	peers     []netip.Addr
-	addresses []netip.Addr
+// routerTags numbers every router that the speaker has had. A tag is a large community with that number.
+type routerTags []netip.Addr
+
+func tag(number int) *bgp.LargeCommunity {
+	return bgp.NewLargeCommunity(0, 0, uint32(number)) // #nosec G115 -- an index
 }
 
-// groupsOf returns the groups of what is wanted, in order. A group has one family, as the speaker's sets have.
-func groupsOf(w Wanted) []group {
-	byPeers := map[string]*group{}
-	for _, a := range slices.SortedFunc(maps.Keys(w.Routes), netip.Addr.Compare) {
-		var peers []netip.Addr
-		for _, name := range w.Routes[a].Peers {
-			if v, ok := w.Peers[name]; ok && v.Address.Is4() == a.Is4() {
-				peers = append(peers, v.Router())
-			}
+// of returns the tags of the route to an address: those of its peers in the same family.
+func (t routerTags) of(a netip.Addr, r Route, peers map[string]spec.BGPPeer) (tags []*bgp.LargeCommunity) {
+	for _, name := range r.Peers {
+		if router := peers[name].Router(); router.Is4() == a.Is4() && slices.Contains(t, router) {
+			tags = append(tags, tag(slices.Index(t, router)))
 		}
-		if len(peers) == 0 {
-			continue
-		}
-		slices.SortFunc(peers, netip.Addr.Compare)
-		key := fmt.Sprint(a.Is4(), peers)
-		if byPeers[key] == nil {
-			byPeers[key] = &group{peers: peers}
-		}
-		byPeers[key].addresses = append(byPeers[key].addresses, a)
 	}
-	var all []group
-	for _, key := range slices.Sorted(maps.Keys(byPeers)) {
-		all = append(all, *byPeers[key])
-	}
-	return all
+	return tags
 }
 
-// addPolicies has a new speaker take and announce nothing but what the policies say. A default that rejects would
-// reject our own routes, too, without a policy that names them.
+// addPolicies makes a new speaker reject everything that the policies do not accept, in both directions.
 func (s *Server) addPolicies(speaker *server.BgpServer) error {
 	ctx := context.Background()
 	if err := speaker.SetPolicies(ctx, policies(nil)); err != nil {
@@ -72,49 +56,47 @@ func (s *Server) addPolicies(speaker *server.BgpServer) error {
 	return nil
 }
 
-// setPolicy says which peers hear of which routes.
-func (s *Server) setPolicy(w Wanted) error {
-	groups := groupsOf(w)
-	if reflect.DeepEqual(groups, s.groups) {
+// tagRouters adds new routers to the export policy.
+func (s *Server) tagRouters(peers map[string]spec.BGPPeer) error {
+	tags := slices.Clip(s.tags)
+	for _, v := range peers {
+		if !slices.Contains(tags, v.Router()) {
+			tags = append(tags, v.Router())
+		}
+	}
+	if len(tags) == len(s.tags) {
 		return nil
 	}
-	ctx := context.Background()
-	if err := s.speaker.SetPolicies(ctx, policies(groups)); err != nil {
-		return fmt.Errorf("say which BGP peers hear of which addresses: %w", err)
+	if err := s.speaker.SetPolicies(context.Background(), policies(tags)); err != nil {
+		return fmt.Errorf("set the BGP export policy: %w", err)
 	}
-	s.groups = groups
-	// What was announced before goes by the new policy, too.
-	return s.speaker.ResetPeer(ctx, &api.ResetPeerRequest{Address: "all", Soft: true, Direction: api.ResetPeerRequest_DIRECTION_OUT})
+	s.tags = tags
+	return nil
 }
 
-func policies(groups []group) *api.SetPoliciesRequest {
-	accept := &api.Actions{RouteAction: api.RouteAction_ROUTE_ACTION_ACCEPT}
+func policies(routers routerTags) *api.SetPoliciesRequest {
 	r := &api.SetPoliciesRequest{}
 	export := &api.Policy{Name: policyExport}
-	for i, g := range groups {
-		addresses, peers := fmt.Sprintf("addresses-%d", i), fmt.Sprintf("peers-%d", i)
-		prefixes := &api.DefinedSet{DefinedType: api.DefinedType_DEFINED_TYPE_PREFIX, Name: addresses}
-		for _, a := range g.addresses {
-			host := uint32(a.BitLen()) // #nosec G115 -- 32 or 128
-			prefixes.Prefixes = append(prefixes.Prefixes, &api.Prefix{IpPrefix: hostPrefix(a), MaskLengthMin: host, MaskLengthMax: host})
-		}
-		neighbors := &api.DefinedSet{DefinedType: api.DefinedType_DEFINED_TYPE_NEIGHBOR, Name: peers}
-		for _, a := range g.peers {
-			neighbors.List = append(neighbors.List, a.String())
-		}
-		r.DefinedSets = append(r.DefinedSets, prefixes, neighbors)
+	for i, router := range routers {
+		name := fmt.Sprintf("router-%d", i)
+		r.DefinedSets = append(r.DefinedSets,
+			&api.DefinedSet{DefinedType: api.DefinedType_DEFINED_TYPE_LARGE_COMMUNITY, Name: name, List: []string{tag(i).String()}},
+			&api.DefinedSet{DefinedType: api.DefinedType_DEFINED_TYPE_NEIGHBOR, Name: name, List: []string{router.String()}})
 		export.Statements = append(export.Statements, &api.Statement{
-			Name: strings.Join([]string{policyExport, addresses}, "-"), Actions: accept,
+			Name: name,
 			Conditions: &api.Conditions{
-				PrefixSet:   &api.MatchSet{Type: api.MatchSet_TYPE_ANY, Name: addresses},
-				NeighborSet: &api.MatchSet{Type: api.MatchSet_TYPE_ANY, Name: peers},
+				LargeCommunitySet: &api.MatchSet{Type: api.MatchSet_TYPE_ANY, Name: name},
+				NeighborSet:       &api.MatchSet{Type: api.MatchSet_TYPE_ANY, Name: name},
+			},
+			Actions: &api.Actions{
+				RouteAction:    api.RouteAction_ROUTE_ACTION_ACCEPT,
+				LargeCommunity: &api.CommunityAction{Type: api.CommunityAction_TYPE_REPLACE},
 			},
 		})
 	}
 	r.Policies = []*api.Policy{export, {Name: policyImport, Statements: []*api.Statement{{
-		Name: policyImport, Actions: accept, Conditions: &api.Conditions{RouteType: api.Conditions_ROUTE_TYPE_LOCAL},
+		Name: policyImport, Conditions: &api.Conditions{RouteType: api.Conditions_ROUTE_TYPE_LOCAL},
+		Actions: &api.Actions{RouteAction: api.RouteAction_ROUTE_ACTION_ACCEPT},
 	}}}}
 	return r
 }
-
-func hostPrefix(a netip.Addr) string { return netip.PrefixFrom(a, a.BitLen()).String() }

@@ -9,34 +9,23 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Each address goes to its own peers, and to those of its family.
-func TestGroups_ArePeersAndTheirAddresses(t *testing.T) {
+func TestRouteIsTaggedForItsPeersOfTheSameFamily(t *testing.T) {
 	t.Parallel()
 	a := netip.MustParseAddr
-	w := Wanted{
-		Peers: map[string]spec.BGPPeer{"r1": {Address: a("192.0.2.1")}, "r2": {Address: a("192.0.2.2")}, "six": {Address: a("2001:db8::1")}},
-		Routes: map[netip.Addr]Route{
-			a("203.0.113.1"): {Peers: []string{"r1", "r2", "six"}}, a("203.0.113.2"): {Peers: []string{"r2", "r1"}},
-			a("203.0.113.3"): {Peers: []string{"r1"}}, a("2001:db8:1::1"): {Peers: []string{"r1", "r2", "six"}},
-			a("2001:db8:1::2"): {Peers: []string{"r1"}},
-		},
-	}
-	want := [][2][]string{
-		{{"2001:db8::1"}, {"2001:db8:1::1"}},
-		{{"192.0.2.1", "192.0.2.2"}, {"203.0.113.1", "203.0.113.2"}},
-		{{"192.0.2.1"}, {"203.0.113.3"}},
-	}
-	var got [][2][]string
-	for _, g := range groupsOf(w) {
-		var texts [2][]string
-		for i, all := range [][]netip.Addr{g.peers, g.addresses} {
-			for _, a := range all {
-				texts[i] = append(texts[i], a.String())
-			}
+	peers := map[string]spec.BGPPeer{"r1": {Address: a("192.0.2.1")}, "r2": {Address: a("192.0.2.2")}, "six": {Address: a("2001:db8::1")}}
+	tags := routerTags{a("192.0.2.1"), a("192.0.2.2"), a("2001:db8::1")}
+	for address, tt := range map[string]struct{ peers, want []string }{
+		"203.0.113.1":   {[]string{"r1", "r2", "six"}, []string{"0:0:0", "0:0:1"}},
+		"203.0.113.2":   {[]string{"r2", "deleted"}, []string{"0:0:1"}},
+		"2001:db8:1::1": {[]string{"r1", "r2", "six"}, []string{"0:0:2"}},
+		"2001:db8:1::2": {[]string{"r1", "deleted"}, nil},
+	} {
+		var got []string
+		for _, tag := range tags.of(a(address), Route{Peers: tt.peers}, peers) {
+			got = append(got, tag.String())
 		}
-		got = append(got, texts)
-	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("peers and addresses (-want +got):\n%s", diff)
+		if diff := cmp.Diff(tt.want, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", address, diff)
+		}
 	}
 }

@@ -36,7 +36,7 @@ type Server struct {
 	speaker  *server.BgpServer // nil while there is no peer
 	unwatch  context.CancelFunc
 	wanted   Wanted
-	groups   []group
+	tags     routerTags
 	routerID netip.Addr
 	// succeeds: routers may still have the routes of the process before this one.
 	succeeds bool
@@ -86,11 +86,10 @@ func (s *Server) Set(w Wanted) error {
 	if err := s.start(w.Peers); err != nil {
 		return err
 	}
-	// Routes go before the policy that lets them out, and come after it.
 	withdrawn := maps.Clone(s.wanted.Routes)
 	maps.DeleteFunc(withdrawn, func(a netip.Addr, _ Route) bool { _, stays := w.Routes[a]; return stays })
 	peersChanged := !maps.EqualFunc(s.wanted.Peers, w.Peers, spec.BGPPeer.SameSession) // a last resort prepends their local AS
-	errs := []error{s.withdraw(withdrawn), s.setPeers(w.Peers), s.setPolicy(w)}
+	errs := []error{s.withdraw(withdrawn), s.tagRouters(w.Peers), s.setPeers(w.Peers)}
 	for _, a := range slices.SortedFunc(maps.Keys(w.Routes), netip.Addr.Compare) {
 		if was, there := s.wanted.Routes[a]; !there || !was.equal(w.Routes[a]) || was.LastResort && peersChanged {
 			errs = append(errs, s.announce(a, w.Routes[a], w.Peers))
@@ -164,7 +163,7 @@ func (s *Server) start(peers map[string]spec.BGPPeer) error {
 	}
 	watching, unwatch := context.WithCancel(context.Background())
 	err = speaker.WatchEvent(watching, server.WatchEventMessageCallbacks{OnPeerUpdate: s.peerChanged}, server.WatchPeer())
-	s.speaker, s.unwatch, s.wanted, s.groups = speaker, unwatch, Wanted{}, nil
+	s.speaker, s.unwatch, s.wanted, s.tags = speaker, unwatch, Wanted{}, nil
 	go s.inspect(watching)
 	return err
 }
@@ -180,7 +179,7 @@ func (s *Server) stop(graceful bool) {
 	s.stopBFD(graceful)
 	s.level.Set(slog.LevelError + 1) // it would complain that it has stopped already
 	s.speaker.Stop()
-	s.speaker, s.wanted, s.groups, s.succeeds = nil, Wanted{}, nil, graceful
+	s.speaker, s.wanted, s.tags, s.succeeds = nil, Wanted{}, nil, graceful
 	s.mu.Lock()
 	clear(s.sessions)
 	s.mu.Unlock()
@@ -260,6 +259,9 @@ func (s *Server) announce(a netip.Addr, r Route, peers map[string]spec.BGPPeer) 
 	}
 	if len(r.Communities) > 0 {
 		path.Attrs = append(path.Attrs, bgp.NewPathAttributeCommunities(r.Communities))
+	}
+	if tags := s.tags.of(a, r, peers); len(tags) > 0 {
+		path.Attrs = append(path.Attrs, bgp.NewPathAttributeLargeCommunities(tags))
 	}
 	if r.LastResort {
 		path.Attrs = append(path.Attrs, lastResort(r, peers))

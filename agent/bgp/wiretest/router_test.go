@@ -35,6 +35,7 @@ func startRouter(t *testing.T, n *lab.Network, config string) *router {
 type path struct {
 	ASPath    struct{ String string } `json:"aspath"`
 	Community struct{ String string } `json:"community"`
+	Large     struct{ String string } `json:"largeCommunity"`
 	LocalPref *int                    `json:"locPrf"`
 	Nexthops  []struct {
 		IP   string `json:"ip"`
@@ -67,8 +68,10 @@ func (r *router) paths(to string) (all []string) {
 			}
 		}
 		text += " " + p.ASPath.String
-		if p.Community.String != "" {
-			text += " " + p.Community.String
+		for _, communities := range []string{p.Community.String, p.Large.String} {
+			if communities != "" {
+				text += " " + communities
+			}
 		}
 		if p.LocalPref != nil {
 			text += fmt.Sprintf(" preference %d", *p.LocalPref)
