@@ -68,17 +68,24 @@ func TestForkBombIsContained(t *testing.T) {
 	}
 }
 
+// startSleep starts a program that lasts until the test ends, without applyLimits.
+func startSleep(t *testing.T, s *supervisorProcess, run, processes uint64) *exec.Cmd {
+	t.Helper()
+	cmd, err := s.start(run, processes, func() *exec.Cmd { return exec.CommandContext(t.Context(), "sleep", "60") })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() })
+	return cmd
+}
+
 func TestProgramInheritsTheProcessLimit(t *testing.T) {
 	before, err := readLimit(0, unix.RLIMIT_NPROC)
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := min(before.Cur, maxProcesses) - 1
-	cmd := exec.CommandContext(t.Context(), "sleep", "60")
-	if err := withProcessLimit(want, cmd.Start); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Wait() })
+	cmd := startSleep(t, &supervisorProcess{leaders: map[int]uint64{}}, 1, want)
 	if got, err := readLimit(cmd.Process.Pid, unix.RLIMIT_NPROC); err != nil || got.Cur != want {
 		t.Errorf("the program's limit is %d, %v, want %d", got.Cur, err, want)
 	}
@@ -138,10 +145,7 @@ func TestProgramIsMarkedFromItsBirth(t *testing.T) {
 		t.Fatal(err)
 	}
 	for run := range uint64(3) {
-		cmd := exec.CommandContext(t.Context(), "sleep", "60")
-		if err := s.start(cmd, run); err != nil {
-			t.Fatal(err)
-		}
+		cmd := startSleep(t, s, run, maxProcesses)
 		for mark, want := range map[int]uint64{runMark: run, supervisorMark: 7} {
 			if got, ok := readMark(cmd.Process.Pid, mark); !ok || got != want {
 				t.Errorf("run %d: mark %d is %d, %v, want %d", run, mark, got, ok, want)
@@ -150,10 +154,6 @@ func TestProgramIsMarkedFromItsBirth(t *testing.T) {
 				t.Errorf("run %d: others read mark %d as %d, %v", run, mark, limit.Cur, err)
 			}
 		}
-		if err := cmd.Process.Kill(); err != nil {
-			t.Error(err)
-		}
-		_ = cmd.Wait()
 	}
 }
 
@@ -161,11 +161,7 @@ func TestProgramIsMarkedFromItsBirth(t *testing.T) {
 func TestLateLimitsKeepAProcessInItsRun(t *testing.T) {
 	const own, next = 1, 2
 	s := &supervisorProcess{leaders: map[int]uint64{}}
-	cmd := exec.CommandContext(t.Context(), "sleep", "60")
-	if err := s.start(cmd, own); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Wait() })
+	cmd := startSleep(t, s, own, maxProcesses)
 	limits := Limits{CPUTime: spec.Duration(time.Minute), Memory: 1 << 30, Processes: 300}
 	if err := s.applyLimits(limits, next, cmd.Process.Pid); err != nil {
 		t.Fatal(err)

@@ -156,10 +156,7 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 	var cmd *exec.Cmd
 	var err, unlimited error
 	s.runJob(func() {
-		err = withProcessLimit(r.Limits.Processes, func() error {
-			cmd = r.command(ctx, &out, files)
-			return s.start(cmd, r.Run)
-		})
+		cmd, err = s.start(r.Run, r.Limits.Processes, func() *exec.Cmd { return r.command(ctx, &out, files) })
 		if err == nil {
 			unlimited = s.applyLimits(r.Limits, r.Run, cmd.Process.Pid)
 		}
@@ -209,16 +206,17 @@ func (r request) command(ctx context.Context, out io.Writer, files []*os.File) *
 	return cmd
 }
 
-// start starts the program of a run, which is marked from birth. It is only called in jobs.
-func (s *supervisorProcess) start(cmd *exec.Cmd, run uint64) error {
+// start starts the program of a run, which inherits its mark and the process limit. It may call command more than once. It
+// is only called in jobs.
+func (s *supervisorProcess) start(run, processes uint64, command func() *exec.Cmd) (cmd *exec.Cmd, err error) {
 	if err := markChildren(runMark, run); err != nil {
-		return err
+		return nil, err
 	}
-	if err := cmd.Start(); err != nil {
-		return err
+	if err := withProcessLimit(processes, func() error { cmd = command(); return cmd.Start() }); err != nil {
+		return nil, err
 	}
 	s.leaders[cmd.Process.Pid] = run
-	return nil
+	return cmd, nil
 }
 
 // awaitExit returns when a child has died, without reaping it. It does not block a thread, because threads count
