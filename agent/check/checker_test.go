@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/netip"
 	"slices"
 	"sync"
@@ -534,6 +535,41 @@ func TestLaterRoundsAreSpreadOverTheInterval(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestRoundsShareWakeupsInSmallBatches(t *testing.T) {
+	t.Parallel()
+	const seconds = 10
+	for _, count := range []int{40, 200, 1000} {
+		synctest.Test(t, func(t *testing.T) {
+			var servers []string
+			for i := range count {
+				servers = append(servers, fmt.Sprintf("192.0.2.1:%d", i+1))
+			}
+			prober, next := newFakeProber(), 0.0
+			c := New(Config{Prober: prober, Jitter: func() float64 { next += 1 / float64(count+1); return next }})
+			c.Set(checked(cluster(servers...), func(v *spec.HealthCheck) { v.Interval = spec.Duration(time.Second) }))
+			ctx, cancel := context.WithTimeout(t.Context(), (seconds+3)*time.Second)
+			defer cancel()
+			if err := c.Run(ctx); err != nil {
+				t.Error(err)
+			}
+			batches := map[time.Duration]int{}
+			for _, s := range servers {
+				times := prober.times("web/" + s)[2:][:seconds]
+				if drift := times[seconds-1] - times[0] - (seconds-1)*time.Second; drift.Abs() > time.Second/16 {
+					t.Errorf("%s drifts by %s", s, drift)
+				}
+				for _, at := range times {
+					batches[at]++
+				}
+			}
+			largest := slices.Max(slices.Collect(maps.Values(batches)))
+			if limit := max(16, count/batchSize+1) * (seconds + 1); len(batches) > limit || largest > batchSize {
+				t.Errorf("%d servers: %d wakeups of up to %d rounds, want at most %d of %d", count, len(batches), largest, limit, batchSize)
+			}
+		})
+	}
 }
 
 func TestSetDoesNotRestartUnchangedChecks(t *testing.T) {

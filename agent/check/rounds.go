@@ -20,9 +20,11 @@ const (
 	// spread over the interval.
 	firstAtOnce = 32
 	firstStep   = 2 * time.Millisecond
-	// earlyStart is how much earlier than due a round may start together with others. That saves wake-ups. It is
-	// limited to a sixteenth of the round's interval.
+	// earlyStart is how much earlier than due any round may start, and batchStart how much earlier to fill a batch of
+	// batchSize. A wakeup costs more than a TCP check. Both are limited to a sixteenth of the time between two rounds.
 	earlyStart = 5 * time.Millisecond
+	batchStart = 100 * time.Millisecond
+	batchSize  = 16
 	// roundsPerTurn is the number of rounds that start before the lock is released.
 	roundsPerTurn = 64
 	// stuckGrace is how long a round may take to end after its timeout, or after it was cancelled.
@@ -96,7 +98,13 @@ func (c *Checker) startDueRounds(ctx context.Context, heard time.Time) time.Dura
 		c.startFirstRound(ctx, now)
 	}
 	begun := 0
-	isDue := func(s *series) bool { return s != nil && s.due.Sub(now) <= min(earlyStart, s.round.interval/16) }
+	isDue := func(s *series) bool {
+		early := earlyStart
+		if begun > 0 && begun < batchSize {
+			early = batchStart
+		}
+		return s != nil && s.due.Sub(now) <= min(early, s.gap()/16)
+	}
 	for s := c.waiting.next(); isDue(s) && free() && begun < roundsPerTurn; s = c.waiting.next() {
 		c.waiting.remove(s)
 		c.startRound(ctx, s, now)
@@ -231,11 +239,7 @@ func (c *Checker) handleTimeout(s *series, now time.Time, n *healthChanges) {
 	if len(s.targets) > 0 {
 		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck}, n)
 	}
-	gap := s.round.interval
-	if s.retries() {
-		gap = s.round.retryInterval
-	}
-	c.running.put(s, now.Add(gap))
+	c.running.put(s, now.Add(s.gap()))
 }
 
 // finishRound records the result of a round, unless the round was cancelled, and schedules the next one.
@@ -441,6 +445,14 @@ func newResult(at time.Time, took time.Duration, err error) result {
 // of them are unhealthy.
 func (s *series) retries() bool {
 	return s.round.retryInterval > 0 && slices.ContainsFunc(s.targets, (*target).failing)
+}
+
+// gap returns the time between two rounds.
+func (s *series) gap() time.Duration {
+	if s.retries() {
+		return s.round.retryInterval
+	}
+	return s.round.interval
 }
 
 // join adds a target. It starts with the last result, which is no older than an interval.
