@@ -163,7 +163,7 @@ func (a *Agent) assemble() {
 		Rules: a.plane.links, SourceWhileDown: a.plane.links.SourceWhileDown,
 		Scripts: a.checker, Services: a.balancer, LastResort: a.balancer.LastResort, Log: a.log,
 		StartupHold: a.config.StartupHold, LinkUpHold: a.config.LinkUpHold,
-		Timestamps: a.plane.timestamps,
+		Timestamps: a.plane.timestamps, WakeupLatency: a.plane.wakeupLatency,
 		Changed: func() {
 			a.settings.Trigger()
 			a.checker.Trigger()
@@ -236,9 +236,6 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		defer stopLearning()
 		return a.engine.Run(working)
 	})
-	if a.plane.wakeupLatency != nil {
-		parts.Go(func() error { return a.plane.wakeupLatency.Run(working) })
-	}
 	if err := a.start(ctx, working); err != nil {
 		stop()
 		return errors.Join(err, parts.Wait())

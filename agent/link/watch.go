@@ -18,7 +18,7 @@ const (
 )
 
 // Watch calls changed when an interface or address may have changed, until ctx ends. Events can be lost, so it also
-// calls changed after each interruption. It returns an error if the kernel provides no events.
+// calls changed at each end of an interruption. It returns an error if the kernel provides no events.
 func (k *Kernel) Watch(ctx context.Context, changed func()) error {
 	for first := true; ctx.Err() == nil; first = false {
 		if err := k.subscribe(ctx, changed); err != nil && first {
@@ -47,6 +47,7 @@ func (k *Kernel) subscribe(ctx context.Context, changed func()) error {
 		drain(links)
 		return fmt.Errorf("subscribe to changes of addresses: %w", err)
 	}
+	changed()                // while there was no subscription
 	k.closeStaleAnnouncers() // for interfaces whose deletion was missed
 	for open := true; open; {
 		var l netlink.LinkUpdate

@@ -1,9 +1,33 @@
 package vrrp
 
-import "github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
+import (
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
+)
 
 // Lateness is a histogram of how late adverts were sent.
 type Lateness realtime.Lateness
 
 // WakeupLatency measures how late the kernel wakes a real-time thread.
 type WakeupLatency struct{ realtime.WakeupLatency }
+
+// Lateness returns how late adverts were sent since NewEngine.
+func (e *Engine) Lateness() Lateness {
+	e.collectTimings()
+	return Lateness(e.lateness.Snapshot())
+}
+
+// maxTimingAge is how stale the lateness and the wakeup latency may be. Each end of the machine loop's sleep exposes it to
+// Go's scheduler, so a busy API must not end it more often.
+const maxTimingAge = time.Second
+
+// collectTimings has the machine loop publish what it has measured in its current sleep.
+func (e *Engine) collectTimings() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.loop != nil && time.Since(e.collected) >= maxTimingAge {
+		e.loop.Flush()
+		e.collected = time.Now()
+	}
+}

@@ -56,6 +56,8 @@ type Config struct {
 	// (false), which is when the new active router has announced them. Instances without addresses are told of alike.
 	// The addresses wait until it returns. It may be nil.
 	Roles func(active map[string]bool)
+	// WakeupLatency, if set, measures the engine's own thread, and needs no Run.
+	WakeupLatency *WakeupLatency
 	// Publish gets events about instances. It may be nil, and must not block.
 	Publish func(...spec.Event)
 
@@ -79,6 +81,8 @@ type Engine struct {
 	unauthenticated chan struct{}
 	// awaitsServices: an instance is held back until virtual servers are checked, or may be by the end of an update.
 	awaitsServices atomic.Bool
+	// unwatched is set while the kernel does not report changes of interfaces.
+	unwatched atomic.Bool
 
 	mu        sync.Mutex
 	instances map[string]*instance
@@ -103,6 +107,8 @@ type Engine struct {
 	prepared  map[string]*instanceInput
 	// suspended: the next process is about to go on with the instances.
 	suspended bool
+	// collected is when collectTimings last woke the machine loop.
+	collected time.Time
 }
 
 // instance is a configured VRRP instance, with the input that its virtual router got last.
@@ -139,7 +145,7 @@ func NewEngine(c Config) *Engine {
 	if c.Rules == nil {
 		c.Rules = noRules{}
 	}
-	return &Engine{
+	e := &Engine{
 		Config:              c,
 		trigger:             make(chan struct{}, 1),
 		unauthenticated:     make(chan struct{}, 1),
@@ -150,6 +156,10 @@ func NewEngine(c Config) *Engine {
 		monitoredInterfaces: map[interfaceFamily]monitoredInterface{},
 		savedTrackResults:   map[trackedObject]*atomic.Int64{},
 	}
+	if c.WakeupLatency != nil {
+		c.WakeupLatency.Collect = e.collectTimings
+	}
+	return e
 }
 
 // Set replaces all instances. changed are the names of the only ones that differ from the last call, former names
@@ -290,15 +300,8 @@ func (e *Engine) stopInstance(inst *instance) {
 	inst.router, inst.current = nil, nil
 }
 
-const (
-	// pollInterval is how often everything is checked without a hint, because hints get lost.
-	pollInterval = 5 * time.Second
-	// hintGap is the least time between two checks because of hints. Hints come in bursts, also because of addresses
-	// that the engine adds itself.
-	hintGap = 100 * time.Millisecond
-	// logQueueSize is the number of log lines that may wait to be written.
-	logQueueSize = 1024
-)
+// logQueueSize is the number of log lines that may wait to be written.
+const logQueueSize = 1024
 
 // Run runs the instances until ctx ends. Then it shuts them down: active ones send priority 0 and keep their addresses
 // until another router is active, but not longer than maxShutdownWait. Run may be called again.
@@ -310,6 +313,9 @@ func (e *Engine) Run(ctx context.Context) error {
 	loop, err := newMachineLoop(reconciler, newLogQueue(entries), &e.lateness)
 	if err != nil {
 		return fmt.Errorf("start VRRP: %w", err)
+	}
+	if e.WakeupLatency != nil {
+		loop.standing.measure(&e.WakeupLatency.WakeupLatency)
 	}
 	receiver, err := newReceiver(loop)
 	if err != nil {
@@ -394,34 +400,6 @@ func (e *Engine) start(loop *machineLoop, receiver *receiver, reconciler *addres
 	}
 }
 
-// supervise updates the instances when interfaces or tracked objects may have changed. It returns when ctx or the
-// machine loop ends.
-func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-chan error) error {
-	poll := time.NewTicker(pollInterval)
-	defer poll.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case err := <-ended:
-			return err
-		case <-e.trigger:
-			e.update()
-			continue
-		case <-poll.C:
-		case <-hints:
-		}
-		// First the interfaces, so that a broken one is a fault before the reconciler fails to add an address there.
-		e.update()
-		e.reconciler.verify()
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(hintGap):
-		}
-	}
-}
-
 // Trigger says that tracked objects may have changed. It does not block.
 func (e *Engine) Trigger() {
 	select {
@@ -437,19 +415,6 @@ func (e *Engine) update() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.updateInstances()
-}
-
-// watch sends a hint when an interface may have changed.
-func (e *Engine) watch(ctx context.Context, hints chan<- struct{}) {
-	err := e.Interfaces.Watch(ctx, func() {
-		select {
-		case hints <- struct{}{}:
-		default:
-		}
-	})
-	if err != nil && ctx.Err() == nil {
-		e.Log.Warn("changes of network interfaces are noticed late", "within", pollInterval, "error", err)
-	}
 }
 
 // isSuspended reports whether the next process goes on with the instances. This one then ends without a message to
@@ -580,6 +545,3 @@ func (e *Engine) Drops() map[string]map[string]uint64 {
 	}
 	return all
 }
-
-// Lateness returns how late adverts were sent since NewEngine.
-func (e *Engine) Lateness() Lateness { return Lateness(e.lateness.Snapshot()) }

@@ -124,6 +124,8 @@ func start(t *testing.T, network vrrp.Network, address string, ledger link.Ledge
 		Log:     slog.New(slog.DiscardHandler),
 		Publish: d.events.publish,
 		Roles:   d.noteRoles,
+
+		WakeupLatency: &vrrp.WakeupLatency{},
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

@@ -43,6 +43,8 @@ type instanceInput struct {
 	// group is the sync group, or "". groupSize is the number of its members.
 	group     string
 	groupSize int
+	// plain means that the instance has no trackers, and puts nothing but addresses into the kernel.
+	plain bool
 }
 
 func (in *instanceInput) equal(other *instanceInput) bool {
@@ -52,7 +54,8 @@ func (in *instanceInput) equal(other *instanceInput) bool {
 		in.garp == other.garp && in.transport.equal(&other.transport) && maps.Equal(in.interfaces, other.interfaces) &&
 		slices.Equal(in.addresses, other.addresses) &&
 		slices.Equal(in.placedVIPs, other.placedVIPs) &&
-		slices.Equal(in.routes, other.routes) && slices.Equal(in.rules, other.rules) && in.ignoresLink == other.ignoresLink
+		slices.Equal(in.routes, other.routes) && slices.Equal(in.rules, other.rules) && in.ignoresLink == other.ignoresLink &&
+		in.plain == other.plain
 }
 
 // updateInstances works out the input of all instances, and passes on what has changed. The caller holds mu.
@@ -181,6 +184,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 		in.params.Primary = inst.current.params.Primary // to send priority 0 from, if possible
 	}
 	results := e.trackResults(inst)
+	in.plain = len(results)+len(in.routes)+len(in.rules) == 0 && in.virtualLink == "" && !dropsPackets(inst.spec)
 	in.hold = e.startupHold(inst)
 	in.params.Hold = in.hold != ""
 	in.params.Priority = EffectivePriority(inst.spec.Priority, results)

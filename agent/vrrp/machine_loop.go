@@ -150,6 +150,9 @@ func (l *machineLoop) wait() error {
 func (l *machineLoop) prepareSleep() (until time.Duration) {
 	l.standing.truncate(0)
 	until = rawsys.Never
+	if !l.suspended {
+		alignPhases(l.routers, l.now)
+	}
 	for _, r := range l.routers {
 		deadline, pending := r.deadline(l.now)
 		if l.suspended {
@@ -161,9 +164,6 @@ func (l *machineLoop) prepareSleep() (until time.Duration) {
 		if pending {
 			until = min(until, deadline)
 		}
-	}
-	if len(l.standing.routers) > 0 {
-		until = min(until, realtime.Now()+maxStandingSleep)
 	}
 	if l.moreToRead && !l.suspended {
 		until = 0

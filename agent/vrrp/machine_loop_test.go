@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -124,6 +125,36 @@ func TestMachineLoop_55_SendsNoSingleAdvertEarly(t *testing.T) {
 	l.runOnce()
 	if got := heardBy(t, listener); len(got) > 0 {
 		t.Errorf("sent for %v", got)
+	}
+}
+
+func TestMachineLoop_MovesAdvertsForwardIntoBatches(t *testing.T) {
+	// Not parallel: AllocsPerRun measures the whole process.
+	const interval = time.Hour
+	due := make([]time.Duration, batchSize+2)
+	for i := range due {
+		due[i] = time.Duration(40-i) * time.Minute
+	}
+	l, _ := crowd(t, interval, due...)
+	want := append(slices.Repeat(due[batchSize-1:batchSize], batchSize), due[batchSize+1], due[batchSize+1])
+
+	// Another interval, a backup and an overdue advert keep their times.
+	l.routers[0].machine, want[0] = activeAt(2*interval, l.now+due[0]), due[0]
+	backup := election.NewMachine(l.routers[1].machine.Parameters())
+	backup.Step(l.now, election.Startup{})
+	l.routers[1].machine, want[1] = backup, election.ActiveDownInterval(100, interval)
+	l.routers[2].machine, want[2] = activeAt(interval, l.now-ms), -ms
+
+	for range 2 {
+		l.prepareSleep()
+		for i, r := range l.routers {
+			if got, _ := r.machine.Deadline(); got-l.now != want[i] {
+				t.Errorf("router %d is due in %s, want %s", i, got-l.now, want[i])
+			}
+		}
+	}
+	if n := testing.AllocsPerRun(10, func() { alignPhases(l.routers, l.now) }); n > 0 {
+		t.Errorf("%v allocations", n)
 	}
 }
 

@@ -17,10 +17,36 @@ type standingAdverts struct {
 	rawsys.Repeater
 	routers []*virtualRouter // the sender of each datagram
 	out     []byte
+	// latency may be nil.
+	latency *realtime.WakeupLatency
 }
 
-// maxStandingSleep bounds how stale the lateness metrics get.
-const maxStandingSleep = time.Second
+// measure makes each sleep a measurement of the wakeup latency.
+func (s *standingAdverts) measure(latency *realtime.WakeupLatency) {
+	s.latency, s.MaxWait = latency, realtime.WakeupInterval
+}
+
+// batchSize is how many routers share a phase. The last advert of a batch waits for all the others.
+const batchSize = 16
+
+// alignPhases makes active routers with the same interval send in one wakeup, which their backups then need too. It only
+// ever moves an advert forward, and once routers are in phase they stay so.
+func alignPhases(routers []*virtualRouter, now time.Duration) {
+	for batch := range slices.Chunk(routers, batchSize) {
+		for _, leader := range batch {
+			first, _ := leader.machine.Deadline()
+			if !leader.machine.Repeats() || first <= now {
+				continue
+			}
+			interval := leader.machine.Parameters().Interval
+			for _, r := range batch {
+				if next, _ := r.machine.Deadline(); next > first && r.machine.Repeats() && r.machine.Parameters().Interval == interval {
+					r.machine.Repeated(first)
+				}
+			}
+		}
+	}
+}
 
 // maxSignedAhead is how long before its deadline an advert may be signed, and so the largest error of its timestamp.
 const maxSignedAhead = 250 * time.Millisecond
@@ -77,12 +103,15 @@ func (s *standingAdverts) addTo(r *virtualRouter, deadline time.Duration, conn C
 	return true
 }
 
-// finish updates the state machines and the histogram after a sleep.
+// finish updates the state machines and the measurements after a sleep.
 func (s *standingAdverts) finish(late *realtime.Histogram) {
 	for i, r := range s.routers {
 		r.machine.Repeated(s.Datagrams[i].Next)
 	}
 	for _, l := range s.Lateness() {
 		late.Observe(l)
+	}
+	if s.latency != nil {
+		s.latency.Observe(s.Overslept())
 	}
 }

@@ -85,7 +85,9 @@ func TestMachineLoop_55_SendsRegularAdvertsInItsSleep(t *testing.T) {
 	l.ports[0].conn = conn
 	first, second := l.routers[0], l.routers[1]
 	for first.sent.Load() < 5 || second.sent.Load() < 5 {
-		if err := l.wait(); err != nil {
+		command := time.AfterFunc(2*interval, l.Wake)
+		err := l.wait()
+		if command.Stop(); err != nil {
 			t.Fatal(err)
 		}
 		l.runOnce() // a busy machine may be too late for an advert that leaves without a look at others'

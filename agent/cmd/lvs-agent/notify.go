@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 )
 
 // agentHealth is what notifyManager needs of an agent.
@@ -25,19 +27,21 @@ type agentHealth interface {
 	WithdrawDelay() time.Duration
 }
 
-// statusInterval is how often the service's status line is updated.
-const statusInterval = time.Second
-
 // stopTimeout is the unit's TimeoutStopSec. It covers all of a stop except withdraw_delay.
 const stopTimeout = 30 * time.Second
 
 // watchdogPeriod returns the time between two messages to a watchdog that waits for an interval at most. In an upgrade, the
 // last message of one process and the first of the next one may be two periods apart.
-func watchdogPeriod(interval time.Duration) time.Duration { return interval / 4 }
+func watchdogPeriod(interval time.Duration) time.Duration {
+	return min(interval/4, housekeeping.Interval)
+}
 
 // notifyManager tells the service manager by sd_notify that the agent has started, that it is alive, and that it stops.
 // The cause of ctx is why the agent ends.
 func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
+	if os.Getenv("NOTIFY_SOCKET") == "" {
+		return
+	}
 	notify := func(state string) {
 		if _, err := daemon.SdNotify(false, state); err != nil {
 			log.Warn("the service manager could not be told", "state", state, "error", err)
@@ -63,26 +67,23 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 	if err != nil {
 		log.Warn("the watchdog's interval cannot be read", "error", err)
 	}
-	var alive <-chan time.Time // nil without a watchdog
+	period := housekeeping.Interval
 	if interval > 0 {
-		ticker := time.NewTicker(watchdogPeriod(interval))
-		defer ticker.Stop()
-		alive = ticker.C
+		period = watchdogPeriod(interval)
 	}
-	look := time.NewTicker(statusInterval)
-	defer look.Stop()
 	for last := ""; ; {
 		if line := strings.ReplaceAll(strings.Join(a.Warnings(), "; "), "\n", " "); line != last {
 			notify("STATUS=" + line)
 			last = line
 		}
 		select {
-		case <-alive:
-			a.Alive() // blocks if the agent hangs, and the service manager then restarts it
-			notify(daemon.SdNotifyWatchdog)
-		case <-look.C:
+		case <-housekeeping.Next(period):
 		case <-ctx.Done():
 			return
+		}
+		if interval > 0 {
+			a.Alive() // blocks if the agent hangs, and the service manager then restarts it
+			notify(daemon.SdNotifyWatchdog)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 const Never time.Duration = math.MaxInt64
 
 // maxSent limits the datagrams of one Sleep, which cannot grow its record of their lateness.
-const maxSent = 256
+const maxSent = 1024
 
 // Periodic is a datagram that a Repeater sends at a fixed interval.
 type Periodic struct {
@@ -34,9 +34,15 @@ type Periodic struct {
 // call may make it wait for a normal-priority thread, which a busy host does not schedule promptly.
 type Repeater struct {
 	Datagrams []Periodic
+	// MaxWait, unless it is 0, wakes the thread at least that often, so that Overslept has samples.
+	MaxWait   time.Duration
 	late      [maxSent]time.Duration
 	sent      uint
+	overslept time.Duration
 }
+
+// Overslept returns how late the kernel woke the thread in the last Sleep, at worst.
+func (r *Repeater) Overslept() time.Duration { return r.overslept }
 
 // Lateness returns how late each datagram of the last Sleep was sent.
 func (r *Repeater) Lateness() []time.Duration { return r.late[:r.sent] }
@@ -49,24 +55,30 @@ func (r *Repeater) Lateness() []time.Duration { return r.late[:r.sent] }
 //go:norace
 func (r *Repeater) Sleep(fd int, until time.Duration) (woken bool, err error) {
 	var errno unix.Errno
-	r.sent = 0
+	r.sent, r.overslept = 0, 0
 
 	// Until exitsyscall, nothing may grow the stack, allocate or write a pointer. Every callee is therefore nosplit, and
 	// the deepest chain must fit the linker's nosplit limit even without optimization. `make build-variants` checks
 	// that. Sleep itself is not nosplit, so its frame does not count.
 	entersyscall()
-	for {
-		now := BootTime()
+	for now := BootTime(); ; {
 		next, ok := r.sendDue(now)
 		if !ok {
 			break
 		}
-		next = min(next, until)
+		now = BootTime() // sending takes time
+		if next = min(next, until); r.MaxWait > 0 {
+			next = min(next, now+r.MaxWait)
+		}
 		timeout := Never
 		if next != Never {
 			timeout = max(next-now, 0)
 		}
-		if woken, errno = poll(fd, timeout); woken || errno != 0 || next == until {
+		woken, errno = poll(fd, timeout)
+		due := max(next, now)
+		now = BootTime()
+		r.overslept = max(r.overslept, now-due)
+		if woken || errno != 0 || next == until {
 			break
 		}
 	}

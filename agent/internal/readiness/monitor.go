@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -71,15 +72,20 @@ func (m *Monitor) Run(ctx context.Context) error {
 		if questions != last || m.holding {
 			open, last = time.Now(), questions
 		}
-		if questions != [5]bool{} && time.Since(asked) >= min(time.Since(open)/10, maxSurvey) && len(m.Partners()) > 0 {
+		asking := questions != [5]bool{} && len(m.Partners()) > 0
+		if asking && time.Since(asked) >= min(time.Since(open)/10, maxSurvey) {
 			asked = time.Now()
 			m.survey(ctx)
+		}
+		next := housekeeping.Next(housekeeping.Interval)
+		if asking {
+			next = time.After(minSurvey)
 		}
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-m.Wake:
-		case <-time.After(minSurvey):
+		case <-next:
 		}
 	}
 }

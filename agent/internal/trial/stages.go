@@ -4,26 +4,25 @@ import (
 	"context"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 const (
 	// reviewInterval is how often stages are checked for completion and expiry.
-	reviewInterval = 10 * time.Second
+	reviewInterval = 2 * housekeeping.Interval
 	// abandonedAfter is when a stage stops waiting for the rest of its plan, and ends as soon as the new form can serve.
 	abandonedAfter = 10 * time.Minute
 )
 
 // Run ends the stages that no write ends, until the context is canceled.
 func (v *Verifier) Run(ctx context.Context) error {
-	review := time.NewTicker(reviewInterval)
-	defer review.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case now := <-review.C:
+		case now := <-housekeeping.Next(reviewInterval):
 			v.ReviewStages(ctx, now)
 		}
 	}

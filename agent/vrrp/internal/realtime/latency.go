@@ -3,7 +3,7 @@ package realtime
 import (
 	"context"
 	"fmt"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// wakeupInterval is how often the latency is measured. That is often enough to catch short periods of load, and
-	// costs less than one virtual router.
-	wakeupInterval = 200 * time.Millisecond
+	// WakeupInterval is the longest time between two measurements. At the default advertisement interval, it costs an active
+	// director no wakeup.
+	WakeupInterval = time.Second
 	latencySlot    = 10 * time.Second
 	latencyWindow  = 5 * time.Minute
 )
@@ -22,11 +22,15 @@ const (
 // WakeupLatency measures how late the kernel wakes a thread like the machine loop. It shows whether adverts would be on
 // time, also while there is no active instance.
 type WakeupLatency struct {
-	mu     sync.Mutex
-	recent recentLatency
+	// Collect, if set, returns when the measuring thread has called Observe recently.
+	Collect func()
+	recent  recentLatency
 }
 
-// Run measures until ctx ends.
+// Observe records a measurement without blocking. Only one thread may call it.
+func (p *WakeupLatency) Observe(late time.Duration) { p.recent.observe(Now(), late) }
+
+// Run measures on a thread of its own until ctx ends. It is for use without a machine loop.
 func (p *WakeupLatency) Run(ctx context.Context) error {
 	// If real-time priority is refused, the engine has logged that already.
 	return inRealtime(SenderPriority, func(error) {}, func() error {
@@ -37,22 +41,20 @@ func (p *WakeupLatency) Run(ctx context.Context) error {
 
 func (p *WakeupLatency) measure(ctx context.Context) {
 	for ctx.Err() == nil {
-		due := Now() + wakeupInterval
+		due := Now() + WakeupInterval
 		for now := Now(); now < due; now = Now() {
 			wait := unix.NsecToTimespec(int64(due - now))
 			_ = unix.ClockNanosleep(unix.CLOCK_BOOTTIME, 0, &wait, nil) // a signal may interrupt it
 		}
-		now := Now()
-		p.mu.Lock()
-		p.recent.observe(now, now-due)
-		p.mu.Unlock()
+		p.Observe(Now() - due)
 	}
 }
 
 // Worst returns the greatest latency of the last five minutes, or 0 before the first measurement.
 func (p *WakeupLatency) Worst() time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	if p.Collect != nil {
+		p.Collect()
+	}
 	return p.recent.worst(Now())
 }
 
@@ -82,24 +84,25 @@ func latencyWarnings(v spec.VRRPInstance, late time.Duration) spec.Warnings {
 // recentLatency is the maximum over a sliding window. It forgets whole slots.
 type recentLatency struct {
 	slots [latencyWindow / latencySlot]struct {
-		of    time.Duration // the beginning of the slot
-		worst time.Duration
+		of    atomic.Int64 // the beginning of the slot
+		worst atomic.Int64
 	}
 }
 
 func (j *recentLatency) observe(at, late time.Duration) {
 	of := at.Truncate(latencySlot)
 	slot := &j.slots[of/latencySlot%time.Duration(len(j.slots))]
-	if slot.of != of {
-		slot.of, slot.worst = of, 0
+	if slot.of.Load() != int64(of) {
+		slot.worst.Store(0) // first, or a reader would take the old value for a recent one
+		slot.of.Store(int64(of))
 	}
-	slot.worst = max(slot.worst, late)
+	slot.worst.Store(max(slot.worst.Load(), int64(late)))
 }
 
 func (j *recentLatency) worst(now time.Duration) (worst time.Duration) {
-	for _, slot := range j.slots {
-		if now-slot.of <= latencyWindow {
-			worst = max(worst, slot.worst)
+	for i := range j.slots {
+		if slot := &j.slots[i]; now-time.Duration(slot.of.Load()) <= latencyWindow {
+			worst = max(worst, time.Duration(slot.worst.Load()))
 		}
 	}
 	return worst

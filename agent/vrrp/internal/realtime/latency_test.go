@@ -68,7 +68,7 @@ func TestWakeupLatency_Measures(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- p.Run(ctx) }()
 	for deadline := time.Now().Add(20 * time.Second); p.Worst() == 0 && time.Now().Before(deadline); {
-		time.Sleep(wakeupInterval)
+		time.Sleep(WakeupInterval / 10)
 	}
 	if p.Worst() == 0 {
 		t.Error("it measures nothing")

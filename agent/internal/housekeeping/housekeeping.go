@@ -1,0 +1,16 @@
+// Package housekeeping makes the agent's periodic jobs fall due together. Waking an idle Go process costs more than most
+// of these jobs do.
+package housekeeping
+
+import "time"
+
+// Interval is the period of the most frequent jobs. A job whose period is a multiple of it adds no wakeup.
+const Interval = 5 * time.Second
+
+// epoch has a monotonic reading, so a step of the wall clock has no effect.
+var epoch = time.Now()
+
+// Next returns a channel that receives at the next multiple of period since the process started.
+func Next(period time.Duration) <-chan time.Time {
+	return time.After(period - (time.Since(epoch)%period+period)%period)
+}

@@ -1,0 +1,58 @@
+package vrrp_test
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func TestEngine_MeasuresWakeupLatencyWithoutInstances(t *testing.T) {
+	t.Parallel()
+	d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
+	// The first question ends the sleep before its first wakeup. After that, only a question can publish a result.
+	eventually(t, "there is a measurement", func() bool {
+		time.Sleep(1200 * time.Millisecond)
+		return d.engine.WakeupLatency.Worst() > 0
+	})
+}
+
+func TestEngine_PollsOnlyForWhatTheKernelDoesNotReport(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		change func(*spec.VRRPInstance)
+		polls  bool
+	}{
+		"plain":       {func(*spec.VRRPInstance) {}, false},
+		"fault":       {func(v *spec.VRRPInstance) { v.Interface = "missing" }, true},
+		"tracker":     {func(v *spec.VRRPInstance) { v.TrackScripts = map[string]spec.Track{"ok": {}} }, true},
+		"virtual MAC": {func(v *spec.VRRPInstance) { v.VirtualMAC = true }, true},
+		"accept_mode": {func(v *spec.VRRPInstance) { v.AcceptMode = false }, true},
+		"route": {func(v *spec.VRRPInstance) {
+			v.VirtualRoutes = []spec.VirtualRoute{{Destination: netip.MustParsePrefix("198.51.100.0/24")}}
+		}, true},
+		"rule": {func(v *spec.VRRPInstance) {
+			v.VirtualRules = []spec.VirtualRule{{Priority: 100, From: netip.MustParsePrefix("198.51.100.0/24"), Table: 100}}
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
+			d.scripts.set("ok", true)
+			d.machine.SetFailure("missing", "no such interface")
+			v := steady(100)
+			tt.change(&v)
+			d.set(web(v))
+			eventually(t, "it has started", func() bool { return d.status().State != spec.InstanceInitialize })
+			if fault := d.status().State == spec.InstanceFault; fault != (name == "fault") {
+				t.Fatalf("status: %+v", d.status())
+			}
+			if got := d.engine.NeedsPolling(); got != tt.polls {
+				t.Errorf("polls: %t, want %t", got, tt.polls)
+			}
+		})
+	}
+}

@@ -1,0 +1,81 @@
+package vrrp
+
+import (
+	"context"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+)
+
+const (
+	// pollInterval is how often the instances are verified if one needs polling, and verifyInterval how often otherwise.
+	pollInterval   = housekeeping.Interval
+	verifyInterval = 12 * pollInterval
+	// hintGap is the least time between two checks because of hints. Hints come in bursts, also because of addresses
+	// that the engine adds itself.
+	hintGap = 100 * time.Millisecond
+)
+
+// supervise updates the instances when interfaces or tracked objects may have changed. It returns when ctx or the
+// machine loop ends.
+func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-chan error) error {
+	poll, verify := housekeeping.Next(pollInterval), housekeeping.Next(verifyInterval)
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case err := <-ended:
+			return err
+		case <-e.trigger:
+			e.update()
+		case <-poll:
+			if poll = housekeeping.Next(pollInterval); e.needsPolling() {
+				e.verify()
+			}
+		case <-verify:
+			verify = housekeeping.Next(verifyInterval)
+			e.verify()
+		case <-hints:
+			e.verify()
+			select {
+			case <-ctx.Done():
+			case <-time.After(hintGap):
+			}
+		}
+	}
+}
+
+// needsPolling reports whether anything may change without a hint. The kernel reports changes of interfaces and addresses,
+// which is all that a plain, working instance depends on.
+func (e *Engine) needsPolling() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, inst := range e.instances {
+		if in := inst.current; in == nil || !in.plain || in.fault != "" || in.hold != "" {
+			return true
+		}
+	}
+	return e.unwatched.Load() || e.filterErr != nil
+}
+
+// verify compares the interfaces and addresses with the kernel's.
+func (e *Engine) verify() {
+	// First the interfaces, so that a broken one is a fault before the reconciler fails to add an address there.
+	e.update()
+	e.reconciler.verify()
+}
+
+// watch sends a hint when an interface may have changed.
+func (e *Engine) watch(ctx context.Context, hints chan<- struct{}) {
+	e.unwatched.Store(false)
+	defer e.unwatched.Store(true)
+	err := e.Interfaces.Watch(ctx, func() {
+		select {
+		case hints <- struct{}{}:
+		default:
+		}
+	})
+	if err != nil && ctx.Err() == nil {
+		e.Log.Warn("changes of network interfaces are noticed late", "within", pollInterval, "error", err)
+	}
+}
