@@ -48,7 +48,7 @@ func render(r *results, out paths) (map[string]string, error) {
 	}
 	files := map[string]string{}
 	functions := template.FuncMap{
-		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines,
+		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines, "ratios": ratios,
 		"keepalivedWins": r.keepalivedWins, "environment": r.environment, "hardware": r.hardware,
 		"smallest": func(rows []row) []row { return rows[:min(1, len(rows))] },
 		"largest":  func(rows []row) []row { return rows[max(0, len(rows)-1):] },

@@ -97,3 +97,16 @@ func TestEveryWinOfKeepalivedIsListed(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
+
+func TestRatioIsToKeepalivedOrTheOnlyPeer(t *testing.T) {
+	t.Parallel()
+	report := bench.Report{Part: "vrrp-cpu"}
+	report.Add("a: CPU", bench.Core, bench.Bound{}, bench.Ours(3), bench.Peer(keepalived, 2), bench.Peer("FRR", 1))
+	report.Add("b: time", bench.Seconds, bench.Bound{}, bench.Ours(1), bench.Peer("ipvsadm", 4))
+	report.Add("c: transitions", bench.Number, bench.Bound{}, bench.Ours(1), bench.Peer(keepalived, 0))
+	_, got, _ := strings.Cut(ratios(resultsOf(t, report).rows("vrrp-cpu")), "---|\n")
+	want := "| a | CPU | 1.50 × | keepalived |\n| b | time | 0.25 × | ipvsadm |\n| c | transitions | – | keepalived |"
+	if got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}

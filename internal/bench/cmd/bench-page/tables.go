@@ -2,6 +2,7 @@ package main
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
@@ -69,6 +70,24 @@ func headlines(rows ...[]row) string {
 			w.cell(bench.Agent, w.medianText(bench.Agent)), w.cell(keepalived, w.medianText(keepalived))})
 	}
 	return markdown([]string{"Scenario", "Metric", bench.Agent, keepalived}, body)
+}
+
+// ratios shows the agent's medians as multiples of those of keepalived, or of the row's only peer.
+func ratios(rows ...[]row) string {
+	var body [][]string
+	for _, w := range slices.Concat(rows...) {
+		peer := keepalived
+		if _, measured := w.median(peer); !measured {
+			peer = w.Of[len(w.Of)-1].Program
+		}
+		ours, _ := w.median(bench.Agent)
+		ratio := notMeasured
+		if theirs, _ := w.median(peer); theirs > 0 && peer != bench.Agent {
+			ratio = strconv.FormatFloat(ours/theirs, 'f', 2, 64) + " ×"
+		}
+		body = append(body, []string{w.scenario, w.metric, ratio, peer})
+	}
+	return markdown([]string{"Scenario", "Metric", "Ratio", "Compared with"}, body)
 }
 
 // caption says where and how the parts were measured.

@@ -29,21 +29,36 @@ const (
 // costPeriods is how many times the cost is measured, one period after another.
 const costPeriods = 4
 
-// measureCost compares what virtual routers cost while nothing happens: a few, more, and many.
+// housekeepingCycle is a period in which each of the agent's periodic jobs runs. Beside one instance they are much of the cost, and
+// a median of shorter periods would hide them.
+const housekeepingCycle = time.Minute
+
+// costCase is a workload, and how often and how long it is measured.
+type costCase struct {
+	routers virtualRouters
+	periods int
+	period  time.Duration
+}
+
+// measureCost compares what virtual routers cost while nothing happens: one with the default interval, a few, more, and many.
 func measureCost(ctx context.Context, s settings, dir string, r *bench.Report) error {
-	counts := []int{max(1, s.instances/25), max(1, s.instances/5), s.instances}
-	if !s.peers {
-		counts = counts[2:]
+	cases := []costCase{{virtualRouters{count: 1, interval: time.Second}, 1, housekeepingCycle}}
+	for _, count := range []int{max(1, s.instances/25), max(1, s.instances/5), s.instances} {
+		cases = append(cases, costCase{virtualRouters{count: count, interval: s.interval}, costPeriods, s.cpu / costPeriods})
 	}
-	for _, count := range counts {
-		if err := measureCostOf(ctx, s, dir, virtualRouters{count: count, interval: s.interval}, r); err != nil {
+	if !s.peers {
+		cases = cases[len(cases)-1:]
+	}
+	for _, c := range cases {
+		if err := measureCostOf(ctx, s, dir, c, r); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
+func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *bench.Report) error {
+	v := c.routers
 	return comparePairs(ctx, s, dir, v, func(ours, theirs *pair) error {
 		var processor, memory, files [2][2]bench.Values // role, program
 		for i, p := range s.measured(ours, theirs) {
@@ -53,17 +68,17 @@ func measureCostOf(ctx context.Context, s settings, dir string, v virtualRouters
 			for role := range processor {
 				processor[role][i].Program, memory[role][i].Program, files[role][i].Program = p.name, p.name, p.name
 			}
-			for range costPeriods {
+			for range c.periods {
 				before := [2]bench.Usage{bench.UsageOf(p.preferred.group()), bench.UsageOf(p.other.group())}
 				select {
-				case <-time.After(s.cpu / costPeriods):
+				case <-time.After(c.period):
 				case <-ctx.Done():
 					return context.Cause(ctx)
 				}
 				for role, d := range []program{p.preferred, p.other} {
 					used := bench.UsageOf(d.group())
 					processor[role][i].Values = append(processor[role][i].Values,
-						(used.Time-before[role].Time).Seconds()/(s.cpu/costPeriods).Seconds())
+						(used.Time-before[role].Time).Seconds()/c.period.Seconds())
 					memory[role][i].Values = append(memory[role][i].Values, float64(used.Memory))
 					files[role][i].Values = append(files[role][i].Values, float64(used.Files))
 				}
