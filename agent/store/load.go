@@ -106,8 +106,9 @@ func (s *Store) read(tx *bbolt.Tx) error {
 }
 
 func (s *Store) readKind(tx *bbolt.Tx, kind spec.Kind) error {
-	var changes []spec.Change
-	err := tx.Bucket([]byte(kind)).ForEach(func(key, data []byte) error {
+	bucket := tx.Bucket([]byte(kind))
+	changes := make([]spec.Change, 0, bucket.Stats().KeyN)
+	err := bucket.ForEach(func(key, data []byte) error {
 		change, err := spec.DecodeChange(kind, string(key), data)
 		if err != nil {
 			return fmt.Errorf("%s %q: %w", kind, key, err)

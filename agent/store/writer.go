@@ -20,12 +20,12 @@ type checksum [sha256.Size]byte
 
 // toggle adds an entry, or removes it again.
 func (c *checksum) toggle(bucket, key, value []byte) {
-	h := sha256.New()
+	entry := make([]byte, 0, 1024) // on the stack; most entries fit
 	for _, part := range [][]byte{bucket, key, value} {
-		_ = binary.Write(h, binary.BigEndian, uint64(len(part))) // a hash takes everything
-		h.Write(part)
+		entry = append(binary.BigEndian.AppendUint64(entry, uint64(len(part))), part...)
 	}
-	subtle.XORBytes(c[:], c[:], h.Sum(nil))
+	hash := sha256.Sum256(entry)
+	subtle.XORBytes(c[:], c[:], hash[:])
 }
 
 // writer writes entries of a transaction and keeps the checksum.

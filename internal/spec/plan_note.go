@@ -63,7 +63,10 @@ const (
 // Fingerprint describes a planned resource: one hash for each attribute whose value is known, separated by spaces.
 type Fingerprint string
 
-var fingerprintRegexp = regexp.MustCompile(`^[A-Za-z0-9_ -]{0,768}$`)
+// The limit is not part of the regexp, because a counted repetition takes time and memory to compile at every start.
+const maxFingerprintLength = 768
+
+var fingerprintRegexp = regexp.MustCompile(`^[A-Za-z0-9_ -]*$`)
 
 // Matches reports whether applied is the resource that f describes. It may have values that the plan did not know.
 func (f Fingerprint) Matches(applied Fingerprint) bool {
@@ -82,7 +85,7 @@ func (p PlanIntent) Validate() (errs FieldErrors) {
 			errs.add(at, "%s", err)
 		}
 	}
-	if !fingerprintRegexp.MatchString(string(p.Creates)) {
+	if len(p.Creates) > maxFingerprintLength || !fingerprintRegexp.MatchString(string(p.Creates)) {
 		errs.add("/creates", "send at most 768 characters: base64url hashes, separated by spaces")
 	}
 	if p.Manages != "" {

@@ -103,6 +103,9 @@ func (d Desired) renameTracked(service, name string) (changes []Change) {
 // RenamedFrom returns the name that an object had before, unless there is another one of that name by now; "" is none.
 func (d Desired) RenamedFrom(kind Kind, name string) string {
 	former := d.Ownerships.Get(kind, name).Formerly
+	if former == "" {
+		return ""
+	}
 	if there, _ := d.Has(kind, former); there {
 		return ""
 	}
