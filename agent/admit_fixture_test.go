@@ -187,7 +187,7 @@ func (a *servingAgent) request(method string, w write, verify bool) *httptest.Re
 	r.Header.Set("Verify-Change", fmt.Sprint(verify))
 	r.Header.Set("Terraform-Workspace", "here")
 	response := httptest.NewRecorder()
-	a.routes.ServeHTTP(response, r)
+	a.routes().ServeHTTP(response, r)
 	return response
 }
 

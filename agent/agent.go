@@ -87,9 +87,11 @@ type Agent struct {
 	announcer *bgp.Announcer
 
 	// listeners are all of them, api among them. They serve routes and metrics.
-	listeners       []*listener
-	api             *listener
-	routes, metrics http.Handler
+	listeners []*listener
+	api       *listener
+	// routes builds the API's handler on first use, so that VRRP and the IPVS table do not wait for its schemas.
+	routes  func() http.Handler
+	metrics http.Handler
 
 	sockets sockets
 	control *net.UnixListener // may be nil
@@ -192,13 +194,14 @@ func (a *Agent) listen() error {
 	counters := newCounters(a.checker, a.engine, a.store.Desired, a.balancer.Metrics, a.settings.Metrics, a.rules.Metrics)
 	verdicts := servingMetrics{a.partners.cluster.Probe}
 	live := web.NewLive(a.partners.cluster, httpapi.UntilShutdown)
-	a.routes = live.Handler(httpapi.Routes(httpapi.Config{
+	api := httpapi.Config{
 		Store: a.store, Degraded: a.store.Degraded(), Director: a, Routers: routers{a}, Anycast: anycast{a},
 		SpecWarnings: a.dryRunWarnings, Facts: a.plane.facts, Warnings: a.publicWarnings, Table: a.balancer.Table, Events: a.events,
 		Admit: a.admit, Partners: a.partners, MaxObjects: func() int { return a.reloaded.Load().Limits.Objects },
 		Collectors: []prometheus.Collector{counters, verdicts}, Serving: a.partners.cluster, Connections: a.plane.connections,
 		History: a.store, Version: a.version, Log: a.log,
-	}))
+	}
+	a.routes = sync.OnceValue(func() http.Handler { return live.Handler(httpapi.Routes(api)) })
 	a.metrics = httpapi.MetricsHandler(a, counters, verdicts)
 	if a.listeners == nil {
 		return a.openListeners()
@@ -310,6 +313,7 @@ func (a *Agent) serve(ctx, working context.Context) (next *upgrade, err error) {
 	defer cancel(nil)
 	stop := context.AfterFunc(working, func() { cancel(nil) }) // the API stops when a part has failed
 	defer stop()
+	a.routes() // before Started
 	api, serving := errgroup.WithContext(serving)
 	for _, l := range a.listeners {
 		api.Go(func() error { l.run(serving); return nil })

@@ -20,7 +20,7 @@ func TestEveryKindHasAHandlerAndRoutes(t *testing.T) {
 			t.Errorf("%s is missing from kindHandlers", kind.Kind)
 		}
 		response := httptest.NewRecorder()
-		a.routes.ServeHTTP(response, httptest.NewRequest(http.MethodPatch, key.Replace(kind.Route), nil))
+		a.routes().ServeHTTP(response, httptest.NewRequest(http.MethodPatch, key.Replace(kind.Route), nil))
 		if got, want := response.Header().Get("Allow"), "GET, PUT, DELETE"; got != want {
 			t.Errorf("%s allows %q, want %q", kind.Route, got, want)
 		}

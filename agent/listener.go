@@ -56,7 +56,7 @@ func (a *Agent) makeListeners() {
 		a.listeners = append(a.listeners, l)
 	}
 	api := func(t *httpapi.Tokens) http.Handler {
-		return web.Files(httpapi.AuthenticateReloadable(a.routes, t, a.clientScopes, a.log))
+		return web.Files(httpapi.AuthenticateReloadable(a.routes(), t, a.clientScopes, a.log))
 	}
 	a.api = &listener{purpose: "api", address: a.config.Listen, tls: tlsFiles(a.config), handler: api}
 	if _, unix := a.config.UnixSocket(); a.config.Auth != nil && !unix {
