@@ -57,7 +57,7 @@ func TestRouterOfTheGuide(t *testing.T) {
 			t.Parallel()
 			n := lab.Start(t)
 			r := n.Host(t, "router", "192.0.2.1/24")
-			startDaemon(t, r, "## The router", daemon)
+			startDaemon(t, r, "## Router configuration", daemon)
 			wanted := []string{`{"peers":{"router":{"address":"192.0.2.1","remote_as":65000,"local_as":65001,"bfd":{},"graceful_restart":"300s"}}}`,
 				`{"addresses":{"web":{"addresses":["203.0.113.100"],"peers":["router"],"withdraw_delay":"0s"}}}`}
 			d1 := startDirector(t, n.Host(t, "d1", "192.0.2.11/24"), wanted...)
@@ -98,7 +98,7 @@ func TestRoutingDaemonsOfTheGuideAnnounceKernelRoutes(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	r := n.Host(t, "router", "192.0.2.1/24")
-	startDaemon(t, r, "## The router", "FRR")
+	startDaemon(t, r, "## Router configuration", "FRR")
 	const web = `{"addresses":{"web":{"addresses":["203.0.113.100","2001:db8:1::100"],"advertise_by":"kernel_route"}}}`
 	var directors []*director
 	for name, daemon := range map[string]string{"d1": "FRR", "d2": "BIRD 2"} {
@@ -131,7 +131,7 @@ func TestRacksOfTheGuide(t *testing.T) {
 		rack, top := lab.Start(t), core.Host(t, "top"+number, "192.0.2."+number+"/24")
 		must(t, top.PlugInto(rack, "eth1", lab.Prefixes(t, []string{"198.51.100.1/25"})...))
 		config := strings.NewReplacer("router bgp 65000", "router bgp 65"+number+"\n bgp router-id 192.0.2."+number+"\n neighbor 192.0.2.1 remote-as 65000",
-			"192.0.2.1", "198.51.100.1").Replace(guide(t, "## The router", "FRR"))
+			"192.0.2.1", "198.51.100.1").Replace(guide(t, "## Router configuration", "FRR"))
 		_, err := top.StartFRR(t.Context(), config, "bfdd", "bgpd")
 		must(t, err)
 		directors = append(directors, startDirector(t, rack.Host(t, "d"+number, "198.51.100.11/25"),

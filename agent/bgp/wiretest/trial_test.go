@@ -39,7 +39,7 @@ func TestMistakeInAPeerLeavesTheOnlyRouteInPlace(t *testing.T) {
 				n := lab.Start(t)
 				r := n.Host(t, "router", "192.0.2.1/24")
 				n.Host(t, "bystander", "192.0.2.2/24")
-				startDaemon(t, r, "## The router", daemon)
+				startDaemon(t, r, "## Router configuration", daemon)
 				peer := workingPeer + options
 				d := startDirector(t, n.Host(t, "d1", "192.0.2.11/24", "192.0.2.99/24"), `{"peers":{"router":{`+peer+`}}}`, webAddress)
 				awaitHops(t, r, "192.0.2.11")

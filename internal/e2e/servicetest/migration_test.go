@@ -38,7 +38,7 @@ func TestMigrationFromKeepalivedBreaksNothing(t *testing.T) {
 	testmark.Long(t)
 	steps := guideSteps(t, migrationGuide)
 	back := len(steps) - 1
-	if steps[back].title != "Go back" {
+	if steps[back].title != "Rollback" {
 		t.Fatalf("the guide's last commands are in %q, and not in the way back", steps[back].title)
 	}
 	m := newMigration(t)
