@@ -1,5 +1,4 @@
-# Name servers: the zone is answered over UDP, and over TCP, too. ping tells a machine that is gone from a service
-# that is.
+# Query the zone over UDP, and check that the TCP port is open. ping distinguishes a dead host from a dead service.
 resource "lvs_virtual_server" "names" {
   name              = "names"
   address           = "192.0.2.111"

@@ -1,4 +1,3 @@
-# A gRPC service says itself whether it serves.
 resource "lvs_virtual_server" "cart" {
   name              = "cart"
   address           = "192.0.2.113"

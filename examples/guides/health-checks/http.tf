@@ -6,7 +6,7 @@ variable "health_password" {
   default     = "change-me"
 }
 
-# A page behind a password says how the server is, and another one that the shop itself works.
+# Check a password-protected health endpoint, then an application page.
 resource "lvs_virtual_server" "shop" {
   name              = "shop"
   address           = "192.0.2.110"
@@ -31,7 +31,7 @@ resource "lvs_virtual_server" "shop" {
   }
 }
 
-# This one is on its way out: that its port is open is enough.
+# This server overrides the service's check with a plain TCP check.
 resource "lvs_real_server" "old" {
   virtual_server = lvs_virtual_server.shop.name
   address        = "192.0.2.121"

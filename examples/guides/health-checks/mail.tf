@@ -1,4 +1,4 @@
-# Mail servers, whose certificates have to be right, from an address of the directors' own that they do not log as spam.
+# Verify the certificate with STARTTLS. Connect from eth1, whose address the mail servers do not log as spam.
 resource "lvs_virtual_server" "mail" {
   name              = "mail"
   address           = "192.0.2.112"

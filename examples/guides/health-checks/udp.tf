@@ -1,5 +1,5 @@
-# NTP: a request of version 3, mode 3, and the first byte of what a server answers. A firewall mark lets a rule on the
-# directors route checks by the management network.
+# NTP: send a version 3 client request, and match the first byte of the response. The firewall mark lets a policy
+# rule route the checks over the management network.
 resource "lvs_virtual_server" "time" {
   name              = "time"
   address           = "192.0.2.114"
@@ -13,8 +13,8 @@ resource "lvs_virtual_server" "time" {
   }
 }
 
-# Log servers take datagrams and answer none: only ICMP says that nobody listens. Each client stays with its server, so
-# the kernel has to forget the clients of one that goes: otherwise their lines are lost for minutes.
+# Syslog servers never respond, so only an ICMP error reveals a closed port. Without expire_nodest_conn, clients stay
+# on a removed server and lose messages for minutes.
 resource "lvs_ipvs_settings" "all" {
   sysctls = { expire_nodest_conn = true }
 }

@@ -1,6 +1,6 @@
 variable "webhook_secret" {
   type      = string
-  ephemeral = true # in no plan and no state
+  ephemeral = true # never stored in the plan or state
 }
 
 resource "lvs_vrrp_instance" "web" {
@@ -14,7 +14,7 @@ resource "lvs_vrrp_instance" "web" {
   }
 
   notify = {
-    # A web server is told of every change of state.
+    # Call a webhook on every state change.
     pager = {
       webhook = {
         url               = "https://hooks.example.com/lvs"
@@ -22,7 +22,7 @@ resource "lvs_vrrp_instance" "web" {
         secret_wo_version = 1
       }
     }
-    # A program on the director, when it takes the role over or gives it up.
+    # Run a program when the director gains or loses the active role.
     routes = {
       command = ["/etc/lvs-agent/scripts/announce", "AS64500"]
       states  = ["active", "backup", "fault", "initialize"]
@@ -30,7 +30,7 @@ resource "lvs_vrrp_instance" "web" {
     }
   }
 
-  # A director that reaches no real server gives way to one that does.
+  # Fail over if this director cannot reach any real server.
   track_virtual_servers = { (lvs_virtual_server.web.name) = { weight = -60 } }
 }
 
@@ -42,7 +42,7 @@ resource "lvs_virtual_server" "web" {
   health_check      = { tcp = {} }
 
   notify = {
-    # Its own states are up and down, those of its real servers healthy and unhealthy.
+    # Notify when the service goes down or a real server becomes unhealthy.
     pager = {
       webhook = { url = "https://hooks.example.com/lvs", secret_wo = var.webhook_secret, secret_wo_version = 1 }
       states  = ["down", "unhealthy"]

@@ -9,7 +9,7 @@ resource "lvs_vrrp_instance" "gateway" {
   }
 
   notify = {
-    # It is called as keepalived did: notify.sh INSTANCE VI_1 MASTER 150.
+    # Called with keepalived's arguments: notify.sh INSTANCE VI_1 MASTER 150.
     keepalived = {
       command = ["/etc/keepalived/notify.sh"]
       style   = "keepalived"

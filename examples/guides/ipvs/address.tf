@@ -1,4 +1,4 @@
-# By address and port. The address is that of a virtual router, so it moves with its role.
+# The VRRP instance carries the service's VIP.
 resource "lvs_vrrp_instance" "web" {
   name              = "web"
   virtual_router_id = 51
@@ -9,7 +9,7 @@ resource "lvs_vrrp_instance" "web" {
     d2 = { priority = 100 }
   }
 
-  # A director that reaches too few real servers gives way to one that reaches more.
+  # Fail over if this director reaches too few real servers.
   track_virtual_servers = { (lvs_virtual_server.web.name) = { weight = -60 } }
 }
 
@@ -41,6 +41,6 @@ resource "lvs_real_server" "web" {
   address        = each.value
   port           = 80
 
-  upper_threshold = 2000 # connections; new ones go elsewhere until there are fewer than
+  upper_threshold = 2000 # no new connections until the count falls below lower_threshold
   lower_threshold = 1500
 }

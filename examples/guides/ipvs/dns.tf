@@ -1,4 +1,4 @@
-# DNS over UDP: a request is a packet, which is scheduled by itself. The servers answer the clients themselves.
+# DNS over UDP: each packet is scheduled separately, and the servers respond directly to clients.
 resource "lvs_virtual_server" "dns" {
   name              = "dns"
   address           = "192.0.2.102"
@@ -9,7 +9,7 @@ resource "lvs_virtual_server" "dns" {
   one_packet        = true
 }
 
-# A cache keeps its share of clients: mh moves hardly any when a server comes or goes.
+# Caches behind a GUE tunnel: mh remaps few clients when a server is added or removed.
 resource "lvs_virtual_server" "cache" {
   name              = "cache"
   address           = "2001:db8::103"

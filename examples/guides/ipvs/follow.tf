@@ -1,4 +1,4 @@
-# The directors are the real servers, too: only the active one balances.
+# Both directors are real servers. Only the active one load balances.
 resource "lvs_vrrp_instance" "mail" {
   name              = "mail"
   virtual_router_id = 53

@@ -9,7 +9,7 @@ resource "lvs_virtual_server" "shop" {
   port              = 80
   forwarding_method = "dr"
 
-  # Each attribute has its own condition. null is to leave it out.
+  # One conditional per attribute. null omits the attribute.
   health_check = {
     tcp  = var.health_path == null ? {} : null
     http = var.health_path == null ? null : { path = var.health_path }

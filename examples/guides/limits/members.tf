@@ -1,6 +1,6 @@
 variable "priorities" {
   type    = map(number)
-  default = { d1 = 150, d2 = 100, d3 = null } # d3 takes no part
+  default = { d1 = 150, d2 = 100, d3 = null } # d3 is not a member
 }
 
 resource "lvs_vrrp_instance" "shop" {

@@ -8,6 +8,6 @@ resource "lvs_virtual_server" "intranet" {
   port              = 80
   forwarding_method = "dr"
 
-  # The port of the usual check, and a path of its own.
+  # Keep the shared check's port, and override its path.
   health_check = merge(local.usual, { http = merge(local.usual.http, { path = "/ready" }) })
 }
