@@ -1,61 +1,61 @@
-# What /etc/lvs-agent/agent.hcl can say. `lvs-agent init` writes that file, `lvs-agent validate` checks it, and
-# `lvs-agent upgrade` puts it into effect without a break. What stands here without a "such as" is the default. All settings:
+# Example /etc/lvs-agent/agent.hcl. `lvs-agent init` writes that file, `lvs-agent validate` checks it, and
+# `lvs-agent upgrade` applies it without downtime. Values are defaults unless marked as examples. All settings:
 # https://github.com/lvs-director/terraform-provider-lvs/blob/main/docs/guides/agent-file.md
 
-# Where Terraform reaches this director. Beyond loopback, such as "192.0.2.11:8443", it takes the blocks tls and auth.
+# API address. A non-loopback address, such as "192.0.2.11:8443", requires the tls and auth blocks.
 #listen = "127.0.0.1:8443"
 
-# The director's name in answers, logs and metrics, such as this one. The default is the host's.
+# Director name in responses, logs and metrics (example). Defaults to the hostname.
 #name = "d1"
 
-# Everything the agent keeps.
+# Directory for persistent state.
 #state_dir = "/var/lib/lvs-agent"
 
-# What others change in the kernel is put back ("repair"), or only reported ("report").
+# Whether to revert external changes to the kernel ("repair") or only report them ("report").
 #drift_policy = "repair"
 
-# When the agent stops, the kernel goes on balancing ("keep"), or the agent's IPVS services go, too ("release").
+# Whether IPVS services keep forwarding when the agent stops ("keep") or are removed ("release").
 #on_stop = "keep"
 
-# Certificates, such as those of `lvs-agent init`.
+# Server certificate and client CA (example, as created by `lvs-agent init`).
 #tls {
 #  cert_file      = "/etc/lvs-agent/server.pem"
 #  key_file       = "/etc/lvs-agent/server-key.pem"
 #  client_ca_file = "/etc/lvs-agent/ca.pem"
 #}
 
-# Who may come in, such as whoever has a token, and the client certificate "terraform".
+# API tokens, and allowed client certificates with their scopes (example).
 #auth {
 #  token_file = "/etc/lvs-agent/tokens"
 #  clients    = { terraform = "write" }
 #}
 
-# Check scripts and hooks: their folder, whom they run as, such as the package's user for them, and whether Terraform may
-# send their text.
+# Check scripts and hooks: their directory, their user (example; the package creates it), and whether the API accepts
+# inline scripts.
 #scripts {
 #  directory    = "/etc/lvs-agent/scripts"
 #  user         = "lvs-check"
 #  allow_inline = false
 #}
 
-# A program that may run elsewhere and has rights, such as keepalived's notify script.
+# A privileged program outside the scripts directory (example: a keepalived notify script).
 #program "/etc/keepalived/notify.sh" {
 #  user         = "root"
 #  capabilities = ["net_admin"]
 #}
 
-# A second listener, for Prometheus alone, such as this one. It asks for no token.
+# Unauthenticated listener for Prometheus metrics (example).
 #metrics {
 #  listen = "127.0.0.1:9750"
 #}
 
-# The other directors, which the agent's page shows, too. Terraform tells the agent where they are. Here they are given for
-# those that it reaches otherwise, such as through a tunnel.
+# Endpoints of the other directors (example). Terraform supplies them. Set them only if this director needs different
+# addresses, such as through a tunnel.
 #partners {
 #  endpoints = { d2 = "https://192.0.2.12:8443" }
 #}
 
-# "debug", "info", "warn" or "error", and "text" or "json".
+# The level is "debug", "info", "warn" or "error". The format is "text" or "json".
 #log {
 #  level  = "info"
 #  format = "text"
