@@ -86,8 +86,8 @@ func TestFailoverActionAsksTheActiveDirector(t *testing.T) {
 		t.Errorf("requests (-want +got):\n%s", diff)
 	}
 
-	for name, want := range map[string]string{"web": "no director that answers is active", "mail": "no director that " +
-		"answers has a VRRP instance"} {
+	for name, want := range map[string]string{"web": "no reachable director is active", "mail": "no reachable " +
+		"director has a VRRP instance"} {
 		if _, failure := r.invoke("lvs_failover", map[string]any{"vrrp_instance": name}); !strings.Contains(failure,
 			want) {
 			t.Errorf("%s failed with %q, want %q in it", name, failure, want)
@@ -111,7 +111,7 @@ func TestFailoverActionHasNamedDirectorsLeaveAnAnycastAddress(t *testing.T) {
 	const path = " /v1/anycast-addresses/web/failover"
 	leave := map[string]any{"anycast_address": "web", "directors": []any{"d3", "d1"}}
 	progress, failure := r.invoke("lvs_failover", leave)
-	if diff := cmp.Diff([]string{"d1 leaves web to other directors", "d3 leaves web to other directors"}, progress); diff != "" ||
+	if diff := cmp.Diff([]string{"d1 failed web over to the other directors", "d3 failed web over to the other directors"}, progress); diff != "" ||
 		failure != "" {
 		t.Errorf("failed with %q, said (-want +got):\n%s", failure, diff)
 	}
@@ -200,7 +200,7 @@ func TestDrainActionWaitsUntilConnectionsHaveEnded(t *testing.T) {
 	r := newRPC(t, directors)
 	server := map[string]any{"virtual_server": "web", "address": "192.0.2.21", "port": 80, "wait": "1s"}
 	if progress, said := r.invoke("lvs_drain", server); !strings.Contains(said,
-		"Connections Are Left: web/192.0.2.21:80 has 3 connections after 1s") {
+		"Connections Still Open: web/192.0.2.21:80 still has 3 connections after 1s") {
 		t.Errorf("with connections that stay it said %q and %q", progress, said)
 	}
 	server["wait"] = "1m"
@@ -248,7 +248,7 @@ func TestDrainActionLeavesEnoughServersHoweverManyAreAskedFor(t *testing.T) {
 		all.Go(func() {
 			_, said := r.invoke("lvs_drain", map[string]any{"virtual_server": "web", "address": fmt.Sprintf("192.0.2.2%d", n),
 				"port": 80, "min_remaining": 3, "wait": "1m"})
-			if strings.Contains(said, "without it 2 servers would take connections on d1, and min_remaining is 3") {
+			if strings.Contains(said, "only 2 other servers would accept connections on d1, and min_remaining is 3") {
 				refused.Add(1)
 			}
 		})

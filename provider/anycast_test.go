@@ -122,7 +122,7 @@ func TestChangeTakesNoAnycastAddressOffTheNetwork(t *testing.T) {
 				}
 				return false
 			})
-		}, `director d1 has the change, and does not announce anycast address "web" any more`, []string{"d1"}},
+		}, `director d1 was changed and no longer announces anycast address "web"`, []string{"d1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -145,8 +145,8 @@ func TestProcessAndFileAreSetChangedAndRemoved(t *testing.T) {
 func TestInstanceInFaultOnAllDirectorsIsAWarning(t *testing.T) {
 	t.Parallel()
 	for d2, want := range map[spec.InstanceState]string{
-		spec.InstanceFault: "On d1 and d2: web is in fault: eth0 is down. No director is active for it: the " +
-			"addresses are nowhere.",
+		spec.InstanceFault: "On d1 and d2: web is in fault: eth0 is down. No director is active for it, so " +
+			"its VIPs are down.",
 		spec.InstanceActive: "",
 	} {
 		directors := newDirectors(t, "d1", "d2")
@@ -177,8 +177,8 @@ func TestScriptThatFailsOnAllDirectorsIsAWarning(t *testing.T) {
 		want     string
 	}{
 		"on all, and nobody has the addresses": {fails, fails, instance, why + ". No director can be active for web, " +
-			"which it is tracked by with a weight of 0: the addresses are nowhere. With a weight below 0 the best " +
-			"director keeps them."},
+			"which tracks the script with weight 0, so the VIPs are down. With a negative weight, the director " +
+			"with the highest priority keeps them."},
 		"on all, which somebody survives": {fails, fails, weighted, why},
 		"on one":                          {fails, passes, instance, ""},
 		"on one, and nothing is known yet": {fails, spec.CheckScriptState{Reason: spec.NotCheckedYet}, instance,

@@ -64,7 +64,7 @@ func TestWeightWithoutPreemptionIsAWarning(t *testing.T) {
 		track + "\npreempt = false\nmeant = [\"weight_without_preempt\"]": false,
 	} {
 		w.write(t, "instance.tf", replaceOnce(t, goodInstance, track, lines))
-		if output := strings.Join(strings.Fields(w.must(t, "validate")), " "); strings.Contains(output, "never moves the role") != want {
+		if output := strings.Join(strings.Fields(w.must(t, "validate")), " "); strings.Contains(output, "never causes a failover") != want {
 			t.Errorf("with %s:\n%s", lines, output)
 		}
 	}

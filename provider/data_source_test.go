@@ -99,7 +99,7 @@ data "lvs_vrrp_instance" "web" { name = lvs_vrrp_instance.test.name }
 			ConfigStateChecks: []statecheck.StateCheck{expectDataSource(address, "active_director", knownvalue.Null())},
 		},
 		resource.TestStep{Config: config + `data "lvs_vrrp_instance" "no" { name = "no" }`,
-			ExpectError: errorWith(`no director that answers has a VRRP Instance "no"`)},
+			ExpectError: errorWith(`no reachable director has a VRRP Instance "no"`)},
 	)
 }
 
@@ -121,7 +121,7 @@ data "lvs_virtual_server" "web" {
 				knownvalue.Int64Exact(0)),
 		},
 	}, resource.TestStep{Config: block + `data "lvs_virtual_server" "no" { name = "no" }`,
-		ExpectError: errorWith(`no director that answers has a Virtual Server "no"`)})
+		ExpectError: errorWith(`no reachable director has a Virtual Server "no"`)})
 }
 
 func TestIPVSTableIncludesForeignServices(t *testing.T) {

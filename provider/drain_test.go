@@ -27,7 +27,7 @@ func TestDestroyWaitsUntilAServersConnectionsHaveEnded(t *testing.T) {
 			PreConfig: func() { d2.busy.Store(true) },
 			Config:    service,
 			ExpectError: errorWith(
-				`real server "web/192.0.2.21:80" was not gone after 6s (0 connections left, which are cut at `),
+				`real server "web/192.0.2.21:80" still exists after 6s (0 connections left, which are cut at `),
 		},
 		resource.TestStep{
 			PreConfig: func() {

@@ -70,7 +70,8 @@ func (m providerModel) entries(lookup func(string) (string, bool)) (map[string]a
 	}
 	if m.Endpoint.IsNull() {
 		return nil, errors.New(
-			`no director is given: write endpoint = "https://192.0.2.11:8443" for one, directors = { d1 = { endpoint = "…" } } for several, or set LVS_ENDPOINT or LVS_DIRECTORS`)
+			`no director is configured: set endpoint = "https://192.0.2.11:8443" for one, directors = { d1 = { endpoint ` +
+				`= "…" } } for several, or set LVS_ENDPOINT or LVS_DIRECTORS`)
 	}
 	return map[string]access{defaultDirector: m.access}, nil
 }
@@ -81,7 +82,7 @@ func listedDirectors(list string) (map[string]access, error) {
 	for one := range strings.SplitSeq(list, ",") {
 		name, endpoint, found := strings.Cut(strings.TrimSpace(one), "=")
 		if !found {
-			return nil, fmt.Errorf("LVS_DIRECTORS: %q is no director: write "+
+			return nil, fmt.Errorf("LVS_DIRECTORS: %q is not NAME=ENDPOINT: write "+
 				"d1=https://192.0.2.11:8443,d2=https://192.0.2.12:8443", one)
 		}
 		if errs := spec.ValidateName(name); errs != nil {
@@ -89,7 +90,7 @@ func listedDirectors(list string) (map[string]access, error) {
 		}
 		_, twice := all[name]
 		if other := spec.Lookalike(all, name); twice || other != "" {
-			return nil, fmt.Errorf("LVS_DIRECTORS names %s twice: give each director a name of its own", name)
+			return nil, fmt.Errorf("LVS_DIRECTORS names %s twice: give each director a unique name", name)
 		}
 		all[name] = access{Endpoint: types.StringValue(endpoint)}
 	}

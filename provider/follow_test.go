@@ -70,7 +70,7 @@ func TestFollowedInstanceIsMissing(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	block := providerBlock(directors)
-	const deleted = `this plan deletes VRRP instance "web", and the virtual server would be in no director's table any more`
+	const deleted = `this plan deletes VRRP instance "web", so no director would serve the virtual server`
 	runSteps(t,
 		resource.TestStep{Config: block + followerConfig(`follow = "wbe"`),
 			ExpectError: errorWith(`VRRP instance "wbe" does not exist on this director: create it first`)},

@@ -54,15 +54,15 @@ func TestFunctionsSayWhichArgumentIsWrong(t *testing.T) {
 		`strict("lvs_real_server_group.servers", { "192.0.2.1:80" = { w = 1 } })`: `servers["192.0.2.1:80"]: there is no ` +
 			`attribute "w"`,
 		`strict("lvs_virtual_server.check", {})`: `there is no attribute "check": use additional_ports, address, `,
-		`strict("virtual_server.health_check", {})`: `Invalid value for "attribute" parameter: "virtual_server" is no ` +
+		`strict("virtual_server.health_check", {})`: `Invalid value for "attribute" parameter: "virtual_server" is not a ` +
 			`resource of this provider: use one of lvs_anycast_address, lvs_bgp_peer, lvs_check_script, `,
 		`virtual_mac(0, "ipv4")`:              `Invalid value for "virtual_router_id" parameter: 0 is out of range: use 1 to 255`,
 		`virtual_mac(256, "ipv4")`:            `Invalid value for "virtual_router_id" parameter: 256 is out of range`,
-		`virtual_mac(51, "inet")`:             `Invalid value for "family" parameter: "inet" is no family: use ipv4 or ipv6`,
+		`virtual_mac(51, "inet")`:             `Invalid value for "family" parameter: "inet" is not an address family: use ipv4 or ipv6`,
 		`active_down_interval(256, "1s", 3)`:  `Invalid value for "priority" parameter: 256 is out of range: use 1 to 255`,
 		`active_down_interval(100, "1", 3)`:   `Invalid value for "advertisement_interval" parameter: "1" is not a duration`,
 		`active_down_interval(100, "1h", 3)`:  `Invalid value for "advertisement_interval" parameter: 1h0m0s is out of range`,
-		`active_down_interval(100, "1s", 4)`:  `Invalid value for "version" parameter: 4 is not known: use 2 or 3`,
+		`active_down_interval(100, "1s", 4)`:  `Invalid value for "version" parameter: 4 is not a VRRP version: use 2 or 3`,
 		`parse_service("tcp:2001:db8::1:80")`: `Invalid value for "service" parameter: "tcp:2001:db8::1:80" is not protocol:address:port`,
 	} {
 		t.Run(call, func(t *testing.T) {

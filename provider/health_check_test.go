@@ -198,8 +198,8 @@ func TestSecretsOfHealthChecksReachDirectorsAndNoStateOrPlan(t *testing.T) {
 func TestGroupHasNoSecrets(t *testing.T) {
 	t.Parallel()
 	for check, want := range map[string]string{
-		`http = { basic_auth = { username = "lvs", password_wo = "s3cret" } }`:     `password_wo would stand in the state of a group: leave this health check to the virtual server, or use lvs_real_server`,
-		`grpc = { tls = { client_cert_pem = "c", client_key_pem_wo = "s3cret" } }`: `client_key_pem_wo would stand in the state of a group`,
+		`http = { basic_auth = { username = "lvs", password_wo = "s3cret" } }`:     `password_wo would be stored in the group's state: set this health check on the virtual server, or use lvs_real_server`,
+		`grpc = { tls = { client_cert_pem = "c", client_key_pem_wo = "s3cret" } }`: `client_key_pem_wo would be stored in the group's state`,
 	} {
 		config := groupOf(`"192.0.2.21:80" = { health_check = { ` + check + ` } }`)
 		wantRefusal(t, providerBlock(newDirectors(t, "d1", "d2"))+config, want)

@@ -101,7 +101,7 @@ resource "lvs_vrrp_instance" "test" {
 	w.must(t, "apply", "-auto-approve")
 	directors["d1"].setInstance("web", spec.InstanceActive, 150)
 	directors["d2"].setInstance("web", spec.InstanceBackup, 100)
-	const once = "VRRP Instance web Hands Its Addresses Over Once"
+	const once = "VRRP Instance web Fails Over Once"
 	for _, test := range []struct{ config, want string }{
 		{config(pair, ""), ""},
 		{config("d1 = { priority = 120 }, d2 = { priority = 100 }", ""), ""},
@@ -109,9 +109,9 @@ resource "lvs_vrrp_instance" "test" {
 		{config("d1 = { priority = 90 }, d2 = { priority = 100 }", ""), once},
 		{config("d1 = { priority = 90 }, d2 = { priority = 100 }", "preempt = false"), ""},
 		{config("d2 = { priority = 100 }", ""), once},
-		{strings.Replace(config(pair, ""), "51", "52", 1), "VRRP Instance web Is Away For About 3.4s"},
+		{strings.Replace(config(pair, ""), "51", "52", 1), "VRRP Instance web Is Down for About 3.4s"},
 		{strings.Replace(config(pair, ""), `"web"`, `"outside"`, 1), ""},
-		{strings.NewReplacer(`"web"`, `"outside"`, "51", "52").Replace(config(pair, "")), "VRRP Instance web Is Away For About 3.4s"},
+		{strings.NewReplacer(`"web"`, `"outside"`, "51", "52").Replace(config(pair, "")), "VRRP Instance web Is Down for About 3.4s"},
 	} {
 		w.write(t, "main.tf", test.config)
 		wantCost(t, w, test.want)

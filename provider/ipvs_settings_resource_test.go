@@ -145,7 +145,7 @@ func TestSettingsAreImportedByTheirOnlyID(t *testing.T) {
 	runSteps(t, resource.TestStep{
 		Config:       providerBlock(newDirectors(t, "d1", "d2")) + "resource \"lvs_ipvs_settings\" \"test\" {\n}\n",
 		ResourceName: "lvs_ipvs_settings.test", ImportState: true, ImportStateId: "web",
-		ExpectError: errorWith(`"web" is not their id: a director has one such object, and its id is "default"`),
+		ExpectError: errorWith(`"web" is not a valid ID: a director has one such object, and its ID is "default"`),
 	})
 }
 

@@ -39,7 +39,7 @@ resource "lvs_ipvs_settings" "test" {
 	plan := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
 	words := []string{"equal_priority", "lone_sync_group", "other_routers", "conn_reuse_mode", "address_elsewhere"}
 	for _, word := range words {
-		if !strings.Contains(plan, `If that is meant, set meant = ["`+word+`"].`) {
+		if !strings.Contains(plan, `If this is intentional, set meant = ["`+word+`"].`) {
 			t.Errorf("no warning names the answer %s:\n%s", word, plan)
 		}
 	}

@@ -182,7 +182,7 @@ func TestRenamedDirectorKeepsItsObjects(t *testing.T) {
 			renamed["lb1"] = renamed["d1"]
 			delete(renamed, "d1")
 			w.override(t, providerBlock(renamed))
-			if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, "Stays On A Director") {
+			if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, "Remains on a Removed Director") {
 				t.Errorf("it says that something stays on d1:\n%s", output)
 			}
 			wantBothServing(t, "after the new name", directors)
@@ -212,7 +212,7 @@ func TestObjectWithoutAResourceIsNotAdopted(t *testing.T) {
 	}
 	before := directors["d1"].store.Desired().Revision
 	if output, status := w.terraform(t, "apply", "-auto-approve"); status != 1 ||
-		!strings.Contains(output, `virtual server "web" exists already`) {
+		!strings.Contains(output, `virtual server "web" already exists`) {
 		t.Errorf("the apply ended with %d:\n%s", status, output)
 	}
 	wantBothServing(t, "after the apply that was refused", directors)
@@ -285,7 +285,7 @@ func TestTwoNewServicesOfOneAddressAreRefusedAtPlan(t *testing.T) {
 	w.write(t, "resource.tf", is.hcl()+"\n"+other)
 	output, status := w.terraform(t, "plan")
 	if text := strings.Join(strings.Fields(strings.ReplaceAll(output, "│", " ")), " "); status != 1 ||
-		!strings.Contains(text, "of this configuration, too: a service has one owner") {
+		!strings.Contains(text, "of this configuration: a service can have only one owner") {
 		t.Errorf("the plan ended with %d:\n%s", status, output)
 	}
 }

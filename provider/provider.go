@@ -60,28 +60,28 @@ func (p *lvsProvider) Metadata(_ context.Context, _ provider.MetadataRequest, re
 }
 
 func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *provider.SchemaResponse) {
-	const each = " May be overridden in a director's own entry."
+	const each = " Can be overridden for each director in `directors`."
 	director := accessAttributes("")
 	director["endpoint"] = schema.StringAttribute{Required: true, MarkdownDescription: endpointDescription}
 	attributes := accessAttributes(each)
 	maps.Copy(attributes, map[string]schema.Attribute{
 		"endpoint": schema.StringAttribute{
 			Optional: true,
-			MarkdownDescription: "The only director, which is then named `default`. " + endpointDescription +
-				" Give this or `directors`. The default is the environment variable `LVS_ENDPOINT`.",
+			MarkdownDescription: "Shorthand for a single director, which is named `default`. " + endpointDescription + " " +
+				"Conflicts with `directors`. Defaults to the environment variable `LVS_ENDPOINT`.",
 		},
 		"directors": schema.MapNestedAttribute{
 			Optional: true,
-			MarkdownDescription: "The directors of the cluster, by a name of your choice that resources refer to. " +
-				"The default is the environment variable `LVS_DIRECTORS`, such as " +
+			MarkdownDescription: "Directors of the cluster, keyed by a name of your choice that resources use to refer " +
+				"to them. Defaults to the environment variable `LVS_DIRECTORS`, such as " +
 				"`d1=https://192.0.2.11:8443,d2=https://192.0.2.12:8443`.",
 			NestedObject: schema.NestedAttributeObject{Attributes: director},
 		},
 		"on_unreachable": schema.StringAttribute{
 			Optional: true,
-			MarkdownDescription: "What becomes of a plan or an apply while a director does not answer: `error`, or " +
-				"`warn` to go on without it. The default is the environment variable `LVS_ON_UNREACHABLE`, " +
-				"else `error`.",
+			MarkdownDescription: "What a plan or apply does when a director is unreachable: `error` fails, and `warn` " +
+				"continues without the director. Defaults to the environment variable `LVS_ON_UNREACHABLE`, or else to " +
+				"`error`.",
 		},
 		"on_unmanaged": schema.StringAttribute{
 			Optional:   true,
@@ -97,46 +97,45 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 		},
 		"adopt_existing": schema.BoolAttribute{
 			Optional: true,
-			MarkdownDescription: "Whether creating an object that exists already on a director takes it over and " +
-				"overwrites it. The default is the environment variable `LVS_ADOPT_EXISTING`, else `false`: it is an " +
-				"error that says what differs and how to import it.",
+			MarkdownDescription: "Whether creating an object that already exists on a director adopts and overwrites it. " +
+				"If `false`, the apply fails with an error that shows the differences and how to import the object. " +
+				"Defaults to the environment variable `LVS_ADOPT_EXISTING`, or else to `false`.",
 		},
 	})
 	resp.Schema = schema.Schema{
-		MarkdownDescription: "Linux Virtual Server as code: virtual routers (VRRP), virtual servers and real servers " +
-			"(IPVS) on one or several directors that run `lvs-agent`.",
+		MarkdownDescription: "Manages highly available layer 4 load balancers on directors that run `lvs-agent`: VIP " +
+			"failover (VRRP) or BGP anycast, IPVS virtual servers and real servers, and health checks.",
 		Attributes: attributes,
 	}
 }
 
-const endpointDescription = "Where its agent listens: `https://HOST:PORT`, `unix:///PATH`, or `http://HOST:PORT` " +
-	"on loopback."
+const endpointDescription = "URL of the agent's API: `https://HOST:PORT`, `unix:///PATH`, or `http://HOST:PORT` on loopback."
 
 // accessAttributes returns the attributes for the access to a director: token and certificates. scope is what is said
 // about those of all directors.
 func accessAttributes(scope string) map[string]schema.Attribute {
 	said := func(description, variable string) string {
 		if scope != "" {
-			description += " The default is the environment variable `" + variable + "`."
+			description += " Defaults to the environment variable `" + variable + "`."
 		}
 		return description + scope
 	}
 	return map[string]schema.Attribute{
 		"token": schema.StringAttribute{Optional: true, Sensitive: true,
-			MarkdownDescription: said("Token of the agent, sent as a bearer token.", "LVS_TOKEN")},
-		"ca_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("File of the CA certificates "+
-			"that the agent's certificate is signed by, PEM. Without any, the system's are trusted.",
+			MarkdownDescription: said("Bearer token for the agent's API.", "LVS_TOKEN")},
+		"ca_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("Path of a PEM file with the CA "+
+			"certificates for verifying the agent's certificate. If no CA is configured, the system trust store is used.",
 			"LVS_CA_CERT_FILE")},
-		"ca_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: said("The CA certificates "+
-			"themselves, PEM, in place of `ca_cert_file`.", "LVS_CA_CERT_PEM")},
-		"client_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("File of the client "+
-			"certificate, PEM.", "LVS_CLIENT_CERT_FILE")},
-		"client_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: said("The client certificate "+
-			"itself, PEM, in place of `client_cert_file`.", "LVS_CLIENT_CERT_PEM")},
-		"client_key_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("File of the client "+
-			"certificate's key, PEM.", "LVS_CLIENT_KEY_FILE")},
-		"client_key_pem": schema.StringAttribute{Optional: true, Sensitive: true, MarkdownDescription: said("The client "+
-			"certificate's key itself, PEM, in place of `client_key_file`.", "LVS_CLIENT_KEY_PEM")},
+		"ca_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: said("PEM-encoded CA certificates. "+
+			"Conflicts with `ca_cert_file`.", "LVS_CA_CERT_PEM")},
+		"client_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("Path of a PEM file with "+
+			"the client certificate.", "LVS_CLIENT_CERT_FILE")},
+		"client_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: said("PEM-encoded client "+
+			"certificate. Conflicts with `client_cert_file`.", "LVS_CLIENT_CERT_PEM")},
+		"client_key_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("Path of a PEM file with the "+
+			"private key of the client certificate.", "LVS_CLIENT_KEY_FILE")},
+		"client_key_pem": schema.StringAttribute{Optional: true, Sensitive: true, MarkdownDescription: said("PEM-encoded "+
+			"private key of the client certificate. Conflicts with `client_key_file`.", "LVS_CLIENT_KEY_PEM")},
 	}
 }
 
@@ -152,12 +151,12 @@ func (*lvsProvider) ValidateConfig(ctx context.Context, req provider.ValidateCon
 	const summary = "Unable to Validate Provider"
 	wrong := resp.Diagnostics.AddAttributeError
 	if !m.Endpoint.IsNull() && !m.Directors.IsNull() {
-		wrong(path.Root("endpoint"), summary, "endpoint and directors are both given: use endpoint for a single "+
-			"director, directors for several.")
+		wrong(path.Root("endpoint"), summary, "endpoint and directors are both set: use endpoint for a single director, "+
+			"directors for several.")
 	}
 	if !m.Directors.IsNull() && !m.Directors.IsUnknown() && len(m.Directors.Elements()) == 0 {
 		wrong(path.Root("directors"), summary,
-			`There are none: write directors = { d1 = { endpoint = "https://192.0.2.11:8443" } }.`)
+			`No directors are configured: set directors = { d1 = { endpoint = "https://192.0.2.11:8443" } }.`)
 	}
 	switch value := cluster.UnreachablePolicy(m.OnUnreachable.ValueString()); {
 	case m.OnUnreachable.IsNull() || m.OnUnreachable.IsUnknown():
@@ -167,8 +166,8 @@ func (*lvsProvider) ValidateConfig(ctx context.Context, req provider.ValidateCon
 	check := func(at path.Path, a access) {
 		for _, twin := range a.certificates() {
 			if !twin.file.IsNull() && !twin.pem.IsNull() {
-				wrong(at.AtName(twin.name+"_file"), summary, twin.name+"_file and "+twin.name+
-					"_pem are both given: remove one.")
+				wrong(at.AtName(twin.name+"_file"), summary, twin.name+"_file and "+twin.name+"_pem are both set: "+
+					"remove one.")
 			}
 		}
 		if a.Endpoint.IsNull() || a.Endpoint.IsUnknown() {
@@ -185,7 +184,7 @@ func (*lvsProvider) ValidateConfig(ctx context.Context, req provider.ValidateCon
 			wrong(at, summary, errs[0].Detail)
 		}
 		if other := spec.Lookalike(m.Directors.Elements(), name); other != "" && other < name {
-			wrong(at, summary, fmt.Sprintf("Director %q differs in case alone: use another name.", other))
+			wrong(at, summary, fmt.Sprintf("Director %q differs only in case: use a different name.", other))
 		}
 		check(at, m.director(name))
 	}

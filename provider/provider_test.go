@@ -19,10 +19,10 @@ import (
 func TestInvalidProviderBlockIsAnError(t *testing.T) {
 	t.Parallel()
 	for block, want := range map[string]string{
-		``: "no director is given: write endpoint =",
+		``: "no director is configured: set endpoint =",
 		`endpoint  = "https://192.0.2.11:8443"
-  directors = { d1 = { endpoint = "https://192.0.2.12:8443" } }`: "endpoint and directors are both given",
-		`directors = {}`:          "There are none",
+  directors = { d1 = { endpoint = "https://192.0.2.12:8443" } }`: "endpoint and directors are both set",
+		`directors = {}`:          "No directors are configured",
 		`endpoint = "192.0.2.11"`: "does not begin with https://",
 		`endpoint = "http://192.0.2.11:80"`: "http:// is for " +
 			"loopback only, use https://192.0.2.11:80",
@@ -34,7 +34,7 @@ func TestInvalidProviderBlockIsAnError(t *testing.T) {
 		"endpoint = \"https://192.0.2.11:8443\"\n  ca_cert_pem = \"no PEM\"":        "ca_cert_pem): there is no certificate in it",
 		"endpoint = \"https://192.0.2.11:8443\"\n  client_key_pem = \"no PEM\"":     "come together",
 		"endpoint = \"https://192.0.2.11:8443\"\n  ca_cert_file = \"a\"\n  ca_cert_pem = \"b\"": "ca_cert_file and " +
-			"ca_cert_pem are both given",
+			"ca_cert_pem are both set",
 	} {
 		t.Run(strings.NewReplacer("/", "|", "\n", ";").Replace(block), func(t *testing.T) {
 			t.Parallel()
@@ -148,14 +148,14 @@ func environment(variables ...string) func(string) (string, bool) {
 func TestInvalidEnvironmentIsAnError(t *testing.T) {
 	t.Parallel()
 	for want, variables := range map[string][]string{
-		"set LVS_ENDPOINT or LVS_DIRECTORS":                        {"LVS_ENDPOINT", ""},
-		`(LVS_ON_UNREACHABLE) is "never"`:                          {"LVS_ON_UNREACHABLE", "never"},
-		`LVS_ADOPT_EXISTING is "maybe": use true or false`:         {"LVS_ADOPT_EXISTING", "maybe"},
-		"LVS_CA_CERT_FILE and LVS_CA_CERT_PEM are both set":        {"LVS_CA_CERT_FILE", "a", "LVS_CA_CERT_PEM", "b"},
-		`LVS_DIRECTORS: "https://192.0.2.11:8443" is no director`:  {"LVS_DIRECTORS", "https://192.0.2.11:8443"},
-		`LVS_DIRECTORS: "d 1" is not a name`:                       {"LVS_DIRECTORS", "d 1=https://192.0.2.11:8443"},
-		"LVS_DIRECTORS names d1 twice":                             {"LVS_DIRECTORS", "d1=https://a:1,d1=https://b:1"},
-		"director d1: \"192.0.2.11\" does not begin with https://": {"LVS_DIRECTORS", "d1=192.0.2.11"},
+		"set LVS_ENDPOINT or LVS_DIRECTORS":                             {"LVS_ENDPOINT", ""},
+		`(LVS_ON_UNREACHABLE) is "never"`:                               {"LVS_ON_UNREACHABLE", "never"},
+		`LVS_ADOPT_EXISTING is "maybe": use true or false`:              {"LVS_ADOPT_EXISTING", "maybe"},
+		"LVS_CA_CERT_FILE and LVS_CA_CERT_PEM are both set":             {"LVS_CA_CERT_FILE", "a", "LVS_CA_CERT_PEM", "b"},
+		`LVS_DIRECTORS: "https://192.0.2.11:8443" is not NAME=ENDPOINT`: {"LVS_DIRECTORS", "https://192.0.2.11:8443"},
+		`LVS_DIRECTORS: "d 1" is not a name`:                            {"LVS_DIRECTORS", "d 1=https://192.0.2.11:8443"},
+		"LVS_DIRECTORS names d1 twice":                                  {"LVS_DIRECTORS", "d1=https://a:1,d1=https://b:1"},
+		"director d1: \"192.0.2.11\" does not begin with https://":      {"LVS_DIRECTORS", "d1=192.0.2.11"},
 	} {
 		_, err := providerModel{}.cluster(environment(variables...), os.ReadFile, client.Config{})
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -54,8 +54,8 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 			web(d)
 			d.change(spec.KindRealServer, "web/192.0.2.21:80", realServerOf(1))
 			rest(d)
-		}, "On d1 and d2: 192.0.2.21:80 is in maintenance and gets no new connections: lvs-agent drain --undo web " +
-			"192.0.2.21:80 ends that."},
+		}, "On d1 and d2: 192.0.2.21:80 is in maintenance and gets no new connections: run lvs-agent drain --undo web " +
+			"192.0.2.21:80 to return it to service."},
 		"server in maintenance to which clients come back": {"lvs_real_server", "web/192.0.2.21:80", func(d *testDirector) {
 			persistent := service.(spec.VirtualServer)
 			persistent.Persistence = new(spec.DefaultPersistence())
@@ -63,7 +63,7 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 			d.change(spec.KindRealServer, "web/192.0.2.21:80", realServerOf(1))
 			rest(d)
 		}, "gets no new connections, except from clients that persistence brings back, unless the sysctl " +
-			"expire_quiescent_template is set: lvs-agent drain --undo"},
+			"expire_quiescent_template is set: run lvs-agent drain --undo"},
 		"server at work": {"lvs_real_server", "web/192.0.2.21:80", func(d *testDirector) {
 			web(d)
 			d.change(spec.KindRealServer, "web/192.0.2.21:80", realServerOf(1))
@@ -76,8 +76,8 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 		"service that nobody has the address of": {"lvs_virtual_server", "web", func(d *testDirector) {
 			web(d)
 			d.change(spec.KindVRRPInstance, "other", elsewhere)
-		}, "On d1 and d2: no VRRP instance has the address 192.0.2.100: unless it comes to the director in another " +
-			"way, nobody reaches the service."},
+		}, "On d1 and d2: no VRRP instance has the address 192.0.2.100: the service is unreachable unless the " +
+			"address is routed to the director in another way."},
 		"service with its instance": {"lvs_virtual_server", "web", func(d *testDirector) {
 			web(d)
 			d.change(spec.KindVRRPInstance, "web", instance)
@@ -86,7 +86,7 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 		"lonely sync group": {"lvs_vrrp_instance", "web", func(d *testDirector) {
 			d.change(spec.KindVRRPInstance, "web", synced)
 			d.change(spec.KindVRRPInstance, "other", elsewhere)
-		}, `On d1 and d2: it is alone in its sync_group "both"`},
+		}, `On d1 and d2: it is the only instance in sync_group "both"`},
 		"another router at odds": {"lvs_vrrp_instance", "web", func(d *testDirector) {
 			d.change(spec.KindVRRPInstance, "web", instance)
 			d.setWarning("web", "virtual_router_id (192.0.2.9): give one of them another id")
@@ -119,8 +119,8 @@ func TestPlanShowsWarningsOfADirector(t *testing.T) {
 	directors["d1"].ownWarnings = []string{"net.ipv4.ip_forward: it is 0"}
 	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_vrrp_instance", providerBlock(directors))
 	output := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
-	for _, want := range []string{"VRRP Instance May Not Be What Is Meant", "On d2: this director has woken up " +
-		"to 36ms late", "advertisement_interval", "Director Has A Warning", "director d1: net.ipv4.ip_forward: it is 0"} {
+	for _, want := range []string{"VRRP Instance May Be Misconfigured", "On d2: this director has woken up " +
+		"to 36ms late", "advertisement_interval", "Director Reports a Warning", "director d1: net.ipv4.ip_forward: it is 0"} {
 		if !strings.Contains(output, want) {
 			t.Errorf("the plan does not say %q:\n%s", want, output)
 		}

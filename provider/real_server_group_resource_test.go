@@ -95,12 +95,12 @@ resource "lvs_real_server" "single" {
 }`
 	group := block + groupOf(`"192.0.2.21:80" = {}`)
 	runSteps(t,
-		resource.TestStep{Config: group + single, ExpectError: errorWith("has real servers of both kinds")},
+		resource.TestStep{Config: group + single, ExpectError: errorWith("has both lvs_real_server and lvs_real_server_group")},
 		resource.TestStep{Config: group},
 		resource.TestStep{
 			// With the name as a literal, Terraform knows no order between the resources.
 			Config:      group + strings.Replace(single, "lvs_virtual_server.test.name", `"web"`, 1),
-			ExpectError: errorWith("has real servers of both kinds"),
+			ExpectError: errorWith("has both lvs_real_server and lvs_real_server_group"),
 		},
 		resource.TestStep{Config: block + groupService + single}, // one resource type instead of the other
 	)
@@ -120,7 +120,7 @@ func TestGroupTakesOverServersThatWereMadeOneByOne(t *testing.T) {
 		`"web"`, 1)
 	runSteps(t,
 		resource.TestStep{Config: block + group,
-			ExpectError: errorWith("exists already, and this resource did not make it")},
+			ExpectError: errorWith("already exists, and this resource did not create it")},
 		resource.TestStep{Config: block + group,
 			ExpectError: errorWith("removed { from = lvs_real_server.NAME lifecycle { destroy = false } }")},
 		resource.TestStep{
@@ -269,8 +269,8 @@ removed {
 		// A single server does not end a group by accident. The error says how to do it.
 		resource.TestStep{
 			Config: config + forget,
-			ExpectError: errorWith("What is lvs_real_server_group of this configuration goes out of the state in " +
-				"the same apply"),
+			ExpectError: errorWith("In the same apply, remove this configuration's lvs_real_server_group resources " +
+				"from the state"),
 		},
 		resource.TestStep{
 			PreConfig: func() {
@@ -364,7 +364,7 @@ func TestServersOfAGroupAreAMap(t *testing.T) {
 	t.Parallel()
 	config := providerBlock(newDirectors(t, "d1", "d2")) + groupService + "\nresource \"lvs_real_server_group\" " +
 		"\"test\" {\n  virtual_server = lvs_virtual_server.test.name\n  servers = [\"192.0.2.21:80\"]\n}"
-	wantRefusal(t, config, "this is no map")
+	wantRefusal(t, config, "this is not a map")
 }
 
 // A change of a group is one request to each director, however large it is. `make bench-provider` measures how long it

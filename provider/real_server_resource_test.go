@@ -38,7 +38,7 @@ resource "lvs_real_server" "other" {
   port           = 80
   on_failure     = "quiesce"`, `"quiesce" would not keep clients away`},
 		"on more directors": {`forwarding_method = "dr"`, `forwarding_method = "dr"` + "\n  directors = [\"d1\"]",
-			`virtual server "web" is not on d2: write directors = lvs_virtual_server.`},
+			`virtual server "web" is not on d2: set directors = lvs_virtual_server.`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

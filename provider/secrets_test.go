@@ -3,6 +3,7 @@ package provider
 import (
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -128,9 +129,8 @@ resource "lvs_vrrp_instance" "test" {
 				}
 			}
 			uneven := tt.missing // without a version it is an error only if the other director has a secret
-			if before, _, optional := strings.Cut(tt.missing, ": give"); optional &&
-				strings.Contains(before, "could keep") {
-				uneven = before + ", and d1 has one: give"
+			if m := regexp.MustCompile(`^(.*)this director has no \D*?(\w+_wo)`).FindStringSubmatch(tt.missing); m != nil {
+				uneven = m[1] + "this director has no stored " + m[2] + ", but d1 has one: set " + m[2]
 			}
 			reinstalled := func() {
 				has()

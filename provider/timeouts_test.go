@@ -35,7 +35,7 @@ func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
 		d2.setFault(stallOnWrites)
 		runSteps(t,
 			resource.TestStep{Config: config,
-				ExpectError: errorWith("It took longer than 1s: see what the other errors say, or raise " + attribute +
+				ExpectError: errorWith("The operation took longer than 1s: check the other errors, or raise " + attribute +
 					".")},
 			resource.TestStep{
 				PreConfig: func() {
@@ -56,7 +56,7 @@ func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
 					placement.Drifted}),
 			},
 			resource.TestStep{PreConfig: func() { d2.setFault(stallOnWrites) }, Config: update, Destroy: true,
-				ExpectError: errorWith("It took longer than 1s")},
+				ExpectError: errorWith("The operation took longer than 1s")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update, Destroy: true},
 		)
 	})

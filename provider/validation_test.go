@@ -81,11 +81,11 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 		{goodInstance, `"192.0.2.100/24"`, `"224.0.0.18/24"`, "virtual_addresses", "use a unicast address"},
 		{goodInstance, `-60`, `-254`, "track_scripts", "-254 is out of range: use -253 to 253"},
 		{goodInstance, `members  `, `priority = 100
-  members  `, "members", "a priority at the top is for one director"},
+  members  `, "members", "the top-level priority is only for a single director"},
 		{goodInstance, `members                = { d1 = { priority = 150 }, d2 = { priority = 100 } }`, ``, "",
-			"each that takes part needs its priority"},
+			"list each member with its priority"},
 		{goodInstance, `{ d1 = { priority = 150 }, d2 = { priority = 100 } }`, `{}`, "members",
-			"name the directors that take part"},
+			"members is empty: add at least one of"},
 
 		{goodSettings, `"eth1"`, `"eth/1"`, "connection_sync",
 			`connection_sync.interface: "eth/1" is not the name of a network interface`},

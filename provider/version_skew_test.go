@@ -25,7 +25,7 @@ func failRequests(method string, status int, problem string) func(http.ResponseW
 	}
 }
 
-const otherVersion = "Its agent is of another version than this provider: upgrade lvs-agent there"
+const otherVersion = "The agent's version differs from the provider's: upgrade lvs-agent on that director"
 
 func TestOlderAgentWithoutAnAttributeIsNamedAtPlan(t *testing.T) {
 	t.Parallel()

@@ -127,7 +127,7 @@ func TestDirectorRemovedFromTheProviderIsAWarning(t *testing.T) {
 	delete(directors, "d2")
 	w.override(t, providerBlock(directors))
 	plan := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
-	if want := `The provider has no director d2 any more, so virtual server "web" stays as it is there`; !strings.Contains(plan, want) {
+	if want := `The provider no longer has director d2, so virtual server "web" stays in service there`; !strings.Contains(plan, want) {
 		t.Errorf("the plan does not say %q:\n%s", want, plan)
 	}
 	w.must(t, "apply", "-auto-approve")

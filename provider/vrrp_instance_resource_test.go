@@ -261,7 +261,7 @@ resource "lvs_ipvs_settings" "test" {
 					t.Errorf("the director has %+v", d)
 				}
 			},
-			Config: named("VI_1") + settings + mail, ExpectError: errorWith(`differs in case alone`),
+			Config: named("VI_1") + settings + mail, ExpectError: errorWith(`differs only in case`),
 		},
 		resource.TestStep{Config: named("vi_1") + settings},
 		resource.TestStep{Config: named("VI_1") + settings},

@@ -169,13 +169,13 @@ func TestHalfDoneChangeThatStopsAdvertsWarnsOfTwoActiveDirectors(t *testing.T) {
 	apply()
 	config("52")
 	directors["d1"].setFault(hangUpOnWrites)
-	if output := apply(); !strings.Contains(output, "d2: the change is made there, but not on the active director") ||
+	if output := apply(); !strings.Contains(output, "d2: the change was applied there but not on the active director") ||
 		!strings.Contains(output, "Apply again within 38s") {
 		t.Errorf("an active director that fails: %s", output)
 	}
 	config("53")
 	directors["d1"].setFault(hangUp)
-	if output := apply(); !strings.Contains(output, "d1 was left out, and no longer hears the others") {
+	if output := apply(); !strings.Contains(output, "d1 was skipped, and can no longer exchange adverts") {
 		t.Errorf("an active director that is left out: %s", output)
 	}
 }

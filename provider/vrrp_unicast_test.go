@@ -175,14 +175,14 @@ func TestInvalidUnicastIsAnError(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ lines, d1, d2, want string }{
 		"a member without an address": {"unicast = true", `unicast_address = "192.0.2.11"`, "",
-			`On d2: members["d2"].unicast_address: unicast needs an address`},
+			`On d2: members["d2"].unicast_address: unicast requires an address`},
 		"an address twice": {"unicast = true", `unicast_address = "192.0.2.11"`,
 			`unicast_address = "192.0.2.11"`, "192.0.2.11 is the director's own unicast address"},
 		"the other family": {"unicast = true", `unicast_address = "2001:db8::11"`,
 			`unicast_address = "192.0.2.12"`, "2001:db8::11 is IPv6, and the virtual addresses are IPv4"},
 		"no address": {"unicast = true", `unicast_address = "d1"`, `unicast_address = "192.0.2.12"`,
 			"Invalid IP Address"},
-		"a peer without unicast": {`additional_unicast_peers = ["192.0.2.13"]`, "", "", "peers are spoken to by " +
+		"a peer without unicast": {`additional_unicast_peers = ["192.0.2.13"]`, "", "", "additional peers require " +
 			"unicast: set unicast = true"},
 		"a peer that is a member": {"unicast = true\nadditional_unicast_peers = [\"192.0.2.12\"]",
 			`unicast_address = "192.0.2.11"`, `unicast_address = "192.0.2.12"`, "this is the unicast_address " +

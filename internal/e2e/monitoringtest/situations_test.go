@@ -62,7 +62,7 @@ func situations() []situation {
 			calls("d2", deleteCall, web+"/real-servers/192.0.2.21:80/drain", "")), true, "partially drained: web", "in maintenance", "LVSClusterIsInconsistent"},
 		{"a webhook always fails", failingWebhook, true, "1 warning", "failed the last time", "LVSHookFails"},
 		{"BFD is down", routerWithoutBFD, true, "1 warning", "BFD is down", "LVSBFDIsDown"},
-		{splitBrain, onPair(deafDirector), true, "web is active on d1 and d2", "Has A Split Brain", "LVSAddressHasTwoDirectors"},
+		{splitBrain, onPair(deafDirector), true, "web is active on d1 and d2", "Has a Split Brain", "LVSAddressHasTwoDirectors"},
 	}
 }
 

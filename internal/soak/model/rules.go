@@ -44,8 +44,8 @@ var rules = []struct {
 
 // The warnings by which a plan announces an interruption.
 var (
-	announcesElection = regexp.MustCompile(`Warning: .* Is Away For About (\S+)`)
-	announcesFailover = regexp.MustCompile(`Warning: .* (Hands Its Addresses Over|Loses Its Active Director|Is Away Briefly|Changes Its MAC)`)
+	announcesElection = regexp.MustCompile(`Warning: .* Is Down for About (\S+)`)
+	announcesFailover = regexp.MustCompile(`Warning: .* (Fails Over Once|Loses Its Active Director|Is Down Briefly|Changes Its MAC)`)
 	announcesRisk     = regexp.MustCompile(`Warning: Virtual Server .* (May Be Interrupted|Breaks? Its Open Connections)`)
 	announcesOutage   = regexp.MustCompile(`Warning: .* Loses Its Last Server`)
 )

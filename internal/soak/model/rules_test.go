@@ -13,7 +13,7 @@ import (
 
 func TestRules(t *testing.T) {
 	const (
-		away     = "Warning: VRRP Instance web Is Away For About 3.4s\n"
+		away     = "Warning: VRRP Instance web Is Down for About 3.4s\n"
 		unserved = "new connections are served"
 	)
 	failed := func(title string) result { return result{"\nError: " + title, errors.New("exit status 1")} }

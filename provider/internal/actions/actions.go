@@ -43,8 +43,8 @@ func (a *clusterAction) Configure(_ context.Context, req action.ConfigureRequest
 // ready reports whether the provider is configured, and adds an error if not.
 func (a *clusterAction) ready(diags *diag.Diagnostics) bool {
 	if a.cluster == nil {
-		diags.AddError("Unable to "+a.verb, "the provider has no directors: its configuration depends on something "+
-			"that is not known")
+		diags.AddError("Unable to "+a.verb, "the provider has no directors: its configuration depends on a value that is "+
+			"not known yet")
 	}
 	return a.cluster != nil
 }
@@ -56,7 +56,7 @@ func (a *clusterAction) addErrors(diags *diag.Diagnostics, failed map[string]err
 		err := failed[name]
 		if client.IsUnreachable(err) && a.cluster.OnUnreachable == cluster.UnreachableIsWarning && succeeded > 0 {
 			diags.AddWarning("Director Unreachable",
-				fmt.Sprintf("director %s was left out: %s", name, diagnostic.UnreachableText(err)))
+				fmt.Sprintf("director %s was skipped: %s", name, diagnostic.UnreachableText(err)))
 			continue
 		}
 		diags.AddError("Unable to "+a.verb, err.Error())

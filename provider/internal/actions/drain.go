@@ -45,26 +45,27 @@ type drainModel struct {
 
 func (*drainAction) Schema(_ context.Context, _ action.SchemaRequest, resp *action.SchemaResponse) {
 	resp.Schema = schema.Schema{
-		MarkdownDescription: "Gives a real server no new connections, for maintenance, until this is undone: its " +
-			"weight in the kernel is 0, while the one that it was given stays as it is.",
+		MarkdownDescription: "Drains a real server for maintenance: it receives no new connections until the drain is " +
+			"undone. Its weight in the kernel becomes 0, and its configured weight does not change.",
 		Attributes: map[string]schema.Attribute{
 			"virtual_server": schema.StringAttribute{Required: true,
 				MarkdownDescription: "Name of the virtual server."},
 			"address": schema.StringAttribute{CustomType: iptypes.IPAddressType{}, Required: true,
-				MarkdownDescription: "IP address of the server."},
-			"port": schema.Int64Attribute{Required: true, MarkdownDescription: "Port of the server."},
+				MarkdownDescription: "IP address of the real server."},
+			"port": schema.Int64Attribute{Required: true, MarkdownDescription: "Port of the real server."},
 			"directors": schema.SetAttribute{ElementType: types.StringType, Optional: true,
-				MarkdownDescription: "Names of the directors that do so. The default is all directors of " +
+				MarkdownDescription: "Names of the directors on which to drain the server. Defaults to all directors of " +
 					"the provider."},
-			"undo": schema.BoolAttribute{Optional: true, MarkdownDescription: "Whether the server gets connections " +
-				"again instead. The default is `false`."},
+			"undo": schema.BoolAttribute{Optional: true, MarkdownDescription: "Whether to end the drain and return the " +
+				"server to service. Defaults to `false`."},
 			"wait": schema.StringAttribute{CustomType: timetypes.GoDurationType{}, Optional: true,
 				MarkdownDescription: "How long to wait for the server's connections to close, such as `2m`. Remaining " +
 					"connections cause a warning. With `undo`, how long to wait for the server to pass a new health check; if it " +
 					"does not, the drain still ends, but the action fails. Defaults to `0s`."},
 			"min_remaining": schema.Int64Attribute{Optional: true,
-				MarkdownDescription: "How many other servers of the virtual server have to be healthy and take connections on " +
-					"each director. With fewer the action fails at once, and changes nothing. The default is `0`."},
+				MarkdownDescription: "Minimum number of other real servers of the virtual server that must be healthy " +
+					"and accepting connections on each director. With fewer, the action fails immediately and changes " +
+					"nothing. Defaults to `0`."},
 		},
 	}
 }
@@ -136,7 +137,7 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 				unhealthy = awaitHealthy(ctx, d, server, wait)
 			}
 			// The drain ends either way: Terraform does not repeat the action, and the check keeps a failing server out.
-			return fmt.Sprintf("%s gives %s connections again", d.Name, server), cmp.Or(d.Client.EndDrain(ctx, server), unhealthy)
+			return fmt.Sprintf("%s returned %s to service", d.Name, server), cmp.Or(d.Client.EndDrain(ctx, server), unhealthy)
 		}))
 		return
 	}
@@ -151,7 +152,7 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 		if err != nil {
 			return "", err
 		}
-		return fmt.Sprintf("%s gives %s no new connections; %d are left", d.Name, server,
+		return fmt.Sprintf("%s is draining %s: %d connections left", d.Name, server,
 			object.Status.ActiveConnections), nil
 	})
 	a.cluster.DrainLock.Unlock()
@@ -195,11 +196,11 @@ func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics,
 	a.addErrors(diags, seen.Errs(), len(seen.Values()))
 	for _, name := range slices.Sorted(maps.Keys(seen.Values())) {
 		if remain := seen.Values()[name]; remain < least {
-			diags.AddAttributeError(path.Root("min_remaining"), "Unable to "+a.verb, fmt.Sprintf("%s stays as it is: without "+
-				"it %d servers would take connections on %s, and min_remaining is %d. Try again when others are back.\n\n"+
-				"If this apply updates several machines, repeating it will not help: Terraform starts all drains of a resource "+
-				"before it updates any instance. Apply with -target for one machine at a time, starting with the drained one, or "+
-				"chain the machines as the maintenance guide shows.", leaving,
+			diags.AddAttributeError(path.Root("min_remaining"), "Unable to "+a.verb, fmt.Sprintf("%s was not drained: "+
+				"only %d other servers would accept connections on %s, and min_remaining is %d. Try again when more "+
+				"servers are in service.\n\nIf this apply updates several hosts, repeating it will not help: Terraform "+
+				"starts all drains of a resource before it updates any instance. Apply with -target for one host at a "+
+				"time, starting with the drained one, or chain the hosts as the maintenance guide shows.", leaving,
 				remain, name, least))
 		}
 	}
@@ -231,8 +232,8 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 			resp.SendProgress(action.InvokeProgressEvent{Message: server + " has no connections left"})
 			return
 		case ctx.Err() != nil:
-			resp.Diagnostics.AddWarning("Connections Are Left", fmt.Sprintf("%s has %d connections after %s. They break when the "+
-				"server goes.", server, most, wait))
+			resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %d connections after %s. They "+
+				"break if the server stops.", server, most, wait))
 			return
 		case time.Since(told) >= tellEvery:
 			told = time.Now()

@@ -36,19 +36,20 @@ type failoverModel struct {
 
 func (*failoverAction) Schema(_ context.Context, _ action.SchemaRequest, resp *action.SchemaResponse) {
 	resp.Schema = schema.Schema{
-		MarkdownDescription: "Has the active director of a virtual router hand over without a gap and stay away " +
-			"until the other one leaves, or this is undone. Or has directors leave an anycast address to the others.",
+		MarkdownDescription: "Moves the VIPs of a VRRP instance to another director without downtime, or withdraws an " +
+			"anycast address from the specified directors. The former active director stays backup until the new one " +
+			"stops advertising or the failover is undone.",
 		Attributes: map[string]schema.Attribute{
-			"vrrp_instance": schema.StringAttribute{Optional: true, MarkdownDescription: "Name of the VRRP instance. " +
-				"Its sync group goes with it."},
-			"anycast_address": schema.StringAttribute{Optional: true, MarkdownDescription: "Instead of `vrrp_instance`: name " +
-				"of the anycast address."},
+			"vrrp_instance": schema.StringAttribute{Optional: true, MarkdownDescription: "Name of the VRRP instance. The " +
+				"other instances in its sync group fail over with it."},
+			"anycast_address": schema.StringAttribute{Optional: true, MarkdownDescription: "Name of the anycast address. " +
+				"Conflicts with `vrrp_instance`."},
 			"directors": schema.SetAttribute{ElementType: types.StringType, Optional: true,
 				Validators: []validator.Set{setvalidator.SizeAtLeast(1)},
-				MarkdownDescription: "With `anycast_address`: names of the directors that leave it to the others. All announce " +
-					"it, so there is no default."},
-			"undo": schema.BoolAttribute{Optional: true, MarkdownDescription: "Whether the directors that stay away " +
-				"take part again instead. The default is `false`."},
+				MarkdownDescription: "Names of the directors that withdraw the anycast address. Required with " +
+					"`anycast_address`, because all directors announce it."},
+			"undo": schema.BoolAttribute{Optional: true, MarkdownDescription: "Whether to undo an earlier failover, so " +
+				"that the directors rejoin the election or announce the address again. Defaults to `false`."},
 		},
 	}
 }
@@ -91,23 +92,23 @@ func (a *failoverAction) Invoke(ctx context.Context, req action.InvokeRequest, r
 		return has
 	})) == 0:
 		resp.Diagnostics.AddError("Unable to Fail Over",
-			fmt.Sprintf("no director that answers has a VRRP instance %q", name))
+			fmt.Sprintf("no reachable director has a VRRP instance %q", name))
 		return
 	case len(concerned) == 0 && !m.Undo.ValueBool():
 		resp.Diagnostics.AddError("Unable to Fail Over",
-			fmt.Sprintf("no director that answers is active in VRRP instance %q, so there is nothing to hand over",
+			fmt.Sprintf("no reachable director is active in VRRP instance %q, so there is nothing to hand over",
 				name))
 		return
 	case len(concerned) > 1 && !m.Undo.ValueBool():
 		resp.Diagnostics.AddError("Unable to Fail Over",
-			fmt.Sprintf("%s are active in VRRP instance %q: they do not hear one another, or are about to; see "+
-				"that they do", diagnostic.JoinNames(concerned), name))
+			fmt.Sprintf("%s are active in VRRP instance %q: a failover is in progress, or this is a split brain. Check "+
+				"that they receive each other's adverts", diagnostic.JoinNames(concerned), name))
 		return
 	}
 	from, _ := a.cluster.Find(concerned)
 	done := cluster.InParallel(ctx, from, func(ctx context.Context, d *cluster.Director) (string, error) {
 		if m.Undo.ValueBool() {
-			return fmt.Sprintf("%s takes part in %s again", d.Name, name), d.Client.EndFailover(ctx, name)
+			return fmt.Sprintf("%s rejoined the election for %s", d.Name, name), d.Client.EndFailover(ctx, name)
 		}
 		object, err := d.Client.Failover(ctx, name)
 		if err != nil {
@@ -144,7 +145,7 @@ func (a *failoverAction) leaveAddress(ctx context.Context, m failoverModel, resp
 					d.Client.EndFailoverAnycast(ctx, name)
 			}
 			_, err := d.Client.FailoverAnycast(ctx, name)
-			return fmt.Sprintf("%s leaves %s to other directors", d.Name, name), err
+			return fmt.Sprintf("%s failed %s over to the other directors", d.Name, name), err
 		})
 		maps.Copy(failed, done.Errs())
 		for _, message := range done.Values() {

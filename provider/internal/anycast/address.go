@@ -69,5 +69,5 @@ func anycastAddressFailure(s *spec.Snapshot, name string) (why, consequence stri
 	if is.State == "" || is.State.Serves() || !is.IsTrouble() {
 		return "", ""
 	}
-	return fmt.Sprintf("%s is not announced: %s", name, is.Reason), ". No router sends connections to a director."
+	return fmt.Sprintf("%s is not announced: %s", name, is.Reason), ". No router sends traffic for it to any director."
 }

@@ -98,40 +98,43 @@ func (m *anycastAddressModel) ConfigPointer(_, pointer string) string {
 func anycastAddressSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultAnycastAddress()
 	return schema.Schema{
-		MarkdownDescription: "Addresses that all directors serve at the same time. Each announces them while it can, and " +
-			"routers spread connections over the directors (ECMP). A pair on one network segment is better served by " +
-			"`lvs_vrrp_instance`.",
+		MarkdownDescription: "Manages anycast VIPs, which all directors serve simultaneously. Each director announces " +
+			"them while it can serve them, and routers balance connections across the directors (ECMP). For a pair of " +
+			"directors on one network segment, prefer `lvs_vrrp_instance`.",
 		Attributes: map[string]schema.Attribute{
-			"name": attribute.MutableName("anycast address", "Another name changes in place, and routers notice nothing. With other "+
-				"`addresses` at the same time it is another object, and forces replacement."),
+			"name": attribute.MutableName("anycast address", "Renaming is done in place and does not affect routing. "+
+				"Changing `addresses` in the same apply forces replacement."),
 			"addresses": schema.ListAttribute{
 				ElementType:   iptypes.IPAddressType{},
 				Required:      true,
 				PlanModifiers: []planmodifier.List{attribute.UseStateForEqualAddress()},
 				// The framework does not call the validation of an element's type.
 				Validators: []validator.List{listvalidator.ValueStringsAre(attribute.IsAddress{})},
-				MarkdownDescription: "The addresses, IPv4 or IPv6, without a prefix length. They are on no interface, and " +
-					"in no network that the directors are on.",
+				MarkdownDescription: "IPv4 or IPv6 addresses, without a prefix length. They are not assigned to an " +
+					"interface, and must be outside the directors' connected networks.",
 			},
-			"advertise_by": attribute.String(string(d.AdvertiseBy), "Who tells routers: `bgp`, the agent itself; "+
-				"`kernel_route`, a routing daemon on the director that redistributes kernel routes, by BGP or OSPF; "+
-				"`none`, where the routers have static routes."),
-			"peers":       nameSetAttribute("BGP peers (`lvs_bgp_peer`) that the addresses are announced to. `bgp` needs one."),
-			"communities": nameSetAttribute("BGP communities that go with the announcement, such as `65000:100`."),
+			"advertise_by": attribute.String(string(d.AdvertiseBy), "How routers learn the addresses: `bgp` (from the "+
+				"agent), `kernel_route` (from a routing daemon on the director that redistributes kernel routes into BGP "+
+				"or OSPF) or `none` (the routers have static routes)."),
+			"peers": nameSetAttribute("BGP peers (`lvs_bgp_peer`) to announce the addresses to. At least one is " +
+				"required with `advertise_by = \"bgp\"`."),
+			"communities": nameSetAttribute("BGP communities to attach to the routes, such as `65000:100`."),
 			"on_failure": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "What a director does that cannot serve: `prepend` goes on announcing with a longer AS " +
-					"path, so that routers use it only when no other director is left; `withdraw` ends the announcement. The " +
-					"default is `prepend` with `bgp`, so that a wrong health check, which all directors apply, does not take " +
-					"the address off the network, and otherwise `withdraw`.",
+				MarkdownDescription: "What a director does when it cannot serve the addresses. `prepend` keeps " +
+					"announcing them with a longer AS path, so that routers use the director only as a last resort. " +
+					"`withdraw` withdraws the routes. Defaults to `prepend` with `bgp`, so that a faulty health check, " +
+					"which fails on every director, does not take the addresses off the network. Otherwise defaults to " +
+					"`withdraw`.",
 			},
 			"withdraw_delay": attribute.Duration(d.WithdrawDelay, "How long a director that stops or is removed keeps serving after it "+
 				"withdraws the addresses, so that routers can converge: `0s` to `5m`."),
-			"track_virtual_servers": nameSetAttribute("Virtual servers that have to be up. By default, one of those at the " +
-				"addresses is enough. Refer to their resources, so that Terraform creates them first on a new or reinstalled director."),
-			"track_scripts": nameSetAttribute("Check scripts (`lvs_check_script`) that have to pass."),
-			"notify": notify.Attribute("the address", spec.AnycastStates(), "What a program is given: `event`, nothing "+
-				"after its own arguments, for the notification is its input as JSON."),
+			"track_virtual_servers": nameSetAttribute("Virtual servers that must be up. By default, it is enough that " +
+				"one virtual server on these addresses is up. Reference their resources, so that Terraform creates them " +
+				"first on a new or reinstalled director."),
+			"track_scripts": nameSetAttribute("Check scripts (`lvs_check_script`) that must pass."),
+			"notify": notify.Attribute("the address", spec.AnycastStates(), "How the program receives the notification. "+
+				"`event` passes it as JSON on standard input and adds no arguments."),
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),

@@ -62,8 +62,8 @@ func guardedStep[Spec any](c rollout.Change[Spec], target *cluster.Director, aff
 		After: func(ctx context.Context, d *cluster.Director) error {
 			for _, name := range names {
 				if err := awaitAnnounced(ctx, c.Cluster.AnnouncePatience, name, d); err != nil {
-					return fmt.Errorf("director %s has the change, and does not announce anycast address %q any more: the "+
-						"remaining directors are unchanged (%w)", d.Name, name, err)
+					return fmt.Errorf("director %s was changed and no longer announces anycast address %q: the remaining "+
+						"directors are unchanged (%w)", d.Name, name, err)
 				}
 			}
 			return nil

@@ -179,16 +179,18 @@ func (m *bgpPeerModel) TargetDirectors(all []string) ([]string, bool, spec.Field
 func bgpPeerSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultBGPPeer()
 	return schema.Schema{
-		MarkdownDescription: "A router to which directors announce addresses by BGP, so that it spreads connections over " +
-			"all of them: see `lvs_anycast_address`. The directors call the router, and take no routes from it.",
+		MarkdownDescription: "Manages a BGP peer: a router to which the directors announce anycast addresses " +
+			"(`lvs_anycast_address`), so that it balances connections across them. The directors initiate the sessions " +
+			"and import no routes.",
 		Attributes: map[string]schema.Attribute{
-			"name": attribute.MutableName("BGP peer", "Another name changes in place, and the sessions go on. With another `address` or `interface` at "+
-				"the same time it is another object, and forces replacement."),
+			"name": attribute.MutableName("BGP peer", "Renaming is done in place and keeps the sessions up. Changing "+
+				"`address` or `interface` in the same apply forces replacement."),
 			"address": schema.StringAttribute{
-				CustomType:          iptypes.IPAddressType{},
-				Required:            true,
-				PlanModifiers:       []planmodifier.String{attribute.UseStateForEqualAddress()},
-				MarkdownDescription: "Address of the router. It gets the routes of the same address family: for IPv4 and IPv6, create two peers.",
+				CustomType:    iptypes.IPAddressType{},
+				Required:      true,
+				PlanModifiers: []planmodifier.String{attribute.UseStateForEqualAddress()},
+				MarkdownDescription: "IP address of the router. It receives only routes of the same address family, so " +
+					"create two peers for IPv4 and IPv6.",
 			},
 			"interface": schema.StringAttribute{Optional: true,
 				MarkdownDescription: "Interface that the router is on. Required for a link-local IPv6 `address`, and not allowed otherwise."},
@@ -198,23 +200,23 @@ func bgpPeerSchema(ctx context.Context) schema.Schema {
 			"ttl_security": attribute.OptionalBool("Drop BGP packets that come from further away than the router (RFC 5082). " +
 				"Enable TTL security on the router first. A router can use it without this setting."),
 			"remote_as": schema.Int64Attribute{Required: true,
-				MarkdownDescription: "Number of the router's autonomous system, 1 to 4294967295."},
+				MarkdownDescription: "AS number of the router, 1 to 4294967295."},
 			"local_as": schema.Int64Attribute{Required: true,
-				MarkdownDescription: "Number of the directors' autonomous system, the same as the router's or another one."},
-			"hold_time": attribute.Duration(d.HoldTime, "After so long without a message the other side counts as gone: "+
-				"whole seconds, `3s` to `18h12m15s`."),
+				MarkdownDescription: "AS number of the directors. It can be the same as `remote_as` (iBGP) or different (eBGP)."},
+			"hold_time": attribute.Duration(d.HoldTime, "How long a session can be silent before the other side is "+
+				"declared down: `3s` to `18h12m15s`, in whole seconds."),
 			"bfd": bfdAttribute(),
-			"graceful_restart": attribute.OptionalDuration("How long the router keeps the routes of an agent that ends " +
-				"without a word, such as one that is upgraded or has crashed, while the kernel goes on forwarding: whole " +
-				"seconds, such as `20s`. It needs `bfd`, which notices that a whole director is gone. Left out, an upgrade " +
-				"withdraws the director for a moment."),
-			"password_wo": attribute.Secret("Key of at most 80 bytes that both sides sign TCP segments with (RFC 2385).",
+			"graceful_restart": attribute.OptionalDuration("How long the router retains the routes when the agent is " +
+				"upgraded or crashes, while the kernel keeps forwarding. Specify whole seconds, such as `20s`. Requires " +
+				"`bfd`, which detects the failure of the whole director. If unset, an upgrade briefly withdraws the " +
+				"director's routes."),
+			"password_wo": attribute.Secret("TCP MD5 signature key (RFC 2385), at most 80 bytes. Both sides must use the same key.",
 				"password_wo_version"),
 			"password_wo_version": attribute.SecretVersion("password_wo"),
-			"source_addresses": directorAddressesAttribute("Address that the session of single directors comes from, by " +
-				"the director's name. Left out, it is the one on the way to the router."),
-			"router_ids": directorAddressesAttribute("BGP identifier of single directors, by the director's name, written " +
-				"as an IPv4 address. Left out, it is the address of a session, or a number of its own over IPv6."),
+			"source_addresses": directorAddressesAttribute("Source address of the session, by director name. Defaults to " +
+				"the source address of the route to the router."),
+			"router_ids": directorAddressesAttribute("BGP identifier in IPv4 notation, by director name. Defaults to the " +
+				"local address of a session, or to a generated identifier over IPv6."),
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),
@@ -238,11 +240,12 @@ func bfdAttribute() schema.Attribute {
 	d := spec.DefaultBFD()
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Bidirectional forwarding detection (RFC 5880): both sides notice within a moment that the " +
-			"way between them is cut, and not after `hold_time`. The router needs it, too. `{}` has the defaults.",
+		MarkdownDescription: "Enables Bidirectional Forwarding Detection (RFC 5880), so that both sides detect a path " +
+			"failure without waiting for `hold_time`. BFD must also be enabled on the router. `{}` uses the defaults.",
 		Attributes: map[string]schema.Attribute{
-			"interval":   attribute.Duration(d.Interval, "Time between two packets: `10ms` to `10s`."),
-			"multiplier": attribute.Int(d.Multiplier, "How many packets may be missed, 2 to 50."),
+			"interval": attribute.Duration(d.Interval, "Interval between BFD packets: `10ms` to `10s`."),
+			"multiplier": attribute.Int(d.Multiplier, "Number of missed packets after which the session is declared "+
+				"down, 2 to 50."),
 		},
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // FormerName is the description of an attribute that has another name today. The former name goes on working, without a
 // warning: whoever uses a module of somebody else could not answer it.
-func FormerName(name string) string { return "Deprecated: the former name of `" + name + "`." }
+func FormerName(name string) string { return "Deprecated: use `" + name + "` instead." }
 
 // AddFormerSecret adds the former names of the secret NAME_wo and of its version.
 func AddFormerSecret(attributes map[string]schema.Attribute, name string) {

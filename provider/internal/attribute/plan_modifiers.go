@@ -43,7 +43,7 @@ func EqualParsed[T comparable](parse func(string) (T, error), a, b string) bool 
 
 // Description returns the description as plain text.
 func (k UseStateIfEqual) Description(context.Context) string {
-	return "An equal value in another form is no change."
+	return "An equivalent value in a different notation does not cause a change."
 }
 
 // MarkdownDescription returns the same text as Description.

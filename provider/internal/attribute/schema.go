@@ -42,7 +42,7 @@ func ObjectType(attributes func() map[string]schema.Attribute) func() types.Obje
 
 // Name is the name of an object. Another name forces replacement.
 func Name(of string) schema.Attribute {
-	a := MutableName(of, "Another name is another object: it forces replacement.")
+	a := MutableName(of, "Changing the name forces replacement.")
 	a.PlanModifiers = []planmodifier.String{stringplanmodifier.RequiresReplace()}
 	return a
 }
@@ -51,8 +51,8 @@ func Name(of string) schema.Attribute {
 func MutableName(of, change string) schema.StringAttribute {
 	return schema.StringAttribute{
 		Required: true,
-		MarkdownDescription: "Name of the " + of + ", the same on all directors: 1 to 63 of `A-Z`, `a-z`, `0-9`, `_`, " +
-			"`.` and `-`, beginning and ending with a letter or digit. No two names may differ in case alone. " + change,
+		MarkdownDescription: "Name of the " + of + " on all directors: 1 to 63 characters from `A-Z`, `a-z`, `0-9`, `_`, " +
+			"`.` and `-`, starting and ending with a letter or digit. Names must not differ only in case. " + change,
 	}
 }
 
@@ -62,7 +62,7 @@ func String(def, description string) schema.Attribute {
 		Optional:            true,
 		Computed:            true,
 		Default:             stringdefault.StaticString(def),
-		MarkdownDescription: description + " The default is `" + def + "`.",
+		MarkdownDescription: description + " Defaults to `" + def + "`.",
 	}
 }
 
@@ -72,7 +72,7 @@ func Int(def int, description string) schema.Attribute {
 		Optional:            true,
 		Computed:            true,
 		Default:             int64default.StaticInt64(int64(def)),
-		MarkdownDescription: description + fmt.Sprintf(" The default is `%d`.", def),
+		MarkdownDescription: description + fmt.Sprintf(" Defaults to `%d`.", def),
 	}
 }
 
@@ -82,7 +82,7 @@ func Bool(def bool, description string) schema.Attribute {
 		Optional:            true,
 		Computed:            true,
 		Default:             booldefault.StaticBool(def),
-		MarkdownDescription: description + fmt.Sprintf(" The default is `%t`.", def),
+		MarkdownDescription: description + fmt.Sprintf(" Defaults to `%t`.", def),
 	}
 }
 
@@ -94,7 +94,7 @@ func Duration(def spec.Duration, description string) schema.Attribute {
 		Computed:            true,
 		Default:             stringdefault.StaticString(def.String()),
 		PlanModifiers:       []planmodifier.String{UseStateForEqualDuration()},
-		MarkdownDescription: description + " The default is `" + def.String() + "`.",
+		MarkdownDescription: description + " Defaults to `" + def.String() + "`.",
 	}
 }
 
@@ -119,9 +119,9 @@ func Secret(description, version string) schema.Attribute {
 		Optional:  true,
 		Sensitive: true,
 		WriteOnly: true,
-		MarkdownDescription: description + " It is in no plan, no state and no answer of a director: another one is " +
-			"only noticed along with another `" + version + "`. Left out, the directors keep the one that they have, " +
-			"as long as `" + version + "` stays the same.",
+		MarkdownDescription: description + " It is never stored in the plan or state, or returned by the API, so a new " +
+			"value is only detected when `" + version + "` also changes. If it is omitted and `" + version + "` is " +
+			"unchanged, the directors keep their current value.",
 	}
 }
 
@@ -129,8 +129,8 @@ func Secret(description, version string) schema.Attribute {
 func SecretVersion(secret string) schema.Attribute {
 	return schema.Int64Attribute{
 		Optional: true,
-		MarkdownDescription: "A number of your own that goes with `" + secret + "`: change it whenever you change " +
-			"that. Another number without `" + secret + "` removes it.",
+		MarkdownDescription: "Version number for `" + secret + "`. Change it whenever you change the secret. Changing it " +
+			"while `" + secret + "` is omitted removes the secret.",
 	}
 }
 

@@ -83,59 +83,61 @@ func (m *checkScriptModel) SetComputed() {
 func checkScriptSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultCheckScript()
 	return schema.Schema{
-		MarkdownDescription: "A program on the directors whose exit status says pass (0) or fail (anything else), " +
-			"a `process` that has to run there, or a tracked `file`. A VRRP instance tracks it with `track_scripts`, and a virtual server " +
-			"checks its real servers with it (`health_check.script`).",
+		MarkdownDescription: "Manages a check that runs on the directors: a program that passes when it exits with " +
+			"status 0, a `process` that must be running, or a tracked `file`. VRRP instances track it with " +
+			"`track_scripts`, and virtual servers use it to check real servers with `health_check.script`.",
 		Attributes: map[string]schema.Attribute{
 			"name": attribute.Name("check script"),
 			"command": schema.ListAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
-				MarkdownDescription: "Absolute path of the program, and its arguments. It runs without a shell. It " +
-					"must be inside the agent's `scripts.directory`, or the agent's file must name it, and nobody but " +
-					"its owner may be able to write to it. In arguments, `$${address}` and `$${port}` are those of the real server that it checks. This, " +
-					"`content`, `process` or `file` is needed.",
+				MarkdownDescription: "Absolute path of the program, followed by its arguments. It runs without a shell. " +
+					"The program must be in the agent's `scripts.directory` or listed in `agent.hcl`, and must be " +
+					"writable only by its owner. In arguments, `$${address}` and `$${port}` expand to the address and " +
+					"port of the real server being checked. Exactly one of `command`, `content`, `process` and `file` is " +
+					"required.",
 			},
 			"content": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Instead of a `command`: the text of the script, up to 64 KiB, which begins " +
-					"with a line such as `#!/bin/sh`. It runs only where the agent's file allows that (`scripts { " +
-					"allow_inline = true }`). It is in the state, so it is no place for a secret.",
+				MarkdownDescription: "Text of an inline script, up to 64 KiB, starting with an interpreter line such as " +
+					"`#!/bin/sh`. Requires `scripts { allow_inline = true }` in `agent.hcl`. It is stored in the state, " +
+					"so do not include secrets.",
 			},
 			"process": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Instead of a `command`: passes while a process of this name runs on the " +
-					"director, such as `haproxy`, as `ps -e` shows it; or one that was started by this absolute " +
-					"path. Its end is noticed at once, its start at the next `interval`. Nothing is started for it.",
+				MarkdownDescription: "Name of a process that must be running on the director, as shown by `ps -e` (such " +
+					"as `haproxy`), or the absolute path that it was started with. An exit is detected immediately, and " +
+					"a start at the next `interval`. The check runs no program.",
 			},
 			"arguments": schema.ListAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
-				MarkdownDescription: "With `process`: only those processes count whose command line has these " +
-					"arguments, one after another, such as `[\"-f\", \"/etc/haproxy/web.cfg\"]`.",
+				MarkdownDescription: "Consecutive arguments that the command line of `process` must contain, such as " +
+					"`[\"-f\", \"/etc/haproxy/web.cfg\"]`.",
 			},
 			"quorum": schema.Int64Attribute{
-				Optional: true,
-				MarkdownDescription: "With `process`: how many such processes have to run, up to 10,000. One, if it " +
-					"is left out.",
+				Optional:            true,
+				MarkdownDescription: "Minimum number of running processes that match `process`, up to 10,000. Defaults to `1`.",
 			},
 			"file": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Instead of a `command`: absolute path of a file on the director. The script " +
-					"fails while the file starts with a nonzero number, and passes otherwise or if the file is " +
-					"missing. `tracked_files` in `agent.hcl` must list the path.",
+				MarkdownDescription: "Absolute path of a tracked file on the director. The script fails while the file " +
+					"starts with a nonzero number, and passes otherwise or if the file is missing. `tracked_files` in " +
+					"`agent.hcl` must list the path.",
 			},
-			"interval": attribute.Duration(d.Interval, "Time between two runs, from start to start: `10ms` to `24h`."),
+			"interval": attribute.Duration(d.Interval, "Interval between runs, measured from start to start: `10ms` to `24h`."),
 			"timeout": schema.StringAttribute{
 				CustomType:    timetypes.GoDurationType{},
 				Optional:      true,
 				Computed:      true, // planned as the interval when omitted, so it is never unknown alone
 				PlanModifiers: []planmodifier.String{unknownIfOmitted{}, attribute.UseStateForEqualDuration()},
-				MarkdownDescription: "After this the program and all that it started are killed, and the run has " +
-					"failed: more than `0s`, at most `interval`, which is the default.",
+				MarkdownDescription: "Time after which the run fails and the program and its child processes are killed. " +
+					"Must be greater than `0s` and at most `interval`. Defaults to `interval`.",
 			},
-			"rise":            attribute.Int(d.Rise, "Passes in a row that turn failing into passing: 1 to 255."),
-			"fall":            attribute.Int(d.Fall, "Failures in a row that turn passing into failing: 1 to 255."),
+			"rise": attribute.Int(d.Rise, "Number of consecutive successes before a failing script is "+
+				"considered passing, 1 to 255."),
+			"fall": attribute.Int(d.Fall, "Number of consecutive failures before a passing script is "+
+				"considered failing, 1 to 255."),
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),

@@ -41,8 +41,9 @@ func checkScriptFailure(s *spec.Snapshot, name string) (why, consequence string)
 		}
 	}
 	if nowhere != nil {
-		consequence = fmt.Sprintf(". No director can be active for %s, which it is tracked by with a weight of 0: "+
-			"the addresses are nowhere. With a weight below 0 the best director keeps them.", diagnostic.JoinNames(nowhere))
+		consequence = fmt.Sprintf(". No director can be active for %s, which tracks the script with weight 0, so the "+
+			"VIPs are down. With a negative weight, the director with the highest priority keeps "+
+			"them.", diagnostic.JoinNames(nowhere))
 	}
 	return fmt.Sprintf("%s fails: %s", name, script.Reason), consequence
 }

@@ -11,7 +11,7 @@ import (
 // from the one in the state.
 type unknownIfOmitted struct{}
 
-func (unknownIfOmitted) Description(context.Context) string { return "The default is interval." }
+func (unknownIfOmitted) Description(context.Context) string { return "Defaults to interval." }
 
 func (f unknownIfOmitted) MarkdownDescription(ctx context.Context) string { return f.Description(ctx) }
 

@@ -43,7 +43,7 @@ func (d *Director) sendPartners(ctx context.Context) {
 		err = d.Client.TellPartners(ctx, d.Partners)
 	}
 	if err != nil {
-		tflog.Warn(ctx, "a director does not know where the others are, and will not show them", map[string]any{
+		tflog.Warn(ctx, "failed to send the list of partners to a director, so its status will not show them", map[string]any{
 			"director": d.Name, "error": err.Error()})
 	}
 }

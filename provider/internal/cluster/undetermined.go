@@ -18,7 +18,7 @@ import (
 type UndeterminedError struct{ Director string }
 
 func (e UndeterminedError) Error() string {
-	return fmt.Sprintf("director %s: its endpoint or credentials are not known before the apply", e.Director)
+	return fmt.Sprintf("director %s: its endpoint or credentials are not known until apply", e.Director)
 }
 
 // IsUndetermined reports whether an error is an UndeterminedError.
@@ -46,8 +46,8 @@ func (c *Cluster) warnOfUndetermined(diags *diag.Diagnostics) {
 		}
 	}
 	if names != nil {
-		c.warnOnce(diags, "Director Is Not Known Yet", fmt.Sprintf("This plan is made without %s, whose endpoint or "+
-			"credentials are known during the apply alone. That apply writes there, too, if lvs-agent answers by then. "+
-			"Otherwise apply again.", diagnostic.JoinNames(names)))
+		c.warnOnce(diags, "Director Is Not Known Yet", fmt.Sprintf("This plan skips %s, whose endpoint or credentials "+
+			"are not known until apply. The apply includes it if lvs-agent is reachable by then. Otherwise, apply "+
+			"again.", diagnostic.JoinNames(names)))
 	}
 }

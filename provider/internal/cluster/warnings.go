@@ -18,10 +18,10 @@ func (c *Cluster) AddDirectorWarnings(diags *diag.Diagnostics, directors []*Dire
 	}
 	for _, d := range directors {
 		for _, w := range d.warnings() {
-			c.warnOnce(diags, "Director Has A Warning", fmt.Sprintf("director %s: %s", d.Name, w))
+			c.warnOnce(diags, "Director Reports a Warning", fmt.Sprintf("director %s: %s", d.Name, w))
 		}
 		for _, w := range d.clientCertificateWarnings() {
-			c.warnOnce(diags, "Client Certificate Ends", w.String()+".")
+			c.warnOnce(diags, "Client Certificate Expires", w.String()+".")
 		}
 	}
 }
@@ -38,7 +38,7 @@ func (d *Director) clientCertificateWarnings() spec.Warnings {
 	}
 	return spec.Warnings{{
 		Code: spec.WarningClientCertificateEnds, Fix: spec.RenewCertificate,
-		Message: fmt.Sprintf("The provider's client certificate %s, and directors refuse it from then on", when),
+		Message: fmt.Sprintf("The provider's client certificate %s, and directors reject it after expiry", when),
 	}}
 }
 
@@ -70,8 +70,8 @@ func versionWarnings(directors []*Director) (all spec.Warnings) {
 		case read.Version != version:
 			all = append(all, spec.Warning{
 				Code:    spec.WarningVersionMismatch,
-				Message: fmt.Sprintf("Director %s runs lvs-agent %s, and %s %s", d.Name, read.Version, name, version),
-				Fix:     "upgrade the older one, which interrupts nothing",
+				Message: fmt.Sprintf("Director %s runs lvs-agent %s, but %s runs %s", d.Name, read.Version, name, version),
+				Fix:     "upgrade the older agent, which does not interrupt traffic",
 			})
 		}
 	}

@@ -14,7 +14,7 @@ func TestDirectorsOfDifferentVersionsAreNamed(t *testing.T) {
 		return &Director{Name: name, read: &spec.Snapshot{Version: version}}
 	}
 	got := versionWarnings([]*Director{{Name: "silent"}, of("d1", "1.1.0"), of("d2", "1.1.0"), of("d3", "1.0.0")})
-	want := []string{"Director d3 runs lvs-agent 1.0.0, and d1 1.1.0: upgrade the older one, which interrupts nothing"}
+	want := []string{"Director d3 runs lvs-agent 1.0.0, but d1 runs 1.1.0: upgrade the older agent, which does not interrupt traffic"}
 	if diff := cmp.Diff(want, got.Strings()); diff != "" {
 		t.Errorf("warnings (-want +got):\n%s", diff)
 	}

@@ -87,13 +87,13 @@ func (p *Plan) addFollower(service string, f follower) spec.FieldErrors {
 		return spec.FieldErrors{{Pointer: "/follow", Detail: followsDeleted(instance)}}
 	}
 	return spec.FieldErrors{{Pointer: "/directors", Detail: fmt.Sprintf(
-		"VRRP instance %q, which the virtual server follows, is not on %s: write directors = "+
-			"lvs_vrrp_instance.….directors, with the name of that resource", instance, diagnostic.JoinNames(absent))}}
+		"VRRP instance %q, which the virtual server follows, is not on %s: set directors = "+
+			"lvs_vrrp_instance.….directors, using the name of that resource", instance, diagnostic.JoinNames(absent))}}
 }
 
 func followsDeleted(instance string) string {
-	return fmt.Sprintf("this plan deletes VRRP instance %q, and the virtual server would be in no director's table any "+
-		"more: follow another instance, by reference (lvs_vrrp_instance.….name), or none", instance)
+	return fmt.Sprintf("this plan deletes VRRP instance %q, so no director would serve the virtual server: follow "+
+		"another instance by reference (lvs_vrrp_instance.….name), or remove follow", instance)
 }
 
 // removeInstance reports virtual servers that still follow an instance which the plan deletes.

@@ -38,5 +38,5 @@ func (p *plannedNames) add(kind spec.Kind, name string, directors []string) spec
 		return nil
 	}
 	return spec.FieldErrors{{Pointer: "/name", Detail: fmt.Sprintf(
-		"%s %q of this configuration differs in case alone: use another name", kind, like)}}
+		"%s %q in this configuration differs only in case: use a different name", kind, like)}}
 }

@@ -47,8 +47,8 @@ func (p *plannedRenames) addObject(id cluster.ObjectID) spec.FieldErrors {
 	p.stays[id] = true
 	for former, name := range p.to {
 		if former.Kind == id.Kind && name == id.Key && !p.stays[former] && len(p.from[former]) > 0 {
-			return spec.FieldErrors{{Pointer: "/name", Detail: fmt.Sprintf("%s still refers to %q by its text: write %s there, "+
-				"so that it follows", p.from[former][0], former.Key, referenceTo(former.Kind))}}
+			return spec.FieldErrors{{Pointer: "/name", Detail: fmt.Sprintf("%s still refers to %q by a literal name: use "+
+				"%s there, so that it follows the rename", p.from[former][0], former.Key, referenceTo(former.Kind))}}
 		}
 	}
 	return nil
@@ -62,8 +62,8 @@ func (p *plannedRenames) addReference(from, pointer string, to cluster.ObjectID)
 	}
 	p.from[to] = append(p.from[to], from)
 	if name, renamed := p.to[to]; renamed && !p.stays[to] {
-		return spec.FieldErrors{{Pointer: pointer, Detail: fmt.Sprintf("this plan gives %s %q the name %q: write %s here, so "+
-			"that it follows", to.Kind, to.Key, name, referenceTo(to.Kind))}}
+		return spec.FieldErrors{{Pointer: pointer, Detail: fmt.Sprintf("this plan renames %s %q to %q: use %s here, so "+
+			"that it follows the rename", to.Kind, to.Key, name, referenceTo(to.Kind))}}
 	}
 	return nil
 }

@@ -51,8 +51,8 @@ func TestConflictIsFoundInEitherOrder(t *testing.T) {
 		want string
 	}{
 		"different ports":            {addService("a", 80, ""), addService("b", 81, ""), ""},
-		"same endpoint":              {addService("a", 80, ""), addService("b", 80, ""), "is served by virtual server"},
-		"names differ in case":       {addService("a", 80, ""), addService("A", 81, ""), "differs in case"},
+		"same endpoint":              {addService("a", 80, ""), addService("b", 80, ""), "is also served by virtual server"},
+		"names differ in case":       {addService("a", 80, ""), addService("A", 81, ""), "differs only in case"},
 		"same VRID":                  {instance, addInstance("db", 51, "192.0.2.101/24"), "51 is used"},
 		"VIP is also anycast":        {instance, add(AnycastAddress, spec.KindAnycastAddress, "any", anycast), "192.0.2.100"},
 		"follows the new name":       {renameInstance, addService("a", 80, "web"), ""},
@@ -60,7 +60,7 @@ func TestConflictIsFoundInEitherOrder(t *testing.T) {
 		"follows a deleted instance": {deleteInstance, addService("a", 80, "old"), "this plan deletes VRRP instance"},
 		"server and group": {
 			add(RealServer, spec.KindRealServer, "a/192.0.2.21:80", spec.DefaultRealServer()),
-			add(RealServerGroup, spec.KindRealServerGroup, "a", spec.RealServerGroup{}), "of both kinds",
+			add(RealServerGroup, spec.KindRealServerGroup, "a", spec.RealServerGroup{}), "has both lvs_real_server and lvs_real_server_group",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

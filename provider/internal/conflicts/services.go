@@ -45,8 +45,8 @@ func (p *plannedServices) add(name string, s plannedService) spec.FieldErrors {
 				pointer = "/firewall_mark"
 			}
 			return spec.FieldErrors{{Pointer: pointer,
-				Detail: fmt.Sprintf("%s is served by virtual server %q of this configuration, too: a service "+
-					"has one owner", s.spec.Endpoint(), other)}}
+				Detail: fmt.Sprintf("%s is also served by virtual server %q of this configuration: a service can have "+
+					"only one owner", s.spec.Endpoint(), other)}}
 		}
 		p.byEndpoint[at] = name
 	}
@@ -84,8 +84,8 @@ func (p *plannedServices) setServerResource(service, resource string) spec.Field
 	}
 	if owner, owned := p.serverResources[service]; owned && owner != resource {
 		return spec.FieldErrors{{Pointer: "/virtual_server", Detail: fmt.Sprintf(
-			"virtual server %q has real servers of both kinds, lvs_real_server and lvs_real_server_group: a group "+
-				"owns all of them, so use one kind", service)}}
+			"virtual server %q has both lvs_real_server and lvs_real_server_group resources: a group owns all real "+
+				"servers, so use only one of the two", service)}}
 	}
 	p.serverResources[service] = resource
 	return nil
@@ -109,8 +109,8 @@ func (p *plannedServices) fit(name string, directors []string,
 	}
 	if absent := cluster.Without(directors, service.directors); len(absent) > 0 {
 		errs = append(errs, spec.FieldError{Pointer: "/directors", Detail: fmt.Sprintf(
-			"virtual server %q is not on %s: write directors = lvs_virtual_server.….directors, with the name of "+
-				"that resource", name, diagnostic.JoinNames(absent))})
+			"virtual server %q is not on %s: set directors = lvs_virtual_server.….directors, using the name of that "+
+				"resource", name, diagnostic.JoinNames(absent))})
 	}
 	return append(errs, admit(service.spec)...), true
 }

@@ -38,8 +38,8 @@ func (o *clusterDataSource) Configure(_ context.Context, req datasource.Configur
 // ready reports whether the provider is configured, and adds an error if not.
 func (o *clusterDataSource) ready(diags *diag.Diagnostics) bool {
 	if o.cluster == nil {
-		diags.AddError("Unable to Read "+o.title, "the provider has no directors: its configuration depends on "+
-			"something that is not known before the apply")
+		diags.AddError("Unable to Read "+o.title, "the provider has no directors: its configuration depends on a value "+
+			"that is not known until apply")
 	}
 	return o.cluster != nil
 }
@@ -60,7 +60,7 @@ func readDirectors[T any](ctx context.Context, o *clusterDataSource, diags *diag
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		switch err := failed[name]; {
 		case cluster.IsUndetermined(err):
-			diags.AddWarning("Director Is Not Known Yet", err.Error()+": it is left out")
+			diags.AddWarning("Director Is Not Known Yet", err.Error()+": it is skipped")
 		case !client.IsUnreachable(err):
 			diags.AddError("Unable to Read "+o.title, err.Error())
 		case o.cluster.OnUnreachable == cluster.UnreachableIsWarning:
@@ -75,7 +75,7 @@ func readDirectors[T any](ctx context.Context, o *clusterDataSource, diags *diag
 // addNotFound adds an error that no director has the object.
 func (o *clusterDataSource) addNotFound(diags *diag.Diagnostics, name string) {
 	if !diags.HasError() {
-		diags.AddError("Unable to Read "+o.title, fmt.Sprintf("no director that answers has a %s %q", o.title, name))
+		diags.AddError("Unable to Read "+o.title, fmt.Sprintf("no reachable director has a %s %q", o.title, name))
 	}
 }
 

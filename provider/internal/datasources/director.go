@@ -76,49 +76,49 @@ func factsAttributes() map[string]schema.Attribute {
 		return schema.BoolAttribute{Computed: true, MarkdownDescription: description}
 	}
 	return map[string]schema.Attribute{
-		"reachable": flag("Whether it answers. With `on_unreachable = \"error\"` one that does not is an error; with " +
-			"`warn` all else is null then."),
-		"version":        text("Version of its agent."),
-		"dataplane":      text("`kernel`, or `memory` for an agent that only plays."),
-		"kernel_release": text("Release of its kernel, as `uname -r` prints it."),
+		"reachable": flag("Whether the director responds. With `on_unreachable = \"error\"`, an unreachable director is " +
+			"an error. With `warn`, its other attributes are null."),
+		"version":        text("Version of the agent."),
+		"dataplane":      text("`kernel`, or `memory` for an agent that only simulates the data plane."),
+		"kernel_release": text("Kernel release, as printed by `uname -r`."),
 		"ipvs": schema.SingleNestedAttribute{
-			Computed: true, MarkdownDescription: "The kernel's IPVS.",
+			Computed: true, MarkdownDescription: "IPVS support in the kernel.",
 			Attributes: map[string]schema.Attribute{
-				"available": flag("Whether the kernel balances at all."),
-				"version":   text("Its version, such as `1.2.1`."),
-				"reason":    text("Why it is not available, and what to load."),
+				"available": flag("Whether IPVS is available."),
+				"version":   text("IPVS version, such as `1.2.1`."),
+				"reason":    text("Why IPVS is unavailable, and which module to load."),
 				"foreign_services": schema.ListAttribute{
 					ElementType: types.StringType, Computed: true,
-					MarkdownDescription: "Services in the kernel's table that nobody asked the agent for, such as " +
-						"`tcp/192.0.2.200:80`. They are never touched.",
+					MarkdownDescription: "Services in the IPVS table that the agent does not manage, such as " +
+						"`tcp/192.0.2.200:80`. The agent never modifies them.",
 				},
 			},
 		},
 		"interfaces": schema.MapNestedAttribute{
-			Computed: true, MarkdownDescription: "Network interfaces of the machine, by name.",
+			Computed: true, MarkdownDescription: "Network interfaces of the host, by name.",
 			NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-				"up":      flag("Whether it is switched on."),
-				"running": flag("Whether it has a carrier."),
+				"up":      flag("Whether the interface is administratively up."),
+				"running": flag("Whether the interface has a carrier."),
 				"addresses": schema.ListAttribute{ElementType: types.StringType, Computed: true,
-					MarkdownDescription: "Addresses with prefix length that are on it now, virtual ones included."},
+					MarkdownDescription: "Current addresses of the interface in CIDR notation, including VIPs."},
 			}},
 		},
 		"schedulers": schema.ListAttribute{
 			ElementType: types.StringType, Computed: true,
-			MarkdownDescription: "IPVS schedulers that its kernel has or could load. Null where its agent cannot " +
-				"tell: it reads them in `/lib/modules`.",
+			MarkdownDescription: "IPVS schedulers that are loaded or available as modules. Null if the agent cannot " +
+				"determine them from `/lib/modules`.",
 		},
-		"wake_up_jitter": text("How late the machine woke a real-time thread at most in the last five minutes, such " +
-			"as `1.2ms`: adverts are that late. Null where it is not measured."),
+		"wake_up_jitter": text("Maximum wake-up latency of a real-time thread in the last five minutes, such as `1.2ms`. " +
+			"Adverts are delayed by the same amount. Null if it is not measured."),
 		"drift": schema.ListNestedAttribute{
-			Computed: true, MarkdownDescription: "What is in the kernel and should be otherwise.",
+			Computed: true, MarkdownDescription: "Differences between the kernel and the desired state.",
 			NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 				"kind":   text("Kind of the object, such as `real_server`."),
-				"name":   text("Name of the object; of a real server that of its virtual server."),
+				"name":   text("Name of the object. For a real server, this is the name of its virtual server."),
 				"server": text("`ADDRESS:PORT` of a real server."),
-				"field":  text("What differs."),
-				"actual": text("What is there."),
-				"want":   text("What should be."),
+				"field":  text("Field that differs."),
+				"actual": text("Actual value."),
+				"want":   text("Desired value."),
 			}},
 		},
 	}
@@ -127,16 +127,17 @@ func factsAttributes() map[string]schema.Attribute {
 func (*directorDataSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
 	attributes := factsAttributes()
 	maps.Copy(attributes, map[string]schema.Attribute{
-		"name": schema.StringAttribute{Required: true, MarkdownDescription: "Name of the director in the provider; " +
-			"`default` for a provider with one `endpoint`."},
+		"name": schema.StringAttribute{Required: true, MarkdownDescription: "Name of the director in the provider " +
+			"configuration, or `default` if the provider has a single `endpoint`."},
 	})
-	resp.Schema = schema.Schema{MarkdownDescription: "What a director is, and what is not as it should be there.",
+	resp.Schema = schema.Schema{MarkdownDescription: "Reads a director's agent version, kernel capabilities, network " +
+		"interfaces and drift.",
 		Attributes: attributes}
 }
 
 func (*directorsDataSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
 	resp.Schema = schema.Schema{
-		MarkdownDescription: "All directors of the provider, each as `lvs_director` has it.",
+		MarkdownDescription: "Reads the attributes of `lvs_director` for every director of the provider.",
 		Attributes: map[string]schema.Attribute{
 			"directors": schema.MapNestedAttribute{
 				Computed: true, MarkdownDescription: "The directors, by name.",

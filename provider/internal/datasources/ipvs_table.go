@@ -60,25 +60,25 @@ type kernelDestinationFacts struct {
 
 func (*ipvsTableDataSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
 	resp.Schema = schema.Schema{
-		MarkdownDescription: "What is in the directors' kernels, as `ipvsadm -Ln` shows it: every service, " +
-			"whoever made it.",
+		MarkdownDescription: "Reads the IPVS table of each director, like `ipvsadm -Ln`, including services that the " +
+			"agent does not manage.",
 		Attributes: map[string]schema.Attribute{
 			"directors": schema.MapNestedAttribute{
-				Computed: true, MarkdownDescription: "The directors that answer, by name.",
+				Computed: true, MarkdownDescription: "Reachable directors, by name.",
 				NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 					"services": schema.MapNestedAttribute{
-						Computed: true, MarkdownDescription: "The services, by what the kernel knows them by: " +
-							"`tcp/192.0.2.100:80`, `udp/[2001:db8::1]:53`, `fwmark/5/ipv4`.",
+						Computed: true, MarkdownDescription: "Services, by kernel identifier, such as " +
+							"`tcp/192.0.2.100:80`, `udp/[2001:db8::1]:53` or `fwmark/5/ipv4`.",
 						NestedObject: schema.NestedAttributeObject{Attributes: kernelServiceAttributes()},
 					},
 					"standby": schema.MapNestedAttribute{
-						Computed: true, MarkdownDescription: "Services that are out of the table until the director is " +
-							"active in the VRRP instance that they follow, by what the kernel would know them by.",
+						Computed: true, MarkdownDescription: "Services that stay out of the table until the director is " +
+							"active in the VRRP instance that they follow, by kernel identifier.",
 						NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 							"virtual_server": schema.StringAttribute{Computed: true,
 								MarkdownDescription: "Name of the virtual server."},
 							"reason": schema.StringAttribute{Computed: true,
-								MarkdownDescription: "Why it is not in the table."},
+								MarkdownDescription: "Why the service is not in the table."},
 						}},
 					},
 				}},
@@ -95,40 +95,37 @@ func kernelServiceAttributes() map[string]schema.Attribute {
 		return schema.StringAttribute{Computed: true, MarkdownDescription: description}
 	}
 	return map[string]schema.Attribute{
-		"virtual_server": text("Name of the virtual server (`lvs_virtual_server`) that it is. Null for one that " +
-			"nobody asked the agent for, and which it never touches."),
-		"scheduler": text("Its scheduler."),
+		"virtual_server": text("Name of the virtual server (`lvs_virtual_server`). Null for a service that the agent " +
+			"does not manage and never modifies."),
+		"scheduler": text("IPVS scheduler."),
 		"scheduler_flags": schema.ListAttribute{
-			ElementType: types.StringType, Computed: true, MarkdownDescription: "Switches of the scheduler " +
-				"that are on.",
+			ElementType: types.StringType, Computed: true, MarkdownDescription: "Enabled scheduler flags.",
 		},
-		"one_packet": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether each packet is " +
-			"scheduled by itself."},
+		"one_packet": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether one-packet scheduling is enabled."},
 		"persistence": schema.SingleNestedAttribute{
-			Computed: true, MarkdownDescription: "How clients are kept with their servers. Null when they are not.",
+			Computed: true, MarkdownDescription: "Persistence settings. Null if persistence is disabled.",
 			Attributes: map[string]schema.Attribute{
-				"timeout":       text("How long a client stays with its server."),
-				"prefix_length": number("Clients whose addresses agree in so many bits count as one."),
-				"engine":        text("What tells clients apart beside their addresses: `sip`, or null."),
+				"timeout":       text("How long a client stays assigned to its real server."),
+				"prefix_length": number("Prefix length by which client addresses are grouped."),
+				"engine":        text("Persistence engine: `sip` or null."),
 			},
 		},
-		"connections":    number("Connections since the service was made."),
-		"incoming_bytes": number("Bytes to the servers."),
-		"outgoing_bytes": number("Bytes from the servers, as far as they come through the director."),
+		"connections":    number("Number of connections since the service was created."),
+		"incoming_bytes": number("Bytes sent to the real servers."),
+		"outgoing_bytes": number("Bytes returned by the real servers through the director."),
 		"destinations": schema.MapNestedAttribute{
-			Computed: true, MarkdownDescription: "Its destinations, by `ADDRESS:PORT`.",
+			Computed: true, MarkdownDescription: "Destinations (real servers), by `ADDRESS:PORT`.",
 			NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-				"forwarding_method": text("How packets reach it: `nat`, `dr`, `tunnel`, or what only others use: " +
-					"`local`, `bypass`."),
-				"tunnel": text("What packets are wrapped in, with the forwarding method `tunnel`: `ipip`, " +
-					"`gue` or `gre`."),
-				"weight": number("Its weight. 0 takes no new connections."),
-				"upper_threshold": number("Number of connections from which on it gets no new ones. 0 " +
-					"is no limit."),
-				"lower_threshold":        number("Number of connections below which it gets new ones again."),
-				"active_connections":     number("Established connections."),
-				"inactive_connections":   number("Connections that are closing; those of UDP, too."),
-				"persistent_connections": number("Clients that persistence keeps with it."),
+				"forwarding_method": text("Forwarding method: `nat`, `dr` or `tunnel`. Services that the agent does not " +
+					"manage can also have `local` or `bypass`."),
+				"tunnel": text("Encapsulation with the `tunnel` forwarding method: `ipip`, `gue` or `gre`."),
+				"weight": number("Weight of the destination. At 0, it receives no new connections."),
+				"upper_threshold": number("Connection count at which the destination stops receiving new connections. 0 " +
+					"means no limit."),
+				"lower_threshold":        number("Connection count below which the destination receives new connections again."),
+				"active_connections":     number("Number of established connections."),
+				"inactive_connections":   number("Number of closing connections and UDP flows."),
+				"persistent_connections": number("Number of clients assigned to the destination by persistence."),
 			}},
 		},
 	}

@@ -21,14 +21,16 @@ func NewUnmanagedObjects() datasource.DataSource {
 
 func (*unmanagedObjectsDataSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
 	resp.Schema = schema.Schema{
-		MarkdownDescription: "The objects that were created through the API, and that no Terraform resource manages.",
+		MarkdownDescription: "Lists objects that were created through the API and that no Terraform resource manages.",
 		Attributes: map[string]schema.Attribute{"objects": schema.ListNestedAttribute{
 			Computed: true, MarkdownDescription: "The objects, ordered by type and import ID.",
 			NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-				"type":       schema.StringAttribute{Computed: true, MarkdownDescription: "Resource type, such as `lvs_real_server`."},
-				"import_id":  schema.StringAttribute{Computed: true, MarkdownDescription: "ID for an `import` block, such as `web/192.0.2.23:80`."},
-				"directors":  schema.ListAttribute{Computed: true, ElementType: types.StringType, MarkdownDescription: "Directors that have it."},
-				"created_by": schema.StringAttribute{Computed: true, MarkdownDescription: "Token, certificate or local user that created it."},
+				"type":      schema.StringAttribute{Computed: true, MarkdownDescription: "Resource type, such as `lvs_real_server`."},
+				"import_id": schema.StringAttribute{Computed: true, MarkdownDescription: "ID for an `import` block, such as `web/192.0.2.23:80`."},
+				"directors": schema.ListAttribute{Computed: true, ElementType: types.StringType, MarkdownDescription: "Directors " +
+					"that have the object."},
+				"created_by": schema.StringAttribute{Computed: true, MarkdownDescription: "Token, certificate or local " +
+					"user that created the object."},
 			}},
 		}},
 	}

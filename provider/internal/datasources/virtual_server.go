@@ -49,41 +49,41 @@ func (*virtualServerDataSource) Schema(_ context.Context, _ datasource.SchemaReq
 		return schema.Int64Attribute{Computed: true, MarkdownDescription: description}
 	}
 	resp.Schema = schema.Schema{
-		MarkdownDescription: "How a service does on each director: its servers, their health, and what the " +
-			"kernel counts.",
+		MarkdownDescription: "Reads the status of a virtual server on each director: its real servers, their health, and " +
+			"the kernel's counters.",
 		Attributes: map[string]schema.Attribute{
 			"name": schema.StringAttribute{Required: true, MarkdownDescription: "Name of the virtual server."},
 			"directors": schema.MapNestedAttribute{
-				Computed: true, MarkdownDescription: "The directors that have the service and answer, by name. " +
-					"Traffic is on the active one.",
+				Computed: true, MarkdownDescription: "Reachable directors that have the service, by name. The active " +
+					"director carries the traffic.",
 				NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-					"state": schema.StringAttribute{Computed: true, MarkdownDescription: "`up` while its servers " +
-						"reach its quorum, else `down`."},
+					"state": schema.StringAttribute{Computed: true, MarkdownDescription: "`up` while the real servers " +
+						"meet the quorum, otherwise `down`."},
 					"live_weight": number("Sum of the weights of the servers that are up."),
-					"sorry_server": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether the sorry " +
-						"server takes the place of the real servers."},
+					"sorry_server": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether the sorry server " +
+						"is serving in place of the real servers."},
 					"failing_open": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether unhealthy " +
 						"servers get traffic because too few pass their health checks."},
 					"backups_active": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether backup " +
 						"servers get traffic because the primary servers are below quorum."},
-					"standby": schema.StringAttribute{Computed: true, MarkdownDescription: "Why the service is not in " +
-						"the kernel's table although nothing is wrong: the director is not active in the VRRP " +
-						"instance that it follows. Null otherwise."},
-					"connections":    number("Connections since the service was made."),
-					"incoming_bytes": number("Bytes to the servers."),
-					"outgoing_bytes": number("Bytes from the servers, as far as they come through the director."),
+					"standby": schema.StringAttribute{Computed: true, MarkdownDescription: "Why the service is " +
+						"intentionally absent from the IPVS table: the director is not active in the VRRP instance that " +
+						"the service follows. Null otherwise."},
+					"connections":    number("Number of connections since the service was created."),
+					"incoming_bytes": number("Bytes sent to the real servers."),
+					"outgoing_bytes": number("Bytes returned by the real servers through the director."),
 					"real_servers": schema.MapNestedAttribute{
 						Computed: true, MarkdownDescription: "The real servers, by `ADDRESS:PORT`.",
 						NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 							"healthy": schema.BoolAttribute{Computed: true,
-								MarkdownDescription: "Whether its checks pass."},
+								MarkdownDescription: "Whether the server passes its health checks."},
 							"backup": schema.BoolAttribute{Computed: true,
-								MarkdownDescription: "Whether it is a backup server."},
-							"weight": number("Weight in the kernel's table; 0 when it is not there."),
+								MarkdownDescription: "Whether this is a backup server."},
+							"weight": number("Weight in the IPVS table, or 0 if the server is not in the table."),
 							"reason": schema.StringAttribute{Computed: true,
-								MarkdownDescription: "What the last check said."},
-							"active_connections":   number("Established connections."),
-							"inactive_connections": number("Connections that are closing; those of UDP, too."),
+								MarkdownDescription: "Result of the last health check."},
+							"active_connections":   number("Number of established connections."),
+							"inactive_connections": number("Number of closing connections and UDP flows."),
 						}},
 					},
 				}},

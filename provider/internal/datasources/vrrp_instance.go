@@ -37,29 +37,29 @@ type routerFacts struct {
 
 func (*vrrpInstanceDataSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
 	resp.Schema = schema.Schema{
-		MarkdownDescription: "Who is active in a virtual router, and who could be.",
+		MarkdownDescription: "Reads the state of a VRRP instance on each director, including which director is active.",
 		Attributes: map[string]schema.Attribute{
 			"name": schema.StringAttribute{Required: true,
 				MarkdownDescription: "Name of the VRRP instance."},
-			"active_director": schema.StringAttribute{Computed: true, MarkdownDescription: "Name of the director " +
-				"that is active; null while none is, or, during a handover, more than one."},
+			"active_director": schema.StringAttribute{Computed: true, MarkdownDescription: "Name of the active director. " +
+				"Null if no director is active, or if more than one is, as during a handover."},
 			"directors": schema.MapNestedAttribute{
-				Computed: true, MarkdownDescription: "The directors that have the instance and answer, by name.",
+				Computed: true, MarkdownDescription: "Reachable directors that have the instance, by name.",
 				NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 					"state": schema.StringAttribute{Computed: true, MarkdownDescription: "`initialize`, `backup`, " +
 						"`active` or `fault`."},
-					"reason": schema.StringAttribute{Computed: true, MarkdownDescription: "Why it is in fault, or " +
-						"what a backup waits for."},
+					"reason": schema.StringAttribute{Computed: true, MarkdownDescription: "Why the instance is in " +
+						"`fault`, or what a backup is waiting for."},
 					"since": schema.StringAttribute{Computed: true,
-						MarkdownDescription: "Time of the last change of state (RFC 3339)."},
+						MarkdownDescription: "Time of the last state transition (RFC 3339)."},
 					"priority": schema.Int64Attribute{Computed: true,
-						MarkdownDescription: "Priority that it was given."},
-					"effective_priority": schema.Int64Attribute{Computed: true, MarkdownDescription: "Priority with " +
-						"the weights of what is tracked."},
+						MarkdownDescription: "Configured priority."},
+					"effective_priority": schema.Int64Attribute{Computed: true, MarkdownDescription: "Priority after " +
+						"tracking weights are applied."},
 					"active_router": schema.StringAttribute{Computed: true,
-						MarkdownDescription: "Address of the router that it takes for the active one."},
-					"failover": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether it has handed " +
-						"over on request and stays away."},
+						MarkdownDescription: "Address of the router that this director considers active."},
+					"failover": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether the director stays " +
+						"backup because of a manual failover."},
 				}},
 			},
 		},

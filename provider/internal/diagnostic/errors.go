@@ -46,7 +46,7 @@ const VerifyHint = "To apply it anyway, set verify_changes = false in the provid
 const regressionHint = "\n\nThe director rejected this change, so traffic is not affected. " + VerifyHint
 
 // OnUnreachableHint follows the error about an unreachable director.
-const OnUnreachableHint = ` To go on without it, set on_unreachable = "warn" in the provider, or LVS_ON_UNREACHABLE=warn.`
+const OnUnreachableHint = ` To continue without it, set on_unreachable = "warn" in the provider, or LVS_ON_UNREACHABLE=warn.`
 
 // UnreachableText returns the reason in an error for which client.IsUnreachable is true.
 func UnreachableText(err error) string {
@@ -61,5 +61,5 @@ func versionHint(answer *client.Error) string {
 	if p.Type == "" || p.Status != http.StatusBadRequest && p.Status != http.StatusNotFound {
 		return ""
 	}
-	return ". Its agent is of another version than this provider: upgrade lvs-agent there"
+	return ". The agent's version differs from the provider's: upgrade lvs-agent on that director"
 }

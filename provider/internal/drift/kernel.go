@@ -48,7 +48,7 @@ func groupOwnerDrift(s *spec.Snapshot, service string) []spec.Drift {
 		return nil
 	}
 	return []spec.Drift{{Kind: spec.KindRealServerGroup, Name: service, Field: OwnerField,
-		Actual: fmt.Sprintf("each of %d servers by itself", len(v.RealServers)), Want: "the group"}}
+		Actual: fmt.Sprintf("%d individual servers", len(v.RealServers)), Want: "the group"}}
 }
 
 // serverOwnerDrift returns the drift of a real server that belongs to a group.

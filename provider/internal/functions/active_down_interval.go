@@ -25,16 +25,15 @@ func (activeDownIntervalFunction) Definition(_ context.Context, _ function.Defin
 	resp *function.DefinitionResponse,
 ) {
 	resp.Definition = function.Definition{
-		Summary: "How long a backup waits before it takes over",
-		MarkdownDescription: "Returns the Active_Down_Interval of RFC 9568 (Master_Down_Interval of RFC 3768): how " +
-			"long a director of that priority hears nothing of the active one before it takes over. It is what a " +
-			"crash of the active director costs.",
+		Summary: "Calculate how long a backup waits before it takes over",
+		MarkdownDescription: "Returns the Active_Down_Interval of RFC 9568 (Master_Down_Interval in RFC 3768): how long " +
+			"a backup with the given priority waits without adverts before it takes over. This is the failover time " +
+			"after the active director crashes.",
 		Parameters: []function.Parameter{
-			function.Int64Parameter{Name: "priority", MarkdownDescription: "Priority of the director that " +
-				"waits, 1 to 255."},
-			function.StringParameter{Name: "advertisement_interval", MarkdownDescription: "Time between two adverts " +
-				"of the active director, as a duration: `1s`."},
-			function.Int64Parameter{Name: "version", MarkdownDescription: "Version of VRRP, 2 or 3."},
+			function.Int64Parameter{Name: "priority", MarkdownDescription: "Priority of the backup director, 1 to 255."},
+			function.StringParameter{Name: "advertisement_interval", MarkdownDescription: "Advertisement interval of the " +
+				"active director, such as `1s`."},
+			function.Int64Parameter{Name: "version", MarkdownDescription: "VRRP version, 2 or 3."},
 		},
 		Return: function.StringReturn{},
 	}
@@ -56,7 +55,7 @@ func (activeDownIntervalFunction) Run(ctx context.Context, req function.RunReque
 	case err != nil:
 		resp.Error = function.NewArgumentFuncError(1, fmt.Sprintf("%q is not a duration: write 1s or 100ms", text))
 	case version != spec.VRRPv2 && version != spec.VRRPv3:
-		resp.Error = function.NewArgumentFuncError(2, fmt.Sprintf("%d is not known: use 2 or 3", version))
+		resp.Error = function.NewArgumentFuncError(2, fmt.Sprintf("%d is not a VRRP version: use 2 or 3", version))
 	case bad != nil:
 		resp.Error = function.NewArgumentFuncError(1, bad[0].Detail)
 	default:

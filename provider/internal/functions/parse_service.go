@@ -23,10 +23,10 @@ func (parseServiceFunction) Definition(_ context.Context, _ function.DefinitionR
 	resp *function.DefinitionResponse,
 ) {
 	resp.Definition = function.Definition{
-		Summary: "Take the name of a service apart",
-		MarkdownDescription: "Returns the attributes of `lvs_virtual_server` that identify a service: `protocol`, " +
-			"`address` and `port` of `tcp:192.0.2.1:80` or `udp:[2001:db8::1]:53`, or `firewall_mark` and `family` " +
-			"of `fwmark:5` or `fwmark:5:ipv6`. The others are null.",
+		Summary: "Parse a service identifier",
+		MarkdownDescription: "Parses a service identifier into the attributes of `lvs_virtual_server`. Returns " +
+			"`protocol`, `address` and `port` for `tcp:192.0.2.1:80` or `udp:[2001:db8::1]:53`, and `firewall_mark` and " +
+			"`family` for `fwmark:5` or `fwmark:5:ipv6`. The other attributes are null.",
 		Parameters: []function.Parameter{
 			function.StringParameter{Name: "service", MarkdownDescription: "Protocol, address and port, or a " +
 				"firewall mark."},

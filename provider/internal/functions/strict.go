@@ -31,14 +31,15 @@ func (strictFunction) Metadata(_ context.Context, _ function.MetadataRequest, re
 
 func (strictFunction) Definition(_ context.Context, _ function.DefinitionRequest, resp *function.DefinitionResponse) {
 	resp.Definition = function.Definition{
-		Summary: "A value, if an attribute has all of its names",
-		MarkdownDescription: "Returns the value as it is, and fails if it has a name that the attribute does not have. " +
-			"Terraform reports a misspelt name at the top of a resource, but drops one inside a nested attribute.",
+		Summary: "Reject unknown attribute names in a nested value",
+		MarkdownDescription: "Returns the value unchanged, or fails if it contains a name that the attribute's schema " +
+			"does not define. Terraform reports a misspelled name at the top level of a resource, but silently drops one " +
+			"inside a nested attribute.",
 		Parameters: []function.Parameter{
-			function.StringParameter{Name: "attribute", MarkdownDescription: "The attribute that the value is for: " +
-				"the type of a resource, a dot and its name, such as `lvs_virtual_server.health_check`."},
+			function.StringParameter{Name: "attribute", MarkdownDescription: "Resource type and attribute name, " +
+				"separated by a dot, such as `lvs_virtual_server.health_check`."},
 			function.DynamicParameter{Name: "value", AllowNullValue: true, AllowUnknownValues: true,
-				MarkdownDescription: "The value."},
+				MarkdownDescription: "Value to check."},
 		},
 		Return: function.DynamicReturn{},
 	}
@@ -76,7 +77,7 @@ func (f strictFunction) typeOfAttribute(ctx context.Context, at string) (attr.Ty
 	}
 	of, ok := schemas[kind]
 	if !ok {
-		return nil, fmt.Errorf("%q is no resource of this provider: use one of %s, a dot and an attribute", kind,
+		return nil, fmt.Errorf("%q is not a resource of this provider: use one of %s, followed by a dot and an attribute", kind,
 			strings.Join(slices.Sorted(maps.Keys(schemas)), ", "))
 	}
 	for name := range strings.SplitSeq(names, ".") {

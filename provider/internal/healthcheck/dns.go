@@ -15,24 +15,24 @@ var dnsCheckType = attribute.NestedType(dnsCheckAttribute)
 func dnsCheckAttribute() schema.Attribute {
 	d := spec.DefaultDNSCheck()
 	return schema.SingleNestedAttribute{
-		Optional:            true,
-		MarkdownDescription: "A DNS question is answered with the expected code, and records if some are expected.",
+		Optional: true,
+		MarkdownDescription: "DNS check. Passes if the response to a query has the expected response code and any " +
+			"expected records.",
 		Attributes: map[string]schema.Attribute{
 			"address":  probeAddressAttribute(),
 			"port":     probePortAttribute(),
-			"protocol": attribute.String(string(d.Protocol), "Transport protocol of the question: `udp`, `tcp`."),
-			"name": schema.StringAttribute{Required: true, MarkdownDescription: "Domain name that is asked for, such " +
-				"as `www.example.com`. It is taken as it is: no search list is applied."},
-			"type": attribute.String(d.Type, "Type of the records that are asked for: "+
-				attribute.CodeList(spec.DNSTypes())+"."),
-			"expected_rcode": attribute.String(d.ExpectedRcode, "Response code that passes: "+attribute.CodeList(spec.DNSRcodes())+
-				"."),
+			"protocol": attribute.String(string(d.Protocol), "Transport protocol of the query: `udp` or `tcp`."),
+			"name": schema.StringAttribute{Required: true, MarkdownDescription: "Domain name to query, such as " +
+				"`www.example.com`. No search list is applied."},
+			"type": attribute.String(d.Type, "Record type to query: "+attribute.CodeList(spec.DNSTypes())+"."),
+			"expected_rcode": attribute.String(d.ExpectedRcode, "Expected response code: "+
+				attribute.CodeList(spec.DNSRcodes())+"."),
 			"expected_answers": schema.ListAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
-				MarkdownDescription: "Data of records that must be among the answers, as in a zone file, such as " +
-					"`192.0.2.1` or `10 mail.example.com`, at most 32. There may be more. Left out, the code is " +
-					"enough, even with no record at all.",
+				MarkdownDescription: "Up to 32 records that the answer section must include, in zone file notation, such " +
+					"as `192.0.2.1` or `10 mail.example.com`. Other records are allowed. If unset, only the response " +
+					"code is checked, and an empty answer passes.",
 			},
 		},
 	}

@@ -15,18 +15,18 @@ var grpcCheckType = attribute.NestedType(grpcCheckAttribute)
 func grpcCheckAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "The server's gRPC health service " +
-			"([`grpc.health.v1`](https://grpc.io/docs/guides/health-checking/)) answers `SERVING`.",
+		MarkdownDescription: "gRPC check. Passes if the server's health service " +
+			"([`grpc.health.v1`](https://grpc.io/docs/guides/health-checking/)) returns `SERVING`.",
 		Attributes: map[string]schema.Attribute{
 			"address": probeAddressAttribute(),
 			"port":    probePortAttribute(),
 			"service": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Service that is asked about, such as `shop.v1.Cart`. Left out, it is the " +
-					"server as a whole.",
+				MarkdownDescription: "Name of the service to check, such as `shop.v1.Cart`. If unset, the overall health " +
+					"of the server is checked.",
 			},
-			"tls": tlsCheckAttribute("The call goes over TLS; `tls = {}` verifies the server's certificate. Left " +
-				"out, it goes in clear."),
+			"tls": tlsCheckAttribute("Enables TLS. `tls = {}` verifies the server's certificate. If unset, the call is " +
+				"unencrypted."),
 		},
 	}
 }

@@ -21,35 +21,36 @@ func Attribute(description string) schema.Attribute {
 		Optional:            true,
 		MarkdownDescription: description,
 		Attributes: map[string]schema.Attribute{
-			"interval": attribute.Duration(check.Interval, "Time between two checks of a server, from start to start: "+
-				"`10ms` to `24h`."),
-			"retry_interval": attribute.OptionalDuration("Time from the end of a failed check to the next check, " +
-				"until the server passes or has failed `fall` times: `10ms` to `24h`. A short one removes a dead " +
-				"server sooner without checking healthy servers more often. If omitted, `interval` applies."),
+			"interval": attribute.Duration(check.Interval, "Interval between checks of a server, measured from start to "+
+				"start: `10ms` to `24h`."),
+			"retry_interval": attribute.OptionalDuration("Time from the end of a failed check to the next check, until " +
+				"the server passes or has failed `fall` times: `10ms` to `24h`. A short one removes a dead server sooner " +
+				"without checking healthy servers more often. If unset, `interval` applies."),
 			"timeout": checkTimeoutAttribute(check.Timeout),
-			"rise":    attribute.Int(check.Rise, "Passes in a row that bring a server in: 1 to 255."),
-			"fall":    attribute.Int(check.Fall, "Failures in a row that take a server out: 1 to 255."),
-			"only_when_active": attribute.Bool(false, "Whether checks run only on the director where the virtual "+
-				"server's address is active, to spare the real servers. Elsewhere a real server stays what it last "+
-				"was there, and one that was never checked counts as up. An address that belongs to no "+
-				"`lvs_vrrp_instance` is always active."),
-			"flap_damping": attribute.Bool(false, "Whether a server that fails again and again stays out for longer: "+
-				"each time more than 3 in an hour doubles the passes in a row that bring it in, up to 32 "+
-				"times `rise`."),
+			"rise":    attribute.Int(check.Rise, "Number of consecutive successes before a server is marked up, 1 to 255."),
+			"fall":    attribute.Int(check.Fall, "Number of consecutive failures before a server is marked down, 1 to 255."),
+			"only_when_active": attribute.Bool(false, "Whether to run checks only on the director that is active for the "+
+				"VIP, which reduces the load on real servers. On other directors, a real server keeps its last known "+
+				"state, or counts as up if it was never checked. An address that belongs to no `lvs_vrrp_instance` "+
+				"always counts as active."),
+			"flap_damping": attribute.Bool(false, "Whether to keep a flapping server out of service for longer. After it "+
+				"has gone down 3 times in an hour, each further time doubles the consecutive successes required to bring "+
+				"it back, up to 32 times `rise`."),
 			"require_vip": attribute.Bool(false, "Whether a server must also respond on the VIP, reached by direct "+
 				"routing or through the tunnel as clients reach it. Without it, a server that has lost the VIP passes "+
 				"the check and drops its share of connections. Not supported with `nat` or on a service by firewall "+
 				"mark. See [Checking the VIP](../guides/health-checks.md#checking-the-vip)."),
 			"source": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "IP address that the packets of all kinds but `script` come from, or network " +
-					"interface that they leave by. It is the same on every director: an address that only one has " +
-					"fails on the others. Left out, the directors' routes decide.",
+				MarkdownDescription: "Source IP address or outgoing network interface for all check types except " +
+					"`script`. The same value applies to every director, so checks fail on a director that does not have " +
+					"the address. If unset, the routing table decides.",
 			},
 			"firewall_mark": schema.Int64Attribute{
 				Optional: true,
-				MarkdownDescription: "Mark that the packets of all kinds but `script` bear, for the directors' " +
-					"firewall and routing rules (`ip rule add fwmark …`): 1 to 4294967295. Left out, they have none.",
+				MarkdownDescription: "Firewall mark to set on the packets of all check types except `script`, for use in " +
+					"firewall and routing rules (`ip rule add fwmark …`): 1 to 4294967295. If unset, packets are not " +
+					"marked.",
 			},
 		},
 	}

@@ -25,38 +25,38 @@ func httpCheckAttribute() schema.Attribute {
 	all := map[string]schema.Attribute{
 		"address": probeAddressAttribute(),
 		"port":    probePortAttribute(),
-		"version": attribute.String(string(d.Version), "Version of HTTP: "+attribute.CodeList(spec.HTTPVersions())+
-			". `2` in clear is spoken without asking whether the server knows it."),
-		"tls": tlsCheckAttribute("The requests go over TLS; `tls = {}` verifies the server's certificate. Left out, " +
-			"they go in clear."),
+		"version": attribute.String(string(d.Version), "HTTP version: "+attribute.CodeList(spec.HTTPVersions())+". "+
+			"Without TLS, `2` uses HTTP/2 with prior knowledge (h2c)."),
+		"tls": tlsCheckAttribute("Enables HTTPS. `tls = {}` verifies the server's certificate. If unset, requests are " +
+			"unencrypted."),
 		"basic_auth": basicAuthAttribute(),
-		"follow_redirects": attribute.Bool(false, "Whether redirects are followed, at most 10 in a row and always on "+
-			"the server that is checked, whatever host they name. One to another scheme fails. Otherwise a redirect "+
-			"is the answer."),
+		"follow_redirects": attribute.Bool(false, "Whether to follow up to 10 redirects. Every request goes to the "+
+			"server being checked, whichever host the redirect names. A redirect to a different scheme fails the check. "+
+			"If `false`, the redirect itself is evaluated as the response."),
 		"additional_requests": schema.ListNestedAttribute{
 			Optional: true,
-			MarkdownDescription: "Requests that follow the first, one after the other within `timeout`, each over a " +
-				"connection of its own, at most 16. All must pass, each round.",
+			MarkdownDescription: "Up to 16 more requests to send after the first, in order and each on its own " +
+				"connection. All must pass within `timeout` in every check.",
 			NestedObject: schema.NestedAttributeObject{Attributes: httpRequestAttributes()},
 		},
 	}
 	maps.Copy(all, httpRequestAttributes())
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "A request over HTTP is answered as expected: the status, and what is expected of the " +
-			"body, which may have 1 MiB. `http = {}` asks for `/`.",
+		MarkdownDescription: "HTTP check. Passes if the response has the expected status and body. The body is limited " +
+			"to 1 MiB. `http = {}` requests `/`.",
 		Attributes: all,
 	}
 }
 
 func basicAuthAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
-		Optional: true,
-		MarkdownDescription: "The requests say who asks (basic authentication): readable by everybody on the way, " +
-			"unless there is `tls`.",
+		Optional:            true,
+		MarkdownDescription: "HTTP basic authentication. Without `tls`, the credentials are sent in cleartext.",
 		Attributes: map[string]schema.Attribute{
-			"username":            schema.StringAttribute{Required: true, MarkdownDescription: "Name of the user."},
-			"password_wo":         attribute.Secret("Password of the user, which is needed.", "password_wo_version"),
+			"username": schema.StringAttribute{Required: true, MarkdownDescription: "User name."},
+			"password_wo": attribute.Secret("Password of the user. Basic authentication requires "+
+				"one.", "password_wo_version"),
 			"password_wo_version": attribute.SecretVersion("password_wo"),
 		},
 	}
@@ -65,22 +65,21 @@ func basicAuthAttribute() schema.Attribute {
 func httpRequestAttributes() map[string]schema.Attribute {
 	d := spec.DefaultHTTPRequest()
 	return map[string]schema.Attribute{
-		"method": attribute.String(d.Method, "Method of the request: "+attribute.CodeList(spec.HTTPMethods())+"."),
-		"path":   attribute.String(d.Path, "Path and query of the request, at most 8 KiB."),
+		"method": attribute.String(d.Method, "Request method: "+attribute.CodeList(spec.HTTPMethods())+"."),
+		"path":   attribute.String(d.Path, "Request path and query string, at most 8 KiB."),
 		"host": schema.StringAttribute{
-			Optional: true,
-			MarkdownDescription: "`Host` header, with a port if it is to have one. Left out, it is the address and " +
-				"port that is sent to.",
+			Optional:            true,
+			MarkdownDescription: "`Host` header, with an optional port. Defaults to the destination address and port.",
 		},
 		"headers": schema.MapAttribute{
 			ElementType: types.StringType,
 			Optional:    true,
-			MarkdownDescription: "More headers of the request. They stand in the plan, in the state and in the " +
-				"directors' answers, so they are no place for a secret. Each has at most 8 KiB.",
+			MarkdownDescription: "Additional request headers, at most 8 KiB each. They appear in the plan, the state and " +
+				"API responses, so do not include secrets.",
 		},
 		"body": schema.StringAttribute{
 			Optional:            true,
-			MarkdownDescription: "Body of the request, at most 64 KiB, with `POST` and `PUT`.",
+			MarkdownDescription: "Request body for `POST` and `PUT`, at most 64 KiB.",
 		},
 		"expected_status": schema.ListAttribute{
 			ElementType:   types.StringType,
@@ -88,17 +87,17 @@ func httpRequestAttributes() map[string]schema.Attribute {
 			Computed:      true,
 			Default:       listdefault.StaticValue(statusRanges(d.ExpectedStatus)),
 			PlanModifiers: []planmodifier.List{useStateForEqualStatusRange()},
-			MarkdownDescription: "Status codes and ranges of them that pass, such as `204` or `200-299`, from 100 to " +
-				"599. The default is `[\"200-299\"]`.",
+			MarkdownDescription: "Accepted status codes or ranges, such as `204` or `200-299`, from 100 to 599. Defaults " +
+				"to `[\"200-299\"]`.",
 		},
 		"expected_body": schema.StringAttribute{
 			Optional:            true,
-			MarkdownDescription: "Text that the answer's body holds, at most 4 KiB.",
+			MarkdownDescription: "Text that the response body must contain, at most 4 KiB.",
 		},
 		"expected_match": schema.StringAttribute{
 			Optional: true,
-			MarkdownDescription: "Regular expression ([RE2](https://github.com/google/re2/wiki/Syntax)) that the " +
-				"answer's body matches somewhere, at most 512 bytes.",
+			MarkdownDescription: "Regular expression ([RE2](https://github.com/google/re2/wiki/Syntax)) that must match " +
+				"somewhere in the response body, at most 512 bytes.",
 		},
 		"unexpected_match": schema.StringAttribute{
 			Optional: true,
@@ -113,10 +112,10 @@ func httpRequestAttributes() map[string]schema.Attribute {
 		"expected_json": schema.MapAttribute{
 			ElementType: types.StringType,
 			Optional:    true,
-			MarkdownDescription: "Values that the answer's body, which is JSON, has at JSON pointers ([RFC " +
+			MarkdownDescription: "Up to 32 values that the JSON response body must contain, by JSON pointer ([RFC " +
 				"6901](https://www.rfc-editor.org/rfc/rfc6901)), such as `{ \"/status\" = \"up\", \"/checks/0/ok\" = " +
-				"\"true\" }`. Text is compared as such, numbers, `true`, `false` and `null` as they stand in the " +
-				"answer. At most 32.",
+				"\"true\" }`. Strings are compared by value. Numbers, `true`, `false` and `null` are compared as written " +
+				"in the response.",
 		},
 	}
 }

@@ -15,8 +15,8 @@ var pingCheckType = attribute.NestedType(pingCheckAttribute)
 func pingCheckAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "An echo request (ICMP or ICMPv6) is answered. It shows that the machine is there, and " +
-			"nothing of the service: best beside another kind.",
+		MarkdownDescription: "Ping check. Passes if the host replies to an ICMP or ICMPv6 echo request. This does not " +
+			"test the service, so combine it with another check type.",
 		Attributes: map[string]schema.Attribute{"address": probeAddressAttribute()},
 	}
 }

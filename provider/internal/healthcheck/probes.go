@@ -53,7 +53,7 @@ func probeAddressAttribute() schema.Attribute {
 		CustomType:          iptypes.IPAddressType{},
 		Optional:            true,
 		PlanModifiers:       []planmodifier.String{attribute.UseStateForEqualAddress()},
-		MarkdownDescription: "IP address to send to. Left out, it is the server's own.",
+		MarkdownDescription: "Destination IP address. Defaults to the real server's address.",
 	}
 }
 
@@ -61,6 +61,6 @@ func probeAddressAttribute() schema.Attribute {
 func probePortAttribute() schema.Attribute {
 	return schema.Int64Attribute{
 		Optional:            true,
-		MarkdownDescription: "Port to send to, 1 to 65535. Left out, it is the server's own.",
+		MarkdownDescription: "Destination port, 1 to 65535. Defaults to the real server's port.",
 	}
 }

@@ -12,14 +12,14 @@ import (
 func scriptCheckAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "A check script passes: it exits with 0, or its process runs. The server's address and " +
-			"port are in its environment.",
+		MarkdownDescription: "Script check. Passes if the check script exits with status 0, or its process is running. " +
+			"The server's address and port are passed in the environment.",
 		Attributes: map[string]schema.Attribute{
 			"name": schema.StringAttribute{Required: true, MarkdownDescription: "Name of the check script " +
 				"(`lvs_check_script`)."},
-			"dynamic_weight": attribute.Bool(false, "Whether the script says the server's weight: an exit status of 2 "+
-				"to 255 passes, too, and is the weight plus 2, as in keepalived's `misc_dynamic`. With 0 the server "+
-				"has its own weight; 1 fails."),
+			"dynamic_weight": attribute.Bool(false, "Whether the exit status sets the server's weight, like "+
+				"`misc_dynamic` in keepalived. A status of 2 to 255 passes and sets the weight to the status minus 2. "+
+				"Status 0 passes with the configured weight, and status 1 fails."),
 		},
 	}
 }

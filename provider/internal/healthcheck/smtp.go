@@ -15,16 +15,15 @@ var smtpCheckType = attribute.NestedType(smtpCheckAttribute)
 func smtpCheckAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "A mail server greets with 220 and answers `EHLO`, and `STARTTLS` if it is to. No " +
-			"mail is sent.",
+		MarkdownDescription: "SMTP check. Passes if the server greets with 220 and accepts `EHLO`, and `STARTTLS` if " +
+			"configured. No mail is sent.",
 		Attributes: map[string]schema.Attribute{
 			"address": probeAddressAttribute(),
 			"port":    probePortAttribute(),
-			"hello": attribute.String(spec.DefaultSMTPCheck().Hello, "Name with which the agent introduces "+
-				"itself in `EHLO`."),
-			"starttls": tlsCheckAttribute("TLS is begun after `EHLO`, as on the ports 25 and 587; `starttls = {}` " +
-				"verifies the server's certificate. Left out, it is not."),
-			"tls": tlsCheckAttribute("The connection begins with TLS, as on port 465. Left out, it does not."),
+			"hello":   attribute.String(spec.DefaultSMTPCheck().Hello, "Host name to send in `EHLO`."),
+			"starttls": tlsCheckAttribute("Enables STARTTLS after `EHLO`, as on ports 25 and 587. `starttls = {}` " +
+				"verifies the server's certificate. Disabled by default."),
+			"tls": tlsCheckAttribute("Enables implicit TLS, as on port 465. Disabled by default."),
 		},
 	}
 }

@@ -15,20 +15,20 @@ var tcpCheckType = attribute.NestedType(tcpCheckAttribute)
 func tcpCheckAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "A TCP connection is accepted, which is all that `tcp = {}` asks for, and the server " +
-			"says what is expected.",
+		MarkdownDescription: "TCP check. Passes if the server accepts a connection and sends the expected text, if any. " +
+			"`tcp = {}` only connects.",
 		Attributes: map[string]schema.Attribute{
 			"address": probeAddressAttribute(),
 			"port":    probePortAttribute(),
 			"send": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "What is sent once connected, such as `\"PING\\r\\n\"`, at most 4 KiB. Left " +
-					"out, nothing is.",
+				MarkdownDescription: "Text to send after connecting, such as `\"PING\\r\\n\"`, at most 4 KiB. If unset, " +
+					"nothing is sent.",
 			},
 			"expect": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Text that is in the first 64 KiB of what the server sends, at most 4 KiB. Left " +
-					"out, what it sends is not waited for.",
+				MarkdownDescription: "Text that must appear in the first 64 KiB of the response, at most 4 KiB. If " +
+					"unset, the check does not wait for a response.",
 			},
 		},
 	}

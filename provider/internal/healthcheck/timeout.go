@@ -20,9 +20,9 @@ func checkTimeoutAttribute(usual spec.Duration) schema.Attribute {
 		Optional:      true,
 		Computed:      true, // planned from the interval when omitted, so it is never unknown alone
 		PlanModifiers: []planmodifier.String{checkTimeoutFromInterval{}, attribute.UseStateForEqualDuration()},
-		MarkdownDescription: "A check without an answer by then has failed: more than `0s`, and less than `interval` " +
-			"unless `retry_interval` is set. The default is `" + usual.String() +
-			"`, or half of `interval` where that is `1s` or less.",
+		MarkdownDescription: "Time after which a check without a response fails. Must be greater than `0s`, and less " +
+			"than `interval` unless `retry_interval` is set. Defaults to `" + usual.String() + "`, or to half of " +
+			"`interval` if that is `1s` or less.",
 	}
 }
 
@@ -30,7 +30,7 @@ func checkTimeoutAttribute(usual spec.Duration) schema.Attribute {
 type checkTimeoutFromInterval struct{}
 
 func (checkTimeoutFromInterval) Description(context.Context) string {
-	return "The default is 1s, or half of an interval that is not longer."
+	return "Defaults to 1s, or to half of interval if that is 1s or less."
 }
 
 func (d checkTimeoutFromInterval) MarkdownDescription(ctx context.Context) string {

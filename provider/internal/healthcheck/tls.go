@@ -20,26 +20,26 @@ func tlsCheckAttribute(description string) schema.Attribute {
 		Attributes: map[string]schema.Attribute{
 			"server_name": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Name that is asked for (SNI) and that the certificate must be for. Left out, " +
-					"it is `host` without its port, or else the address that is sent to.",
+				MarkdownDescription: "Server name to send (SNI) and to verify in the certificate. Defaults to `host` " +
+					"without its port, or else to the destination address.",
 			},
 			"ca_cert_pem": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Certificates of the authorities that may have signed the server's, in PEM. " +
-					"Left out, they are those of the director's system.",
+				MarkdownDescription: "PEM-encoded CA certificates for verifying the server's certificate. Defaults to " +
+					"the director's system trust store.",
 			},
-			"minimum_version": attribute.String(string(d.MinimumVersion), "Least version of TLS that passes: "+
+			"minimum_version": attribute.String(string(d.MinimumVersion), "Minimum TLS version: "+
 				attribute.CodeList(spec.TLSVersions())+"."),
-			"verify": attribute.Bool(d.Verify, "Whether the certificate must be signed by a known authority, be for "+
-				"the name and be valid today."),
-			"min_validity": attribute.Duration(d.MinValidity, "A certificate that expires sooner fails: `0s` "+
-				"to `8760h`."),
+			"verify": attribute.Bool(d.Verify, "Whether to verify that the certificate is signed by a trusted CA, "+
+				"matches the server name and is currently valid."),
+			"min_validity": attribute.Duration(d.MinValidity, "Minimum remaining validity of the certificate, `0s` to "+
+				"`8760h`. The check fails if it expires sooner."),
 			"client_cert_pem": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Certificate that the agent shows a server that asks for one, with the chain up " +
-					"to its authority, in PEM. Left out, it shows none. It needs `client_key_pem_wo`.",
+				MarkdownDescription: "PEM-encoded client certificate and its chain, presented if the server requests " +
+					"one. Requires `client_key_pem_wo`.",
 			},
-			"client_key_pem_wo": attribute.Secret("Key of the client certificate, in PEM.",
+			"client_key_pem_wo": attribute.Secret("PEM-encoded private key of the client certificate.",
 				"client_key_pem_wo_version"),
 			"client_key_pem_wo_version": attribute.SecretVersion("client_key_pem_wo"),
 		},

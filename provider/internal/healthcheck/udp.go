@@ -15,30 +15,29 @@ var udpCheckType = attribute.NestedType(udpCheckAttribute)
 func udpCheckAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "A datagram is answered as expected. Where nothing is expected (`udp = {}`), the check " +
-			"passes when anything comes back, or when nine tenths of `timeout` go by without an ICMP error: a server " +
-			"that is switched off passes then, too, if nobody says so.",
+		MarkdownDescription: "UDP check. Passes if the server sends the expected response. If no response is specified " +
+			"(`udp = {}`), it passes on any response, or when 90% of `timeout` elapses without an ICMP error. In that " +
+			"case, a server that is powered off also passes unless an ICMP error reports it.",
 		Attributes: map[string]schema.Attribute{
 			"address": probeAddressAttribute(),
 			"port":    probePortAttribute(),
 			"send": schema.StringAttribute{
-				Optional: true,
-				MarkdownDescription: "Text in the datagram, at most 4 KiB. Left out, the datagram is empty, unless " +
-					"there is `send_hex`.",
+				Optional:            true,
+				MarkdownDescription: "Text to send, at most 4 KiB. Without `send` or `send_hex`, the datagram is empty.",
 			},
 			"send_hex": schema.StringAttribute{
-				Optional: true,
-				MarkdownDescription: "Instead of `send`: bytes in the datagram as hexadecimal digits, such as " +
-					"`1b00ff`, at most 1 KiB.",
+				Optional:            true,
+				MarkdownDescription: "Bytes to send, in hexadecimal, such as `1b00ff`, at most 1 KiB. Conflicts with `send`.",
 			},
 			"expect": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Text that is in the first 8 KiB of the datagram that comes back, at most 4 " +
-					"KiB. Left out, none needs to come, unless there is `expect_hex`.",
+				MarkdownDescription: "Text that must appear in the first 8 KiB of the response, at most 4 KiB. Without " +
+					"`expect` or `expect_hex`, no response is required.",
 			},
 			"expect_hex": schema.StringAttribute{
-				Optional:            true,
-				MarkdownDescription: "Instead of `expect`: bytes as hexadecimal digits, at most 1 KiB.",
+				Optional: true,
+				MarkdownDescription: "Bytes that the response must contain, in hexadecimal, at most 1 KiB. Conflicts " +
+					"with `expect`.",
 			},
 		},
 	}

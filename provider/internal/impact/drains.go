@@ -73,7 +73,7 @@ func (p *Plan) drainWarning() (diags diag.Diagnostics) {
 	if len(keys) == 1 {
 		what = "Server " + keys[0]
 	} else if len(p.drained) > 0 {
-		what = fmt.Sprintf("%d More Servers (%d In All)", len(keys), len(keys)+len(p.drained))
+		what = fmt.Sprintf("%d More Servers (%d in Total)", len(keys), len(keys)+len(p.drained))
 	}
 	for _, key := range keys {
 		p.drained[key] = true

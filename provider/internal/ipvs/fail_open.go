@@ -14,9 +14,9 @@ var failOpenType = attribute.NestedType(failOpenAttribute)
 func failOpenAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Keeps sending traffic to servers that fail their health checks while too few pass. " +
-			"Drained and weight-0 servers stay out. `{}` fails open only while no server passes. Not allowed for a " +
-			"fenced service (`on_failure = \"remove\"` with `drain_timeout = \"0s\"`). Off by default.",
+		MarkdownDescription: "Keeps sending traffic to servers that fail their health checks while too few pass. Drained " +
+			"and weight-0 servers stay out. `{}` fails open only while no server passes. Not allowed for a fenced " +
+			"service (`on_failure = \"remove\"` with `drain_timeout = \"0s\"`). Disabled by default.",
 		Attributes: map[string]schema.Attribute{
 			"below_percent": attribute.Int(0, "Also fail open while fewer than this percentage of the servers pass: 0 to 100."),
 		},

@@ -53,8 +53,8 @@ func (u *requestEncoder) encode(at jsontext.Pointer, v attr.Value, of tftypes.Ty
 	for name, member := range all {
 		if strings.HasSuffix(name, "_wo") && !attribute.IsNullOrUnknown(member) {
 			u.errs = append(u.errs,
-				spec.FieldError{Pointer: string(at), Detail: name + " would stand in the state of a group: leave " +
-					"this health check to the virtual server, or use lvs_real_server"})
+				spec.FieldError{Pointer: string(at), Detail: name + " would be stored in the group's state: set this " +
+					"health check on the virtual server, or use lvs_real_server"})
 			continue
 		}
 		if o, ok := of.(tftypes.Object); ok && o.AttributeTypes[name] == nil {

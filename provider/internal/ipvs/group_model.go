@@ -51,24 +51,24 @@ func (m *realServerGroupModel) Validate(string) spec.FieldErrors {
 
 func realServerGroupSchema(ctx context.Context) schema.Schema {
 	return schema.Schema{
-		MarkdownDescription: "All real servers of a virtual server in one resource, for pools that are large: " +
-			"Terraform's own cost grows with the square of the number of resources. The group owns every real server " +
-			"of its virtual server: `lvs_real_server` beside it is an error.",
+		MarkdownDescription: "Manages all real servers of a virtual server as one resource. Use it for large pools, " +
+			"because Terraform's run time grows quadratically with the number of resources. The group owns every real " +
+			"server of its virtual server and cannot be combined with `lvs_real_server`.",
 		Attributes: map[string]schema.Attribute{
 			"virtual_server": schema.StringAttribute{
 				Required: true,
-				MarkdownDescription: "Name of the virtual server. Refer to it, `lvs_virtual_server.web.name`, so " +
-					"that Terraform knows the order, and the group follows in place when the virtual server gets another name. " +
-					"Another virtual server forces replacement.",
+				MarkdownDescription: "Name of the virtual server. Use a reference such as `lvs_virtual_server.web.name`, " +
+					"so that Terraform orders the changes and updates the group in place when the virtual server is " +
+					"renamed. Moving the group to a different virtual server forces replacement.",
 			},
 			"servers": schema.DynamicAttribute{
 				CustomType:    serversType{},
 				Required:      true,
 				PlanModifiers: []planmodifier.Dynamic{useStateForEqualServers{}},
-				MarkdownDescription: "The real servers, a map by `address:port` in canonical form: `192.0.2.21:80`, " +
-					"`[2001:db8::1]:80`. Each has the attributes of [`lvs_real_server`](real_server.md) that are not " +
-					"its key, all of them optional, with the same defaults: " + serverAttributeNames() +
-					". Those that are taken out drain.",
+				MarkdownDescription: "Map of real servers, keyed by `address:port` in canonical form, such as " +
+					"`192.0.2.21:80` or `[2001:db8::1]:80`. Each entry accepts these optional attributes of " +
+					"[`lvs_real_server`](real_server.md), with the same defaults: " + serverAttributeNames() + ". " +
+					"Servers that are removed from the map are drained.",
 			},
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
 			"directors":       placement.DirectorsAttribute(),

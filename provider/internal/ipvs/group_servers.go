@@ -75,7 +75,7 @@ func decodeServers(v types.Dynamic) (spec.RealServerGroup, spec.FieldErrors) {
 	elements, isMap := attribute.MapElements(v)
 	if !isMap {
 		return group, spec.FieldErrors{{Pointer: string(at),
-			Detail: `this is no map: write servers = { "192.0.2.21:80" = { weight = 1 } }`}}
+			Detail: `this is not a map: write servers = { "192.0.2.21:80" = { weight = 1 } }`}}
 	}
 	var u requestEncoder
 	servers, of := map[string]any{}, serverType().TerraformType(context.Background())

@@ -41,7 +41,7 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 			}
 		case !c.Known("name", "address", "port", "additional_ports", "protocol", "firewall_mark", "family"):
 			diags.AddWarning(name+" May Break Its Open Connections",
-				fmt.Sprintf("Its name or endpoint is not known before the apply. Open connections break unless it stays at %s.", from))
+				fmt.Sprintf("Its name or endpoint is not known until apply. Open connections break unless it stays at %s.", from))
 		case c.Replaces:
 			diags.AddWarning(name+" Breaks Its Open Connections", fmt.Sprintf("The name changes together with the endpoint, so "+
 				"Terraform destroys the service at %s and creates one at %s, which serves once its servers are healthy. To avoid "+

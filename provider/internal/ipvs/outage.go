@@ -20,7 +20,7 @@ func serviceOutage(c serving.Cluster, name string) (condition string, _ spec.War
 	case answer.Reason == serving.FailOpen:
 		condition = "Is Failing Open"
 	case answer.Reason == serving.BackupServers:
-		condition = "Is On Its Backup Servers"
+		condition = "Is Using Its Backup Servers"
 	case answer.Verdict == serving.No:
 		condition = "Is Down"
 	case answer.Verdict == serving.Yes:
@@ -33,7 +33,8 @@ func serviceOutage(c serving.Cluster, name string) (condition string, _ spec.War
 func redundancyWarning(c serving.Cluster, name string) (condition string, _ spec.Warning) {
 	subject := spec.KindVirtualServer.Named(name)
 	if active := c.SplitBrain(name); active != "" {
-		return "Has A Split Brain", spec.Warning{Code: spec.WarningSplitBrain, Object: subject, Message: active, Fix: "run lvs-agent doctor on each of them"}
+		return "Has a Split " +
+			"Brain", spec.Warning{Code: spec.WarningSplitBrain, Object: subject, Message: active, Fix: "run lvs-agent doctor on each of them"}
 	}
 	switch answer := c.Redundant(name); answer.Reason {
 	case serving.ChecksFail, serving.NoWeight, serving.Ineligible, serving.NotProgrammed, serving.NoRoute, serving.NotForwarded:

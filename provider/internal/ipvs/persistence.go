@@ -16,20 +16,20 @@ func persistenceAttribute() schema.Attribute {
 	d := spec.DefaultPersistence()
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Keeps a client with its real server: what it connects to next goes there, too. Without " +
-			"it each connection goes where the scheduler sends it. `{}` has all defaults.",
+		MarkdownDescription: "Enables session persistence: new connections from a client go to the same real server. If " +
+			"unset, each connection is scheduled independently. `{}` uses the defaults.",
 		Attributes: map[string]schema.Attribute{
-			"timeout": attribute.Duration(d.Timeout, "How long a client stays with its server after its last "+
-				"connection: whole seconds, `1s` to `744h`."),
+			"timeout": attribute.Duration(d.Timeout, "How long a client stays assigned to its server after its last "+
+				"connection: `1s` to `744h`, in whole seconds."),
 			"prefix_length": schema.Int64Attribute{
 				Optional: true,
-				MarkdownDescription: "Clients whose addresses agree in so many bits count as one: 1 to 32, for IPv6 " +
-					"to 128. Left out, each address is a client of its own.",
+				MarkdownDescription: "Prefix length by which client addresses are grouped: 1 to 32 for IPv4, or 1 to 128 " +
+					"for IPv6. If unset, each address is a separate client.",
 			},
 			"engine": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "What tells clients apart beside their addresses: `sip`, for UDP alone, goes by " +
-					"the Call-ID. Left out, nothing does.",
+				MarkdownDescription: "Persistence engine. `sip` (UDP only) identifies clients by SIP Call-ID. If unset, " +
+					"clients are identified only by address.",
 			},
 		},
 	}

@@ -19,10 +19,9 @@ func quorumAttribute() schema.Attribute {
 		Optional: true,
 		Computed: true,
 		Default:  objectdefault.StaticValue(quorumValue(spec.DefaultQuorum())),
-		MarkdownDescription: "How many of the real servers must be up for the service to be up, in units of their " +
-			"weights. The service comes up at `weight` + `hysteresis`, and goes down below `weight` - `hysteresis` " +
-			"and always when nobody is left. What tracks the service (`track_virtual_servers` of " +
-			"`lvs_vrrp_instance`) goes by it.",
+		MarkdownDescription: "Total weight of healthy real servers that the service requires to be up. The service comes " +
+			"up at `weight` + `hysteresis`, and goes down below `weight` - `hysteresis` or when no server is left. " +
+			"`track_virtual_servers` of `lvs_vrrp_instance` uses this state.",
 		Attributes: quorumAttributes(),
 	}
 }
@@ -30,11 +29,9 @@ func quorumAttribute() schema.Attribute {
 func quorumAttributes() map[string]schema.Attribute {
 	d := spec.DefaultQuorum()
 	return map[string]schema.Attribute{
-		"weight": attribute.Int(d.Weight, "Sum of the weights of the servers that are up from which the service is "+
-			"up: 1 to 2147483647."),
-		"hysteresis": attribute.Int(d.Hysteresis, "That much more brings the service up, and that much less takes it "+
-			"down, so that one server that comes and goes does not take the service along: 0 or more, less "+
-			"than `weight`."),
+		"weight": attribute.Int(d.Weight, "Minimum total weight of the servers that are up, 1 to 2147483647."),
+		"hysteresis": attribute.Int(d.Hysteresis, "Margin above and below `weight`, so that one flapping server does not "+
+			"make the service flap. Must be at least 0 and less than `weight`."),
 	}
 }
 
@@ -65,25 +62,25 @@ var sorryServerType = attribute.NestedType(sorryServerAttribute)
 func sorryServerAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Takes the place of the real servers while the quorum is lost. Their established " +
-			"connections may finish as those of a server that fails. It is not checked. Without it the real servers " +
-			"stay as they are.",
+		MarkdownDescription: "Fallback server that replaces the real servers while the quorum is lost. Their established " +
+			"connections are treated like those of a failed server. The sorry server is not health-checked. If unset, " +
+			"the real servers are left as they are.",
 		Attributes: map[string]schema.Attribute{
 			"address": schema.StringAttribute{
 				CustomType:          iptypes.IPAddressType{},
 				Required:            true,
 				PlanModifiers:       []planmodifier.String{attribute.UseStateForEqualAddress()},
-				MarkdownDescription: "IP address of the sorry server, which is none of the service's real servers.",
+				MarkdownDescription: "IP address of the sorry server. It must not be one of the service's real servers.",
 			},
 			"port": schema.Int64Attribute{
 				Required: true,
-				MarkdownDescription: "Port of the sorry server. With the forwarding methods `dr` and `tunnel` it is " +
-					"the service's.",
+				MarkdownDescription: "Port of the sorry server. With the `dr` and `tunnel` forwarding methods, it must " +
+					"match the service's port.",
 			},
 			"forwarding_method": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "How packets reach it: " + attribute.CodeList(spec.ForwardingMethods()) +
-					". Left out, it is the service's.",
+				MarkdownDescription: "Forwarding method for the sorry server: " +
+					attribute.CodeList(spec.ForwardingMethods()) + ". Defaults to the virtual server's setting.",
 			},
 		},
 	}

@@ -23,9 +23,9 @@ func byServer() lifecycle.Identity {
 			"virtual_server": identityschema.StringAttribute{RequiredForImport: true,
 				Description: "Name of the virtual server."},
 			"address": identityschema.StringAttribute{RequiredForImport: true,
-				Description: "IP address of the server."},
+				Description: "IP address of the real server."},
 			"port": identityschema.Int64Attribute{RequiredForImport: true,
-				Description: "Port of the server."},
+				Description: "Port of the real server."},
 		},
 		Parts: func(key string) (map[string]any, error) {
 			k, err := spec.ParseServerKey(key)

@@ -132,28 +132,28 @@ func (m *realServerModel) Ignorable() *lifecycle.Ignorable[spec.RealServer] {
 
 func realServerSchema(ctx context.Context) schema.Schema {
 	s := schema.Schema{
-		MarkdownDescription: "A server behind a virtual server. Its service, address and port are what it is: " +
-			"another one is another server, so each of them forces replacement.",
+		MarkdownDescription: "Manages a real server (backend) of a virtual server. It is identified by its virtual " +
+			"server, address and port, and changing any of them forces replacement.",
 		Attributes: map[string]schema.Attribute{
 			"virtual_server": schema.StringAttribute{
 				Required: true,
-				MarkdownDescription: "Name of the virtual server. Refer to it, `lvs_virtual_server.web.name`, so " +
-					"that Terraform knows the order, and the server follows in place when the virtual server gets another name. " +
-					"Another virtual server forces replacement.",
+				MarkdownDescription: "Name of the virtual server. Use a reference such as `lvs_virtual_server.web.name`, " +
+					"so that Terraform orders the changes and updates the server in place when the virtual server is " +
+					"renamed. Moving the server to a different virtual server forces replacement.",
 			},
 			"address": schema.StringAttribute{
 				CustomType: iptypes.IPAddressType{},
 				Required:   true,
 				PlanModifiers: []planmodifier.String{attribute.UseStateForEqualAddress(),
 					stringplanmodifier.RequiresReplace()},
-				MarkdownDescription: "IP address of the server, of the same family as the service's, or of any with " +
-					"the forwarding method `tunnel`.",
+				MarkdownDescription: "IP address of the real server. It must be in the service's address family, except " +
+					"with the `tunnel` forwarding method.",
 			},
 			"port": schema.Int64Attribute{
 				Required:      true,
 				PlanModifiers: []planmodifier.Int64{int64planmodifier.RequiresReplace()},
-				MarkdownDescription: "Port of the server, 1 to 65535. With the forwarding methods `dr` and `tunnel` " +
-					"it is the service's, because they do not change it, and `0` for a service with a " +
+				MarkdownDescription: "Port of the real server, 1 to 65535. The `dr` and `tunnel` forwarding methods do " +
+					"not rewrite the port, so it must match the service's port, or be `0` for a service with a " +
 					"`firewall_mark` or port `0`.",
 			},
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
@@ -169,11 +169,12 @@ func realServerSchema(ctx context.Context) schema.Schema {
 func serverAttributes() map[string]schema.Attribute {
 	d := spec.DefaultRealServer()
 	return map[string]schema.Attribute{
-		"weight": attribute.Int(d.Weight, "Share of new connections, relative to the other servers: 0 to 65535. 0 "+
-			"takes no new ones."),
+		"weight": attribute.Int(d.Weight, "Share of new connections relative to the other servers, 0 to 65535. At 0, the "+
+			"server receives no new connections."),
 		"description": schema.StringAttribute{
-			Optional:            true,
-			MarkdownDescription: "Text that the status page shows beside the server, such as its host name: one line of up to 200 characters.",
+			Optional: true,
+			MarkdownDescription: "Text that the status page shows next to the server, such as its host name: one line of " +
+				"up to 200 characters.",
 		},
 		// It has no schema default, so that a state without the attribute plans no change even with -refresh=false.
 		"backup": schema.BoolAttribute{
@@ -183,33 +184,33 @@ func serverAttributes() map[string]schema.Attribute {
 		},
 		"forwarding_method": schema.StringAttribute{
 			Optional: true,
-			MarkdownDescription: "How packets reach this server: " + attribute.CodeList(spec.ForwardingMethods()) +
-				". Left out, as those to the others of the service.",
+			MarkdownDescription: "Forwarding method for this server: " + attribute.CodeList(spec.ForwardingMethods()) + ". " +
+				"Defaults to the virtual server's setting.",
 		},
-		"tunnel": tunnelAttribute("How packets to this server are wrapped, with the forwarding method `tunnel`. Left " +
-			"out, as those to the others of the service."),
-		"upper_threshold": attribute.Int(d.UpperThreshold, "Number of connections from which on the server gets no "+
-			"new ones: 0 to 2147483647. 0 is no limit. A client that persistence keeps with the server comes "+
-			"all the same."),
-		"lower_threshold": attribute.Int(d.LowerThreshold, "Number of connections below which a server that had "+
-			"reached `upper_threshold` gets new ones again: less than that. 0 leaves it to the kernel: "+
-			"three quarters."),
-		"health_check": healthcheck.Attribute("How each director checks this server: at least one kind is named, and " +
-			"every one that is named must pass. Left out, it is checked as the service says."),
+		"tunnel": tunnelAttribute("Encapsulation for this server with the `tunnel` forwarding method. Defaults to the " +
+			"virtual server's setting."),
+		"upper_threshold": attribute.Int(d.UpperThreshold, "Connection count at which the server stops receiving new "+
+			"connections, 0 to 2147483647. 0 means no limit. The limit does not apply to clients that persistence has "+
+			"already assigned to the server."),
+		"lower_threshold": attribute.Int(d.LowerThreshold, "Connection count below which a server that reached "+
+			"`upper_threshold` receives new connections again. Must be less than `upper_threshold`. With 0, the kernel "+
+			"uses three quarters of `upper_threshold`."),
+		"health_check": healthcheck.Attribute("Health check that each director runs against this server. At least one " +
+			"check type is required, and all configured types must pass. Defaults to the virtual server's health check."),
 		"initial_state": schema.StringAttribute{
 			Optional: true,
-			MarkdownDescription: "What the server counts as until it is checked, `down` or `up`. Left out, it is " +
-				"as the service says.",
+			MarkdownDescription: "State of the server before its first check, `down` or `up`. Defaults to the virtual " +
+				"server's setting.",
 		},
 		"on_failure": schema.StringAttribute{
 			Optional: true,
-			MarkdownDescription: "What becomes of the server when it fails: `remove` takes it out of the table, " +
-				"`quiesce` gives it weight 0. Left out, it is as the service says. `quiesce` is refused where weight " +
-				"0 does not keep clients away.",
+			MarkdownDescription: "Action when the server fails its health check: `remove` deletes it from the IPVS " +
+				"table, and `quiesce` sets its weight to 0. `quiesce` is rejected where weight 0 does not stop new " +
+				"traffic. Defaults to the virtual server's setting.",
 		},
-		"drain_timeout": attribute.OptionalDuration("How long the server's connections are waited for when it is " +
-			"removed: `0s`, which removes it at once, to `24h`. Left out, it is as the service says."),
-		"slow_start": attribute.OptionalDuration("How long the server's weight takes to grow when it comes up: `0s`, " +
-			"at once, or `1s` to `1h`. Left out, it is as the service says."),
+		"drain_timeout": attribute.OptionalDuration("How long to wait for connections to close when the server is " +
+			"removed: `0s` (remove immediately) to `24h`. Defaults to the virtual server's setting."),
+		"slow_start": attribute.OptionalDuration("How long the server's weight takes to ramp up after it becomes " +
+			"healthy: `1s` to `1h`, or `0s` to disable slow start. Defaults to the virtual server's setting."),
 	}
 }

@@ -16,9 +16,9 @@ var sourceNATType = attribute.NestedType(sourceNATAttribute)
 func sourceNATAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "With `forwarding_method = \"nat\"`, also replaces the client's address, so that real servers need " +
-			"no change and can be on any routed network. They do not see client addresses. `{}` uses the VIP as the source. " +
-			"Requires nftables. See [Source NAT](../guides/source-nat.md). Off by default.",
+		MarkdownDescription: "With `forwarding_method = \"nat\"`, also replaces the client's address, so that real " +
+			"servers need no change and can be on any routed network. They do not see client addresses. `{}` uses the " +
+			"VIP as the source. Requires nftables. See [Source NAT](../guides/source-nat.md). Disabled by default.",
 		Attributes: map[string]schema.Attribute{
 			"address": schema.StringAttribute{
 				CustomType:    iptypes.IPAddressType{},

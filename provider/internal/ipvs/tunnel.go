@@ -17,14 +17,15 @@ func tunnelAttribute(description string) schema.Attribute {
 		Optional:            true,
 		MarkdownDescription: description,
 		Attributes: map[string]schema.Attribute{
-			"type": attribute.String(string(d.Type), "What packets are wrapped in: "+attribute.CodeList(spec.TunnelTypes())+"."),
+			"type": attribute.String(string(d.Type), "Encapsulation type: "+attribute.CodeList(spec.TunnelTypes())+"."),
 			"port": schema.Int64Attribute{
 				Optional: true,
-				MarkdownDescription: "UDP port on which the real servers take `gue`, 1 to 65535: needed there, and " +
-					"refused elsewhere.",
+				MarkdownDescription: "UDP port on which the real servers receive `gue` packets, 1 to 65535. Required " +
+					"with `gue`, and not allowed otherwise.",
 			},
-			"checksum": attribute.String(string(d.Checksum), "Checksum of the wrapping: `none`, `checksum`, or, for "+
-				"`gue`, `remote_checksum`, which leaves the inner one to the real server. `ipip` has none."),
+			"checksum": attribute.String(string(d.Checksum), "Checksum of the outer header: `none`, `checksum` or "+
+				"`remote_checksum` (`gue` only), which offloads the inner checksum to the real server. `ipip` has no "+
+				"checksum."),
 		},
 	}
 }

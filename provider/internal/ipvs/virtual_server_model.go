@@ -147,23 +147,23 @@ func (m *virtualServerModel) ConfigPointer(_, pointer string) string {
 func virtualServerSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultVirtualServer()
 	return schema.Schema{
-		MarkdownDescription: "A service of the directors: an address and port, and how connections to it are spread " +
-			"over real servers (`lvs_real_server`) by the kernel's IPVS.",
+		MarkdownDescription: "Manages an IPVS virtual server: a VIP and port whose connections the directors balance " +
+			"across real servers (`lvs_real_server`).",
 		Attributes: map[string]schema.Attribute{
-			"name": attribute.MutableName("virtual server", "Another name changes in place: real servers and connections "+
-				"stay. With another `address`, `port`, `protocol` or `firewall_mark` at the same time it is another "+
-				"virtual server, and forces replacement."),
+			"name": attribute.MutableName("virtual server", "Renaming is done in place and keeps real servers and "+
+				"connections. Changing `address`, `port`, `protocol` or `firewall_mark` in the same apply forces "+
+				"replacement."),
 			"address": schema.StringAttribute{
 				CustomType:    iptypes.IPAddressType{},
 				Optional:      true,
 				PlanModifiers: []planmodifier.String{attribute.UseStateForEqualAddress()},
-				MarkdownDescription: "Virtual IP address of the service, without a prefix length. A VRRP instance " +
-					"(`lvs_vrrp_instance`) usually carries it. Needed, unless there is a `firewall_mark`.",
+				MarkdownDescription: "Virtual IP address (VIP) of the service, without a prefix length. It usually " +
+					"belongs to a VRRP instance (`lvs_vrrp_instance`). Required unless `firewall_mark` is set.",
 			},
 			"port": schema.Int64Attribute{
 				Optional: true,
-				MarkdownDescription: "Port of the service, 1 to 65535, needed with an `address`. `0`, with " +
-					"`persistence` alone, is every port of the address that no other service has.",
+				MarkdownDescription: "Port of the service, 1 to 65535. Required with `address`. Port `0` requires " +
+					"`persistence`, and matches every port of the address that no other service uses.",
 			},
 			"additional_ports": schema.SetAttribute{
 				ElementType: types.StringType,
@@ -174,79 +174,79 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			},
 			"firewall_mark": schema.Int64Attribute{
 				Optional: true,
-				MarkdownDescription: "Instead of `address` and `port`: what the directors' firewall has marked with " +
-					"this number, 1 to 4294967295, so that many addresses and ports are one service. Setting the " +
-					"mark is the firewall's own business.",
+				MarkdownDescription: "Firewall mark that identifies the service instead of `address` and `port`, 1 to " +
+					"4294967295. It combines several addresses and ports into one service. You must configure the " +
+					"directors' firewall to set the mark.",
 			},
 			"family": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Family of what the firewall has marked, `ipv4` or `ipv6`: needed with a " +
-					"`firewall_mark`. The same mark may be two services, one of each family.",
+				MarkdownDescription: "Address family of the marked packets, `ipv4` or `ipv6`. Required with " +
+					"`firewall_mark`. The same mark can identify one service in each family.",
 			},
-			"protocol": attribute.String(string(d.Protocol), "Transport protocol: "+attribute.CodeList(spec.Protocols())+
-				". With a `firewall_mark` it is no part of what the service is known by; there it says what is "+
-				"marked, if that is of one protocol."),
-			"scheduler": attribute.String(d.Scheduler, "IPVS scheduler, by the kernel's name: "+
-				attribute.CodeList(spec.Schedulers())+
-				". A kernel may lack some: a plan asks the directors."),
+			"protocol": attribute.String(string(d.Protocol), "Transport protocol: "+attribute.CodeList(spec.Protocols())+". "+
+				"With `firewall_mark`, it does not identify the service; set it to the protocol of the marked packets if "+
+				"they all use the same one."),
+			"scheduler": attribute.String(d.Scheduler, "IPVS scheduler: "+attribute.CodeList(spec.Schedulers())+". "+
+				"The plan checks that each director's kernel supports it."),
 			"scheduler_flags": schema.SetAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
 				Computed:    true,
 				Default:     setdefault.StaticValue(attribute.StringSetValue(nil)),
-				MarkdownDescription: "Switches of the schedulers `sh` and `mh`: " + attribute.CodeList(spec.SchedulerFlags()) +
-					". With `…-fallback` a client whose server has weight 0 goes to another one, instead of nowhere; " +
-					"with `…-port` its port counts beside its address.",
+				MarkdownDescription: "Flags for the `sh` and `mh` schedulers: " +
+					attribute.CodeList(spec.SchedulerFlags()) + ". With `…-fallback`, a client whose server has weight 0 " +
+					"is sent to another server instead of failing. With `…-port`, the hash includes the client's port as " +
+					"well as its address.",
 			},
 			"forwarding_method": schema.StringAttribute{
 				Required: true,
-				MarkdownDescription: "How packets reach the real servers: " + attribute.CodeList(spec.ForwardingMethods()) +
-					". There is no default, because each needs the real servers set up its own way. `dr` and " +
-					"`tunnel` keep the port: a real server's must be the service's. A real server may have a method " +
-					"of its own.",
+				MarkdownDescription: "How packets are forwarded to the real servers: " +
+					attribute.CodeList(spec.ForwardingMethods()) + ". There is no default, because each method requires " +
+					"a different setup on the real servers. `dr` and `tunnel` do not rewrite the port, so real servers " +
+					"must use the service's port. A real server can override the method.",
 			},
-			"tunnel": tunnelAttribute("How packets are wrapped, with the forwarding method `tunnel`. Left out, it " +
-				"is IP in IP."),
+			"tunnel":      tunnelAttribute("Encapsulation for the `tunnel` forwarding method. Defaults to IP-in-IP."),
 			"source_nat":  sourceNATAttribute(),
 			"persistence": persistenceAttribute(),
-			"one_packet": attribute.Bool(false, "Whether each packet is scheduled by itself and none is remembered as "+
-				"a connection: for UDP, or a firewall mark, when requests are one packet, as of DNS."),
-			"health_check": healthcheck.Attribute("How each director checks the real servers: at least one kind is " +
-				"named, and every one that is named must pass. A server joins after its first pass and leaves, as " +
-				"`on_failure` says, after `fall` failures in a row. Without a check every server counts as healthy. " +
-				"A server may have a check of its own."),
-			"initial_state": attribute.String(string(d.InitialState), "What a real server counts as until it is "+
-				"checked: `down` is out of the table until it passes, `up` is in until it fails. What is in the "+
-				"table already when an agent starts keeps its state. A server may say otherwise."),
+			"one_packet": attribute.Bool(false, "Whether to schedule each packet independently, without tracking "+
+				"connections. Use it on UDP or firewall mark services with single-packet requests, such as DNS."),
+			"health_check": healthcheck.Attribute("Health check that each director runs against the real servers. At " +
+				"least one check type is required, and all configured types must pass. A server enters service after its " +
+				"first successful check. After `fall` consecutive failures, it is taken out according to `on_failure`. " +
+				"If unset, every server counts as healthy. A real server can override the check."),
+			"initial_state": attribute.String(string(d.InitialState), "State of a real server before its first check. "+
+				"With `down`, it stays out of the IPVS table until it passes. With `up`, it is in service until it "+
+				"fails. Servers that are already in the table when the agent starts keep their state. A real server can "+
+				"override this setting."),
 			"on_failure": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "What becomes of a real server that fails: `remove` takes it out of the table, " +
-					"`quiesce` gives it weight 0, so that its established connections may finish. Left out, it is " +
-					"`quiesce` where weight 0 keeps clients away and `remove` elsewhere: with the schedulers `dh`, " +
-					"and `sh` and `mh` without their fallback flag, which go on sending clients to it, and over UDP, " +
-					"whose flows stay, and with `persistence`, which brings clients back. `quiesce` is refused " +
-					"there, except with `persistence`, where the sysctl `expire_quiescent_template` makes it work. A " +
-					"server may say otherwise.",
+				MarkdownDescription: "Action when a real server fails its health check: `remove` deletes it from the " +
+					"IPVS table, and `quiesce` sets its weight to 0 so that established connections can finish. Defaults " +
+					"to `quiesce`, except where weight 0 does not stop new traffic: with the `dh` scheduler, with `sh` " +
+					"or `mh` without the fallback flag, over UDP (existing flows stay on the server) and with " +
+					"`persistence` (clients return to it). In those cases it defaults to `remove` and `quiesce` is " +
+					"rejected, except with `persistence`, where the `expire_quiescent_template` sysctl makes it work. A " +
+					"real server can override this setting.",
 			},
-			"drain_timeout": attribute.Duration(d.DrainTimeout, "How long the connections of a real server that is "+
-				"removed are waited for: `0s`, which removes it at once, to `24h`. A server may say otherwise."),
-			"slow_start": attribute.Duration(d.SlowStart, "How long the weight of a real server takes to grow from 1 "+
-				"to its full value when it comes up: `0s`, at once, or `1s` to `1h`. A weight of 1 has nothing to "+
-				"grow: use larger ones, such as 100. A server may say otherwise."),
+			"drain_timeout": attribute.Duration(d.DrainTimeout, "How long to wait for connections to close when a real "+
+				"server is removed: `0s` (remove immediately) to `24h`. A real server can override this setting."),
+			"slow_start": attribute.Duration(d.SlowStart, "How long a real server's weight takes to ramp up from 1 to "+
+				"its full value after it becomes healthy: `1s` to `1h`, or `0s` to disable slow start. It has no effect "+
+				"at weight 1, so use larger weights, such as 100. A real server can override this setting."),
 			"quorum":       quorumAttribute(),
 			"fail_open":    failOpenAttribute(),
 			"sorry_server": sorryServerAttribute(),
 			"follow": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Name of a VRRP instance: the service is in the kernel's table of a director only " +
-					"while that is active in the instance. It is for directors that are real servers of each other, " +
-					"with the forwarding method `dr` or `tunnel`: the table of a backup would send connections back " +
-					"that the active director has sent to it. Each director of the service needs the instance. Left " +
-					"out, the service is in the table always.",
+				MarkdownDescription: "Name of a VRRP instance. The service is programmed into a director's IPVS table " +
+					"only while that director is active in the instance. Use it when the directors are also real servers " +
+					"with `dr` or `tunnel` forwarding, where a backup would otherwise forward connections back to the " +
+					"active director. The instance must exist on every director of the service. If unset, the service is " +
+					"always programmed.",
 			},
 			"notify": notify.Attribute("the virtual server and its real servers", spec.VirtualServerStates(),
-				"What a program is given: `event`, the notification as JSON is its input. keepalived's styles are "+
-					"for VRRP instances."),
+				"How the program receives the notification. `event` passes it as JSON on standard input. The keepalived "+
+					"styles apply only to VRRP instances."),
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),

@@ -43,7 +43,7 @@ func maintenanceWarning(s *spec.Snapshot, service, address string) spec.Warning 
 	return spec.Warning{
 		Code: spec.WarningServerInMaintenance, Object: spec.KindRealServer.Named(service + "/" + address),
 		Message: fmt.Sprintf("%s is in maintenance and gets no new connections%s", address, v.StillComing()),
-		Fix:     fmt.Sprintf("lvs-agent drain --undo %s %s ends that", service, address),
+		Fix:     fmt.Sprintf("run lvs-agent drain --undo %s %s to return it to service", service, address),
 	}
 }
 
@@ -66,8 +66,8 @@ func addressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	}
 	return spec.Warnings{{
 		Code: spec.WarningAddressElsewhere, Object: spec.KindVirtualServer.Named(name),
-		Message: fmt.Sprintf("no VRRP instance has the address %s: unless it comes to the director in another way, nobody "+
-			"reaches the service", address),
+		Message: fmt.Sprintf("no VRRP instance has the address %s: the service is unreachable unless the address is "+
+			"routed to the director in another way", address),
 	}}
 }
 

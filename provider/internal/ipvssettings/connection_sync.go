@@ -66,48 +66,47 @@ func connectionSyncAttribute() schema.Attribute {
 	d := spec.DefaultConnectionSync()
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "The directors tell each other of their connections, so that one that takes over knows " +
-			"them: the kernel's sync daemons, master and backup. The kernel has none beside real servers of another " +
-			"family than their virtual server.",
+		MarkdownDescription: "Enables connection synchronization with the kernel's master and backup sync daemons, so " +
+			"that established connections survive a failover. The kernel does not support it while any real server has a " +
+			"different address family than its virtual server.",
 		Attributes: map[string]schema.Attribute{
 			"interface": schema.StringAttribute{
 				Required: true,
-				MarkdownDescription: "Network interface of the directors that the messages go over, such as `eth1`. " +
-					"It needs an IPv4 address where `group` is an IPv4 one. Messages are not authenticated: use a " +
-					"network that only directors are on.",
+				MarkdownDescription: "Network interface for sync messages, such as `eth1`. It must have an IPv4 address " +
+					"if `group` is IPv4. Sync messages are not authenticated, so use a network that only the directors " +
+					"can access.",
 			},
 			"interfaces": schema.MapAttribute{
-				ElementType: types.StringType,
-				Optional:    true,
-				MarkdownDescription: "Network interface of single directors, by the director's name, where it " +
-					"differs from `interface`.",
+				ElementType:         types.StringType,
+				Optional:            true,
+				MarkdownDescription: "Overrides for `interface`, by director name.",
 			},
 			"follow": schema.StringAttribute{
 				Optional:   true,
 				Validators: []validator.String{stringvalidator.LengthAtLeast(1)},
-				MarkdownDescription: "Name of a VRRP instance: while it is active on a director, the master runs " +
-					"there and tells, and otherwise the backup, which hears. Left out, both run always, as directors " +
-					"need that are active for different addresses at the same time.",
+				MarkdownDescription: "Name of a VRRP instance. A director runs the master daemon (sender) while it is " +
+					"active in the instance, and the backup daemon (receiver) otherwise. If unset, both daemons always " +
+					"run, which is required when directors are active for different VIPs at the same time.",
 			},
-			"sync_id": attribute.Int(d.SyncID, "Id in the messages, 0 to 255: a backup hears those of its own id "+
-				"alone, and with 0 all. Give each pair on a network its own."),
+			"sync_id": attribute.Int(d.SyncID, "Sync ID, 0 to 255. A backup daemon accepts only messages with its own "+
+				"ID, or all messages if its ID is 0. Give each pair of directors on a network a unique ID."),
 			"group": schema.StringAttribute{
-				CustomType:    iptypes.IPAddressType{},
-				Optional:      true,
-				Computed:      true,
-				Default:       stringdefault.StaticString(d.Group.String()),
-				PlanModifiers: []planmodifier.String{attribute.UseStateForEqualAddress()},
-				MarkdownDescription: "Multicast address of the messages, IPv4 or IPv6. The default is `" +
-					d.Group.String() + "`.",
+				CustomType:          iptypes.IPAddressType{},
+				Optional:            true,
+				Computed:            true,
+				Default:             stringdefault.StaticString(d.Group.String()),
+				PlanModifiers:       []planmodifier.String{attribute.UseStateForEqualAddress()},
+				MarkdownDescription: "IPv4 or IPv6 multicast group for sync messages. Defaults to `" + d.Group.String() + "`.",
 			},
-			"port": attribute.Int(d.Port, "UDP port of the messages, 1 to 65535."),
-			"ttl":  attribute.Int(d.TTL, "TTL or hop limit of the messages, 1 to 255."),
-			"refresh": attribute.OptionalDuration("How often the kernel reports a connection with traffic again, so that the other " +
-				"directors do not expire it: whole seconds, such as `10s`. If unset, every minute."),
+			"port": attribute.Int(d.Port, "UDP port for sync messages, 1 to 65535."),
+			"ttl":  attribute.Int(d.TTL, "TTL or hop limit of sync messages, 1 to 255."),
+			"refresh": attribute.OptionalDuration("How often the kernel resynchronizes a connection that carries " +
+				"traffic, so that the other directors do not expire it. Specify whole seconds, such as `10s`. Defaults " +
+				"to one minute."),
 			"max_length": schema.Int64Attribute{
 				Optional: true,
-				MarkdownDescription: "Most bytes of a message, 1024 to 65487. Left out, what fits into 1500 bytes " +
-					"with its headers.",
+				MarkdownDescription: "Maximum size of a sync message in bytes, 1024 to 65487. Defaults to the size that " +
+					"fits in a 1500-byte packet.",
 			},
 		},
 	}

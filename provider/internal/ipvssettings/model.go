@@ -95,9 +95,9 @@ func (m *settingsModel) ConfigWarnings() spec.Warnings {
 	}
 	return spec.Warnings{{
 		Code: spec.WarningConnReuseMode, Object: spec.KindIPVSSettings.Named(m.Key()), Pointer: "/sysctls",
-		Message: "sysctls.conn_reuse_mode = 0 keeps a client that uses its " +
-			"port again with a real server of weight 0, whatever expire_nodest_conn says",
-		Fix: "use 1, the kernel's own",
+		Message: "sysctls.conn_reuse_mode = 0 keeps a client that reuses its port on a real server with weight 0, " +
+			"regardless of expire_nodest_conn",
+		Fix: "use 1, the kernel default",
 	}}
 }
 
@@ -148,9 +148,9 @@ func (m *settingsModel) PrepareImport(actual map[string]spec.IPVSSettings, _ []s
 
 func ipvsSettingsSchema(ctx context.Context) schema.Schema {
 	return schema.Schema{
-		MarkdownDescription: "Settings of the directors' machines that belong to IPVS: connection sync, timeouts and " +
-			"sysctls. A director has one such object. What is left out is left alone; what is taken out, or " +
-			"destroyed, becomes what it was before.",
+		MarkdownDescription: "Manages host-wide IPVS settings: connection sync, connection timeouts and sysctls. Each " +
+			"director has one such object. Omitted settings are not modified. Removing a setting or destroying the " +
+			"resource restores the previous value.",
 		Attributes: map[string]schema.Attribute{
 			"connection_sync":     connectionSyncAttribute(),
 			"connection_timeouts": connectionTimeoutsAttribute(),

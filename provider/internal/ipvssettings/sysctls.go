@@ -51,30 +51,32 @@ func ipvsSysctlsValue(v *spec.IPVSSysctls) types.Object {
 func ipvsSysctlsAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Settings of the kernel by its own names, `net.ipv4.vs.*`, and whether it forwards " +
-			"packets. A kernel may lack some: a plan asks the directors.",
+		MarkdownDescription: "IPVS sysctls (`net.ipv4.vs.*`) and IP forwarding. The plan checks that each director's " +
+			"kernel supports them.",
 		Attributes: map[string]schema.Attribute{
-			"expire_nodest_conn": attribute.OptionalBool("Whether connections of a real server that was removed end " +
-				"at once. Otherwise their packets are dropped, in case it comes back."),
-			"expire_quiescent_template": attribute.OptionalBool("Whether persistence with a real server of weight 0 " +
-				"ends at once. Otherwise its clients go on being sent there."),
+			"expire_nodest_conn": attribute.OptionalBool("Whether to expire the connections of a removed real server " +
+				"immediately. Otherwise their packets are dropped, in case the server returns."),
+			"expire_quiescent_template": attribute.OptionalBool("Whether to expire persistence for a real server with " +
+				"weight 0 immediately. Otherwise its clients are still sent to it."),
 			"conn_reuse_mode": schema.Int64Attribute{
 				Optional: true,
-				MarkdownDescription: "What becomes of a new connection from an address and port that was just in " +
-					"use, 0 to 3: `0` stays with the former real server, `1` is scheduled anew (the kernel's own), " +
-					"`2` also when the former one is only half closed.",
+				MarkdownDescription: "How to handle a new connection that reuses a recent client address and port, 0 to " +
+					"3. `0` keeps the previous real server, `1` (the kernel default) reschedules the connection, and `2` " +
+					"also reschedules it when the previous connection is only half closed.",
 			},
-			"sloppy_tcp": attribute.OptionalBool("Whether any TCP packet, not only a SYN, may begin a connection, as " +
-				"after a takeover without connection sync. With the scheduler `mh` it reaches the same real server " +
-				"through each director."),
-			"schedule_icmp": attribute.OptionalBool("Whether an ICMP error is sent to the real server also for a " +
-				"connection that the director does not know, as after a takeover. Path MTU discovery needs it there."),
-			"conntrack": attribute.OptionalBool("Whether connections are kept in conntrack, too, so that netfilter's " +
-				"rules see them. It costs time for each packet."),
-			"ip_forward": attribute.OptionalBool("Whether the machine forwards IPv4 packets, as the forwarding method " +
-				"`nat` needs. It is the setting of the whole machine."),
-			"ipv6_forward": attribute.OptionalBool("The same for IPv6 (`net.ipv6.conf.all.forwarding`). A machine that " +
-				"forwards ignores router advertisements, unless its interface has `accept_ra = 2`."),
+			"sloppy_tcp": attribute.OptionalBool("Whether any TCP packet, not only a SYN, can create a connection, as is " +
+				"needed after a failover without connection sync. With the `mh` scheduler, every director selects the " +
+				"same real server."),
+			"schedule_icmp": attribute.OptionalBool("Whether to forward ICMP errors to a real server for connections " +
+				"that the director does not know, such as after a failover. Path MTU discovery depends on this for such " +
+				"connections."),
+			"conntrack": attribute.OptionalBool("Whether to also track IPVS connections in conntrack, so that netfilter " +
+				"rules can match them. This adds overhead to every packet."),
+			"ip_forward": attribute.OptionalBool("Whether the host forwards IPv4 packets, as the `nat` forwarding method " +
+				"requires. This is a host-wide setting."),
+			"ipv6_forward": attribute.OptionalBool("Whether the host forwards IPv6 packets " +
+				"(`net.ipv6.conf.all.forwarding`). A forwarding host ignores router advertisements unless the interface " +
+				"has `accept_ra = 2`."),
 		},
 	}
 }

@@ -90,13 +90,12 @@ func formerTimeoutsValue(v *spec.IPVSTimeouts, prior types.Object) types.Object 
 
 func connectionTimeoutsAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
-		Optional: true,
-		MarkdownDescription: "How long the kernel remembers connections without traffic: whole seconds, `1s` to " +
-			"`576h`.",
+		Optional:            true,
+		MarkdownDescription: "Idle timeouts of IPVS connections: `1s` to `576h`, in whole seconds.",
 		Attributes: map[string]schema.Attribute{
-			"tcp":     attribute.OptionalDuration("Of an established TCP connection. The kernel's own is `15m`."),
-			"tcp_fin": attribute.OptionalDuration("Of a TCP connection after a FIN. The kernel's own is `2m`."),
-			"udp":     attribute.OptionalDuration("Of a UDP flow. The kernel's own is `5m`."),
+			"tcp":     attribute.OptionalDuration("Timeout of an established TCP connection. The kernel default is `15m`."),
+			"tcp_fin": attribute.OptionalDuration("Timeout of a TCP connection after a FIN. The kernel default is `2m`."),
+			"udp":     attribute.OptionalDuration("Timeout of a UDP flow. The kernel default is `5m`."),
 		},
 	}
 }
@@ -131,12 +130,12 @@ func formerOperationTimeoutsAttribute(ctx context.Context) schema.Attribute {
 func operationTimeoutsAttribute(ctx context.Context) schema.SingleNestedAttribute {
 	of, _ := timeouts.Attributes(ctx, timeouts.Opts{
 		Create: true, Update: true, Delete: true,
-		CreateDescription: "How long the directors have to take the settings" + lifecycle.TimeoutDefaultText +
-			" Then what was set becomes what it was before.",
-		UpdateDescription: "How long the directors have to change them" + lifecycle.TimeoutDefaultText +
-			" Then the state says how far it went, and the next apply goes on.",
-		DeleteDescription: "How long the directors have to put back what was before" + lifecycle.TimeoutDefaultText +
-			" Then the destroy fails, and the next one goes on.",
+		CreateDescription: "How long to wait for the directors to apply the settings" + lifecycle.TimeoutDefaultText + " " +
+			"On timeout, the previous values are restored.",
+		UpdateDescription: "How long to wait for the directors to update the settings" + lifecycle.TimeoutDefaultText + " " +
+			"On timeout, the state records the progress and the next apply continues.",
+		DeleteDescription: "How long to wait for the directors to restore the previous values" + lifecycle.TimeoutDefaultText + " " +
+			"On timeout, the destroy fails and the next destroy continues.",
 	}).(schema.SingleNestedAttribute)
 	return of
 }

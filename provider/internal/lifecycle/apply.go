@@ -51,12 +51,12 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning &&
 			m.Placement().StatusUnknown(d.Name):
 			diags.AddWarning("Director Unreachable",
-				fmt.Sprintf("director %s was left out: %s", d.Name, diagnostic.UnreachableText(err)))
+				fmt.Sprintf("director %s was skipped: %s", d.Name, diagnostic.UnreachableText(err)))
 			skipped = append(skipped, d.Name)
 		case asked[d.Name].Value && accepted && r.cluster.OnUnreachable == cluster.UnreachableIsWarning &&
 			!prior.StatusOn(d.Name).WasRead():
 			// The director may have returned since the plan, which therefore does not restore what it missed.
-			diags.AddWarning("Director Is Out Of Date", fmt.Sprintf("%v. The director was skipped. If it was unreachable during "+
+			diags.AddWarning("Director Is Out of Date", fmt.Sprintf("%v. The director was skipped. If it was unreachable during "+
 				"the plan, apply again to bring it up to date.", err))
 			skipped = append(skipped, d.Name)
 		case client.IsStatus(err, http.StatusPreconditionFailed):
@@ -70,7 +70,7 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 		r.addExistsError(ctx, diags, m, verb, taken)
 	}
 	if len(ready) == 0 && !diags.HasError() {
-		diags.AddError(r.unableTo(verb), "no director of this object answers, so nothing was changed")
+		diags.AddError(r.unableTo(verb), "none of this object's directors is reachable, so nothing was changed")
 	}
 	return ready, skipped
 }

@@ -99,9 +99,9 @@ func (r *clusterResource[Spec, State, M]) warnOfExisting(ctx context.Context, re
 	}
 	if on != nil {
 		// Terraform merges warnings of the same summary, so each object has its own.
-		resp.Diagnostics.AddWarning(fmt.Sprintf("%s %s Exists Already", r.kind.Title, id.Key), fmt.Sprintf(
-			"%s %q is on %s already. Unless this plan destroys the resource that has it, the apply refuses it, and "+
-				"changes nothing of it.\n\n%s",
+		resp.Diagnostics.AddWarning(fmt.Sprintf("%s %s Already Exists", r.kind.Title, id.Key), fmt.Sprintf(
+			"%s %q already exists on %s. Unless this plan destroys the resource that owns it, the apply fails and leaves "+
+				"the object unchanged.\n\n%s",
 			r.kind.specKind(), id.Key, strings.Join(slices.Sorted(slices.Values(on)), ", "), r.importBlock(id.Key)))
 	}
 }
@@ -122,10 +122,10 @@ func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, di
 		if parts := drift.Diff(object.Spec, m.ToSpec(d.Name)); len(parts) > 0 {
 			return strings.Join(parts, "; "), nil
 		}
-		return "the same as here", nil
+		return "identical to this configuration", nil
 	})
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s %q exists already, and this resource did not make it:\n", r.kind.specKind(), m.Key())
+	fmt.Fprintf(&text, "%s %q already exists, and this resource did not create it:\n", r.kind.specKind(), m.Key())
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		what := found[name].Value
 		if err := found[name].Err; err != nil {
@@ -137,19 +137,19 @@ func (r *clusterResource[Spec, State, M]) addExistsError(ctx context.Context, di
 	if verb == "Create" {
 		text.WriteString(r.importBlock(m.Key()))
 		if slices.Contains(slices.Collect(maps.Values(rivals)), true) {
-			fmt.Fprintf(&text, "What is %[1]s of this configuration goes out of the state in the same "+
-				"apply:\n\nremoved {\n  from = %[1]s.NAME\n  lifecycle {\n    destroy = false\n  }\n}\n\n",
+			fmt.Fprintf(&text, "In the same apply, remove this configuration's %[1]s resources from the state:\n\n"+
+				"removed {\n  from = %[1]s.NAME\n  lifecycle {\n    destroy = false\n  }\n}\n\n",
 				r.kind.Alternative)
 		}
 	}
-	text.WriteString("With adopt_existing = true in the provider it is taken over, too, and overwritten.")
+	text.WriteString("To adopt and overwrite it instead, set adopt_existing = true in the provider.")
 	diags.AddError(r.unableTo(verb), text.String())
 }
 
 // importBlock returns the text that tells how to import an object.
 func (r *clusterResource[Spec, State, M]) importBlock(key string) string {
-	return fmt.Sprintf("If it belongs to no other configuration, take it over: add this block, with the address of "+
-		"this resource, and apply again.\n\nimport {\n  to = %s.%s\n  id = %q\n}\n\n",
+	return fmt.Sprintf("If no other configuration manages it, import it: add this block, with the address of this "+
+		"resource, and apply again.\n\nimport {\n  to = %s.%s\n  id = %q\n}\n\n",
 		r.kind.TypeName, resourceLabel(key), key)
 }
 
@@ -172,6 +172,6 @@ func (r *clusterResource[Spec, State, M]) rollBack(ctx context.Context, diags *d
 	})
 	for _, name := range slices.Sorted(maps.Keys(undone.Errs())) {
 		diags.AddError(r.unableTo("Undo")+" Creation",
-			fmt.Sprintf("it may have been left on director %s: delete or import it there (%v)", name, undone[name].Err))
+			fmt.Sprintf("the object may remain on director %s: delete or import it (%v)", name, undone[name].Err))
 	}
 }

@@ -156,8 +156,8 @@ func (k Kind[Spec, State]) awaitGone(ctx context.Context, d *cluster.Director, k
 		case client.IsStatus(err, http.StatusNotFound):
 			return nil
 		case ctx.Err() != nil:
-			return fmt.Errorf("director %s: %s %q was not gone after %s%s: destroy it again to wait on, or raise "+
-				"timeouts.delete", d.Name, k.specKind(), key, limit, last)
+			return fmt.Errorf("director %s: %s %q still exists after %s%s: run the destroy again to keep waiting, or "+
+				"raise timeouts.delete", d.Name, k.specKind(), key, limit, last)
 		case err != nil:
 			return err
 		}

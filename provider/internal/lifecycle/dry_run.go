@@ -92,7 +92,7 @@ func (r *clusterResource[Spec, State, M]) missingSecrets(schemaType attr.Type, m
 			others := slices.DeleteFunc(slices.Sorted(maps.Keys(said)), func(other string) bool { return !kept(other) })
 			if said[director].secrets[at] == spec.SecretNone && len(others) > 0 {
 				c.AddField(director, schemaType, m.ConfigPointer(director, at), spec.FieldError{Pointer: at,
-					Detail: fmt.Sprintf("this director has no %[1]s that it could keep, and %[2]s has one: give %[1]s",
+					Detail: fmt.Sprintf("this director has no stored %[1]s, but %[2]s has one: set %[1]s",
 						at[strings.LastIndex(at, "/")+1:], diagnostic.JoinNames(others))})
 			}
 		}

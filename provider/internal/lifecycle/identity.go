@@ -54,7 +54,7 @@ func byName(of string) Identity {
 func Singleton(of, id string) Identity {
 	return Identity{
 		Attributes: map[string]identityschema.Attribute{
-			"id": identityschema.StringAttribute{RequiredForImport: true, Description: "Id of the " + of + ": `" + id + "`."},
+			"id": identityschema.StringAttribute{RequiredForImport: true, Description: "ID of the " + of + ": `" + id + "`."},
 		},
 		Parts: func(key string) (map[string]any, error) { return map[string]any{"id": key}, nil },
 		only:  id,
@@ -102,7 +102,7 @@ func (r *clusterResource[Spec, State, M]) ImportState(ctx context.Context, req r
 		}
 	}
 	if only := r.kind.Identity.only; only != "" && parts["id"] != only {
-		err = fmt.Errorf("%q is not their id: a director has one such object, and its id is %q", parts["id"], only)
+		err = fmt.Errorf("%q is not a valid ID: a director has one such object, and its ID is %q", parts["id"], only)
 	}
 	if err != nil {
 		resp.Diagnostics.AddError(r.unableTo("Import"), err.Error())

@@ -31,8 +31,8 @@ func AsListResource(newResource func() resource.Resource) func() fwlist.ListReso
 func (r *clusterResource[Spec, State, M]) ListResourceConfigSchema(_ context.Context,
 	_ fwlist.ListResourceSchemaRequest, resp *fwlist.ListResourceSchemaResponse,
 ) {
-	resp.Schema = schema.Schema{MarkdownDescription: "All objects of this kind that the directors have, whoever made " +
-		"them. There is nothing to configure."}
+	resp.Schema = schema.Schema{MarkdownDescription: "Lists all objects of this type on the directors, regardless of how " +
+		"they were created. It takes no arguments."}
 }
 
 // List returns the objects of all directors. Their attributes, if Terraform asks for them, are those of an import.
@@ -62,7 +62,7 @@ func (r *clusterResource[Spec, State, M]) allKeys(ctx context.Context, diags *di
 	seen := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (*spec.Snapshot, error) {
 		return d.Snapshot(ctx)
 	})
-	for name, err := range r.warnOfUnreachable(diags, seen.Errs(), "what it has is not listed") {
+	for name, err := range r.warnOfUnreachable(diags, seen.Errs(), "its objects are not listed") {
 		text := err.Error()
 		if client.IsUnreachable(err) {
 			text = "On " + name + ": " + diagnostic.UnreachableText(err) + diagnostic.OnUnreachableHint

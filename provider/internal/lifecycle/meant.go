@@ -54,7 +54,7 @@ func (k Kind[Spec, State]) render(m Model[Spec], warnings spec.Warnings) (shown 
 		}
 		text := w.String() + "."
 		if _, ok := k.Suppressible[w.Code]; ok {
-			text += fmt.Sprintf(" If that is meant, set meant = [%q].", w.Code)
+			text += fmt.Sprintf(" If this is intentional, set meant = [%q].", w.Code)
 		}
 		shown = append(shown, spec.FieldError{Pointer: w.Pointer, Detail: text})
 	}

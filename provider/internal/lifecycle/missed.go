@@ -51,7 +51,7 @@ func (r *clusterResource[Spec, State, M]) skipDeletes(ctx context.Context, diags
 ) map[string]error {
 	remain := map[string]error{}
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
-		consequence := "it stays there"
+		consequence := "the object remains there"
 		if client.IsUnreachable(failed[name]) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning {
 			for _, key := range slices.Compact([]string{prior.Key(), cmp.Or(o.FormerKey, prior.Key())}) {
 				change := r.missedChange(name, key, o)

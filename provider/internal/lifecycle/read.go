@@ -35,8 +35,8 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	}
 	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
 	if r.Run == nil {
-		resp.Diagnostics.AddWarning(r.unableTo("Read"), "The provider's directors are not known before the apply: "+
-			"the state is taken as it is.")
+		resp.Diagnostics.AddWarning(r.unableTo("Read"), "The provider's directors are not known until apply, so the "+
+			"state was not refreshed.")
 		return
 	}
 
@@ -178,7 +178,7 @@ func (r *clusterResource[Spec, State, M]) addReadWarnings(diags *diag.Diagnostic
 			c.Add(name, path.Empty(), strings.Join(texts, " "))
 		}
 	}
-	c.AddWarnings(diags, r.kind.Title+" Is Not As Usual", "")
+	c.AddWarnings(diags, r.kind.Title+" Needs Attention", "")
 }
 
 // addOutageWarning warns of an object that does not serve its clients. It uses the snapshots that Read has fetched.
@@ -220,5 +220,5 @@ func (r *clusterResource[Spec, State, M]) addFailureWarning(diags *diag.Diagnost
 			consequence = o.consequence
 		}
 	}
-	c.AddWarnings(diags, r.kind.Title+" Fails On Every Director", consequence)
+	c.AddWarnings(diags, r.kind.Title+" Fails on Every Director", consequence)
 }

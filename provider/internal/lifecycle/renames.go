@@ -83,8 +83,9 @@ func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, r
 		}
 	}
 	if on != nil {
-		resp.Diagnostics.AddAttributeError(path.Root(r.kind.Naming.Attribute), r.unableTo("Plan"), fmt.Sprintf("another %s has the "+
-			"name %q on %s: rename or delete that one in an apply before this, or use another name", r.kind.specKind(), plan.Key(),
+		resp.Diagnostics.AddAttributeError(path.Root(r.kind.Naming.Attribute), r.unableTo("Plan"), fmt.Sprintf("another "+
+			"%s has the name %q on %s: rename or delete it in an earlier apply, or use a different "+
+			"name", r.kind.specKind(), plan.Key(),
 			diagnostic.JoinNames(on)))
 	}
 }

@@ -53,14 +53,14 @@ func (r *clusterResource[Spec, State, M]) Configure(_ context.Context, req resou
 	run, ok := req.ProviderData.(*Run)
 	if !ok {
 		resp.Diagnostics.AddError("Unable to Configure Resource",
-			fmt.Sprintf("the provider handed over a %T: please report this", req.ProviderData))
+			fmt.Sprintf("unexpected provider data of type %T: please report this bug", req.ProviderData))
 		return
 	}
 	r.Run = run
 }
 
 // mayBeUnintended ends the summary of a warning about a valid but doubtful value.
-const mayBeUnintended = " May Not Be What Is Meant"
+const mayBeUnintended = " May Be Misconfigured"
 
 // ValidateConfig reports everything that is wrong with the values themselves. It asks no director.
 func (r *clusterResource[Spec, State, M]) ValidateConfig(ctx context.Context, req resource.ValidateConfigRequest,
@@ -93,8 +93,8 @@ func (r *clusterResource[Spec, State, M]) ValidateConfig(ctx context.Context, re
 
 func (r *clusterResource[Spec, State, M]) ready(diags *diag.Diagnostics, verb string) bool {
 	if r.Run == nil {
-		diags.AddError(r.unableTo(verb), "the provider has no directors: its configuration depends on something that "+
-			"is not known")
+		diags.AddError(r.unableTo(verb), "the provider has no directors: its configuration depends on a value that is "+
+			"not known yet")
 	}
 	return r.Run != nil
 }

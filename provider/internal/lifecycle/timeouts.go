@@ -24,20 +24,20 @@ type TimeoutsModel struct {
 func (p *TimeoutsModel) OperationTimeouts() (timeouts.Value, string) { return p.Timeouts, "timeouts" }
 
 // TimeoutDefaultText ends the first sentence in the description of a timeout.
-const TimeoutDefaultText = ", such as `90s`; the default is `20m`."
+const TimeoutDefaultText = ", such as `90s`. Defaults to `20m`."
 
 // TimeoutsAttribute returns the schema of timeouts.
 func TimeoutsAttribute(ctx context.Context) schema.Attribute {
 	return timeouts.Attributes(ctx, timeouts.Opts{
 		Create: true, Update: true, Delete: true,
-		CreateDescription: "How long the directors have to make the object" + TimeoutDefaultText +
-			" Then what was made is deleted again.",
-		UpdateDescription: "How long the directors have to change it" + TimeoutDefaultText + " Then the state says " +
-			"how far it went, and the next apply goes on. A change after which directors drop each other's adverts is " +
-			"finished on all of them.",
-		DeleteDescription: "How long a destroy waits for the directors, and for the connections of real " +
-			"servers to end" + TimeoutDefaultText + " When it is over, the destroy fails, the directors go on " +
-			"waiting until the `drain_timeout`, and the next destroy finds out how far they are.",
+		CreateDescription: "How long to wait for the directors to create the object" + TimeoutDefaultText + " On " +
+			"timeout, the creation is rolled back.",
+		UpdateDescription: "How long to wait for the directors to update the object" + TimeoutDefaultText + " On " +
+			"timeout, the state records the progress and the next apply continues. A change that makes directors drop " +
+			"each other's adverts is still completed on all of them.",
+		DeleteDescription: "How long a destroy waits for the directors, and for real servers to drain" + TimeoutDefaultText + " " +
+			"On timeout, the destroy fails, the directors keep draining until `drain_timeout`, and the next destroy " +
+			"checks their progress.",
 	})
 }
 
@@ -53,7 +53,7 @@ func (r *clusterResource[Spec, State, M]) withTimeout(ctx context.Context, diags
 	return ctx, limit, func() {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) && diags.HasError() {
 			diags.AddError(r.unableTo(verb),
-				fmt.Sprintf("It took longer than %s: see what the other errors say, or raise %s.", limit, attribute))
+				fmt.Sprintf("The operation took longer than %s: check the other errors, or raise %s.", limit, attribute))
 		}
 		cancel()
 	}

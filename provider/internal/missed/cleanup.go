@@ -39,8 +39,9 @@ func (l *Log) PlanCleanup(ctx context.Context, diags *diag.Diagnostics, keepers 
 			continue
 		}
 		l.planned, leftovers[name] = true, fmt.Sprintf("%s still has the destroyed %s", name, spec.DescribeMissed(deletes))
-		diags.AddWarning("Director "+name+" Has Destroyed Objects", fmt.Sprintf("These were destroyed while %[1]s was unreachable:\n\n%[2]s\n\n"+
-			"The apply deletes them there. So does `lvs-agent catch-up` on %[1]s.", name, strings.Join(lines, "\n")))
+		diags.AddWarning("Director "+name+" Has Destroyed Objects", fmt.Sprintf("These were destroyed while %[1]s was "+
+			"unreachable:\n\n%[2]s\n\nThe apply deletes them there. You can also run `lvs-agent catch-up` on "+
+			"%[1]s.", name, strings.Join(lines, "\n")))
 	}
 	return leftovers
 }
@@ -83,7 +84,8 @@ func (l *Log) cleanUp(ctx context.Context, diags *diag.Diagnostics, d *cluster.D
 		}
 		if err := catchup.Delete(ctx, d.Client, s, m, false); err != nil {
 			l.spared[m.ID()] = true
-			diags.AddWarning("Destroyed Object Stays On Director "+d.Name, fmt.Sprintf("%s was destroyed while %s was unreachable, and "+
+			diags.AddWarning("Destroyed Object Remains on Director "+
+				d.Name, fmt.Sprintf("%s was destroyed while %s was unreachable, and "+
 				"was not deleted now: %v. To delete it, run `lvs-agent catch-up --force` on %[2]s.", m.Object(), d.Name, err))
 			continue
 		}

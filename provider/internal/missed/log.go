@@ -118,7 +118,8 @@ func (l *Log) send(ctx context.Context, about string, request spec.MissedChanges
 		return struct{}{}, d.Client.UpdateMissedChanges(ctx, request)
 	})
 	for name, err := range sent.Errs() {
-		tflog.Warn(ctx, "a director did not store what another one has missed", map[string]any{"director": name, "error": err.Error()})
+		tflog.Warn(ctx, "failed to record another director's missed "+
+			"changes", map[string]any{"director": name, "error": err.Error()})
 	}
 	return len(sent.Values()) > 0
 }

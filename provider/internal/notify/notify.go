@@ -23,16 +23,16 @@ func Attribute(of string, states []string, style string) schema.Attribute {
 	d := spec.DefaultHook()
 	return schema.MapNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Hooks that every director tells of each change of state of " + of + ", by a name of " +
-			"your own: each is a `command` or a `webhook`. Each is told in order and at least once. See the guide " +
-			"[Hooks](../guides/hooks.md).",
+		MarkdownDescription: "Hooks that each director invokes on every state change of " + of + ", keyed by a name of " +
+			"your choice. Each hook is a `command` or a `webhook`. Notifications are delivered in order and at least " +
+			"once. See [Hooks](../guides/hooks.md).",
 		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 			"command": schema.ListAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
-				MarkdownDescription: "Absolute path of a program on the directors, and its arguments. It runs as " +
-					"check scripts do: without a shell, inside the agent's `scripts.directory` unless the agent's file " +
-					"names it, and nobody but its owner may be able to write to it.",
+				MarkdownDescription: "Absolute path of a program on the directors, followed by its arguments. Like a " +
+					"check script, it runs without a shell, must be in the agent's `scripts.directory` or listed in " +
+					"`agent.hcl`, and must be writable only by its owner.",
 			},
 			"style":   attribute.String(string(d.Style), style),
 			"webhook": webhookAttribute(),
@@ -41,11 +41,11 @@ func Attribute(of string, states []string, style string) schema.Attribute {
 				Optional:    true,
 				Computed:    true,
 				Default:     setdefault.StaticValue(attribute.StringSetValue(nil)),
-				MarkdownDescription: "Only what comes to be in one of these states is told: of " + attribute.CodeList(states) +
-					". Left out, or empty, all is told.",
+				MarkdownDescription: "States that trigger the hook: any of " + attribute.CodeList(states) + ". If unset " +
+					"or empty, every state change triggers it.",
 			},
-			"timeout": attribute.Duration(d.Timeout, "After this the program and all that it started are killed, or "+
-				"the web server has not answered: `100ms` to `5m`."),
+			"timeout": attribute.Duration(d.Timeout, "Time after which the program and its child processes are killed, "+
+				"or the webhook request fails: `100ms` to `5m`."),
 		}},
 	}
 }
@@ -54,23 +54,23 @@ func webhookAttribute() schema.Attribute {
 	attributes := map[string]schema.Attribute{
 		"url": schema.StringAttribute{
 			Required: true,
-			MarkdownDescription: "Where to, `http` or `https`. It is in the state and in answers of the " +
-				"directors, so it is no place for a secret.",
+			MarkdownDescription: "`http` or `https` URL of the endpoint. It appears in the state and in API responses, " +
+				"so do not include secrets.",
 		},
-		"secret_wo": attribute.Secret("Key that notifications are signed with, as [Standard "+
-			"Webhooks](https://www.standardwebhooks.com) says: at least 24 bytes of text, or `whsec_` and base64.",
+		"secret_wo": attribute.Secret("Key for signing notifications according to [Standard "+
+			"Webhooks](https://www.standardwebhooks.com): at least 24 bytes of text, or `whsec_` followed by base64.",
 			"secret_wo_version"),
 		"secret_wo_version": attribute.SecretVersion("secret_wo"),
 		"ca_cert_pem": schema.StringAttribute{
 			Optional: true,
-			MarkdownDescription: "Certificates of the authorities that may have signed the server's, in PEM. " +
-				"Left out, they are those of the directors' systems.",
+			MarkdownDescription: "PEM-encoded CA certificates for verifying the server's certificate. Defaults to the " +
+				"director's system trust store.",
 		},
 	}
 	attribute.AddFormerSecret(attributes, "secret")
 	return schema.SingleNestedAttribute{
 		Optional:            true,
-		MarkdownDescription: "Instead of a `command`: a web server that is told by POST.",
+		MarkdownDescription: "Webhook endpoint that receives notifications as POST requests. Conflicts with `command`.",
 		Attributes:          attributes,
 	}
 }

@@ -47,8 +47,8 @@ func (c *Status) WithDrift(text string) *Status {
 	return &Status{State: Drifted, Drift: strings.TrimPrefix(c.Drift+"; "+text, "; ")}
 }
 
-const statusDescription = "How the object is on each director, by the director's name. A plan expects `in_sync` " +
-	"everywhere, so that drift on a single director shows as an update in place."
+const statusDescription = "Status of the object on each director, by director name. A plan expects `in_sync` everywhere, " +
+	"so drift on a single director appears as an in-place update."
 
 // DirectorsAttribute returns the schema of directors.
 func DirectorsAttribute() schema.Attribute {
@@ -56,8 +56,8 @@ func DirectorsAttribute() schema.Attribute {
 		ElementType: types.StringType,
 		Optional:    true,
 		Computed:    true, // planned as all directors when omitted, so it is never unknown
-		MarkdownDescription: "Names of the directors that have this object. The default is all directors of the " +
-			"provider. An object that refers to another one needs the same directors: `directors = " +
+		MarkdownDescription: "Names of the directors that have this object. Defaults to all directors of the provider. " +
+			"An object that references another object must use the same directors, for example `directors = " +
 			"lvs_virtual_server.web.directors`.",
 	}
 }
@@ -70,12 +70,12 @@ func StatusAttribute() schema.Attribute {
 		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 			"state": schema.StringAttribute{
 				Computed: true,
-				MarkdownDescription: "`in_sync`, `drifted`, `missing`, `unreachable` (it did not answer when it was " +
-					"read) or `not_applied` (it did not answer when this was applied).",
+				MarkdownDescription: "`in_sync`, `drifted`, `missing`, `unreachable` (the director did not respond to " +
+					"the last refresh) or `not_applied` (it did not respond during the apply).",
 			},
 			"drift": schema.StringAttribute{
 				Computed:            true,
-				MarkdownDescription: "What is not as it should be, field by field: `weight=9, want 1`.",
+				MarkdownDescription: "Fields that differ from the desired state, such as `weight=9, want 1`.",
 			},
 		}},
 	}
@@ -127,8 +127,8 @@ func (p *Model) TargetDirectors(all []string) (targets []string, known bool, err
 	targets = p.DirectorNames()
 	if len(targets) == 0 {
 		errs = append(errs,
-			spec.FieldError{Pointer: "/directors", Detail: "the set is empty: name a director, or leave directors " +
-				"out to mean all"})
+			spec.FieldError{Pointer: "/directors", Detail: "the set is empty: name a director, or omit directors to use " +
+				"all of them"})
 	}
 	return targets, true, append(errs, UnknownDirectors("/directors", targets, all)...)
 }

@@ -1,5 +1,5 @@
 // Package rollout applies one change to several directors in a safe order. A Strategy plans the steps, and Run executes
-// them. See docs/decisions/change-order.md.
+// them. See docs/decisions/applying-changes.md.
 package rollout
 
 import (
@@ -86,9 +86,9 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 	maps.DeleteFunc(holds, func(name string, hold time.Duration) bool { return hold == 0 || result.Written[name].Err != nil })
 	if held := slices.Sorted(maps.Keys(holds)); held != nil {
 		result.Warnings.AddWarning("Backups Are Held Back",
-			fmt.Sprintf("%s: the change is made there, but not on the active director, whose adverts are no "+
-				"longer heard there. Apply again within %s: until then they take no role, and after that they "+
-				"become active beside it.", diagnostic.JoinNames(held), holds[held[0]].Round(time.Second)))
+			fmt.Sprintf("%s: the change was applied there but not on the active director, whose adverts are now dropped. "+
+				"Apply again within %s: the changed directors stay backup until then, and afterward become active too, "+
+				"causing a split brain.", diagnostic.JoinNames(held), holds[held[0]].Round(time.Second)))
 	}
 	return result
 }

@@ -13,20 +13,19 @@ import (
 
 var addressOptionsType = attribute.NestedType(addressOptionsAttribute)
 
-const addressLabelDescription = "Name that `ip` and `ifconfig` show with the address, such as `eth0:1`: up to 15 " +
-	"characters, IPv4 alone."
+const addressLabelDescription = "Address label shown by `ip` and `ifconfig`, such as `eth0:1`. Up to 15 characters, IPv4 only."
 
 func addressOptionsAttribute() schema.Attribute {
 	return schema.MapNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "More about single `virtual_addresses`, by the address as it stands there: " +
-			"`{ \"192.0.2.100/24\" = { interface = \"eth2\" } }`.",
+		MarkdownDescription: "Options for individual `virtual_addresses`, keyed by the address as written in that list, " +
+			"such as `{ \"192.0.2.100/24\" = { interface = \"eth2\" } }`.",
 		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 			"interface": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Network interface of the directors that has the address, where adverts leave by " +
-					"another one. While it is down, the instance is in `fault`, unless `track_interfaces` gives it a " +
-					"weight. Left out, the one of the instance.",
+				MarkdownDescription: "Network interface to assign the address to, if it is not the one that sends " +
+					"adverts. While it is down, the instance is in `fault`, unless `track_interfaces` gives it a weight. " +
+					"Defaults to the instance's interface.",
 			},
 			"label": schema.StringAttribute{Optional: true, MarkdownDescription: addressLabelDescription},
 		}},

@@ -16,8 +16,9 @@ var excludedAddressType = attribute.NestedType(excludedAddressesAttribute)
 func excludedAddressesAttribute() schema.Attribute {
 	return schema.ListNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Addresses that are on the active director, too, and not in adverts: of any family, and " +
-			"on any interface. With the virtual addresses at most 1000 of a family.",
+		MarkdownDescription: "Additional addresses that the active director holds but does not list in adverts. They can " +
+			"be of either family and on any interface. The limit is 1000 addresses per family, including the virtual " +
+			"addresses.",
 		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 			"address": schema.StringAttribute{
 				CustomType:          cidrtypes.IPPrefixType{},
@@ -26,9 +27,8 @@ func excludedAddressesAttribute() schema.Attribute {
 				MarkdownDescription: "Address with prefix length, such as `198.51.100.1/24` or `2001:db8::1/64`.",
 			},
 			"interface": schema.StringAttribute{
-				Optional: true,
-				MarkdownDescription: "Network interface of the directors that carries it. Left out, the one of " +
-					"the instance.",
+				Optional:            true,
+				MarkdownDescription: "Network interface to assign the address to. Defaults to the instance's interface.",
 			},
 			"label": schema.StringAttribute{Optional: true, MarkdownDescription: addressLabelDescription},
 		}},

@@ -18,9 +18,8 @@ func garpAttribute() schema.Attribute {
 		Optional: true,
 		Computed: true,
 		Default:  objectdefault.StaticValue(garpValue(spec.DefaultGARP())),
-		MarkdownDescription: "How often the active director announces the virtual addresses to its neighbours " +
-			"(gratuitous ARP). All of them are announced once, at once, when it becomes active; this is about " +
-			"what follows.",
+		MarkdownDescription: "Gratuitous ARP settings. A director always announces all virtual addresses immediately " +
+			"when it becomes active. These settings control the announcements that follow.",
 		Attributes: garpAttributes(),
 	}
 }
@@ -28,15 +27,15 @@ func garpAttribute() schema.Attribute {
 func garpAttributes() map[string]schema.Attribute {
 	d := spec.DefaultGARP()
 	return map[string]schema.Attribute{
-		"delay": attribute.Duration(d.Delay, "Time from the first round to the further ones: `0s` to `1h`. The first "+
-			"may fall into a switch's own recovery from what made the director take over."),
-		"repeat": attribute.Int(d.Repeat, "Number of further rounds after `delay`, 0 to 100. With `0` "+
-			"the addresses are announced once. Otherwise rounds 1, 2, 4, 8, 16 and 32 s after the first one make up "+
-			"for what got lost."),
-		"refresh": attribute.Duration(d.Refresh, "Time between two announcements while active: `1s` to `24h`, or "+
-			"`0s` for none."),
-		"refresh_repeat": attribute.Int(d.RefreshRepeat, "Rounds of each such announcement, 1 to 100."),
-		"rate":           attribute.Int(d.Rate, "Most announcements a second in all rounds but the first, 1 to 100000."),
+		"delay": attribute.Duration(d.Delay, "Delay between the first round of announcements and the repeats: `0s` to "+
+			"`1h`. A switch can miss the first round while it recovers from the event that caused the failover."),
+		"repeat": attribute.Int(d.Repeat, "Number of rounds to send after `delay`, 0 to 100. With `0`, the addresses are "+
+			"announced only once. Otherwise, extra rounds are also sent 1, 2, 4, 8, 16 and 32 seconds after the first, "+
+			"to cover packet loss."),
+		"refresh": attribute.Duration(d.Refresh, "Interval between periodic announcements while active: `1s` to `24h`, "+
+			"or `0s` to disable them."),
+		"refresh_repeat": attribute.Int(d.RefreshRepeat, "Number of rounds in each periodic announcement, 1 to 100."),
+		"rate":           attribute.Int(d.Rate, "Maximum announcements per second in all rounds except the first, 1 to 100000."),
 	}
 }
 

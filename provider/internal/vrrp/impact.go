@@ -33,8 +33,8 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 		diags.AddWarning("VRRP Instance "+c.Before[active].Key+" "+what, fmt.Sprintf(detail, args...))
 	}
 	if !c.Known("name", "virtual_router_id", "interface", "members", "virtual_addresses", "excluded_addresses") {
-		warn("May Be Interrupted", "Some of its attributes are not known before the apply. A new virtual_router_id or interface "+
-			"restarts the election, and new priorities can move the VIPs away from %s.", active)
+		warn("May Be Interrupted", "Some of its attributes are not known until apply. A new virtual_router_id or "+
+			"interface restarts the election, and new priorities can move the VIPs away from %s.", active)
 		return diags
 	}
 	next := nextActive(c, active)
@@ -62,7 +62,7 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 			"neighbor advertisement.")
 	}
 	if next != active {
-		warn("Hands Its Addresses Over Once", "%s takes over from %s.%s", next, active, failoverEffects(c, active))
+		warn("Fails Over Once", "%s takes over from %s.%s", next, active, failoverEffects(c, active))
 	}
 	if gone := cluster.Without(vips(before), vips(after)); len(gone) > 0 {
 		warn("Releases "+diagnostic.JoinNames(gone), "Connections to a released VIP break, unless another instance takes it.")
@@ -77,14 +77,14 @@ func stateOn(c change, director string) spec.VRRPInstanceState {
 // absence describes how long an instance that restarts takes to become active.
 func absence(v spec.VRRPInstance) string {
 	if v.Priority == spec.OwnerPriority {
-		return "Is Away Briefly" // the address owner does not wait for adverts
+		return "Is Down Briefly" // the address owner does not wait for adverts
 	}
 	away := spec.ActiveDownInterval(v.Version, v.Priority, v.AdvertisementInterval.Std())
 	precision := 100 * time.Millisecond
 	if away < time.Second {
 		precision = 10 * time.Millisecond
 	}
-	return "Is Away For About " + away.Round(precision).String()
+	return "Is Down for About " + away.Round(precision).String()
 }
 
 func failoverEffects(c change, active string) (text string) {

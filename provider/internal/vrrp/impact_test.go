@@ -24,7 +24,7 @@ func newMember(priority int, state spec.InstanceState) *member {
 }
 
 func TestImpact(t *testing.T) {
-	const away, handover = "Is Away For About 3.4s", "Hands Its Addresses Over Once"
+	const away, handover = "Is Down for About 3.4s", "Fails Over Once"
 	for name, test := range map[string]struct {
 		edit func(d1, d2 *member)
 		want string
@@ -33,7 +33,7 @@ func TestImpact(t *testing.T) {
 		"backup's interface":      {func(_, d2 *member) { d2.after.Interface = "eth1" }, ""},
 		"active interface":        {func(d1, _ *member) { d1.after.Interface = "eth1" }, away},
 		"restart and priority":    {func(d1, d2 *member) { d1.after.Interface, d2.after.Priority = "eth1", 200 }, away + "; " + handover},
-		"VRID without the active": {func(d1, d2 *member) { d1.leaves, d2.after.VirtualRouterID = true, 52 }, "Is Away For About 3.6s; " + handover},
+		"VRID without the active": {func(d1, d2 *member) { d1.leaves, d2.after.VirtualRouterID = true, 52 }, "Is Down for About 3.6s; " + handover},
 		"virtual MAC":             {func(d1, d2 *member) { d1.after.VirtualMAC, d2.after.VirtualMAC = true, true }, "Changes Its MAC Address"},
 		"one VIP less":            {func(d1, _ *member) { d1.after.VirtualAddresses = d1.after.VirtualAddresses[:1] }, "Releases 192.0.2.101"},
 		"better new member":       {func(_, d2 *member) { d2.joins, d2.after.Priority = true, 200 }, handover},

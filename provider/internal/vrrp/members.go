@@ -60,11 +60,11 @@ func (m *instanceModel) TargetDirectors(all []string) ([]string, bool, spec.Fiel
 		return all, true, nil
 	case m.Members.IsNull():
 		return nil, true, spec.FieldErrors{{Pointer: "/members", Detail: fmt.Sprintf(
-			"the provider has %d directors, so each that takes part needs its priority: members = { %s = { priority "+
-				"= 150 }, … }", len(all), all[0])}}
+			"the provider has %d directors, so list each member with its priority: members = { %s = { priority = 150 }, "+
+				"… }", len(all), all[0])}}
 	case len(m.Members.Elements()) == 0:
-		return nil, true, spec.FieldErrors{{Pointer: "/members", Detail: "there are none: name the directors that " +
-			"take part, one of " + strings.Join(all, ", ")}}
+		return nil, true, spec.FieldErrors{{Pointer: "/members", Detail: "members is empty: add at least one of " +
+			strings.Join(all, ", ")}}
 	}
 	names := slices.Sorted(maps.Keys(m.Members.Elements()))
 	return names, true, placement.UnknownDirectors("/members", names, all)
@@ -98,23 +98,22 @@ func (m *instanceModel) PrepareImport(actual map[string]spec.VRRPInstance, all [
 func membersAttribute() schema.Attribute {
 	return schema.MapNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "The directors that take part, by name. Required when the provider has more than one " +
-			"director; whoever is not named has nothing to do with the virtual router.",
+		MarkdownDescription: "Directors that participate in the virtual router, by name. Required when the provider has " +
+			"more than one director. Directors that are not listed do not get the instance.",
 		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-			"priority": attribute.Int(spec.DefaultVRRPInstance().Priority, "1 to 254: the director with the highest "+
-				"priority among those that are alive becomes active. Give each its own. 255 is for the owner of the "+
-				"virtual addresses: its interface has them as its own, which stay there, and it is active whenever "+
-				"it is alive."),
+			"priority": attribute.Int(spec.DefaultVRRPInstance().Priority, "VRRP priority, 1 to 254. The available "+
+				"director with the highest priority becomes active, so give each a different value. 255 is reserved for "+
+				"the address owner, which has the virtual addresses permanently configured on its interface and is "+
+				"active whenever it is running."),
 			"interface": schema.StringAttribute{
-				Optional: true,
-				MarkdownDescription: "Network interface on this director, where it differs from the instance's " +
-					"`interface`.",
+				Optional:            true,
+				MarkdownDescription: "Network interface on this director, if it differs from the instance's `interface`.",
 			},
 			"unicast_address": schema.StringAttribute{
 				CustomType: iptypes.IPAddressType{},
 				Optional:   true,
-				MarkdownDescription: "With `unicast`: address of the interface that this director's adverts come " +
-					"from, and at which the others reach it.",
+				MarkdownDescription: "With `unicast`, the interface address from which this director sends adverts and " +
+					"at which it receives them.",
 			},
 		}},
 	}

@@ -189,8 +189,8 @@ func (m *instanceModel) Validate(director string) spec.FieldErrors {
 	errs := append(spec.ValidateName(m.Key()), m.validateUnicast(director, v.Validate())...)
 	if !m.Members.IsNull() && !m.Priority.IsNull() {
 		errs = append(errs,
-			spec.FieldError{Pointer: "/members", Detail: "priority stands at the top and members are given: a " +
-				"priority at the top is for one director without members"})
+			spec.FieldError{Pointer: "/members", Detail: "priority and members are both set: the top-level priority is " +
+				"only for a single director without members"})
 	}
 	return errs
 }
@@ -198,60 +198,58 @@ func (m *instanceModel) Validate(director string) spec.FieldErrors {
 func instanceSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultVRRPInstance()
 	s := schema.Schema{
-		MarkdownDescription: "A virtual router (VRRP, RFC 9568): addresses that are on exactly one of several " +
-			"directors. It is one object for all of them, so its addresses and its id cannot differ between " +
-			"two directors.",
+		MarkdownDescription: "Manages a VRRP virtual router (RFC 9568): a set of VIPs that one director holds at a time " +
+			"and that fail over to the others. One resource configures all members, so their VIPs and VRID always match.",
 		Attributes: map[string]schema.Attribute{
-			"name": attribute.MutableName("VRRP instance", "Another name changes in place, and each director keeps its "+
-				"role. With another `virtual_router_id` or `interface` at the same time it is another virtual router, and "+
-				"forces replacement."),
+			"name": attribute.MutableName("VRRP instance", "Renaming is done in place and does not cause a failover. "+
+				"Changing `virtual_router_id`, `interface` or the address family in the same apply forces replacement."),
 			"virtual_router_id": schema.Int64Attribute{
 				Required: true,
-				MarkdownDescription: "VRID, 1 to 255: the same on every router of the virtual router, and used by " +
-					"one virtual router only on a network, or by one of IPv4 and one of IPv6. Most examples of VRRP " +
-					"use `51`: choose one that nobody else on the network has.",
+				MarkdownDescription: "Virtual router ID (VRID), 1 to 255. It must be the same on all routers of this " +
+					"virtual router, and unique on the network per address family. Most VRRP examples use `51`, so check " +
+					"that the ID is not already in use.",
 			},
 			"interface": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "Network interface of the directors that adverts are sent from, such as `eth0`. " +
-					"It has the virtual addresses, too, unless `address_options` names another one. A member may " +
-					"override it; a member that does not needs it.",
+				MarkdownDescription: "Network interface that sends adverts, such as `eth0`. The virtual addresses are " +
+					"assigned to it unless `address_options` specifies another. Required unless every member sets its " +
+					"own `interface`.",
 			},
 			"priority": schema.Int64Attribute{
 				Optional: true,
-				MarkdownDescription: "Priority of the director, 1 to 255, where the provider has only one and " +
-					"`members` is left out; the default there is `100`. With `members` each has its own.",
+				MarkdownDescription: "VRRP priority, 1 to 255, for a provider with a single director and no `members`. " +
+					"Defaults to `100`. With `members`, set the priority on each member instead.",
 			},
 			"preempt": attribute.Bool(d.Preempt,
-				"Whether a director takes over from an active one of lower priority. An active director yields to a "+
-					"higher priority in any case."),
+				"Whether a backup takes over from an active director with a lower priority. An active director always "+
+					"yields to a higher priority."),
 			"preempt_delay": attribute.Duration(d.PreemptDelay,
-				"How long an active director of lower priority is left alone, from when it is first heard: `0s` to "+
-					"`1000s`. One that stops or dies is replaced without delay."),
+				"How long to wait before preempting an active director with a lower priority, measured from its first "+
+					"received advert: `0s` to `1000s`. The delay does not apply if the active director stops or fails."),
 			"advertisement_interval": attribute.Duration(d.AdvertisementInterval,
-				"Time between two adverts: `10ms` to `40.95s` in steps of `10ms`, in version 2 `1s` to `255s` in "+
-					"whole seconds. Takeover after a crash takes a little over three of them."),
+				"Interval between adverts: `10ms` to `40.95s` in steps of `10ms`, or `1s` to `255s` in whole seconds "+
+					"with version 2. Failover after a crash takes slightly more than three intervals."),
 			"virtual_addresses": schema.ListAttribute{
 				ElementType:   cidrtypes.IPPrefixType{},
 				Required:      true,
 				PlanModifiers: []planmodifier.List{attribute.UseStateForEqualPrefix()},
 				// The framework does not call the validation of an element's type.
 				Validators: []validator.List{listvalidator.ValueStringsAre(attribute.IsPrefix{})},
-				MarkdownDescription: "Addresses with prefix length, such as `192.0.2.100/24`, that are on the active " +
-					"director: 1 to 255, in the order in which adverts carry them, all IPv4 or all IPv6. The first " +
-					"IPv6 address is link-local, such as `fe80::33/64`. With `unicast` the list may be empty: then " +
-					"programs of `notify` move addresses, as in clouds.",
+				MarkdownDescription: "VIPs that the active director holds, with prefix length, such as `192.0.2.100/24`. " +
+					"Specify 1 to 255 addresses, all IPv4 or all IPv6, in the order in which adverts list them. The " +
+					"first IPv6 address must be link-local, such as `fe80::33/64`. With `unicast`, the list can be empty " +
+					"if `notify` hooks move the addresses, as is common in clouds.",
 			},
 			"virtual_mac": attribute.Bool(d.VirtualMAC,
-				"Whether the addresses have the virtual router's own MAC, `00:00:5e:00:01:VRID` for IPv4 and "+
-					"`00:00:5e:00:02:VRID` for IPv6, instead of the director's. What neighbours have learnt then "+
-					"stays right in a takeover, which brings up an interface that has the addresses already. The "+
-					"network must let directors send from more than one MAC: many hypervisors and clouds do not."),
+				"Whether the VIPs use the virtual router's MAC address (`00:00:5e:00:01:VRID` for IPv4, "+
+					"`00:00:5e:00:02:VRID` for IPv6) instead of the director's. Neighbor caches then stay valid during a "+
+					"failover, which brings up an interface that already has the addresses. The network must allow "+
+					"directors to send from more than one MAC address, which many hypervisors and clouds do not."),
 			"accept_mode": attribute.Bool(d.AcceptMode,
-				"Whether the active director takes packets to the virtual addresses, as one that has services on "+
-					"them must (RFC 9568's Accept_Mode, whose default there is `false`). With `false`, of version 3 "+
-					"alone, they are dropped, but for neighbour discovery; an owner (priority 255) takes them "+
-					"in any case."),
+				"Whether the active director accepts packets addressed to the VIPs, which any service on them requires. "+
+					"This is Accept_Mode in RFC 9568, where it is off by default. With `false` (version 3 only), such "+
+					"packets are dropped, except for neighbor discovery. The address owner (priority 255) always accepts "+
+					"them."),
 			"address_options":    addressOptionsAttribute(),
 			"excluded_addresses": excludedAddressesAttribute(),
 			"virtual_routes":     virtualRoutesAttribute(),
@@ -261,27 +259,28 @@ func instanceSchema(ctx context.Context) schema.Schema {
 			"sync_group": schema.StringAttribute{
 				Optional:   true,
 				Validators: []validator.String{stringvalidator.LengthAtLeast(1)},
-				MarkdownDescription: "Name that instances share which are active together or not at all: 1 to 63 of " +
-					"`A-Z`, `a-z`, `0-9`, `_`, `.` and `-`. A group exists while an instance names it.",
+				MarkdownDescription: "Name of a sync group, whose instances fail over together: 1 to 63 characters from " +
+					"`A-Z`, `a-z`, `0-9`, `_`, `.` and `-`. A group exists as long as an instance references it.",
 			},
 			"track_primary_interface": attribute.OptionalBool("Whether the instance is in `fault` while its `interface` is " +
 				"down or has no carrier. Defaults to `true`. Set it to `false` if adverts use a direct cable, and note the " +
 				"[risk of a split brain](../guides/vrrp.md#direct-cable)."),
-			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "its last runs exited with 0, or "+
-				"its process runs"),
+			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "it exits with status 0 or its process "+
+				"is running"),
 			"track_interfaces": trackAttribute("Network interfaces of the directors",
 				"it is up and has a carrier"),
 			"track_virtual_servers": trackAttribute("Virtual servers (`lvs_virtual_server`)", "its state is `up`"),
-			"notify": notify.Attribute("the instance", spec.InstanceStates(), "What a program is given after its own "+
-				"arguments: `event`, nothing, for the notification is its input as JSON; `keepalived`, as its notify "+
-				"scripts are, `INSTANCE name MASTER 150`; `keepalived_group`, of an instance in a sync group, `GROUP "+
-				"group MASTER 0`. The states there are `MASTER`, `BACKUP`, `FAULT` and `STOP`."),
+			"notify": notify.Attribute("the instance", spec.InstanceStates(), "How the program receives the "+
+				"notification. `event` passes it as JSON on standard input and adds no arguments. `keepalived` appends "+
+				"the arguments of a keepalived notify script, such as `INSTANCE name MASTER 150`. `keepalived_group`, "+
+				"for an instance in a sync group, appends arguments such as `GROUP group MASTER 0`. These two styles use "+
+				"the states `MASTER`, `BACKUP`, `FAULT` and `STOP`."),
 			"timeouts": lifecycle.TimeoutsAttribute(ctx),
 			"directors": schema.SetAttribute{
 				ElementType: types.StringType,
 				Computed:    true,
-				MarkdownDescription: "Names of the directors that have this instance: its members. Others can refer " +
-					"to it: `directors = lvs_vrrp_instance.web.directors`.",
+				MarkdownDescription: "Names of the member directors. Other resources can reference this, for example " +
+					"`directors = lvs_vrrp_instance.web.directors`.",
 			},
 			"director_status": placement.StatusAttribute(),
 			"meant":           suppressible.Attribute(),

@@ -38,38 +38,39 @@ type protocolModel struct {
 func addProtocolAttributes(attributes map[string]schema.Attribute) {
 	d := spec.DefaultVRRPInstance()
 	maps.Copy(attributes, map[string]schema.Attribute{
-		"version": attribute.Int(d.Version, "Version of VRRP: `3` (RFC 9568), or `2` (RFC 3768, IPv4 only) beside "+
-			"routers that know no other. An instance speaks one of them; an interval of version 2 is whole seconds."),
+		"version": attribute.Int(d.Version, "VRRP version: `3` (RFC 9568), or `2` (RFC 3768, IPv4 only) for routers that "+
+			"do not support version 3. An instance uses only one version. Version 2 requires an interval in whole "+
+			"seconds."),
 		"checksum_compatibility": schema.StringAttribute{
 			Optional: true,
 			Computed: true,
 			Default:  stringdefault.StaticString(string(d.ChecksumCompatibility)),
-			MarkdownDescription: "Checksum of the IPv4 adverts of version 3 that are sent: `rfc9568`, or `rfc5798`, " +
-				"with a pseudo-header, which is what keepalived takes unless told otherwise. Both are understood. " +
-				"The default is `rfc9568`.",
+			MarkdownDescription: "Checksum of outgoing version 3 IPv4 adverts: `rfc9568`, or `rfc5798`, which includes a " +
+				"pseudo-header and is what keepalived expects by default. Incoming adverts can use either. Defaults to " +
+				"`rfc9568`.",
 		},
-		"auth_pass_wo": attribute.Secret("Version 2 only: password of at most 8 bytes that adverts carry in clear "+
-			"(authentication type PASS). Authentication by AH, which RFC 3768 took out of VRRP, is not spoken.",
+		"auth_pass_wo": attribute.Secret("Version 2 only: password of at most 8 bytes, sent in cleartext in adverts "+
+			"(authentication type PASS). AH authentication, which RFC 3768 removed from VRRP, is not supported.",
 			"auth_pass_wo_version"),
 		"auth_pass_wo_version": attribute.SecretVersion("auth_pass_wo"),
 		"auth_hmac":            authHMACAttribute(),
-		"unicast": attribute.Bool(false, "Whether adverts go to the other members, each at its `unicast_address`, and "+
-			"not to a multicast group: for networks that do not carry multicast. Adverts of anybody else are "+
-			"dropped, but for `additional_unicast_peers`."),
+		"unicast": attribute.Bool(false, "Whether to send adverts to each member's `unicast_address` instead of the "+
+			"multicast group, for networks without multicast. Adverts are then accepted only from members and "+
+			"`additional_unicast_peers`."),
 		"additional_unicast_peers": schema.ListAttribute{
 			ElementType:   iptypes.IPAddressType{},
 			Optional:      true,
 			PlanModifiers: []planmodifier.List{attribute.UseStateForEqualAddress()},
 			// The framework does not call the validation of an element's type.
 			Validators: []validator.List{listvalidator.ValueStringsAre(attribute.IsAddress{})},
-			MarkdownDescription: "With `unicast`: addresses of routers that are no members, such as a director that " +
-				"keepalived still runs on. Every member speaks with them as with the others.",
+			MarkdownDescription: "With `unicast`, the addresses of routers that are not members, such as a director that " +
+				"still runs keepalived. Every member exchanges adverts with them.",
 		},
-		"unicast_ttl": attribute.Int(d.UnicastTTL, "TTL or hop limit of unicast adverts that are sent, 1 to 255."),
+		"unicast_ttl": attribute.Int(d.UnicastTTL, "TTL or hop limit of outgoing unicast adverts, 1 to 255."),
 		"unicast_minimum_ttl": schema.Int64Attribute{
 			Optional: true,
-			MarkdownDescription: "Least TTL or hop limit that unicast adverts may arrive with, 1 to 255. Left out, " +
-				"it is `unicast_ttl`: no router may be between. Lower it by one for each that is.",
+			MarkdownDescription: "Minimum TTL or hop limit of incoming unicast adverts, 1 to 255. Defaults to " +
+				"`unicast_ttl`, which allows no router between members. Lower it by one for each router on the path.",
 		},
 	})
 	attribute.AddFormerSecret(attributes, "auth_pass")

@@ -49,8 +49,9 @@ func planInOrder(ctx context.Context, c rollout.Change[spec.VRRPInstance], befor
 	}
 	if causesSplitBrain(c.Skipped, after) {
 		plan.Warnings.AddWarning("Two Directors May Be Active",
-			fmt.Sprintf("%s was left out, and no longer hears the others, nor they it. If it is alive, it is active "+
-				"beside them until it has the change, too.", diagnostic.JoinNames(slices.Sorted(maps.Keys(c.Skipped)))))
+			fmt.Sprintf("%s was skipped, and can no longer exchange adverts with the other members. If it is running, it "+
+				"is also active (split brain) until it receives the "+
+				"change.", diagnostic.JoinNames(slices.Sorted(maps.Keys(c.Skipped)))))
 	}
 	return plan
 }

@@ -17,50 +17,50 @@ var virtualRouteType = attribute.NestedType(virtualRoutesAttribute)
 func virtualRoutesAttribute() schema.Attribute {
 	return schema.ListNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Routes that the active director has. In its kernel they are marked with the protocol " +
-			"number 112; routes of others are left alone.",
+		MarkdownDescription: "Routes to install on the active director. They have protocol number 112, and the agent " +
+			"modifies no other routes.",
 		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 			"destination": schema.StringAttribute{
 				CustomType:    cidrtypes.IPPrefixType{},
 				Required:      true,
 				PlanModifiers: []planmodifier.String{attribute.UseStateForEqualPrefix()},
-				MarkdownDescription: "Network that the route leads to, such as `198.51.100.0/24`; `0.0.0.0/0` and " +
-					"`::/0` are default routes.",
+				MarkdownDescription: "Destination network, such as `198.51.100.0/24`. Use `0.0.0.0/0` or `::/0` for a " +
+					"default route.",
 			},
 			"via": schema.StringAttribute{
 				CustomType:          iptypes.IPAddressType{},
 				Optional:            true,
 				PlanModifiers:       []planmodifier.String{attribute.UseStateForEqualAddress()},
-				MarkdownDescription: "Address of the next router. Left out, the network is on the link.",
+				MarkdownDescription: "Address of the next hop. If unset, the destination is directly connected.",
 			},
 			"onlink": schema.BoolAttribute{
-				Optional: true,
-				MarkdownDescription: "Whether `via` is on the link although no address of the interface is in its " +
-					"network.",
+				Optional:            true,
+				MarkdownDescription: "Whether to treat `via` as directly connected even if it is outside the interface's networks.",
 			},
 			"type": schema.StringAttribute{
 				Optional: true,
-				MarkdownDescription: "What becomes of packets that the route does not forward: `blackhole` drops " +
-					"them, `unreachable` and `prohibit` also tell the sender, and `throw` goes on with the next " +
-					"routing table. Such a route has neither `via` nor `interface` nor `source`.",
+				MarkdownDescription: "Type of a route that does not forward packets. `blackhole` drops them, " +
+					"`unreachable` and `prohibit` also return an ICMP error, and `throw` continues the lookup in the " +
+					"next routing table. Conflicts with `via`, `interface` and `source`.",
 			},
 			"interface": schema.StringAttribute{
-				Optional:            true,
-				MarkdownDescription: "Network interface of the directors. Defaults to the instance's, or to the one that `via` is on.",
+				Optional: true,
+				MarkdownDescription: "Outgoing network interface. Defaults to the instance's interface, or to the one " +
+					"that `via` is on.",
 			},
 			"source": schema.StringAttribute{
 				CustomType:          iptypes.IPAddressType{},
 				Optional:            true,
 				PlanModifiers:       []planmodifier.String{attribute.UseStateForEqualAddress()},
-				MarkdownDescription: "Preferred source address, usually a virtual one.",
+				MarkdownDescription: "Preferred source address, usually a VIP.",
 			},
 			"metric": schema.Int64Attribute{
 				Optional:            true,
-				MarkdownDescription: "Metric: lower ones are preferred. Left out, the kernel's default.",
+				MarkdownDescription: "Route metric. Lower values are preferred. If unset, the kernel default applies.",
 			},
 			"table": schema.Int64Attribute{
 				Optional:            true,
-				MarkdownDescription: "Number of the routing table. Left out, the main one.",
+				MarkdownDescription: "Number of the routing table. Defaults to the main table.",
 			},
 		}},
 	}

@@ -26,8 +26,8 @@ func virtualRulesAttribute() schema.Attribute {
 	}
 	return schema.ListNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Policy routing rules (`ip rule`) that the active director has. A packet must match every " +
-			"selector of a rule. The rules have protocol number 112, and the agent modifies no others.",
+		MarkdownDescription: "Policy routing rules (`ip rule`) to install on the active director. A packet must match " +
+			"every selector of a rule. The rules have protocol number 112, and the agent modifies no others.",
 		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
 			"priority": schema.Int64Attribute{
 				Required:            true,

@@ -15,12 +15,14 @@ var trackType = attribute.NestedType(func() schema.Attribute { return trackAttri
 func trackAttribute(description, passes string) schema.Attribute {
 	return schema.MapNestedAttribute{
 		Optional:            true,
-		MarkdownDescription: description + " that move the priority, by name. One passes while " + passes + ".",
+		MarkdownDescription: description + " to track, by name. Each adjusts the priority, and passes while " + passes + ".",
 		NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-			"weight": attribute.Int(0, "-253 to 253. Above 0 it is added to the priority while this passes; below 0 "+
-				"it is subtracted while it fails; with 0 the instance is in `fault` while it fails."),
-			"inverse": attribute.Bool(false, "Whether the sign is turned round: subtracted while it passes, added "+
-				"while it fails, or in `fault` while it passes."),
+			"weight": attribute.Int(0, "Priority adjustment, -253 to 253. A positive weight raises the priority while "+
+				"the tracker passes, and a negative weight lowers it while the tracker fails. With 0, the instance is in "+
+				"`fault` while the tracker fails."),
+			"inverse": attribute.Bool(false, "Whether to invert the result. A negative weight then applies while the "+
+				"tracker passes and a positive weight while it fails. With weight 0, the instance is in `fault` while "+
+				"the tracker passes."),
 		}},
 	}
 }

@@ -123,15 +123,14 @@ func (m *instanceModel) validateUnicast(director string, errs spec.FieldErrors) 
 	if !m.Unicast.ValueBool() {
 		if len(m.AdditionalPeers.Elements()) > 0 && !m.Unicast.IsUnknown() {
 			errs = append(errs,
-				spec.FieldError{Pointer: "/additional_unicast_peers", Detail: "peers are spoken to by unicast: set " +
-					"unicast = true, or leave them out"})
+				spec.FieldError{Pointer: "/additional_unicast_peers", Detail: "additional peers require unicast: set " +
+					"unicast = true, or remove them"})
 		}
 		return errs
 	}
 	if m.Members.IsNull() {
 		return append(errs,
-			spec.FieldError{Pointer: "/unicast", Detail: "unicast is between members: give members, each with its " +
-				"unicast_address"})
+			spec.FieldError{Pointer: "/unicast", Detail: "unicast requires members: set members, each with its unicast_address"})
 	}
 	alone := len(m.Members.Elements()) < 2 && !m.AdditionalPeers.IsUnknown()
 	duplicates := m.additionalMembers()
@@ -144,14 +143,13 @@ func (m *instanceModel) validateUnicast(director string, errs spec.FieldErrors) 
 	for _, at := range slices.Sorted(maps.Keys(duplicates)) {
 		errs = append(errs,
 			spec.FieldError{Pointer: at,
-				Detail: fmt.Sprintf("this is the unicast_address of member %s: list only routers that are no members",
+				Detail: fmt.Sprintf("this is the unicast_address of member %s: list only routers that are not members",
 					duplicates[at])})
 	}
 	if !m.unicastAddress(director).IsValid() &&
 		!slices.ContainsFunc(errs, func(e spec.FieldError) bool { return e.Pointer == "/unicast_source" }) {
 		errs = append(errs,
-			spec.FieldError{Pointer: "/unicast_source", Detail: "unicast needs an address of the interface that " +
-				"adverts come from"})
+			spec.FieldError{Pointer: "/unicast_source", Detail: "unicast requires an address of the interface that sends adverts"})
 	}
 	return errs
 }

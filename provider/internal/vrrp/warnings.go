@@ -19,8 +19,7 @@ func instanceFailure(s *spec.Snapshot, name string) (why, consequence string) {
 	if instance.State != spec.InstanceFault {
 		return "", ""
 	}
-	return fmt.Sprintf("%s is in fault: %s", name, instance.Reason), ". No director is active for it: the addresses " +
-		"are nowhere."
+	return fmt.Sprintf("%s is in fault: %s", name, instance.Reason), ". No director is active for it, so its VIPs are down."
 }
 
 // instanceWarnings returns the director's warnings about an instance, and those about its sync group.
@@ -40,7 +39,7 @@ func syncGroupWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	}
 	return spec.Warnings{{
 		Code: spec.WarningLoneSyncGroup, Object: spec.KindVRRPInstance.Named(name),
-		Message: fmt.Sprintf("it is alone in its sync_group %q, so the group has no effect", group),
+		Message: fmt.Sprintf("it is the only instance in sync_group %q, so the group has no effect", group),
 		Fix:     "set the same sync_group on the instances that must fail over with it",
 	}}
 }
@@ -68,8 +67,9 @@ func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 	if v := m.ToSpec(""); len(m.Members.Elements()) != 1 && v.HasIdleWeight() {
 		warnings = append(warnings, spec.Warning{
 			Code: spec.WarningWeightWithoutPreempt, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/preempt",
-			Message: "with preempt = false, a tracker's weight never moves the role: a director whose tracker fails stays active",
-			Fix:     "remove preempt = false, or use weight = 0 for a tracker that cannot fail on all directors at once",
+			Message: "with preempt = false, a tracker's weight never causes a failover: a director whose tracker fails " +
+				"stays active",
+			Fix: "remove preempt = false, or use weight = 0 for a tracker that cannot fail on all directors at the same time",
 		})
 	}
 	return warnings
