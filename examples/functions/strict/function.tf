@@ -4,7 +4,7 @@ resource "lvs_virtual_server" "web" {
   port              = 80
   forwarding_method = "nat"
 
-  # With "pth" this is an error. Without strict, Terraform would drop it, and the check would ask for "/".
+  # A typo such as "pth" is an error. Without strict, Terraform would drop it and the check would request "/".
   health_check = provider::lvs::strict("lvs_virtual_server.health_check", {
     http = { path = "/healthz" }
   })

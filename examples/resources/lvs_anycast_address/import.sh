@@ -1,2 +1,2 @@
-# By its name.
+# Import by name.
 terraform import lvs_anycast_address.web web

@@ -1,2 +1,2 @@
-# By its name. The password is not read: the next apply needs it, if there is one.
+# Import by name. The password is not imported: if the peer has one, set it for the next apply.
 terraform import lvs_bgp_peer.router router

@@ -1,2 +1,2 @@
-# A director has one such object, and its id is always the same.
+# The ID is always "default".
 terraform import lvs_ipvs_settings.all default

@@ -1,5 +1,5 @@
-# By its virtual server's name, its address and its port.
+# Import by virtual server name, address and port.
 terraform import 'lvs_real_server.web["a"]' web/192.0.2.21:80
 
-# IPv6 addresses stand in brackets.
+# Enclose an IPv6 address in brackets.
 terraform import 'lvs_real_server.six' 'web6/[2001:db8::21]:80'

@@ -1,2 +1,2 @@
-# By its virtual server's name. Servers that were made one by one are taken over by the next apply.
+# Import by virtual server name. The next apply adopts servers that were created individually.
 terraform import lvs_real_server_group.web web

@@ -1,2 +1,2 @@
-# By its name.
+# Import by name.
 terraform import lvs_virtual_server.web web

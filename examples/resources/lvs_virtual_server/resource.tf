@@ -19,7 +19,7 @@ resource "lvs_virtual_server" "web" {
     require_vip = true
   }
 
-  # Down when less than two of three servers of weight 1 are up; then another machine says so.
+  # With fewer than two healthy servers of weight 1, the service is down and the sorry server takes over.
   quorum       = { weight = 2 }
   sorry_server = { address = "192.0.2.99", port = 80 }
 }

@@ -1,2 +1,2 @@
-# By its name. The directors that have it become its members.
+# Import by name. The directors that have the instance become its members.
 terraform import lvs_vrrp_instance.web web

@@ -10,7 +10,7 @@ resource "lvs_vrrp_instance" "web" {
     d2 = { priority = 100 }
   }
 
-  # A director that does not reach its gateway gives way to the other.
+  # Fail over if the active director cannot reach its gateway.
   track_scripts = {
     (lvs_check_script.gateway.name) = { weight = -60 }
   }
