@@ -1,21 +1,21 @@
 # Generated documentation. Included by the GNUmakefile.
 
 .PHONY: generate
-generate: tfplugindocs terraform build ## docs/ from schema, templates and examples
+generate: tfplugindocs terraform build ## generate docs/ from the schema, templates and examples
 	@TERRAFORM='$(TERRAFORM)' TFPLUGINDOCS=$(TOOLS)/tfplugindocs templates/generate
 
 .PHONY: images
-images: needed ## docs/images/: the agent's page as a browser shows it, in four minutes
+images: needed ## regenerate the status page screenshots in docs/images/ (4 minutes)
 	@LVS_IMAGES='$(CURDIR)/docs/images' $(GO) test -count=1 -run '^TestPage(ShowsWhatHappens|SaysWhenItDoesNotKnow)$$' ./agent
 
 .PHONY: drift-guide
-drift-guide: terraform ## the plan in the guide "Drift", written by a plan; then docs/
+drift-guide: terraform ## regenerate the sample plan in the drift guide, then docs/
 	@mkdir -p examples/guides/drift
 	@TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' WRITE_DRIFT_GUIDE=1 $(GO) test -count=1 -run TestPlanOfTheDriftGuide ./provider
 	@$(MAKE) generate
 
 .PHONY: module-readmes
-module-readmes: terraform ## inputs and outputs in examples/modules/*/README.md, from the modules
+module-readmes: terraform ## regenerate the inputs and outputs in examples/modules/*/README.md
 	@WRITE_MODULE_READMES=1 $(GO) test -count=1 -run TestReadmesOfModules ./provider
 
 .PHONY: generate-check

@@ -8,7 +8,7 @@ PACKAGES        ?= bin/packages
 packages release release-check release-sample: export SOURCE_DATE_EPOCH ?= $(shell internal/tools/source-version epoch)
 
 .PHONY: packages
-packages: $(TOOLS)/nfpm ## bin/packages/: the agent as deb and rpm, for amd64 and arm64
+packages: $(TOOLS)/nfpm ## build the agent's deb and rpm packages for amd64 and arm64 in bin/packages/
 	@rm -rf '$(PACKAGES)' bin/package-files && mkdir -p '$(PACKAGES)'
 	@export VERSION='$(PACKAGE_VERSION)'; \
 	  said="$$(PACKAGE_FILES='$(CURDIR)/bin/package-files' $(GO) test -count=1 -run '^TestPackageFiles$$' ./agent/cmd/lvs-agent 2>&1)" || { echo "$$said" >&2; exit 1; }; \
@@ -20,27 +20,27 @@ packages: $(TOOLS)/nfpm ## bin/packages/: the agent as deb and rpm, for amd64 an
 
 .PHONY: lint-packages
 lint-packages: NEEDED += lintian:lintian rpmlint:rpmlint rpm:rpm
-lint-packages: needed ## lintian and rpmlint; the overrides are in agent/packaging
+lint-packages: needed ## check the packages with lintian and rpmlint; the overrides are in agent/packaging
 	@$(MAKE) packages PACKAGES=bin/lint-packages PACKAGE_ARCHS="$$($(GO) env GOARCH)" >/dev/null
 	@lintian --allow-root --fail-on error,warning bin/lint-packages/*.deb
 	@rpmlint --strict --config agent/packaging/rpmlint.toml bin/lint-packages/*.rpm
 
 .PHONY: release-check
-release-check: terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## dist/ as a release would be, checked, without signing or publishing it
+release-check: terraform tofu $(TOOLS)/goreleaser $(TOOLS)/syft ## build and check a release in dist/, without signing or publishing it
 	@$(TOOLS)/goreleaser check
 	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign
 	@$(GO) run ./internal/release/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' dist
 
-# What can go wrong with a release and costs little to find out: this machine's platform, and no lists of modules.
+# A cheap subset of release-check: only the host's platform, and no SBOMs.
 .PHONY: release-sample
-release-sample: terraform tofu $(TOOLS)/goreleaser ## the same for only this platform
+release-sample: terraform tofu $(TOOLS)/goreleaser ## build and check a release for the host's platform only
 	@mkdir -p bin && { echo 'dist: bin/release'; sed -E 's/(goos): \[.*\]/\1: ['"$$($(GO) env GOOS)"']/; s/(goarch): \[.*\]/\1: ['"$$($(GO) env GOARCH)"']/' .goreleaser.yml; } >bin/release.yml && \
 	  { { $(TOOLS)/goreleaser check && PACKAGE_ARCHS="$$($(GO) env GOARCH)" $(TOOLS)/goreleaser release --snapshot --clean --skip=sign,sbom --config bin/release.yml; } >bin/release.log 2>&1 || { cat bin/release.log >&2; exit 1; }; } && \
 	  platform="$$($(GO) env GOOS)_$$($(GO) env GOARCH)" && \
 	  $(GO) run ./internal/release/cmd/check-release -terraform '$(TERRAFORM)' -tofu '$(TOFU)' -provider "$$platform" -agent "$$platform" -sbom=false bin/release
 
 .PHONY: release
-release: $(TOOLS)/goreleaser $(TOOLS)/syft ## a draft on GitHub of the tag that is checked out; wants GITHUB_TOKEN and GPG_FINGERPRINT
+release: $(TOOLS)/goreleaser $(TOOLS)/syft ## create a draft GitHub release from the current tag; requires GITHUB_TOKEN and GPG_FINGERPRINT
 	@PATH='$(TOOLS)':"$$PATH" $(TOOLS)/goreleaser release --clean
 
 # release-tool PACKAGE,VERSION takes a binary from conda-forge if possible, because compiling one takes minutes. These tools

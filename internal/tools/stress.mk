@@ -3,26 +3,26 @@
 FUZZTIME ?= 60s
 
 .PHONY: fuzz
-fuzz: ## every fuzz target, 60 s each; FUZZTIME=10m; what fails is written to testdata/fuzz, to be committed with its fix
+fuzz: ## run each fuzz target for 60 s (or FUZZTIME=10m); commit failing inputs in testdata/fuzz with their fix
 	@status=0; for package in $$($(GO) list ./...); do \
 	  for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
 	    echo "$$package $$target"; $(GO) test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 5s $$package || status=1; \
 	  done; done; exit $$status
 
 .PHONY: crash
-crash: needed ## end the agent 200 times between the steps of a write, on a real kernel, and compare with what it acknowledged
+crash: needed ## kill the agent 200 times during writes on a real kernel, and check that acknowledged writes survive
 	@$(GO) test -count 1 -timeout 30m -v -run Crash ./internal/e2e/crashtest -kills 200
 
 .PHONY: soak
-soak: needed terraform build ## random faults on a pair of directors, and rules that hold meanwhile; SOAK='-seed 7', '-duration 1h', '-h' lists the faults
+soak: needed terraform build ## inject random faults into a pair of directors and check invariants; SOAK='-seed 7', '-duration 1h', '-h' lists the faults
 	@$(GO) build -o bin/soak ./internal/soak/cmd/soak && $(SHARING) bin/soak -terraform '$(TERRAFORM)' $(SOAK)
 
 .PHONY: model
-model: needed terraform build $(TOOLS)/bird $(TOOLS)/kernel ## 500 random Terraform edits under client traffic, in all topologies; MODEL='-seed 7', '-h' lists the edits
+model: needed terraform build $(TOOLS)/bird $(TOOLS)/kernel ## apply 500 random Terraform edits under client traffic, in all topologies; MODEL='-seed 7', '-h' lists the edits
 	@$(GO) build -o bin/model ./internal/soak/cmd/model && $(SHARING) bin/model -terraform '$(TERRAFORM)' $(MODEL)
 
 .PHONY: model-nftables
-model-nftables: ## the model's edits of source NAT and additional ports, on Debian's kernel
+model-nftables: ## run the model's edits of source NAT and additional ports on Debian's kernel
 	@$(MAKE) model MODEL="-guests 1 -topology pair -edit 'source_nat|additional_ports' \
 	  -replay 'pair/group/10: virtual_server.additional_ports=443; virtual_server.additional_ports=30050-31000 @reboot:1' \
 	  -replay 'pair/servers/1: virtual_server.source_nat.address=192.0.2.99; real_server.weight=5 @reinstall:1; real_server.weight=2 @down:1' $(MODEL)"
@@ -35,5 +35,5 @@ differential: needed ## convert 1,000 generated keepalived.conf files and compar
 	  $(GO) test -count 1 -timeout 30m -v -exec 'env -u GOGC' ./internal/e2e/differentialtest -only $$half -configurations 1100 $(DIFFERENTIAL) || exit; done
 
 .PHONY: moves
-moves: terraform ## 300 random renames, insertions and moves in configurations, beside which every server has to go on serving; MOVES=1000
+moves: terraform ## apply 300 random renames, insertions and moves, and check that every server stays in service; MOVES=1000
 	@TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' $(GO) test -count 1 -timeout 60m ./provider -run TestMovesTakeNothingOutOfService -moves $(or $(MOVES),300)

@@ -61,7 +61,7 @@ acc-tools: testrun terraform tofu build
 lab-tools: needed unit-tools terraform $(TOOLS)/prometheus $(TOOLS)/kernel build
 
 .PHONY: unit unit-long
-unit: unit-tools ## tests that need no guest kernel; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
+unit: unit-tools ## run the tests that need no guest kernel; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
 	@$(CGO_ENV); $(call run-suite,unit,$(UNIT),$(NOT_UNIT),-- -p 4 -parallel 4 $(RACE) $(SHORT))
 
 unit-long: unit-tools
@@ -75,19 +75,19 @@ build-variants: ## test agent/internal/rawsys as a debugger builds it, and its p
 	@$(GO) test -vet=off -tags=portable -run '^TestMachineLoop' ./agent/vrrp
 
 .PHONY: testacc testacc-long
-testacc: acc-tools ## the provider with the real terraform binary; RACE=-race, LVS_ALL_CASES=1
+testacc: acc-tools ## run the provider's acceptance tests with the real terraform binary; RACE=-race, LVS_ALL_CASES=1
 	@$(ACC_ENV); $(call run-suite,acc,./provider/...,,-- -parallel 4 $(RACE) $(SHORT))
 
 testacc-long: acc-tools
 	@$(ACC_ENV); $(call run-suite,acc-long,./provider/...,,-omitted-by acc -rerun "$$($(GO) list ./provider)" -- -parallel 4 $(RACE))
 
 .PHONY: testacc-tofu
-testacc-tofu: terraform tofu ## testacc with OpenTofu
+testacc-tofu: terraform tofu ## run testacc with OpenTofu
 	@[ -n '$(TOFU)' ] || { echo 'testacc-tofu: skipped: OpenTofu is not installed'; exit 0; }; \
 	  $(MAKE) testacc TERRAFORM='$(TOFU)' REPORT='$(REPORT)/tofu'
 
 .PHONY: lab lab-long lab-cluster
-lab: lab-tools ## tests on real networks and a kernel with IPVS; ONLY=./internal/e2e/pairtest, LVS_ALL_CASES=1
+lab: lab-tools ## run the tests that need real networks and a kernel with IPVS; ONLY=./internal/e2e/pairtest, LVS_ALL_CASES=1
 	@$(LAB_ENV); $(call run-suite,lab,$(GUEST),,-- -exec 'env -u GOGC' $(SHORT))
 
 lab-long: lab-tools
@@ -98,13 +98,13 @@ lab-cluster: lab-tools
 
 # The build tag keeps these tests out of the other suites.
 .PHONY: lab-stock
-lab-stock: lab-tools ## as root on amd64: getting started and host firewalls on stock Debian 11 and 13, under QEMU
+lab-stock: lab-tools ## test getting started and host firewalls on stock Debian 11 and 13 under QEMU (as root, amd64)
 	@$(LAB_ENV); $(call run-suite,stock,./internal/e2e/servicetest,,-- -tags=grpcnotrace$(COMMA)stock -run '^TestStock')
 
 # A binary built with the race detector does not start in a guest.
 .PHONY: test-race race-build
 test-race: RACE := -race
-test-race: needed unit-tools ## the tests of `make unit` with the race detector
+test-race: needed unit-tools ## run the tests of `make unit` with the race detector
 	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_UNIT),-- -p 3 -parallel 4 -race $(SHORT))
 
 # Fills the build cache for test-race.
@@ -113,13 +113,13 @@ race-build:
 	  $(SHARING) env CGO_ENABLED=1 $(GO) list -race -export -test -deps $$packages >/dev/null
 
 .PHONY: test-summary
-test-summary: testrun ## counts and times of the last test, test-long and test-race; fails if a test failed or never ran
+test-summary: testrun ## summarize the results of the last test, test-long and test-race; fails if a test failed or never ran
 	@$(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES) race
 
 .PHONY: testacc-list
-testacc-list: ## what the last `make testacc` proved of each resource, a case a line
+testacc-list: ## list the cases that the last `make testacc` ran for each resource
 	@sed -nE 's#.*"Action":"(pass|fail)".*"Test":"Test([^/"]+)/((virtual|real)_server|real_server_group|check_script|vrrp_instance|IPVS_settings)".*#\3\t\2\t\1#p' $(REPORT)/acc*.json | sort -u | expand -t 20,100
 
 .PHONY: slowest
-slowest: ## the five packages whose last tests took longest, in seconds
+slowest: ## list the five slowest packages of the last test run, in seconds
 	@sed -nE 's/.*"Action":"(pass|fail)","Package":"([^"]*)","Elapsed":([0-9.]+).*/\3\t\2/p' $(REPORT)/*.json | sort -rn | sed -n 1,5p

@@ -38,19 +38,19 @@ terraform: conda-terraform
 .PHONY: golangci-lint tfplugindocs gotestsum
 golangci-lint tfplugindocs gotestsum: %: $(TOOLS)/%
 
-# Installing Prometheus would start it.
+# Unpack Prometheus instead of installing it, which would start its service.
 $(TOOLS)/promtool $(TOOLS)/prometheus &:
 	@mkdir -p $(TOOLS) && if command -v promtool >/dev/null && command -v prometheus >/dev/null; then ln -sf "$$(command -v promtool)" "$$(command -v prometheus)" $(TOOLS); else \
 	  download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && apt-get download -qq -o APT::Sandbox::User="$$(id -un)" prometheus && \
 	  dpkg-deb --fsys-tarfile prometheus_*.deb | tar -xm ./usr/bin && mv usr/bin/* $(TOOLS) && rm -r "$$download"; fi
 
-# A ready one saves minutes of a processor.
+# A prebuilt binary saves minutes of compile time.
 $(TOOLS)/golangci-lint:
 	@if ! { command -v micromamba && micromamba create -y -q -p $(TOOLS)/conda --override-channels -c conda-forge golangci-lint=2.12.2 && \
 	  ln -sf conda/bin/golangci-lint $@; } >/dev/null 2>&1; then \
 	  echo 'building golangci-lint'; cd / && GOBIN=$(TOOLS) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.12.2; fi
 
-# Installing routing daemons would start them, too.
+# The routing daemons are unpacked for the same reason as Prometheus.
 $(TOOLS)/frr: UNPACKED := frr libyang2 libc-ares2 libprotobuf-c1
 $(TOOLS)/bird: UNPACKED := bird2 libssh-gcrypt-4
 $(TOOLS)/frr $(TOOLS)/bird:
