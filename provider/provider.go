@@ -1,8 +1,8 @@
 // Package provider is the Terraform provider. It compares a configuration with the directors of a cluster, and changes
 // the directors through the API of their agents.
 //
-// It knows that API through internal/client, and the objects and their validation through internal/spec. It must not
-// import anything of agent/: how a director does what it is asked for is none of its business.
+// It uses internal/client for the API, and internal/spec for the objects and their validation. It must not import
+// anything from agent/.
 package provider
 
 import (

@@ -1,15 +1,15 @@
-// Package balance keeps the kernel's IPVS table as the desired state and the health checks of the servers say.
+// Package balance reconciles the kernel's IPVS table with the desired state and the servers' health.
 //
-// Start reading in pass.go. It has one pass from top to bottom, and write.go has the end of it. A pass reads what the
-// kernel holds, so no event can be lost. It writes the difference alone, so it does not disturb what is right.
+// Start reading in pass.go, which has one reconciliation pass from top to bottom; write.go has its final step. A pass
+// reads the table from the kernel, so no event can be lost. It writes only the difference, so correct entries are not
+// disturbed.
 //
 // These decisions are pure functions:
 //
 //   - states.next: which servers and services are healthy. A restart does not change that.
-//   - Compute: the table that should be there.
-//   - keepForeign: the same table with the changes of others, for the policy drift.Report.
+//   - Compute: the desired table.
+//   - keepForeign: the same table with external changes preserved, for the policy drift.Report.
 //   - differences: drift, field by field.
 //
-// The package does not know how a server is checked, how the table is read and written, or where the record of our own
-// services is kept. It has the interfaces Checks, Kernel and Ledger for that.
+// Health checks, kernel access and the record of owned services are behind the interfaces Checks, Kernel and Ledger.
 package balance

@@ -1,7 +1,6 @@
-// Package cluster asks the other directors what they do, as long as somebody wants to know.
+// Package cluster queries the status of the other directors while it has subscribers.
 //
-// It connects to the endpoints that it is given, and to no others. It knows neither where those come from, nor who looks
-// at the answers.
+// It connects only to the endpoints that it is given, and knows neither their source nor the consumers of the results.
 package cluster
 
 import (

@@ -1,8 +1,8 @@
-// Package doctor looks for what usually goes wrong on a director and around it, and says what mends it. It changes
-// nothing. It may send packets that nobody takes for traffic.
+// Package doctor diagnoses common problems on a director and its network, and suggests fixes. It changes nothing, but
+// may send harmless probe packets.
 //
-// A cause is a file with a function that returns a Cause, and its line in Causes. Causes know the director by its desired
-// state and its status alone, and this machine by its kernel. They must not know the other parts of the agent.
+// Each cause has a file with a function that returns a Cause, and an entry in Causes. Causes use only the director's
+// desired state and status, and the host's kernel. They must not depend on other components of the agent.
 package doctor
 
 import (

@@ -1,14 +1,14 @@
-// Package drift has what balance and ipvssettings share, which each keep a part of the kernel as it is wanted:
+// Package drift holds the reconciliation logic that balance and ipvssettings share:
 //
-//   - Loop says when to compare.
-//   - Watch logs, counts and publishes what somebody else changed.
-//   - Failure logs an error once, and its end.
+//   - Loop schedules comparisons.
+//   - Watch logs, counts and publishes external changes.
+//   - Failure logs an error once, and logs the recovery.
 //   - Counters count writes, drift and failures.
 //
-// The package does not know which part of the kernel that is, nor how it is read and written.
+// The package does not know which kernel state is reconciled, or how it is read and written.
 //
-// Drift shows in a comparison of three states: what was last applied, what the kernel holds, and what is wanted. If the
-// kernel differs from both others, somebody else has changed it.
+// Drift is detected by comparing three states: the last applied state, the kernel's state and the desired state. If the
+// kernel differs from both of the others, another process has changed it.
 package drift
 
 import "time"

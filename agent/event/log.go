@@ -1,7 +1,7 @@
-// Package event keeps the latest events of a director, with numbers.
+// Package event keeps a bounded, numbered log of a director's latest events.
 //
-// Readers pull: each has a cursor and asks for later events. If the events after its cursor are gone, it learns that.
-// So publishing never waits for a reader, and an idle reader costs nothing.
+// Readers pull events with a cursor, and are notified if events after their cursor were discarded. Publishing therefore
+// never waits for a reader, and an idle reader costs nothing.
 //
 // The package knows neither where events come from nor where they are sent. Their types are in internal/spec/event.go.
 package event

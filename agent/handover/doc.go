@@ -6,12 +6,12 @@
 //	                                   <- Prepared: its configuration is valid, and its sockets are open
 //	State: what it knows               ->    (the state file is free from here on)
 //	                                   <- Ready: it does everything except for the next step
-//	Instances: their VRRP state        ->    (nobody decides about VRRP for a moment)
+//	Instances: their VRRP state        ->    (the state machines pause briefly)
 //	                                   <- Taken: it sends the adverts
 //	Rest: everything that is not urgent ->
 //
 // Until Taken arrives, the running process can kill the new one and continue. After that it must not. The new process
-// ends if the running one dies before the handover is complete.
+// exits if the running one dies before the handover is complete.
 //
 // A message is one line of JSON. New fields may be added. A change that an older process could misunderstand needs
 // another Protocol, because processes with different protocols do not hand over.

@@ -1,12 +1,11 @@
-// Package ipvssettings keeps the settings of a machine that belong to IPVS as they are asked for: the kernel's
-// connection sync, its timeouts and its sysctls.
+// Package ipvssettings reconciles a host's IPVS settings: connection sync, timeouts and sysctls.
 //
-// The original value of a setting is recorded before it is changed, and put back when the setting is no longer asked
-// for. A record of another boot is void: the kernel started with its defaults then. Sync daemons that run already are
-// adopted, and only restarted if their parameters differ. They are stopped when connection sync is no longer asked for.
+// The original value of a setting is recorded before it is changed, and restored when the setting is no longer
+// configured. A record from an earlier boot is ignored, because the kernel has since started with its defaults. Running
+// sync daemons are adopted, and restarted only if their parameters differ. They are stopped when connection sync is no
+// longer configured.
 //
-// The decisions are pure: desiredSettings says what to have, differences names drift. Reconciler is the task around
-// them. Like balance it starts every pass from what the kernel holds and writes the difference alone. The package knows
-// the specification and the kernel's IPVS. How that and the rest of the machine are reached, which instances are active
-// and where the record is kept is behind IPVS, Machine, Roles and Ledger.
+// The decisions are pure: desiredSettings computes the target, and differences reports drift. Reconciler runs them.
+// Like balance, it starts every pass from the kernel's state and writes only the difference. Access to IPVS and the
+// host, the VRRP states and the record of original values are behind the interfaces IPVS, Machine, Roles and Ledger.
 package ipvssettings

@@ -1,16 +1,17 @@
-// Package keepalived turns keepalived.conf into a Terraform configuration of the provider.
+// Package keepalived converts keepalived.conf to a Terraform configuration for the provider.
 //
-// Each step has files of its own:
+// Each step has its own files:
 //
-//   - source.go, includes.go, lines.go, variables.go and repeat.go turn the files into lines, and foreign.go rejects other formats;
-//   - statement.go makes a tree of statements of the lines;
-//   - director.go and the tables of keywords, *_words.go, make the objects of one director of these; number.go,
-//     routes.go and tracking.go follow keepalived's rules for numbers, routes and trackers;
-//   - complete_*.go fills in what keepalived decides when it has read everything;
-//   - configuration.go and merge_*.go make one configuration of the objects of all directors;
+//   - source.go, includes.go, lines.go, variables.go and repeat.go expand the files into lines, and foreign.go rejects
+//     other formats;
+//   - statement.go parses the lines into a tree of statements;
+//   - director.go and the keyword tables, *_words.go, build the objects of one director; number.go, routes.go and
+//     tracking.go follow keepalived's rules for numbers, routes and trackers;
+//   - complete_*.go fills in the values that keepalived derives after parsing;
+//   - configuration.go and merge_*.go merge the objects of all directors into one configuration;
 //   - write.go and hcl.go write it.
 //
-// Whatever is not carried over leaves a Remark.
+// Anything that cannot be converted produces a Remark.
 //
-// It reads the files that it is given and those that they include. It knows no agent, kernel or network.
+// The package reads only the given files and their includes. It does not access an agent, the kernel or the network.
 package keepalived

@@ -1,6 +1,6 @@
-// Package link manages network interfaces and their addresses, and announces addresses to neighbours (gratuitous ARP,
-// unsolicited neighbour advertisements). Kernel does so by netlink and packet sockets, Memory only in memory.
+// Package link manages network interfaces and their addresses, and announces addresses with gratuitous ARP and
+// unsolicited neighbor advertisements. Kernel uses netlink and packet sockets, and Memory is an in-memory fake.
 //
-// It does not know what VRRP is, nor why an address is added or removed. It only removes addresses and interfaces that
-// a ledger or a mark in the kernel shows to be the agent's.
+// It knows nothing about VRRP, or why an address is added or removed. It removes only addresses and interfaces that a
+// ledger or a marker in the kernel identifies as the agent's.
 package link

@@ -1,9 +1,9 @@
-// Package store keeps the desired state of a director in a bbolt file. Each change is in one transaction, and what
-// Desired returns is what a restart will find. The same file has the ledgers: what the agent itself has put into the
-// kernel, so that it never removes anything else.
+// Package store persists a director's desired state in a bbolt file. Each change is atomic, and Desired returns only
+// what would survive a restart. The same file holds the ledgers, which record what the agent has added to the kernel so
+// that it never removes anything else.
 //
-// The package knows neither the API nor the kernel, and does not validate objects. It does check that the file is as it
-// was written: otherwise Open returns a DamagedError, and nothing is read from the file.
+// The package knows neither the API nor the kernel, and does not validate objects. It does verify the file's integrity:
+// if the file is corrupt, Open returns a DamagedError and reads nothing from it.
 package store
 
 import (

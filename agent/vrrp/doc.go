@@ -11,7 +11,7 @@
 //	machine_loop.go        another thread steps the state machines and sends adverts
 //	internal/election      the state machine of RFC 9568 §6.4, without clock, socket or goroutine
 //	virtual_router.go      carries out what the machine decided, and logs a change of state
-//	address_reconciler.go  puts the virtual addresses on interfaces, and announces them
+//	address_reconciler.go  adds the VIPs to interfaces, and announces them
 //
 // Configuration comes in through Engine.Set (engine.go, instances.go).
 //

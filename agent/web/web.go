@@ -1,7 +1,7 @@
-// Package web is the page that shows what the directors do: its files, and the stream that keeps it fresh.
+// Package web serves the cluster status page: its static files and its update stream.
 //
-// The page only reads. It knows the cluster as internal/spec describes it, and neither how the directors are asked nor who
-// may look.
+// The page is read-only. The package uses the types of internal/spec, and knows neither how directors are queried nor
+// how viewers are authenticated.
 package web
 
 import (

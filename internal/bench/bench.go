@@ -1,5 +1,5 @@
-// Package bench is what the commands of make bench have in common: how they begin and end, the table that they print,
-// and what they read of processes.
+// Package bench holds the code that the benchmark commands share: setup and teardown, result tables, and process
+// statistics.
 package bench
 
 import (

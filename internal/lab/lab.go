@@ -1,15 +1,15 @@
-// Package lab makes real networks for tests and for the demo: network namespaces as hosts, a bridge as their switch, and
-// keepalived as a peer. Where the running kernel has no IPVS, it starts a guest kernel that has it. That is user-mode
-// Linux: an ordinary process whose root file system is the host's.
+// Package lab builds real networks for tests and the demo: network namespaces as hosts, a bridge as their switch, and
+// keepalived as a peer. If the running kernel has no IPVS, it starts a user-mode Linux guest, which is an ordinary
+// process that uses the host's root file system.
 //
-// The package simulates nothing. It does not know what is tested in its networks, and imports no other part of this
-// project. It sends no packet from the namespace that the program was started in, and removes whatever it has set up.
+// The package simulates nothing. It does not know what is tested, and imports no product code. It sends no packets from
+// the namespace in which the program started, and removes everything that it sets up.
 //
-// A test package that needs such a network says so in its TestMain:
+// A test package declares its requirements in TestMain:
 //
 //	func TestMain(m *testing.M) { lab.Main(m, lab.NeedIPVS) }
 //
-// and each test starts its own, beside any other:
+// Each test then starts its own network, and can run in parallel with others:
 //
 //	n := lab.Start(t)
 //	client := n.Host(t, "client", "192.0.2.1/24")

@@ -1,4 +1,4 @@
-// Package newfile writes files that hold secrets and must survive a power cut. It knows nothing of their content.
+// Package newfile writes files that hold secrets and must survive a power failure. It does not interpret their content.
 package newfile
 
 import (

@@ -1,5 +1,5 @@
-// Package pemfile reads certificates and keys in PEM as people save them: with a byte-order mark, indented, with text
-// around the blocks, or with a chain in any order. Its errors say how to mend what it cannot read.
+// Package pemfile reads PEM certificates and keys leniently: it accepts a byte-order mark, indentation, text around the
+// blocks, and a chain in any order. Its errors explain how to fix a file that it cannot read.
 package pemfile
 
 import (

@@ -1,5 +1,5 @@
 // Package serving decides whether clients are served: whether a director can serve a service and is ready for a VIP,
-// and whether a service is served and redundant. The agent and the provider share these answers.
+// and whether a service is served and redundant. The agent and the provider share this logic.
 //
 // The package is pure. It reads snapshots, including those of older agents, and visits only the real servers of the
 // services in question.

@@ -1,7 +1,7 @@
-// Package soak exposes a pair of directors to random faults, and checks rules during the faults and afterwards. The faults
-// of a run are a schedule, a line of text that a person can read, write and run again.
+// Package soak injects random faults into a pair of directors, and checks invariants (rules) during and after the
+// faults. The faults of a run form a schedule, which is one line of text that can be edited and replayed.
 //
-// A fault is a file fault_NAME.go, a rule is a file rule_NAME.go. What is known to be broken is in known.go.
+// Each fault is in a file fault_NAME.go, and each rule in a file rule_NAME.go. known.go lists known failures.
 package soak
 
 import (

@@ -1,5 +1,5 @@
-// Package textfile reads text files that people write, whatever program has saved them. It knows nothing of what they
-// are about.
+// Package textfile reads text files regardless of the editor that saved them: with a byte-order mark, in UTF-16, or
+// with Windows line endings. It does not interpret their content.
 package textfile
 
 import (

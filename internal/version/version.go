@@ -1,4 +1,4 @@
-// Package version says which version a program has.
+// Package version determines a program's version.
 package version
 
 import (

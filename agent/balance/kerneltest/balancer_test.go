@@ -1,5 +1,5 @@
-// Package kerneltest holds agent/balance against the IPVS of a real kernel. It is a folder of its own
-// so that the tests that need no kernel run outside the guest, and under the race detector.
+// Package kerneltest tests agent/balance against the IPVS of a real kernel. It is a separate package so that the tests
+// that need no kernel can run outside the guest and under the race detector.
 package kerneltest
 
 import (

@@ -1,3 +1,3 @@
-// Package wiretest has routers (FRR and BIRD) hear of anycast addresses. Each director is a process on a host of its own,
-// with the kernel's routes and without its IPVS.
+// Package wiretest tests anycast announcements against FRR and BIRD. Each director is a process on its own host, with
+// real kernel routes but without IPVS.
 package wiretest

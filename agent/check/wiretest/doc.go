@@ -1,3 +1,3 @@
-// Package wiretest tests the probes of agent/check on real interfaces in network namespaces. It needs the right to
-// create those. The tests in agent/check run everywhere.
+// Package wiretest tests the probes of agent/check on real interfaces. It needs the privilege to create network
+// namespaces, which the tests in agent/check do not.
 package wiretest

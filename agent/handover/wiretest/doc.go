@@ -1,2 +1,2 @@
-// Package wiretest upgrades agents on a real network. keepalived and other agents on it must not notice anything.
+// Package wiretest upgrades agents on a real network, and checks that keepalived and other agents see no interruption.
 package wiretest

@@ -1,4 +1,4 @@
-// Package apitest checks that the answers of an agent's API are as its OpenAPI document says.
+// Package apitest validates the responses of an agent's API against its OpenAPI document.
 package apitest
 
 import (

@@ -1,5 +1,5 @@
-// Package housekeeping makes the agent's periodic jobs fall due together. Waking an idle Go process costs more than most
-// of these jobs do.
+// Package housekeeping aligns the agent's periodic jobs so that they share wakeups. Waking an idle Go process costs
+// more than most of these jobs do.
 package housekeeping
 
 import "time"

@@ -54,7 +54,7 @@ type rule struct {
 // directZone is the conntrack zone for the packets of direct services that follow the SYN.
 const directZone = 0x4c56
 
-// chains returns the chains that have rules. docs/decisions/nftables.md explains them.
+// chains returns the chains that have rules. docs/decisions/ipvs.md explains them.
 func (l layout) chains(f family) []chain {
 	const afterRaw, afterMangle, beforeIPVS, beforeSourceNAT = -290, -140, 90, 99
 	separate := chain{name: "separate", kind: nftables.ChainTypeFilter, hook: nftables.ChainHookPrerouting, priority: afterRaw}

@@ -1,6 +1,6 @@
 // Package ruleset keeps the agent's nftables tables for virtual servers: firewall marks for additional ports, source NAT,
 // and the rules that get direct-routed connections through a stateful firewall. It touches no other table, and knows
-// nothing of health or roles. docs/decisions/nftables.md has the design.
+// nothing of health or roles. docs/decisions/ipvs.md has the design.
 package ruleset
 
 import (

@@ -1,5 +1,5 @@
 // Package staging keeps the previous form of a virtual server in service during an edit that takes several writes. Its
-// functions are pure. docs/decisions/verified-writes.md has the design.
+// functions are pure. docs/decisions/applying-changes.md has the design.
 package staging
 
 import (

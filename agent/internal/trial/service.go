@@ -133,7 +133,7 @@ func (s *serviceWrite) empties() bool {
 		(s.stored.takesOut(all) || len(s.plan.Weights) > 0 && !s.plan.WritesServers())
 }
 
-// decide applies the rules of docs/decisions/verified-writes.md in order.
+// decide applies the rules of docs/decisions/applying-changes.md in order.
 func (v *Verifier) decide(ctx context.Context, s *serviceWrite) (outcome, error) {
 	name := s.stored.name
 	service, _ := s.stored.services()

@@ -1,5 +1,5 @@
 // Package trial verifies a write before it is stored, so that a mistake in a configuration costs no traffic.
-// docs/decisions/verified-writes.md has the design.
+// docs/decisions/applying-changes.md has the design.
 package trial
 
 import (

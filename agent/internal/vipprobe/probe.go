@@ -1,7 +1,7 @@
 // Package vipprobe sends a real server a packet for a VIP the way IPVS would, and waits for the response.
 //
 // It bypasses the director's IPVS and input firewall, and stores nothing in the kernel. It knows neither health nor the
-// director's role. See docs/decisions/vip-probes.md.
+// director's role. See docs/decisions/health-checks.md.
 package vipprobe
 
 import (

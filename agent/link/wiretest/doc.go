@@ -1,3 +1,3 @@
-// Package wiretest tests agent/link on real interfaces in network namespaces. It needs the right to create those. The
-// tests in agent/link run everywhere.
+// Package wiretest tests agent/link on real interfaces. It needs the privilege to create network namespaces, which the
+// tests in agent/link do not.
 package wiretest

@@ -1,4 +1,4 @@
-// Package wiretest tests agent/vrrp and agent/link on real interfaces in network namespaces. Each director is a process
-// of its own, so that it can be killed, and keepalived is a peer. It needs the right to create namespaces. The tests in
-// agent/vrrp run everywhere.
+// Package wiretest tests agent/vrrp and agent/link on real interfaces, with keepalived as a peer. Each director is a
+// separate process so that it can be killed. The package needs the privilege to create network namespaces, which the
+// tests in agent/vrrp do not.
 package wiretest

@@ -1,5 +1,5 @@
-// Package convertedtest compares what keepalived does with a keepalived.conf, and what agents do with the configuration
-// that lvs-agent convert makes of it. Both run on networks of their own that are alike, and the same happens to both.
+// Package convertedtest compares the behavior of keepalived with that of agents that run the output of lvs-agent
+// convert. Both run on identical, separate networks and go through the same events.
 package convertedtest
 
 import (

@@ -1,5 +1,5 @@
-// Package crashtest kills the agent at critical points, and fills or damages its disk. Afterwards every acknowledged
-// write must be there, any other write wholly or not at all, and the kernel must have what the disk has.
+// Package crashtest kills the agent at critical points, and fills or corrupts its disk. Afterward, every acknowledged
+// write must be present, any other write must be either complete or absent, and the kernel must match the disk.
 package crashtest
 
 import (

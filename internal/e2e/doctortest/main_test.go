@@ -1,4 +1,5 @@
-// Package doctortest makes each cause that lvs-agent doctor knows on a pair of directors, and has it found there.
+// Package doctortest reproduces each finding of lvs-agent doctor on a pair of directors, and checks that it is
+// reported.
 package doctortest
 
 import (

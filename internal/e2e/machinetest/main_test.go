@@ -1,5 +1,5 @@
-// Package machinetest tests agents on a machine whose wall clock or kernel modules change. These belong to the whole
-// machine, so the tests run in a guest of their own.
+// Package machinetest tests agents on a host whose wall clock or kernel modules change. These changes affect the whole
+// kernel, so the tests run in a dedicated guest.
 package machinetest
 
 import (

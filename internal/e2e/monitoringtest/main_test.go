@@ -1,5 +1,5 @@
-// Package monitoringtest has Prometheus watch a pair of directors, with the files of examples/monitoring and as the guide
-// "Metrics" says.
+// Package monitoringtest monitors a pair of directors with Prometheus, using the files in examples/monitoring as the
+// Metrics guide describes.
 package monitoringtest
 
 import (

@@ -1,5 +1,5 @@
 // Package pairtest tests the built agent on real directors: it kills processes, cuts links, and reads tables with
-// ipvsadm. Tests of a single part of the agent are beside that part.
+// ipvsadm. Tests of a single component are in that component's package.
 package pairtest
 
 import (

@@ -1,4 +1,4 @@
-// Package servicetest tests the agent as a systemd service on whole machines.
+// Package servicetest tests the agent as a systemd service on VMs.
 package servicetest
 
 import (

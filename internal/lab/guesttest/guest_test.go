@@ -1,5 +1,5 @@
-// Package guesttest boots guests. Its tests need no right that an ordinary user lacks, and cannot run in
-// a guest themselves, as those beside the code may.
+// Package guesttest tests booting guests. Its tests need no privileges and, unlike those of package lab, cannot run in
+// a guest themselves.
 package guesttest
 
 import (

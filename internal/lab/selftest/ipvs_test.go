@@ -1,5 +1,4 @@
-// Package selftest uses the lab as other packages do: its tests need IPVS, and run wherever go test
-// is called.
+// Package selftest uses the lab as other packages do: its tests need IPVS, and must run on any host.
 package selftest
 
 import (

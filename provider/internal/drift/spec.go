@@ -1,4 +1,4 @@
-// Package drift compares what a director has with what the state says, field by field.
+// Package drift compares a director's objects with the Terraform state, field by field.
 package drift
 
 import (

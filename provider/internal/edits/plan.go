@@ -1,5 +1,5 @@
 // Package edits finds the edits of a virtual server that span several resources of one plan, and announces them to the
-// directors. A director can then stage the first half instead of rejecting it: docs/decisions/verified-writes.md.
+// directors. A director can then stage the first half instead of rejecting it: docs/decisions/applying-changes.md.
 package edits
 
 import (

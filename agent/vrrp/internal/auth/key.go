@@ -1,5 +1,5 @@
 // Package auth signs and verifies adverts in the format of keepalived's auth_hmac, and detects replays. It has no clock
-// or socket, and does not allocate for an advert. See docs/decisions/advert-authentication.md.
+// or socket, and does not allocate for an advert. See docs/decisions/vrrp.md.
 package auth
 
 import (

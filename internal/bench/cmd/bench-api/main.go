@@ -1,10 +1,10 @@
-// Command bench-api measures the API of the active one of two directors, on a network of their own:
+// Command bench-api measures the API of the active director of a pair, on an isolated network:
 //
-//   - writes of single real servers, each answered when it is on disk and in the table
-//   - reads of an unchanged snapshot, compared with a net/http server that does nothing else
-//   - the adverts of the pair meanwhile, as they are on the wire
+//   - writes of single real servers, each acknowledged once it is on disk and in the table
+//   - reads of an unchanged snapshot, compared with a bare net/http server
+//   - the timing of the pair's adverts on the wire during both
 //
-// It prints tables that say which bounds are kept, and ends with exit status 1 if one is not.
+// It prints result tables, and exits with status 1 if a bound is missed.
 package main
 
 import (

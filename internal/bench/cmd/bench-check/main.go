@@ -2,8 +2,8 @@
 // descriptors and memory they leave behind, and how soon they find a dead server. In a guest with IPVS it also compares
 // their cost with keepalived's, and measures how soon a dead server is out of the table.
 //
-// It prints tables that say which bounds are kept, and ends with exit status 1 if one is not. All traffic stays in a
-// network namespace of its own.
+// It prints result tables, and exits with status 1 if a bound is missed. All traffic stays in a dedicated network
+// namespace.
 package main
 
 import (

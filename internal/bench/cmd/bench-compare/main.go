@@ -1,6 +1,6 @@
-// Command bench-compare tells whether a change made an agent slower. It builds the agent of another revision, has both
-// agents do the same work in turns, and prints how the figures of this one compare. It ends with exit status 1 if any got
-// worse beyond the noise.
+// Command bench-compare detects performance regressions. It builds the agent from another revision, runs the same
+// workload on both agents alternately, and prints the ratios. It exits with status 1 if a result is worse by more than
+// the noise.
 package main
 
 import (

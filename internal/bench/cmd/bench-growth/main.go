@@ -1,6 +1,6 @@
-// Command bench-growth measures how the cost of the agent's work grows with what it keeps: each part runs in three
-// sizes, on an agent whose data plane is in memory. Growth of order 1 costs ten times as much for ten times the work.
-// It prints tables, and ends with exit status 1 if a part grows faster than its bound.
+// Command bench-growth measures how the agent's work scales with the size of its state. Each part runs at three sizes,
+// on an agent with an in-memory data plane. Order 1 is linear growth. It prints result tables, and exits with status 1
+// if a part grows faster than its bound.
 package main
 
 import (

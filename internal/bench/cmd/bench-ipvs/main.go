@@ -1,6 +1,6 @@
 // Command bench-ipvs compares how fast package ipvs, ipvsadm and moby/ipvs read and write the same IPVS table, in one
-// run on one kernel, and how soon an agent that starts has filled it. If the running kernel has no IPVS, the command runs
-// itself in a guest. It prints tables that say which bounds are kept, and ends with exit status 1 if one is not.
+// run on one kernel, and measures how soon a starting agent has filled it. If the running kernel has no IPVS, the
+// command runs itself in a guest. It prints result tables, and exits with status 1 if a bound is missed.
 package main
 
 import (

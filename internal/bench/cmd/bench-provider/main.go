@@ -1,6 +1,6 @@
-// Command bench-provider measures the provider with the real terraform and two agents in memory. It compares a plan of
-// many real servers with the plan of an empty provider that has the same schema, and measures a very large group. It
-// prints tables that say which bounds are kept, and ends with exit status 1 if one is not.
+// Command bench-provider measures the provider with the real terraform binary and two in-memory agents. It compares a
+// plan of many real servers with that of an empty provider with the same schema, and measures a very large group. It
+// prints result tables, and exits with status 1 if a bound is missed.
 package main
 
 import (

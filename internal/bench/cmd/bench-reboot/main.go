@@ -1,5 +1,5 @@
-// Command bench-reboot measures what a reboot of a director costs its clients, on two machines with systemd, and compares
-// that with keepalived. It ends with exit status 1 if a bound is missed.
+// Command bench-reboot measures the impact of a director's reboot on clients, on two VMs with systemd, and compares it
+// with keepalived. It exits with status 1 if a bound is missed.
 package main
 
 import (

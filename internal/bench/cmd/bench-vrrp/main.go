@@ -1,6 +1,6 @@
-// Command bench-vrrp compares the agent's VRRP with keepalived's, and with FRR's where that is there: pairs of directors in
-// one run, each pair on a network of its own. A client and a packet capture measure all in the same way. It prints tables
-// that say which bounds are kept, and ends with exit status 1 if one is not.
+// Command bench-vrrp compares the agent's VRRP with keepalived's, and with FRR's if it is available. Each pair of
+// directors has its own network, and a client and a packet capture measure all pairs in the same way. It prints result
+// tables, and exits with status 1 if a bound is missed.
 package main
 
 import (

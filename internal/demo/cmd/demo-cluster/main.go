@@ -1,7 +1,7 @@
-// Command demo-cluster shows one address that three directors serve at the same time, behind a router that hears of it by
-// BGP (FRR), beside a VRRP pair of the same agents. Each director has a kernel of its own. The same things happen to both:
-// directors are taken out, upgraded, cut off and added, and a real server dies, while a client holds connections and makes
-// more. It ends with exit status 1 if the cluster breaks a connection that it should not.
+// Command demo-cluster demonstrates an anycast address on three directors behind a BGP router (FRR), alongside a VRRP
+// pair on the same agents. Each director has its own kernel. Both setups go through the same events while a client
+// holds connections and opens new ones: directors are drained, upgraded, disconnected and added, and a real server
+// fails. It exits with status 1 if the cluster breaks a connection that should have survived.
 package main
 
 import (

@@ -1,6 +1,5 @@
-// Command demo shows on a real kernel what the project is for: Terraform sets up a pair of directors, a client is
-// served through a failover, a plan names drift, and a destroy leaves nothing behind. It ends with exit status 1 if a
-// step does not do what it says.
+// Command demo demonstrates the project on a real kernel: Terraform sets up a pair of directors, a client is served
+// through a failover, a plan reports drift, and a destroy removes everything. It exits with status 1 if a step fails.
 package main
 
 import (

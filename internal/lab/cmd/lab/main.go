@@ -1,5 +1,5 @@
-// Command lab runs a command as root in a guest kernel that has IPVS, in the current folder, and exits with the command's
-// status. It is for people; tests find their kernel by lab.Main.
+// Command lab runs a command as root in a guest kernel that has IPVS, in the current directory, and exits with the
+// command's status. It is for interactive use; tests use lab.Main.
 //
 //	go run ./internal/lab/cmd/lab bash -c 'ipvsadm -A -t 192.0.2.100:80 -s mh && ipvsadm -Ln'
 package main

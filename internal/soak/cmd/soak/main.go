@@ -1,5 +1,5 @@
-// Command soak exposes a pair of directors to random faults, in a guest whose kernel has IPVS, and checks rules. If a rule
-// is broken, it looks for the shortest list of faults that still breaks it.
+// Command soak injects random faults into a pair of directors, in a guest kernel with IPVS, and checks invariants
+// (rules). If a rule is violated, it searches for the shortest fault sequence that reproduces the failure.
 //
 //	make soak SOAK='-duration 1h'
 //	make soak SOAK='-faults "0s d1 killed 2s; 1s rs1 dies 3s"'
