@@ -118,11 +118,11 @@ func (r routers) EndHold(name string) { r.engine.EndHold(name) }
 func asConflict(err error, name string) error {
 	switch {
 	case errors.Is(err, vrrp.ErrNobodyTookOver):
-		return &httpapi.Conflict{Reason: fmt.Sprintf("nobody took over from VRRP instance %q: no other router was heard, so it is active here again; see that another director has the instance and hears this one", name)}
+		return &httpapi.Conflict{Reason: fmt.Sprintf("no director took over VRRP instance %q: no adverts arrived from another router, so it is active here again; check that another director has the instance and receives this director's adverts", name)}
 	case errors.Is(err, vrrp.ErrActive):
 		return &httpapi.Conflict{Reason: fmt.Sprintf("VRRP instance %q is active here, so it cannot be held back: hold the others and change this director last", name)}
 	case errors.Is(err, vrrp.ErrNotRunning):
-		return &httpapi.Conflict{Reason: fmt.Sprintf("VRRP instance %q does not run yet, or not any more: try again", name)}
+		return &httpapi.Conflict{Reason: fmt.Sprintf("VRRP instance %q is not running: try again", name)}
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-// Package agent is the daemon on a director. It connects the parts, which do not know one another, and runs them.
+// Package agent is the daemon on a director. It wires up and runs the components, which do not import each other.
 //
 //	API -> store -> Apply -> vrrp -> link -> kernel
 //	                    \--> check --health--> vrrp, balance
@@ -273,7 +273,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	err = errors.Join(err, parts.Wait(), a.releaseKernel(ctx))
 	hooks.finish()
-	a.log.Info("director stopped", "name", a.config.Name)
+	a.log.Info("agent stopped", "name", a.config.Name)
 	return err
 }
 
@@ -281,7 +281,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 func (a *Agent) startedEvent() spec.Event {
 	started := spec.Event{Type: spec.EventAgentStarted, Name: a.config.Name}
 	if a.from != nil {
-		started.Reason = "it took over from an agent of version " + a.from.Version()
+		started.Reason = "took over from agent version " + a.from.Version()
 	}
 	return started
 }
@@ -295,11 +295,11 @@ func (a *Agent) start(ctx, working context.Context) error {
 	} else {
 		err := a.applyAll(func() error { return a.balancer.Sync(working) })
 		if err = errors.Join(err, a.settings.Sync(working)); err != nil {
-			a.log.Error("the stored state could not be applied as a whole; it will be tried again", "error", err)
+			a.log.Error("the stored state could not be fully applied; retrying", "error", err)
 		}
 	}
 	a.announcer.Begin()
-	a.log.Info("director is at work", "name", a.config.Name, "version", a.version, "dataplane", a.config.Dataplane,
+	a.log.Info("agent started", "name", a.config.Name, "version", a.version, "dataplane", a.config.Dataplane,
 		"revision", a.store.Desired().Revision)
 	return nil
 }

@@ -262,7 +262,7 @@ func TestInlineScript_IsRefusedUnlessTheConfigurationAllowsIt(t *testing.T) {
 			r := run(t, a)
 			for _, query := range []string{"?dry_run=true", ""} {
 				status, answer := r.call(t, http.MethodPut, "/v1/check-scripts/gateway"+query, `{"content":"#!/bin/sh\nexit 0\n"}`)
-				if allowed != (status < 300) || !allowed && !strings.Contains(answer, `{"pointer":"/content","detail":"this agent runs no script whose text is in Terraform: set scripts { allow_inline = true }`) {
+				if allowed != (status < 300) || !allowed && !strings.Contains(answer, `{"pointer":"/content","detail":"this agent does not allow inline scripts: set scripts { allow_inline = true }`) {
 					t.Errorf("%s answered %d: %s", query, status, answer)
 				}
 			}
@@ -289,7 +289,7 @@ func TestFailover_WithoutAnotherRouterIsAConflict(t *testing.T) {
 	r.put(t, "/v1/vrrp-instances/web", instance)
 	r.eventually(t, `"state":"active"`)
 	status, answer := r.call(t, http.MethodPost, path, "")
-	if status != http.StatusConflict || !strings.Contains(answer, `nobody took over from VRRP instance \"web\"`) {
+	if status != http.StatusConflict || !strings.Contains(answer, `no director took over VRRP instance \"web\"`) {
 		t.Errorf("answered %d %s, want 409 and that nobody took over", status, answer)
 	}
 	r.eventually(t, `"state":"active"`)
@@ -354,7 +354,7 @@ func TestUnixSocket_NeedsNoTokenAndIsClosedToOtherUsers(t *testing.T) {
 	if mode := info.Mode().Perm(); mode != 0o600 {
 		t.Errorf("the socket is mode %04o, want 0600", mode)
 	}
-	if _, err := New(c, "test", slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "listens there already") {
+	if _, err := New(c, "test", slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "already listening there") {
 		t.Errorf("a second agent on the socket: %v", err)
 	}
 }

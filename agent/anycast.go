@@ -119,7 +119,7 @@ func lastOf(name string, state spec.AnycastState, others []spec.ClusterDirector)
 	var why []string
 	for _, d := range others {
 		if d.Status == nil {
-			why = append(why, fmt.Sprintf("%s cannot be asked: %s", d.Name, d.Error))
+			why = append(why, fmt.Sprintf("%s cannot be queried: %s", d.Name, d.Error))
 			continue
 		}
 		is, has := d.Status.AnycastAddresses[name]
@@ -135,9 +135,9 @@ func lastOf(name string, state spec.AnycastState, others []spec.ClusterDirector)
 		}
 	}
 	if why == nil {
-		why = []string{"no other director is known here, which terraform apply or partners in agent.hcl would change"}
+		why = []string{"no other director is known here: run terraform apply, or set partners in agent.hcl"}
 	}
-	return fmt.Sprintf("no other director would serve anycast address %q as well as this one, so it keeps the address (%s); to withdraw it all the same, stop the agent",
+	return fmt.Sprintf("no other director would serve anycast address %q as well as this one, so it keeps the address (%s); to withdraw it anyway, stop the agent",
 		name, strings.Join(why, "; "))
 }
 

@@ -47,7 +47,7 @@ func TestLastOf_NamesWhatKeepsTheOthers(t *testing.T) {
 		"the other one is about to leave":     {spec.AnycastAdvertised, leaving, "d4 is failing over at the same time"},
 		"none serves yet":                     {spec.AnycastWithdrawn, others(spec.AnycastNoPeer), ""},
 		"both are a last resort":              {spec.AnycastLastResort, others(spec.AnycastLastResort), ""},
-		"the others are a last resort":        {spec.AnycastAdvertised, others(spec.AnycastLastResort), "(d2 cannot be asked: no answer; d3 does not have it; d4: last_resort, so)"},
+		"the others are a last resort":        {spec.AnycastAdvertised, others(spec.AnycastLastResort), "(d2 cannot be queried: no answer; d3 does not have it; d4: last_resort, so)"},
 		"no other one serves":                 {spec.AnycastLastResort, others(spec.AnycastWithdrawn), "d4: withdrawn, so"},
 		"no other one is known to exist":      {spec.AnycastAdvertised, nil, "no other director is known here"},
 	} {

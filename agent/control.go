@@ -44,7 +44,7 @@ func (a *Agent) openControl() {
 	}
 	l, err := a.sockets.open("control", "unix://"+filepath.Join(a.config.StateDir, controlFile))
 	if err != nil {
-		a.log.Warn("lvs-agent upgrade will not find this agent; SIGUSR2 has it upgraded", "error", err)
+		a.log.Warn("lvs-agent upgrade will not find this agent; send SIGUSR2 to upgrade it", "error", err)
 		return
 	}
 	a.control = l.(*net.UnixListener)
@@ -65,7 +65,7 @@ func (a *Agent) listenForCommands(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			a.log.Warn("commands on this machine are answered no more", "error", err)
+			a.log.Warn("the control socket no longer accepts commands", "error", err)
 			return
 		}
 		answering.Go(func() {
@@ -92,7 +92,7 @@ func AskToUpgrade(ctx context.Context, c config.Config) (Upgraded, error) {
 	var dialer net.Dialer
 	conn, err := dialer.DialContext(ctx, "unix", path)
 	if err != nil {
-		return Upgraded{}, fmt.Errorf("reach the agent that runs: %w: is one running, and are you root or its user?", err)
+		return Upgraded{}, fmt.Errorf("connect to the running agent: %w: is one running, and are you root or its user?", err)
 	}
 	defer func() { _ = conn.Close() }()
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
@@ -106,7 +106,7 @@ func AskToUpgrade(ctx context.Context, c config.Config) (Upgraded, error) {
 	case ctx.Err() != nil:
 		return came, context.Cause(ctx)
 	case err != nil:
-		return came, fmt.Errorf("ask the agent that runs: it ended without an answer (%w): see its log", err)
+		return came, fmt.Errorf("the running agent closed the connection without a response (%w): see its log", err)
 	case came.Error != "":
 		return came, errors.New(came.Error)
 	case !came.Final:
@@ -122,7 +122,7 @@ const finalTimeout = time.Minute
 func awaitFinal(ctx context.Context, came *Upgraded) error {
 	for deadline := time.Now().Add(finalTimeout); !errors.Is(syscall.Kill(came.PID, 0), syscall.ESRCH); {
 		if time.Now().After(deadline) {
-			return fmt.Errorf("lvs-agent %s has taken over as process %d, but systemctl stop would kill it and leave its addresses behind: run lvs-agent upgrade once more", came.Version, came.PID)
+			return fmt.Errorf("lvs-agent %s has taken over as process %d, but systemctl stop would kill it and leave its addresses behind: run lvs-agent upgrade again", came.Version, came.PID)
 		}
 		if !sleep(ctx, 50*time.Millisecond) {
 			return context.Cause(ctx)

@@ -125,11 +125,11 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 	}
 	interfaces, err := link.NewKernel(ledgers)
 	if err != nil {
-		return dataplane{}, fmt.Errorf("open the machine's network interfaces: %w", err)
+		return dataplane{}, fmt.Errorf("open the host's network interfaces: %w", err)
 	}
 	timestamps, err := openTimestamps(c)
 	if err != nil {
-		log.Warn("an agent that is killed and comes back begins as backup", "error", err)
+		log.Warn("if the agent is killed, it will restart as backup", "error", err)
 	}
 	balancing := openIPVS()
 	settings, err := settingsOfMachine(balancing.settings)

@@ -30,7 +30,7 @@ func (a *Agent) openState() (err error) {
 	a.store, err = store.Open(statePath(a.config))
 	if err == nil {
 		for _, warning := range a.store.Warnings() {
-			a.log.Error("the state's file was not as an agent leaves it", "reason", warning)
+			a.log.Error("the state file was modified or damaged", "reason", warning)
 		}
 		return nil
 	}
@@ -41,7 +41,7 @@ func (a *Agent) openState() (err error) {
 	if err := damaged.SetAside(); err != nil {
 		return err
 	}
-	a.log.Error("the director is degraded: it leaves the kernel as it is, takes part in no election and accepts no change", "error", damaged)
+	a.log.Error("the director is degraded: it leaves the kernel unchanged, stays out of elections and rejects changes", "error", damaged)
 	a.store = store.NewDegraded(damaged)
 	return nil
 }
@@ -96,7 +96,7 @@ func RestoreEmpty(c config.Config) (before string, err error) {
 
 func keepsState(c config.Config) error {
 	if c.Dataplane == config.DataplaneMemory {
-		return fmt.Errorf("dataplane is %q: such an agent keeps nothing", c.Dataplane)
+		return fmt.Errorf("dataplane is %q: the agent stores no state", c.Dataplane)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ func (a *Agent) openEvents() {
 	revision, err := a.store.ReserveEventRevisions()
 	if err != nil {
 		// That is no reason to stop: only a reader who missed events may not notice it after a kill.
-		a.log.Error("if this agent is killed, the next one gives its events the same numbers again", "error", err)
+		a.log.Error("if this agent is killed, the next one will reuse its event revisions", "error", err)
 	}
 	a.events = event.New(event.Capacity, revision)
 	a.store.OnStored(func(d spec.Desired, changes []spec.Change) { a.events.Publish(specChanges(d, changes)...) })

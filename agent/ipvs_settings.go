@@ -28,7 +28,7 @@ func (s settingsOf) endsConnections() bool {
 func settingsOfMachine(kernel ipvssettings.IPVS) (settingsOf, error) {
 	identity, err := ipvssettings.LocalMachine{}.Identity()
 	if err != nil {
-		return settingsOf{}, fmt.Errorf("find out which boot of this machine it is: %w", err)
+		return settingsOf{}, fmt.Errorf("read the boot ID of this host: %w", err)
 	}
 	return settingsOf{ipvs: kernel, machine: ipvssettings.LocalMachine{}, identity: identity}, nil
 }

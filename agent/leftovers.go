@@ -30,7 +30,7 @@ type Leftovers struct {
 // OpenLeftovers opens the state folder. It fails while an agent runs on it.
 func OpenLeftovers(c config.Config, log *slog.Logger) (*Leftovers, error) {
 	if c.Dataplane == config.DataplaneMemory {
-		return nil, errors.New("dataplane is \"memory\": such an agent leaves nothing behind")
+		return nil, errors.New(`dataplane is "memory": the agent leaves nothing to release`)
 	}
 	s, err := store.Open(statePath(c))
 	if err != nil {
@@ -38,7 +38,7 @@ func OpenLeftovers(c config.Config, log *slog.Logger) (*Leftovers, error) {
 	}
 	links, err := link.NewKernel(linkLedgers(s))
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open the machine's network interfaces: %w", err), s.Close())
+		return nil, errors.Join(fmt.Errorf("open the host's network interfaces: %w", err), s.Close())
 	}
 	return &Leftovers{config: c, store: s, links: links, table: ipvs.NewKernel(ipvs.KernelConfig{}), log: log}, nil
 }

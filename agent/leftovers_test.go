@@ -18,14 +18,14 @@ func TestOpenLeftovers_FailsWhileAnAgentRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := OpenLeftovers(c, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "is an lvs-agent running already?") {
+	if _, err := OpenLeftovers(c, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "is an lvs-agent already running?") {
 		t.Errorf("error %v", err)
 	}
 	if err := held.Close(); err != nil {
 		t.Fatal(err)
 	}
 	c.Dataplane = config.DataplaneMemory
-	if _, err := OpenLeftovers(c, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "leaves nothing behind") {
+	if _, err := OpenLeftovers(c, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "leaves nothing to release") {
 		t.Errorf("error %v", err)
 	}
 }

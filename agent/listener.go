@@ -169,7 +169,7 @@ func (l *listener) run(ctx context.Context) {
 		}
 		if err.Error() != logged {
 			logged = err.Error()
-			l.log.Error("a listener is closed; VRRP and IPVS go on, and it is tried again every second", "listener", l.purpose, "address", l.address, "error", err)
+			l.log.Error("a listener is closed; VRRP and IPVS keep running, and the agent retries every second", "listener", l.purpose, "address", l.address, "error", err)
 		}
 		l.failed(err)
 		if !sleep(ctx, listenRetry) {

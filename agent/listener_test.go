@@ -52,7 +52,7 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 			}
 			l.address = "unix://" + path
 			return other.Close
-		}, "listens there already"},
+		}, "already listening there"},
 		"the port is in use": {func(t *testing.T, l *listener) func() error {
 			other, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {

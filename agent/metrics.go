@@ -48,8 +48,8 @@ func newCounters(c *check.Checker, e *vrrp.Engine, desired func() spec.Desired, 
 		writes:      prometheus.NewDesc(metricWrites, "Writes to the kernel that changed its IPVS table, the IPVS settings or the agent's nftables rules.", nil, nil),
 		drift:       prometheus.NewDesc(metricDrift, "Fields of the IPVS table, the IPVS settings or the agent's nftables rules that another program changed.", []string{"field"}, nil),
 		failures:    prometheus.NewDesc(metricFailures, "Failed attempts to write the IPVS table, the IPVS settings or the agent's nftables rules.", nil, nil),
-		lateness:    prometheus.NewDesc(metricLateness, "How much later than due adverts left.", nil, nil),
-		address: prometheus.NewDesc(metricAddress, "1, with a virtual address that the active director of the instance has.",
+		lateness:    prometheus.NewDesc(metricLateness, "Delay between the scheduled and actual send time of adverts.", nil, nil),
+		address: prometheus.NewDesc(metricAddress, "Always 1. The labels identify a VIP of the VRRP instance.",
 			[]string{"instance", "address", "interface", "virtual_router_id"}, nil),
 	}
 }
@@ -111,14 +111,14 @@ type checkCounters struct {
 func newCheckCounters(c *check.Checker) checkCounters {
 	return checkCounters{
 		checker:  c,
-		rounds:   prometheus.NewDesc(metricRounds, "Rounds of checks that ended, equal checks of one address counted once.", nil, nil),
-		skipped:  prometheus.NewDesc(metricSkipped, "Rounds left out because the one before was not over in time.", nil, nil),
-		stuck:    prometheus.NewDesc(metricStuck, "Rounds that did not end at their timeout.", nil, nil),
-		local:    prometheus.NewDesc(metricLocalErrors, "Rounds that could not run for lack of a resource on the director.", nil, nil),
-		underWay: prometheus.NewDesc(metricUnderWay, "Rounds that go on now.", nil, nil),
-		limit:    prometheus.NewDesc(metricRoundsLimit, "How many rounds may go on at once, by the limit of open files.", nil, nil),
-		series:   prometheus.NewDesc(metricSeries, "Checks, equal ones of one address counted once.", nil, nil),
-		lateness: prometheus.NewDesc(metricCheckLateness, "How much later than due rounds began, in parts of their interval.", nil, nil),
+		rounds:   prometheus.NewDesc(metricRounds, "Completed check rounds. Identical checks of one address count once.", nil, nil),
+		skipped:  prometheus.NewDesc(metricSkipped, "Check rounds skipped because the previous round was still running.", nil, nil),
+		stuck:    prometheus.NewDesc(metricStuck, "Check rounds that kept running past their timeout.", nil, nil),
+		local:    prometheus.NewDesc(metricLocalErrors, "Check rounds that could not run because the director lacked a resource.", nil, nil),
+		underWay: prometheus.NewDesc(metricUnderWay, "Check rounds in progress.", nil, nil),
+		limit:    prometheus.NewDesc(metricRoundsLimit, "Maximum number of concurrent check rounds, derived from the open file limit.", nil, nil),
+		series:   prometheus.NewDesc(metricSeries, "Number of distinct checks. Identical checks of one address count once.", nil, nil),
+		lateness: prometheus.NewDesc(metricCheckLateness, "Start delay of check rounds, as a fraction of their interval.", nil, nil),
 	}
 }
 

@@ -373,7 +373,7 @@ func TestPageShowsWhatHappens(t *testing.T) {
 	if err := directors[0].engine.Failover(t.Context(), "frontend"); err != nil {
 		t.Fatal(err)
 	}
-	p.says("#addresses", "lb1 handed over on request")
+	p.says("#addresses", "lb1 was failed over manually")
 	t.Logf("the failover is shown %d ms after it was asked for", time.Since(begun).Milliseconds())
 	p.says("#events", "frontend: backup -> active")
 	p.scheme("dark")
@@ -461,9 +461,9 @@ func TestPageLetsInWhoHasAToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := open(t, &shown{Agent: a, api: api})
-	p.says("#refusal", "This director asks for a token.")
+	p.says("#refusal", "This director requires a token.")
 	p.do("type a wrong token", chromedp.KeyEvent("another-secret\r"))
-	p.says("#refusal", "the token is not known here")
+	p.says("#refusal", "the token is unknown")
 	p.do("type the token", chromedp.KeyEvent("a-secret-for-tests\r"))
 	p.says("#here", "<b>x</b>-\ufffdmoc.live\ufffd-abc")
 	p.resize(390, 844)
@@ -474,7 +474,7 @@ func TestPageLetsInWhoHasAToken(t *testing.T) {
 		t.Errorf("the token is kept: %s", kept)
 	}
 	p.do("load it again", chromedp.Reload())
-	p.says("#refusal", "This director asks for a token.")
+	p.says("#refusal", "This director requires a token.")
 }
 
 func clickOn(selector string) chromedp.Action[chromedp.Void] { return chromedp.Click(selector) }

@@ -49,7 +49,7 @@ func (p *partners) Told() spec.Partners {
 	if p.last.Load() == nil {
 		entries, err := p.told.Entries()
 		if err != nil {
-			p.agent.log.Error("what Terraform has said of the other directors cannot be read", "error", err)
+			p.agent.log.Error("cannot read the stored endpoints of the other directors", "error", err)
 		}
 		p.last.CompareAndSwap(nil, &entries)
 	}

@@ -133,7 +133,7 @@ func TestNoDirectorIsSoughtOnItsPartnersLoopback(t *testing.T) {
 	public.Listen = "192.0.2.11:8443"
 	a.reloaded.Store(&public)
 	for _, endpoint := range []string{"http://127.0.0.1:18443", "unix:///run/tunnel.sock", "https://localhost:18443"} {
-		if _, err := a.partners.open("d2", endpoint); err == nil || !strings.Contains(err.Error(), "give this director its address") {
+		if _, err := a.partners.open("d2", endpoint); err == nil || !strings.Contains(err.Error(), "set its address on this director") {
 			t.Errorf("%s: %v", endpoint, err)
 		}
 	}

@@ -64,9 +64,9 @@ func explainDenied(err error, user string) error {
 	case closed == "":
 		return fmt.Errorf("%w: the service runs as %s: chown %[2]s: %s", err, user, denied.Path)
 	case strings.HasPrefix(denied.Path, own+"/"):
-		return fmt.Errorf("%w: the service runs as %s, who may not enter %s: chmod 755 %[3]s", err, user, closed)
+		return fmt.Errorf("%w: the service runs as %s, which cannot access %s: chmod 755 %[3]s", err, user, closed)
 	}
-	return fmt.Errorf("%w: the service may not enter %s: put the file into %s", err, closed, own)
+	return fmt.Errorf("%w: the service cannot access %s: put the file in %s", err, closed, own)
 }
 
 func checkReadable(path string) error {
@@ -140,8 +140,8 @@ func OpenToAll(c config.Config) string {
 	if unix || c.Dataplane == config.DataplaneMemory || c.Auth != nil || c.TLS != nil && c.TLS.ClientCAFile != "" {
 		return ""
 	}
-	return fmt.Sprintf("listen: every user of this machine may change the director at %s: add auth { token_file = "+
-		"\"/etc/lvs-agent/tokens\" }, or listen on unix:///run/lvs-agent/agent.sock", c.Listen)
+	return fmt.Sprintf("listen: every user of this host can change the director at %s: add auth { token_file = "+
+		`"/etc/lvs-agent/tokens" }, or listen on unix:///run/lvs-agent/agent.sock`, c.Listen)
 }
 
 // UncertifiedAddress returns a warning if the server certificate names IP addresses, but not the one in listen.

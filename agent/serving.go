@@ -50,7 +50,7 @@ func (a *Agent) hookWarnings() (all spec.Warnings) {
 	for _, id := range slices.Sorted(maps.Keys(hooks)) {
 		if reason := hooks[id].Reason; reason != "" {
 			all = append(all, spec.Warning{Code: spec.WarningHookFails, Object: spec.Subject{Name: id},
-				Message: "hook " + id + " failed the last time: " + reason})
+				Message: "hook " + id + " failed on its last attempt: " + reason})
 		}
 	}
 	return all
@@ -68,7 +68,7 @@ var (
 		"1 while the service is served and a second director is ready for it. Absent while that is unknown or does not apply.",
 		[]string{"virtual_server"}, nil)
 	problemsMetric = prometheus.NewDesc("lvs_serving_problems",
-		"Services or directors that have the problem, as this director sees the cluster.", []string{"code"}, nil)
+		"Number of services or directors with this problem, as seen from this director.", []string{"code"}, nil)
 )
 
 // collectTimeout keeps a stalled agent from blocking its other metrics.

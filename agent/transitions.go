@@ -42,9 +42,9 @@ func transition(e spec.Event) (message string, level slog.Level, details []slog.
 		}
 		return "state changed", level, details
 	case spec.EventFailoverBegun:
-		return "failover has begun", level, nil
+		return "failover started", level, nil
 	case spec.EventFailoverEnded:
-		return "failover has ended", level, nil
+		return "failover ended", level, nil
 	case spec.EventFailOpenBegun:
 		return "failing open", slog.LevelWarn, nil
 	case spec.EventFailOpenEnded:
@@ -54,12 +54,12 @@ func transition(e spec.Event) (message string, level slog.Level, details []slog.
 	case spec.EventBackupsEnded:
 		return "backup servers no longer in use", level, nil
 	case spec.EventDrainBegun:
-		return "drain has begun", level, []slog.Attr{slog.String("drain", string(e.Drain.Kind))}
+		return "drain started", level, []slog.Attr{slog.String("drain", string(e.Drain.Kind))}
 	case spec.EventDrainEnded:
-		return "drain has ended", level, []slog.Attr{slog.String("drain", string(e.Drain.Kind)),
+		return "drain ended", level, []slog.Attr{slog.String("drain", string(e.Drain.Kind)),
 			slog.Duration("took", max(0, time.Since(e.Drain.Since)).Round(time.Millisecond))}
 	case spec.EventLost:
-		return "transitions are missing here", slog.LevelWarn, nil
+		return "some transitions were not logged", slog.LevelWarn, nil
 	}
 	return "", level, nil
 }

@@ -44,13 +44,13 @@ func TestEachTransitionIsALineWithTheSameKeys(t *testing.T) {
 			Reason: "removed", Drain: removal},
 	)
 	want := `level=INFO msg="state changed" instance=web from=backup to=active priority=150 active_router=192.0.2.11
-level=INFO msg="failover has begun" instance=web
+level=INFO msg="failover started" instance=web
 level=WARN msg="state changed" virtual_server=web from=up to=down
 level=WARN msg="state changed" virtual_server=web real_server=192.0.2.21:80 from=healthy to=unhealthy reason="connection refused"
 level=INFO msg="state changed" check_script=gateway from=failing to=passing
 level=WARN msg="state changed" anycast_address=web from=advertised to=no_peer
 level=INFO msg="state changed" bgp_peer=router to=established
-level=INFO msg="drain has ended" virtual_server=web real_server=192.0.2.21:80 drain=removal took=0s reason=removed
+level=INFO msg="drain ended" virtual_server=web real_server=192.0.2.21:80 drain=removal took=0s reason=removed
 `
 	if diff := cmp.Diff(want, got.String()); diff != "" {
 		t.Errorf("log (-want +got):\n%s", diff)

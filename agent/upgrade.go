@@ -31,7 +31,7 @@ const endTimeout = 5 * time.Second
 // takeBackRetry is the time between attempts to open the state again.
 const takeBackRetry = time.Second
 
-var errNothingToHandOver = errors.New("dataplane is \"memory\": such an agent keeps nothing that another could go on with: stop it and start the other")
+var errNothingToHandOver = errors.New(`dataplane is "memory": the agent has no state to hand over: stop it and start the new one`)
 
 // ErrHandedOver is returned by Run when another process has taken over.
 var ErrHandedOver = errors.New("another agent has taken over")
@@ -72,9 +72,9 @@ func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) {
 	case a.config.Dataplane == config.DataplaneMemory:
 		return Upgraded{}, errNothingToHandOver
 	case a.store.Degraded() != nil:
-		return Upgraded{}, fmt.Errorf("there is no state that another agent could go on with: %w", a.store.Degraded())
+		return Upgraded{}, fmt.Errorf("there is no state to hand over: %w", a.store.Degraded())
 	case a.program == nil:
-		return Upgraded{}, errors.New("nobody said what is to take this agent's place")
+		return Upgraded{}, errors.New("no program is configured to replace this agent")
 	}
 	outcome := make(chan error, 1)
 	result := &Upgraded{}
@@ -104,13 +104,13 @@ func (a *Agent) handOverAgain(ctx context.Context) {
 			return
 		}
 	}
-	a.log.Info("handing over once more: the agent before this one started it as its own child, and systemd does not wait for such a process when it stops the service")
+	a.log.Info("handing over again: the previous agent started this one as its child, and systemd does not wait for such a process when it stops the service")
 	for range handOverAgainAttempts {
 		if _, err := a.Upgrade(ctx); err == nil || !sleep(ctx, handOverAgainRetry) {
 			return
 		}
 	}
-	a.log.Warn("systemctl stop would kill this agent and leave its addresses behind: run lvs-agent upgrade once more")
+	a.log.Warn("systemctl stop would kill this agent and leave its addresses behind: run lvs-agent upgrade again")
 }
 
 // sleep returns false when the context ends before the time is over.
@@ -131,7 +131,7 @@ func (a *Agent) awaitUpgrade(ctx context.Context) *upgrade {
 		case <-ctx.Done():
 			return nil
 		case u := <-a.upgrades:
-			a.log.Info("a new agent is started in this one's place", "program", a.program.Path)
+			a.log.Info("starting a new agent to replace this one", "program", a.program.Path)
 			next, err := a.startNext(ctx)
 			if err != nil {
 				a.upgradeFailed(u, err)
@@ -157,7 +157,7 @@ func (a *Agent) startNext(ctx context.Context) (*handover.Successor, error) {
 
 // upgradeFailed tells whoever asked for the upgrade that this agent goes on.
 func (a *Agent) upgradeFailed(u upgrade, err error) {
-	err = fmt.Errorf("%w: the agent that ran goes on", err)
+	err = fmt.Errorf("%w: the old agent keeps running", err)
 	a.log.Error("the upgrade failed", "error", err)
 	u.outcome <- err
 }
@@ -245,11 +245,11 @@ func (a *Agent) endParts(parts *errgroup.Group) {
 	select {
 	case err := <-ended:
 		if err != nil {
-			a.log.Warn("the agent that ran did not end well", "error", err)
+			a.log.Warn("shutdown of the old agent failed", "error", err)
 		}
-		a.log.Info("the agent that ran has gone", "name", a.config.Name)
+		a.log.Info("the old agent has stopped", "name", a.config.Name)
 	case <-time.After(endTimeout):
-		a.log.Warn("the agent that ran is ended although parts of it go on")
+		a.log.Warn("the old agent is exiting although some of its components have not stopped")
 	}
 }
 
@@ -262,7 +262,7 @@ func (a *Agent) takeBack(ctx context.Context) {
 			a.balancer.Trigger() // the new agent may have begun to change the table
 			return
 		}
-		a.log.Error("the state cannot be taken back yet; nothing can be changed until then", "error", err)
+		a.log.Error("the state cannot be reopened yet; changes are rejected until then", "error", err)
 		select {
 		case <-ctx.Done():
 			return

@@ -20,11 +20,11 @@ func NewSuccessor(
 	defer func() {
 		if err != nil {
 			from.Refuse(err)
-			err = fmt.Errorf("take over from the agent that runs: %w", errors.Join(err, a.Close(), from.Close()))
+			err = fmt.Errorf("take over from the running agent: %w", errors.Join(err, a.Close(), from.Close()))
 		}
 	}()
 	if c.Dataplane == config.DataplaneMemory || from.StatePath() != statePath(c) {
-		return nil, fmt.Errorf("its state is %s, and the one of this agent's configuration is another (dataplane %q, state_dir %q): restart it to change them", from.StatePath(), c.Dataplane, c.StateDir)
+		return nil, fmt.Errorf("its state is %s, but this agent is configured with a different one (dataplane %q, state_dir %q): restart it to change them", from.StatePath(), c.Dataplane, c.StateDir)
 	}
 	if err := a.openListeners(); err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (a *Agent) takeOver(ctx, working context.Context) error {
 	defer stop()
 	err := errors.Join(a.applyAll(func() error { return a.balancer.Resync(working) }), a.settings.Resync(working))
 	if err != nil {
-		a.log.Error("the stored state could not be applied as a whole; it will be tried again", "error", err)
+		a.log.Error("the stored state could not be fully applied; retrying", "error", err)
 	}
 	select {
 	case <-a.awaiting:
@@ -84,7 +84,7 @@ func (a *Agent) takeOver(ctx, working context.Context) error {
 	a.sockets.setUnlinkOnClose(true)
 	var before history
 	if err := errors.Join(unheard, a.from.Await(context.WithoutCancel(ctx), handover.Rest, &before)); err != nil {
-		a.log.Warn("what happened before is not known: readers of events have to begin anew", "error", err)
+		a.log.Warn("earlier events are not available: event clients must resynchronize", "error", err)
 	} else {
 		a.events.Restore(before.Events, before.Revision)
 		a.hooks.ContinueAfter(before.Hooks)

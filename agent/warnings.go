@@ -118,13 +118,13 @@ func (a *Agent) caKeyWarnings() spec.Warnings {
 	if unix.Access(key, unix.R_OK) != nil {
 		return nil
 	}
-	fix := "keep it on another machine"
+	fix := "keep it on another host"
 	if os.Geteuid() != 0 {
 		fix = "chown root: " + key + ", or " + fix
 	}
 	return spec.Warnings{{
 		Code: spec.WarningCAKeyReadable, Object: spec.Subject{Name: key}, Fix: fix,
-		Message: fmt.Sprintf("the agent can read %s: whoever took it over could sign certificates for all directors", key),
+		Message: fmt.Sprintf("the agent can read %s: an attacker who compromised the agent could sign certificates for all directors", key),
 	}}
 }
 

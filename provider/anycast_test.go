@@ -86,7 +86,7 @@ func TestSessionsAreChangedOneAfterAnother(t *testing.T) {
 func TestServiceThatDirectorsWouldDisagreeAboutIsRefusedAtPlan(t *testing.T) {
 	t.Parallel()
 	config := providerBlock(newDirectors(t, "d1", "d2")) + strings.Replace(anycastConfig, `"dr"`, `"nat"`, 1)
-	wantRefusal(t, config, `another director may get the next packet of a connection to anycast address "web", and could not`)
+	wantRefusal(t, config, `another director may receive the next packet of a connection to anycast address "web", and could not`)
 }
 
 // A director that joins has no address yet, and the others go on announcing theirs.

@@ -98,7 +98,7 @@ func TestScriptContentIsSetChangedAndRemoved(t *testing.T) {
 func TestScriptContentThatADirectorForbidsIsAnErrorAtPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	const why = "this agent runs no script whose text is in Terraform"
+	const why = "this agent does not allow inline scripts"
 	directors["d2"].setRefusal(spec.FieldError{Pointer: "/content", Detail: why})
 	config := replaceOnce(t, goodScript, `command  = ["/scripts/ping"]`, `content = "#!/bin/sh\nexit 0"`)
 	wantRefusal(t, providerBlock(directors)+config, "On d2: "+why)

@@ -24,7 +24,7 @@ func TestCreateThatFailsAnywhereLeavesNothing(t *testing.T) {
 	eachKind(t, func(t *testing.T, o objectCase, d1, d2 *testDirector, block string) {
 		d2.setFault(hangUpOnWrites)
 		runSteps(t,
-			resource.TestStep{Config: block + o.config, ExpectError: errorWith("On d2: no answer from")},
+			resource.TestStep{Config: block + o.config, ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{
 				PreConfig: func() {
 					if o.desired(d1) != nil || len(d1.takeRequests("DELETE")) == 0 {
@@ -46,7 +46,7 @@ func TestUpdateThatFailsOnOneDirectorIsFinishedByTheNext(t *testing.T) {
 		runSteps(t,
 			resource.TestStep{Config: block + o.config},
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUpOnWrites) }, Config: update,
-				ExpectError: errorWith("On d2: no answer from")},
+				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{
 				PreConfig: func() {
 					if diff := cmp.Diff(drift.JSONTree(o.updated), drift.JSONTree(o.desired(d1))); diff != "" {
@@ -81,7 +81,7 @@ func TestUnreachableDirectorStopsAnApplyBeforeAnyWrite(t *testing.T) {
 				d2.setFault(nil)
 			}, Config: block + o.config},
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUp); d1.takeRequests("") }, Config: update,
-				ExpectError: errorWith("On d2: no answer from")},
+				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{PreConfig: func() {
 				if puts := d1.takeRequests("PUT"); len(puts) != 0 {
 					t.Errorf("d1 was written to all the same: %q", puts)
@@ -151,7 +151,7 @@ func TestWrongTokenIsAnErrorAtPlan(t *testing.T) {
 			w.WriteHeader(http.StatusUnauthorized)
 			return true
 		})
-		wantRefusal(t, block+o.config, "On d2: it refused the token: set token (or LVS_TOKEN)")
+		wantRefusal(t, block+o.config, "On d2: it rejected the token: set token (or LVS_TOKEN)")
 	})
 }
 
@@ -165,7 +165,7 @@ func TestDirectorThatAnswersGarbageChangesNothing(t *testing.T) {
 		runSteps(t,
 			resource.TestStep{Config: block + o.config},
 			resource.TestStep{PreConfig: func() { d2.setFault(garbage) }, Config: block + o.config,
-				ExpectError: errorWith("On d2: the answer is not that of lvs-agent")},
+				ExpectError: errorWith("On d2: the response is not from lvs-agent")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: block + o.config,
 				ConfigPlanChecks: noChanges()},
 		)

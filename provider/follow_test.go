@@ -117,8 +117,8 @@ resource "lvs_real_server" "test" {
 		t.Errorf("the first plan does not say it once, of d1:\n%s", output)
 	}
 	w.must(t, "apply", "-auto-approve")
-	directors["d1"].setServiceWarning("some connections go in a circle")
-	if output := plan("dr", ""); !strings.Contains(output, "some connections go in a circle.") {
+	directors["d1"].setServiceWarning("some of them loop")
+	if output := plan("dr", ""); !strings.Contains(output, "some of them loop.") {
 		t.Errorf("a later plan does not say it:\n%s", output)
 	}
 }

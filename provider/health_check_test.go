@@ -87,38 +87,37 @@ func TestInvalidHealthCheckIsAnErrorAtItsAttribute(t *testing.T) {
 	t.Parallel()
 	for check, want := range map[string]string{
 		`dns = { name = "a b" }`:                                    `health_check.dns.name: "a b" is not a domain name`,
-		`dns = { name = "a.example", type = "ANY" }`:                `health_check.dns.type: "ANY" is not known`,
-		`dns = { name = "a.example", expected_answers = ["mail"] }`: `health_check.dns.expected_answers[0]: "mail" is not the data of a record of type A`,
-		`dns = { name = "a.example", protocol = "sctp" }`:           `health_check.dns.protocol: "sctp" is not known`,
+		`dns = { name = "a.example", type = "ANY" }`:                `health_check.dns.type: "ANY" is not supported`,
+		`dns = { name = "a.example", expected_answers = ["mail"] }`: `health_check.dns.expected_answers[0]: "mail" is not valid data for a record of type A`,
+		`dns = { name = "a.example", protocol = "sctp" }`:           `health_check.dns.protocol: "sctp" is not supported`,
 		`grpc = { tls = { ca_cert_pem = "ca" } }`: "health_check.grpc.tls.ca_cert_pem: there " +
 			"is no certificate in it",
-		`smtp = { starttls = {}, tls = {} }`: "health_check.smtp.starttls: TLS begins " +
-			"with the connection or after EHLO, not twice",
-		`smtp = { hello = "a b" }`: `health_check.smtp.hello: "a b" is not a name`,
-		`udp = {}`: "the health check udp speaks udp, and the " +
-			"service's port is tcp: give the check a port of its own",
-		`udp = { send_hex = "abc" }`: `health_check.udp.send_hex: "abc" is not bytes in hexadecimal digits`,
+		`smtp = { starttls = {}, tls = {} }`: "health_check.smtp.starttls: TLS starts either with the connection or after EHLO",
+		`smtp = { hello = "a b" }`:           `health_check.smtp.hello: "a b" is not a valid name`,
+		`udp = {}`: "the health check udp uses udp, and the " +
+			"service's port is tcp: set a separate port on the check",
+		`udp = { send_hex = "abc" }`: `health_check.udp.send_hex: "abc" is not hexadecimal with two digits`,
 		`udp = { expect = "a", expect_hex = "61" }`: "health_check.udp.expect_hex: a datagram " +
-			"is given as text or as bytes, not twice",
+			"is either text or hexadecimal",
 		`ping = { address = "224.0.0.1" }`: "health_check.ping.address: 224.0.0.1 is " +
-			"not the address of one machine",
+			"not a host address",
 		`tcp = {}, source = "eth 0"`: `health_check.source: "eth 0" is neither an address nor the name of a network interface`,
-		`tcp = {}, source = "2001:db8::11"`: "from 2001:db8::11 the health check tcp " +
-			"cannot go to 192.0.2.21, which is IPv4",
+		`tcp = {}, source = "2001:db8::11"`: "from source 2001:db8::11, the health check tcp " +
+			"cannot reach 192.0.2.21, which is IPv4",
 		`tcp = {}, firewall_mark = -1`: "health_check.firewall_mark: -1 is " +
 			"out of range",
-		`http = { version = "3" }`:                                                                         `health_check.http.version: "3" is not known: use one of 1.1, 2`,
+		`http = { version = "3" }`:                                                                         `health_check.http.version: "3" is not supported: use one of 1.1, 2`,
 		`http = { expected_json = { "status" = "up" } }`:                                                   `health_check.http.expected_json["status"]: "status" is not a JSON pointer (RFC 6901)`,
 		`http = { additional_requests = [{}, { path = "b" }] }`:                                            `health_check.http.additional_requests[1].path: "b" is not a path`,
-		`http = { basic_auth = { username = "a" } }`:                                                       "health_check.http.basic_auth.password_wo: a password is needed",
-		`http = { basic_auth = { username = "a:b", password_wo = "c" } }`:                                  `health_check.http.basic_auth.username: "a:b" is not the name of a user`,
-		`http = { basic_auth = { username = "a", password_wo = "c" }, headers = { authorization = "b" } }`: "health_check.http.basic_auth: the header authorization says who asks, too",
-		`http = { tls = { client_cert_pem = "c" } }`:                                                       "health_check.http.tls.client_key_pem_wo: the certificate's key is needed",
-		`grpc = { tls = { client_key_pem_wo = "c" } }`:                                                     "health_check.grpc.tls.client_cert_pem: there is a key without its certificate",
-		`smtp = { tls = { client_cert_pem = "c", client_key_pem_wo = "s3cret" } }`:                         "health_check.smtp.tls.client_cert_pem: it and its key cannot be used: the certificate: there is no certificate in it",
+		`http = { basic_auth = { username = "a" } }`:                                                       "health_check.http.basic_auth.password_wo: a password is required",
+		`http = { basic_auth = { username = "a:b", password_wo = "c" } }`:                                  `health_check.http.basic_auth.username: "a:b" is not a valid user name`,
+		`http = { basic_auth = { username = "a", password_wo = "c" }, headers = { authorization = "b" } }`: "health_check.http.basic_auth: the header authorization also sets credentials",
+		`http = { tls = { client_cert_pem = "c" } }`:                                                       "health_check.http.tls.client_key_pem_wo: the certificate's key is required",
+		`grpc = { tls = { client_key_pem_wo = "c" } }`:                                                     "health_check.grpc.tls.client_cert_pem: the key has no certificate",
+		`smtp = { tls = { client_cert_pem = "c", client_key_pem_wo = "s3cret" } }`:                         "health_check.smtp.tls.client_cert_pem: the certificate and its key cannot be used: the certificate: there is no certificate in it",
 		`interval = "1s", timeout = "2s", ping = {}`:                                                       "health_check.timeout: 2s is not shorter than the interval of 1s: use less",
 		`interval = "1s", timeout = "1s", ping = {}`:                                                       "health_check.timeout: 1s is not shorter than the interval of 1s: use less",
-		`tcp = {}, dns = { name = "a.example", expected_rcode = "WRONG" }`:                                 `health_check.dns.expected_rcode: "WRONG" is not known`,
+		`tcp = {}, dns = { name = "a.example", expected_rcode = "WRONG" }`:                                 `health_check.dns.expected_rcode: "WRONG" is not supported`,
 	} {
 		t.Run(check, func(t *testing.T) {
 			t.Parallel()

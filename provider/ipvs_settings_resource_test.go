@@ -166,7 +166,7 @@ resource "lvs_real_server" "test" {
   port           = 80
 }
 `
-	const why = "is of another family than its virtual server: the kernel has no connection sync beside such servers"
+	const why = "has a different address family than its virtual server: the kernel does not support connection sync with such servers"
 	service := func(more string) string {
 		return `
 resource "lvs_virtual_server" "test" {

@@ -56,7 +56,7 @@ func TestDestroyWithADirectorDownIsFinishedByTheNext(t *testing.T) {
 		runSteps(t,
 			resource.TestStep{Config: block + o.config},
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUpOnWrites) }, Config: block,
-				ExpectError: errorWith("On d2: no answer from")},
+				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{
 				PreConfig: func() {
 					if o.desired(d1) != nil {
@@ -102,7 +102,7 @@ func TestDirectorThatDiesAfterPreflightIsAnErrorWithOnUnreachableWarn(t *testing
 		update := block + strings.Replace(o.config, o.update[0], o.update[1], 1)
 		runSteps(t,
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUpOnWrites) }, Config: block + o.config,
-				ExpectError: errorWith("On d2: no answer from")},
+				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{PreConfig: func() {
 				if o.desired(d1) != nil {
 					t.Error("what was made on d1 is still there")
@@ -110,7 +110,7 @@ func TestDirectorThatDiesAfterPreflightIsAnErrorWithOnUnreachableWarn(t *testing
 				d2.setFault(nil)
 			}, Config: block + o.config},
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUpOnWrites) }, Config: update,
-				ExpectError: errorWith("On d2: no answer from")},
+				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update, ConfigPlanChecks: planChecks(
 				valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, placement.InSync},
 				valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, placement.Drifted},
@@ -133,7 +133,7 @@ func TestDirectorThatAnswersAWriteWithGarbageIsFinishedByTheNext(t *testing.T) {
 		update := block + strings.Replace(o.config, o.update[0], o.update[1], 1)
 		runSteps(t,
 			resource.TestStep{PreConfig: func() { d2.setFault(garbage) }, Config: block + o.config,
-				ExpectError: errorWith("On d2: the answer is not that of lvs-agent")},
+				ExpectError: errorWith("On d2: the response is not from lvs-agent")},
 			resource.TestStep{PreConfig: func() {
 				if o.desired(d1) != nil {
 					t.Error("what was made on d1 is still there")
@@ -141,7 +141,7 @@ func TestDirectorThatAnswersAWriteWithGarbageIsFinishedByTheNext(t *testing.T) {
 				d2.setFault(nil)
 			}, Config: block + o.config},
 			resource.TestStep{PreConfig: func() { d2.setFault(garbage) }, Config: update,
-				ExpectError: errorWith("On d2: the answer is not that of lvs-agent")},
+				ExpectError: errorWith("On d2: the response is not from lvs-agent")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update,
 				ConfigPlanChecks: planChecks(valueBeforePlan{o.address, []string{"director_status", "d2", "state"},
 					placement.Drifted})},

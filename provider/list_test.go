@@ -81,7 +81,7 @@ func TestObjectsOfAllDirectorsAreListed(t *testing.T) {
 			}
 			directors["d2"].setFault(hangUp)
 			if _, _, complaints = newRPC(t, directors).query(resource, 0); !strings.Contains(complaints,
-				"On d2: no answer") {
+				"On d2: no response") {
 				t.Errorf("with a director down it said %q", complaints)
 			}
 		})

@@ -85,13 +85,13 @@ func TestInvalidHooksAreErrorsAtTheirAttribute(t *testing.T) {
 	for name, test := range map[string]struct{ more, want string }{
 		"nothing to do": {`notify = { a = {} }`, `notify["a"]: a hook needs a command or a webhook`},
 		"style of a service": {hookOfAProgram,
-			`notify["old"].style: keepalived gives arguments to the scripts of VRRP instances alone`},
+			`notify["old"].style: keepalived passes arguments only to the scripts of VRRP instances`},
 		"state of others": {`notify = { a = { command = ["/s/a"], states = ["active"] } }`,
-			`notify["a"].states: "active" is not known: use one of up, down, healthy, unhealthy`},
+			`notify["a"].states: "active" is not supported: use one of up, down, healthy, unhealthy`},
 		"a secret too short": {`notify = { a = { webhook = { url = "https://a", secret_wo = "short" } } }`,
 			`notify["a"].webhook.secret_wo: it has 5 bytes: use at least 24`},
 		"a URL that is none": {`notify = { a = { webhook = { url = "a" } } }`,
-			`notify["a"].webhook.url: "a" is not the URL of a web server`},
+			`notify["a"].webhook.url: "a" is not an HTTP or HTTPS URL`},
 		"a path that is none": {`notify = { a = { command = ["a"] } }`,
 			`notify["a"].command[0]: "a" is not an absolute path`},
 	} {

@@ -27,12 +27,12 @@ func TestInvalidProviderBlockIsAnError(t *testing.T) {
 		`endpoint = "http://192.0.2.11:80"`: "http:// is for " +
 			"loopback only, use https://192.0.2.11:80",
 		`directors = { d1 = { endpoint = "http://192.0.2.11:80" } }`:       "http:// is for loopback only",
-		`directors = { "D 1" = { endpoint = "https://192.0.2.11:8443" } }`: `"D 1" is not a name`,
+		`directors = { "D 1" = { endpoint = "https://192.0.2.11:8443" } }`: `"D 1" is not a valid name`,
 		`directors = { d1 = {} }`: `"endpoint" is required`,
 		"endpoint = \"https://192.0.2.11:8443\"\n  on_unreachable = \"ignore\"":     `Use "error" or "warn"`,
 		"endpoint = \"https://192.0.2.11:8443\"\n  ca_cert_file = \"/nonexistent\"": "ca_cert_file (LVS_CA_CERT_FILE): open /nonexistent",
 		"endpoint = \"https://192.0.2.11:8443\"\n  ca_cert_pem = \"no PEM\"":        "ca_cert_pem): there is no certificate in it",
-		"endpoint = \"https://192.0.2.11:8443\"\n  client_key_pem = \"no PEM\"":     "come together",
+		"endpoint = \"https://192.0.2.11:8443\"\n  client_key_pem = \"no PEM\"":     "must be set together",
 		"endpoint = \"https://192.0.2.11:8443\"\n  ca_cert_file = \"a\"\n  ca_cert_pem = \"b\"": "ca_cert_file and " +
 			"ca_cert_pem are both set",
 	} {
@@ -153,7 +153,7 @@ func TestInvalidEnvironmentIsAnError(t *testing.T) {
 		`LVS_ADOPT_EXISTING is "maybe": use true or false`:              {"LVS_ADOPT_EXISTING", "maybe"},
 		"LVS_CA_CERT_FILE and LVS_CA_CERT_PEM are both set":             {"LVS_CA_CERT_FILE", "a", "LVS_CA_CERT_PEM", "b"},
 		`LVS_DIRECTORS: "https://192.0.2.11:8443" is not NAME=ENDPOINT`: {"LVS_DIRECTORS", "https://192.0.2.11:8443"},
-		`LVS_DIRECTORS: "d 1" is not a name`:                            {"LVS_DIRECTORS", "d 1=https://192.0.2.11:8443"},
+		`LVS_DIRECTORS: "d 1" is not a valid name`:                      {"LVS_DIRECTORS", "d 1=https://192.0.2.11:8443"},
 		"LVS_DIRECTORS names d1 twice":                                  {"LVS_DIRECTORS", "d1=https://a:1,d1=https://b:1"},
 		"director d1: \"192.0.2.11\" does not begin with https://":      {"LVS_DIRECTORS", "d1=192.0.2.11"},
 	} {

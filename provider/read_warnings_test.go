@@ -62,7 +62,7 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 			d.change(spec.KindVirtualServer, "web", persistent)
 			d.change(spec.KindRealServer, "web/192.0.2.21:80", realServerOf(1))
 			rest(d)
-		}, "gets no new connections, except from clients that persistence brings back, unless the sysctl " +
+		}, "gets no new connections, except from returning persistent clients, unless the sysctl " +
 			"expire_quiescent_template is set: run lvs-agent drain --undo"},
 		"server at work": {"lvs_real_server", "web/192.0.2.21:80", func(d *testDirector) {
 			web(d)

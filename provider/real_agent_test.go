@@ -158,7 +158,7 @@ func TestProviderWorksWithRealAgents(t *testing.T) {
 			),
 		},
 		resource.TestStep{PreConfig: func() { d2.stop() }, Config: config,
-			ExpectError: errorWith("there is no such socket: is lvs-agent running")},
+			ExpectError: errorWith("the socket does not exist: is lvs-agent running")},
 		// The state was in memory only, so the restarted director is empty and gets everything again.
 		resource.TestStep{
 			PreConfig:        func() { d2.start(t) },
@@ -179,7 +179,7 @@ func TestProviderWorksWithRealAgents(t *testing.T) {
 func TestRealAgentRefusesAWrongToken(t *testing.T) {
 	t.Parallel()
 	_, _, block := agents(t)
-	wantRefusal(t, replaceOnce(t, block, agentToken, "another")+everything, "On d1: it refused the token: set token "+
+	wantRefusal(t, replaceOnce(t, block, agentToken, "another")+everything, "On d1: it rejected the token: set token "+
 		"(or LVS_TOKEN)")
 }
 
@@ -197,7 +197,7 @@ func TestRealAgentRefusesWritesOfATokenThatMayOnlyRead(t *testing.T) {
 	runSteps(t,
 		resource.TestStep{Config: block + goodScript, PlanOnly: true, ExpectNonEmptyPlan: true},
 		resource.TestStep{Config: block + goodScript,
-			ExpectError: errorWith("On d1: the token may not do that: use one with the write scope")},
+			ExpectError: errorWith("On d1: the token is not permitted to do that: use one with the write scope")},
 		resource.TestStep{Config: block + `data "lvs_directors" "all" {}`}, // which its scope allows
 	)
 }
@@ -211,7 +211,7 @@ func TestRealAgentWithACertificateOfAnotherCAIsNotTrusted(t *testing.T) {
 		t.Fatal(err)
 	}
 	right := regexp.MustCompile(`ca_cert_file = "[^"]*"`)
-	const untrusted = "its certificate is signed by an authority that is not trusted here: set ca_cert_file to the " +
+	const untrusted = "its certificate is signed by an untrusted CA: set ca_cert_file to the " +
 		"CA of the agents"
 	for _, wrong := range []string{fmt.Sprintf("ca_cert_file = %q", file), "ca_cert_file = null"} {
 		wantRefusal(t, right.ReplaceAllString(block, wrong)+goodScript, untrusted)

@@ -199,7 +199,7 @@ resource "terraform_data" "weight" {
 		resource.TestStep{PreConfig: applied, Config: config, ConfigPlanChecks: noChanges()},
 		resource.TestStep{
 			Config:      strings.Replace(config, "= 7", `= "heavy"`, 1),
-			ExpectError: errorWith(`servers["192.0.2.21:80"].weight: a string is not right here: give a whole number`),
+			ExpectError: errorWith(`servers["192.0.2.21:80"].weight: a string is not allowed here: use a whole number`),
 		},
 	)
 }
@@ -310,8 +310,8 @@ func TestInvalidServerOfAGroupIsAnErrorAtItsAttribute(t *testing.T) {
 	t.Parallel()
 	for servers, want := range map[string]string{
 		`"192.0.2.21:80" = { weigth = 1 }`:       `servers["192.0.2.21:80"]: there is no attribute "weigth": use backup, description,`,
-		`"192.0.2.21:80" = { weight = "heavy" }`: `servers["192.0.2.21:80"].weight: a string is not right here: give a whole number`,
-		`"192.0.2.21:80" = 1`:                    `servers["192.0.2.21:80"]: this number is not right here: give an object`,
+		`"192.0.2.21:80" = { weight = "heavy" }`: `servers["192.0.2.21:80"].weight: a string is not allowed here: use a whole number`,
+		`"192.0.2.21:80" = 1`:                    `servers["192.0.2.21:80"]: this number is not allowed here: use an object`,
 		`"192.0.2.21/80" = {}`:                   `servers["192.0.2.21/80"]`,
 		`"192.0.2.21:80" = { health_check = { http = { expected_status = ["abc"] } } }`: `servers["192.0.2.21:80"].health_check.http.expected_status[0]`,
 		`"192.0.2.21:80" = { weight = 70000 }`:                                          `servers["192.0.2.21:80"].weight: 70000 is out of range`,
@@ -338,7 +338,7 @@ func TestInvalidListElementInAGroupIsAnErrorAtItsIndex(t *testing.T) {
 		check(
 			`expected_status = [terraform_data.late.output, "700"]`): `servers["192.0.2.21:80"].health_check.http.expected_status[1]: 700 is not a range of status codes`,
 		check(
-			`expected_status = ["204", null]`): `servers["192.0.2.21:80"].health_check.http.expected_status[1]: null is no value`,
+			`expected_status = ["204", null]`): `servers["192.0.2.21:80"].health_check.http.expected_status[1]: null is not allowed`,
 		check(
 			`additional_requests = [terraform_data.late.output, { path = terraform_data.late.output }, { path = "a" }]`): `servers["192.0.2.21:80"].health_check.http.additional_requests[2].path`,
 	} {

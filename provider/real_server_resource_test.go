@@ -28,7 +28,7 @@ func TestServerThatConflictsWithItsPlannedServiceIsAnErrorAtPlan(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ good, bad, want string }{
 		"another port":   {`port           = 80`, `port = 8080`, `forwarding_method "dr" keeps the port: use 80`},
-		"another family": {`"192.0.2.21"`, `"2001:db8::21"`, "is not IPv4, as the service is"},
+		"another family": {`"192.0.2.21"`, `"2001:db8::21"`, "is not IPv4 like the service"},
 		"no way to quiesce": {`forwarding_method = "dr"`, `forwarding_method = "dr"
   scheduler = "sh"
 }
@@ -36,7 +36,7 @@ resource "lvs_real_server" "other" {
   virtual_server = lvs_virtual_server.test.name
   address        = "192.0.2.22"
   port           = 80
-  on_failure     = "quiesce"`, `"quiesce" would not keep clients away`},
+  on_failure     = "quiesce"`, `"quiesce" would not keep clients off a failed server`},
 		"on more directors": {`forwarding_method = "dr"`, `forwarding_method = "dr"` + "\n  directors = [\"d1\"]",
 			`virtual server "web" is not on d2: set directors = lvs_virtual_server.`},
 	} {

@@ -81,23 +81,21 @@ resource "lvs_vrrp_instance" "test" {
   auth_pass_wo      = SECRET
   auth_pass_wo_version = VERSION
   members           = { d1 = { priority = 15FALL }, d2 = {} }
-}`, "s3cret", "On d2: this director has no auth_pass_wo that it could keep: give auth_pass_wo.",
+}`, "s3cret", "On d2: this director has no stored auth_pass_wo to keep: set auth_pass_wo.",
 			func(d spec.Desired) spec.Secret { return d.VRRPInstances["web"].AuthPass },
 		},
 		"key of a webhook": {
 			serviceWith(`quorum = { weight = FALL }
   notify = { a = { webhook = { url = "https://hooks.example.com", secret_wo = SECRET, secret_wo_version = VERSION } } }`), signature,
-			`On d2: notify["a"].webhook.secret_wo: this director has no secret_wo that it could keep: give secret_wo.`,
+			`On d2: notify["a"].webhook.secret_wo: this director has no stored secret_wo to keep: set secret_wo.`,
 			func(d spec.Desired) spec.Secret { return d.VirtualServers["web"].Notify["a"].Webhook.Secret },
 		},
 		"password of a virtual server's check": {
-			serviceWith(basic), "s3cret", "On d2: health_check.http.basic_auth.password_wo: a password is needed, " +
-				"and there is none to keep: give it",
+			serviceWith(basic), "s3cret", "On d2: health_check.http.basic_auth.password_wo: a password is required, because none is stored",
 			func(d spec.Desired) spec.Secret { return password(service(d)) },
 		},
 		"password of a real server's check": {
-			ofServer + basic + "\n}", "s3cret", "On d2: health_check.http.basic_auth.password_wo: a password is " +
-				"needed, and there is none to keep: give it",
+			ofServer + basic + "\n}", "s3cret", "On d2: health_check.http.basic_auth.password_wo: a password is required, because none is stored",
 			func(d spec.Desired) spec.Secret {
 				for _, server := range d.RealServers.All() {
 					return password(server.HealthCheck)
@@ -108,8 +106,7 @@ resource "lvs_vrrp_instance" "test" {
 		"key of a client certificate": {
 			serviceWith(of(fmt.Sprintf("tls = { client_cert_pem = %q, client_key_pem_wo = SECRET, "+
 				"client_key_pem_wo_version = VERSION }", certificate))), string(key),
-			"On d2: health_check.http.tls.client_key_pem_wo: the certificate's key is needed, and there is none to " +
-				"keep: give it",
+			"On d2: health_check.http.tls.client_key_pem_wo: the certificate's key is required, because none is stored",
 			func(d spec.Desired) spec.Secret { return service(d).HTTP.TLS.ClientKeyPEM },
 		},
 	} {

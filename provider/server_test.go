@@ -45,8 +45,8 @@ func TestEachErrorNamesItsAttribute(t *testing.T) {
 		return service(map[string]any{"address": "192.0.2.100", "port": 80, "health_check": check})
 	}
 	for want, config := range map[string]map[string]any{
-		"port | port: a port is needed":             service(map[string]any{"address": "192.0.2.100"}),
-		"family | family: a value is needed":        service(map[string]any{"firewall_mark": 5}),
+		"port | port: a port is required":           service(map[string]any{"address": "192.0.2.100"}),
+		"family | family: a value is required":      service(map[string]any{"firewall_mark": 5}),
 		"health_check | health_check.tcp.port: 999": inHealthCheck(map[string]any{"tcp": map[string]any{"port": 99999}}),
 		"health_check | health_check.interval: ":    inHealthCheck(map[string]any{"tcp": map[string]any{}, "interval": "2"}),
 		"health_check | health_check.tcp.address: ": inHealthCheck(map[string]any{"tcp": map[string]any{"address": "rs1"}}),

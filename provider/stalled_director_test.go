@@ -51,13 +51,13 @@ resource "lvs_check_script" "all" {
 			runCase(t, providerFactories{"lvs": soon}, []resource.TestStep{
 				{
 					PreConfig: func() { d2.setFault(stalls) }, Config: providerBlock(directors) + config,
-					ExpectError: errorWith("On d2: no answer from " + d2.url + ": it did not answer in time: is " +
+					ExpectError: errorWith("On d2: no response from " + d2.url + ": it did not respond in time: is " +
 						"the director up"),
 				},
 				{PreConfig: func() { few(); d2.setFault(nil) }, Config: providerBlock(directors) + config},
 				{
 					PreConfig: func() { d2.setFault(stalls) }, Config: providerBlock(directors) + config,
-					ExpectError: errorWith("On d2: no answer from " + d2.url + ": it did not answer in time: is " +
+					ExpectError: errorWith("On d2: no response from " + d2.url + ": it did not respond in time: is " +
 						"the director up"),
 				},
 				// It is waited for once, and not for each object.

@@ -49,7 +49,7 @@ func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
 			},
 			resource.TestStep{Config: config, ConfigPlanChecks: noChanges()},
 			resource.TestStep{PreConfig: func() { d2.setFault(stallOnWrites) }, Config: update,
-				ExpectError: errorWith("On d2: no answer from")},
+				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{
 				PreConfig: func() { d2.setFault(nil) }, Config: update,
 				ConfigPlanChecks: planChecks(valueBeforePlan{o.address, []string{"director_status", "d2", "state"},

@@ -56,7 +56,7 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	for _, test := range []struct{ config, good, bad, line, want string }{
-		{goodInstance, `"web"`, `"Web!"`, "name", `"Web!" is not a name`},
+		{goodInstance, `"web"`, `"Web!"`, "name", `"Web!" is not a valid name`},
 		{goodInstance, `51`, `256`, "virtual_router_id", "256 is out of range: use 1 to 255"},
 		{goodInstance, `51`, `0`, "virtual_router_id", "0 is out of range: use 1 to 255"},
 		{goodInstance, `priority = 150`, `priority = 256`, "members", "On d1: members[\"d1\"].priority: 256 is out " +
@@ -67,17 +67,17 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 		{goodInstance, `"1s"`, `"1s"
   preempt_delay = "1h"`, "preempt_delay", "1h0m0s is out of range: use 0s to 16m40s"},
 		{goodInstance, `"eth0"`, `"eth 0"`, "interface", `"eth 0" is not the name of a network interface`},
-		{goodInstance, `"eth0"`, `null`, "interface", "an interface is needed"},
+		{goodInstance, `"eth0"`, `null`, "interface", "an interface is required"},
 		{goodInstance, `"1s"`, `"1s500"`, "advertisement_interval", "time: missing unit in duration"},
 		{goodInstance, `"1s"`, `"41s"`, "advertisement_interval", "41s is out of range: use 10ms to 40.95s"},
 		{goodInstance, `"1s"`, `"15ms"`, "advertisement_interval", "15ms is not a multiple of 10ms"},
-		{goodInstance, `["192.0.2.100/24"]`, `[]`, "virtual_addresses", "at least one virtual address is needed"},
+		{goodInstance, `["192.0.2.100/24"]`, `[]`, "virtual_addresses", "at least one virtual address is required"},
 		{goodInstance, `"192.0.2.100/24"`, `"192.0.2.100"`, "virtual_addresses",
 			`"192.0.2.100" is not an address with a prefix length: write 192.0.2.100/24`},
 		{goodInstance, `"192.0.2.100/24"`, `"192.0.2.300/24"`, "virtual_addresses", "is not an address with a " +
 			"prefix length"},
 		{goodInstance, `"192.0.2.100/24"`, `"192.0.2.100/24", "192.0.2.100/32"`, "virtual_addresses",
-			"stands in the list twice"},
+			"is listed twice"},
 		{goodInstance, `"192.0.2.100/24"`, `"224.0.0.18/24"`, "virtual_addresses", "use a unicast address"},
 		{goodInstance, `-60`, `-254`, "track_scripts", "-254 is out of range: use -253 to 253"},
 		{goodInstance, `members  `, `priority = 100
@@ -93,7 +93,7 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 			`On d2: connection_sync.interfaces["d2"]: "eth/2" is not the name of a network interface`},
 		{goodSettings, `d2 = "eth2"`, `d9 = "eth2"`, "connection_sync",
 			`"d9" is not a director of the provider: use one of d1, d2`},
-		{goodSettings, `"web"`, `"We b"`, "connection_sync", `"We b" is not a name`},
+		{goodSettings, `"web"`, `"We b"`, "connection_sync", `"We b" is not a valid name`},
 		{goodSettings, `= 7`, `= 256`, "connection_sync", "256 is out of range: use 0 to 255"},
 		{goodSettings, `= 7`, "= 7\n    group = \"192.0.2.1\"", "connection_sync",
 			"192.0.2.1 is not a multicast address"},
@@ -101,19 +101,19 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 		{goodSettings, `= 7`, "= 7\n    ttl = 256", "connection_sync", "256 is out of range: use 1 to 255"},
 		{goodSettings, `1400`, `1000`, "connection_sync", "1000 is out of range: use 1024 to 65487"},
 		{goodSettings, `"3600s"`, `"500ms"`, "timeouts", "timeouts.tcp: 500ms is out of range: use 1s to 576h0m0s"},
-		{goodSettings, `"3600s"`, `"1500ms"`, "timeouts", "timeouts.tcp: 1.5s is not a number of whole seconds"},
+		{goodSettings, `"3600s"`, `"1500ms"`, "timeouts", "timeouts.tcp: 1.5s is not a whole number of seconds"},
 		{goodSettings, `"3600s"`, `"soon"`, "timeouts", "invalid duration"},
 		{goodSettings, `conntrack     = false`, `conn_reuse_mode = 4`, "sysctls", "sysctls.conn_reuse_mode: 4 is out of " +
 			"range: use 0 to 3"},
 
 		{goodService, `"192.0.2.100"`, `"192.0.2.100/24"`, "address", "Invalid IP Address"},
 		{goodService, `"192.0.2.100"`, `"0.0.0.0"`, "address", "use a unicast address"},
-		{goodService, `80`, `0`, "port", "a port is needed: use 1 to 65535"},
+		{goodService, `80`, `0`, "port", "a port is required: use 1 to 65535"},
 		{goodService, `80`, `65536`, "port", "65536 is out of range: use 1 to 65535"},
 		{goodService, `80`, `80.5`, "port", "is not an integer"},
-		{goodService, `"tcp"`, `"icmp"`, "protocol", `"icmp" is not known: use one of tcp, udp, sctp`},
-		{goodService, `"wrr"`, `"wrrr"`, "scheduler", `"wrrr" is not known: use one of rr, wrr`},
-		{goodService, `"dr"`, `"masq"`, "forwarding_method", `"masq" is not known: use one of nat, dr, tunnel`},
+		{goodService, `"tcp"`, `"icmp"`, "protocol", `"icmp" is not supported: use one of tcp, udp, sctp`},
+		{goodService, `"wrr"`, `"wrrr"`, "scheduler", `"wrrr" is not supported: use one of rr, wrr`},
+		{goodService, `"dr"`, `"masq"`, "forwarding_method", `"masq" is not supported: use one of nat, dr, tunnel`},
 		{goodService, `"1s"`, `"3s"`, "timeout", "3s is not shorter than the interval of 2s"},
 		{goodService, `"1s"`, `"soon"`, "timeout", "invalid duration"},
 		{goodService, `rise     = 1`, `rise = 0`, "rise", "0 is out of range: use 1 to 255"},
@@ -122,16 +122,15 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 		{goodService, `"/healthz"`, `"healthz"`, "http", "is not a path: begin with '/'"},
 		{goodService, `"200-299"`, `"200-999"`, "http", "is not a range of status codes"},
 		{goodService, `"200-299"]`, `"200-299"], port = 0`, "http", "0 is out of range: use 1 to 65535"},
-		{goodService, `"200-299"]`, `"200-299"], method = "get"`, "http", `"get" is not known: use one of GET, HEAD`},
+		{goodService, `"200-299"]`, `"200-299"], method = "get"`, "http", `"get" is not supported: use one of GET, HEAD`},
 		{goodService, `"200-299"]`, `"200-299"], expected_match = "a("`, "http", "missing closing )"},
-		{goodService, `"200-299"]`, `"200-299"], headers = { Host = "a" }`, "http", "the Host header has a field of " +
-			"its own: use host"},
+		{goodService, `"200-299"]`, `"200-299"], headers = { Host = "a" }`, "http", "the Host header has its own field: use host"},
 		{goodService, `"200-299"]`, `"200-299"], tls = { ca_cert_pem = "ca" }`, "http",
 			"there is no certificate in it"},
 		{goodService, `"200-299"`, `"ok"`, "http", "is not a range of status codes"},
 		{goodService, `http     = { path = "/healthz", expected_status = ["200-299"] }
-    script   = { name = "gateway" }`, ``, "health_check", "names at least one of tcp, http, dns, grpc, smtp, udp, ping and script"},
-		{goodService, `"gateway"`, `"../x"`, "script", `"../x" is not a name`},
+    script   = { name = "gateway" }`, ``, "health_check", "requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script"},
+		{goodService, `"gateway"`, `"../x"`, "script", `"../x" is not a valid name`},
 		{goodService, `"dr"`, `"dr"
   quorum = { weight = 0 }`, "quorum", "quorum.weight: 0 is out of range: use 1 to 2147483647"},
 		{goodService, `"dr"`, `"dr"
@@ -139,9 +138,9 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 		{goodService, `"dr"`, `"dr"
   sorry_server = { address = "192.0.2.99", port = 8080 }`, "sorry_server", `sorry_server.port: forwarding_method "dr" keeps the port: use 80`},
 		{goodService, `"dr"`, `"dr"
-  sorry_server = { address = "2001:db8::1", port = 80 }`, "sorry_server", "is not IPv4, as the service is"},
+  sorry_server = { address = "2001:db8::1", port = 80 }`, "sorry_server", "is not IPv4 like the service"},
 
-		{goodServer, `"web"`, `"we b"`, "virtual_server", `"we b" is not a name`},
+		{goodServer, `"web"`, `"we b"`, "virtual_server", `"we b" is not a valid name`},
 		{goodServer, `"192.0.2.21"`, `"rs1.example"`, "address", "Invalid IP Address"},
 		{goodServer, `"192.0.2.21"`, `"ff02::1"`, "address", "use a unicast address"},
 		{goodServer, `= 80`, `= 70000`, "port", "70000 is out of range: use 1 to 65535"},
@@ -150,38 +149,37 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 		{goodServer, `= 1`, `= 65536`, "weight", "65536 is out of range: use 0 to 65535"},
 		{goodServer, `= 1`, `= -1`, "weight", "-1 is out of range: use 0 to 65535"},
 		{goodService, `"wrr"`, `"sh"
-  on_failure = "quiesce"`, "on_failure", `"quiesce" would not keep clients away: scheduler sh goes on sending its share of clients`},
+  on_failure = "quiesce"`, "on_failure", `"quiesce" would not keep clients off a failed server: scheduler sh keeps assigning clients`},
 		{goodService, `"wrr"`, `"wrr"
-  on_failure = "drop"`, "on_failure", `"drop" is not known: use one of remove, quiesce`},
+  on_failure = "drop"`, "on_failure", `"drop" is not supported: use one of remove, quiesce`},
 		{goodService, `"wrr"`, `"wrr"
-  initial_state = "unknown"`, "initial_state", `"unknown" is not known: use one of down, up`},
+  initial_state = "unknown"`, "initial_state", `"unknown" is not supported: use one of down, up`},
 		{goodService, `"wrr"`, `"wrr"
-  drain_timeout = "25h"`, "drain_timeout", "25h0m0s is out of range: use 0s, which removes at once, to 24h0m0s"},
+  drain_timeout = "25h"`, "drain_timeout", "25h0m0s is out of range: use 0s (immediate removal) to 24h0m0s"},
 		{goodService, `"dr"`, `"dr"
-  slow_start = "2h"`, "slow_start", "2h0m0s is out of range: use 0s, which gives the full weight at once, or 1s to 1h0m0s"},
+  slow_start = "2h"`, "slow_start", "2h0m0s is out of range: use 0s (full weight immediately), or 1s to 1h0m0s"},
 		{goodServer, `weight `, `slow_start = "10ms"
   weight `, "slow_start", "10ms is out of range"},
 		{goodServer, `weight `, `drain_timeout = "-1s"
   weight `, "drain_timeout", "-1s is out of range"},
 		{goodServer, `weight `, `initial_state = "unknown"
-  weight `, "initial_state", `"unknown" is not known: use one of down, up`},
+  weight `, "initial_state", `"unknown" is not supported: use one of down, up`},
 		{goodServer, `weight `, `on_failure = "drop"
-  weight `, "on_failure", `"drop" is not known: use one of remove, quiesce`},
+  weight `, "on_failure", `"drop" is not supported: use one of remove, quiesce`},
 		{goodServer, `weight `, `health_check = {}
-  weight `, "health_check", "names at least one of tcp, http, dns, grpc, smtp, udp, ping and script"},
+  weight `, "health_check", "requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script"},
 		{goodServer, `weight `, `directors = []
   weight `, "directors", "the set is empty"},
 
-		{goodScript, `["/scripts/ping"]`, `[]`, "command", "a command is needed"},
-		{goodScript, `command  = ["/scripts/ping"]`, ``, "lvs_check_script", "a command is needed"},
-		{goodScript, `command  = ["/scripts/ping"]`, `content = "exit 0"`, "content", "the first line does not say " +
-			"what runs the script"},
+		{goodScript, `["/scripts/ping"]`, `[]`, "command", "one of these is required: command"},
+		{goodScript, `command  = ["/scripts/ping"]`, ``, "lvs_check_script", "one of these is required: command"},
+		{goodScript, `command  = ["/scripts/ping"]`, `content = "exit 0"`, "content", "the first line does not name an interpreter"},
 		{goodScript, `command  = ["/scripts/ping"]`, `command = ["/scripts/ping"]
-  content = "#!/bin/sh"`, "content", "a check script has a command or a content, not both"},
+  content = "#!/bin/sh"`, "content", "a check script has a command or content, not both"},
 		{goodScript, `"/scripts/ping"`, `"ping"`, "command", `"ping" is not an absolute path`},
 		{goodScript, `"/scripts/ping"`, `"/scripts/../ping"`, "command", "is not an absolute path without"},
 		{goodScript, `"2s"`, `"1ms"`, "interval", "1ms is out of range: use 10ms to 24h0m0s"},
-		{goodScript, `"1s"`, `"0s"`, "timeout", "0s is no time to answer in"},
+		{goodScript, `"1s"`, `"0s"`, "timeout", "0s is not a valid timeout"},
 	} {
 		config := strings.Replace(test.config, test.good, test.bad, 1)
 		if config == test.config {

@@ -40,8 +40,8 @@ func TestOlderAgentWithoutARouteIsNamedAtPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	directors["d1"].setFault(failRequests("PUT", http.StatusNotFound,
-		`{"type":"about:blank","status":404,"detail":"nothing is at /v1/check-scripts/gateway"}`))
-	wantRefusal(t, providerBlock(directors)+goodScript, "On d1: nothing is at /v1/check-scripts/gateway. "+otherVersion)
+		`{"type":"about:blank","status":404,"detail":"there is no route /v1/check-scripts/gateway"}`))
+	wantRefusal(t, providerBlock(directors)+goodScript, "On d1: there is no route /v1/check-scripts/gateway. "+otherVersion)
 	wantNoWrites(t, directors)
 }
 

@@ -73,7 +73,7 @@ func TestAuthenticationChangesWithoutSeparatingTheDirectors(t *testing.T) {
 		resource.TestStep{Config: key("1", "b", `time_window = "10s"`), ExpectError: errorWith("give the new secret a new ID")},
 		resource.TestStep{Config: key("1", "", `time_window = "10s"`), PostApplyFunc: has("1", "a")},
 		importsInstance(),
-		resource.TestStep{PreConfig: func() { failsAtKey.Store(2) }, Config: key("2", "b", ""), ExpectError: errorWith("On d1: no answer")},
+		resource.TestStep{PreConfig: func() { failsAtKey.Store(2) }, Config: key("2", "b", ""), ExpectError: errorWith("On d1: no response")},
 		resource.TestStep{
 			PreConfig: func() { failsAtKey.Store(0) }, Config: key("3", "c", `anti_replay = "monotonic"`), PostApplyFunc: has("3", "c"),
 		},

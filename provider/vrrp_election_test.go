@@ -139,7 +139,7 @@ func TestSyncGroupIsSetChangedAndImported(t *testing.T) {
 		`sync_group = "router"`)
 	runSteps(t,
 		resource.TestStep{Config: twoMemberConfig(directors, `sync_group = "N A T"`),
-			ExpectError: errorWith(`"N A T" is not a name`)},
+			ExpectError: errorWith(`"N A T" is not a valid name`)},
 		resource.TestStep{Config: first, PostApplyFunc: has("nat")},
 		importStep(),
 		resource.TestStep{Config: second, PostApplyFunc: has("router")},

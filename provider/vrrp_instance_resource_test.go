@@ -160,9 +160,9 @@ resource "lvs_vrrp_instance" "test" {
     { destination = "198.18.0.0/15", via = "203.0.113.1", onlink = true }, { destination = "10.0.0.0/8", type = "blackhole", onlink = false }]`
 	runSteps(t,
 		resource.TestStep{Config: with(`excluded_addresses = [{ address = "192.0.2.100/32" }]`),
-			ExpectError: errorWith("192.0.2.100 stands twice among the instance's addresses")},
+			ExpectError: errorWith("192.0.2.100 appears twice among the instance's addresses")},
 		resource.TestStep{Config: with(`virtual_routes = [{ destination = "198.51.100.1/24" }]`),
-			ExpectError: errorWith("has bits behind its prefix length: write 198.51.100.0/24")},
+			ExpectError: errorWith("has host bits set: write 198.51.100.0/24")},
 		resource.TestStep{Config: with(some)},
 		resource.TestStep{
 			PreConfig: func() {
@@ -193,7 +193,7 @@ resource "lvs_vrrp_instance" "test" {
 				"excluded_addresses.1.address", "virtual_routes.3.onlink"},
 		},
 		resource.TestStep{Config: with(`address_options = { "192.0.2.101/24" = {} }`),
-			ExpectError: errorWith("192.0.2.101/24 is none of the virtual_addresses")},
+			ExpectError: errorWith("192.0.2.101/24 is not in virtual_addresses")},
 		resource.TestStep{Config: with("excluded_addresses = []")},
 	)
 }
@@ -288,7 +288,7 @@ resource "lvs_vrrp_instance" "test" {
 }`
 	}
 	runSteps(t,
-		resource.TestStep{Config: with("[]", "false"), ExpectError: errorWith("only with unicast there may be none")},
+		resource.TestStep{Config: with("[]", "false"), ExpectError: errorWith("only a unicast instance can have none")},
 		resource.TestStep{Config: with("[]", "true")},
 		resource.TestStep{
 			ResourceName: "lvs_vrrp_instance.test", ImportState: true, ImportStateId: "cloud", ImportStateVerify: true,

@@ -89,8 +89,8 @@ func TestChangeThatStopsAdvertsEndsAtTheFirstFailure(t *testing.T) {
 		wrote []string
 		text  string
 	}{
-		"at the backup":         {"d2", []string{"d2"}, "On d2: no answer"},
-		"at the active one":     {"d1", []string{"d2", "d1"}, "On d1: no answer"},
+		"at the backup":         {"d2", []string{"d2"}, "On d2: no response"},
+		"at the active one":     {"d1", []string{"d2", "d1"}, "On d1: no response"},
 		"where the roles moved": {"", []string{"d2"}, "On d2: it is active here"},
 	} {
 		t.Run(name, func(t *testing.T) {

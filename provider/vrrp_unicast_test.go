@@ -189,7 +189,7 @@ func TestInvalidUnicastIsAnError(t *testing.T) {
 				"of member d2"},
 		"a peer twice": {"unicast = true\nadditional_unicast_peers = [\"192.0.2.13\", \"192.0.2.13\"]",
 			`unicast_address = "192.0.2.11"`, `unicast_address = "192.0.2.12"`, "additional_unicast_peers[1]: " +
-				"192.0.2.13 stands in the list twice"},
+				"192.0.2.13 is listed twice"},
 		"a peer of the other family": {"unicast = true\nadditional_unicast_peers = [\"2001:db8::13\"]",
 			`unicast_address = "192.0.2.11"`, `unicast_address = "192.0.2.12"`, "2001:db8::13 is IPv6, and the " +
 				"virtual addresses are IPv4"},
@@ -199,11 +199,11 @@ func TestInvalidUnicastIsAnError(t *testing.T) {
 		"a TTL below the least": {"unicast_ttl = 64\nunicast_minimum_ttl = 255", "", "",
 			"255 is above unicast_ttl, which is 64"},
 		"a TTL of 0": {"unicast_ttl = 0", "", "", "0 is out of range: use 1 to 255"},
-		"version 1":  {"version = 1", "", "", "1 is not known: use 2 or 3"},
+		"version 1":  {"version = 1", "", "", "1 is not a VRRP version: use 2 or 3"},
 		"half a second in version 2": {"version = 2\nadvertisement_interval = \"500ms\"", "", "",
-			"500ms is not whole seconds"},
+			"500ms is not a whole number of seconds"},
 		"an unknown checksum": {`checksum_compatibility = "rfc1071"`, "", "",
-			`"rfc1071" is not known: use one of rfc9568, rfc5798`},
+			`"rfc1071" is not supported: use one of rfc9568, rfc5798`},
 		"a password in version 3":     {`auth_pass_wo = "s3cret"`, "", "", "VRRP version 3 has no authentication"},
 		"a password that is too long": {"version = 2\nauth_pass_wo = \"123456789\"", "", "", "the password has 9 bytes"},
 	} {

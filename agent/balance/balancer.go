@@ -151,13 +151,13 @@ func New(c Config) *Balancer {
 		passing: make(chan struct{}, 1), policy: c.DriftPolicy,
 		ownership: ownership{ledger: c.Ledger}, adopted: map[ipvs.ServiceKey]time.Time{}, retiring: retiring{},
 		failure: drift.Failure{
-			Log: c.Log, Begins: "the kernel's table could not be made what is wanted; trying again",
-			Ends: "the kernel's table is what is wanted again", Summarize: summary,
+			Log: c.Log, Begins: "cannot update the IPVS table; retrying",
+			Ends: "the IPVS table matches the desired state again", Summarize: summary,
 		},
 		unforgotten: drift.Failure{
 			Log:    c.Log,
-			Begins: "the kernel's table is up to date, but what is gone from it could not be forgotten on disk; trying again",
-			Ends:   "what is gone from the kernel's table is forgotten on disk, too",
+			Begins: "the IPVS table is up to date, but removed services could not be deleted from the state file; retrying",
+			Ends:   "removed services are now deleted from the state file",
 		},
 
 		wake: make(chan struct{}, 1),

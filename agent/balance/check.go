@@ -18,7 +18,7 @@ func (b *Balancer) Check(ctx context.Context, v spec.VirtualServer) spec.FieldEr
 	}
 	modules, err := b.modules()
 	if err != nil {
-		b.log.Warn("what this kernel's IPVS has is not known", "error", err)
+		b.log.Warn("cannot determine the IPVS features of this kernel", "error", err)
 		return nil
 	}
 	var errs spec.FieldErrors
@@ -29,7 +29,7 @@ func (b *Balancer) Check(ctx context.Context, v spec.VirtualServer) spec.FieldEr
 	}
 	if p := v.Persistence; p != nil && p.Engine != "" && !modules.Has("pe_"+p.Engine) {
 		errs = append(errs, spec.FieldError{Pointer: "/persistence/engine", Detail: fmt.Sprintf(
-			"the kernel of this director has no persistence engine %q: leave it out, or install its module ip_vs_pe_%s",
+			"the kernel of this director has no persistence engine %q: omit it, or install its module ip_vs_pe_%s",
 			p.Engine, p.Engine)})
 	}
 	return errs

@@ -173,7 +173,7 @@ func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) 
 		case known && !active:
 			s[key] = fmt.Sprintf("this director is not active in VRRP instance %q, which the service follows", v.Follow)
 		case !known && !there:
-			s[key] = fmt.Sprintf("VRRP instance %q, which the service follows, has not begun yet", v.Follow)
+			s[key] = fmt.Sprintf("VRRP instance %q, which the service follows, has not started yet", v.Follow)
 		}
 	}
 	return s

@@ -98,7 +98,7 @@ func TestFollow_StatusSaysWhyTheServiceIsNotInTheTable(t *testing.T) {
 	const (
 		backup = `this director is not active in VRRP instance "outside", which the service follows`
 		absent = `this director has no VRRP instance "outside", which the service follows`
-		early  = `VRRP instance "outside", which the service follows, has not begun yet`
+		early  = `VRRP instance "outside", which the service follows, has not started yet`
 	)
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)

@@ -58,7 +58,7 @@ func TestFullDisk_DeletedServiceIsForgottenWhenThereIsRoom(t *testing.T) {
 		d.Set(spec.Desired{})
 		d.sync()
 		d.wants()
-		if log := d.log.String(); !strings.Contains(log, "could not be forgotten on disk") || strings.Contains(log, "could not be made what is wanted") {
+		if log := d.log.String(); !strings.Contains(log, "could not be deleted from the state file") || strings.Contains(log, "cannot update the IPVS table") {
 			t.Errorf("the log is\n%s", log)
 		}
 		d.ledger.fill(false)

@@ -32,7 +32,7 @@ func (o *ownership) load() error {
 	}
 	entries, err := o.ledger.Entries()
 	if err != nil {
-		return fmt.Errorf("read which services are ours: %w", err)
+		return fmt.Errorf("read the list of managed services: %w", err)
 	}
 	o.ours = make(map[ipvs.ServiceKey]bool, len(entries))
 	for _, key := range entries {
@@ -54,7 +54,7 @@ func (o *ownership) record(desired ipvs.Table) error {
 	}
 	slices.SortFunc(more, ipvs.ServiceKey.Compare)
 	if err := o.ledger.Record(more...); err != nil {
-		return fmt.Errorf("record that the service is ours: %w", err)
+		return fmt.Errorf("record the service as managed: %w", err)
 	}
 	for _, key := range more {
 		o.ours[key] = true
@@ -93,7 +93,7 @@ func (o *ownership) forgetGone(services []ipvs.ServiceKey, desired, actual ipvs.
 	}
 	slices.SortFunc(gone, ipvs.ServiceKey.Compare)
 	if err := o.ledger.Forget(gone...); err != nil {
-		return fmt.Errorf("forget services that are gone: %w", err)
+		return fmt.Errorf("delete the records of removed services: %w", err)
 	}
 	for _, key := range gone {
 		delete(o.ours, key)

@@ -104,7 +104,7 @@ func (b *Balancer) unavailable(desired spec.Desired, err error) error {
 }
 
 // errOverwritten is for a change that the kernel accepted, and that is not in the table all the same.
-var errOverwritten = errors.New("the kernel took it, and its table is something else: does another program write to it?")
+var errOverwritten = errors.New("the kernel accepted the change, but its table differs: does another program write to it?")
 
 // unexplained returns an error for each service in which something is left to write although nothing failed.
 func unexplained(left []ipvs.Op, failure error) error {

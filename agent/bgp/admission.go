@@ -51,7 +51,7 @@ func (a *Announcer) admit(desired spec.Desired, verdicts map[string]verdict) (wa
 		}
 		c, known := before[name]
 		if !known && a.OnJoining != nil && a.OnJoining() {
-			c = candidate{time.Now(), "it is asking the other directors"}
+			c = candidate{time.Now(), "it is querying the other directors"}
 		}
 		if admitted[name] = c.reason == ""; admitted[name] {
 			continue

@@ -243,7 +243,7 @@ func (a *Announcer) withdrawAll(ctx context.Context) {
 	a.passing.Unlock()
 	a.pass()
 	if delay > 0 {
-		a.Log.Info("withdrew the anycast addresses; going on for a moment for those who have not heard of it", "within", delay)
+		a.Log.Info("withdrew the anycast addresses; serving briefly until routers converge", "within", delay)
 		wait(ctx, delay)
 	}
 }
@@ -308,9 +308,9 @@ func (a *Announcer) note(failure error) {
 	switch text {
 	case a.failure:
 	case "":
-		a.Log.Info("anycast addresses are as they should be again")
+		a.Log.Info("anycast addresses match the desired state again")
 	default:
-		a.Log.Error("anycast addresses are not as they should be; trying again", "error", text)
+		a.Log.Error("cannot update the anycast addresses; retrying", "error", text)
 	}
 	a.failure = text
 }

@@ -201,7 +201,7 @@ func TestAnnouncer_ComesBackWithAllServices(t *testing.T) {
 			b.wants("with none", spec.AnycastLastResort, "virtual server mail, web is down", announced(true))
 			b.up, b.down = true, "mail"
 			b.again()
-			b.wants("with the first one back", spec.AnycastLastResort, "virtual server mail has not come back yet, and others have", announced(true))
+			b.wants("with the first one back", spec.AnycastLastResort, "virtual server mail has not recovered yet, although others have", announced(true))
 			wait()
 			b.wants(name, spec.AnycastAdvertised, "", announced(false))
 		}
@@ -213,7 +213,7 @@ func TestAnnouncer_HasNoSessionBeforeItCanServe(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.known, b.up = false, false
 		b.begin()
-		b.wants("before the first checks", spec.AnycastWithdrawn, "the first health checks have not ended yet", nil)
+		b.wants("before the first checks", spec.AnycastWithdrawn, "the first health checks have not finished yet", nil)
 		if len(b.routers.Peers()) > 0 {
 			t.Error("there is a session already")
 		}
@@ -257,7 +257,7 @@ func TestAnnouncer_WaitsForTheSessionBeforeItSaysThatThereIsNone(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.begins = true
 		b.begin()
-		b.wants("while the session begins", spec.AnycastWithdrawn, "BGP peer router: the session begins", announced(false))
+		b.wants("while the session begins", spec.AnycastWithdrawn, "BGP peer router: the session is starting", announced(false))
 		b.begins, b.deaf = false, true
 		b.again()
 		b.wants("when the router has not answered", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(true))
@@ -295,7 +295,7 @@ func TestLeave_WithdrawsFirstAndGoesOnForAWhile(t *testing.T) {
 		left := make(chan struct{})
 		go func() { b.Leave(context.Background()); close(left) }()
 		synctest.Wait()
-		b.wants("while it leaves", spec.AnycastWithdrawn, "the agent stops", nil)
+		b.wants("while it leaves", spec.AnycastWithdrawn, "the agent is stopping", nil)
 		if len(b.ends()) > 0 || len(b.routers.Peers()) != 1 {
 			t.Error("the session ended before routers had time to hear of it")
 		}

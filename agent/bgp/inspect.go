@@ -103,7 +103,7 @@ func ask(ctx context.Context, v spec.BGPPeer, before string) (reason string) {
 		}
 	}
 	if before == "" {
-		return fmt.Sprintf("%s answers, and no session begins: see what it says of this director, and that it is in AS %d there", v.Address, v.LocalAS)
+		return fmt.Sprintf("%s accepts the connection, but no session is established: check its log for this director, and that it has the director in AS %d", v.Address, v.LocalAS)
 	}
 	return before
 }

@@ -37,28 +37,28 @@ func whyEnded(text string, v spec.BGPPeer) string {
 	if m := notification.FindStringSubmatch(text); m != nil {
 		switch m[1] + " " + m[2] + "/" + m[3] {
 		case "sent 6/4": // only a BFD failure resets a session
-			return fmt.Sprintf("nothing was heard of %s by BFD: see that the way between them works, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
+			return fmt.Sprintf("BFD received no packets from %s: check the network path, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
 		case "received 2/2":
-			return fmt.Sprintf("%s does not take this director for AS %d: fix local_as, or the neighbor's AS on the router", v.Router(), v.LocalAS)
+			return fmt.Sprintf("%s rejects AS %d for this director: fix local_as, or the neighbor's AS on the router", v.Router(), v.LocalAS)
 		case "received 2/3":
-			return fmt.Sprintf("%s does not take this director's BGP identifier, which another one may have: give it one of its own in router_ids", v.Router())
+			return fmt.Sprintf("%s rejects this director's BGP identifier, which may be a duplicate: set a unique one in router_ids", v.Router())
 		case "received 2/6":
 			return fmt.Sprintf("%s rejects a hold time of %s: raise hold_time", v.Router(), v.HoldTime)
 		case "received 2/7":
-			return fmt.Sprintf("%s takes no %s routes from this director: activate the neighbor for %s on the router", v.Router(), family, family)
+			return fmt.Sprintf("%s accepts no %s routes from this director: activate the neighbor for %s on the router", v.Router(), family, family)
 		case "received 6/1":
-			return fmt.Sprintf("%s takes no more routes from this director: raise the neighbor's limit of prefixes on the router, and clear the session there", v.Router())
+			return fmt.Sprintf("%s accepts no more routes from this director: raise the neighbor's prefix limit on the router, and clear the session there", v.Router())
 		case "received 6/2":
-			return fmt.Sprintf("it was shut down on %s: start the neighbor there again", v.Router())
+			return fmt.Sprintf("the session was shut down on %s: enable the neighbor there again", v.Router())
 		case "received 6/3":
-			return fmt.Sprintf("%s does not have this director as a neighbor any more: add it there", v.Router())
+			return fmt.Sprintf("%s no longer has this director as a neighbor: add it there", v.Router())
 		case "received 6/10":
-			return fmt.Sprintf("%s has not heard this director by BFD: see that the way between them works, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
+			return fmt.Sprintf("%s received no BFD packets from this director: check the network path, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
 		}
 	}
 	switch text {
 	case "hold-timer-expired":
-		return fmt.Sprintf("nothing was heard of %s for the hold time", v.Router())
+		return fmt.Sprintf("the hold timer expired without a message from %s", v.Router())
 	case "read-failed", "write-failed", "graceful-restart":
 		return fmt.Sprintf("the connection to %s was lost", v.Router())
 	}
@@ -71,7 +71,7 @@ func whyUnreached(err error, v spec.BGPPeer) string {
 	var timeout net.Error
 	switch {
 	case errors.Is(err, unix.EHOSTUNREACH):
-		return fmt.Sprintf("no machine answers to %s: see that it is the router's address, on a network of this director, and that the router runs", v.Router())
+		return fmt.Sprintf("no host responds at %s: check that it is the router's address, that it is on a network of this director, and that the router is up", v.Router())
 	case errors.Is(err, unix.ENETUNREACH):
 		return fmt.Sprintf("this director has no route to %s: fix the address, or add a route", v.Router())
 	case v.Interface != "" && (errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENODEV)):
@@ -79,17 +79,17 @@ func whyUnreached(err error, v spec.BGPPeer) string {
 	case errors.Is(err, unix.EADDRNOTAVAIL) && !v.SourceAddress.IsValid():
 		return fmt.Sprintf("this director has no address from which to reach %s: check the addresses of its interface", v.Router())
 	case errors.Is(err, unix.EADDRNOTAVAIL):
-		return fmt.Sprintf("%s is not an address of this director any more: fix source_addresses", v.SourceAddress)
+		return fmt.Sprintf("%s is no longer an address of this director: fix source_addresses", v.SourceAddress)
 	case errors.Is(err, unix.ECONNREFUSED):
-		return fmt.Sprintf("%s refuses %s: see that BGP runs there, and listens", v.Router(), on)
+		return fmt.Sprintf("%s refuses %s: check that BGP is running and listening there", v.Router(), on)
 	case errors.As(err, &timeout) && timeout.Timeout() && v.TTLSecurity:
 		return whySilent(v) + "; if it does, check the password and firewalls"
 	case errors.As(err, &timeout) && timeout.Timeout() && v.Password != "":
-		return fmt.Sprintf("%s does not answer on %s: see that it has the same password for this director, and that no firewall drops the packets", v.Router(), on)
+		return fmt.Sprintf("%s does not respond on %s: check that it has the same password for this director, and that no firewall drops the packets", v.Router(), on)
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return fmt.Sprintf("%s does not answer on %s: see that it wants no password of this director, and that no firewall drops the packets", v.Router(), on)
+		return fmt.Sprintf("%s does not respond on %s: check that it requires no password for this director, and that no firewall drops the packets", v.Router(), on)
 	}
-	return fmt.Sprintf("%s cannot be called on %s: %s", v.Router(), on, err)
+	return fmt.Sprintf("cannot connect to %s on %s: %s", v.Router(), on, err)
 }
 
 // whySilent explains a router that ttl_security may have silenced.
@@ -106,13 +106,13 @@ func whyUnconfirmed(v spec.BGPPeer) string {
 
 // whyNoBFD explains an established session whose BFD is down.
 func whyNoBFD(v spec.BGPPeer) string {
-	return fmt.Sprintf("BFD is down, so a cut is noticed late: see that %s has BFD for this neighbor, that both or neither use multihop, "+
-		"and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
+	return fmt.Sprintf("BFD is down, so a link failure is detected late: check that %s has BFD for this neighbor, that both or "+
+		"neither use multihop, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
 }
 
 // whyHungUp says what a router lacks that ends the connection without a word.
 func whyHungUp(from netip.Addr, v spec.BGPPeer) string {
-	return fmt.Sprintf("%s hangs up at once: it needs %s as a neighbor in AS %d, activated for %s and not shut down", v.Router(), from, v.LocalAS, spec.FamilyOf(v.Address))
+	return fmt.Sprintf("%s closes the connection immediately: it needs %s as a neighbor in AS %d, activated for %s and not shut down", v.Router(), from, v.LocalAS, spec.FamilyOf(v.Address))
 }
 
 // whyNotOpened says why no session can begin with a router that introduces itself so, or "".
@@ -162,5 +162,5 @@ func deaf(capabilities []bgp.ParameterCapabilityInterface, v spec.BGPPeer) strin
 	if !said && v.Address.Is4() {
 		return "" // a router that says nothing takes IPv4 (RFC 4760 §8)
 	}
-	return fmt.Sprintf("%s takes no %s routes in this session: activate the neighbor for %s on the router", v.Router(), spec.FamilyOf(v.Address), spec.FamilyOf(v.Address))
+	return fmt.Sprintf("%s accepts no %s routes in this session: activate the neighbor for %s on the router", v.Router(), spec.FamilyOf(v.Address), spec.FamilyOf(v.Address))
 }

@@ -174,7 +174,7 @@ func (s *Server) stop(graceful bool) {
 	}
 	s.unwatch()
 	if err := s.speaker.StopBgp(context.Background(), &api.StopBgpRequest{AllowGracefulRestart: graceful}); err != nil {
-		s.log.Warn("the BGP speaker did not end well", "error", err)
+		s.log.Warn("BGP speaker shutdown failed", "error", err)
 	}
 	s.stopBFD(graceful)
 	s.level.Set(slog.LevelError + 1) // it would complain that it has stopped already
@@ -195,7 +195,7 @@ func (s *Server) setPeers(peers map[string]spec.BGPPeer) error {
 			continue
 		}
 		if err := s.speaker.DeletePeer(ctx, &api.DeletePeerRequest{Address: was.Router().String()}); err != nil {
-			errs = append(errs, fmt.Errorf("end the session with %s: %w", was, err))
+			errs = append(errs, fmt.Errorf("close the session with %s: %w", was, err))
 		}
 		s.mu.Lock()
 		delete(s.sessions, was.Router())
@@ -208,7 +208,7 @@ func (s *Server) setPeers(peers map[string]spec.BGPPeer) error {
 			continue
 		}
 		if err := s.speaker.AddPeer(ctx, &api.AddPeerRequest{Peer: s.peer(is)}); err != nil {
-			errs = append(errs, fmt.Errorf("begin a session with %s: %w", is, err))
+			errs = append(errs, fmt.Errorf("start a session with %s: %w", is, err))
 		}
 	}
 	s.succeeds = false

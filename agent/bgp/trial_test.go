@@ -148,11 +148,11 @@ func TestTrials_ProtectASessionThatAwaitsItsConfirmation(t *testing.T) {
 
 func TestTryAddress_RejectsRegressions(t *testing.T) {
 	for reason, edit := range map[string]func(*spec.AnycastAddress){
-		"check script bad fails: exit status 1": func(v *spec.AnycastAddress) { v.TrackScripts = []string{"bad"} },
-		"check script slow has not ended yet":   func(v *spec.AnycastAddress) { v.TrackScripts = []string{"slow"} },
-		"virtual server mail is down":           func(v *spec.AnycastAddress) { v.TrackVirtualServers = []string{"mail"} },
-		"BGP peer broken: bad AS":               func(v *spec.AnycastAddress) { v.Peers = []string{"broken"} },
-		"BGP peer broken":                       func(v *spec.AnycastAddress) { v.Peers = []string{"broken", "other"} },
+		"check script bad fails: exit status 1":  func(v *spec.AnycastAddress) { v.TrackScripts = []string{"bad"} },
+		"check script slow has not finished yet": func(v *spec.AnycastAddress) { v.TrackScripts = []string{"slow"} },
+		"virtual server mail is down":            func(v *spec.AnycastAddress) { v.TrackVirtualServers = []string{"mail"} },
+		"BGP peer broken: bad AS":                func(v *spec.AnycastAddress) { v.Peers = []string{"broken"} },
+		"BGP peer broken":                        func(v *spec.AnycastAddress) { v.Peers = []string{"broken", "other"} },
 	} {
 		t.Run(reason, func(t *testing.T) {
 			onBench(t, func(b *bench) {
@@ -195,7 +195,7 @@ func TestAnnouncer_WaitingWithdrawsNoRoute(t *testing.T) {
 		v := b.desired.AnycastAddresses["web"]
 		v.TrackScripts = []string{"new"}
 		b.store(spec.Change{Kind: spec.KindAnycastAddress, Key: "web", Value: v})
-		b.wants("before a script's first result", spec.AnycastAdvertised, "check script new has not ended yet", announced(false))
+		b.wants("before a script's first result", spec.AnycastAdvertised, "check script new has not finished yet", announced(false))
 		b.up = false
 		b.again()
 		b.wants("when the service fails meanwhile", spec.AnycastLastResort, "virtual server web is down", announced(true))

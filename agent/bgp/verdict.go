@@ -37,7 +37,7 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 		}
 		switch {
 		case a.leaving:
-			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: "the agent stops"}
+			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: "the agent is stopping"}
 		case a.away[name]:
 			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: "it is left to other directors until lvs-agent failover --undo " + name}
 		case failure != nil:
@@ -118,11 +118,11 @@ func (a *Announcer) unfit(desired spec.Desired, name string, scripts map[string]
 	}
 	switch {
 	case a.returns(name, up, len(down)):
-		return fmt.Sprintf("virtual server %s has not come back yet, and others have", strings.Join(down, ", ")), false
+		return fmt.Sprintf("virtual server %s has not recovered yet, although others have", strings.Join(down, ", ")), false
 	case up >= enough:
 		return reason, waiting
 	case up+unknown >= enough:
-		return "the first health checks have not ended yet", true
+		return "the first health checks have not finished yet", true
 	}
 	return "virtual server " + strings.Join(down, ", ") + " is down", false
 }
@@ -133,7 +133,7 @@ func failingScript(names []string, scripts map[string]spec.CheckScriptStatus) (r
 		switch script := scripts[name]; {
 		case script.Passing:
 		case script.Reason == "" || script.Reason == spec.NotCheckedYet:
-			reason, waiting = fmt.Sprintf("check script %s has not ended yet", name), true
+			reason, waiting = fmt.Sprintf("check script %s has not finished yet", name), true
 		default:
 			return fmt.Sprintf("check script %s fails: %s", name, script.Reason), false
 		}
@@ -198,9 +198,9 @@ func (a *Announcer) observe(desired spec.Desired, verdicts map[string]verdict, w
 					Message: "BGP peer " + name + ": " + is.Reason})
 			}
 		case !a.settled:
-			is.State, is.Reason = spec.PeerConnecting, "nothing is announced before the machine can serve"
+			is.State, is.Reason = spec.PeerConnecting, "nothing is advertised until the director can serve"
 		case sessions[name].Begins:
-			is.State, is.Reason = spec.PeerConnecting, "the session begins"
+			is.State, is.Reason = spec.PeerConnecting, "the session is starting"
 		}
 		was := a.peers[knownAs(a.peers, desired, spec.KindBGPPeer, name)]
 		if was.State == is.State {
@@ -279,7 +279,7 @@ func unheardOf(desired spec.Desired, a netip.Addr, of []string, peers map[string
 		}
 	}
 	if reasons == nil { // refused when the object is written, unless the peer is changed later
-		return fmt.Sprintf("no BGP peer has an %s address, as %s needs one", spec.FamilyOf(a), a), false
+		return fmt.Sprintf("no BGP peer has an %s address, which %s needs", spec.FamilyOf(a), a), false
 	}
 	return strings.Join(reasons, "; "), begins
 }

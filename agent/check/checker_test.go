@@ -375,7 +375,7 @@ func TestSlowServerDoesNotDelayOthers(t *testing.T) {
 		b.prober.slow(ofOne, time.Hour)
 		b.Set(cluster(one, two))
 		b.pass(3500 * time.Millisecond)
-		b.wantServer(key(one), spec.Unhealthy, "no answer within 1s")
+		b.wantServer(key(one), spec.Unhealthy, "no response within 1s")
 		b.wantServer(key(two), spec.Healthy, "")
 		b.wantTimes(ofTwo, 0, time.Second, 2*time.Second, 3*time.Second)
 	})
@@ -787,7 +787,7 @@ func TestDeletedScriptKeepsItsResultWhileTracked(t *testing.T) {
 			b.pass(5 * time.Second)
 			b.wantScript("gateway", true, true)
 			b.wantTimes("/gateway")
-			want := `check script "gateway" is missing: its last result is held`
+			want := `check script "gateway" is missing: its last result is kept`
 			if diff := cmp.Diff(want, b.Scripts()["gateway"].Reason); diff != "" {
 				b.t.Errorf("reason (-want +got):\n%s", diff)
 			}
@@ -808,7 +808,7 @@ func TestDeletedScriptKeepsItsResultWhileTracked(t *testing.T) {
 
 func TestServersStayHealthyWhenTheScriptOfTheirCheckIsDeleted(t *testing.T) {
 	t.Parallel()
-	const held = `check script "db" is missing: its last result is held`
+	const held = `check script "db" is missing: its last result is kept`
 	byScript := scripted(checked(cluster(one, two), func(v *spec.HealthCheck) {
 		v.TCP, v.Script = nil, &spec.ScriptCheck{Name: "db"}
 	}), "db")

@@ -87,11 +87,11 @@ type attempt struct {
 func NewConnector() (*Connector, error) {
 	epoll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
-		return nil, fmt.Errorf("make an epoll instance for health checks: %w", err)
+		return nil, fmt.Errorf("create an epoll instance for health checks: %w", err)
 	}
 	bell, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("make an eventfd for health checks: %w", err), unix.Close(epoll))
+		return nil, errors.Join(fmt.Errorf("create an eventfd for health checks: %w", err), unix.Close(epoll))
 	}
 	c := &Connector{
 		epoll:    epoll,

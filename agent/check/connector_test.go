@@ -216,8 +216,8 @@ func TestConnectorReportsWhyItCannotConnect(t *testing.T) {
 		want  string
 	}{
 		"to everybody":                  {ServerCheck{Server: key("255.255.255.255:80")}, "network is unreachable"},
-		"from an address of others":     {ServerCheck{Server: key("127.0.0.1:80"), Source: "192.0.2.99"}, "the source 192.0.2.99 is no address of this director"},
-		"from an interface of others":   {ServerCheck{Server: key("127.0.0.1:80"), Source: "eth99"}, "the source eth99 is no interface of this director"},
+		"from an address of others":     {ServerCheck{Server: key("127.0.0.1:80"), Source: "192.0.2.99"}, "the source 192.0.2.99 is not an address of this director"},
+		"from an interface of others":   {ServerCheck{Server: key("127.0.0.1:80"), Source: "eth99"}, "the source eth99 is not an interface of this director"},
 		"from an address, to a closed":  {ServerCheck{Server: key(closedPort(t)), Source: "127.0.0.2"}, "connection refused"},
 		"from an address, to an opened": {ServerCheck{Server: key(serve(t, hangUp)), Source: "127.0.0.2"}, "passed"},
 	} {
@@ -260,7 +260,7 @@ func TestCheckerWithAConnector(t *testing.T) {
 	}
 	want(mortal, spec.Healthy, "")
 	want(closed, spec.Unhealthy, "connection refused")
-	want(silent, spec.Unhealthy, "no answer within 90ms")
+	want(silent, spec.Unhealthy, "no response within 90ms")
 	if err := l.Close(); err != nil {
 		t.Error(err)
 	}

@@ -33,7 +33,7 @@ func (p dnsProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	question := new(dns.Msg).SetQuestion(dns.Fqdn(p.check.Name), dns.StringToType[p.check.Type])
 	answer, err := ask(conn, question)
 	if notDNS, ok := errors.AsType[*dns.Error](err); ok {
-		return fmt.Errorf("the answer is not DNS: %s", oneLine(strings.TrimPrefix(notDNS.Error(), "dns: ")))
+		return fmt.Errorf("the response is not DNS: %s", oneLine(strings.TrimPrefix(notDNS.Error(), "dns: ")))
 	}
 	if err != nil {
 		return networkReason(ctx, err)
@@ -71,9 +71,9 @@ func (p dnsProbe) records(answer *dns.Msg) error {
 		switch {
 		case hasRecord(answer.Answer, want):
 		case answer.Truncated:
-			return errors.New("the answer does not fit into a datagram: ask over tcp")
+			return errors.New("the response does not fit in a datagram: query over tcp")
 		default:
-			return fmt.Errorf("the answers do not have the expected %s", oneLine(data))
+			return fmt.Errorf("the response does not contain the expected %s", oneLine(data))
 		}
 	}
 	return nil

@@ -110,7 +110,7 @@ func transportReason(ctx context.Context, text string) error {
 	case strings.HasSuffix(text, syscall.ECONNRESET.Error()):
 		return networkReason(ctx, syscall.ECONNRESET)
 	}
-	return fmt.Errorf("the answer is not gRPC: %s", oneLine(text))
+	return fmt.Errorf("the response is not gRPC: %s", oneLine(text))
 }
 
 // recordingCredentials records the first error of a handshake.

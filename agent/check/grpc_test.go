@@ -56,9 +56,9 @@ func TestGRPC(t *testing.T) {
 		"does not know a service":         {plain, spec.GRPCCheck{Service: "mail"}, `the server does not know the service "mail"`},
 		"has no health service":           {other, spec.GRPCCheck{}, "the server has no health service (grpc.health.v1)"},
 		"serves over TLS":                 {secure, spec.GRPCCheck{TLS: &known}, "passed"},
-		"serves over TLS from a stranger": {secure, spec.GRPCCheck{TLS: &unknown}, "the certificate is refused: x509: certificate signed by unknown authority"},
-		"does not speak TLS":              {plain, spec.GRPCCheck{TLS: &known}, "the answer is not TLS: first record does not look like a TLS handshake"},
-		"speaks TLS alone":                {secure, spec.GRPCCheck{}, "the connection was closed without an answer"},
+		"serves over TLS from a stranger": {secure, spec.GRPCCheck{TLS: &unknown}, "the certificate is rejected: x509: certificate signed by unknown authority"},
+		"does not speak TLS":              {plain, spec.GRPCCheck{TLS: &known}, "the response is not TLS: first record does not look like a TLS handshake"},
+		"speaks TLS alone":                {secure, spec.GRPCCheck{}, "the connection was closed without a response"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -85,13 +85,13 @@ func TestGRPCFromServersThatMisbehave(t *testing.T) {
 		want    string
 	}{
 		"refuses":                     {closedPort(t), false, "connection refused"},
-		"does not accept":             {blackhole(t), true, "no answer within 100ms"},
-		"says nothing":                {serve(t, func(net.Conn) { <-over }), true, "no answer within 100ms"},
-		"says nothing after greeting": {serve(t, func(c net.Conn) { _, _ = c.Write([]byte(settings)); <-over }), true, "no answer within 100ms"},
-		"closes at once":              {serve(t, hangUp), false, "the connection was closed without an answer"},
-		"is a web server":             {serve(t, greets("HTTP/1.1 400 Bad Request\r\n\r\n")), false, "the answer is not gRPC: http2: failed reading the frame payload: http2: frame too large, note that the frame header looked like an HTTP/1.1 header"},
-		"sends garbage":               {serve(t, endlessly("SSH-2.0-OpenSSH_9.2p1\r\n")), false, "the answer is not gRPC: http2: frame too large"},
-		"sends headers without end":   {serve(t, func(c net.Conn) { _, _ = c.Write([]byte(settings + headers)); endlessly(more)(c) }), false, "the answer is not gRPC: connection error: PROTOCOL_ERROR"},
+		"does not accept":             {blackhole(t), true, "no response within 100ms"},
+		"says nothing":                {serve(t, func(net.Conn) { <-over }), true, "no response within 100ms"},
+		"says nothing after greeting": {serve(t, func(c net.Conn) { _, _ = c.Write([]byte(settings)); <-over }), true, "no response within 100ms"},
+		"closes at once":              {serve(t, hangUp), false, "the connection was closed without a response"},
+		"is a web server":             {serve(t, greets("HTTP/1.1 400 Bad Request\r\n\r\n")), false, "the response is not gRPC: http2: failed reading the frame payload: http2: frame too large, note that the frame header looked like an HTTP/1.1 header"},
+		"sends garbage":               {serve(t, endlessly("SSH-2.0-OpenSSH_9.2p1\r\n")), false, "the response is not gRPC: http2: frame too large"},
+		"sends headers without end":   {serve(t, func(c net.Conn) { _, _ = c.Write([]byte(settings + headers)); endlessly(more)(c) }), false, "the response is not gRPC: connection error: PROTOCOL_ERROR"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

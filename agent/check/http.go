@@ -127,7 +127,7 @@ func checkRedirect(next *http.Request, before []*http.Request) error {
 	switch {
 	case next.URL.Scheme != before[0].URL.Scheme:
 		return redirectError{
-			fmt.Sprintf("the server redirects to %s://, where this check does not go", oneLine(next.URL.Scheme)),
+			fmt.Sprintf("the server redirects to %s://, which this check does not follow", oneLine(next.URL.Scheme)),
 		}
 	case len(before) > maxRedirects:
 		return redirectError{fmt.Sprintf("more than %d redirects", maxRedirects)}
@@ -195,19 +195,19 @@ func httpReason(ctx context.Context, err error) error {
 	}
 	switch text := err.Error(); {
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return errors.New("the answer is not TLS: first record does not look like a TLS handshake")
+		return errors.New("the response is not TLS: first record does not look like a TLS handshake")
 	case strings.Contains(text, "client conn could not be established"),
 		strings.Contains(text, "http2: frame too large"),
 		strings.HasPrefix(text, "connection error: "),
 		strings.Contains(text, "no application protocol"):
 		return errNotHTTP2
 	case strings.Contains(text, "response headers exceeded"):
-		return fmt.Errorf("the answer's header is longer than %d KiB", maxHeader>>10)
+		return fmt.Errorf("the response header is longer than %d KiB", maxHeader>>10)
 	case strings.Contains(text, "server closed idle connection"):
 		return networkReason(ctx, io.EOF)
 	case strings.Contains(text, "malformed"):
 		return fmt.Errorf(
-			"the answer is not HTTP: %s",
+			"the response is not HTTP: %s",
 			oneLine(strings.TrimPrefix(text, "net/http: HTTP/1.x transport connection broken: ")),
 		)
 	}

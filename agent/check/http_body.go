@@ -34,7 +34,7 @@ func checkBody(ctx context.Context, of spec.HTTPRequest, body io.Reader) error {
 	case err != nil:
 		return httpReason(ctx, err)
 	case limited && n > maxBody:
-		return fmt.Errorf("the answer is longer than %d KiB: check a path with a short answer", maxBody>>10)
+		return fmt.Errorf("the response is longer than %d KiB: check a path with a shorter response", maxBody>>10)
 	}
 	if digest != nil {
 		if got, want := hex.EncodeToString(digest.Sum(nil)), strings.ToLower(string(of.ExpectedDigest)); got != want {
@@ -47,14 +47,14 @@ func checkBody(ctx context.Context, of spec.HTTPRequest, body io.Reader) error {
 // checkText compares the text of a response body with what the request expects.
 func checkText(of spec.HTTPRequest, body []byte) error {
 	if !bytes.Contains(body, []byte(of.ExpectedBody)) {
-		return fmt.Errorf("the answer does not contain the expected %q", oneLine(of.ExpectedBody))
+		return fmt.Errorf("the response does not contain the expected %q", oneLine(of.ExpectedBody))
 	}
 	for _, m := range []struct {
 		pattern string
 		want    bool
 		reason  string
 	}{
-		{of.ExpectedMatch, true, "the answer does not match the expected"},
+		{of.ExpectedMatch, true, "the response does not match the expected"},
 		{of.UnexpectedMatch, false, "the response matches the unexpected"},
 	} {
 		if m.pattern == "" {

@@ -17,7 +17,7 @@ func TestHTTPDigestAndUnexpectedMatch(t *testing.T) {
 		sha256OfUp = "6dcab36746762397d531bb3d0e00c31b7aea21ab3371c1149e3ca1ba20417b61"
 		md5OfLong  = "a0cd29468265395703837cf81fe6b3a0"
 		md5OfEmpty = "d41d8cd98f00b204e9800998ecf8427e"
-		tooLong    = "the answer is longer than 1024 KiB: check a path with a short answer"
+		tooLong    = "the response is longer than 1024 KiB: check a path with a shorter response"
 		chunked    = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 	)
 	plain := func(body string) func(net.Conn) { return raw("HTTP/1.0 200 OK\r\n\r\n" + body) }
@@ -33,7 +33,7 @@ func TestHTTPDigestAndUnexpectedMatch(t *testing.T) {
 		"SHA-256":                    {plain("up\n"), sha256OfUp, "", "passed"},
 		"another body":               {plain(""), md5OfUp, "", "body digest " + md5OfEmpty + ", want " + md5OfUp},
 		"chunked":                    {raw(chunked + "1\r\nu\r\n2\r\np\n\r\n0\r\n\r\n"), md5OfUp, "", "passed"},
-		"truncated":                  {raw(chunked + "3\r\nup\n\r\n"), md5OfUp, "", "the connection was closed in the middle of the answer"},
+		"truncated":                  {raw(chunked + "3\r\nup\n\r\n"), md5OfUp, "", "the connection was closed in the middle of the response"},
 		"long":                       {plain(long), md5OfLong, "", "passed"},
 		"long and chunked":           {raw(fmt.Sprintf("%s%x\r\n%s\r\n0\r\n\r\n", chunked, len(long), long)), md5OfLong, "", "passed"},
 		"no match":                   {plain("up\n"), "", "down|error", "passed"},
@@ -55,7 +55,7 @@ func TestHTTPDigestAndUnexpectedMatch(t *testing.T) {
 		t.Parallel()
 		server := key(serve(t, endless("HTTP/1.0 200 OK\r\n\r\n", long)))
 		check := httpCheck(func(v *spec.HTTPCheck) { v.ExpectedDigest = md5OfUp })
-		if got := probeServer(t, 100*time.Millisecond, ServerCheck{Server: server, HTTP: check}); got != "no answer within 100ms" {
+		if got := probeServer(t, 100*time.Millisecond, ServerCheck{Server: server, HTTP: check}); got != "no response within 100ms" {
 			t.Error(got)
 		}
 	})

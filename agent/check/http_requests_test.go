@@ -63,8 +63,8 @@ func TestHTTPVersion2(t *testing.T) {
 		"of a server of 1.1":       {old.Listener.Addr().String(), false, false, "the server does not speak HTTP/2"},
 		"of a TLS server of 1.1":   {oldSecure.Listener.Addr().String(), false, true, "the server does not speak HTTP/2"},
 		"of nobody":                {closedPort(t), false, false, "connection refused"},
-		"of who does not accept":   {blackhole(t), true, false, "no answer within 100ms"},
-		"of who says nothing":      {serve(t, func(net.Conn) { <-over }), true, false, "no answer within 100ms"},
+		"of who does not accept":   {blackhole(t), true, false, "no response within 100ms"},
+		"of who says nothing":      {serve(t, func(net.Conn) { <-over }), true, false, "no response within 100ms"},
 		"of who closes at once":    {serve(t, hangUp), false, false, closed},
 		"of who sends garbage":     {serve(t, endlessly("SSH-2.0-OpenSSH_9.2p1\r\n")), false, false, "the server does not speak HTTP/2"},
 		"of who never ends header": {serve(t, func(c net.Conn) { _, _ = c.Write([]byte(settings + headers)); endlessly(more)(c) }), false, false, "the server does not speak HTTP/2"},
@@ -139,8 +139,8 @@ func TestHTTPFollowsRedirectsOnTheSameServer(t *testing.T) {
 		"/relative": {here, "passed"},
 		"/again":    {here, "passed"},
 		"/host":     {"www.example.com:8080", "passed"},
-		"/secure":   {"", "the server redirects to https://, where this check does not go"},
-		"/file":     {"", "the server redirects to file://, where this check does not go"},
+		"/secure":   {"", "the server redirects to https://, which this check does not follow"},
+		"/file":     {"", "the server redirects to file://, which this check does not follow"},
 		"/loop":     {"", "more than 10 redirects"},
 		"/broken":   {"", `failed to parse Location header "http://[::1": parse "http://[::1": missing ']' in host`},
 	} {
@@ -221,9 +221,9 @@ func TestHTTPExpectsJSON(t *testing.T) {
 	t.Parallel()
 	for answer, want := range map[string]string{
 		`{"status":"up"}`:   "passed",
-		`{"status":"down"}`: `the answer has "down" at "/status", want "up"`,
-		"":                  `the answer has nothing at "/status", want "up"`,
-		strings.Repeat(" ", maxBody+1) + `{"status":"up"}`: "the answer is longer than 1024 KiB: check a path with a short answer",
+		`{"status":"down"}`: `the response has "down" at "/status", want "up"`,
+		"":                  `the response has nothing at "/status", want "up"`,
+		strings.Repeat(" ", maxBody+1) + `{"status":"up"}`: "the response is longer than 1024 KiB: check a path with a shorter response",
 	} {
 		address := serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+answer))
 		check := httpCheck(func(v *spec.HTTPCheck) { v.ExpectedJSON = map[string]string{"/status": "up"} })

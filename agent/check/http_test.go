@@ -73,13 +73,13 @@ func TestHTTPBody(t *testing.T) {
 		answer, body, match, want string
 	}{
 		"holds the text":              {"all is well", "is we", "", "passed"},
-		"does not hold it":            {"down", "is we", "", `the answer does not contain the expected "is we"`},
-		"is empty":                    {"", "a", "", `the answer does not contain the expected "a"`},
+		"does not hold it":            {"down", "is we", "", `the response does not contain the expected "is we"`},
+		"is empty":                    {"", "a", "", `the response does not contain the expected "a"`},
 		"matches":                     {"load: 12", "", `load: \d+$`, "passed"},
-		"does not match":              {"load: high", "", `load: \d+$`, `the answer does not match the expected "load: \\d+$"`},
-		"holds and does not match":    {"load: high", "load", "^a", `the answer does not match the expected "^a"`},
+		"does not match":              {"load: high", "", `load: \d+$`, `the response does not match the expected "load: \\d+$"`},
+		"holds and does not match":    {"load: high", "load", "^a", `the response does not match the expected "^a"`},
 		"at the end of all it may":    {long, "ok", "ok$", "passed"},
-		"is too long to be looked at": {long + "!", "b", "", "the answer is longer than 1024 KiB: check a path with a short answer"},
+		"is too long to be looked at": {long + "!", "b", "", "the response is longer than 1024 KiB: check a path with a shorter response"},
 		"bytes that are no text":      {"\xff\x00ok", "ok", "ok", "passed"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -120,14 +120,14 @@ func TestHTTPOverTLS(t *testing.T) {
 		"for its name":        {https, patience, func(v *spec.TLSCheck) { known(v); v.ServerName = "www.example.com" }, func(v *spec.HTTPCheck) { v.ExpectedBody = "asked for www.example.com" }, "passed"},
 		"for the host's name": {https, patience, known, func(v *spec.HTTPCheck) { v.Host, v.ExpectedBody = "a.example.com:8443", "asked for a.example.com" }, "passed"},
 		"for another name": {https, patience, func(v *spec.TLSCheck) { known(v); v.ServerName = "example.net" }, nil,
-			"the certificate is refused: x509: certificate is valid for example.com, *.example.com, not example.net"},
-		"of an unknown authority": {https, patience, func(*spec.TLSCheck) {}, nil, "the certificate is refused: x509: certificate signed by unknown authority"},
+			"the certificate is rejected: x509: certificate is valid for example.com, *.example.com, not example.net"},
+		"of an unknown authority": {https, patience, func(*spec.TLSCheck) {}, nil, "the certificate is rejected: x509: certificate signed by unknown authority"},
 		"not verified":            {https, patience, func(v *spec.TLSCheck) { v.Verify = false }, nil, "passed"},
 		"that is valid for long":  {https, patience, func(v *spec.TLSCheck) { known(v); v.MinValidity = spec.Duration(time.Hour) }, nil, "passed"},
 		"of too old a version":    {https, patience, func(v *spec.TLSCheck) { known(v); v.MinimumVersion = spec.TLS13 }, nil, "remote error: tls: protocol version not supported"},
-		"that is HTTP in clear":   {serve(t, func(c net.Conn) { _, _ = io.WriteString(c, "HTTP/1.1 400 Bad Request\r\n\r\n"); <-over }), patience, func(*spec.TLSCheck) {}, nil, "the answer is not TLS: first record does not look like a TLS handshake"},
-		"that closes at once":     {serve(t, func(c net.Conn) { _, _ = c.Read(make([]byte, 4096)) }), patience, func(*spec.TLSCheck) {}, nil, "the connection was closed without an answer"},
-		"that does not answer":    {serve(t, func(net.Conn) { <-over }), brief, func(*spec.TLSCheck) {}, nil, "no answer within 100ms"},
+		"that is HTTP in clear":   {serve(t, func(c net.Conn) { _, _ = io.WriteString(c, "HTTP/1.1 400 Bad Request\r\n\r\n"); <-over }), patience, func(*spec.TLSCheck) {}, nil, "the response is not TLS: first record does not look like a TLS handshake"},
+		"that closes at once":     {serve(t, func(c net.Conn) { _, _ = c.Read(make([]byte, 4096)) }), patience, func(*spec.TLSCheck) {}, nil, "the connection was closed without a response"},
+		"that does not answer":    {serve(t, func(net.Conn) { <-over }), brief, func(*spec.TLSCheck) {}, nil, "no response within 100ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

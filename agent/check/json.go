@@ -25,9 +25,9 @@ func checkJSON(expected map[string]string, answer []byte) error {
 	for _, at := range slices.Sorted(maps.Keys(expected)) {
 		switch got, ok := found[at]; {
 		case !ok:
-			return fmt.Errorf("the answer has nothing at %q, want %q", oneLine(at), oneLine(expected[at]))
+			return fmt.Errorf("the response has nothing at %q, want %q", oneLine(at), oneLine(expected[at]))
 		case got != expected[at]:
-			return fmt.Errorf("the answer has %q at %q, want %q", oneLine(got), oneLine(at), oneLine(expected[at]))
+			return fmt.Errorf("the response has %q at %q, want %q", oneLine(got), oneLine(at), oneLine(expected[at]))
 		}
 	}
 	return nil
@@ -43,7 +43,7 @@ func jsonValues(expected map[string]string, answer []byte) (map[string]string, e
 		case errors.Is(err, io.EOF):
 			return found, nil
 		case err != nil:
-			return nil, fmt.Errorf("the answer is not JSON: %s", oneLine(strings.TrimPrefix(err.Error(), "jsontext: ")))
+			return nil, fmt.Errorf("the response is not JSON: %s", oneLine(strings.TrimPrefix(err.Error(), "jsontext: ")))
 		}
 		if isName(decoder) {
 			continue

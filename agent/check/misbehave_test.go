@@ -46,7 +46,7 @@ func TestSMTPRejectsLongAnswers(t *testing.T) {
 	})
 	check := spec.DefaultSMTPCheck()
 	if diff := cmp.Diff(
-		"the server says more than 64 KiB",
+		"the server sent more than 64 KiB",
 		probeServer(t, patience, ServerCheck{Server: key(server), SMTP: &check}),
 	); diff != "" {
 		t.Errorf("reason (-want +got):\n%s", diff)
@@ -69,10 +69,10 @@ func TestTLSFromServersThatMisbehave(t *testing.T) {
 		want    string
 	}{
 		"refuses":                         {closedPort(t), false, "connection refused"},
-		"does not accept":                 {blackhole(t), true, "no answer within 100ms"},
-		"says nothing":                    {serve(t, func(net.Conn) { <-over }), true, "no answer within 100ms"},
-		"closes at once":                  {serve(t, hangUp), false, "the connection was closed without an answer"},
-		"sends garbage":                   {serve(t, endlessly("SSH-2.0-OpenSSH_9.2p1\r\n")), false, "the answer is not TLS: first record does not look like a TLS handshake"},
+		"does not accept":                 {blackhole(t), true, "no response within 100ms"},
+		"says nothing":                    {serve(t, func(net.Conn) { <-over }), true, "no response within 100ms"},
+		"closes at once":                  {serve(t, hangUp), false, "the connection was closed without a response"},
+		"sends garbage":                   {serve(t, endlessly("SSH-2.0-OpenSSH_9.2p1\r\n")), false, "the response is not TLS: first record does not look like a TLS handshake"},
 		"shakes hands at too much length": {serve(t, endlessly(handshake)), false, "tls: handshake message of length 16777215 bytes exceeds maximum of 65536 bytes"},
 	} {
 		for kind, check := range map[string]ServerCheck{"http": {HTTP: &web}, "smtp": {SMTP: &mail}, "grpc": {GRPC: &spec.GRPCCheck{TLS: &secure}}} {
@@ -108,7 +108,7 @@ func TestEndlessAnswersUseLittleMemory(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		if got := probeServer(t, patience, check); got == "passed" || strings.HasPrefix(got, "no answer") {
+		if got := probeServer(t, patience, check); got == "passed" || strings.HasPrefix(got, "no response") {
 			t.Errorf("%s: %s", what, got)
 		}
 		runtime.ReadMemStats(&after)

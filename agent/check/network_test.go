@@ -28,7 +28,7 @@ func TestTCP(t *testing.T) {
 		"accepts":         {serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }), patience, "passed"},
 		"closes at once":  {serve(t, func(net.Conn) {}), patience, "passed"},
 		"refuses":         {closedPort(t), patience, "connection refused"},
-		"does not answer": {blackhole(t), brief, "no answer within 100ms"},
+		"does not answer": {blackhole(t), brief, "no response within 100ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -137,22 +137,22 @@ func TestHTTPFromServersThatMisbehave(t *testing.T) {
 		want    string
 	}{
 		"refuses":                  {closedPort(t), patience, "connection refused"},
-		"does not accept":          {blackhole(t), brief, "no answer within 100ms"},
-		"does not answer":          {serve(t, func(net.Conn) { <-over }), brief, "no answer within 100ms"},
-		"closes without an answer": {serve(t, raw("")), patience, "the connection was closed without an answer"},
-		"closes in the header":     {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: b\r\n")), patience, "the connection was closed in the middle of the answer"},
-		"closes in the body":       {serve(t, raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")), patience, "the connection was closed in the middle of the answer"},
+		"does not accept":          {blackhole(t), brief, "no response within 100ms"},
+		"does not answer":          {serve(t, func(net.Conn) { <-over }), brief, "no response within 100ms"},
+		"closes without an answer": {serve(t, raw("")), patience, "the connection was closed without a response"},
+		"closes in the header":     {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: b\r\n")), patience, "the connection was closed in the middle of the response"},
+		"closes in the body":       {serve(t, raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")), patience, "the connection was closed in the middle of the response"},
 		"stops in the body": {serve(t, func(c net.Conn) {
 			raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhello")(c)
 			<-over
-		}), brief, "no answer within 100ms"},
-		"garbage":             {serve(t, raw("SSH-2.0-OpenSSH_9.2p1\r\n")), patience, `the answer is not HTTP: malformed HTTP response "SSH-2.0-OpenSSH_9.2p1"`},
+		}), brief, "no response within 100ms"},
+		"garbage":             {serve(t, raw("SSH-2.0-OpenSSH_9.2p1\r\n")), patience, `the response is not HTTP: malformed HTTP response "SSH-2.0-OpenSSH_9.2p1"`},
 		"garbage in a chunk":  {serve(t, raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n")), patience, "invalid byte in chunk length"},
-		"header without end":  {serve(t, endless("HTTP/1.1 200 OK\r\n", "X-A: b\r\n")), patience, "the answer's header is longer than 64 KiB"},
-		"interim answers":     {serve(t, endless("", "HTTP/1.1 100 Continue\r\n\r\n")), patience, "the answer's header is longer than 64 KiB"},
-		"long header":         {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: "+strings.Repeat("b", 100<<10)+"\r\nContent-Length: 0\r\n\r\n")), patience, "the answer's header is longer than 64 KiB"},
-		"line without end":    {serve(t, endless("HTTP/1.1 200 OK\r\nX-A: ", strings.Repeat("b", 1000))), patience, "the answer's header is longer than 64 KiB"},
-		"body without end":    {serve(t, endless("HTTP/1.1 200 OK\r\n\r\n", strings.Repeat("b", 1000))), patience, "the answer is longer than 1024 KiB: check a path with a short answer"},
+		"header without end":  {serve(t, endless("HTTP/1.1 200 OK\r\n", "X-A: b\r\n")), patience, "the response header is longer than 64 KiB"},
+		"interim answers":     {serve(t, endless("", "HTTP/1.1 100 Continue\r\n\r\n")), patience, "the response header is longer than 64 KiB"},
+		"long header":         {serve(t, raw("HTTP/1.1 200 OK\r\nX-A: "+strings.Repeat("b", 100<<10)+"\r\nContent-Length: 0\r\n\r\n")), patience, "the response header is longer than 64 KiB"},
+		"line without end":    {serve(t, endless("HTTP/1.1 200 OK\r\nX-A: ", strings.Repeat("b", 1000))), patience, "the response header is longer than 64 KiB"},
+		"body without end":    {serve(t, endless("HTTP/1.1 200 OK\r\n\r\n", strings.Repeat("b", 1000))), patience, "the response is longer than 1024 KiB: check a path with a shorter response"},
 		"body as long as may": {serve(t, raw("HTTP/1.0 200 OK\r\n\r\n"+strings.Repeat("b", 1<<20))), patience, "passed"},
 	} {
 		t.Run(name, func(t *testing.T) {

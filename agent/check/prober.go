@@ -87,7 +87,7 @@ func (s *ServerScript) missing() bool {
 type Weight int
 
 // Error describes the success.
-func (w Weight) Error() string { return fmt.Sprintf("its check script gives it the weight %d", int(w)) }
+func (w Weight) Error() string { return fmt.Sprintf("its check script sets the weight to %d", int(w)) }
 
 // passes reports whether an error is a success with more information.
 func passes(err error) bool {

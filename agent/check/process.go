@@ -23,7 +23,7 @@ type RunningProcesses struct {
 
 // Error describes the success.
 func (r RunningProcesses) Error() string {
-	return fmt.Sprintf("%d of its processes run", len(r.processes))
+	return fmt.Sprintf("%d of its processes are running", len(r.processes))
 }
 
 // process identifies a process. Its start time distinguishes it from a later one with the same number.
@@ -60,9 +60,9 @@ func findProcesses(wanted spec.Processes) error {
 	}
 	what := strings.Join(append([]string{wanted.Process}, wanted.Arguments...), " ")
 	if n := len(found.processes); n > 0 {
-		return fmt.Errorf("%d of %d processes %s run%s", n, wanted.Needed(), what, alike)
+		return fmt.Errorf("%d of %d processes %s are running%s", n, wanted.Needed(), what, alike)
 	}
-	return fmt.Errorf("no process %s runs%s", what, alike)
+	return fmt.Errorf("no process %s is running%s", what, alike)
 }
 
 // inspectProcess reports whether a process matches. If only its name does, line is its command line. An error

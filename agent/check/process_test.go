@@ -67,11 +67,11 @@ func TestFindProcesses(t *testing.T) {
 		"by a name that the kernel cuts": {spec.Processes{Process: filepath.Base(long)}, "passed"},
 		"by arguments":                   {spec.Processes{Process: "lvs-proxy", Arguments: []string{"200", "300"}}, "passed"},
 		"as many as wanted":              {spec.Processes{Process: "lvs-proxy", Quorum: 2}, "passed"},
-		"fewer":                          {spec.Processes{Process: "lvs-proxy", Quorum: 3}, "2 of 3 processes lvs-proxy run"},
-		"none":                           {spec.Processes{Process: "lvs-prox"}, "no process lvs-prox runs"},
-		"with arguments between":         {spec.Processes{Process: "lvs-proxy", Arguments: []string{"100", "300"}}, "no process lvs-proxy 100 300 runs; process PID has another command line: " + short + " 100"},
-		"another of the name":            {spec.Processes{Process: other}, "no process " + other + " runs; process PID has another command line: " + short + " 100"},
-		"another with the same cut name": {spec.Processes{Process: "a-program-of-a-short-name"}, "no process a-program-of-a-short-name runs; process PID has another command line: " + long + " 100"},
+		"fewer":                          {spec.Processes{Process: "lvs-proxy", Quorum: 3}, "2 of 3 processes lvs-proxy are running"},
+		"none":                           {spec.Processes{Process: "lvs-prox"}, "no process lvs-prox is running"},
+		"with arguments between":         {spec.Processes{Process: "lvs-proxy", Arguments: []string{"100", "300"}}, "no process lvs-proxy 100 300 is running; process PID has another command line: " + short + " 100"},
+		"another of the name":            {spec.Processes{Process: other}, "no process " + other + " is running; process PID has another command line: " + short + " 100"},
+		"another with the same cut name": {spec.Processes{Process: "a-program-of-a-short-name"}, "no process a-program-of-a-short-name is running; process PID has another command line: " + long + " 100"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := "passed"
@@ -156,7 +156,7 @@ func TestEndOfAProcessStartsARoundAtOnce(t *testing.T) {
 	await(true)
 	end()
 	await(false)
-	if got := c.Scripts()["proxy"].Reason; got != "no process "+filepath.Base(path)+" runs" {
+	if got := c.Scripts()["proxy"].Reason; got != "no process "+filepath.Base(path)+" is running" {
 		t.Error(got)
 	}
 	cancel()

@@ -16,7 +16,7 @@ import (
 // timeoutError is the cause of a context whose timeout has passed.
 type timeoutError struct{ after time.Duration }
 
-func (e timeoutError) Error() string { return fmt.Sprintf("no answer within %s", e.after) }
+func (e timeoutError) Error() string { return fmt.Sprintf("no response within %s", e.after) }
 
 // withTimeout returns the context for a round.
 func withTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
@@ -46,9 +46,9 @@ func networkReason(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case errors.Is(err, io.EOF):
-		return errors.New("the connection was closed without an answer")
+		return errors.New("the connection was closed without a response")
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return errors.New("the connection was closed in the middle of the answer")
+		return errors.New("the connection was closed in the middle of the response")
 	}
 	return errors.New(oneLine(err.Error()))
 }

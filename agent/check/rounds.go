@@ -31,7 +31,7 @@ const (
 	stuckGrace = time.Second
 )
 
-var errStuck = errors.New("the check does not end, though its time is up")
+var errStuck = errors.New("the check is still running after its timeout")
 
 // Run checks until ctx ends, and returns nil when the last round has ended. Call it once.
 func (c *Checker) Run(ctx context.Context) error {

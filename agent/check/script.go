@@ -81,11 +81,11 @@ const lowestWeight = 2
 func scriptReason(err error, c sandbox.Command) error {
 	var timeout timeoutError
 	if ended, ok := errors.AsType[*sandbox.EndedError](err); ok && errors.As(err, &timeout) {
-		ended.Cause = fmt.Errorf("not done within %s, and killed", timeout.after)
+		ended.Cause = fmt.Errorf("killed after the timeout of %s", timeout.after)
 		return ended
 	}
 	if exit, ok := errors.AsType[*sandbox.ExitError](err); ok && !exit.MaySignalOthers() && signalsOthers(exit, c) {
-		remedy := `a script cannot signal the processes of other users: process = "NAME" instead of the command sees whether one runs`
+		remedy := `a script cannot signal the processes of other users: to check that one is running, use process = "NAME" instead of the command`
 		if exit.Remedy != "" {
 			remedy += "; or " + exit.Remedy
 		}

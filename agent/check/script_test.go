@@ -51,7 +51,7 @@ func TestScriptResults(t *testing.T) {
 	}{
 		"passes": {"exit 0", patience, "passed"},
 		"fails":  {"echo no database; exit 3", patience, "exit status 3: no database"},
-		"hangs":  {"sleep 60", brief, "not done within 100ms, and killed"},
+		"hangs":  {"sleep 60", brief, "killed after the timeout of 100ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, path := scriptNetwork(t, tt.body)
@@ -66,7 +66,7 @@ func TestScriptResults(t *testing.T) {
 
 // killall -0 haproxy is a common check script, and cannot work without the right to signal the process.
 func TestScriptWithoutTheRightToSignalGetsAdvice(t *testing.T) {
-	const remedy = `; a script cannot signal the processes of other users: process = "NAME" instead of the command sees whether one runs`
+	const remedy = `; a script cannot signal the processes of other users: to check that one is running, use process = "NAME" instead of the command`
 	for body, want := range map[string]bool{
 		"echo 'haproxy(812): Operation not permitted'; echo 'haproxy: no process found'; exit 1": true,
 		"echo '/script: line 2: kill: (812) - Operation not permitted'; exit 1":                  true,

@@ -58,7 +58,7 @@ func (p smtpProbe) converse(ctx context.Context, conn net.Conn, server netip.Add
 		return smtpError{"the greeting", err}
 	}
 	if err := client.Hello(p.check.Hello); err != nil {
-		return smtpError{"the answer to EHLO", err}
+		return smtpError{"the response to EHLO", err}
 	}
 	if p.check.STARTTLS != nil {
 		if offered, _ := client.Extension("STARTTLS"); !offered {
@@ -69,7 +69,7 @@ func (p smtpProbe) converse(ctx context.Context, conn net.Conn, server netip.Add
 			return err
 		}
 		if err := client.StartTLS(config); err != nil {
-			return smtpError{"the answer to STARTTLS", err}
+			return smtpError{"the response to STARTTLS", err}
 		}
 	}
 	_ = client.Quit() // only for a proper end: the server has shown that it works
@@ -92,7 +92,7 @@ func smtpReason(ctx context.Context, err error) error {
 		return reason
 	}
 	if errors.Is(err, errTooMuch) {
-		return fmt.Errorf("the server says more than %d KiB", maxSMTPAnswer>>10)
+		return fmt.Errorf("the server sent more than %d KiB", maxSMTPAnswer>>10)
 	}
 	at := "the conversation"
 	if s, ok := errors.AsType[smtpError](err); ok {

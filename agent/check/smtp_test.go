@@ -58,14 +58,14 @@ func TestSMTP(t *testing.T) {
 		want    string
 	}{
 		"greets":                      {plain, func(*spec.SMTPCheck) {}, "passed"},
-		"refuses a name":              {plain, func(v *spec.SMTPCheck) { v.Hello = "refused.example" }, "the answer to EHLO is 550 5.7.1 go away"},
+		"refuses a name":              {plain, func(v *spec.SMTPCheck) { v.Hello = "refused.example" }, "the response to EHLO is 550 5.7.1 go away"},
 		"begins TLS":                  {offering, func(v *spec.SMTPCheck) { v.STARTTLS = &known }, "passed"},
 		"offers TLS, not asked for":   {offering, func(*spec.SMTPCheck) {}, "passed"},
 		"does not offer TLS":          {plain, func(v *spec.SMTPCheck) { v.STARTTLS = &known }, "the server does not offer STARTTLS"},
-		"begins TLS with a stranger":  {offering, func(v *spec.SMTPCheck) { v.STARTTLS = &unknown }, "the certificate is refused: x509: certificate signed by unknown authority"},
+		"begins TLS with a stranger":  {offering, func(v *spec.SMTPCheck) { v.STARTTLS = &unknown }, "the certificate is rejected: x509: certificate signed by unknown authority"},
 		"is behind TLS":               {secure, func(v *spec.SMTPCheck) { v.TLS = &known }, "passed"},
-		"is behind TLS of a stranger": {secure, func(v *spec.SMTPCheck) { v.TLS = &unknown }, "the certificate is refused: x509: certificate signed by unknown authority"},
-		"is not behind TLS":           {plain, func(v *spec.SMTPCheck) { v.TLS = &known }, "the answer is not TLS: first record does not look like a TLS handshake"},
+		"is behind TLS of a stranger": {secure, func(v *spec.SMTPCheck) { v.TLS = &unknown }, "the certificate is rejected: x509: certificate signed by unknown authority"},
+		"is not behind TLS":           {plain, func(v *spec.SMTPCheck) { v.TLS = &known }, "the response is not TLS: first record does not look like a TLS handshake"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -102,17 +102,17 @@ func TestSMTPFromServersThatMisbehave(t *testing.T) {
 		want    string
 	}{
 		"refuses":                     {closedPort(t), false, "connection refused"},
-		"does not accept":             {blackhole(t), true, "no answer within 100ms"},
-		"says nothing":                {serve(t, greets("")), true, "no answer within 100ms"},
-		"closes at once":              {serve(t, hangUp), false, "the connection was closed without an answer"},
+		"does not accept":             {blackhole(t), true, "no response within 100ms"},
+		"says nothing":                {serve(t, greets("")), true, "no response within 100ms"},
+		"closes at once":              {serve(t, hangUp), false, "the connection was closed without a response"},
 		"is not ready":                {serve(t, dialogue("421 4.3.2 shutting down\r\n")), false, "the greeting is 421 4.3.2 shutting down"},
 		"is something else":           {serve(t, dialogue("HTTP/1.1 400 Bad Request\r\n")), false, `the greeting is not SMTP: short response: "HTTP/1.1 400 Bad Request"`},
-		"is something with a dash":    {serve(t, greets("SSH-2.0-OpenSSH_9.2p1\r\n")), true, "no answer within 100ms"},
-		"greets only":                 {serve(t, dialogue("220 hello\r\n")), false, "the connection was closed without an answer"},
+		"is something with a dash":    {serve(t, greets("SSH-2.0-OpenSSH_9.2p1\r\n")), true, "no response within 100ms"},
+		"greets only":                 {serve(t, dialogue("220 hello\r\n")), false, "the connection was closed without a response"},
 		"knows HELO only":             {serve(t, dialogue("220 hello\r\n", "502 what\r\n", "250 hello\r\n", "221 bye\r\n")), false, "passed"},
 		"does not answer QUIT":        {serve(t, dialogue("220 hello\r\n", "250 hello\r\n")), false, "passed"},
-		"greets without an end":       {serve(t, endlessly(strings.Repeat("a", 1000))), false, "the server says more than 64 KiB"},
-		"greets in lines without end": {serve(t, endlessly("220-hello\r\n")), false, "the server says more than 64 KiB"},
+		"greets without an end":       {serve(t, endlessly(strings.Repeat("a", 1000))), false, "the server sent more than 64 KiB"},
+		"greets in lines without end": {serve(t, endlessly("220-hello\r\n")), false, "the server sent more than 64 KiB"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

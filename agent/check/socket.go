@@ -107,9 +107,9 @@ func (e setupError) Error() string {
 	var errno syscall.Errno
 	switch errors.As(e.err, &errno); errno {
 	case unix.ENODEV:
-		return e.what + " is no interface of this director"
+		return e.what + " is not an interface of this director"
 	case unix.EADDRNOTAVAIL:
-		return e.what + " is no address of this director"
+		return e.what + " is not an address of this director"
 	case unix.EPERM:
 		return e.what + " needs CAP_NET_ADMIN, which the agent does not have"
 	}

@@ -143,7 +143,7 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 func (t *target) explain() string {
 	switch {
 	case t.missingScript != "":
-		return fmt.Sprintf("check script %q is missing: its last result is held", t.missingScript)
+		return fmt.Sprintf("check script %q is missing: its last result is kept", t.missingScript)
 	case t.paused:
 		return elsewhere
 	case t.run != nil && t.inconclusive(t.last):

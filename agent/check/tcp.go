@@ -58,7 +58,7 @@ func (p tcpProbe) readExpected(ctx context.Context, conn net.Conn) error {
 			)
 		case errors.Is(err, io.EOF) && len(answer) > 0:
 			return fmt.Errorf(
-				"the answer does not contain the expected %q: %s",
+				"the response does not contain the expected %q: %s",
 				oneLine(p.check.Expect),
 				oneLine(string(answer)),
 			)

@@ -83,10 +83,10 @@ func tlsReason(err error) error {
 		return validity
 	}
 	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return fmt.Errorf("the certificate is refused: %s", oneLine(bad.Err.Error()))
+		return fmt.Errorf("the certificate is rejected: %s", oneLine(bad.Err.Error()))
 	}
 	if header, ok := errors.AsType[tls.RecordHeaderError](err); ok {
-		return fmt.Errorf("the answer is not TLS: %s", oneLine(header.Msg))
+		return fmt.Errorf("the response is not TLS: %s", oneLine(header.Msg))
 	}
 	return nil
 }

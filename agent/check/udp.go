@@ -48,7 +48,7 @@ func (p udpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		return networkReason(ctx, err)
 	case !bytes.Contains(datagram[:n], want):
 		return fmt.Errorf(
-			"the answer does not contain the expected %s: %s",
+			"the response does not contain the expected %s: %s",
 			p.expected(),
 			oneLine(string(datagram[:n])),
 		)

@@ -22,13 +22,13 @@ func TestUDP(t *testing.T) {
 		"answers":                      {echo, spec.UDPCheck{Send: "ping", Expect: "pin"}, "passed"},
 		"answers with bytes":           {echo, spec.UDPCheck{SendHex: "00ff10", ExpectHex: "FF10"}, "passed"},
 		"answers, which is not needed": {echo, spec.UDPCheck{Send: "ping"}, "passed"},
-		"answers something else":       {echo, spec.UDPCheck{Send: "ping\xff\n", Expect: "pong"}, `the answer does not contain the expected "pong": ping?`},
-		"answers other bytes":          {echo, spec.UDPCheck{SendHex: "6869", ExpectHex: "0a"}, "the answer does not contain the expected bytes 0a: hi"},
+		"answers something else":       {echo, spec.UDPCheck{Send: "ping\xff\n", Expect: "pong"}, `the response does not contain the expected "pong": ping?`},
+		"answers other bytes":          {echo, spec.UDPCheck{SendHex: "6869", ExpectHex: "0a"}, "the response does not contain the expected bytes 0a: hi"},
 		"is silent":                    {silent, spec.UDPCheck{}, "passed"},
-		"is silent, and should not be": {silent, spec.UDPCheck{Expect: "pong"}, "no answer within 100ms"},
+		"is silent, and should not be": {silent, spec.UDPCheck{Expect: "pong"}, "no response within 100ms"},
 		"is not there":                 {closedUDPPort(t), spec.UDPCheck{}, "connection refused"},
 		"is not there to answer":       {closedUDPPort(t), spec.UDPCheck{Expect: "pong"}, "connection refused"},
-		"answers at length":            {large, spec.UDPCheck{Expect: "pong"}, `the answer does not contain the expected "pong":`},
+		"answers at length":            {large, spec.UDPCheck{Expect: "pong"}, `the response does not contain the expected "pong":`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

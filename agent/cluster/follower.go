@@ -151,8 +151,8 @@ func reason(err error) string {
 	case !is:
 		return err.Error()
 	case isDenied(err):
-		return "it does not accept the certificate that this director reads with: upgrade lvs-agent there, and see that " +
-			"tls.client_ca_file in its agent.hcl names the CA that has signed it"
+		return "it does not accept this director's client certificate: upgrade lvs-agent there, and check that " +
+			"tls.client_ca_file in its agent.hcl names the CA that signed the certificate"
 	}
 	return answer.Reason()
 }

@@ -1,7 +1,7 @@
-// Package config reads agent.hcl: where the agent listens, where it keeps its state, and which clients it lets in. The
-// desired state of the director is not in this file. It comes through the API.
+// Package config reads agent.hcl, which configures the agent's listeners, state directory and authentication. The
+// director's desired state is not in this file; it arrives through the API.
 //
-// A new setting goes into file and Config, into Validate, and into Changed (changed.go).
+// To add a setting, extend file, Config, Validate and Changed (changed.go).
 package config
 
 import (
@@ -214,11 +214,11 @@ func Load(path string) (Config, error) {
 	src, err := textfile.Read(path, maxFile)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return Config{}, fmt.Errorf("read the agent's file: %w: lvs-agent init makes one", err)
+		return Config{}, fmt.Errorf("read the configuration file: %w: create one with lvs-agent init", err)
 	case errors.Is(err, fs.ErrPermission):
-		return Config{}, fmt.Errorf("read the agent's file: %w: it is for root and the service's user", err)
+		return Config{}, fmt.Errorf("read the configuration file: %w: only root and the service's user can read it", err)
 	case err != nil:
-		return Config{}, fmt.Errorf("read the agent's file: %w", err)
+		return Config{}, fmt.Errorf("read the configuration file: %w", err)
 	}
 	return Parse(path, src)
 }
@@ -352,14 +352,14 @@ func (c Config) Validate() error {
 			word(fmt.Sprintf("auth.clients[%q]", name), c.Auth.Clients[name], ScopeRead, ScopeWrite)
 		}
 		if c.Auth.Clients != nil && (c.TLS == nil || c.TLS.ClientCAFile == "") {
-			refuse("auth.clients: nobody shows a certificate without tls.client_ca_file: add it, or use token_file")
+			refuse("auth.clients: client certificates require tls.client_ca_file: add it, or use token_file")
 		}
 		if c.Auth.Clients == nil && c.Auth.TokenFile == "" {
-			refuse("auth: it lets nobody in: add token_file = \"/etc/lvs-agent/tokens\"")
+			refuse("auth: no client could authenticate: add token_file = \"/etc/lvs-agent/tokens\"")
 		}
 	}
 	if c.Name == "" || strings.ContainsAny(c.Name, " \t\r\n\"") {
-		refuse("name: %q is empty or has white space or quotes in it", c.Name)
+		refuse("name: %q is empty or contains whitespace or quotes", c.Name)
 	}
 	if c.ResyncInterval < time.Second {
 		refuse("resync_interval: %s is too short: use 1s or more", c.ResyncInterval)
@@ -413,7 +413,7 @@ func (c Config) Validate() error {
 		case err != nil:
 			refuse("metrics.listen: %w", err)
 		case everyAddress(host):
-			refuse("metrics.listen: %s is every address, and the listener asks for no token: name one, such as 127.0.0.1%s", c.MetricsListen, c.MetricsListen[strings.LastIndexByte(c.MetricsListen, ':'):])
+			refuse("metrics.listen: %s is a wildcard address, and this listener requires no token: use a specific address, such as 127.0.0.1%s", c.MetricsListen, c.MetricsListen[strings.LastIndexByte(c.MetricsListen, ':'):])
 		}
 	}
 	return errors.Join(errs...)
@@ -444,7 +444,8 @@ func (c Config) validateListen() error {
 	if len(missing) == 0 {
 		return nil
 	}
-	return fmt.Errorf("listen: %s can be reached from the network, without %s anybody there could take the director over: add\n  %s\nor listen on 127.0.0.1 or unix:///run/lvs-agent/agent.sock",
+	return fmt.Errorf("listen: %s is reachable from the network, and without %s any client could take control of the director: "+
+		"add\n  %s\nor listen on 127.0.0.1 or unix:///run/lvs-agent/agent.sock",
 		c.Listen, map[bool]string{true: "TLS", false: "authentication"}[c.TLS == nil], strings.Join(missing, "\n  "))
 }
 
@@ -534,7 +535,7 @@ func explain(path string, diagnostics hcl.Diagnostics) error {
 	var errs []error
 	for i, d := range diagnostics {
 		if i == maxMistakes {
-			errs = append(errs, fmt.Errorf("%s: %d more mistakes", path, len(diagnostics)-i))
+			errs = append(errs, fmt.Errorf("%s: %d more errors", path, len(diagnostics)-i))
 			break
 		}
 		line := 0

@@ -173,7 +173,7 @@ func TestParseRefuses(t *testing.T) {
 		"an old TLS":                         {"tls {\n cert_file = \"/c\"\n key_file = \"/k\"\n minimum_version = \"1.1\"\n}", `tls.minimum_version: "1.1" is not known: use "1.3" or "1.2"`},
 		"an unknown scope":                   {"auth {\n token_file = \"/t\"\n clients = { a = \"admin\" }\n}", `auth.clients["a"]: "admin" is not known`},
 		"names without certificates":         {"auth {\n clients = { a = \"read\" }\n}", "tls.client_ca_file"},
-		"authentication by nothing":          {"auth {}", "it lets nobody in"},
+		"authentication by nothing":          {"auth {}", "no client could authenticate"},
 		"metrics for everybody":              {"metrics {\n listen = \":9750\"\n}", "127.0.0.1:9750"},
 		"metrics on every IPv4 address":      {"metrics {\n listen = \"0.0.0.0:9750\"\n}", "such as 127.0.0.1:9750"},
 		"metrics on every IPv6 address":      {"metrics {\n listen = \"[::]:9750\"\n}", "such as 127.0.0.1:9750"},

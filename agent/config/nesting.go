@@ -30,8 +30,7 @@ func checkNesting(src []byte) error {
 			depth++
 		}
 		if depth > maxNesting {
-			return fmt.Errorf("%d: brackets or operators nest more than %d deep, and no setting needs that: is it the "+
-				"right file?", t.Range.Start.Line, maxNesting)
+			return fmt.Errorf("%d: brackets or operators nest more than %d deep, which no setting requires: check that this is the right file", t.Range.Start.Line, maxNesting)
 		}
 	}
 	return nil

@@ -91,7 +91,7 @@ func TestParseReadsALongFile(t *testing.T) {
 func TestParseNamesTheFirstMistakes(t *testing.T) {
 	t.Parallel()
 	_, err := Parse("agent.hcl", []byte(strings.Repeat("nme = 1\n", 1000)))
-	if err == nil || strings.Count(err.Error(), "\n") != maxMistakes || !strings.HasSuffix(err.Error(), " more mistakes") {
+	if err == nil || strings.Count(err.Error(), "\n") != maxMistakes || !strings.HasSuffix(err.Error(), " more errors") {
 		t.Errorf("error %v", err)
 	}
 }

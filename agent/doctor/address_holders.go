@@ -163,7 +163,7 @@ func ask(ctx context.Context, by resolution, interfaces map[int]net.Interface, q
 				err = s.send(q.index, to, packet)
 			}
 			if err != nil && !errors.Is(err, unix.ENETDOWN) {
-				return fmt.Errorf("ask on %s who has %s: %w", interfaces[q.index].Name, q.address, err)
+				return fmt.Errorf("probe on %s for the owner of %s: %w", interfaces[q.index].Name, q.address, err)
 			}
 			asked = true
 		}

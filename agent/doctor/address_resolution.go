@@ -80,7 +80,7 @@ func linkLocal(i net.Interface) (netip.Addr, error) {
 			return p.Addr(), nil
 		}
 	}
-	return netip.Addr{}, fmt.Errorf("%s has no link-local address to ask from", i.Name)
+	return netip.Addr{}, fmt.Errorf("%s has no link-local address to send probes from", i.Name)
 }
 
 func (neighbourDiscovery) answer(p []byte) (address netip.Addr, ok bool) {

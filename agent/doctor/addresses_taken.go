@@ -19,8 +19,9 @@ import (
 func addressesTaken() Cause {
 	return Cause{
 		Name:    "addresses_taken",
-		Symptom: "virtual addresses are gone for a moment after an update or a change of the network: systemd-networkd or NetworkManager took them off the interface",
-		Remedy:  "`KeepConfiguration=static` for the interface in systemd-networkd; with NetworkManager `lvs-agent failover` before such a change",
+		Symptom: "VIPs disappear briefly after a package update or network change: systemd-networkd or NetworkManager removed them from the interface",
+		Remedy: "With systemd-networkd, set `KeepConfiguration=static` for the interface. With NetworkManager, run `lvs-agent " +
+			"failover` before such a change",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			for _, iface := range slices.Sorted(maps.Keys(d.carriers())) {
 				i, err := net.InterfaceByName(iface)
@@ -34,17 +35,19 @@ func addressesTaken() Cause {
 				if file != "" {
 					more := "/etc/systemd/network/" + filepath.Base(file) + ".d"
 					all = append(all, spec.Warning{
-						Object:  spec.Subject{Name: file},
-						Message: fmt.Sprintf("by it systemd-networkd manages %s, and takes the virtual addresses off when it is restarted, as updates do", iface),
-						Fix: fmt.Sprintf(`mkdir -p %s && printf '[Network]\nKeepConfiguration=static\n' >%s/lvs-agent.conf, which counts from its next start on`,
+						Object: spec.Subject{Name: file},
+						Message: fmt.Sprintf("systemd-networkd manages %s with this file, and removes the VIPs whenever it restarts, as it "+
+							"does during package updates", iface),
+						Fix: fmt.Sprintf(`mkdir -p %s && printf '[Network]\nKeepConfiguration=static\n' >%s/lvs-agent.conf, which takes effect at its next start`,
 							more, more),
 					})
 				}
 				if instance := d.restoredOn(iface); instance != "" && networkManagerHas("/", i.Index) {
 					all = append(all, spec.Warning{
-						Object:  spec.Subject{Name: iface},
-						Message: "NetworkManager manages it, and takes virtual addresses off whenever it activates its connection: some had to be put back",
-						Fix:     fmt.Sprintf("before such a change give the role to the other director: lvs-agent failover %s", instance),
+						Object: spec.Subject{Name: iface},
+						Message: "NetworkManager manages this interface, and removes the VIPs whenever it activates the connection: the " +
+							"agent has had to restore some",
+						Fix: fmt.Sprintf("fail over to another director before such a change: lvs-agent failover %s", instance),
 					})
 				}
 			}

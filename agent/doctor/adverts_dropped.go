@@ -13,8 +13,8 @@ import (
 func advertsDropped() Cause {
 	return Cause{
 		Name:    "adverts_dropped",
-		Symptom: "both directors are active: this machine's firewall drops protocol 112 (VRRP)",
-		Remedy:  "run the printed commands, which accept protocol 112: see [Host firewalls](firewalls.md)",
+		Symptom: "Split brain: this host's firewall drops IP protocol 112 (VRRP)",
+		Remedy:  "Run the printed commands, which accept protocol 112. See [Host firewalls](firewalls.md)",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			heard, err := d.adverts()
 			if err != nil {
@@ -24,15 +24,15 @@ func advertsDropped() Cause {
 				f := spec.Warning{Object: spec.KindVRRPInstance.Named(name)}
 				v := d.Desired.VRRPInstances[name]
 				accept := func(direction string) string {
-					return cmp.Or(d.openingFor(f.Object), "accept "+direction+" IP protocol 112 with the tool that made the firewall's rules")
+					return cmp.Or(d.openingFor(f.Object), "accept "+direction+" IP protocol 112 with the tool that manages the firewall")
 				}
 				if heard.arrived[name] >= manyAdverts && heard.seen[name] == 0 {
-					f.Message = fmt.Sprintf("another router's adverts arrive on %s, and this machine's firewall drops them before the agent hears them", v.Interface)
+					f.Message = fmt.Sprintf("another router's adverts arrive on %s, but this host's firewall drops them before they reach the agent", v.Interface)
 					f.Fix = accept("incoming")
 					all = append(all, f)
 				}
 				if heard.unsent[name] >= manyAdverts {
-					f.Message = fmt.Sprintf("the kernel refuses to send adverts on %s, as with a firewall that drops them on their way out", v.Interface)
+					f.Message = fmt.Sprintf("the kernel refuses to send adverts on %s, which suggests that a firewall drops outgoing adverts", v.Interface)
 					f.Fix = accept("outgoing")
 					all = append(all, f)
 				}

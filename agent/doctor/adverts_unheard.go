@@ -10,8 +10,9 @@ import (
 func advertsUnheard() Cause {
 	return Cause{
 		Name:    "adverts_unheard",
-		Symptom: "both directors are active: adverts do not pass between them",
-		Remedy:  "the same `virtual_router_id` on both; switches that pass multicast to `224.0.0.18` (IPv6: `ff02::12`), or `unicast = true`; run `lvs-agent doctor` on the other director, too",
+		Symptom: "Split brain: adverts do not pass between the directors",
+		Remedy: "Use the same `virtual_router_id` on both. Let the switches forward multicast to `224.0.0.18` (IPv6: " +
+			"`ff02::12`), or set `unicast = true`. Also run `lvs-agent doctor` on the other director",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			if d.hasFound("adverts_at_odds", "adverts_dropped") {
 				return nil, nil
@@ -32,16 +33,17 @@ func advertsUnheard() Cause {
 				named[h.instance] = true
 				f := spec.Warning{
 					Object:  spec.KindVRRPInstance.Named(h.instance),
-					Message: fmt.Sprintf("it is active here, and another machine (%s) has %s as well: adverts are sent, and none is heard", h.mac, h.address),
-					Fix:     "if that is a director, give both the same virtual_router_id, and let the switches pass multicast to 224.0.0.18 and ff02::12, or set unicast = true; otherwise take the address off it",
+					Message: fmt.Sprintf("the instance is active here, but another host (%s) also has %s: adverts are sent, but none are received", h.mac, h.address),
+					Fix: "if that host is a director, give both the same virtual_router_id, and let the switches forward multicast to " +
+						"224.0.0.18 and ff02::12, or set unicast = true; otherwise remove the address from it",
 				}
 				v := d.Desired.VRRPInstances[h.instance]
 				switch {
 				case heard.arrived[h.instance] > 0:
-					f.Message = fmt.Sprintf("it is active here, and on another router (%s), which does not hear this one", h.mac)
+					f.Message = fmt.Sprintf("the instance is active both here and on another router (%s), which does not receive this director's adverts", h.mac)
 					f.Fix = "run lvs-agent doctor there, too: its firewall may drop protocol 112"
 				case v.Unicasts():
-					f.Fix = "see that each director has the other's address among its unicast peers, and that what is between them passes protocol 112"
+					f.Fix = "check that each director lists the other's address as a unicast peer, and that the network between them allows IP protocol 112"
 				}
 				all = append(all, f)
 			}

@@ -12,26 +12,26 @@ import (
 func agentDown() Cause {
 	return Cause{
 		Name:    "agent_down",
-		Symptom: "the agent does not run, would not start again, or leaves the kernel alone",
-		Remedy:  "what the finding says; then `systemctl enable --now lvs-agent`",
+		Symptom: "The agent is not running, would fail to restart, or is degraded",
+		Remedy:  "Follow the finding, then run `systemctl enable --now lvs-agent`",
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			f := spec.Warning{Object: spec.Subject{Name: "lvs-agent"}}
 			switch {
 			case d.Down != nil && d.Unstartable != nil:
-				f.Message = "it does not answer, and would not start: " + d.Unstartable.Error()
-				f.Fix = "mend that, then systemctl enable --now lvs-agent"
+				f.Message = "the agent is not responding and would fail to start: " + d.Unstartable.Error()
+				f.Fix = "fix that, then run systemctl enable --now lvs-agent"
 			case d.Unstartable != nil:
-				f.Message = "it runs, and would not start again: " + d.Unstartable.Error()
-				f.Fix = "mend that before the next restart; lvs-agent validate says whether it is done"
+				f.Message = "the agent is running but would fail to restart: " + d.Unstartable.Error()
+				f.Fix = "fix that before the next restart, and confirm with lvs-agent validate"
 			case errors.Is(d.Down, fs.ErrNotExist) || errors.Is(d.Down, syscall.ECONNREFUSED):
-				f.Message = "it does not run"
-				f.Fix = "systemctl enable --now lvs-agent; if it ends again, journalctl -u lvs-agent says why"
+				f.Message = "the agent is not running"
+				f.Fix = "systemctl enable --now lvs-agent; if it exits again, see journalctl -u lvs-agent"
 			case d.Down != nil:
-				f.Message = "it does not answer: " + d.Down.Error()
-				f.Fix = "journalctl -u lvs-agent says what it does"
+				f.Message = "the agent is not responding: " + d.Down.Error()
+				f.Fix = "see journalctl -u lvs-agent"
 			case d.Status.Degraded != "":
-				f.Message = "it changes nothing in the kernel and takes part in no election: " + d.Status.Degraded
-				f.Fix = "lvs-agent restore --from BACKUP; without a backup, restore --empty and terraform apply right after it"
+				f.Message = "the agent is degraded, so it does not change the kernel or join VRRP elections: " + d.Status.Degraded
+				f.Fix = "lvs-agent restore --from BACKUP; without a backup, run restore --empty, immediately followed by terraform apply"
 			default:
 				return nil, nil
 			}

@@ -19,8 +19,8 @@ const (
 func arpIgnore() Cause {
 	return Cause{
 		Name:    "arp_ignore",
-		Symptom: "the active director has the address, and nobody on its network finds it; or a backup answers for it, too",
-		Remedy:  "on directors `arp_ignore = 0`, or 1, which is needed where directors are real servers, too",
+		Symptom: "The active director has the VIP but does not reply to ARP for it, or a backup director also replies",
+		Remedy:  "On directors, set `arp_ignore = 0`, or 1 if they are also real servers",
 		Free:    true,
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			carriers, own := d.carriers(), d.ownAddresses()
@@ -36,10 +36,10 @@ func arpIgnore() Cause {
 					case !p.Addr().Is4():
 						continue
 					case value == arpSilent || value == arpSameNetwork && p.IsSingleIP():
-						f.Message = fmt.Sprintf("it is %d, or that of all is, so that nobody is told who has %s", value, p.Addr())
+						f.Message = fmt.Sprintf("the value is %d for this interface or for all, so the director does not reply to ARP requests for %s", value, p.Addr())
 						f.Fix = persistently(iface, "arp_ignore=1")
 					case value == 0 && here && on != iface && d.isBackupFor(p.Addr()):
-						f.Message = fmt.Sprintf("it is 0, and %s is on %s: this director is a backup, and answers all the same when somebody asks who has the address",
+						f.Message = fmt.Sprintf("the value is 0 and %s is on %s, so this director replies to ARP requests for the VIP although it is a backup",
 							p.Addr(), on)
 						f.Fix = persistently(iface, "arp_ignore=1", "arp_announce=2")
 					default:

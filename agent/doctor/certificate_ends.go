@@ -10,8 +10,8 @@ import (
 func certificateEnds() Cause {
 	return Cause{
 		Name:    "certificate_ends",
-		Symptom: "Terraform soon reaches no director, or reaches none already: the certificate ends",
-		Remedy:  "`lvs-agent renew`, if `lvs-agent init` made it",
+		Symptom: "Terraform cannot connect, or soon will not: the certificate has expired or is about to",
+		Remedy:  "Run `lvs-agent renew` if `lvs-agent init` created the certificate",
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			return spec.CertificateWarnings(d.Status.Certificates, time.Now()), nil
 		},

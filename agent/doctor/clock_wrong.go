@@ -11,16 +11,16 @@ import (
 func clockWrong() Cause {
 	return Cause{
 		Name:    "clock_wrong",
-		Symptom: "certificates are refused as not valid yet: this machine's clock is slow, or that of the one that made them was fast",
-		Remedy:  "`timedatectl set-ntp true`, and `lvs-agent renew` if the clock is right",
+		Symptom: "Certificates are rejected as not yet valid: this host's clock is behind, or the issuer's was ahead",
+		Remedy:  "Run `timedatectl set-ntp true`, or `lvs-agent renew` if the clock is correct",
 		Free:    true,
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			for _, c := range d.Status.Certificates {
 				if time.Now().Before(c.Begins) {
 					all = append(all, spec.Warning{
 						Object:  spec.Subject{Name: c.File},
-						Message: fmt.Sprintf("by this machine's clock the certificate is not valid yet, but from %s on", c.Begins.UTC().Format(time.RFC3339)),
-						Fix:     "set the clock (timedatectl set-ntp true); if it is right, renew the certificate: it was made by a fast clock",
+						Message: fmt.Sprintf("the certificate is not valid yet according to this host's clock: it becomes valid at %s", c.Begins.UTC().Format(time.RFC3339)),
+						Fix:     "set the clock (timedatectl set-ntp true); if the clock is correct, the issuer's was ahead: renew the certificate",
 					})
 				}
 			}

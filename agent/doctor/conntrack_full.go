@@ -13,8 +13,8 @@ import (
 func conntrackFull() Cause {
 	return Cause{
 		Name:    "conntrack_full",
-		Symptom: "new connections fail now and then, and the kernel's log has `nf_conntrack: table full`",
-		Remedy:  "a higher `net.netfilter.nf_conntrack_max`",
+		Symptom: "New connections fail intermittently, and the kernel logs `nf_conntrack: table full`",
+		Remedy:  "Raise `net.netfilter.nf_conntrack_max`",
 		Free:    true,
 		find: func(context.Context, *Director) (spec.Warnings, error) {
 			most, err := sysctl.Named("net.netfilter.nf_conntrack_max").Int()
@@ -27,8 +27,8 @@ func conntrackFull() Cause {
 			}
 			return spec.Warnings{{
 				Object:  spec.Subject{Name: "net.netfilter.nf_conntrack_max"},
-				Message: fmt.Sprintf("it is %d, and more than nine tenths of that are in use: at the limit the kernel drops what begins a connection", most),
-				Fix:     fmt.Sprintf("sysctl -w net.netfilter.nf_conntrack_max=%d, and the same in a file in /etc/sysctl.d", 2*most),
+				Message: fmt.Sprintf("the limit is %d, and the table is more than 90%% full: at the limit, the kernel drops new connections", most),
+				Fix:     fmt.Sprintf("sysctl -w net.netfilter.nf_conntrack_max=%d, and persist it in /etc/sysctl.d", 2*most),
 			}}, nil
 		},
 	}

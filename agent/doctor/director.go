@@ -160,5 +160,5 @@ func persistently(iface string, settings ...string) string {
 			all = append(all, "net.ipv4.conf."+of+"."+s)
 		}
 	}
-	return "sysctl -w " + strings.Join(all, " ") + ", and the same in a file in /etc/sysctl.d"
+	return "sysctl -w " + strings.Join(all, " ") + ", and persist it in /etc/sysctl.d"
 }

@@ -20,8 +20,8 @@ const (
 func diskFull() Cause {
 	return Cause{
 		Name:    "disk_full",
-		Symptom: "changes are refused with 507, or soon will be: the disk is full",
-		Remedy:  "make room: `journalctl --vacuum-size=500M`, `apt clean`",
+		Symptom: "Changes fail with HTTP 507, or soon will: the disk is full",
+		Remedy:  "Free disk space, for example with `journalctl --vacuum-size=500M` or `apt clean`",
 		Free:    true,
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			var disk unix.Statfs_t
@@ -29,21 +29,21 @@ func diskFull() Cause {
 			case errors.Is(err, unix.ENOENT):
 				return nil, nil // no agent has run here
 			case err != nil:
-				return nil, fmt.Errorf("look how full the disk of %s is: %w", d.StateDir, err)
+				return nil, fmt.Errorf("check the free disk space of %s: %w", d.StateDir, err)
 			}
 			what := ""
 			switch {
 			case disk.Bavail < disk.Blocks/scarceShare && disk.Bavail*uint64(disk.Bsize) < plentyBytes:
-				what = "room"
+				what = "space"
 			case disk.Files > 0 && disk.Ffree < scarceFiles: // some file systems have no limit, and say 0
-				what = "room for more files"
+				what = "inodes"
 			default:
 				return nil, nil
 			}
 			return spec.Warnings{{
 				Object:  spec.Subject{Name: d.StateDir},
-				Message: fmt.Sprintf("its disk has hardly any %s left, and without any no change can be stored", what),
-				Fix:     "delete what is not needed: journalctl --vacuum-size=500M, apt clean",
+				Message: fmt.Sprintf("the file system is almost out of %s, and changes cannot be stored once it is full", what),
+				Fix:     "delete unneeded files: journalctl --vacuum-size=500M, apt clean",
 			}}, nil
 		},
 	}

@@ -11,8 +11,8 @@ import (
 func firewallClosed() Cause {
 	return Cause{
 		Name:    "firewall_closed",
-		Symptom: "this host's firewall drops a service's port, VRRP, connection sync, BGP, BFD, or the API between directors",
-		Remedy:  "run the printed commands: see [Host firewalls](firewalls.md)",
+		Symptom: "This host's firewall drops a service's port, VRRP, connection sync, BGP, BFD, or the API between directors",
+		Remedy:  "Run the printed commands. See [Host firewalls](firewalls.md)",
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			s, err := d.firewall()
 			if err != nil {

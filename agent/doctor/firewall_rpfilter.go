@@ -13,8 +13,8 @@ import (
 func firewallReversePath() Cause {
 	return Cause{
 		Name:    "firewall_rpfilter",
-		Symptom: "with `virtual_mac`, IPv6 clients cannot connect: firewalld's strict reverse-path filter drops them",
-		Remedy:  "`IPv6_rpfilter=loose` in `/etc/firewalld/firewalld.conf`; before firewalld 2.2, `no`",
+		Symptom: "With `virtual_mac`, IPv6 clients cannot connect: firewalld's strict reverse-path filter drops them",
+		Remedy:  "Set `IPv6_rpfilter=loose` in `/etc/firewalld/firewalld.conf` (`no` before firewalld 2.2)",
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			s, err := d.firewall()
 			if err != nil {

@@ -12,8 +12,8 @@ import (
 func firewallTracking() Cause {
 	return Cause{
 		Name:    "firewall_tracking",
-		Symptom: "the service's port is open, but connections hang or never close: a stateful firewall drops their later packets",
-		Remedy:  "run the printed commands; for `nat` behind firewalld or ufw, `sysctls = { conntrack = true }` in `lvs_ipvs_settings`",
+		Symptom: "The service's port is open, but connections hang or never close: a stateful firewall drops their later packets",
+		Remedy:  "Run the printed commands. For `nat` behind firewalld or ufw, set `sysctls = { conntrack = true }` in `lvs_ipvs_settings`",
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			s, err := d.firewall()
 			if err != nil {

@@ -14,8 +14,8 @@ import (
 func firewallZone() Cause {
 	return Cause{
 		Name:    "firewall_zone",
-		Symptom: "with `virtual_mac`, clients cannot connect: the macvlan is in firewalld's default zone",
-		Remedy:  "run the printed commands, which put it into the zone of its parent interface",
+		Symptom: "With `virtual_mac`, clients cannot connect: the macvlan is in firewalld's default zone",
+		Remedy:  "Run the printed commands, which move it to the zone of its parent interface",
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			s, err := d.firewall()
 			if err != nil {

@@ -10,8 +10,8 @@ import (
 func forwardingOff() Cause {
 	return Cause{
 		Name:    "forwarding_off",
-		Symptom: "with `nat`, connections are opened and nothing comes back: this machine does not forward the answers",
-		Remedy:  "in `lvs_ipvs_settings` `sysctls = { ip_forward = true }`, for IPv6 `ipv6_forward = true`",
+		Symptom: "With `nat`, clients get no responses: IP forwarding is disabled on this host",
+		Remedy:  "Set `sysctls = { ip_forward = true }` in `lvs_ipvs_settings` (IPv6: `ipv6_forward = true`)",
 		Free:    true,
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			for _, kind := range []struct {
@@ -30,7 +30,7 @@ func forwardingOff() Cause {
 				if ok {
 					all = append(all, spec.Warning{
 						Object:  spec.Subject{Name: kind.setting},
-						Message: fmt.Sprintf("it is 0, so that no client hears what real servers with forwarding_method nat answer, such as %s", server),
+						Message: fmt.Sprintf("the value is 0, so clients receive no responses from real servers with forwarding_method nat, such as %s", server),
 						Fix:     fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", kind.attribute),
 					})
 				}

@@ -11,7 +11,7 @@ import (
 func TestGuideHasEveryCause(t *testing.T) {
 	t.Parallel()
 	var table strings.Builder
-	table.WriteString("| you see | do | name |\n|---|---|---|\n")
+	table.WriteString("| Symptom | Fix | Name |\n|---|---|---|\n")
 	for _, c := range Causes() {
 		fmt.Fprintf(&table, "| %s | %s | `%s` |\n", c.Symptom, c.Remedy, c.Name)
 	}

@@ -14,8 +14,8 @@ import (
 func keepalivedRuns() Cause {
 	return Cause{
 		Name:    "keepalived_runs",
-		Symptom: "addresses and services come and go after the migration: keepalived still runs on this machine, or has started again with it",
-		Remedy:  "`systemctl disable keepalived`, then `systemctl kill --signal=KILL keepalived`, which leaves addresses and services in place",
+		Symptom: "VIPs and services flap after a migration: keepalived is still running on this host, or started again at boot",
+		Remedy:  "Run `systemctl disable keepalived`, then `systemctl kill --signal=KILL keepalived`, which leaves VIPs and services in place",
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			running, err := processesHere("keepalived")
 			if err != nil || len(running) == 0 {
@@ -31,9 +31,10 @@ func keepalivedRuns() Cause {
 				return nil, err
 			}
 			return spec.Warnings{{
-				Object:  spec.Subject{Name: file},
-				Message: fmt.Sprintf("by it keepalived runs on this machine and has %s, too: it and the agent undo what the other does", address),
-				Fix:     "systemctl disable keepalived, then systemctl kill --signal=KILL keepalived, which leaves addresses and services in place",
+				Object: spec.Subject{Name: file},
+				Message: fmt.Sprintf("keepalived is running on this host with this file, which also contains %s: keepalived and the "+
+					"agent undo each other's changes", address),
+				Fix: "systemctl disable keepalived, then systemctl kill --signal=KILL keepalived, which leaves addresses and services in place",
 			}}, nil
 		},
 	}

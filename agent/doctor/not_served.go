@@ -11,8 +11,8 @@ import (
 func notServed() Cause {
 	return Cause{
 		Name:    "serving",
-		Symptom: "a service is not served or not redundant, or another director is unreachable",
-		Remedy:  "fix the other findings first, then follow this one",
+		Symptom: "A service is not served or not redundant, or another director is unreachable",
+		Remedy:  "Fix the other findings first, then follow this one",
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			if d.Serving == nil {
 				return nil, nil

@@ -13,8 +13,8 @@ import (
 func otherWarning() Cause {
 	return Cause{
 		Name:    "warning",
-		Symptom: "the agent warns of something else, or something is out of service",
-		Remedy:  "what the finding says",
+		Symptom: "The agent reports another warning, or an object is out of service",
+		Remedy:  "Follow the finding",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			_, unread := d.firewall() // the firewall's causes have the details
 			for _, w := range d.Status.AllWarnings() {
@@ -47,26 +47,26 @@ func (d *Director) outOfService() (all spec.Warnings) {
 	}
 	for name, v := range d.Status.CheckScripts {
 		if !v.Passing && v.Reason != spec.NotCheckedYet {
-			all = append(all, spec.Warning{Code: spec.WarningScriptFailing, Object: spec.KindCheckScript.Named(name), Message: "it fails: " + v.Reason})
+			all = append(all, spec.Warning{Code: spec.WarningScriptFailing, Object: spec.KindCheckScript.Named(name), Message: "the script is failing: " + v.Reason})
 		}
 	}
 	slices.SortFunc(all, func(a, b spec.Warning) int { return strings.Compare(a.Object.String(), b.Object.String()) })
 	for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
 		if v := d.Status.VRRPInstances[name]; v.State == spec.InstanceFault {
 			all = append(all, spec.Warning{Code: spec.WarningInstanceFault, Object: spec.KindVRRPInstance.Named(name),
-				Message: "it is in fault: " + v.Reason})
+				Message: "the instance is in the fault state: " + v.Reason})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Status.VirtualServers)) {
 		v := d.Status.VirtualServers[name]
 		if v.State == spec.ServiceDegraded {
 			all = append(all, spec.Warning{Code: spec.WarningServiceDegraded, Object: spec.KindVirtualServer.Named(name),
-				Message: "it is not as it was asked for: " + v.Reason})
+				Message: "the service is degraded: " + v.Reason})
 		}
 		for _, address := range slices.Sorted(maps.Keys(v.RealServers)) {
 			if s := v.RealServers[address]; !s.Healthy && s.Drain == nil && s.Reason != spec.NotCheckedYet {
 				all = append(all, spec.Warning{Code: spec.WarningServerUnhealthy, Object: spec.KindRealServer.Named(name + "/" + address),
-					Message: "it fails its health check: " + s.Reason})
+					Message: "the server fails its health check: " + s.Reason})
 			}
 		}
 	}

@@ -27,7 +27,7 @@ func listenForPackets(etherType uint16, filter ...bpf.Instruction) (_ *packetSoc
 	s := &packetSocket{protocol: binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, etherType))}
 	// Protocol 0 hears nothing, so that nothing comes past the filter before it is there.
 	if s.fd, err = unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0); err != nil {
-		return nil, fmt.Errorf("open a packet socket, which takes CAP_NET_RAW: %w", err)
+		return nil, fmt.Errorf("open a packet socket, which requires CAP_NET_RAW: %w", err)
 	}
 	if err = s.attach(filter); err == nil {
 		err = unix.Bind(s.fd, &unix.SockaddrLinklayer{Protocol: s.protocol})
@@ -85,7 +85,7 @@ func (s *packetSocket) receive(ctx context.Context, atMost time.Duration, take f
 				return fmt.Errorf("wait for packets: %w", err)
 			}
 		case !errors.Is(err, unix.EINTR) && !errors.Is(err, unix.ENETDOWN):
-			return fmt.Errorf("hear packets: %w", err)
+			return fmt.Errorf("receive packets: %w", err)
 		}
 		if time.Now().After(deadline) {
 			return nil

@@ -12,8 +12,8 @@ import (
 func partnerDiffers() Cause {
 	return Cause{
 		Name:    "partner_differs",
-		Symptom: "something works until the role changes: the other director has another version or other objects",
-		Remedy:  "upgrade the older one; `terraform apply` with both among the provider's directors",
+		Symptom: "A service works until a failover: the other director has a different version or different objects",
+		Remedy:  "Upgrade the older director. Run `terraform apply` with both in the provider's `directors`",
 		find: func(ctx context.Context, d *Director) (all spec.Warnings, _ error) {
 			if len(d.Desired.VRRPInstances) == 0 && len(d.Status.AnycastAddresses) == 0 {
 				return nil, nil // it is alone
@@ -24,15 +24,15 @@ func partnerDiffers() Cause {
 				if p.Version != d.Status.Version {
 					all = append(all, spec.Warning{
 						Object:  spec.Subject{Name: where},
-						Message: fmt.Sprintf("it runs lvs-agent %s, and this one %s", p.Version, d.Status.Version),
-						Fix:     "upgrade the older one; that interrupts nothing",
+						Message: fmt.Sprintf("that director runs lvs-agent %s, and this one runs %s", p.Version, d.Status.Version),
+						Fix:     "upgrade the older director; this causes no downtime",
 					})
 				}
 				if odd := differences(shared(d.Desired, d.Own, p), shared(DesiredOf(p), p, d.Own)); len(odd) > 0 {
 					all = append(all, spec.Warning{
 						Object:  spec.Subject{Name: where},
-						Message: "it was asked for something else than this one: " + listed(odd),
-						Fix:     "terraform plan, with both among the provider's directors, says what differs; terraform apply mends it",
+						Message: "its desired state differs from this director's: " + listed(odd),
+						Fix:     "with both in the provider's directors, run terraform plan to see the differences and terraform apply to fix them",
 					})
 				}
 			}

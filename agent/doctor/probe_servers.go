@@ -168,7 +168,7 @@ func neighboursOn(index int, family spec.Family) (map[netip.Addr]net.HardwareAdd
 	}
 	found, err := netlink.NeighList(index, number)
 	if err != nil {
-		return nil, fmt.Errorf("list the neighbours: %w", err)
+		return nil, fmt.Errorf("list the neighbors: %w", err)
 	}
 	all := map[netip.Addr]net.HardwareAddr{}
 	for _, n := range found {
@@ -257,7 +257,7 @@ func askFamily(ctx context.Context, all []answer, is6 bool) (err error) {
 				a.source = a.clients[attempt%len(a.clients)]
 			}
 			if err := a.send(s, tcpPacket(netip.AddrPortFrom(a.source, port), a.at, uint32(i), tcpSYN)); err != nil {
-				return fmt.Errorf("ask real server %s for %s: %w", a.key, a.at, err)
+				return fmt.Errorf("probe real server %s at %s: %w", a.key, a.at, err)
 			}
 		}
 		if err := s.receive(ctx, probeTimeout, take); err != nil || waiting == 0 {

@@ -18,8 +18,8 @@ import (
 func reversePathFilter() Cause {
 	return Cause{
 		Name:    "rp_filter",
-		Symptom: "clients of the own network are served, those behind a router are not: `rp_filter` drops their packets",
-		Remedy:  "on directors `rp_filter = 2` for the interface, or the default route by the interface of the virtual addresses",
+		Symptom: "Clients on the local network are served, but those behind a router are not: `rp_filter` drops their packets",
+		Remedy:  "On directors, set `rp_filter = 2` for the interface, or move the default route to the interface of the VIPs",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			dropped, err := reversePathDrops()
 			if err != nil || dropped == 0 {
@@ -44,9 +44,10 @@ func reversePathFilter() Cause {
 				if elsewhere != "" {
 					all = append(all, spec.Warning{
 						Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.rp_filter", iface)},
-						Message: fmt.Sprintf("it is 1, or that of all is, and the default route leaves by %s: what clients behind a router send to virtual addresses on %s is dropped",
+						Message: fmt.Sprintf("the value is 1 for this interface or for all, and the default route uses %s: packets from "+
+							"clients behind a router to VIPs on %s are dropped",
 							elsewhere, iface),
-						Fix: fmt.Sprintf("sysctl -w net.ipv4.conf.%s.rp_filter=2, and the same in a file in /etc/sysctl.d", strings.ReplaceAll(iface, ".", "/")),
+						Fix: fmt.Sprintf("sysctl -w net.ipv4.conf.%s.rp_filter=2, and persist it in /etc/sysctl.d", strings.ReplaceAll(iface, ".", "/")),
 					})
 				}
 			}

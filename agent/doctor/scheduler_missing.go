@@ -12,8 +12,8 @@ import (
 func schedulerMissing() Cause {
 	return Cause{
 		Name:    "scheduler_missing",
-		Symptom: "a virtual server is not in the kernel's table: its scheduler has no module",
-		Remedy:  "install the module `ip_vs_NAME`, or use another `scheduler`",
+		Symptom: "A virtual server is missing from the IPVS table: its scheduler module is not installed",
+		Remedy:  "Install the module `ip_vs_NAME`, or use another `scheduler`",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			has := d.Status.Facts.Schedulers
 			if has == nil || d.hasFound("ipvs_missing") {
@@ -23,8 +23,8 @@ func schedulerMissing() Cause {
 				if v := d.Desired.VirtualServers[name]; !slices.Contains(has, v.Scheduler) {
 					all = append(all, spec.Warning{
 						Object:  spec.KindVirtualServer.Named(name),
-						Message: fmt.Sprintf("this kernel has no scheduler %s, and so not the virtual server", v.Scheduler),
-						Fix:     fmt.Sprintf("install the kernel's package that has the module ip_vs_%s, or use another scheduler", v.Scheduler),
+						Message: fmt.Sprintf("this kernel has no scheduler %s, so the virtual server cannot be created", v.Scheduler),
+						Fix:     fmt.Sprintf("install the kernel package that provides the module ip_vs_%s, or use another scheduler", v.Scheduler),
 					})
 				}
 			}

@@ -12,10 +12,11 @@ import (
 
 func sendRedirects() Cause {
 	return Cause{
-		Name:    "send_redirects",
-		Symptom: "with `nat`, and real servers on the network of the virtual address, connections hang after a while: the real servers were told of a way past the director",
-		Remedy:  "on directors `send_redirects = 0`, for the interface and for `all`",
-		Free:    true,
+		Name: "send_redirects",
+		Symptom: "With `nat` and real servers on the VIP's network, connections hang after a while: ICMP redirects make the real " +
+			"servers bypass the director",
+		Remedy: "On directors, set `send_redirects = 0` for the interface and for `all`",
+		Free:   true,
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			carriers := d.carriers()
 			for _, iface := range slices.Sorted(maps.Keys(carriers)) {
@@ -35,7 +36,8 @@ func sendRedirects() Cause {
 				if ok {
 					all = append(all, spec.Warning{
 						Object: spec.Subject{Name: fmt.Sprintf("net.ipv4.conf.%s.send_redirects", iface)},
-						Message: fmt.Sprintf("it is 1, or that of all is, and real server %s is on the network of its virtual address: it is told to answer clients past this director, and they do not know such answers",
+						Message: fmt.Sprintf("the value is 1 for this interface or for all, and real server %s is on its VIP's network: ICMP "+
+							"redirects make it respond directly to clients, which discard those responses",
 							server),
 						Fix: persistently(iface, "send_redirects=0"),
 					})

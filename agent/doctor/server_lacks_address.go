@@ -12,8 +12,9 @@ import (
 func serverLacksAddress() Cause {
 	return Cause{
 		Name:    "server_lacks_address",
-		Symptom: "with `dr` or `tunnel`, all checks pass and a share of the connections hangs: a real server does not take packets to the virtual address",
-		Remedy:  "on the real server `arp_ignore = 1` and `arp_announce = 2`, then `ip address add 192.0.2.100/32 dev lo`; for a tunnel, its interface up and `rp_filter = 0`",
+		Symptom: "With `dr` or `tunnel`, all checks pass but some connections hang: a real server does not accept packets for the VIP",
+		Remedy: "On the real server, set `arp_ignore = 1` and `arp_announce = 2`, then run `ip address add 192.0.2.100/32 dev " +
+			"lo`. For a tunnel, bring its interface up and set `rp_filter = 0`",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			answers, err := d.answers()
 			if err != nil {
@@ -35,26 +36,30 @@ func serverLacksAddress() Cause {
 					silent = append(silent, a.key.String())
 					continue
 				case a.router.IsValid():
-					f.Message = fmt.Sprintf("it is behind the router %s, and direct routing ends at a router: packets to %s come back from there", a.router, at)
-					f.Fix = "put it on a network of the director, or use forwarding_method tunnel"
+					f.Message = fmt.Sprintf("the server is behind the router %s, and direct routing cannot cross a router: packets to %s are routed back", a.router, at)
+					f.Fix = "move the server to a network that the director is attached to, or use forwarding_method tunnel"
 				case a.refused && a.listens:
-					f.Message = fmt.Sprintf("it has %s, and nothing listens there on port %d: clients are refused", at, a.at.Port())
-					f.Fix = "have its program listen on every address, or on this one as well"
+					f.Message = fmt.Sprintf("the server has %s, but nothing listens there on port %d: connections are refused", at, a.at.Port())
+					f.Fix = "make the application listen on all addresses, or also on the VIP"
 				case a.answered || !a.asked():
 					continue
 				case d.isServer(at):
-					f.Message = fmt.Sprintf("it does not answer on the VIP %s, which is the own address of another real server", at)
+					f.Message = fmt.Sprintf("the server does not respond on the VIP %s, which is another real server's own address", at)
 					f.Fix = "choose an unused address for the VIP"
 				case a.method == spec.Tunnel:
-					f.Message = fmt.Sprintf("it answers on its own address, and not on %s through the tunnel, where clients reach it", at)
-					f.Fix = fmt.Sprintf("on it, see that the tunnel's interface is up and has %s/%d, and that rp_filter is 0 for it and for all", at, at.BitLen())
+					f.Message = fmt.Sprintf("the server responds on its own address, but not on the VIP %s through the tunnel", at)
+					f.Fix = fmt.Sprintf("on the server, check that the tunnel interface is up and has %s/%d, and that rp_filter is 0 for "+
+						"that interface and for all", at, at.BitLen())
 				case at.Is6():
-					f.Message = fmt.Sprintf("it answers on its own address, and not on %s, where clients reach it: it lacks the address, or its firewall drops the packets", at)
-					f.Fix = fmt.Sprintf("on it, ip address add %s/128 dev lo, and have it again after a reboot", at)
+					f.Message = fmt.Sprintf("the server responds on its own address, but not on the VIP %s: it lacks the address, or its "+
+						"firewall drops the packets", at)
+					f.Fix = fmt.Sprintf("on the server, run ip address add %s/128 dev lo, and make it persistent", at)
 				default:
-					f.Message = fmt.Sprintf("it answers on its own address, and not on %s, where clients reach it: it lacks the address, or its firewall drops the packets", at)
+					f.Message = fmt.Sprintf("the server responds on its own address, but not on the VIP %s: it lacks the address, or its "+
+						"firewall drops the packets", at)
 					// In this order, or it answers ARP for the address meanwhile.
-					f.Fix = fmt.Sprintf("on it, first sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2, then ip address add %s/32 dev lo, and have both again after a reboot", at)
+					f.Fix = fmt.Sprintf("on the server, first run sysctl -w net.ipv4.conf.all.arp_ignore=1 "+
+						"net.ipv4.conf.all.arp_announce=2, then ip address add %s/32 dev lo, and make both persistent", at)
 				}
 				// The address is missing for all services on it, and is named once.
 				if problem := (missing{a.key.Address.Addr(), f.Message}); !named[problem] {
@@ -63,7 +68,7 @@ func serverLacksAddress() Cause {
 				}
 			}
 			if silent != nil {
-				return all, fmt.Errorf("%s: no answer over TCP on its own address, so that silence on the virtual one says nothing",
+				return all, fmt.Errorf("%s: no TCP response on the server's own address, so probing the VIP is inconclusive",
 					strings.Join(silent, ", "))
 			}
 			return all, nil

@@ -10,8 +10,8 @@ import (
 func serverLacksRoute() Cause {
 	return Cause{
 		Name:    "server_lacks_route",
-		Symptom: "with `nat`, all checks pass and connections hang: a real server's responses do not return through the active director",
-		Remedy:  "on the real server, route the clients through a VIP of the directors: `ip route replace default via 10.0.0.1`",
+		Symptom: "With `nat`, all checks pass but connections hang: a real server's responses do not return through the active director",
+		Remedy:  "On the real server, route client traffic through a VIP of the directors: `ip route replace default via 10.0.0.1`",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			answers, err := d.answers()
 			for _, a := range answers {
@@ -27,7 +27,7 @@ func serverLacksRoute() Cause {
 					all = append(all, spec.Warning{
 						Object:  spec.KindRealServer.Named(a.key.String()),
 						Message: fmt.Sprintf("its responses to clients such as %s do not return through this director, which nat requires", a.clients[0]),
-						Fix:     "on it, route the clients through a VIP that this director holds, also after a reboot",
+						Fix:     "on the server, route client traffic through a VIP that this director holds, and make the route persistent",
 					})
 				}
 			}

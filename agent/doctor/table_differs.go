@@ -20,8 +20,8 @@ const tableTimeout = 30 * time.Second
 func tableDiffers() Cause {
 	return Cause{
 		Name:    "table_differs",
-		Symptom: "the kernel's IPVS table is not what `lvs-agent status` reports",
-		Remedy:  "run the agent in the host's network namespace, and stop other programs that write the table",
+		Symptom: "The kernel's IPVS table differs from what `lvs-agent status` reports",
+		Remedy:  "Run the agent in the host's network namespace, and stop other programs that write the table",
 		find: func(ctx context.Context, d *Director) (spec.Warnings, error) {
 			if d.Now == nil || d.Status.Dataplane != "kernel" || !d.Status.IPVS.Available || len(d.Desired.VirtualServers) == 0 {
 				return nil, nil

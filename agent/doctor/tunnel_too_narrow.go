@@ -11,8 +11,8 @@ import (
 func tunnelTooNarrow() Cause {
 	return Cause{
 		Name:    "tunnel_too_narrow",
-		Symptom: "with `tunnel`, short requests work and uploads hang: full packets do not fit once they are wrapped",
-		Remedy:  "on the real servers `iptables -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss 1440`",
+		Symptom: "With `tunnel`, short requests work but uploads hang: full-size packets exceed the MTU once encapsulated",
+		Remedy:  "On the real servers, run `iptables -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss 1440`",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
 			answers, err := d.answers()
 			if err != nil {
@@ -46,9 +46,10 @@ func tunnelTooNarrow() Cause {
 				smallest[one] = fits
 				all[at[one]] = spec.Warning{
 					Object: spec.KindRealServer.Named(a.key.String()),
-					Message: fmt.Sprintf("it lets clients send %d bytes in a packet, and %d fit on the way to it, whose MTU is %d and of which the tunnel takes %d",
+					Message: fmt.Sprintf("the server advertises an MSS of %d bytes, but only %d fit: the MTU of the path to it is %d, and "+
+						"the tunnel overhead is %d",
 						a.segmentSize, fits, a.room, wrapping),
-					Fix: fmt.Sprintf("on it, %s -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss %d, and again after a reboot",
+					Fix: fmt.Sprintf("on the server, run %s -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss %d, and make it persistent",
 						firewall, fits),
 				}
 			}

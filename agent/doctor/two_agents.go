@@ -12,18 +12,18 @@ import (
 func twoAgents() Cause {
 	return Cause{
 		Name:    "two_agents",
-		Symptom: "services and addresses come and go: two agents run on this machine, and each undoes what the other does",
-		Remedy:  "stop one of them",
+		Symptom: "Services and VIPs flap: two agents are running on this host and undo each other's changes",
+		Remedy:  "Stop one of them",
 		find: func(context.Context, *Director) (spec.Warnings, error) {
 			running, err := agentsHere()
 			if err != nil || len(running) < 2 {
 				return nil, err
 			}
 			return spec.Warnings{{
-				Object: spec.Subject{Name: "this machine"},
-				Message: fmt.Sprintf("the processes %s are agents, and each undoes what the others do to the same services and addresses",
+				Object: spec.Subject{Name: "this host"},
+				Message: fmt.Sprintf("processes %s are all agents, and they undo each other's changes to the same services and addresses",
 					strings.Join(running, " and ")),
-				Fix: fmt.Sprintf("systemctl status %s says to which service each belongs: disable all but one", strings.Join(running, " ")),
+				Fix: fmt.Sprintf("find their units with systemctl status %s, and disable all but one", strings.Join(running, " ")),
 			}}, nil
 		},
 	}

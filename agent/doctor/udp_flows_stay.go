@@ -12,8 +12,8 @@ import (
 func udpFlowsStay() Cause {
 	return Cause{
 		Name:    "udp_flows_stay",
-		Symptom: "UDP clients that keep their port have no answer for minutes after their real server went",
-		Remedy:  "`sysctls = { expire_nodest_conn = true }` in `lvs_ipvs_settings`; `one_packet = true` where each request is one packet",
+		Symptom: "UDP clients with a fixed source port get no response for minutes after their real server is removed",
+		Remedy:  "Set `sysctls = { expire_nodest_conn = true }` in `lvs_ipvs_settings`, or `one_packet = true` if each request is one packet",
 		Free:    true,
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			const setting = "net.ipv4.vs.expire_nodest_conn"
@@ -27,7 +27,8 @@ func udpFlowsStay() Cause {
 				}
 				return spec.Warnings{{
 					Object: spec.Subject{Name: setting},
-					Message: fmt.Sprintf("it is 0: when a real server of a UDP service such as %s goes, its clients that keep their port have no answer for up to %s",
+					Message: fmt.Sprintf("the value is 0: when a real server is removed from a UDP service such as %s, its clients that "+
+						"keep their source port get no response for up to %s",
 						name, d.Status.IPVSSettings.Timeouts.UDP),
 					Fix: "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings, or one_packet = true on the virtual server if each request is one packet",
 				}}, nil

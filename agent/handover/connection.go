@@ -52,7 +52,7 @@ func newConnection(fd int) (*connection, error) {
 func newConnectionPair() (_ *connection, other int, err error) {
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return nil, -1, fmt.Errorf("make a pair of sockets: %w", err)
+		return nil, -1, fmt.Errorf("create a socket pair: %w", err)
 	}
 	l, err := newConnection(fds[0])
 	if err != nil {
@@ -84,7 +84,7 @@ func (c *connection) send(m message, body any) error {
 	if body != nil {
 		data, err := spec.Encode(body)
 		if err != nil {
-			return fmt.Errorf("say %s: %w", m.Step, err)
+			return fmt.Errorf("send %s: %w", m.Step, err)
 		}
 		m.Body = data
 	}
@@ -96,7 +96,7 @@ func (c *connection) send(m message, body any) error {
 		_, err = c.conn.Write(append(data, '\n'))
 	}
 	if err != nil {
-		return fmt.Errorf("say %s: %w", m.Step, err)
+		return fmt.Errorf("send %s: %w", m.Step, err)
 	}
 	return nil
 }
@@ -130,10 +130,10 @@ func (c *connection) receive(ctx context.Context, deadline time.Time) (message, 
 func parse(text []byte) (message, error) {
 	var m message
 	if err := decode(text, &m); err != nil {
-		return message{}, fmt.Errorf("read what the other process says: %w", err)
+		return message{}, fmt.Errorf("read from the other process: %w", err)
 	}
 	if m.Step == "" {
-		return message{}, errors.New("read what the other process says: it names no step")
+		return message{}, errors.New("read from the other process: the message names no step")
 	}
 	return m, nil
 }

@@ -84,11 +84,11 @@ func TestInvalidOffersAreRefusedWithAReason(t *testing.T) {
 	for name, tt := range map[string]struct {
 		offer, want string
 	}{
-		"another protocol": {`{"step":"offer","protocol":2,"version":"9"}`, "the agent that runs hands over by protocol 2, and this one takes over by protocol 1"},
+		"another protocol": {`{"step":"offer","protocol":2,"version":"9"}`, "the running agent uses handover protocol 2, and this one uses protocol 1"},
 		"no protocol":      {`{"step":"offer"}`, "by protocol 0"},
-		"another step":     {`{"step":"state"}`, `said "state", and was to say "offer"`},
+		"another step":     {`{"step":"state"}`, `sent "state" instead of "offer"`},
 		"no step":          {`{}`, "names no step"},
-		"no JSON":          {`hello`, "read what the other process says"},
+		"no JSON":          {`hello`, "read from the other process"},
 		"too many sockets": {`{"step":"offer","protocol":1,"listeners":["","","","","","","","","","","","","","","","",""]}`, "offers 17 sockets"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -162,7 +162,7 @@ func TestAwaitHasATimeout(t *testing.T) {
 		Prepared,
 		time.Minute,
 	); err == nil ||
-		!strings.Contains(err.Error(), "the new agent ended") {
+		!strings.Contains(err.Error(), "the new agent exited") {
 		t.Error(err)
 	}
 }

@@ -43,7 +43,7 @@ func FromEnvironment() (*Predecessor, error) {
 	fd, err := strconv.Atoi(value)
 	if err != nil || fd < 3 {
 		return nil, fmt.Errorf(
-			"%s is %q, which is no descriptor: it is for agents that start another one",
+			"%s is %q, which is not a file descriptor: only an agent that starts its successor sets it",
 			environmentVariable,
 			value,
 		)
@@ -74,15 +74,15 @@ func accept(fd int) (_ *Predecessor, err error) {
 	case err != nil:
 		return nil, err
 	case offer.Step != Offer:
-		return nil, fmt.Errorf("the agent that runs said %q, and was to say %q", offer.Step, Offer)
+		return nil, fmt.Errorf("the running agent sent %q instead of %q", offer.Step, Offer)
 	case offer.Protocol != Protocol:
 		return nil, fmt.Errorf(
-			"the agent that runs hands over by protocol %d, and this one takes over by protocol %d: stop the one and start the other",
+			"the running agent uses handover protocol %d, and this one uses protocol %d: stop the old agent and start the new one",
 			offer.Protocol,
 			Protocol,
 		)
 	case len(offer.Listeners) > maxListeners:
-		return nil, fmt.Errorf("the agent that runs offers %d sockets", len(offer.Listeners))
+		return nil, fmt.Errorf("the running agent offers %d sockets", len(offer.Listeners))
 	}
 	p.version, p.statePath, p.offered = offer.Version, offer.StatePath, offer.Listeners
 	for i, name := range offer.Listeners {
@@ -130,7 +130,7 @@ func (p *Predecessor) Refuse(why error) {
 }
 
 // ErrGone says that the running process has ended or given up before the handover was complete.
-var ErrGone = errors.New("the agent that runs does not hand over any more")
+var ErrGone = errors.New("the running agent canceled the handover")
 
 // Await returns the state that the running process sends at a step. There is no timeout, because that process may wait
 // for others. The error is ErrGone if it does not continue.
@@ -144,7 +144,7 @@ func (p *Predecessor) Await(ctx context.Context, step Step, body any) error {
 	case err != nil:
 		return err
 	case m.Step != step:
-		return fmt.Errorf("the agent that runs said %q, and was to say %q", m.Step, step)
+		return fmt.Errorf("the running agent sent %q instead of %q", m.Step, step)
 	}
 	if err := decode(m.Body, body); err != nil {
 		return fmt.Errorf("read the %s that is handed over: %w", step, err)

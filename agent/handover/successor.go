@@ -67,7 +67,7 @@ func Start(p Program, place string, sockets []Listener) (_ *Successor, err error
 	for i, s := range sockets {
 		fd, err := duplicate(s.Listener)
 		if err != nil {
-			return nil, fmt.Errorf("hand the socket %s on: %w", s.Name, err)
+			return nil, fmt.Errorf("pass on the socket %s: %w", s.Name, err)
 		}
 		files, names[i] = append(files, uintptr(fd)), s.Name // #nosec G115 -- a descriptor
 	}
@@ -162,9 +162,9 @@ func (s *Successor) Await(ctx context.Context, step Step, atMost time.Duration) 
 	case err != nil:
 		return err
 	case m.Step == Refused:
-		return fmt.Errorf("the new agent refused: %s", m.Reason)
+		return fmt.Errorf("the new agent rejected the handover: %s", m.Reason)
 	case m.Step != step:
-		return fmt.Errorf("the new agent said %q, and was to say %q", m.Step, step)
+		return fmt.Errorf("the new agent sent %q instead of %q", m.Step, step)
 	}
 	if m.Version != "" {
 		s.version = m.Version
@@ -180,11 +180,11 @@ func (s *Successor) explainEnd(step Step) error {
 	select {
 	case <-s.ended:
 		return fmt.Errorf(
-			"the new agent ended before it was %s: its log says why; a version that cannot take over does not say it is %[1]s",
+			"the new agent exited before it was %s: see its log; a version that cannot take over never reports that it is %[1]s",
 			step,
 		)
 	case <-time.After(goneTimeout):
-		return fmt.Errorf("the new agent fell silent before it was %s", step)
+		return fmt.Errorf("the new agent stopped responding before it was %s", step)
 	}
 }
 

@@ -101,7 +101,7 @@ func (h *Hooks) next(q *hookQueue) (a attempt, ok bool) {
 	v, ok := h.definitions.find(object{q.id.Kind, q.id.Object}, desired).Hook(q.id)
 	if !ok && len(q.waiting) > 0 {
 		h.Log.Info(
-			"a hook is gone, and with it what it was still to be told",
+			"a hook was removed, and its pending notifications were discarded",
 			"hook",
 			q.id.String(),
 			"notifications",
@@ -129,7 +129,7 @@ func (h *Hooks) finishAttempt(q *hookQueue, result Result, err error) bool {
 		changed := q.retry(err)
 		h.mu.Unlock()
 		if changed {
-			h.Log.Warn("a hook could not be told, and will be again", "hook", q.id.String(), "error", err)
+			h.Log.Warn("hook delivery failed; retrying", "hook", q.id.String(), "error", err)
 		}
 		return false
 	}
@@ -140,11 +140,11 @@ func (h *Hooks) finishAttempt(q *hookQueue, result Result, err error) bool {
 	log := h.Log.With("hook", q.id.String(), "revision", first.Event.Revision)
 	switch {
 	case result == Rejected:
-		log.Warn("a hook refused what it was told", "error", err)
+		log.Warn("a hook rejected a notification", "error", err)
 	case err != nil:
-		log.Warn("a hook was told, and failed", "error", err)
+		log.Warn("hook failed", "error", err)
 	case before != "":
-		log.Info("a hook is told again")
+		log.Info("hook delivery recovered")
 	}
 	return true
 }

@@ -131,7 +131,7 @@ func (h *Hooks) Run(ctx context.Context) error {
 
 	// Continue with what an earlier agent has left, and then with the events after its last one.
 	if err := h.resumeDeliveries(d); err != nil {
-		h.Log.Error("what an earlier agent had yet to tell its hooks is lost", "error", err)
+		h.Log.Error("the pending hook notifications of the previous agent are lost", "error", err)
 	}
 	for {
 		events, more, ok := h.Events.Read(after)
@@ -161,7 +161,7 @@ func (h *Hooks) Run(ctx context.Context) error {
 // lostEvents returns the event that reports others as lost.
 func lostEvents(after, until uint64) spec.Event {
 	return spec.Event{Revision: until, Time: time.Now().Round(0), Type: spec.EventLost,
-		Reason: fmt.Sprintf("%d events came faster than hooks could be told", until-after)}
+		Reason: fmt.Sprintf("%d events arrived faster than hooks could be notified", until-after)}
 }
 
 // resumeDeliveries continues with notifications that an earlier agent has left.

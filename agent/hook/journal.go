@@ -63,10 +63,10 @@ func (j *journal) write() {
 		j.mu.Unlock()
 		switch err := j.Store.Change(b.keep, b.forget); {
 		case err != nil && len(b.keep) > 0:
-			j.Log.Error("hooks are told, but it is lost if the agent ends before that", "error", err)
+			j.Log.Error("cannot store hook notifications; they are lost if the agent exits before delivery", "error", err)
 		case err != nil:
 			for id := range b.forget {
-				j.Log.Warn("a hook may be told again what it was told", "hook", id.String(), "error", err)
+				j.Log.Warn("a hook may receive a notification twice", "hook", id.String(), "error", err)
 			}
 		}
 		close(b.written)

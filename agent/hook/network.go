@@ -55,7 +55,7 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 // timeoutError is the cause of a hook's context.
 type timeoutError spec.Duration
 
-func (d timeoutError) Error() string { return "not done within " + spec.Duration(d).String() }
+func (d timeoutError) Error() string { return "timed out after " + spec.Duration(d).String() }
 
 // Discard is a Notifier that does nothing, for the memory data plane.
 type Discard struct{}

@@ -140,7 +140,7 @@ func TestWebhookAnswers(t *testing.T) {
 		server.URL + "/answers/422": "refused: 422 Unprocessable Entity: because of that",
 		server.URL + "/answers/429": "untold: 429 Too Many Requests: because of that",
 		server.URL + "/answers/503": "untold: 503 Service Unavailable: because of that",
-		server.URL + "/hangs":       "untold: not done within 200ms",
+		server.URL + "/hangs":       "untold: timed out after 200ms",
 		server.URL + "/talks":       "untold: 500 Internal Server Error: " + strings.Repeat("a", spec.MaxReason) + "…",
 		gone:                        "untold: dial tcp " + strings.TrimPrefix(gone, "http://") + ": connect: connection refused",
 	} {
@@ -282,8 +282,8 @@ func TestProgramResults(t *testing.T) {
 		want    string
 	}{
 		"fails":          {"echo no route; exit 3", patience, nil, "told: exit status 3: no route AS"},
-		"hangs":          {"sleep 60", 200 * time.Millisecond, nil, "told: not done within 200ms AS"},
-		"becomes unsafe": {"exit 0", patience, func(path string) error { return os.Chmod(path, 0o777) }, "untold: PATH can be changed by others (mode 0777): chmod go-w PATH"},
+		"hangs":          {"sleep 60", 200 * time.Millisecond, nil, "told: timed out after 200ms AS"},
+		"becomes unsafe": {"exit 0", patience, func(path string) error { return os.Chmod(path, 0o777) }, "untold: PATH is writable by other users (mode 0777): chmod go-w PATH"},
 		"is not there":   {"exit 0", patience, os.Remove, "untold: PATH: does not exist on this director: put the program there"},
 		"reads no input": {"exec <&-; exit 0", patience, nil, "told"},
 	} {

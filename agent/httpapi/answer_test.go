@@ -62,7 +62,7 @@ func TestCanceledRequestIsNoError(t *testing.T) {
 	f.handler = newTestHandler(t, config)
 	f.applyErr = fmt.Errorf("wait: %w", context.Canceled)
 	f.call(t, http.MethodPut, "/v1/virtual-servers/web", putWeb)
-	if said := log.String(); strings.Contains(said, "level=ERROR") || !strings.Contains(said, "a client hung up") {
+	if said := log.String(); strings.Contains(said, "level=ERROR") || !strings.Contains(said, "a client disconnected") {
 		t.Errorf("the log is\n%s", said)
 	}
 }

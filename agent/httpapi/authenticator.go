@@ -57,8 +57,7 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	source := sourceOf(r)
 	if !a.refusals.add(source, time.Now()) {
 		w.Header().Set("Retry-After", strconv.Itoa(int(refusalWindow.Seconds())))
-		writeProblem(w, http.StatusTooManyRequests, "too many requests from "+source+" were refused, wait a minute: "+
-			refusal.Detail)
+		writeProblem(w, http.StatusTooManyRequests, "too many requests from "+source+" were rejected, wait a minute: "+refusal.Detail)
 		return
 	}
 	a.log.Warn("refused a request", "source", source, "caller", who.name, "method", r.Method, "path", r.URL.Path,
@@ -76,7 +75,7 @@ func (a *authenticator) authorize(r *http.Request) (caller, *problem) {
 			fmt.Sprintf("token %q may change only real servers (%s): use a token or a certificate with the scope write", who.name, who.limit), nil)
 	default:
 		refusal = newProblem(http.StatusForbidden,
-			fmt.Sprintf("%s may read only: use a token or a certificate with the scope write", who.name), nil)
+			fmt.Sprintf("%s is read-only: use a token or a certificate with the scope write", who.name), nil)
 	}
 	return who, refusal
 }
@@ -109,21 +108,19 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 	switch {
 	case a.tokens == nil && certified:
 		return who, newProblem(http.StatusForbidden,
-			fmt.Sprintf("the certificate of %q is not among auth.clients of the agent's file", who.name), nil)
+			fmt.Sprintf("the certificate of %q is not listed in auth.clients in agent.hcl", who.name), nil)
 	case a.tokens == nil:
 		if !asksForLoopback(r) {
-			return who, newProblem(http.StatusMisdirectedRequest, "this agent listens on loopback: ask for "+
-				"127.0.0.1, [::1] or localhost", nil)
+			return who, newProblem(http.StatusMisdirectedRequest, "this agent listens on loopback: connect to 127.0.0.1, [::1] or localhost", nil)
 		}
 		return caller{name: "anybody", source: who.source, scope: ScopeWrite}, nil
 	case !given:
-		return who, newProblem(http.StatusUnauthorized, "a token is needed: send Authorization: Bearer TOKEN", nil)
+		return who, newProblem(http.StatusUnauthorized, "a token is required: send Authorization: Bearer TOKEN", nil)
 	}
 	entry, known := a.tokens.find(secret)
 	switch {
 	case !known:
-		return who, newProblem(http.StatusUnauthorized, "the token is not known here: compare it with the "+
-			"agent's token file", nil)
+		return who, newProblem(http.StatusUnauthorized, "the token is unknown: compare it with the agent's token file", nil)
 	case !entry.expires.IsZero() && !time.Now().Before(entry.expires):
 		return caller{name: entry.name, source: who.source}, newProblem(http.StatusUnauthorized,
 			fmt.Sprintf("token %q expired on %s", entry.name, entry.expires.Format(time.RFC3339)), nil)

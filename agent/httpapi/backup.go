@@ -19,14 +19,14 @@ type backupOutput struct {
 func registerBackup(h huma.API, a *api) {
 	huma.Register(h, huma.Operation{
 		OperationID: "backup", Method: http.MethodGet, Path: backupPath, Tags: []string{"director"},
-		Summary: "A copy of the whole state, secrets included, for lvs-agent restore; it takes the scope write",
+		Summary: "Download a backup of the whole state, including secrets, for lvs-agent restore; requires the write scope",
 		Responses: map[string]*huma.Response{"200": {
-			Description: "the file", Content: map[string]*huma.MediaType{"application/octet-stream": {}},
+			Description: "the backup file", Content: map[string]*huma.MediaType{"application/octet-stream": {}},
 		}},
 	}, func(ctx context.Context, _ *struct{}) (*backupOutput, error) {
 		var file bytes.Buffer // complete before it is sent: a failure halfway must not look like a backup
 		if err := a.store.Backup(&file); err != nil {
-			return nil, a.errorBeforeStore(err, "back the state up")
+			return nil, a.errorBeforeStore(err, "back up the state")
 		}
 		a.auditSecrets(ctx, "backup")
 		return &backupOutput{ContentType: "application/octet-stream", Body: file.Bytes()}, nil

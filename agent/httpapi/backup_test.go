@@ -42,7 +42,7 @@ func TestFullDiskAnswers507(t *testing.T) {
 	f.handler = newTestHandler(t,
 		Config{Store: fullDiskStore{f.store}, Director: f, Version: "test", Log: slog.New(slog.DiscardHandler)})
 	if body := f.want(t, http.StatusInsufficientStorage, "PUT", servicePath, service); !strings.Contains(body,
-		"make some and try again") {
+		"free disk space and try again") {
 		t.Errorf("answered %s", body)
 	}
 	if f.applied.Load() != 0 {

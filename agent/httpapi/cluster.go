@@ -28,7 +28,7 @@ type clusterOutput struct{ Body spec.Cluster }
 func registerCluster(h huma.API, a *api, partners Partners) {
 	huma.Register(h, huma.Operation{
 		OperationID: "cluster", Method: http.MethodGet, Path: "/v1/cluster", Tags: []string{"director"},
-		Summary: "What is happening now on this director and on the others that it knows",
+		Summary: "Read the status of this director and of the other directors that it knows",
 	}, func(ctx context.Context, _ *struct{}) (*clusterOutput, error) {
 		return &clusterOutput{partners.Cluster(ctx)}, nil
 	})
@@ -38,9 +38,8 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 	}
 	op := huma.Operation{
 		OperationID: "tell-partners", Method: http.MethodPut, Path: "/v1/partners", Tags: []string{"director"},
-		Summary: "Say where the other directors are: their endpoints, by name",
-		Description: "Terraform's provider does so when it changes something. Endpoints in the agent's file come before " +
-			"them.",
+		Summary:          "Set the endpoints of the other directors, by name",
+		Description:      "The Terraform provider calls this when it makes a change. Endpoints in agent.hcl take precedence.",
 		SkipValidateBody: true, DefaultStatus: http.StatusNoContent,
 		RequestBody: &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{}},
 	}
@@ -59,10 +58,10 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 			return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 		}
 		if err := partners.Tell(told); err != nil {
-			return nil, a.errorBeforeStore(err, "remember where the other directors are")
+			return nil, a.errorBeforeStore(err, "store the endpoints of the other directors")
 		}
 		a.snapshots.applied.Add(1)
-		a.writeAudit(ctx, "was told of the other directors", slog.String("audit", "partners"), slog.Any("partners", told))
+		a.writeAudit(ctx, "received the endpoints of the other directors", slog.String("audit", "partners"), slog.Any("partners", told))
 		return nil, nil
 	})
 	op.RequestBody.Content["application/json"].Schema = h.OpenAPI().Components.Schemas.Schema(

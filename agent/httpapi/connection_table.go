@@ -21,7 +21,7 @@ func registerConnectionTable(h huma.API, a *api, read func() iter.Seq[conntable.
 	reading := make(chan struct{}, 1)
 	huma.Register(h, huma.Operation{
 		OperationID: "connections", Method: http.MethodGet, Path: "/v1/connections", Tags: []string{"director"},
-		Summary: "Which real server each client is on, from the kernel's connection table",
+		Summary: "Read the kernel's connection table, which maps clients to real servers",
 	}, func(ctx context.Context, filter *spec.ConnectionFilter) (*output, error) {
 		ctx, cancel := context.WithTimeout(ctx, tableReadTimeout)
 		defer cancel()

@@ -50,7 +50,7 @@ func (c *connections) connState(conn net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
 		if !c.awaitRoom() {
-			c.log.Warn("refused a connection: all that there may be have requests under way", "limit", c.limit.Load())
+			c.log.Warn("rejected a connection: the limit is reached, and every connection has a request in progress", "limit", c.limit.Load())
 			closeSocket(conn)
 			return
 		}
@@ -123,7 +123,7 @@ func (c *connections) makeRoom() bool {
 			c.move(conn, nil)
 			delete(c.all, conn)
 			closeSocket(conn)
-			c.log.Warn("closed a connection without a request, to make room for another", "source",
+			c.log.Warn("closed an idle connection to make room for another", "source",
 				conn.RemoteAddr().String(), "limit", c.limit.Load())
 			return true
 		}

@@ -76,7 +76,7 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 	}
 	if err := a.apply(ctx, k.Kind, key); err != nil {
 		return nil, a.errorAfterStore(err,
-			fmt.Sprintf("%s %q is deleted, but the kernel could not be brought up to date and will be tried again",
+			fmt.Sprintf("%s %q is deleted, but the kernel could not be updated; the agent will retry",
 				k.Kind, key))
 	}
 	failpoint.Reach(failpoint.ReadBack)
@@ -116,8 +116,7 @@ func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r r
 // deleteAlone returns the change that deletes an object which nothing else goes with.
 func deleteAlone(kind spec.Kind, key string, r request) ([]spec.Change, error) {
 	if r.drain != nil {
-		return nil, newProblem(http.StatusUnprocessableEntity, "drain: only real servers have connections that could "+
-			"be waited for", nil)
+		return nil, newProblem(http.StatusUnprocessableEntity, "drain: only real servers have connections to drain", nil)
 	}
 	return []spec.Change{{Kind: kind, Key: key}}, nil
 }
@@ -148,8 +147,8 @@ func deleteServer(d spec.Desired, key string, r request) ([]spec.Change, error) 
 // deleteService returns the changes that delete a virtual server, with its real servers if the request says cascade.
 func deleteService(d spec.Desired, key string, r request) ([]spec.Change, error) {
 	if r.drain != nil {
-		return nil, newProblem(http.StatusUnprocessableEntity, "drain: a virtual server goes at once: delete its "+
-			"real servers first, which drain, and then the virtual server", nil)
+		return nil, newProblem(http.StatusUnprocessableEntity, "drain: a virtual server is deleted immediately: delete its real servers first, which drains them, and then "+
+			"the virtual server", nil)
 	}
 	if _, exists := d.VirtualServers[key]; !exists {
 		return nil, nil
@@ -187,12 +186,12 @@ func hasServersProblem(service string, servers, removing []spec.ServerKey) *prob
 	}
 	if len(servers) == 0 {
 		return newProblem(http.StatusConflict, fmt.Sprintf(
-			"virtual server %q has real servers whose connections have not ended yet: wait until %s are removed, or "+
-				"add ?cascade=true to cut them", service, list(removing)), nil)
+			"virtual server %q has real servers that are still draining: wait until %s are removed, or add ?cascade=true "+
+				"to close their connections", service, list(removing)), nil)
 	}
 	return newProblem(http.StatusConflict, fmt.Sprintf(
 		"virtual server %q has real servers: delete %s first, or add ?cascade=true, which does not wait for their "+
-			"connections. Look whether they are in service: clients lose them", service, list(servers)), nil)
+			"connections. Check whether they are in service, because clients will lose them", service, list(servers)), nil)
 }
 
 // deleteGroup returns the changes that delete a group. A server that another resource takes over stays.

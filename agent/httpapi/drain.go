@@ -18,7 +18,7 @@ func registerDrain(h huma.API, a *api) {
 	tags := []string{servers.Kind.String() + "s"}
 	huma.Register(h, huma.Operation{
 		OperationID: "drain-real-server", Method: http.MethodPost, Path: path, Tags: tags, DefaultStatus: http.StatusOK,
-		Summary: "Give a real server no new connections until that is undone; what it was asked for stays",
+		Summary: "Drain a real server: it gets no new connections until the drain ends, and its spec is unchanged",
 	}, func(ctx context.Context, in *ServerPath) (*objectOutput[spec.RealServer, spec.RealServerStatus], error) {
 		if err := a.setDrain(ctx, "drain", in.key(), func(drain spec.Drain, rests bool) (any, error) {
 			switch {
@@ -37,7 +37,7 @@ func registerDrain(h huma.API, a *api) {
 	huma.Register(h, huma.Operation{
 		OperationID: "end-drain-real-server", Method: http.MethodDelete, Path: path, Tags: tags,
 		DefaultStatus: http.StatusNoContent,
-		Summary:       "Give it connections again",
+		Summary:       "End the drain of a real server",
 	}, func(ctx context.Context, in *ServerPath) (*struct{}, error) {
 		return nil, a.setDrain(ctx, "end drain", in.key(), func(drain spec.Drain, _ bool) (any, error) {
 			if drain.Removes() {
@@ -81,7 +81,7 @@ func (a *api) setDrain(ctx context.Context, what, key string,
 		a.audit(ctx, what, spec.KindRealServer, key, before, after)
 	}
 	return a.errorAfterStore(a.apply(ctx, spec.KindRealServer, key),
-		fmt.Sprintf("the drain of real server %q is stored and will be tried again, but could not be applied", key))
+		fmt.Sprintf("the drain of real server %q is stored but could not be applied; the agent will retry", key))
 }
 
 // parseDrainTimeout returns how long a drain may take; nil if the request does not say.

@@ -107,7 +107,7 @@ func TestBadDrainIsRefused(t *testing.T) {
 		serverURL + "?drain=soon":                   "is not a duration",
 		serverURL + "?drain=-1s":                    "is out of range",
 		serverURL + "?drain=25h":                    "is out of range",
-		servicePath + "?cascade=true&drain=1s":      "delete its real servers first, which drain",
+		servicePath + "?cascade=true&drain=1s":      "delete its real servers first, which drains them",
 		instancePath + "?drain=1s":                  "only real servers have connections",
 		"/v1/check-scripts/gateway?drain=1s":        "only real servers have connections",
 		"/v1/ipvs-settings?drain=1s":                "only real servers have connections",
@@ -126,8 +126,7 @@ func TestServiceIsDeletedAfterItsDrainsOrWithCascade(t *testing.T) {
 	t.Parallel()
 	f := newBusyFixture(t)
 	f.want(t, http.StatusAccepted, "DELETE", serverURL, "")
-	if body := f.want(t, http.StatusConflict, "DELETE", servicePath, ""); !strings.Contains(body, "have not ended "+
-		"yet: wait until 192.0.2.21:80") {
+	if body := f.want(t, http.StatusConflict, "DELETE", servicePath, ""); !strings.Contains(body, "are still draining: wait until 192.0.2.21:80") {
 		t.Errorf("it says %s", body)
 	}
 	f.want(t, http.StatusNoContent, "DELETE", servicePath+"?cascade=true", "")

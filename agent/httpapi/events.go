@@ -36,20 +36,19 @@ const (
 )
 
 type eventsInput struct {
-	Since       string `query:"since" example:"17" doc:"revision of the last event that was read: those after it are sent first; left out, the stream begins with what happens next"`
-	LastEventID string `header:"Last-Event-ID" doc:"the same, as browsers send it when they reconnect; it comes before since"`
+	Since       string `query:"since" example:"17" doc:"revision of the last event read: later events are sent first; if omitted, the stream starts with the next event"`
+	LastEventID string `header:"Last-Event-ID" doc:"like since, as browsers send it when they reconnect; takes precedence over since"`
 }
 
 // registerEvents adds the route of the event stream.
 func registerEvents(h huma.API, a *api, events Events) {
 	huma.Register(h, huma.Operation{
 		OperationID: "events", Method: http.MethodGet, Path: "/v1/events", Tags: []string{"director"},
-		Summary: "What happens, as it happens: server-sent events",
-		Description: "Each message has the event's revision as id, its type as event, and the event as JSON as data. " +
-			"A comment line comes every " +
-			heartbeat.String() + " when there is nothing to say. A reader that is too slow is told by an event of " +
-			"the type dropped, without an id, and the stream ends. It goes on with since, or Last-Event-ID, from the " +
-			"last id; 410 says that events after it are gone: read the snapshot, and go on from its Event-Revision.",
+		Summary: "Stream events as server-sent events",
+		Description: "Each message has the event's revision as id, its type as event, and its JSON as data. An idle stream gets a " +
+			"comment line every " + heartbeat.String() + ". A client that reads too slowly receives an event of type dropped, without an id, and the stream closes. To " +
+			"resume, send the last id as since or Last-Event-ID. Status 410 means that the events after that id are no " +
+			"longer available: read the snapshot, and resume from its Event-Revision.",
 		Responses: map[string]*huma.Response{
 			"200": {
 				Description: "OK",
@@ -59,8 +58,8 @@ func registerEvents(h huma.API, a *api, events Events) {
 						reflect.TypeFor[spec.Event](), true, "events")},
 				}}},
 			},
-			"410": {Description: "events after that revision are gone"},
-			"503": {Description: "too many wait already: come back after Retry-After"},
+			"410": {Description: "the events after that revision are no longer available"},
+			"503": {Description: "too many requests are waiting: retry after Retry-After"},
 		},
 	}, func(_ context.Context, in *eventsInput) (*huma.StreamResponse, error) {
 		after, err := startRevision(in, events)
@@ -90,8 +89,7 @@ func startRevision(in *eventsInput, events Events) (uint64, error) {
 	}
 	after, err := strconv.ParseUint(said, 10, 64)
 	if err != nil {
-		return 0, newProblem(http.StatusBadRequest, name+" is not a revision: send the id of the last event that was "+
-			"read, a number", nil)
+		return 0, newProblem(http.StatusBadRequest, name+" is not a revision: send the numeric id of the last event that was read", nil)
 	}
 	if _, _, ok := events.Read(after); !ok {
 		return 0, revisionGone(after, events.Status())
@@ -102,12 +100,12 @@ func startRevision(in *eventsInput, events Events) (uint64, error) {
 func revisionGone(after uint64, s spec.EventsStatus) *problem {
 	if after > s.Revision {
 		return newProblem(http.StatusGone,
-			fmt.Sprintf("revision %d is none of this director's, whose last event is %d: read the snapshot, and go "+
-				"on from its Event-Revision", after, s.Revision), nil)
+			fmt.Sprintf("revision %d is unknown to this director, whose last event is %d: read the snapshot, and resume from its "+
+				"Event-Revision", after, s.Revision), nil)
 	}
 	return newProblem(http.StatusGone,
-		fmt.Sprintf("events after revision %d are gone, those after %d are kept: read the snapshot, and go on from "+
-			"its Event-Revision", after, s.Compacted), nil)
+		fmt.Sprintf("events after revision %d are no longer available, only those after %d: read the snapshot, and resume from its "+
+			"Event-Revision", after, s.Compacted), nil)
 }
 
 const eventStream = "text/event-stream"
@@ -182,7 +180,7 @@ func (s *stream) add(e spec.Event) {
 // sendDropped tells a reader that it was too slow.
 func (s *stream) sendDropped() {
 	s.add(spec.Event{Type: spec.EventDropped, Time: time.Now().Round(0),
-		Reason: fmt.Sprintf("events after %d are gone before they could be sent: the reader is too slow", s.after)})
+		Reason: fmt.Sprintf("events after %d were discarded before they could be sent: the client reads too slowly", s.after)})
 	_ = s.flush() // the stream ends whether or not this arrives
 }
 

@@ -227,7 +227,7 @@ func TestStreamResumesAfterARevision(t *testing.T) {
 		"a browser comes back":        {"/v1/events?since=0", "4", 200, "5"},
 		"gone":                        {"/v1/events?since=1", "", 410, "those after 2 are kept"},
 		"gone for a browser":          {"/v1/events", "1", 410, "those after 2 are kept"},
-		"of another director":         {"/v1/events?since=6", "", 410, "revision 6 is none of this director's"},
+		"of another director":         {"/v1/events?since=6", "", 410, "revision 6 is unknown to this director"},
 		"no number":                   {"/v1/events?since=yesterday", "", 400, "since is not a revision"},
 		"a number that is too large":  {"/v1/events?since=18446744073709551616", "", 400, "since is not a revision"},
 		"no number, said by a header": {"/v1/events", "-1", 400, "Last-Event-ID is not a revision"},

@@ -59,7 +59,7 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 	huma.Register(h, huma.Operation{
 		OperationID: "end-failover-" + id, Method: http.MethodDelete, Path: path, Tags: tags,
 		DefaultStatus: http.StatusNoContent,
-		Summary:       "Take part again after a failover",
+		Summary:       "End a failover, so that this director is eligible again",
 	}, func(ctx context.Context, in *NamePath) (*struct{}, error) {
 		if _, err := k.get(ctx, a, in.Name); err != nil {
 			return nil, err

@@ -29,7 +29,7 @@ func registerHistory(h huma.API, history History) {
 	type output struct{ Body spec.History }
 	huma.Register(h, huma.Operation{
 		OperationID: "history", Method: http.MethodGet, Path: "/v1/history", Tags: []string{"director"},
-		Summary: "Who changed which field on this director, from what to what, and when",
+		Summary: "Read the change history: who changed which field on this director, the old and new values, and when",
 	}, func(_ context.Context, filter *spec.HistoryFilter) (*output, error) {
 		entries, err := history.History(*filter)
 		return &output{entries}, err

@@ -16,7 +16,7 @@ const maxHold = time.Hour
 type instancePut struct {
 	NamePath
 	PutOptions
-	Hold string `query:"hold" doc:"a duration, at most 1h: the instance takes no role for that long, or until the next PUT without hold. So a backup that drops the active director's adverts since the change does not become active beside it. 409 when the instance is active here"`
+	Hold string `query:"hold" doc:"a duration of at most 1h: the instance stays backup for that long, or until the next PUT without hold. This prevents a split brain if the change makes the backup drop the active director's adverts. 409 if the instance is active here"`
 }
 
 func (in instancePut) request() (request, []byte) {

@@ -1,8 +1,8 @@
-// Package httpapi is the HTTP API of the agent. It authenticates a request, validates its object, stores it, has the
-// director apply it, and answers with what was read back.
+// Package httpapi is the HTTP API of the agent. It authenticates a request, validates and stores its object, has the
+// director apply it, and responds with the state that was read back.
 //
-// It knows the desired state as internal/spec describes it. How the director applies it is behind the interface
-// Director, and how it is kept behind Store.
+// It uses the types of internal/spec. Applying and storing the desired state are behind the interfaces Director and
+// Store.
 package httpapi
 
 import (
@@ -168,12 +168,12 @@ func Routes(c Config) http.Handler {
 	}
 	if c.Routers != nil {
 		registerFailover(h, a, plainKind(spec.VRRPInstanceKind), c.Routers,
-			"Hand over and stay away until the other router leaves; 409 when nobody took over, and the role was taken back")
+			"Fail over and stay backup until the other router leaves; 409 if no router took over and this director is active again")
 	}
 	if c.Anycast != nil {
 		registerFailover(h, a, plainKind(spec.AnycastAddressKind), c.Anycast,
-			"Withdraw the addresses, answer when routers have heard of it, and leave them to other directors; 409 when no other one "+
-				"announces them")
+			"Withdraw the addresses, leave them to other directors, and respond once routers have the withdrawal; 409 if "+
+				"no other director advertises them")
 	}
 	if c.Events != nil {
 		registerEvents(h, a, c.Events)
@@ -207,10 +207,10 @@ func notFound(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) {
 	if len(others) > 0 {
 		w.Header().Set("Allow", strings.Join(others, ", "))
 		writeProblem(w, http.StatusMethodNotAllowed,
-			fmt.Sprintf("%s takes no %s: it takes %s", r.URL.Path, r.Method, strings.Join(others, " and ")))
+			fmt.Sprintf("%s does not support %s: use %s", r.URL.Path, r.Method, strings.Join(others, " and ")))
 		return
 	}
-	writeProblem(w, http.StatusNotFound, "nothing is at "+r.URL.Path+": the routes are in /v1/openapi.json")
+	writeProblem(w, http.StatusNotFound, "there is no route "+r.URL.Path+": see /v1/openapi.json")
 }
 
 // humaConfig makes huma use this API's JSON and problems, and serve no pages of its own.
@@ -262,7 +262,7 @@ func (a *api) logFailure(err error, status int, doing string) error {
 		return p
 	}
 	if errors.Is(err, context.Canceled) {
-		a.log.Info("a client hung up before it was answered", "doing", doing)
+		a.log.Info("a client disconnected before the response", "doing", doing)
 	} else {
 		a.log.Error("request failed", "doing", doing, "error", err)
 	}

@@ -14,7 +14,7 @@ type ipvsTableOutput struct{ Body spec.IPVSTable }
 func registerIPVSTable(h huma.API, read func(context.Context) (spec.IPVSTable, error)) {
 	huma.Register(h, huma.Operation{
 		OperationID: "ipvs-table", Method: http.MethodGet, Path: "/v1/ipvs-table", Tags: []string{"director"},
-		Summary: "The kernel's IPVS table, services of others included; 503 while the kernel has none",
+		Summary: "Read the kernel's IPVS table, including unmanaged services; 503 while IPVS is unavailable",
 	}, func(ctx context.Context, _ *struct{}) (*ipvsTableOutput, error) {
 		table, err := read(ctx)
 		if err != nil {

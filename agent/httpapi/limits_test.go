@@ -28,11 +28,11 @@ func TestMaxObjectsIsEnforced(t *testing.T) {
 		"/v1/virtual-servers/web/real-servers/192.0.2.22:80": server,
 	} {
 		if answer := f.want(t, http.StatusInsufficientStorage, "PUT", path, body); !strings.Contains(answer,
-			"keeps 3 objects and may keep 3: raise limits.objects") {
+			"has 3 objects, and its limit is 3: raise limits.objects") {
 			t.Errorf("answered %s", answer)
 		}
 		if answer := f.want(t, http.StatusOK, "PUT", path+"?dry_run=true", body); !strings.Contains(answer,
-			`"detail":"this director keeps 3 objects and may keep 3: raise limits.objects`) {
+			`"detail":"this director has 3 objects, and its limit is 3: raise limits.objects`) {
 			t.Errorf("a dry run answered %s", answer)
 		}
 	}

@@ -82,8 +82,8 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if value := query.Get("idle_servers"); value != "" {
 		var err error
 		if withIdle, err = strconv.ParseBool(value); err != nil {
-			writeProblem(w, http.StatusBadRequest, "idle_servers is neither true nor false: write idle_servers=false to "+
-				"leave out real servers that are healthy and have had no connection")
+			writeProblem(w, http.StatusBadRequest, "idle_servers must be true or false: write idle_servers=false to omit real servers that are healthy and have "+
+				"had no connection")
 			return
 		}
 	}
@@ -138,52 +138,52 @@ func (statusCollector) Describe(chan<- *prometheus.Desc) {}
 func (c statusCollector) Collect(ch chan<- prometheus.Metric) {
 	s := c.status
 	e := emitter{ch}
-	e.gauge(metricAgentInformation, "1, with what runs here as labels.", 1, "name", s.Name, "version", s.Version,
+	e.gauge(metricAgentInformation, "Always 1. The labels identify the agent.", 1, "name", s.Name, "version", s.Version,
 		"dataplane", s.Dataplane)
-	e.gauge(metricDegraded, "1 while the agent does not know what is wanted, and takes part in no election.",
+	e.gauge(metricDegraded, "1 while the agent has lost its desired state and does not join VRRP elections.",
 		boolean(s.Degraded != ""))
-	e.gauge(metricWarnings, "What is wrong with the director although it does its work: the status says it in words.",
+	e.gauge(metricWarnings, "Number of warnings on the director. See lvs-agent status for details.",
 		float64(len(s.Warnings)))
-	e.gauge(metricRevision, "Number of changes of the desired state.", float64(s.Revision))
-	e.gauge(metricIPVSAvailable, "1 while the kernel balances.", boolean(s.IPVS.Available))
-	e.gauge(metricSyncDaemon, "1 while the kernel's sync daemon of that state runs.",
+	e.gauge(metricRevision, "Revision of the desired state, incremented by each change.", float64(s.Revision))
+	e.gauge(metricIPVSAvailable, "1 while IPVS is available in the kernel.", boolean(s.IPVS.Available))
+	e.gauge(metricSyncDaemon, "1 while the kernel's sync daemon with this state is running.",
 		boolean(s.IPVSSettings.Master != nil), "state", "master")
-	e.gauge(metricSyncDaemon, "1 while the kernel's sync daemon of that state runs.",
+	e.gauge(metricSyncDaemon, "1 while the kernel's sync daemon with this state is running.",
 		boolean(s.IPVSSettings.Backup != nil), "state", "backup")
-	e.gauge(metricDrift, "Differences between what was asked for and what the kernel holds.",
+	e.gauge(metricDrift, "Number of differences between the desired state and the kernel.",
 		float64(len(s.UnrepairedDrift())))
 	for _, c := range s.Certificates {
-		e.gauge(metricCertificate, "When the certificate ends, in seconds since 1970.", float64(c.Ends.Unix()), "file",
+		e.gauge(metricCertificate, "Expiry time of the certificate, in seconds since the Unix epoch.", float64(c.Ends.Unix()), "file",
 			c.File)
-		e.gauge(metricCertificateStart, "When the certificate begins, in seconds since 1970.",
+		e.gauge(metricCertificateStart, "Start of the certificate's validity, in seconds since the Unix epoch.",
 			float64(c.Begins.Unix()), "file", c.File)
 	}
 	for name, v := range s.VRRPInstances {
 		e.instance(name, v)
 	}
 	for name, v := range s.BGPPeers {
-		e.gauge(metricPeerUp, "1 while there is a session with the BGP peer.", boolean(v.State == spec.PeerEstablished),
+		e.gauge(metricPeerUp, "1 while the session with the BGP peer is established.", boolean(v.State == spec.PeerEstablished),
 			spec.BGPPeerKind.Label, name)
 		e.gauge(metricBFDDown, "1 while the BGP session is up and its BFD session is not.", boolean(v.BFDDown), spec.BGPPeerKind.Label, name)
 	}
 	for name, v := range s.AnycastAddresses {
 		for _, state := range spec.AnycastStates() {
-			e.gauge(metricAnycastState, "1 for the state that the anycast address is in.",
+			e.gauge(metricAnycastState, "1 for the current state of the anycast address.",
 				boolean(string(v.State) == state), spec.AnycastAddressKind.Label, name, "state", state)
 		}
 	}
 	for id, v := range s.Hooks {
-		e.gauge(metricHookWaiting, "Notifications that are still to be delivered to the hook.", float64(v.Waiting),
+		e.gauge(metricHookWaiting, "Notifications queued for delivery to the hook.", float64(v.Waiting),
 			"hook", id)
-		e.gauge(metricHookFailing, "1 while the last attempt to tell the hook has failed.", boolean(v.Reason != ""), "hook", id)
-		e.counter(metricHookDelivered, "Notifications that were delivered to the hook.", v.Delivered, "hook", id)
-		e.counter(metricHookFailures, "Attempts to tell the hook that failed.", v.Failures, "hook", id)
-		e.counter(metricHookLost, "Notifications of the hook that were given up.", v.Lost, "hook", id)
+		e.gauge(metricHookFailing, "1 if the last delivery attempt to the hook failed.", boolean(v.Reason != ""), "hook", id)
+		e.counter(metricHookDelivered, "Notifications delivered to the hook.", v.Delivered, "hook", id)
+		e.counter(metricHookFailures, "Failed delivery attempts to the hook.", v.Failures, "hook", id)
+		e.counter(metricHookLost, "Notifications discarded without being delivered to the hook.", v.Lost, "hook", id)
 	}
 	for name, v := range s.CheckScripts {
 		e.gauge(metricScriptPassing, "1 while the check script passes.", boolean(v.Passing), spec.CheckScriptKind.Label, name)
 		e.counter(metricScriptRuns, "Runs of the check script.", v.Runs, spec.CheckScriptKind.Label, name)
-		e.counter(metricScriptFailures, "Runs of the check script that failed.", v.Failures, spec.CheckScriptKind.Label, name)
+		e.counter(metricScriptFailures, "Failed runs of the check script.", v.Failures, spec.CheckScriptKind.Label, name)
 	}
 }
 
@@ -193,23 +193,22 @@ type emitter struct{ ch chan<- prometheus.Metric }
 func (e emitter) instance(name string, v spec.VRRPInstanceStatus) {
 	for _, state := range []spec.InstanceState{spec.InstanceInitialize, spec.InstanceBackup, spec.InstanceActive,
 		spec.InstanceFault} {
-		e.gauge(metricInstanceState, "1 for the state that the instance is in.", boolean(v.State == state), spec.VRRPInstanceKind.Label,
+		e.gauge(metricInstanceState, "1 for the current state of the VRRP instance.", boolean(v.State == state), spec.VRRPInstanceKind.Label,
 			name, "state", string(state))
 	}
-	e.gauge(metricInstanceWarnings, "What should be mended: the status says it in words.", float64(len(v.Warnings)),
+	e.gauge(metricInstanceWarnings, "Number of warnings on the VRRP instance. See lvs-agent status for details.", float64(len(v.Warnings)),
 		spec.VRRPInstanceKind.Label, name)
-	e.gauge(metricPriority, "Priority with the weights of what is tracked.", float64(v.EffectivePriority), spec.VRRPInstanceKind.Label,
+	e.gauge(metricPriority, "Priority after tracking weights are applied.", float64(v.EffectivePriority), spec.VRRPInstanceKind.Label,
 		name)
 	e.counter(metricAdvertsSent, "Adverts sent.", v.AdvertsSent, spec.VRRPInstanceKind.Label, name)
-	e.counter(metricAdvertsUnsent, "Adverts that the kernel did not take.", v.AdvertsUnsent, spec.VRRPInstanceKind.Label, name)
+	e.counter(metricAdvertsUnsent, "Adverts that the kernel failed to send.", v.AdvertsUnsent, spec.VRRPInstanceKind.Label, name)
 	e.counter(metricAdvertsReceived, "Adverts received and accepted.", v.AdvertsReceived, spec.VRRPInstanceKind.Label, name)
-	e.counter(metricBecameActive, "Times the instance became active.", v.BecameActive, spec.VRRPInstanceKind.Label, name)
-	e.counter(metricRestored, "Virtual addresses that were missing while the instance was active, and were put back.",
+	e.counter(metricBecameActive, "Transitions to the active state.", v.BecameActive, spec.VRRPInstanceKind.Label, name)
+	e.counter(metricRestored, "VIPs restored because they were missing while the instance was active.",
 		v.AddressesRestored, spec.VRRPInstanceKind.Label, name)
-	e.counter(metricEvicted, "Virtual addresses that were on an interface while the instance was not active, and "+
-		"were taken off.", v.AddressesEvicted, spec.VRRPInstanceKind.Label, name)
+	e.counter(metricEvicted, "VIPs removed because they were present while the instance was not active.", v.AddressesEvicted, spec.VRRPInstanceKind.Label, name)
 	for oddity, n := range v.Oddities {
-		e.counter(metricOddities, "Adverts that show another router's configuration to be at odds with the instance's.",
+		e.counter(metricOddities, "Adverts that show a configuration mismatch with another router.",
 			n, spec.VRRPInstanceKind.Label, name, "oddity", oddity)
 	}
 	for reason, n := range v.Drops {

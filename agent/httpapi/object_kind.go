@@ -85,10 +85,10 @@ func checkIfNoneMatch(of spec.Kind, key string, r request, before any) *problem 
 	case r.ifNoneMatch == "" || !r.ifNoneMatch.hasWeak(spec.ETag(before)):
 		return nil
 	case r.ifNoneMatch == "*":
-		return newProblem(http.StatusPreconditionFailed, fmt.Sprintf("%s %q exists already", of, key), nil)
+		return newProblem(http.StatusPreconditionFailed, fmt.Sprintf("%s %q already exists", of, key), nil)
 	}
 	return newProblem(http.StatusPreconditionFailed,
-		fmt.Sprintf("%s %q is still as If-None-Match says that it must not be", of, key), nil)
+		fmt.Sprintf("%s %q still matches If-None-Match", of, key), nil)
 }
 
 func checkIfMatch(of spec.Kind, key string, r request, exists bool, before any) *problem {
@@ -96,7 +96,7 @@ func checkIfMatch(of spec.Kind, key string, r request, exists bool, before any) 
 		return nil
 	}
 	return newProblem(http.StatusPreconditionFailed,
-		fmt.Sprintf("%s %q is not what it was when you read it: read it again", of, key), nil)
+		fmt.Sprintf("%s %q has changed since you read it: read it again", of, key), nil)
 }
 
 // capacity spares the count of all objects for each one that is created.
@@ -137,7 +137,7 @@ func (a *api) checkCapacity(d spec.Desired, changes []spec.Change) error {
 	a.capacity = capacity{most, max(0, most-n-more)}
 	if n+more > most {
 		return newProblem(http.StatusInsufficientStorage, fmt.Sprintf(
-			"this director keeps %d objects and may keep %d: raise limits.objects in the agent's file", n, most), nil)
+			"this director has %d objects, and its limit is %d: raise limits.objects in agent.hcl", n, most), nil)
 	}
 	return nil
 }

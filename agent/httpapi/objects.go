@@ -42,22 +42,22 @@ func (p ServerPath) key() string { return p.Name + "/" + p.Server }
 
 // ApplyOrigin has the headers by which the agent finds the plan notes of a request without a plan ID.
 type ApplyOrigin struct {
-	Run       string `header:"Terraform-Run" doc:"as run in a plan note"`
-	Workspace string `header:"Terraform-Workspace" doc:"as workspace in a plan note"`
+	Run       string `header:"Terraform-Run" doc:"same as run in a plan note"`
+	Workspace string `header:"Terraform-Workspace" doc:"same as workspace in a plan note"`
 	Replan    string `header:"Terraform-Replan" doc:"ID under which this apply plans again: those notes are ignored"`
 }
 
 // PutOptions are the parameters, the headers and the body of a PUT.
 type PutOptions struct {
-	DryRun         bool   `query:"dry_run" doc:"do everything but change; unresolved references are listed apart"`
-	IfMatch        string `header:"If-Match" doc:"the ETag that was read, or several: another one is refused with 412"`
-	IfNoneMatch    string `header:"If-None-Match" doc:"*: create only; ETags: refused with 412 while the object has one of them"`
-	IdempotencyKey string `header:"Idempotency-Key" doc:"of a create: its repetition succeeds"`
-	Owner          string `header:"Terraform-Owner" doc:"id of the Terraform resource that the object belongs to from now on, unless it has another owner. With If-None-Match an object that its owner passes on is taken over"`
-	Adopt          bool   `header:"Terraform-Adopt" doc:"with an owner: also if the object has another owner"`
+	DryRun         bool   `query:"dry_run" doc:"validate the request without changing anything; unresolved references are listed separately"`
+	IfMatch        string `header:"If-Match" doc:"one or more ETags; 412 if the object has none of them"`
+	IfNoneMatch    string `header:"If-None-Match" doc:"* to create only, or ETags; 412 if the object has one of them"`
+	IdempotencyKey string `header:"Idempotency-Key" doc:"for a create: a retry with the same key succeeds"`
+	Owner          string `header:"Terraform-Owner" doc:"ID of the Terraform resource that owns the object from now on, unless it has another owner. With If-None-Match, an object that its owner is transferring is taken over"`
+	Adopt          bool   `header:"Terraform-Adopt" doc:"with an owner: take over the object even if it has another owner"`
 	Directors      string `header:"Terraform-Directors" maxLength:"4096" doc:"with an owner: comma-separated names of the directors that get the object, unless all do"`
-	KeepSecrets    bool   `header:"Keep-Secrets" doc:"a secret that is left out is kept while its version is the same, also without a version. 422 where a version is given and there is no secret to keep. Without this header one without a version is removed"`
-	Creates        string `header:"Terraform-Creates" doc:"as creates in a plan note, with all attributes"`
+	KeepSecrets    bool   `header:"Keep-Secrets" doc:"keep an omitted secret if its version is unchanged, or if it has no version. 422 if a version is set and no secret is stored. Without this header, an omitted secret that has no version is removed"`
+	Creates        string `header:"Terraform-Creates" doc:"same as creates in a plan note, with all attributes"`
 	Verify         bool   `header:"Verify-Change" doc:"try the change first, and respond with 409 if it would stop traffic that the director can serve now"`
 	ApplyOrigin
 	RawBody []byte `contentType:"application/json"`
@@ -65,14 +65,14 @@ type PutOptions struct {
 
 // DeleteOptions are the parameters and headers of a DELETE.
 type DeleteOptions struct {
-	DryRun      bool   `query:"dry_run" doc:"do everything but change"`
-	IfMatch     string `header:"If-Match" doc:"the ETag that was read, or several: another one is refused with 412"`
-	IfNoneMatch string `header:"If-None-Match" doc:"ETags: refused with 412 while the object has one of them; * is any"`
-	Cascade     bool   `query:"cascade" doc:"of a virtual server: its real servers, too, without waiting for their connections"`
-	Owner       string `header:"Terraform-Owner" doc:"id of the Terraform resource that the object belongs to: an object of another one stays, which is a success. A virtual server that still has real servers goes with the last one"`
-	Plan        string `header:"Terraform-Plan" doc:"with an owner: the plan that this is part of. An object that the plan transfers to another resource stays in service; * if the ID is not known"`
-	Undo        bool   `header:"Terraform-Undo" doc:"with an owner: undo its PUT. What that took over stays in service"`
-	Drain       string `query:"drain" doc:"of a real server: how long its connections are waited for, instead of its drain_timeout; 0s cuts them"`
+	DryRun      bool   `query:"dry_run" doc:"validate the request without changing anything"`
+	IfMatch     string `header:"If-Match" doc:"one or more ETags; 412 if the object has none of them"`
+	IfNoneMatch string `header:"If-None-Match" doc:"ETags; 412 if the object has one of them; * matches any"`
+	Cascade     bool   `query:"cascade" doc:"for a virtual server: also delete its real servers, without draining them"`
+	Owner       string `header:"Terraform-Owner" doc:"ID of the Terraform resource that owns the object. An object with another owner is kept, and the request succeeds. A virtual server that still has real servers is deleted with the last one"`
+	Plan        string `header:"Terraform-Plan" doc:"with an owner: the plan that this request belongs to. An object that the plan transfers to another resource stays in service; * if the ID is not known"`
+	Undo        bool   `header:"Terraform-Undo" doc:"with an owner: undo its PUT. An object that the PUT took over stays in service"`
+	Drain       string `query:"drain" doc:"for a real server: how long to wait for its connections, overriding drain_timeout; 0s closes them immediately"`
 	Verify      bool   `header:"Verify-Change" doc:"keep a real server in service until the replacements in its Terraform plan are healthy"`
 	ApplyOrigin
 }
@@ -102,7 +102,7 @@ type (
 	serverPut struct {
 		ServerPath
 		PutOptions
-		Ungroup bool `query:"ungroup" doc:"if the real servers of the virtual server are a group, they are none any more: each stays as it is, by itself"`
+		Ungroup bool `query:"ungroup" doc:"if the real servers of the virtual server are a group, dissolve the group and keep each server unchanged"`
 	}
 	serverDelete struct {
 		ServerPath
@@ -200,8 +200,7 @@ func registerKind[Path hasKey, Put putInput, Delete deleteInput, Spec, State any
 		DefaultStatus: http.StatusNoContent,
 	}
 	if k.draining != nil {
-		gone.Responses = map[string]*huma.Response{"202": {Description: "its connections are still to end: it is " +
-			"gone when GET answers 404"}}
+		gone.Responses = map[string]*huma.Response{"202": {Description: "its connections are still draining: the deletion is complete when GET returns 404"}}
 	}
 	huma.Register(h, gone, func(ctx context.Context, in *Delete) (*deleteOutput, error) {
 		r, err := (*in).request()

@@ -17,12 +17,12 @@ const textType = "text/plain"
 func completeOpenAPI(doc *huma.OpenAPI) {
 	doc.AddOperation(&huma.Operation{
 		OperationID: "metrics", Method: http.MethodGet, Path: "/metrics", Tags: []string{"director"},
-		Summary: "What is happening now, in Prometheus' text format",
+		Summary: "Read metrics in the Prometheus text format",
 		Parameters: []*huma.Param{
 			{Name: "idle_servers", In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean},
-				Description: "false leaves out real servers that are healthy, are not drained and have had no connection"},
+				Description: "false omits real servers that are healthy, are not drained and have had no connection"},
 			{Name: "name[]", In: "query", Schema: &huma.Schema{Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString}},
-				Description: "the only metrics that are wanted"},
+				Description: "return only these metrics"},
 		},
 		Responses: map[string]*huma.Response{"200": {
 			Description: "metrics",
@@ -49,7 +49,7 @@ func completeOpenAPI(doc *huma.OpenAPI) {
 				created.Description = "Created"
 				op.Responses["201"] = &created
 			}
-			op.Responses["default"] = &huma.Response{Description: "what is wrong, where, and how to mend it (RFC 9457)"}
+			op.Responses["default"] = &huma.Response{Description: "the error, its location, and how to fix it (RFC 9457)"}
 			for code, r := range op.Responses {
 				if status, err := strconv.Atoi(code); r.Content == nil &&
 					(err != nil || status >= http.StatusBadRequest) {

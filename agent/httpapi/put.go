@@ -54,7 +54,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	}
 	if err := a.apply(ctx, k.Kind, key); err != nil {
 		return nil, a.errorAfterStore(err,
-			fmt.Sprintf("%s %q is stored and will be tried again, but could not be applied", k.Kind, key))
+			fmt.Sprintf("%s %q is stored but could not be applied; the agent will retry", k.Kind, key))
 	}
 	if r.hold == "" {
 		a.endHold(k.Kind, key)

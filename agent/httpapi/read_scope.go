@@ -28,7 +28,7 @@ func isReadOnly(r *http.Request) bool {
 func requireWriteScope(ctx context.Context, dryRun bool) error {
 	if who := callerOf(ctx); who.scope == ScopeRead && !dryRun {
 		return newProblem(http.StatusForbidden,
-			fmt.Sprintf("%s may read only: use a token or a certificate with the scope write", who.name), nil)
+			fmt.Sprintf("%s is read-only: use a token or a certificate with the scope write", who.name), nil)
 	}
 	return nil
 }

@@ -15,9 +15,9 @@ import (
 // renameInput is a request for another name.
 type renameInput struct {
 	NamePath
-	To     string `query:"to" doc:"the other name"`
-	DryRun bool   `query:"dry_run" doc:"do everything but change"`
-	Owner  string `header:"Terraform-Owner" doc:"id of the Terraform resource that the object belongs to: that of another one is refused with 409"`
+	To     string `query:"to" doc:"the new name"`
+	DryRun bool   `query:"dry_run" doc:"validate the request without changing anything"`
+	Owner  string `header:"Terraform-Owner" doc:"ID of the Terraform resource that owns the object; 409 if the object has another owner"`
 }
 
 // registerRename adds the route that renames an object without taking it out of service.
@@ -25,8 +25,7 @@ func registerRename[Spec, State any](h huma.API, a *api, k objectKind[Spec, Stat
 	huma.Register(h, huma.Operation{
 		OperationID: "rename-" + k.id(), Method: http.MethodPost, Path: k.Route + "/rename", Tags: []string{k.Kind.String() + "s"},
 		DefaultStatus: http.StatusOK,
-		Summary: "Give a " + k.Kind.String() + " another name, which takes nothing out of service; objects that refer " +
-			"to it follow",
+		Summary:       "Rename a " + k.Kind.String() + " without interrupting service; references to it are updated",
 	}, func(ctx context.Context, in *renameInput) (*objectOutput[Spec, State], error) {
 		return k.rename(ctx, a, in)
 	})
@@ -55,7 +54,7 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 		}
 		if resource := (ownership.Resource{ID: in.Owner}); in.Owner != "" && resource.Foreign(d, k.Kind, in.Name) {
 			return nil, newProblem(http.StatusConflict,
-				fmt.Sprintf("%s %q belongs to another resource, whose name it has", k.Kind, in.Name), nil)
+				fmt.Sprintf("%s %q belongs to another resource, which determines its name", k.Kind, in.Name), nil)
 		}
 		if in.To == in.Name {
 			return nil, nil
@@ -78,7 +77,7 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 		_ = a.apply(ctx, "", key)
 		if err := a.apply(ctx, k.Kind, key); err != nil {
 			return nil, a.errorAfterStore(err,
-				fmt.Sprintf("%s %q is renamed to %q, but could not be applied and will be tried again", k.Kind, in.Name, key))
+				fmt.Sprintf("%s %q is renamed to %q, but the change could not be applied; the agent will retry", k.Kind, in.Name, key))
 		}
 	}
 	return k.get(ctx, a, key)

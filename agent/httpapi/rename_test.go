@@ -56,9 +56,9 @@ func TestRenameIsRefused(t *testing.T) {
 		text   string
 	}{
 		"/v1/virtual-servers/none/rename?to=www": {http.StatusNotFound, "does not exist on this director"},
-		servicePath + "/rename":                  {http.StatusUnprocessableEntity, "is not a name"},
-		servicePath + "/rename?to=mail":          {http.StatusConflict, "exists already: rename that one first"},
-		servicePath + "/rename?to=Mail":          {http.StatusConflict, "differs in case alone"},
+		servicePath + "/rename":                  {http.StatusUnprocessableEntity, "is not a valid name"},
+		servicePath + "/rename?to=mail":          {http.StatusConflict, "already exists: rename that one first"},
+		servicePath + "/rename?to=Mail":          {http.StatusConflict, "differs only in case"},
 	} {
 		if answer := f.want(t, want.status, "POST", target, ""); !strings.Contains(answer, want.text) {
 			t.Errorf("%s answered %s, want %q in it", target, answer, want.text)

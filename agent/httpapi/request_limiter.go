@@ -41,8 +41,7 @@ func (o *requestLimiter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			defer func() { <-slot }()
 		default:
 			w.Header().Set("Retry-After", strconv.Itoa(int(overloadRetryAfter.Seconds())))
-			writeProblem(w, http.StatusServiceUnavailable, "this director has too many requests under way: ask again "+
-				"in a second")
+			writeProblem(w, http.StatusServiceUnavailable, "this director has too many requests in progress: retry in a second")
 			return
 		}
 	}

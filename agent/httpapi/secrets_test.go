@@ -70,8 +70,8 @@ func TestOmittedSecretIsKept(t *testing.T) {
 			}
 			keep := []string{"Keep-Secrets", "true"}
 			if answer := put(http.StatusUnprocessableEntity, "?dry_run=true", body("", "1"),
-				keep...); !strings.Contains(answer, "there is none to keep") &&
-				!strings.Contains(answer, "that it could keep") {
+				keep...); !strings.Contains(answer, "because none is stored") &&
+				!strings.Contains(answer, "to keep") {
 				t.Errorf("a director that has nothing to keep says %s", answer)
 			}
 			put(http.StatusCreated, "", body(tt.secret, "1"))

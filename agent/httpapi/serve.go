@@ -135,7 +135,7 @@ func (s *Server) Reload() error {
 
 // ErrPaused is the cause of a context that ends because another process takes over the listener, or because Run will be
 // called again. Requests under way then get more time.
-var ErrPaused = errors.New("requests are to be served by another process")
+var ErrPaused = errors.New("another process is taking over the API")
 
 // Run serves until the context ends. Requests under way then get some time to finish. New connections wait in the
 // socket for the next server on it.
@@ -189,7 +189,7 @@ func (s *Server) Close() error { return s.listener.Close() }
 func listenUnix(path string) (net.Listener, error) {
 	if conn, err := net.Dial("unix", path); err == nil {
 		_ = conn.Close()
-		return nil, errors.New("somebody listens there already: is an lvs-agent running?")
+		return nil, errors.New("another process is already listening there: is an lvs-agent running?")
 	}
 	if info, err := os.Lstat(path); err == nil && info.Mode().Type() == fs.ModeSocket {
 		if err := os.Remove(path); err != nil {

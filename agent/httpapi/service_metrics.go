@@ -27,7 +27,7 @@ func serviceMeasures() []measure[spec.VirtualServerStatus] {
 			value: func(s status) float64 { return boolean(s.State == spec.ServiceUp) }},
 		{name: "lvs_virtual_server_live_weight", help: "Sum of the weights of the servers that are up.",
 			value: func(s status) float64 { return float64(s.LiveWeight) }},
-		{name: "lvs_virtual_server_sorry", help: "1 while the sorry server takes the place of the real servers.",
+		{name: "lvs_virtual_server_sorry", help: "1 while the sorry server replaces the real servers.",
 			value: func(s status) float64 { return boolean(s.SorryServer) }},
 		{name: "lvs_virtual_server_failing_open", help: "1 while unhealthy servers get traffic because too few pass.",
 			value: func(s status) float64 { return boolean(s.FailingOpen) }},
@@ -38,7 +38,7 @@ func serviceMeasures() []measure[spec.VirtualServerStatus] {
 		{name: "lvs_virtual_server_standby", help: "1 while the service is out of the kernel's table, because the " +
 			"director is not active in the VRRP instance that it follows.",
 			value: func(s status) float64 { return boolean(s.Standby != "") }},
-		{name: "lvs_virtual_server_warnings", help: "What should be mended: the status says it in words.",
+		{name: "lvs_virtual_server_warnings", help: "Number of warnings on the virtual server. See lvs-agent status for details.",
 			value: func(s status) float64 { return float64(len(s.Warnings)) }},
 	}, trafficMeasures("lvs_virtual_server_", "of the service",
 		func(s status) spec.TrafficCounts { return s.Traffic.Total })...)
@@ -49,10 +49,9 @@ func serverMeasures() []measure[spec.RealServerStatus] {
 	return append([]measure[status]{
 		{name: "lvs_real_server_healthy", help: "1 while the real server passes its checks.",
 			value: func(s status) float64 { return boolean(s.Healthy) }},
-		{name: "lvs_real_server_draining", help: "1 while the real server gets no new connections because somebody " +
-			"asked for it.",
+		{name: "lvs_real_server_draining", help: "1 while the real server is draining, for maintenance or removal.",
 			value: func(s status) float64 { return boolean(s.Drain != nil) }},
-		{name: "lvs_real_server_check_duration_seconds", help: "How long the last round of its checks took.",
+		{name: "lvs_real_server_check_duration_seconds", help: "Duration of the real server's last check round.",
 			value: func(s status) float64 {
 				if s.Check == nil || s.Check.At.IsZero() {
 					return math.NaN()
@@ -65,7 +64,7 @@ func serverMeasures() []measure[spec.RealServerStatus] {
 			value: func(s status) float64 { return float64(s.ActiveConnections) }},
 		{name: "lvs_real_server_inactive_connections", help: "Connections that are not established.",
 			value: func(s status) float64 { return float64(s.InactiveConnections) }},
-		{name: "lvs_real_server_persistent_connections", help: "Clients that persistence keeps with the server.",
+		{name: "lvs_real_server_persistent_connections", help: "Clients bound to the real server by persistence.",
 			value: func(s status) float64 { return float64(s.PersistentConnections) }},
 	}, trafficMeasures("lvs_real_server_", "of the real server",
 		func(s status) spec.TrafficCounts { return s.Traffic.Total })...)

@@ -21,7 +21,7 @@ type Serving interface {
 }
 
 type servedInput struct {
-	VirtualServer string `query:"virtual_server" doc:"ask about this service instead of all"`
+	VirtualServer string `query:"virtual_server" doc:"report only this service"`
 	Redundant     bool   `query:"redundant" doc:"also require a second director that is ready"`
 }
 

@@ -26,8 +26,8 @@ const (
 
 // snapshotInput is the input of the snapshot route.
 type snapshotInput struct {
-	IfNoneMatch string `header:"If-None-Match" doc:"the ETag of a snapshot: 304 while it is still the same"`
-	Wait        string `query:"wait" example:"30s" doc:"with If-None-Match: wait so long, at most 1m, for a snapshot that is not the same"`
+	IfNoneMatch string `header:"If-None-Match" doc:"the ETag of a snapshot: 304 if it is unchanged"`
+	Wait        string `query:"wait" example:"30s" doc:"with If-None-Match: how long to wait for the snapshot to change, at most 1m"`
 }
 
 // Resolve extends the write deadline of a request that waits.
@@ -43,7 +43,7 @@ func (in *snapshotInput) Resolve(c huma.Context) []error {
 type snapshotOutput struct {
 	Status        int
 	ETag          string `header:"ETag"`
-	EventRevision string `header:"Event-Revision" doc:"/v1/events?since= with it tells what happened since the snapshot"`
+	EventRevision string `header:"Event-Revision" doc:"pass it to /v1/events?since= to get the events after the snapshot"`
 	TokenLimit    string `header:"Token-Limit" doc:"scope of the caller's token, if that is limited to some real servers"`
 	Body          *spec.Snapshot
 }
@@ -51,9 +51,8 @@ type snapshotOutput struct {
 func registerSnapshot(h huma.API, a *api) {
 	huma.Register(h, huma.Operation{
 		OperationID: "snapshot", Method: http.MethodGet, Path: "/v1/snapshot", Tags: []string{"director"},
-		Summary: "Everything: specs, states and drift, with an ETag over them; with If-None-Match and wait, when " +
-			"that is another one",
-		Responses: map[string]*huma.Response{"304": {Description: "it is still the same"}},
+		Summary:   "Read all specs, states and drift, with one ETag; with If-None-Match and wait, block until they change",
+		Responses: map[string]*huma.Response{"304": {Description: "the snapshot is unchanged"}},
 	}, func(ctx context.Context, in *snapshotInput) (*snapshotOutput, error) {
 		wait, err := in.wait()
 		if err != nil {

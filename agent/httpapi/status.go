@@ -20,7 +20,7 @@ type textOutput struct {
 func registerStatus(h huma.API, a *api, c Config) {
 	huma.Register(h, huma.Operation{
 		OperationID: "status", Method: http.MethodGet, Path: "/v1/status", Tags: []string{"director"},
-		Summary: "What is happening now, counters included",
+		Summary: "Read the current status, including counters",
 	}, func(ctx context.Context, _ *struct{}) (*statusOutput, error) {
 		out := &statusOutput{Body: a.director.Status(ctx)}
 		if c.Facts == nil {
@@ -28,14 +28,14 @@ func registerStatus(h huma.API, a *api, c Config) {
 		}
 		var err error
 		if out.Body.Facts, err = c.Facts(); err != nil {
-			a.log.Warn("some facts of this machine are not known", "error", err)
+			a.log.Warn("cannot read some facts about this host", "error", err)
 		}
 		return out, nil
 	})
 
 	registerSnapshot(h, a)
-	registerHealth(h, "livez", "The process answers", func() error { return nil }, nil)
-	registerHealth(h, "readyz", "The director does its work; behind ok, a line each, what is wrong all the same",
+	registerHealth(h, "livez", "Liveness: the process responds", func() error { return nil }, nil)
+	registerHealth(h, "readyz", "Readiness: the director is working; any warnings follow ok, one per line",
 		a.director.Ready, c.Warnings)
 }
 
@@ -46,7 +46,7 @@ func registerHealth(h huma.API, id, summary string, check func() error, warnings
 	huma.Register(h, huma.Operation{
 		OperationID: id, Method: http.MethodGet, Path: "/" + id, Tags: []string{"director"}, Summary: summary,
 		Responses: map[string]*huma.Response{"200": {Description: "yes", Content: words},
-			"503": {Description: "no, and why", Content: words}},
+			"503": {Description: "not ready, with the reason", Content: words}},
 	}, func(context.Context, *struct{}) (*textOutput, error) {
 		out := &textOutput{Status: http.StatusOK, ContentType: textType + "; charset=utf-8", Body: []byte("ok\n")}
 		if err := check(); err != nil {

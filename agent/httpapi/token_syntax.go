@@ -61,13 +61,13 @@ func parseToken(fields []string, singleWord bool) (token, error) {
 	switch len(fields) {
 	case 1:
 		if len(fields[0]) < minBareToken && !singleWord {
-			return token{}, fmt.Errorf("one word alone is a token, and this one is too short: write NAME SCOPE "+
-				"sha256:HEX, or a random token of %d characters or more", minBareToken)
+			return token{}, fmt.Errorf("a single word is read as a token, and this one is too short: write NAME SCOPE sha256:HEX, or a random token "+
+				"of %d characters or more", minBareToken)
 		}
 		return token{scope: ScopeWrite, hash: sha256.Sum256([]byte(fields[0]))}, nil
 	case 3, 4:
 	default:
-		return token{}, fmt.Errorf("a line is NAME SCOPE sha256:HEX, and an expiry if there is one")
+		return token{}, fmt.Errorf("a line must be NAME SCOPE sha256:HEX, with an optional expiry")
 	}
 	entry := token{name: fields[0], scope: Scope(fields[1])}
 	if strings.HasPrefix(fields[1], grant.Prefix) {
@@ -82,8 +82,7 @@ func parseToken(fields []string, singleWord bool) (token, error) {
 	digest, ok := strings.CutPrefix(fields[2], "sha256:")
 	sum, err := hex.DecodeString(digest)
 	if !ok || err != nil || len(sum) != sha256.Size {
-		return token{}, fmt.Errorf("the third word is not sha256: and 64 hexadecimal digits: make it with printf %%s " +
-			"TOKEN | sha256sum")
+		return token{}, fmt.Errorf("the third word is not sha256: and 64 hexadecimal digits: generate it with printf %%s TOKEN | sha256sum")
 	}
 	copy(entry.hash[:], sum)
 	if len(fields) == 4 {
@@ -100,5 +99,5 @@ func parseExpiry(word string) (time.Time, error) {
 			return at, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("the fourth word is no expiry: write 2027-12-31 or 2027-12-31T18:00:00Z")
+	return time.Time{}, fmt.Errorf("the fourth word is not a valid expiry: write 2027-12-31 or 2027-12-31T18:00:00Z")
 }

@@ -56,7 +56,7 @@ const (
 )
 
 // ErrNoTokens is the error of a token file that has only comments and blank lines.
-var ErrNoTokens = errors.New("there is no token in it: add a line NAME SCOPE sha256:HEX, or remove auth.token_file")
+var ErrNoTokens = errors.New("it contains no token: add a line NAME SCOPE sha256:HEX, or remove auth.token_file")
 
 // LoadTokens is OpenTokens without a history file. It fails if anything is wrong with the token file.
 func LoadTokens(path string, log *slog.Logger) (*Tokens, error) {
@@ -110,9 +110,9 @@ func readTokenFile(path string) ([]byte, error) {
 		return nil, fmt.Errorf("read the tokens: %w", err)
 	}
 	if mode := info.Mode(); !mode.IsRegular() {
-		return nil, fmt.Errorf("read the tokens: %s is no file", path)
+		return nil, fmt.Errorf("read the tokens: %s is not a regular file", path)
 	} else if mode.Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("read the tokens: %s is mode %04o, others can read it: chmod 600 %[1]s", path,
+		return nil, fmt.Errorf("read the tokens: %s has mode %04o, so other users can read it: chmod 600 %[1]s", path,
 			mode.Perm())
 	}
 	data, err := io.ReadAll(io.LimitReader(f, maxTokenFile+1))
@@ -120,7 +120,7 @@ func readTokenFile(path string) ([]byte, error) {
 		return nil, fmt.Errorf("read the tokens: %w", err)
 	}
 	if len(data) > maxTokenFile {
-		return nil, fmt.Errorf("read the tokens: %s has more than %d KiB: remove tokens that nobody uses", path,
+		return nil, fmt.Errorf("read the tokens: %s has more than %d KiB: remove unused tokens", path,
 			maxTokenFile>>10)
 	}
 	return data, nil

@@ -29,8 +29,7 @@ func (w waiters) enter() (leave func(), err error) {
 		return func() { <-w }, nil
 	default:
 		return nil, huma.ErrorWithHeaders(
-			newProblem(http.StatusServiceUnavailable, "too many requests wait for something to happen: end some, or "+
-				"ask again later", nil),
+			newProblem(http.StatusServiceUnavailable, "too many requests are waiting for changes or events: close some, or retry later", nil),
 			http.Header{"Retry-After": {strconv.Itoa(int(waitersRetryAfter.Seconds()))}})
 	}
 }

@@ -66,8 +66,8 @@ func openAuthority(dir string) (authority, []byte, error) {
 	}
 	secret, err := os.ReadFile(filepath.Join(dir, caKeyFile))
 	if err != nil {
-		return authority{}, nil, fmt.Errorf("read the key of the CA: %w: it is on the first director, or where you keep it since: --ca names the folder that "+
-			"has it and ca.pem", err)
+		return authority{}, nil, fmt.Errorf("read the CA key: %w: it is on the first director unless you moved it: set --ca to "+
+			"the directory that contains it and ca.pem", err)
 	}
 	a := authority{}
 	if a.cert, err = parseCertificate(cert); err != nil {

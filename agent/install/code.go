@@ -38,8 +38,7 @@ func parseCode(text string) (c code, isCode bool, err error) {
 	}
 	data, err := base64.RawURLEncoding.DecodeString(characters)
 	if err != nil || len(data) != len(c.fingerprint)+len(c.secret) {
-		return code{}, true, fmt.Errorf("the code is not whole: copy all that lvs-agent admit printed, which ends with %d "+
-			"characters after the '/'", base64.RawURLEncoding.EncodedLen(len(c.fingerprint)+len(c.secret)))
+		return code{}, true, fmt.Errorf("the join code is incomplete: copy the whole code from lvs-agent admit, which has %d characters after the '/'", base64.RawURLEncoding.EncodedLen(len(c.fingerprint)+len(c.secret)))
 	}
 	copy(c.secret[:], data[copy(c.fingerprint[:], data):])
 	return c, true, nil

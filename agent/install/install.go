@@ -1,5 +1,5 @@
-// Package install creates the files of a new director: a CA or a certificate of an existing one, a token, and
-// agent.hcl. It also renews certificates. It knows no other part of the agent.
+// Package install creates the files of a new director: a CA or a certificate from an existing one, a token, and
+// agent.hcl. It also renews certificates. It depends on no other component of the agent.
 package install
 
 import (
@@ -134,7 +134,7 @@ func (d Director) makeRoom() error {
 	for _, name := range names {
 		if _, err := os.Lstat(filepath.Join(d.Dir, name)); !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf(
-				"%s is there already: nothing was written; choose another --dir, or remove it first",
+				"%s already exists: nothing was written; choose another --dir, or remove it first",
 				filepath.Join(d.Dir, name),
 			)
 		}
@@ -144,7 +144,7 @@ func (d Director) makeRoom() error {
 		err = unix.Access(d.Dir, unix.W_OK)
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("%s is not yours to write to: run this as root, or choose another --dir", d.Dir)
+		return fmt.Errorf("%s is not writable: run this as root, or choose another --dir", d.Dir)
 	}
 	return err
 }
@@ -206,7 +206,7 @@ func (d Director) addresses() (all []netip.Addr) {
 func (d Director) authority(now time.Time) (authority, []file, error) {
 	if d.Join != "" {
 		if _, err := os.Stat(d.Join); err != nil {
-			return authority{}, nil, fmt.Errorf("%q is neither a code that lvs-agent admit prints, nor a folder: %w", d.Join, err)
+			return authority{}, nil, fmt.Errorf("%q is neither a join code from lvs-agent admit nor a directory: %w", d.Join, err)
 		}
 		ca, cert, err := openAuthority(d.Join)
 		if err != nil {
@@ -290,12 +290,12 @@ func (d Director) NextSteps() string {
 	d.Dir = dir
 	path := func(name string) string { return filepath.Join(dir, name) }
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s has the files of director %s, which listens on %s.\n\n", dir, d.Name, d.Address)
+	fmt.Fprintf(&text, "Created the files in %s for director %s, which listens on %s.\n\n", dir, d.Name, d.Address)
 	entry := fmt.Sprintf("%s = { endpoint = \"https://%s\" }", hclKey(d.Name), d.Address)
 	if !d.isFirst() {
-		fmt.Fprintf(&text, "Among the directors of Terraform's provider it is\n\n    %s\n\n", entry)
+		fmt.Fprintf(&text, "Add it to the directors in the Terraform provider block:\n\n    %s\n\n", entry)
 	} else {
-		fmt.Fprintf(&text, `Terraform's provider, with copies of these files where it runs:
+		fmt.Fprintf(&text, `Copy the three files below to the host that runs Terraform, and configure the provider:
 
 provider "lvs" {
   directors = {

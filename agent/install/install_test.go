@@ -167,13 +167,13 @@ func TestRenewedCertificatesKeepTheirNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := load(first, serverFile)
-	if _, err := Renew(first, stranger); err == nil || !strings.Contains(err.Error(), "is not of the CA") {
+	if _, err := Renew(first, stranger); err == nil || !strings.Contains(err.Error(), "was not issued by the CA") {
 		t.Errorf("by another CA: %v", err)
 	}
 	if !load(first, serverFile).Equal(before) {
 		t.Error("it was renewed by another CA")
 	}
-	if _, err := Renew(first, second); err == nil || !strings.Contains(err.Error(), "read the key of the CA") {
+	if _, err := Renew(first, second); err == nil || !strings.Contains(err.Error(), "read the CA key") {
 		t.Errorf("without the CA's key: %v", err)
 	}
 }

@@ -72,7 +72,7 @@ func Invite(dir, ca, name string, address netip.AddrPort) (*Invitation, error) {
 		return nil, err
 	}
 	if i.tokens, err = os.ReadFile(filepath.Join(dir, tokensFile)); err != nil {
-		return nil, fmt.Errorf("read the tokens, which the new director is to know: %w", err)
+		return nil, fmt.Errorf("read the tokens for the new director: %w", err)
 	}
 	own, err := i.ca.issue(serverTemplate(name, nil, time.Now()))
 	if err != nil {
@@ -86,7 +86,7 @@ func Invite(dir, ca, name string, address netip.AddrPort) (*Invitation, error) {
 		Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS13,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("wait for the new director: %w: choose another with --address", err)
+		return nil, fmt.Errorf("listen for the new director: %w: choose another address with --address", err)
 	}
 	port := i.listener.Addr().(*net.TCPAddr).AddrPort().Port()
 	i.code = newCode(netip.AddrPortFrom(address.Addr(), port), pair.Certificate[0])
@@ -152,20 +152,20 @@ func (i *Invitation) admit(r joinRequest, now time.Time) (name string, answer jo
 		return "", joinAnswer{}, fmt.Errorf(format, args...)
 	}
 	if i.guest != "" || subtle.ConstantTimeCompare(r.Secret, i.code.secret[:]) != 1 {
-		return refuse("the code is void: run lvs-agent admit again")
+		return refuse("the join code is no longer valid: run lvs-agent admit again")
 	}
 	if r.Clock.Sub(now).Abs() > clockSkew {
-		return refuse("the clock of this machine is at %s and that of %s at %s, so certificates would not be valid: set the "+
-			"wrong one, such as by timedatectl set-ntp true, and run the same command again", r.Clock.UTC().Format(time.DateTime),
+		return refuse("the clock shows %s on this host, but on %s it shows %s, so certificates would not be valid: correct the wrong "+
+			"clock, for example with timedatectl set-ntp true, and run the same command again", r.Clock.UTC().Format(time.DateTime),
 			i.name, now.UTC().Format(time.DateTime))
 	}
 	request, err := parseRequest(r.CertificateRequest)
 	if err != nil {
-		return refuse("it cannot read the request for a certificate: %w", err)
+		return refuse("cannot parse the certificate request: %w", err)
 	}
 	name = request.Subject.CommonName
 	if name == i.name || name == "" {
-		return refuse("it is called %q itself: run the same command with --name and another name", name)
+		return refuse("the name %q is already in use: run the same command with a different --name", name)
 	}
 	cert, err := i.ca.sign(serverTemplate(name, addressesOf(request.IPAddresses), now), request.PublicKey)
 	if err != nil {
@@ -179,7 +179,7 @@ func (i *Invitation) admit(r joinRequest, now time.Time) (name string, answer jo
 		answer.Reader, err = i.ca.sign(clientTemplate(spec.ReaderName, now), request.PublicKey)
 	}
 	if err != nil {
-		return refuse("it cannot sign the certificate to read with: %w", err)
+		return refuse("cannot sign the reader certificate: %w", err)
 	}
 	return name, answer, nil
 }

@@ -23,7 +23,7 @@ import (
 )
 
 // errStranger means that somebody else than the code's director has answered.
-var errStranger = errors.New("the certificate is not the code's")
+var errStranger = errors.New("the certificate does not match the join code")
 
 // join asks the first director for the certificates of another one, and returns that one's files. The private keys are
 // made here.
@@ -91,10 +91,10 @@ func (c code) send(ctx context.Context, r joinRequest) (answer joinAnswer, err e
 	defer func() { _ = response.Body.Close() }()
 	if response.StatusCode != http.StatusOK {
 		text, err := io.ReadAll(io.LimitReader(response.Body, maxJoinRequest))
-		return joinAnswer{}, errors.Join(fmt.Errorf("the first director refuses: %s", strings.TrimSpace(string(text))), err)
+		return joinAnswer{}, errors.Join(fmt.Errorf("the first director rejected the request: %s", strings.TrimSpace(string(text))), err)
 	}
 	if err := json.UnmarshalRead(response.Body, &answer); err != nil {
-		return joinAnswer{}, fmt.Errorf("read the answer of the first director: %w: run lvs-agent admit there again", err)
+		return joinAnswer{}, fmt.Errorf("read the first director's response: %w: run lvs-agent admit there again", err)
 	}
 	return answer, nil
 }
@@ -106,12 +106,11 @@ func (c code) explain(err error) error {
 	}
 	switch {
 	case errors.Is(err, errStranger):
-		return fmt.Errorf("the code is not of the lvs-agent admit that waits at %s: copy the one that it printed last",
+		return fmt.Errorf("the join code does not match the lvs-agent admit running at %s: copy the most recent code",
 			c.address)
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("nobody waits at %s: the code was used, or it is older than ten minutes: run lvs-agent admit again "+
-			"on the first director", c.address)
+		return fmt.Errorf("nothing is listening at %s: the join code was already used or is more than ten minutes old: run "+
+			"lvs-agent admit again on the first director", c.address)
 	}
-	return fmt.Errorf("the first director does not answer at %s: let TCP port %d in there, for as long as lvs-agent admit "+
-		"waits: %w", c.address, c.address.Port(), err)
+	return fmt.Errorf("the first director does not respond at %s: open TCP port %d there while lvs-agent admit is running: %w", c.address, c.address.Port(), err)
 }

@@ -77,7 +77,7 @@ func TestCodeLetsOneDirectorJoin(t *testing.T) {
 		t.Errorf("the new director has %v, %v", entries, err)
 	}
 	err = guest(t, i.Code()).Make(t.Context())
-	if want := "the code was used, or it is older than ten minutes: run lvs-agent admit again"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "the join code was already used or is more than ten minutes old: run lvs-agent admit again"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("a code that was used: %v", err)
 	}
 }
@@ -98,7 +98,7 @@ func TestCodeEndsWithItsTime(t *testing.T) {
 	if name, err := i.Wait(ctx); !errors.Is(err, late) {
 		t.Errorf("%q has joined, %v", name, err)
 	}
-	if err := guest(t, i.Code()).Make(t.Context()); err == nil || !strings.Contains(err.Error(), "older than ten minutes") {
+	if err := guest(t, i.Code()).Make(t.Context()); err == nil || !strings.Contains(err.Error(), "more than ten minutes old") {
 		t.Errorf("with an old code: %v", err)
 	}
 }
@@ -181,31 +181,31 @@ func TestJoiningDirectorIsToldWhatIsWrong(t *testing.T) {
 	i, ended := invite(t)
 	namesake := guest(t, i.Code())
 	namesake.Name = "d1"
-	if err := namesake.Make(t.Context()); err == nil || !strings.Contains(err.Error(), "it is called \"d1\" itself") {
+	if err := namesake.Make(t.Context()); err == nil || !strings.Contains(err.Error(), "the name \"d1\" is already in use") {
 		t.Errorf("a director of the same name: %v", err)
 	}
 	other := i.code
 	other.fingerprint[0]++
-	if err := guest(t, other.String()).Make(t.Context()); err == nil || !strings.Contains(err.Error(), "copy the one that it printed last") {
+	if err := guest(t, other.String()).Make(t.Context()); err == nil || !strings.Contains(err.Error(), "copy the most recent code") {
 		t.Errorf("the code of another invitation: %v", err)
 	}
 	other = i.code
 	other.secret[0]++
-	if err := guest(t, other.String()).Make(t.Context()); err == nil || !strings.Contains(err.Error(), "the code is void") {
+	if err := guest(t, other.String()).Make(t.Context()); err == nil || !strings.Contains(err.Error(), "the join code is no longer valid") {
 		t.Errorf("another secret: %v", err)
 	}
 	_, err := i.code.send(t.Context(), joinRequest{Secret: i.code.secret[:], Clock: time.Now().Add(-2 * time.Hour)})
 	if err == nil || !strings.Contains(err.Error(), "timedatectl set-ntp true, and run the same command again") {
 		t.Errorf("a clock that is behind: %v", err)
 	}
-	if err := i.code.explain(os.ErrDeadlineExceeded); !strings.Contains(err.Error(), "let TCP port") {
+	if err := i.code.explain(os.ErrDeadlineExceeded); !strings.Contains(err.Error(), "open TCP port") {
 		t.Errorf("no answer: %v", err)
 	}
 	full := guest(t, i.Code())
 	if err := os.MkdirAll(filepath.Join(full.Dir, tokensFile), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := full.Make(t.Context()); err == nil || !strings.Contains(err.Error(), "is there already") {
+	if err := full.Make(t.Context()); err == nil || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("a folder that has files: %v", err)
 	}
 	if err := guest(t, i.Code()).Make(t.Context()); err != nil {

@@ -56,7 +56,7 @@ func (r Renewal) ByCode(ctx context.Context, text string) ([]Renewed, error) {
 		return nil, err
 	}
 	if !isCode {
-		return nil, fmt.Errorf("%q is no code: copy the one that lvs-agent admit prints on the first director", text)
+		return nil, fmt.Errorf("%q is not a join code: copy the code that lvs-agent admit prints on the first director", text)
 	}
 	old, err := readCertificate(filepath.Join(r.Dir, serverFile))
 	if err != nil {
@@ -68,7 +68,7 @@ func (r Renewal) ByCode(ctx context.Context, text string) ([]Renewed, error) {
 	}
 	renewed, err := replaceCredentials(r.Dir, files)
 	if err != nil {
-		return nil, fmt.Errorf("%w: run lvs-agent admit again for another code", err)
+		return nil, fmt.Errorf("%w: run lvs-agent admit again for a new join code", err)
 	}
 	return renewed, nil
 }
@@ -132,7 +132,7 @@ func isOf(signer authority, path, ca string) error {
 		return err
 	}
 	if err := cert.CheckSignatureFrom(signer.cert); err != nil {
-		return fmt.Errorf("%s is not of the CA in %s: nothing was renewed; renew it where it was made", path, ca)
+		return fmt.Errorf("%s was not issued by the CA in %s: nothing was renewed; renew it with the CA that issued it", path, ca)
 	}
 	return nil
 }
@@ -164,7 +164,7 @@ func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 	now := time.Now()
 	if !now.Before(signer.cert.NotAfter) {
 		return nil, fmt.Errorf(
-			"the CA in %s ended on %s: make another with lvs-agent init, in a new folder",
+			"the CA in %s expired on %s: create a new CA with lvs-agent init in a new directory",
 			ca,
 			signer.cert.NotAfter.Format(time.DateOnly),
 		)
@@ -190,7 +190,7 @@ func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 		template, next, note := r.template(old, now), keyPair{}, ""
 		if _, err = os.Lstat(filepath.Join(dir, names[1])); errors.Is(err, fs.ErrNotExist) && names[0] == clientFile {
 			next.cert, err = signer.sign(template, old.PublicKey)
-			note = "it is for the same " + clientKeyFile + ", which is kept elsewhere"
+			note = "it was issued for the existing " + clientKeyFile + ", which is kept elsewhere"
 		} else if next, err = signer.issue(template); err == nil {
 			changes = append(changes, change{filepath.Join(dir, names[1]), next.key})
 		}
@@ -201,7 +201,7 @@ func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 	}
 	if renewed == nil {
 		return nil, fmt.Errorf(
-			"neither %s nor %s is in %s: name the folder that init made with --dir",
+			"neither %s nor %s is in %s: set --dir to the directory that init created",
 			serverFile,
 			clientFile,
 			dir,

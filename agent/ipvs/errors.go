@@ -37,7 +37,7 @@ func hint(op Op, err error) string {
 	service := op.Action == AddService || op.Action == EditService
 	switch {
 	case errors.Is(err, syscall.EPERM):
-		return "changing the table takes CAP_NET_ADMIN in the network namespace"
+		return "changing the table requires CAP_NET_ADMIN in the network namespace"
 	case service && errors.Is(err, syscall.ENOENT):
 		s := "scheduler \"" + op.Options.Scheduler + "\" is not in this kernel (modprobe ip_vs_" + op.Options.Scheduler + ")"
 		if engine := op.Options.Persistence.Engine; engine != "" {
@@ -51,7 +51,7 @@ func hint(op Op, err error) string {
 	case errors.Is(err, syscall.ENOENT):
 		return "the destination is not in the table"
 	case errors.Is(err, syscall.ERANGE):
-		return "a weight is 0 to 2147483647, and the lower threshold is not above the upper one"
+		return "the weight must be 0 to 2147483647, and the lower threshold must not exceed the upper one"
 	case !service && errors.Is(err, syscall.EINVAL):
 		return destinationHint(op)
 	}
@@ -60,10 +60,10 @@ func hint(op Op, err error) string {
 
 func destinationHint(op Op) string {
 	if op.Service.Family() != familyOf(op.Server.Addr()) {
-		return "a destination of another family takes a tunnel, and excludes connection synchronization"
+		return "a destination of another address family requires a tunnel, and cannot be used with connection sync"
 	}
 	if op.Destination.Tunnel.Type == GUE && op.Destination.Tunnel.Port == 0 {
-		return "a tunnel of type gue takes a port"
+		return "a tunnel of type gue requires a port"
 	}
-	return "the kernel takes the address neither for one of its own nor for another machine's; is the loopback interface up?"
+	return "the kernel accepts the address as neither local nor unicast; is the loopback interface up?"
 }

@@ -104,7 +104,7 @@ func TestError_SaysWhatWasTriedAndWhatHelps(t *testing.T) {
 		},
 		{
 			ipvs.Op{Action: ipvs.DeleteService, Service: web}, syscall.EPERM,
-			"delete service tcp/192.0.2.100:80: operation not permitted: changing the table takes CAP_NET_ADMIN in the network namespace",
+			"delete service tcp/192.0.2.100:80: operation not permitted: changing the table requires CAP_NET_ADMIN in the network namespace",
 		},
 		{
 			ipvs.Op{Action: ipvs.DeleteDestination, Service: web, Server: server}, syscall.ENOMEM,

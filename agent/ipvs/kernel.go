@@ -64,7 +64,7 @@ func (k *Kernel) Info(ctx context.Context) (version string, err error) {
 		return err
 	})
 	if err != nil {
-		return "", fmt.Errorf("ask for the version of IPVS: %w", err)
+		return "", fmt.Errorf("read the IPVS version: %w", err)
 	}
 	return version, nil
 }
@@ -141,7 +141,7 @@ func (k *Kernel) Load(ctx context.Context, scheduler, engine string) error {
 	case errors.Is(err, syscall.EINVAL), errors.Is(err, syscall.EEXIST), errors.Is(err, syscall.EAFNOSUPPORT):
 		return nil
 	}
-	return fmt.Errorf("load what a service needs: %w: %s", err, hint(op, err))
+	return fmt.Errorf("load the modules for a service: %w: %s", err, hint(op, err))
 }
 
 // batchBytes is how much is sent at once. The kernel takes all of a send in one piece of memory.

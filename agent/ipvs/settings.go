@@ -69,9 +69,9 @@ func (k *Kernel) StartDaemon(ctx context.Context, d SyncDaemon) error {
 	err := k.change(ctx, commandStartDaemon, d.encode)
 	switch {
 	case errors.Is(err, syscall.ENODEV):
-		return fmt.Errorf("start the %s sync daemon: %s is not there: %w", d.State, d.Interface, err)
+		return fmt.Errorf("start the %s sync daemon: %s does not exist: %w", d.State, d.Interface, err)
 	case errors.Is(err, syscall.EINVAL):
-		return fmt.Errorf("start the %s sync daemon: %w: the kernel has none beside destinations of another family than their service", d.State, err)
+		return fmt.Errorf("start the %s sync daemon: %w: the kernel does not support it with destinations whose address family differs from their service's", d.State, err)
 	case err != nil:
 		return fmt.Errorf("start the %s sync daemon: %w", d.State, err)
 	}

@@ -42,7 +42,7 @@ func TestSetTimeouts_RefusesFractionsOfASecond(t *testing.T) {
 	t.Parallel()
 	kernel := NewKernel(KernelConfig{Namespace: "/not/there"})
 	for _, bad := range []Timeouts{{TCP: 500 * time.Millisecond}, {UDP: 1500 * time.Millisecond}, {TCPFin: -time.Second}} {
-		if err := kernel.SetTimeouts(t.Context(), bad); err == nil || !strings.Contains(err.Error(), "whole seconds") {
+		if err := kernel.SetTimeouts(t.Context(), bad); err == nil || !strings.Contains(err.Error(), "whole number of seconds") {
 			t.Errorf("%s: %v, want an error about whole seconds", bad, err)
 		}
 	}

@@ -75,7 +75,7 @@ func (t Timeouts) encode(e *encoder) {
 func (t Timeouts) check() error {
 	for _, d := range []time.Duration{t.TCP, t.TCPFin, t.UDP} {
 		if d < 0 || d%time.Second != 0 {
-			return fmt.Errorf("%s is no number of whole seconds", d)
+			return fmt.Errorf("%s is not a whole number of seconds", d)
 		}
 	}
 	return nil

@@ -21,7 +21,7 @@ const (
 	headerLength = nl.SizeofGenlmsg
 )
 
-var errShort = errors.New("the message is cut short")
+var errShort = errors.New("the message is truncated")
 
 // generic returns a function that appends the body of a generic netlink message. attributes may be nil.
 func generic(command, version uint8, attributes func(*encoder)) func([]byte) []byte {

@@ -13,7 +13,7 @@ import (
 func (r *Reconciler) Check(ctx context.Context, v spec.IPVSSettings) spec.FieldErrors {
 	actual, err := r.read(ctx)
 	if err != nil {
-		return spec.FieldErrors{{Detail: "this director has no IPVS to set: " + err.Error()}}
+		return spec.FieldErrors{{Detail: "IPVS is not available on this director: " + err.Error()}}
 	}
 	var errs spec.FieldErrors
 	for _, f := range requested(&v).fields() {
@@ -43,8 +43,8 @@ func (r *Reconciler) checkAdvertisedRoutes() error {
 	}
 	for _, name := range names {
 		if accepts, err := r.Machine.Sysctl(acceptRAKey(name)); err == nil && accepts == 1 {
-			return fmt.Errorf("%s has its default route from router advertisements, which a machine that forwards "+
-				"ignores: set %s = 2 in /etc/sysctl.d and with sysctl -w first", name, acceptRAKey(name))
+			return fmt.Errorf("%s gets its default route from router advertisements, which a forwarding host ignores: set %s = 2 in "+
+				"/etc/sysctl.d and with sysctl -w first", name, acceptRAKey(name))
 		}
 	}
 	return nil
@@ -70,5 +70,5 @@ func (r *Reconciler) syncInterface(d ipvs.SyncDaemon) (index int, err error) {
 			return i.Index, nil
 		}
 	}
-	return 0, fmt.Errorf("%s has no IPv4 address, which sync messages to %s come from: give it one, or use another interface", d.Interface, d.Group)
+	return 0, fmt.Errorf("%s has no IPv4 address to send sync messages to %s from: add one, or use another interface", d.Interface, d.Group)
 }

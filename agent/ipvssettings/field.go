@@ -82,15 +82,15 @@ func (f field) text(value int) string {
 func (f field) missing() string {
 	why := map[field]string{
 		sysctlConntrack:     "it was built without CONFIG_IP_VS_NFCT",
-		sysctlConnReuseMode: "it came with Linux 4.1",
-		sysctlSloppyTCP:     "it came with Linux 3.11",
-		sysctlScheduleICMP:  "it came with Linux 4.3",
+		sysctlConnReuseMode: "it requires Linux 4.1",
+		sysctlSloppyTCP:     "it requires Linux 3.11",
+		sysctlScheduleICMP:  "it requires Linux 4.3",
 		sysctlIPv6Forward:   "IPv6 is off (ipv6.disable)",
 	}[f]
 	if why == "" {
-		why = "see that ip_vs is loaded and /proc/sys can be seen"
+		why = "check that ip_vs is loaded and /proc/sys is accessible"
 	}
-	return f.key() + " is not in this kernel: " + why + "; leave it out"
+	return f.key() + " is not in this kernel: " + why + "; remove it"
 }
 
 // numbers are the values of fields. A field that the machine does not have, or that nobody asks for, is not among them.

@@ -34,7 +34,7 @@ type originals map[field]Original
 func readOriginals(l Ledger, identity string) (own originals, void []Original, err error) {
 	entries, err := l.Entries()
 	if err != nil {
-		return nil, nil, fmt.Errorf("read what the settings were before: %w", err)
+		return nil, nil, fmt.Errorf("read the original settings: %w", err)
 	}
 	own = originals{}
 	for _, e := range entries {
@@ -64,7 +64,7 @@ func (o originals) record(l Ledger, identity string, actual, requested numbers, 
 		return nil
 	}
 	if err := l.Record(first...); err != nil {
-		return fmt.Errorf("record what the settings were before: %w", err)
+		return fmt.Errorf("record the original settings: %w", err)
 	}
 	for _, e := range first {
 		o[field(e.Field)] = e
@@ -104,7 +104,7 @@ func (o originals) forgetRestored(l Ledger, void []Original, actual settings, re
 		return nil
 	}
 	if err := l.Forget(entries...); err != nil {
-		return fmt.Errorf("forget what the settings were before: %w", err)
+		return fmt.Errorf("delete the record of the original settings: %w", err)
 	}
 	return nil
 }

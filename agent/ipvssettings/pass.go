@@ -158,13 +158,13 @@ func (r *Reconciler) write(ctx context.Context, actual, goal settings) (settings
 		return actual, err
 	}
 	r.counters.Wrote(writes)
-	r.Log.Info("changed the settings of IPVS", "writes", writes)
+	r.Log.Info("changed the IPVS settings", "writes", writes)
 	after, unread := r.read(ctx)
 	if unread != nil {
 		return actual, errors.Join(err, unread)
 	}
 	if left := differences(after, goal); err == nil && len(left) > 0 {
-		err = fmt.Errorf("the settings are not what was written: %s is %s, and not %s", left[0].Field, left[0].Actual, left[0].Want)
+		err = fmt.Errorf("the settings differ from what was written: %s is %s instead of %s", left[0].Field, left[0].Actual, left[0].Want)
 	}
 	return after, err
 }

@@ -101,11 +101,11 @@ func New(c Config) *Reconciler {
 		Counters: &r.counters, Log: c.Log, Publish: c.Publish, Message: "somebody else changed a setting of IPVS",
 	}
 	r.failure = drift.Failure{
-		Log: c.Log, Begins: "the settings of IPVS could not be made what is wanted; trying again",
-		Ends: "the settings of IPVS are what is wanted again",
+		Log: c.Log, Begins: "cannot update the IPVS settings; retrying",
+		Ends: "the IPVS settings match the desired state again",
 	}
 	r.unforgotten = drift.Failure{
-		Log: c.Log, Begins: "the settings of IPVS are up to date, but what they were before could not be forgotten on disk; trying again",
+		Log: c.Log, Begins: "the IPVS settings are up to date, but their original values could not be deleted from the state file; retrying",
 	}
 	return r
 }

@@ -418,7 +418,7 @@ func TestCheck_NamesWhatThisMachineLacks(t *testing.T) {
 	b := newBench(t, drift.Repair)
 	b.machine.Remove(conntrack, "eth9")
 	want := spec.FieldErrors{
-		{Pointer: "/sysctls/conntrack", Detail: "net.ipv4.vs.conntrack is not in this kernel: it was built without CONFIG_IP_VS_NFCT; leave it out"},
+		{Pointer: "/sysctls/conntrack", Detail: "net.ipv4.vs.conntrack is not in this kernel: it was built without CONFIG_IP_VS_NFCT; remove it"},
 		{Pointer: "/connection_sync/interface", Detail: "eth9 does not exist on this director"},
 	}
 	v := settingsOf(t, `{"sysctls":{"conntrack":true,"sloppy_tcp":true},"connection_sync":{"interface":"eth9"}}`)
@@ -426,7 +426,7 @@ func TestCheck_NamesWhatThisMachineLacks(t *testing.T) {
 		t.Errorf("check (-want +got):\n%s", diff)
 	}
 	b.kernel.FailWith(ipvs.ErrUnavailable)
-	want = spec.FieldErrors{{Detail: "this director has no IPVS to set: " + ipvs.ErrUnavailable.Error()}}
+	want = spec.FieldErrors{{Detail: "IPVS is not available on this director: " + ipvs.ErrUnavailable.Error()}}
 	if diff := cmp.Diff(want, b.Check(t.Context(), v)); diff != "" {
 		t.Errorf("check without IPVS (-want +got):\n%s", diff)
 	}

@@ -68,7 +68,7 @@ func checkKinds(all *index) map[string]checkKind {
 	type word = keyword[*check]
 	common := append(timingWords[*check](checkRetries),
 		word{name: "alpha", take: boolean(func(c *check, _ *statement, on bool) { c.alpha = &on })},
-		word{name: "log_all_failures", idle: "events have each change, and lvs-agent status the last failure"},
+		word{name: "log_all_failures", idle: "events report each change, and lvs-agent status shows the last failure"},
 	)
 	connection := append([]word{
 		{name: "connect_ip", take: argument(readTarget)},
@@ -88,8 +88,8 @@ func checkKinds(all *index) map[string]checkKind {
 		}},
 		{name: "nb_get_retry", take: says(saidRetry, number(checkRetries, func(c *check, n int) { c.retry = &n }))},
 		{name: "virtualhost", take: argument(func(c *check, _ *statement, value string) { c.host = value })},
-		{name: "http_protocol", idle: "agents speak HTTP/1.1"},
-		{name: "enable_sni", idle: "agents always name the host they ask"},
+		{name: "http_protocol", idle: "agents use HTTP/1.1"},
+		{name: "enable_sni", idle: "agents always send the host name"},
 		{name: "sni_name", take: argument(func(c *check, s *statement, value string) {
 			if c.HTTP.TLS == nil {
 				c.note(s, "it has no effect without TLS")
@@ -97,7 +97,7 @@ func checkKinds(all *index) map[string]checkKind {
 			}
 			c.HTTP.TLS.ServerName = value
 		})},
-		{name: "fast_recovery", idle: "a server comes back after its first pass"},
+		{name: "fast_recovery", idle: "a server recovers after its first pass"},
 		{name: "tls_compliant", idle: notNeeded},
 	}, connection...)
 	kinds := map[string]checkKind{
@@ -124,8 +124,8 @@ func checkKinds(all *index) map[string]checkKind {
 		"UDP_CHECK": {words: words(all, "UDP_CHECK", append([]word{
 			{name: "payload", take: readPayload},
 			{name: "require_reply", take: readReply},
-			{name: "min_reply_length", lost: "expect or expect_hex says what has to come back"},
-			{name: "max_reply_length", lost: "expect or expect_hex says what has to come back"},
+			{name: "min_reply_length", lost: "expect or expect_hex specifies the expected response"},
+			{name: "max_reply_length", lost: "expect or expect_hex specifies the expected response"},
 		}, connection...)...), begin: func(c *check) { c.UDP = &spec.UDPCheck{} }, retries: 1, retryDelay: time.Second},
 		"MISC_CHECK": {words: words(all, "MISC_CHECK", append([]word{
 			{name: "misc_path", take: func(c *check, s *statement) {
@@ -137,7 +137,7 @@ func checkKinds(all *index) map[string]checkKind {
 			{name: "misc_timeout", take: wholeSeconds(bounds{high: maxSeconds}, func(c *check, d spec.Duration) { c.limit = &d })},
 			{name: "misc_dynamic", take: func(c *check, s *statement) {
 				if c.dynamic = true; len(s.words) > 1 {
-					c.look(s, "an exit status of 2 to 255 is the weight plus 2, and no more")
+					c.look(s, "an exit status of 2 to 255 only sets the weight, to the status minus 2")
 				}
 			}},
 			{name: "user", take: func(c *check, s *statement) { replace(c, s); c.user = s }},
@@ -149,7 +149,7 @@ func checkKinds(all *index) map[string]checkKind {
 		{name: "helo_name", take: argument(func(c *check, _ *statement, value string) { c.SMTP.Hello = value })},
 		{name: "host", take: func(c *check, s *statement) {
 			if c.hosted {
-				c.leave(s, "left out: a server has one check of each kind; write a check script for this one")
+				c.leave(s, "omitted: a server has one check of each kind; write a check script for this one")
 				return
 			}
 			if c.hosted = true; c.at.find("connect_ip", "connect_port", "connect_timeout", "bindto", "bind_port", "bind_if", "fwmark") != c.at {
@@ -184,7 +184,7 @@ func readRecordType(c *check, s *statement, value string) {
 func readPayload(c *check, s *statement) {
 	digits := strings.Join(s.words[1:], "")
 	if _, err := hex.DecodeString(digits); err != nil || digits == "" {
-		c.look(s, "keepalived ignores it: these are no bytes in hexadecimal digits")
+		c.look(s, "keepalived ignores it: these are not hexadecimal bytes")
 		return
 	}
 	c.UDP.SendHex = strings.ToLower(digits)
@@ -193,7 +193,7 @@ func readPayload(c *check, s *statement) {
 func readReply(c *check, s *statement) {
 	digits := strings.Join(s.words[1:], "")
 	if _, err := hex.DecodeString(digits); err != nil || digits == "" {
-		c.differ(s, "a datagram has to come back, and expect or expect_hex has to say what is in it")
+		c.differ(s, "a response is required, so set expect or expect_hex to its contents")
 		return
 	}
 	c.note(s, "an agent accepts these bytes anywhere in the response, keepalived only at its start")
@@ -212,14 +212,14 @@ func urlWords(all *index) vocabulary[*url] {
 			for _, option := range s.words[1:] {
 				flag, known := map[string]string{"caseless": "i", "multiline": "m", "dotall": "s"}[option]
 				if !known {
-					u.differ(s, "expected_match is in the syntax of RE2, which has no %s", option)
+					u.differ(s, "expected_match uses RE2 syntax, which has no %s", option)
 				}
 				u.options += flag
 			}
 		}},
 		word{name: "regex_no_match", take: func(u *url, s *statement) { u.negated = s }},
-		word{name: "regex_min_offset", lost: "expected_match looks at the whole page"},
-		word{name: "regex_max_offset", lost: "expected_match looks at the whole page"},
+		word{name: "regex_min_offset", lost: "expected_match searches the whole response body"},
+		word{name: "regex_max_offset", lost: "expected_match searches the whole response body"},
 		word{name: "regex_stack", idle: notNeeded},
 		word{name: "tls_compliant", idle: notNeeded},
 	)
@@ -253,7 +253,7 @@ func readStatusCodes(u *url, s *statement) {
 	for _, value := range s.words[1:] {
 		var r spec.StatusRange
 		if err := r.UnmarshalText([]byte(value)); err != nil || r.First < 100 || r.Last > 599 || r.First > r.Last {
-			u.look(s, "keepalived ignores %q: it is no status code", value)
+			u.look(s, "keepalived ignores %q: it is not a status code", value)
 			continue
 		}
 		u.codes = append(u.codes, r)
@@ -283,7 +283,7 @@ func (u *url) endRegex() {
 		expression = "(?" + u.options + ")" + expression
 	}
 	if _, err := regexp.Compile(expression); err != nil {
-		u.differ(u.regex, "left out: it is not in the syntax of RE2, which expected_match has")
+		u.differ(u.regex, "omitted: it is not valid RE2 syntax, which expected_match requires")
 		return
 	}
 	u.note(u.regex, "only the body is searched: keepalived also searches the header of some responses")

@@ -179,7 +179,7 @@ func (x *Expected) unobservable() {
 func (x *Expected) unexpected(what string, statement string, meaning string) {
 	for _, r := range x.leftOut {
 		if statement != "" && (r.Text == statement || strings.HasPrefix(r.Text, statement+" ")) && r.Look {
-			r.Detail = what + ", and the conversion leaves it out: " + r.Detail
+			r.Detail = what + ", and the conversion omits it: " + r.Detail
 			x.remarks = append(x.remarks, r)
 			return
 		}

@@ -29,7 +29,7 @@ func (x *Expected) compareServices(kernels []KernelService) {
 	for _, k := range kernels {
 		if _, left := there[k.Endpoint()]; left {
 			x.unexpected("the kernel has the service "+k.Endpoint(), k.statement(),
-				"it is not in the file, and an agent leaves it alone: remove it with ipvsadm -D if keepalived has forgotten it")
+				"it is not in the file, and an agent leaves it alone: remove it with ipvsadm -D if keepalived left it behind")
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (x *Expected) compareServers(b *balanced, k KernelService) {
 	sorry := b.SorryServer != nil && k.has(b.SorryServer.AddrPort())
 	if sorry {
 		known[b.SorryServer.AddrPort()] = true
-		x.note(b.sorryAt, "it is in the place of the real servers: too many checks fail")
+		x.note(b.sorryAt, "it is replacing the real servers, because too many checks fail")
 	}
 	for _, r := range b.servers {
 		known[r.key()] = true
@@ -88,7 +88,7 @@ func (x *Expected) compareServers(b *balanced, k KernelService) {
 	}
 	for _, key := range k.keys() {
 		if !known[key] {
-			x.look(b.at, "the kernel has the real server %s in it, and the configuration has not: an agent removes it; is it missing in the file?", key)
+			x.look(b.at, "the kernel's service has the real server %s, which is not in the configuration: an agent removes it; is it missing from the file?", key)
 		}
 	}
 }

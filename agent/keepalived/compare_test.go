@@ -92,19 +92,19 @@ func TestEachDifferenceIsNamed(t *testing.T) {
 		"not readable":   {func(m *Machine) { m.Services, m.Adverts = nil, nil }, nil},
 		"backup":         {backup, []string{"a.conf:1: vrrp_instance web: the director is backup: 192.0.2.11 is active"}},
 		"backup, unread": {func(m *Machine) { backup(m); m.Adverts = nil }, []string{"the director is backup, or the instance is in fault"}},
-		"fault":          {func(m *Machine) { backup(m); m.Adverts = []Advert{} }, []string{"!nobody sends adverts for it"}},
-		"stops":          {func(m *Machine) { first(m).Priority = 0 }, []string{"gives the role up"}},
+		"fault":          {func(m *Machine) { backup(m); m.Adverts = []Advert{} }, []string{"!no router sends adverts for it"}},
+		"stops":          {func(m *Machine) { first(m).Priority = 0 }, []string{"is giving up the active role right now"}},
 		"two active": {func(m *Machine) {
 			other := *first(m)
 			other.Sent, other.Source = false, netip.MustParseAddr("192.0.2.12")
 			m.Adverts = append(m.Adverts, other)
-		}, []string{"!192.0.2.12 sends adverts, too"}},
+		}, []string{"!192.0.2.12 also sends adverts"}},
 		"left behind":     {func(m *Machine) { first(m).Sent = false }, []string{"!its addresses are here, and 192.0.2.11 is active"}},
-		"silent":          {func(m *Machine) { m.Adverts = []Advert{} }, []string{"!nobody sends adverts: keepalived has ended"}},
+		"silent":          {func(m *Machine) { m.Adverts = []Advert{} }, []string{"!no router sends adverts: keepalived exited"}},
 		"address removed": {func(m *Machine) { m.Addresses["eth0"] = m.Addresses["eth0"][:1] }, []string{"!a.conf:11: 192.0.2.2/24: 192.0.2.2/24 is on no interface"}},
 		"all removed":     {func(m *Machine) { clear(m.Addresses) }, []string{"!none of the addresses is here"}},
 		"other length": {func(m *Machine) { m.Addresses["eth0"][0] = netip.MustParsePrefix("192.0.2.1/32") },
-			[]string{"!a.conf:10: 192.0.2.1/24: 192.0.2.1/24 is there as 192.0.2.1/32"}},
+			[]string{"!a.conf:10: 192.0.2.1/24: 192.0.2.1/24 is present as 192.0.2.1/32"}},
 		"other interface": {func(m *Machine) {
 			m.Addresses["eth1"], m.Addresses["eth0"] = m.Addresses["eth0"][:1], m.Addresses["eth0"][1:]
 		},
@@ -112,7 +112,7 @@ func TestEachDifferenceIsNamed(t *testing.T) {
 		"priority":      {func(m *Machine) { first(m).Priority = 9 }, []string{"!a.conf:4: priority 150: keepalived sends the priority 9"}},
 		"interval":      {func(m *Machine) { first(m).Interval = 2 * time.Second }, []string{"!an advert every 2s, and an agent sends one every 1s"}},
 		"version":       {func(m *Machine) { first(m).Version = 3 }, []string{"!keepalived sends version 3, and an agent sends 2"}},
-		"password":      {func(m *Machine) { first(m).Password = "x" }, []string{"!keepalived sends another password, and an agent sends that of the file"}},
+		"password":      {func(m *Machine) { first(m).Password = "x" }, []string{"!keepalived sends another password, and an agent sends the file's password"}},
 		"no password":   {func(m *Machine) { first(m).Password = "" }, []string{"!keepalived sends no password"}},
 		"advert's list": {func(m *Machine) { first(m).Addresses = first(m).Addresses[:1] }, []string{"!a.conf:9: virtual_ipaddress: keepalived sends the addresses 192.0.2.1, and"}},
 		"unicast":       {func(m *Machine) { first(m).Destination = netip.MustParseAddr("192.0.2.12") }, []string{"!keepalived sends to 192.0.2.12, and in the file it has 0 unicast peers"}},
@@ -121,7 +121,7 @@ func TestEachDifferenceIsNamed(t *testing.T) {
 			other.RouterID = 6
 			m.Adverts = append(m.Adverts, other)
 		}, []string{"!a.conf: keepalived sends adverts on eth0 with the virtual_router_id 6: no instance of the file has it"}},
-		"route removed": {func(m *Machine) { m.Routes = nil }, []string{"!a.conf:14: 198.51.100.0/24 via 192.0.2.9: the kernel has no such route"}},
+		"route removed": {func(m *Machine) { m.Routes = nil }, []string{"!a.conf:14: 198.51.100.0/24 via 192.0.2.9: the kernel does not have this keepalived route"}},
 		"route elsewhere": {func(m *Machine) { m.Routes[0].Via = netip.MustParseAddr("192.0.2.8") },
 			[]string{`!the kernel has the route { destination = "198.51.100.0/24", via = "192.0.2.8", interface = "eth0" }`}},
 		"another route": {func(m *Machine) {
@@ -130,7 +130,7 @@ func TestEachDifferenceIsNamed(t *testing.T) {
 		"no service": {func(m *Machine) { m.Services = []KernelService{} }, []string{"!a.conf:17: virtual_server 192.0.2.1 80: the kernel has no service tcp:192.0.2.1:80"}},
 		"service that is left out": {func(m *Machine) {
 			m.Services = append(m.Services, KernelService{VirtualServer: spec.VirtualServer{Address: netip.MustParseAddr("192.0.2.7"), Port: 25, Protocol: spec.TCP}})
-		}, []string{"!a.conf:32: virtual_server 192.0.2.7 25 { protocol TCP }: the kernel has the service tcp:192.0.2.7:25, and the conversion leaves it out: left out: it has no real servers"}},
+		}, []string{"!a.conf:32: virtual_server 192.0.2.7 25 { protocol TCP }: the kernel has the service tcp:192.0.2.7:25, and the conversion omits it: omitted: it has no real servers"}},
 		"service of others": {func(m *Machine) {
 			m.Services = append(m.Services, KernelService{VirtualServer: spec.VirtualServer{FirewallMark: 3, Family: spec.IPv4}})
 		}, []string{"!a.conf: the kernel has the service firewall mark 3 (IPv4): it is not in the file"}},
@@ -144,8 +144,8 @@ func TestEachDifferenceIsNamed(t *testing.T) {
 			clear(servers(m))
 			servers(m)[netip.MustParseAddrPort("192.0.2.5:80")] = spec.RealServer{}
 		},
-			[]string{"a.conf:30: sorry_server 192.0.2.5 80: it is in the place of the real servers"}},
-		"server of others": {func(m *Machine) { servers(m)[netip.MustParseAddrPort("192.0.2.6:80")] = spec.RealServer{} }, []string{"!the kernel has the real server 192.0.2.6:80 in it"}},
+			[]string{"a.conf:30: sorry_server 192.0.2.5 80: it is replacing the real servers"}},
+		"server of others": {func(m *Machine) { servers(m)[netip.MustParseAddrPort("192.0.2.6:80")] = spec.RealServer{} }, []string{"!the kernel's service has the real server 192.0.2.6:80, which is not in the configuration"}},
 		"weight":           {func(m *Machine) { r := servers(m)[one]; r.Weight = 7; servers(m)[one] = r }, []string{"!a.conf:23: weight 2: the kernel has the weight 7"}},
 		"method":           {func(m *Machine) { r := servers(m)[one]; r.ForwardingMethod = spec.NAT; servers(m)[one] = r }, []string{"!the kernel has the forwarding method nat"}},
 		"tunnel":           {func(m *Machine) { servers(m)[one].Tunnel.Type = spec.GRE }, []string{`!the kernel has the tunnel { type = "gre", checksum = "none" }`}},

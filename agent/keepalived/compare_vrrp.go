@@ -106,7 +106,7 @@ func (x *Expected) compareAddresses(v expectedInstance, m Machine) (here bool) {
 		case f.on != f.location.on && !v.VirtualMAC:
 			x.look(at, "%s is on %s, and an agent puts it on %s", f.Prefix, f.on, f.location.on)
 		case f.as != f.Prefix:
-			x.look(at, "%s is there as %s: an agent takes that for the machine's own, and refuses the instance while it is there", f.Prefix, f.as)
+			x.look(at, "%s is present as %s: an agent treats that as the host's own address, and rejects the instance while it is present", f.Prefix, f.as)
 		}
 	}
 	return true
@@ -121,19 +121,19 @@ func (x *Expected) compareRole(v expectedInstance, m Machine, here bool, sent, h
 	case m.Adverts == nil:
 		x.note(v.at, "none of its addresses is here: the director is backup, or the instance is in fault")
 	case stopped:
-		x.note(v.at, "the director gives the role up at this moment")
+		x.note(v.at, "the director is giving up the active role right now")
 	case here && len(heard) > 0 && len(sent) > 0:
-		x.look(v.at, "%s sends adverts, too: two directors are active", heard[0].Source)
+		x.look(v.at, "%s also sends adverts: two directors are active", heard[0].Source)
 	case here && len(heard) > 0:
-		x.look(v.at, "its addresses are here, and %s is active: somebody has added them, or keepalived has ended without removing them", heard[0].Source)
+		x.look(v.at, "its addresses are here, and %s is active: they were added manually, or keepalived exited without removing them", heard[0].Source)
 	case here && len(sent) == 0:
-		x.look(v.at, "its addresses are here, and nobody sends adverts: keepalived has ended without removing them, or has another virtual_router_id")
+		x.look(v.at, "its addresses are here, and no router sends adverts: keepalived exited without removing them, or has another virtual_router_id")
 	case len(sent) > 0 && !here:
-		x.look(v.at, "keepalived sends adverts, and none of the addresses is here: somebody has removed them; an agent puts them back")
+		x.look(v.at, "keepalived sends adverts, and none of the addresses is here: another program removed them; an agent restores them")
 	case len(heard) > 0 && !here:
 		x.note(v.at, "the director is backup: %s is active", heard[0].Source)
 	case !here:
-		x.look(v.at, "nobody sends adverts for it, and its addresses are not here: the instance is in fault (keepalived's log says why), or keepalived has not read it")
+		x.look(v.at, "no router sends adverts for it, and its addresses are not here: the instance is in fault (keepalived's log says why), or keepalived has not read it")
 	}
 }
 
@@ -166,18 +166,18 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 			who, passwordIs(a.Password, v.AuthPass), and, passwordIs(v.AuthPass, ""))
 	}
 	if a.Version == spec.VRRPv3 && a.Source.Is4() && a.PseudoHeader != (v.ChecksumCompatibility == spec.ChecksumRFC5798) {
-		x.look(v.at.find("v3_checksum_as_v2"), "%s another checksum than checksum_compatibility = %q has: keepalived drops adverts with the other one", who, v.ChecksumCompatibility)
+		x.look(v.at.find("v3_checksum_as_v2"), "%s a different checksum than checksum_compatibility = %q selects: keepalived drops adverts with the other checksum", who, v.ChecksumCompatibility)
 	}
 	if !a.Sent {
 		return
 	}
 	if a.Destination.IsMulticast() == (len(v.UnicastPeers) > 0) {
-		x.look(v.at.find("unicast_peer"), "%s to %s, and in the file it has %d unicast peers: routers that expect the other kind hear nothing", who, a.Destination, len(v.UnicastPeers))
+		x.look(v.at.find("unicast_peer"), "%s to %s, and in the file it has %d unicast peers: routers that expect the other kind receive no adverts", who, a.Destination, len(v.UnicastPeers))
 	}
 	switch {
 	case a.Priority == v.Priority:
 	case v.moves():
-		x.note(v.at.find("priority"), "it is %d at this moment, because of what the instance tracks", a.Priority)
+		x.note(v.at.find("priority"), "it is %d right now, because of what the instance tracks", a.Priority)
 	default:
 		x.look(v.at.find("priority"), "%s the priority %d, %s %d", who, a.Priority, and, v.Priority)
 	}
@@ -203,7 +203,7 @@ func passwordIs(password, other spec.Secret) string {
 	case other != "":
 		return "another password"
 	}
-	return "that of the file"
+	return "the file's password"
 }
 
 func listed(addresses []netip.Addr) string {
@@ -251,7 +251,7 @@ func (x *Expected) compareRoutes(v expectedInstance, m Machine) {
 		same := slices.IndexFunc(m.Routes, func(o spec.VirtualRoute) bool { return sameRoute(o, want) })
 		switch {
 		case same < 0:
-			x.look(at, "the kernel has no such route of keepalived's: %s", reread)
+			x.look(at, "the kernel does not have this keepalived route: %s", reread)
 		case m.Routes[same] != want:
 			x.look(at, "the kernel has the route %s, and an agent sets %s", shownRoute(m.Routes[same]), shownRoute(want))
 		}
@@ -275,7 +275,7 @@ func (x *Expected) unexpectedRoutes(m Machine) {
 		})
 		if !known {
 			x.unexpected("keepalived has added the route "+shownRoute(r), "static_routes",
-				"no virtual_routes have it, and no agent adds it: put it into the machine's network configuration")
+				"it is not in virtual_routes, so no agent adds it: add it to the host's network configuration")
 		}
 	}
 }

@@ -62,14 +62,14 @@ func (r *server) health(v *service, d *director) *spec.HealthCheck {
 		case all == nil:
 			all = one
 		case !addKind(all, one):
-			c.leave(c.at, "left out: a server has one check of each kind; write a check script for the second")
+			c.leave(c.at, "omitted: a server has one check of each kind; write a check script for the second")
 			continue
 		default:
 			if one.Source != all.Source {
-				c.differ(c.at, "all checks of a server have one source: %q counts, and not %q", all.Source, one.Source)
+				c.differ(c.at, "all checks of a server have one source: %q is used instead of %q", all.Source, one.Source)
 			}
 			if one.FirewallMark != all.FirewallMark {
-				c.differ(c.at, "all checks of a server have one firewall mark: %d counts, and not %d", all.FirewallMark, one.FirewallMark)
+				c.differ(c.at, "all checks of a server have one firewall mark: %d is used instead of %d", all.FirewallMark, one.FirewallMark)
 			}
 			if one.Interval != all.Interval || one.Timeout != all.Timeout || one.Fall != all.Fall {
 				all.Interval, all.Timeout, all.Fall = max(all.Interval, one.Interval), max(all.Timeout, one.Timeout), max(all.Fall, one.Fall)
@@ -161,7 +161,7 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 	case r.checkPort != 0:
 		port = &r.checkPort
 	case r.port == 0:
-		c.leave(c.at, "left out: it has no port to go to; give it one")
+		c.leave(c.at, "omitted: it has no port to connect to; set one")
 		return nil
 	default:
 		c.differ(c.at, "it has no port, so keepalived connects to port 0 and always fails: an agent checks port %d", r.port)
@@ -216,7 +216,7 @@ func (c *check) scriptHealth(h spec.HealthCheck, r *server, v *service, d *direc
 		c.look(c.at, "keepalived ignores it: it runs nothing")
 		return nil
 	case c.script.shell != "":
-		c.leave(c.at, "left out, so the server counts as healthy: %s", needsShell)
+		c.leave(c.at, "omitted, so the server counts as healthy: %s", needsShell)
 		return nil
 	}
 	if h.Timeout = *cmp.Or(v.loop, new(defaultLoop)); c.limit != nil && *c.limit > 0 {

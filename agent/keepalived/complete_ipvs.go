@@ -25,7 +25,7 @@ func (d *director) completeIPVS() {
 	for _, v := range d.services {
 		if len(v.servers) == 0 {
 			d.remarks = append(d.remarks, v.remarks...)
-			d.leave(v.at, "left out: it has no real servers, and keepalived ignores it")
+			d.leave(v.at, "omitted: it has no real servers, and keepalived ignores it")
 			continue
 		}
 		v.completeFamily()
@@ -37,7 +37,7 @@ func (d *director) completeIPVS() {
 		endpoints := d.endpointsOf(v.group)
 		if why := v.joinGroup(endpoints); why != "" {
 			d.remarks = append(d.remarks, v.remarks...)
-			d.leave(v.at, "left out, as keepalived does: the group %q %s", v.group, why)
+			d.leave(v.at, "omitted, as in keepalived: the group %q %s", v.group, why)
 			continue
 		}
 		v.completeOptions(endpoints)
@@ -55,7 +55,7 @@ func (d *director) completeIPVS() {
 	}
 	for _, g := range d.addresses {
 		if !g.used {
-			d.add(g.at, g.at.shown(true), false, "left out: no virtual_server uses this group, or an earlier group has its name")
+			d.add(g.at, g.at.shown(true), false, "omitted: no virtual_server uses this group, or an earlier group has its name")
 		}
 	}
 }
@@ -122,7 +122,7 @@ func (v *service) completeOptions(endpoints []endpoint) {
 	}
 	if v.Persistence == nil && some(func(e endpoint) bool { return e.mark == 0 && e.port == 0 }) {
 		v.persist()
-		v.note(v.at, "it has persistence, as keepalived gives it where there is no port")
+		v.note(v.at, "it has persistence, which keepalived enables for a service without a port")
 	}
 	if v.group != "" && v.Persistence != nil && v.Persistence.PrefixLength != 0 {
 		v.note(v.at.find("persistence_granularity"), "keepalived ignores it for a group: to enable it, set prefix_length = %d in persistence", v.Persistence.PrefixLength)
@@ -243,7 +243,7 @@ func (v *service) completeServers() {
 		}
 		key := netip.AddrPortFrom(r.address, uint16(r.port))
 		if seen[key] {
-			v.leave(r.at, "left out, as keepalived does: it stands there twice")
+			v.leave(r.at, "omitted, as in keepalived: it is listed twice")
 			return true
 		}
 		seen[key] = true
@@ -264,7 +264,7 @@ func (v *service) completeFailure(checked bool) {
 		v.OnFailure = spec.Quiesce
 		if why := v.refusesQuiesce(); why != "" {
 			v.OnFailure = spec.Remove
-			v.look(v.at, "inhibit_on_failure is left out: %s", why)
+			v.look(v.at, "inhibit_on_failure is omitted: %s", why)
 		}
 	}
 	for _, r := range v.servers {
@@ -280,7 +280,7 @@ func (v *service) completeFailure(checked bool) {
 			r.OnFailure = spec.Quiesce
 			if why := v.refusesQuiesce(); why != "" {
 				r.OnFailure = ""
-				v.look(r.at, "inhibit_on_failure is left out: %s", why)
+				v.look(r.at, "inhibit_on_failure is omitted: %s", why)
 			}
 		}
 	}
@@ -332,7 +332,7 @@ func (v *service) completeHooks() {
 			same = same && (one == nil) == (hook == nil) && (one == nil || spec.Equal(one, hook))
 		}
 		if !same {
-			v.differ(v.at, "notify_up and notify_down of its real servers differ, and are left out: one hook of the service is told of all, with the server's address")
+			v.differ(v.at, "notify_up and notify_down differ between its real servers, and are omitted: a single hook on the service is notified of all servers, with the server's address")
 			continue
 		}
 		if hook == nil {
@@ -363,7 +363,7 @@ func (v *service) completeSorryServer() {
 	for _, r := range v.servers {
 		if r.address == s.Address && r.port == s.Port {
 			v.SorryServer = nil
-			v.look(v.sorryAt, "left out, because it is one of the real servers: when all checks fail, nobody answers any more; use another machine")
+			v.look(v.sorryAt, "omitted, because it is one of the real servers: when all checks fail, no server responds; use another host")
 			return
 		}
 	}

@@ -34,7 +34,7 @@ func (d *director) completeVRRP() {
 	for _, v := range d.scripts {
 		if !v.tracked {
 			v.remarks = nil
-			v.add(v.at, v.at.shown(true), false, "left out: no instance tracks it, and keepalived does not run it")
+			v.add(v.at, v.at.shown(true), false, "omitted: no instance tracks it, and keepalived does not run it")
 		}
 	}
 	if g := d.globals; g.sync != nil && g.sync.words[0] == "lvs_sync_daemon_interface" {
@@ -49,15 +49,15 @@ func (v *script) complete() {
 		}
 	}
 	if v.user != nil && v.Process != "" {
-		v.idle(v.user, "nothing is started to look for a process")
+		v.idle(v.user, "a process check starts no program")
 	}
 	switch {
 	case v.shell != "":
 		v.remarks = nil
-		v.leave(v.at, `left out: %s, or set scripts { allow_inline = true } in agent.hcl and use content = "#!/bin/sh\n…"`, needsShell)
+		v.leave(v.at, `omitted: %s, or set scripts { allow_inline = true } in agent.hcl and use content = "#!/bin/sh\n…"`, needsShell)
 	case !v.runs():
 		v.remarks = nil
-		v.leave(v.at, "left out: it runs nothing, and keepalived ignores it")
+		v.leave(v.at, "omitted: it runs nothing, and keepalived ignores it")
 	}
 	if !v.limited {
 		v.Timeout = v.Interval
@@ -66,7 +66,7 @@ func (v *script) complete() {
 	case v.Timeout <= v.Interval:
 	case v.Process != "":
 		v.Timeout = v.Interval
-		v.idle(v.at.find("timeout"), "looking for a process starts no program")
+		v.idle(v.at.find("timeout"), "a process check starts no program")
 	default:
 		v.differ(v.at, "it runs every %s instead of every %s, because a timeout cannot exceed the interval: to fail over as fast as before, lower both",
 			short(v.Timeout), short(v.Interval))
@@ -83,18 +83,18 @@ func (d *director) joinGroups() {
 				continue
 			}
 			if found++; v.group != nil {
-				v.look(g.at, "%s is in another sync group already", v.name)
+				v.look(g.at, "%s is already in another sync group", v.name)
 				continue
 			}
 			v.group, v.SyncGroup, g.instances = g, objectName(g.name), append(g.instances, v)
 		}
 		if len(g.instances) == 0 {
 			d.remarks = append(d.remarks, g.remarks...)
-			d.leave(g.at, "left out: none of its instances is here")
+			d.leave(g.at, "omitted: none of its instances is here")
 			continue
 		}
 		if found < len(g.members) {
-			g.look(g.at, "some of its members are no instances")
+			g.look(g.at, "some of its members are not instances")
 		}
 		g.resolve(d)
 		first := g.instances[0]
@@ -144,7 +144,7 @@ func (v *instance) complete(d *director) {
 	}
 	v.completeTracking(d)
 	if v.HasIdleWeight() {
-		v.look(v.noPreempt, "with it, a tracked weight never moves the role, as in keepalived: to fail over, remove preempt = false or use weight = 0")
+		v.look(v.noPreempt, "with it, a tracked weight never causes a failover, as in keepalived: to fail over, remove preempt = false or use weight = 0")
 	}
 }
 
@@ -183,11 +183,11 @@ func (v *instance) completeAddresses() {
 		if first > 0 {
 			p := v.VirtualAddresses[first]
 			v.VirtualAddresses = slices.Insert(slices.Delete(v.VirtualAddresses, first, first+1), 0, p)
-			v.look(v.at, "its link-local address comes first here, as RFC 9568 has it: every keepalived that takes part needs the same list first")
+			v.look(v.at, "its link-local address comes first here, as RFC 9568 requires: every keepalived in the virtual router needs the same list first")
 		} else {
 			p := netip.MustParsePrefix(fmt.Sprintf("fe80::%x/64", v.VirtualRouterID))
 			v.VirtualAddresses = slices.Insert(v.VirtualAddresses, 0, p)
-			v.look(v.at, "%s is new: the first address is link-local, as RFC 9568 has it; every keepalived that takes part needs the same list first", p)
+			v.look(v.at, "%s is new: the first address is link-local, as RFC 9568 requires; every keepalived in the virtual router needs the same list first", p)
 		}
 	}
 }
@@ -234,8 +234,8 @@ func (v *instance) completeVersion(g *globals) {
 		v.ChecksumCompatibility = g.checksum
 	}
 	if v.ChecksumCompatibility == spec.ChecksumRFC9568 {
-		v.look(v.at, `a keepalived before 2.2.8 ignores v3_checksum_as_v2, drops adverts with this checksum, and both are active: `+
-			`beside one set checksum_compatibility = "rfc5798" until it is gone`)
+		v.look(v.at, "a keepalived before 2.2.8 ignores v3_checksum_as_v2, drops adverts with this checksum, and both are active: "+
+			`set checksum_compatibility = "rfc5798" until no such keepalived is left`)
 	}
 }
 
@@ -255,7 +255,7 @@ func (v *instance) completePriority() {
 	switch {
 	case v.owner:
 		v.Priority = spec.OwnerPriority - 1
-		v.look(v.at, "its priority is 254: 255 is for a machine that has the addresses as its own, also while it is not active")
+		v.look(v.at, "its priority is 254: 255 is for a host that owns the addresses, even while it is not active")
 	case v.Priority == 0:
 		v.Priority = spec.DefaultPriority
 	}
@@ -270,9 +270,9 @@ func (v *instance) completeAccept(strict bool) {
 	case v.owner:
 	case !v.AcceptMode && v.Version == spec.VRRPv2:
 		v.AcceptMode = true
-		v.differ(v.at, "no_accept goes with version 3: packets to the addresses are taken")
+		v.differ(v.at, "no_accept requires version 3: packets to the addresses are accepted")
 	case strict && (v.accept == nil || v.Version == spec.VRRPv2):
-		v.look(v.at, "vrrp_strict made keepalived drop packets to its addresses, ping among them: here they are taken")
+		v.look(v.at, "vrrp_strict made keepalived drop packets to its addresses, including ping: an agent accepts them")
 	}
 }
 
@@ -300,7 +300,7 @@ func (v *instance) completePreemption(strict bool) {
 	case active || strict:
 		v.note(v.preemptDelay, "keepalived ignores it with state MASTER or in strict mode: to enable it, set preempt_delay = %q", short(v.PreemptDelay))
 	case !v.Preempt:
-		v.note(v.preemptDelay, "it has no effect beside nopreempt")
+		v.note(v.preemptDelay, "it has no effect with nopreempt")
 	default:
 		return
 	}
@@ -311,7 +311,7 @@ func (v *instance) completePreemption(strict bool) {
 func (v *instance) completePassword(strict bool) {
 	s := v.password
 	if v.usesAH(strict) {
-		v.differ(v.at, "auth_type AH does not exist here, and protects nothing: take it out of keepalived.conf on all directors first")
+		v.differ(v.at, "auth_type AH is not supported, and offers no protection: remove it from keepalived.conf on all directors first")
 		return
 	}
 	switch {
@@ -332,7 +332,7 @@ func (v *instance) completePassword(strict bool) {
 	}
 	password := s.word(1)
 	if len(password) > spec.MaxAuthPass {
-		v.note(s, "keepalived sends the first %d bytes alone: give these", spec.MaxAuthPass)
+		v.note(s, "keepalived sends only the first %d bytes: use those", spec.MaxAuthPass)
 		password = password[:spec.MaxAuthPass]
 	}
 	v.AuthPass, v.AuthPassVersion = spec.Secret(password), 1

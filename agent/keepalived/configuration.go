@@ -47,7 +47,7 @@ func (c *configuration) name() {
 	for _, r := range c.routers {
 		name := unique(objectName(r.name), taken)
 		if name != r.name && r.seesName() {
-			r.look(r.at, "its name is %s here, and programs are told that: change what they compare it with", name)
+			r.look(r.at, "its name is %s here, and programs receive that name: update any that compare it", name)
 		}
 		r.name, r.label = name, unique(label(name), routers)
 	}
@@ -87,21 +87,21 @@ func (c *configuration) mergeSettings() {
 			}
 			first, own := *c.settings.ConnectionSync, *sync
 			if own.Interface = first.Interface; own != first {
-				d.look(g.sync, "%s has other parameters of connection sync: the first director's count for all", d.name)
+				d.look(g.sync, "%s has different connection sync parameters: those of the first director apply to all", d.name)
 			}
 		}
 		if t := g.settings.Timeouts; t != nil && !spec.Equal(t, c.settings.Timeouts) {
 			if c.settings.Timeouts == nil {
 				c.settings.Timeouts = t
 			} else {
-				d.look(g.timeouts, "they differ: the first director's count for all")
+				d.look(g.timeouts, "they differ: those of the first director apply to all")
 			}
 		}
 	}
 	if c.settings != nil {
 		for _, d := range c.directors {
 			if c.settings.ConnectionSync != nil && c.syncOn[d.name] == "" {
-				c.look(c.at, "%s has no connection sync, and others have: it has it here", d.name)
+				c.look(c.at, "%s has no connection sync, but other directors do: it is enabled for all", d.name)
 			}
 		}
 	}
@@ -133,7 +133,7 @@ func (c *configuration) validate() {
 		r.remarks = nil
 		for i, e := range errs {
 			if m := r.members[0]; e.Pointer == "/virtual_addresses" && m.misread != nil {
-				errs[i].Detail = fmt.Sprintf("%q (%s) is no IP address, and there is no other: write one, and convert again", m.misread.words[0], m.misread.near(r.at))
+				errs[i].Detail = fmt.Sprintf("%q (%s) is not an IP address, and there is no other: write one, and convert again", m.misread.words[0], m.misread.near(r.at))
 			}
 		}
 		r.leave(r.at, "not converted: %s", errs)
@@ -201,7 +201,7 @@ func (c *configuration) dropUntracked() {
 			return false
 		}
 		s.remarks = nil
-		s.add(s.at, s.at.shown(true), false, "left out with the instance that tracks it")
+		s.add(s.at, s.at.shown(true), false, "omitted with the instance that tracks it")
 		c.remarks = append(c.remarks, s.remarks...)
 		return true
 	})

@@ -107,7 +107,7 @@ func configure(inputs []Input, texts [][]byte, include func(string) ([]byte, err
 		if one = one && (len(inputs) == 1 || r.included == 0); len(ids) == 0 || !one {
 			if len(ids) > 0 && !slices.Contains(ids, name) {
 				d.look(&statement{text: "@" + strings.Join(ids, ", @"), at: position{d.file, 1}},
-					"no line of these is for %s: name the directors as the file does, such as %s=%s", name, ids[0], filepath.Base(d.file))
+					"no line in these files applies to %s: name the directors as the file does, such as %s=%s", name, ids[0], filepath.Base(d.file))
 			}
 			directors = append(directors, d)
 			continue
@@ -184,7 +184,7 @@ func (d *director) completeSync() {
 			if g.settings.ConnectionSync.Interface == v.sync.word(1) {
 				ignored = v.note
 			}
-			ignored(v.sync, "keepalived ignores it: there is an lvs_sync_daemon already")
+			ignored(v.sync, "keepalived ignores it: an lvs_sync_daemon is already defined")
 			continue
 		}
 		sync := spec.DefaultConnectionSync()
@@ -199,7 +199,7 @@ func (d *director) completeSync() {
 	case i >= 0 && g.syncID == nil:
 		g.syncID = &d.instances[i].VirtualRouterID
 	case i < 0 && g.follow != "":
-		g.look(g.sync, "there is no instance %q: both sync daemons run always", g.follow)
+		g.look(g.sync, "there is no instance %q: both sync daemons always run", g.follow)
 		g.follow = ""
 	}
 	if g.syncID != nil {

@@ -203,7 +203,7 @@ func TestDirectorsAndObjectsAreToldApart(t *testing.T) {
 		},
 		"excluded address elsewhere": {
 			texts: []string{instanceOf("a", 1, "priority 9\nvirtual_ipaddress_excluded {\n 192.0.2.9 dev x\n}"), instanceOf("a", 1, "virtual_ipaddress_excluded {\n 192.0.2.9 dev y\n}")},
-			want:  `d2 has 192.0.2.9/32 with another interface`,
+			want:  `d2 has 192.0.2.9/32 with a different interface`,
 		},
 		"address of one elsewhere": {
 			texts: []string{instanceOf("a", 1, "priority 9"), instanceOf("a", 1, "virtual_ipaddress {\n 192.0.2.9 dev x\n}")},
@@ -228,14 +228,14 @@ func TestDirectorsAndObjectsAreToldApart(t *testing.T) {
 			want: `"http://\$\$\{address}:\$\$\{port}/",\s+"\$\$\{port}",\s+"80s"`, not: `x-2`,
 		},
 		"arguments that are no address":  {texts: []string{server(`misc_path "/x 192.0.2.20 80"`)}, want: `"192.0.2.20", "80"]`},
-		"a word that stands there twice": {texts: []string{instanceOf("a", 1, "priority 7\npriority 8")}, want: `d1.conf:7: priority 7: it stands there again, and the later one counts(?s:.*)priority = 8`},
+		"a word that stands there twice": {texts: []string{instanceOf("a", 1, "priority 7\npriority 8")}, want: `d1.conf:7: priority 7: it is repeated, and the later one applies(?s:.*)priority = 8`},
 		"one file for all hosts, given for each": {
 			texts: []string{"@x $P=7\n@y $P=8\n" + instanceOf("a", 1, "priority $P"), "@x $P=7\n@y $P=8\n" + instanceOf("a", 1, "priority $P")},
 			want:  `x = \{ priority = 7 }, y = \{ priority = 8 }`,
 		},
 		"password of a misspelt word": {
 			texts: []string{instanceOf("a", 1, "authentication {\nauth_type PASS\nauth_psas lantern\n}")},
-			want:  `auth_psas …: keepalived ignores this word: auth_pass was probably meant(?s:.*)auth_type PASS`, not: `lantern`,
+			want:  `auth_psas …: keepalived ignores this word: auth_pass was probably intended(?s:.*)auth_type PASS`, not: `lantern`,
 		},
 		"sync group of an instance that is left out": {
 			texts: []string{"vrrp_sync_group g {\n group {\n a\n b\n }\n notify /x\n}\nvrrp_instance a {\n}\n" + instanceOf("b", 1, "")},
@@ -255,16 +255,16 @@ func TestDirectorsAndObjectsAreToldApart(t *testing.T) {
 				"vrrp_script s {\n script /x\n}\n" + instanceOf("a", 1, "priority 9\ntrack_script {\n s\n}"),
 				"vrrp_script s {\n script /x\n interval 7\n}\n" + instanceOf("a", 1, "track_script {\n s\n}"),
 			},
-			want: `d2.conf:1: vrrp_script s: d1 and d2 differ in this script \(interval "1s" and "7s"\): d1's runs on all here`,
+			want: `d2.conf:1: vrrp_script s: d1 and d2 differ in this script \(interval "1s" and "7s"\): that of d1 runs on all directors`,
 		},
 		"program that the service does not see": {
 			texts: []string{instanceOf("a", 1, "notify /root/tell.sh")},
-			want:  `in agent.hcl on each director; the agent's service does not see /root`,
+			want:  `in agent.hcl on each director; the agent's service cannot access /root`,
 		},
 		"weight without preemption": {
-			texts: []string{instanceOf("a", 1, "nopreempt\ntrack_interface {\n eth9 weight -20\n}")}, want: `TODO d1.conf:7: nopreempt: .*never moves the role`,
+			texts: []string{instanceOf("a", 1, "nopreempt\ntrack_interface {\n eth9 weight -20\n}")}, want: `TODO d1.conf:7: nopreempt: .*never causes a failover`,
 		},
-		"fault without preemption": {texts: []string{instanceOf("a", 1, "nopreempt\ntrack_interface {\n eth9\n}")}, not: `never moves`},
+		"fault without preemption": {texts: []string{instanceOf("a", 1, "nopreempt\ntrack_interface {\n eth9\n}")}, not: `never causes a failover`},
 		"script without a program": {texts: []string{"vrrp_script s {\n}\n" + instanceOf("a", 1, "track_script {\n s\n}")}, not: `track_scripts`},
 		"process that has no name": {texts: []string{server(`misc_path "pidof sbin/x"`)}, want: `script += { name = lvs_check_script.pidof.name }`},
 	} {

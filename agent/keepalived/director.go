@@ -126,17 +126,17 @@ func roots(all *index) vocabulary[*director] {
 			services.read(all, v, s.body)
 			d.services = append(d.services, v)
 		}},
-		word{name: "static_ipaddress", lost: "addresses that do not move belong into the machine's network configuration"},
-		word{name: "static_routes", lost: "routes that do not move belong into the machine's network configuration"},
-		word{name: "static_rules", lost: "rules that do not move belong into the machine's network configuration"},
+		word{name: "static_ipaddress", lost: "static addresses belong in the host's network configuration"},
+		word{name: "static_routes", lost: "static routes belong in the host's network configuration"},
+		word{name: "static_rules", lost: "static rules belong in the host's network configuration"},
 		word{name: "track_group", idle: notNeeded},
 		trackedFileWord(all),
-		word{name: "bfd_instance", lost: "track a check script that asks the BFD daemon"},
-		word{name: "garp_group", lost: "say garp = { rate = N } on each instance"},
-		word{name: "interface_up_down_delays", lost: "an interface without carrier cannot send adverts: an instance gives way at once"},
+		word{name: "bfd_instance", lost: "track a check script that queries the BFD daemon"},
+		word{name: "garp_group", lost: "set garp = { rate = N } on each instance"},
+		word{name: "interface_up_down_delays", lost: "an interface without carrier cannot send adverts: an instance fails over immediately"},
 		word{name: "linkbeat_interfaces", idle: "the kernel reports the carrier"},
 		word{name: "linkbeat_use_polling", idle: "the kernel reports the carrier"},
-		word{name: "SSL", lost: "say client_cert_pem and client_key_pem_wo in the tls of a check"},
+		word{name: "SSL", lost: "set client_cert_pem and client_key_pem_wo in the tls of a check"},
 		word{name: "net_namespace", lost: "start lvs-agent in that network namespace: NetworkNamespacePath= of its service"},
 		word{name: "net_namespace_ipvs", lost: "start lvs-agent in that network namespace: NetworkNamespacePath= of its service"},
 		word{name: "namespace_with_ipsets", idle: notNeeded},
@@ -191,10 +191,10 @@ func processWords(all *index) vocabulary[*script] {
 		word{name: "full_command", idle: "arguments are looked for in the whole command line"},
 		word{name: "weight", take: once(func(v *script) bool { return v.weight != 0 }, valueWithOptions(readWeight))},
 		word{name: "quorum", take: number(bounds{low: 1, high: math.MaxUint16, limit: 10000}, func(v *script, n int) { v.Quorum = n })},
-		word{name: "quorum_max", lost: "there may be any number of them"},
-		word{name: "delay", lost: "say it in intervals: rise and fall"},
-		word{name: "terminate_delay", lost: "say it in intervals: fall"},
-		word{name: "fork_delay", lost: "say it in intervals: rise"},
+		word{name: "quorum_max", lost: "there is no upper limit"},
+		word{name: "delay", lost: "express it in intervals, with rise and fall"},
+		word{name: "terminate_delay", lost: "express it in intervals, with fall"},
+		word{name: "fork_delay", lost: "express it in intervals, with rise"},
 	)
 }
 
@@ -259,7 +259,7 @@ func readIdentity(d *director, v *service) bool {
 	case "fwmark":
 		n, ok := markOf(v, v.at, second)
 		if !ok {
-			d.leave(v.at, "left out: a firewall mark is a decimal number above 0")
+			d.leave(v.at, "omitted: a firewall mark is a decimal number above 0")
 			return false
 		}
 		v.FirewallMark = n
@@ -268,7 +268,7 @@ func readIdentity(d *director, v *service) bool {
 	a, err := netip.ParseAddr(first)
 	port, ok := portOf(v, v.at, second)
 	if err != nil || !ok {
-		d.leave(v.at, "left out: a virtual server has an IP address and a port")
+		d.leave(v.at, "omitted: a virtual server has an IP address and a port")
 		return false
 	}
 	v.Address, v.Port, v.Family = a.Unmap(), port, spec.FamilyOf(a.Unmap())
@@ -287,7 +287,7 @@ func readEndpoints(d *director, s *statement) []endpoint {
 			n, ok := markOf(d, one, one.word(1))
 			family, known := map[string]spec.Family{"": "", "inet": spec.IPv4, "inet6": spec.IPv6}[one.word(2)]
 			if !ok || !known {
-				d.look(one, "left out: a firewall mark is a decimal number above 0, optionally followed by inet or inet6")
+				d.look(one, "omitted: a firewall mark is a decimal number above 0, optionally followed by inet or inet6")
 				continue
 			}
 			e.mark, e.family = n, family
@@ -297,7 +297,7 @@ func readEndpoints(d *director, s *statement) []endpoint {
 		port, ok := portOf(d, one, one.word(1))
 		addresses, err := addressRange(one.words[0])
 		if err != nil || !ok || len(addresses) == 0 {
-			d.look(one, "left out: it is not a valid address or range with a port, or has more than %d addresses", maxRange)
+			d.look(one, "omitted: it is not a valid address or range with a port, or has more than %d addresses", maxRange)
 			continue
 		}
 		for _, a := range addresses {
@@ -335,11 +335,11 @@ func addressRange(text string) ([]netip.Addr, error) {
 			separator, base = ":", 16
 		}
 		if _, err := strconv.ParseUint(last, base, 16); err != nil {
-			return nil, fmt.Errorf("%q is no end of a range: %w", last, err)
+			return nil, fmt.Errorf("%q is not a valid end of a range: %w", last, err)
 		}
 		to, err = netip.ParseAddr(first[:strings.LastIndex(first, separator)+1] + last)
 		if err != nil || to == from {
-			return nil, fmt.Errorf("%q is no end of a range", last)
+			return nil, fmt.Errorf("%q is not a valid end of a range", last)
 		}
 	}
 	var all []netip.Addr

@@ -52,23 +52,23 @@ func globalWords(all *index) vocabulary[*globals] {
 		{name: "smtp_alert_vrrp", take: alert},
 		{name: "smtp_alert_checker", take: alert},
 		{name: "script_user", take: func(g *globals, s *statement) { replace(g, s); g.user = s }},
-		{name: "vrrp_mcast_group4", lost: "adverts go to 224.0.0.18, as the RFC has it: routers with another group do not hear these"},
-		{name: "vrrp_mcast_group6", lost: "adverts go to ff02::12, as the RFC has it: routers with another group do not hear these"},
-		{name: "startup_script", lost: "start it by a service of the machine that comes before lvs-agent"},
-		{name: "shutdown_script", lost: "start it by a service of the machine that ends after lvs-agent"},
+		{name: "vrrp_mcast_group4", lost: "adverts go to 224.0.0.18, as the RFC requires: routers that use another group do not receive them"},
+		{name: "vrrp_mcast_group6", lost: "adverts go to ff02::12, as the RFC requires: routers that use another group do not receive them"},
+		{name: "startup_script", lost: "run it from a system service that starts before lvs-agent"},
+		{name: "shutdown_script", lost: "run it from a system service that stops after lvs-agent"},
 		{name: "notify_fifo", lost: "read events instead: lvs-agent events, or a hook"},
 		{name: "notify_fifo_script", lost: "read events instead: lvs-agent events, or a hook"},
 		{name: "vrrp_notify_fifo", lost: "read events instead: lvs-agent events, or a hook"},
 		{name: "vrrp_notify_fifo_script", lost: "read events instead: lvs-agent events, or a hook"},
 		{name: "lvs_notify_fifo", lost: "read events instead: lvs-agent events, or a hook"},
 		{name: "lvs_notify_fifo_script", lost: "read events instead: lvs-agent events, or a hook"},
-		{name: "lvs_flush_on_stop", also: []string{"lvs_flush_onstop"}, lost: `say on_stop = "release" in agent.hcl`},
-		{name: "vrrp_startup_delay", lost: "say startup_hold in agent.hcl: it ends when the services on the addresses have been checked"},
-		{name: "vrrp_delay_after_boot", lost: "say startup_hold in agent.hcl: it ends when the services on the addresses have been checked"},
-		{name: "vrrp_down_timer_adverts", lost: "a backup waits for three intervals, as the RFC has it"},
-		{name: "vmac_prefix", idle: "the interface has a name of its own here"},
-		{name: "vmac_addr_prefix", idle: "the interface has a name of its own here"},
-		{name: "nftables_ipvs", lost: "write one lvs_virtual_server for all addresses by a firewall mark"},
+		{name: "lvs_flush_on_stop", also: []string{"lvs_flush_onstop"}, lost: `set on_stop = "release" in agent.hcl`},
+		{name: "vrrp_startup_delay", lost: "set startup_hold in agent.hcl: it ends when the services on the addresses have been checked"},
+		{name: "vrrp_delay_after_boot", lost: "set startup_hold in agent.hcl: it ends when the services on the addresses have been checked"},
+		{name: "vrrp_down_timer_adverts", lost: "a backup waits for three intervals, as the RFC requires"},
+		{name: "vmac_prefix", idle: "the agent names the interface"},
+		{name: "vmac_addr_prefix", idle: "the agent names the interface"},
+		{name: "nftables_ipvs", lost: "write one lvs_virtual_server for all addresses with a firewall mark"},
 		{name: "max_auto_priority", idle: byManager},
 	}
 	list = append(list, garpWords("vrrp_", func(g *globals, change func(*spec.GARP)) { change(&g.garp) })...)
@@ -79,9 +79,9 @@ func globalWords(all *index) vocabulary[*globals] {
 		noEffect:                  {"enable_script_security", "dynamic_interfaces", "vrrp_higher_prio_send_advert", "vrrp_check_unicast_src", "checker_log_all_failures"},
 		lowerPriority:             {"vrrp_garp_lower_prio_delay", "vrrp_garp_lower_prio_repeat", "vrrp_lower_prio_no_advert"},
 		"every advert is checked": {"vrrp_skip_check_adv_addr"},
-		"an agent's table is its own, and what others put there stays": {"lvs_flush"},
-		"metrics are at /metrics of an agent":                          {"snmp_socket", "enable_traps", "enable_snmp_vrrp", "enable_snmp_keepalived", "enable_snmp_rfc", "enable_snmp_rfcv2", "enable_snmp_rfcv3", "enable_snmp_checker", "snmp_vs_stats_update_interval", "snmp_rs_stats_update_interval"},
-		"lvs-agent status and events say more":                         {"enable_dbus", "dbus_service_name", "dbus_no_interface_name", "log_unknown_vrids", "state_dump_file", "stats_dump_file", "json_dump_file", "json_version", "data_use_instance"},
+		"an agent changes only its own services, and leaves others in the table": {"lvs_flush"},
+		"metrics are at /metrics of an agent":                                    {"snmp_socket", "enable_traps", "enable_snmp_vrrp", "enable_snmp_keepalived", "enable_snmp_rfc", "enable_snmp_rfcv2", "enable_snmp_rfcv3", "enable_snmp_checker", "snmp_vs_stats_update_interval", "snmp_rs_stats_update_interval"},
+		"lvs-agent status and events provide more detail":                        {"enable_dbus", "dbus_service_name", "dbus_no_interface_name", "log_unknown_vrids", "state_dump_file", "stats_dump_file", "json_dump_file", "json_version", "data_use_instance"},
 		byManager: {"min_auto_priority_delay", "vrrp_priority", "vrrp_no_swap", "vrrp_rt_priority", "vrrp_cpu_affinity", "vrrp_rlimit_rttime", "vrrp_rlimit_rtime",
 			"checker_priority", "checker_no_swap", "checker_rt_priority", "checker_cpu_affinity", "checker_rlimit_rttime", "checker_rlimit_rtime",
 			"bfd_priority", "bfd_no_swap", "bfd_rt_priority", "bfd_cpu_affinity", "bfd_rlimit_rttime", "bfd_rlimit_rtime", "umask", "set_supplementary_groups"},
@@ -106,7 +106,7 @@ func readGARPInterval(g *globals, s *statement, value string) {
 	switch {
 	case !ok:
 	case d == 0:
-		g.note(s, "0 is no limit; an agent sends a thousand a second")
+		g.note(s, "0 means no limit; an agent sends 1,000 per second")
 	default:
 		rate := int(min(100_000, max(1, time.Second/d.Std())))
 		if !g.rateSet || rate < g.garp.Rate {
@@ -221,7 +221,7 @@ func readTimeouts(g *globals, s *statement) {
 		case !ok:
 		case n == 0:
 			*field = nil
-			g.note(s, "%s 0 leaves the kernel's own", word)
+			g.note(s, "%s 0 keeps the kernel's value", word)
 		default:
 			*field = new(spec.Duration(time.Duration(n) * time.Second))
 		}

@@ -29,7 +29,7 @@ func userOf(to noted, s *statement, words []string) string {
 		return ""
 	}
 	if group := strings.Join(words[1:], " "); group != "" && group != words[0] {
-		to.list().look(s, "an agent runs programs with the user's own group alone: is that %s?", group)
+		to.list().look(s, "an agent runs programs with only the user's own group: is that %s?", group)
 	}
 	return words[0]
 }
@@ -124,12 +124,12 @@ func (g *grant) add(to *remarks, one call) {
 // todo says what to write into agent.hcl.
 func (g *grant) todo() string {
 	first := g.calls[0]
-	todo := fmt.Sprintf("let it run there, as keepalived does: program %q { user = %q } in agent.hcl on each director", g.path, first.user)
+	todo := fmt.Sprintf("allow it to run there, as keepalived does: program %q { user = %q } in agent.hcl on each director", g.path, first.user)
 	switch {
 	case g.exact && len(g.calls) > 1:
-		todo = fmt.Sprintf("let it run: program %q in agent.hcl on each director, with an allow block for each of its %d commands", g.path, len(g.calls))
+		todo = fmt.Sprintf("allow it: program %q in agent.hcl on each director, with an allow block for each of its %d commands", g.path, len(g.calls))
 	case g.exact:
-		todo = fmt.Sprintf("let it run: program %q in agent.hcl on each director, with user = %q and arguments = %s", g.path, first.user, render(listOf(first.arguments)))
+		todo = fmt.Sprintf("allow it: program %q in agent.hcl on each director, with user = %q and arguments = %s", g.path, first.user, render(listOf(first.arguments)))
 	}
 	if home := g.home(); home != "" {
 		todo += "; " + hiddenHome(home)
@@ -149,7 +149,7 @@ func (g *grant) home() string {
 }
 
 func hiddenHome(folder string) string {
-	return "the agent's service does not see " + folder + ": move the program, or set ProtectHome=read-only with systemctl edit lvs-agent"
+	return "the agent's service cannot access " + folder + ": move the program, or set ProtectHome=read-only with systemctl edit lvs-agent"
 }
 
 // programsFile returns the lines for agent.hcl, or "".

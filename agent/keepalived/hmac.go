@@ -89,7 +89,7 @@ func (v *instance) completeHMAC(strict bool) {
 func (r *router) compareKeys(first, m member) {
 	for _, id := range slices.Sorted(maps.Keys(m.keys)) {
 		if other := first.keys[id]; other != nil && other.word(2) != m.keys[id].word(2) {
-			r.look(m.keys[id], "%s and %s differ in key %s, so they may reject each other's adverts: give the right one", first.director, m.director, id)
+			r.look(m.keys[id], "%s and %s differ in key %s, so they may reject each other's adverts: set the correct one", first.director, m.director, id)
 		}
 	}
 }

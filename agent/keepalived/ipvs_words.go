@@ -114,7 +114,7 @@ func (t timing) took(what int) {
 func (t timing) unused(r *remarks) {
 	for _, s := range t.said {
 		if s != nil && !s.used {
-			r.idle(s, "no check has that value")
+			r.idle(s, "no check uses that value")
 		}
 	}
 }
@@ -149,7 +149,7 @@ func timingWords[T timed](retries bounds) []keyword[T] {
 		{name: "connect_timeout", take: says(saidTimeout, seconds(span{time.Microsecond, maxUnsigned * time.Microsecond}, func(to T, d spec.Duration) { to.times().timeout = &d }))},
 		{name: "retry", take: says(saidRetry, number(retries, func(to T, n int) { to.times().retry = &n }))},
 		{name: "delay_before_retry", take: says(saidRetryDelay, seconds(anyTime, func(to T, d spec.Duration) { to.times().retryDelay = &d }))},
-		{name: "warmup", idle: "first checks are spread by themselves"},
+		{name: "warmup", idle: "first checks are staggered automatically"},
 	}
 }
 
@@ -158,7 +158,7 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 	list := append(timingWords[*service](serverRetries),
 		word{name: "lvs_sched", also: []string{"lb_algo"}, take: value(func(v *service, s *statement, value string) {
 			if !slices.Contains(spec.Schedulers(), value) {
-				v.look(s, "keepalived ignores it and takes %s: it is no scheduler of the kernel's", v.Scheduler)
+				v.look(s, "keepalived ignores it and uses %s: it is not a kernel scheduler", v.Scheduler)
 				return
 			}
 			replace(v, s)
@@ -171,7 +171,7 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 		word{name: "protocol", take: argument(func(v *service, s *statement, value string) {
 			p := spec.Protocol(strings.ToLower(value))
 			if !slices.Contains(spec.Protocols(), string(p)) {
-				v.look(s, "keepalived ignores it: it is tcp, udp or sctp")
+				v.look(s, "keepalived ignores it: it must be tcp, udp or sctp")
 				return
 			}
 			v.Protocol, v.protocolSet = p, true
@@ -179,7 +179,7 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 		word{name: "ip_family", take: argument(func(v *service, s *statement, value string) {
 			family, known := map[string]spec.Family{"inet": spec.IPv4, "inet6": spec.IPv6}[value]
 			if !known {
-				v.look(s, "keepalived ignores it: it is inet or inet6")
+				v.look(s, "keepalived ignores it: it must be inet or inet6")
 				return
 			}
 			if v.Family != "" && v.Family != family {
@@ -187,7 +187,7 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 				return
 			}
 			if v.Family = family; v.Address.IsValid() {
-				v.note(s, "the address says the family")
+				v.note(s, "the address determines the family")
 			}
 		})},
 		word{name: "persistence_timeout", take: readPersistence},
@@ -201,7 +201,7 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 		word{name: "virtualhost", take: argument(func(v *service, _ *statement, value string) { v.virtualHost = value })},
 		word{name: "snmp_name", take: argument(func(v *service, _ *statement, value string) { v.name = value })},
 		word{name: "alpha", take: func(v *service, _ *statement) { v.alpha = true }},
-		word{name: "omega", idle: "when an agent stops, its services go on"},
+		word{name: "omega", idle: "when an agent stops, its services keep running"},
 		word{name: "inhibit_on_failure", take: func(v *service, _ *statement) { v.inhibit = true }},
 		word{name: "quorum", take: number(bounds{low: 1, high: maxUnsigned, resets: true, fallback: 1}, func(v *service, n int) { v.Quorum.Weight = n })},
 		word{name: "hysteresis", take: number(bounds{high: maxUnsigned}, func(v *service, n int) { v.Quorum.Hysteresis = n })},
@@ -215,7 +215,7 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 		word{name: "sorry_server_inhibit", idle: "the sorry server is out of the table while the others serve"},
 		word{name: "sorry_server_lvs_method", take: func(v *service, s *statement) {
 			if v.SorryServer == nil {
-				v.look(s, "keepalived ignores it: it stands before the sorry server")
+				v.look(s, "keepalived ignores it: it appears before the sorry server")
 				return
 			}
 			v.sorry, v.sorryOwn = readMethod(v, s, v.sorry), true
@@ -256,7 +256,7 @@ func serverWords(all *index, checks map[string]checkKind) vocabulary[*server] {
 		word{name: "notify_up", take: once(func(v *server) bool { return v.up != nil }, func(v *server, s *statement) { v.up = serverHook(v, s, spec.ServerHealthy) })},
 		word{name: "notify_down", take: once(func(v *server) bool { return v.down != nil }, func(v *server, s *statement) { v.down = serverHook(v, s, spec.ServerUnhealthy) })},
 		word{name: "FILE_CHECK", lost: "check with a script that reads the file"},
-		word{name: "BFD_CHECK", lost: "check with a script that asks the BFD daemon"},
+		word{name: "BFD_CHECK", lost: "check with a script that queries the BFD daemon"},
 	)
 	for name, kind := range checks {
 		list = append(list, word{name: name, take: func(v *server, s *statement) {
@@ -312,7 +312,7 @@ func readGranularity(v *service, s *statement, value string) {
 	}
 	mask, err := netip.ParseAddr(value)
 	if _, rest := leadingInteger(value); rest != "" && (err != nil || !mask.Is4()) {
-		v.look(s, "keepalived ignores it: it is no netmask")
+		v.look(s, "keepalived ignores it: it is not a netmask")
 		return
 	}
 	ones, _ := net.IPMask(mask.AsSlice()).Size()
@@ -329,7 +329,7 @@ func readGranularity(v *service, s *statement, value string) {
 func readMethod(to noted, s *statement, before forwarding) forwarding {
 	method, known := map[string]spec.ForwardingMethod{"NAT": spec.NAT, "DR": spec.DirectRouting, "TUN": spec.Tunnel}[s.word(1)]
 	if !known {
-		to.list().look(s, "keepalived ignores it: it is NAT, DR or TUN")
+		to.list().look(s, "keepalived ignores it: it must be NAT, DR or TUN")
 		return before
 	}
 	replace(to, s)
@@ -395,7 +395,7 @@ func readServer(all *index, known vocabulary[*server], v *service, s *statement)
 	r.address, r.port, r.checkPort = a.Unmap(), port, port
 	known.read(all, r, s.body)
 	if !v.admits(r.address, r.forwarding()) {
-		v.leave(s, "left out, as keepalived does: it is not %s, as the service is", v.Family)
+		v.leave(s, "omitted, as in keepalived: it is not %s, as the service is", v.Family)
 		return
 	}
 	v.servers = append(v.servers, r)

@@ -73,7 +73,7 @@ func (v vocabulary[T]) read(all *index, to T, body []*statement) {
 		seen[k.number] = seen[k.number] || known
 		switch {
 		case !known && formerly[s.words[0]]:
-			to.list().idle(s, "keepalived has forgotten this word long ago, and ignores it")
+			to.list().idle(s, "keepalived no longer supports this word, and ignores it")
 		case !known && strings.HasPrefix(s.words[0], "//"):
 			to.list().idle(s, "keepalived ignores it: a comment begins with # or !")
 		case !known && s.words[0] == "nb_get_retry":
@@ -107,7 +107,7 @@ func (v vocabulary[T]) last(number int, body []*statement) *statement {
 // replace says that an earlier statement has no effect, because a keyword with one value stands there again.
 func replace(to noted, s *statement) {
 	if s.counts = true; s.before != nil && s.before.counts {
-		to.list().note(s.before, "it stands there again, and the later one counts")
+		to.list().note(s.before, "it is repeated, and the later one applies")
 	}
 }
 
@@ -119,7 +119,7 @@ func (x *index) unknown(word string, names func() []string) string {
 	const ignored = "keepalived ignores this word"
 	if blocks := x.blocks[word]; len(blocks) > 0 {
 		slices.Sort(blocks)
-		return ignored + " here: it belongs into " + strings.Join(slices.Compact(blocks), ", ")
+		return ignored + " here: it belongs in " + strings.Join(slices.Compact(blocks), ", ")
 	}
 	if x.asked++; x.asked > maxAsked {
 		return ignored + ", which it does not know"
@@ -132,9 +132,9 @@ func (x *index) unknown(word string, names func() []string) string {
 		return ignored + ", which it does not know"
 	}
 	if job := x.here[meant]; job != "" {
-		return ignored + ": " + meant + " was probably meant, which is " + job + " here"
+		return ignored + ": " + meant + " was probably intended, which is " + job + " here"
 	}
-	return ignored + ": " + meant + " was probably meant"
+	return ignored + ": " + meant + " was probably intended"
 }
 
 // closest returns the word that differs in the fewest letters, or "". Two may have changed places, or a quarter of them be
@@ -170,7 +170,7 @@ func argument[T noted](set func(to T, s *statement, value string)) func(T, *stat
 func value[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
 	return valueWithOptions(func(to T, s *statement, value string) {
 		if len(s.words) > 2 {
-			to.list().note(s, "keepalived reads the first value alone")
+			to.list().note(s, "keepalived reads only the first value")
 		}
 		set(to, s, value)
 	})

@@ -81,7 +81,7 @@ func (r *lineReader) add(text string, at position, depth int) error {
 	s := statement{text: text, at: at}
 	if depth > maxDepth {
 		s.text, _, _ = strings.Cut(text, " ") // the rest may be a password
-		r.look(&s, "it repeats or contains itself without an end: it is left out")
+		r.look(&s, "it repeats or includes itself endlessly, so it is omitted")
 		return nil
 	}
 	if text[0] == '@' {

@@ -45,7 +45,7 @@ func balancedServices(directors []*director) []*balanced {
 			same := slices.IndexFunc(at[key], func(b *balanced) bool { return b.same(v) })
 			switch {
 			case slices.ContainsFunc(at[key], func(b *balanced) bool { return slices.Contains(b.directors, d.name) }):
-				v.leave(v.at, "left out: %s has this service already", d.name)
+				v.leave(v.at, "omitted: %s already has this service", d.name)
 				d.remarks = append(d.remarks, v.remarks...)
 			case same >= 0:
 				b := at[key][same]
@@ -53,7 +53,7 @@ func balancedServices(directors []*director) []*balanced {
 				b.remarks = append(b.remarks, v.remarks...)
 			default:
 				if len(at[key]) > 0 {
-					v.look(v.at, "%s and %s differ in it (%s), so each keeps its own: make them equal where that is a mistake",
+					v.look(v.at, "%s and %s differ in it (%s), so each keeps its own: if that is a mistake, make them equal",
 						strings.Join(at[key][0].directors, ", "), d.name, at[key][0].difference(v))
 				}
 				at[key] = append(at[key], one)

@@ -87,7 +87,7 @@ func (r *remarks) alert(s *statement) {
 func (r remarks) withoutMails() {
 	for i := range r {
 		if r[i].Detail == noMails {
-			r[i].Detail, r[i].Look, r[i].idle = "keepalived has nobody to send a mail to", false, true
+			r[i].Detail, r[i].Look, r[i].idle = "keepalived has no mail recipient", false, true
 		}
 	}
 }

@@ -66,18 +66,18 @@ func readRoute(v *instance, s *statement) (r route, ok bool) {
 			r.OnLink = true
 			continue
 		case "nexthop", "or":
-			v.differ(s, "left out: there is no %s here; %s", word, addRoute)
+			v.differ(s, "omitted: %s is not supported; %s", word, addRoute)
 			return r, false
 		default:
 			if destination != "" {
-				v.differ(s, "left out: %q is not known here; %s", word, addRoute)
+				v.differ(s, "omitted: %q is not supported; %s", word, addRoute)
 				return r, false
 			}
 			destination = word
 			continue
 		}
 		if err != nil {
-			v.look(s, "left out: %s %s cannot be read", word, value)
+			v.look(s, "omitted: %s %s cannot be read", word, value)
 			return r, false
 		}
 		i++
@@ -110,7 +110,7 @@ func (r *route) setDestination(v *instance, text string) bool {
 	}
 	p, err := parsePrefix(v, r.at, text)
 	if err != nil {
-		v.look(r.at, "left out: %s", err)
+		v.look(r.at, "omitted: %s", err)
 		return false
 	}
 	for _, a := range []netip.Addr{r.Via, r.Source} {

@@ -52,9 +52,9 @@ func TestTooMuchOfOneThingIsRefusedOrNamed(t *testing.T) {
 		},
 		"addresses": {
 			"vrrp_instance a {\nvirtual_ipaddress {\n" + times(2*spec.MaxAddresses+2, address) + "}\n}",
-			"at most 1000 belong to one instance",
+			"an instance can have at most 1000",
 		},
-		"blocks": {"vrrp_instance a {\n" + strings.Repeat("x {", maxNesting), "nested deeper than keepalived knows"},
+		"blocks": {"vrrp_instance a {\n" + strings.Repeat("x {", maxNesting), "nested deeper than keepalived supports"},
 		"words": {
 			instanceOf("a", 1, times(maxAsked+1, func(i int) string { return fmt.Sprintf("prioritiy %d\n", i) })),
 			"a.conf:507: prioritiy 500: keepalived ignores this word, which it does not know",

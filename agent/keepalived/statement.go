@@ -89,14 +89,14 @@ func parse(lines []line) (top []*statement, odd remarks) {
 	for _, l := range lines {
 		here := open[len(open)-1]
 		if len(open) > maxNesting {
-			odd.look(here.of, "it is left out, with all that follows: blocks are nested deeper than keepalived knows")
+			odd.look(here.of, "it is omitted, with everything after it: blocks are nested deeper than keepalived supports")
 			return top, odd
 		}
 		switch l.text {
 		case "{":
 			body := *here.body
 			if len(body) == 0 || body[len(body)-1].block {
-				odd.look(&statement{text: l.text, at: l.at}, "nothing stands before this brace: keepalived ignores it")
+				odd.look(&statement{text: l.text, at: l.at}, "no keyword precedes this brace: keepalived ignores it")
 				continue
 			}
 			of := body[len(body)-1]

@@ -28,7 +28,7 @@ func trackedFileWord(all *index) keyword[*director] {
 				v.differ(s, "an agent does not write the file: have systemd-tmpfiles write it at boot")
 				return
 			}
-			v.note(s, "an agent does not create the file, and takes a missing one for 0")
+			v.note(s, "an agent does not create the file, and treats a missing one as 0")
 		}},
 	)
 	return keyword[*director]{name: "track_file", also: []string{"vrrp_track_file"}, take: func(d *director, s *statement) {
@@ -62,7 +62,7 @@ func (c *configuration) trackedFiles() (files []string) {
 	for _, s := range c.scripts {
 		if s.File != "" && !slices.Contains(files, s.File) {
 			files = append(files, s.File)
-			s.look(s.at.find("file"), "let it be read: add %q to tracked_files in agent.hcl on each director, and give the file mode 0644", s.File)
+			s.look(s.at.find("file"), "allow the agent to read it: add %q to tracked_files in agent.hcl on each director, and give the file mode 0644", s.File)
 		}
 	}
 	slices.Sort(files)

@@ -128,7 +128,7 @@ func (v *instance) completeTracking(d *director) {
 			interfaces.add(t.name, t.Track)
 		case t.script.shell != "":
 			t.script.tracked = true
-			v.differ(t.at, "not tracked, because the script is left out: add it as track_scripts = { %s = { weight = %d } }", t.name, t.Weight)
+			v.differ(t.at, "not tracked, because the script is omitted: add it as track_scripts = { %s = { weight = %d } }", t.name, t.Weight)
 		default:
 			t.script.tracked = true
 			scripts.add(t.name, t.Track)

@@ -65,10 +65,10 @@ type address struct {
 }
 
 const (
-	noEffect    = "an agent does that always"
+	noEffect    = "an agent always does that"
 	notNeeded   = "it is not needed here"
 	byManager   = "the service manager decides that for an agent"
-	changesLate = "it is about changes of priority, which no program is told of"
+	changesLate = "it concerns priority changes, which hooks are not notified of"
 )
 
 func instanceWords(all *index) vocabulary[*instance] {
@@ -111,13 +111,13 @@ func instanceWords(all *index) vocabulary[*instance] {
 		keyword[*instance]{name: "track_script", take: func(v *instance, s *statement) { v.scripts = append(v.scripts, readTracked(v, s)...) }},
 		keyword[*instance]{name: "track_process", take: func(v *instance, s *statement) { v.processes = append(v.processes, readTracked(v, s)...) }},
 		keyword[*instance]{name: "track_file", take: func(v *instance, s *statement) { v.files = append(v.files, readTracked(v, s)...) }},
-		keyword[*instance]{name: "track_bfd", lost: "track a check script that asks the BFD daemon"},
+		keyword[*instance]{name: "track_bfd", lost: "track a check script that queries the BFD daemon"},
 		keyword[*instance]{name: "notify", take: hookWord("all", spec.HookKeepalived)},
 		keyword[*instance]{name: "notify_master", take: hookWord("active", spec.HookEvent, spec.InstanceActive)},
 		keyword[*instance]{name: "notify_backup", take: hookWord("backup", spec.HookEvent, spec.InstanceBackup)},
 		keyword[*instance]{name: "notify_fault", take: hookWord("fault", spec.HookEvent, spec.InstanceFault)},
 		keyword[*instance]{name: "notify_stop", take: hookWord("stop", spec.HookEvent, spec.InstanceInitialize)},
-		keyword[*instance]{name: "notify_deleted", lost: "no program is told that an instance was deleted"},
+		keyword[*instance]{name: "notify_deleted", lost: "no hook is notified when an instance is deleted"},
 		keyword[*instance]{name: "notify_master_rx_lower_pri", lost: changesLate},
 		keyword[*instance]{name: "notify_priority_changes", idle: changesLate},
 		keyword[*instance]{name: "smtp_alert", take: func(v *instance, s *statement) {
@@ -125,16 +125,16 @@ func instanceWords(all *index) vocabulary[*instance] {
 		}},
 		keyword[*instance]{name: "use_vmac", take: func(v *instance, s *statement) {
 			v.VirtualMAC = true
-			v.note(s, "an address brings no route to its network: the interface's own address does, or one in virtual_routes")
+			v.note(s, "an address adds no route to its network: that comes from the interface's own address, or from virtual_routes")
 			for _, word := range s.words[1:] {
 				if strings.Contains(word, ":") {
 					v.differ(s, "the MAC address %s is not supported: an agent uses the standard virtual MAC; update whatever depends on it", word)
 				} else {
-					v.note(s, "the interface has a name of its own here")
+					v.note(s, "the agent names the interface")
 				}
 			}
 		}},
-		keyword[*instance]{name: "vmac_xmit_base", lost: "adverts come from the virtual MAC, as RFC 9568 has it"},
+		keyword[*instance]{name: "vmac_xmit_base", lost: "adverts come from the virtual MAC, as RFC 9568 requires"},
 		keyword[*instance]{name: "use_vmac_addr", lost: "only the addresses of the instance's own interface have the virtual MAC"},
 		keyword[*instance]{name: "use_ipvlan", lost: "an ipvlan has its parent's MAC: the addresses are on the interface itself"},
 		keyword[*instance]{name: "accept", take: func(v *instance, s *statement) { v.AcceptMode, v.accept = true, s; v.idle(s, "it is the default") }},
@@ -142,7 +142,7 @@ func instanceWords(all *index) vocabulary[*instance] {
 		keyword[*instance]{name: "strict_mode", take: boolean(func(v *instance, s *statement, on bool) { v.strict = &on; v.idle(s, "%s", strictIs) })},
 		keyword[*instance]{name: "skip_check_adv_addr", idle: "every advert is checked"},
 		keyword[*instance]{name: "mcast_src_ip", take: argument(readSource)},
-		keyword[*instance]{name: "mcast_dst_ip", lost: "adverts go to the group that the RFC names: routers with another one do not hear these"},
+		keyword[*instance]{name: "mcast_dst_ip", lost: "adverts go to the group that the RFC specifies: routers that use another group do not receive them"},
 		keyword[*instance]{name: "track_src_ip", idle: noEffect},
 		keyword[*instance]{name: "vrf", lost: "name an interface of the VRF"},
 		keyword[*instance]{name: "native_ipv6", take: readNativeIPv6},
@@ -153,10 +153,10 @@ func instanceWords(all *index) vocabulary[*instance] {
 		keyword[*instance]{name: "lvs_sync_daemon_interface", here: "connection_sync of lvs_ipvs_settings", take: argument(func(v *instance, s *statement, _ string) { v.sync = s })},
 		keyword[*instance]{name: "garp_lower_prio_delay", idle: lowerPriority},
 		keyword[*instance]{name: "garp_lower_prio_repeat", idle: lowerPriority},
-		keyword[*instance]{name: "garp_extra_if", also: []string{"vmac_garp_intvl"}, idle: "addresses are announced where they are"},
-		keyword[*instance]{name: "lower_prio_no_advert", idle: "an advert of a lower priority is answered, as RFC 9568 has it"},
+		keyword[*instance]{name: "garp_extra_if", also: []string{"vmac_garp_intvl"}, idle: "each address is announced on its own interface"},
+		keyword[*instance]{name: "lower_prio_no_advert", idle: "an agent responds to a lower-priority advert, as RFC 9568 requires"},
 		keyword[*instance]{name: "higher_prio_send_advert", idle: noEffect},
-		keyword[*instance]{name: "down_timer_adverts", lost: "a backup waits for three intervals, as the RFC has it"},
+		keyword[*instance]{name: "down_timer_adverts", lost: "a backup waits for three intervals, as the RFC requires"},
 		keyword[*instance]{name: "timer_expired_backup", also: []string{"thread_timer_expired"}, idle: noEffect},
 		keyword[*instance]{name: "owner_ignore_adverts", idle: notNeeded},
 		keyword[*instance]{name: "kernel_rx_buf_size", idle: notNeeded},
@@ -164,8 +164,8 @@ func instanceWords(all *index) vocabulary[*instance] {
 }
 
 const (
-	lowerPriority = "an advert of a lower priority is answered and the addresses are announced anyway"
-	strictIs      = "agents keep to the RFC always"
+	lowerPriority = "an agent always responds to a lower-priority advert and announces the addresses"
+	strictIs      = "agents always follow the RFC"
 )
 
 func newInstance(d *director, s *statement) *instance {
@@ -182,10 +182,10 @@ func readState(v *instance, s *statement, value string) {
 	replace(v, s)
 	switch v.state = value; value {
 	case "MASTER", "BACKUP":
-		v.idle(s, "the priority alone decides who is active")
+		v.idle(s, "only the priority decides which director is active")
 	default:
 		v.state = "BACKUP"
-		v.note(s, "it is no state, and keepalived takes it for BACKUP; the priority alone decides who is active")
+		v.note(s, "it is not a valid state, and keepalived treats it as BACKUP; only the priority decides which director is active")
 	}
 }
 
@@ -203,7 +203,7 @@ func hostOf(to noted, s *statement, text string) (netip.Addr, bool) {
 	a, err := netip.ParseAddr(text)
 	switch {
 	case err != nil:
-		to.list().look(s, "keepalived ignores it: it is no IP address")
+		to.list().look(s, "keepalived ignores it: it is not an IP address")
 	case more:
 		to.list().note(s, "a host's address has no prefix length")
 	}
@@ -220,7 +220,7 @@ func readPeers(v *instance, s *statement) {
 		least := readPeerTTL(v, one)
 		if len(v.peers) > 0 && least != v.UnicastMinimumTTL {
 			least = min(least, v.UnicastMinimumTTL)
-			v.differ(one, "the peers differ in min_ttl: the lowest counts for all")
+			v.differ(one, "the peers differ in min_ttl: the lowest applies to all")
 		}
 		v.peers, v.UnicastMinimumTTL = append(v.peers, a), least
 	}
@@ -251,7 +251,7 @@ func readPeerTTL(v *instance, s *statement) int {
 // admits reports whether an address is of the instance's family. The first address sets the family.
 func (v *instance) admits(s *statement, a netip.Addr) bool {
 	if v.family = cmp.Or(v.family, spec.FamilyOf(a)); v.family != spec.FamilyOf(a) {
-		v.look(s, "left out, as keepalived does: the instance is %s; make an instance of its own for it", v.family)
+		v.look(s, "omitted, as in keepalived: the instance is %s; create a separate instance for it", v.family)
 		return false
 	}
 	return true
@@ -289,7 +289,7 @@ func readAuthType(v *instance, s *statement, value string) {
 }
 
 func readChecksum(v *instance, s *statement, on bool) {
-	v.note(s, "agents accept both checksums, and send the one that this says")
+	v.note(s, "agents accept both checksums, and send the one that this selects")
 	if v.ChecksumCompatibility = spec.ChecksumRFC5798; on {
 		v.ChecksumCompatibility = spec.ChecksumRFC9568
 	}
@@ -317,20 +317,20 @@ func addressWords() map[string]struct {
 		"scope":         {argument: true, lost: "addresses always have the scope global"},
 		"peer":          {argument: true, lost: "addresses have no peer here"},
 		"no_track":      {},
-		"home":          {lost: "it is left out"},
+		"home":          {lost: "it is omitted"},
 		"-nodad":        {idle: notNeeded},
-		"mngtmpaddr":    {lost: "it is left out"},
-		"noprefixroute": {lost: "the kernel adds the route to the address's network: give the address the prefix length /32 or /128 where it must not"},
-		"autojoin":      {lost: "it is left out"},
-		"preferred_lft": {argument: true, lost: "it is left out"},
-		"use_vmac":      {lost: "the whole instance has a virtual MAC, or no address of it"},
+		"mngtmpaddr":    {lost: "it is omitted"},
+		"noprefixroute": {lost: "the kernel adds the route to the address's network: to prevent that, use the prefix length /32 or /128"},
+		"autojoin":      {lost: "it is omitted"},
+		"preferred_lft": {argument: true, lost: "it is omitted"},
+		"use_vmac":      {lost: "the virtual MAC applies to the whole instance, not to single addresses"},
 	}
 }
 
 func readAddresses(v *instance, s *statement, excluded bool) {
 	for _, one := range s.body {
 		if len(v.addresses) > 2*spec.MaxAddresses {
-			v.look(one, "left out, with all that follow: an instance has at most %d addresses", spec.MaxAddresses)
+			v.look(one, "omitted, with all that follow: an instance has at most %d addresses", spec.MaxAddresses)
 			return
 		}
 		p, err := parsePrefix(v, one, one.words[0])
@@ -361,7 +361,7 @@ func (a *address) readOptions(v *instance) string {
 		option, known := options[word]
 		switch {
 		case !known:
-			v.look(s, "keepalived ignores %q: an address has a line of its own", word)
+			v.look(s, "keepalived ignores %q: each address needs its own line", word)
 		case option.argument && i+1 == len(s.words):
 			return word + " has no value"
 		case word == "dev" && a.on != "":
@@ -402,7 +402,7 @@ func parsePrefix(to noted, s *statement, text string) (netip.Prefix, error) {
 	host, bits, found := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(host)
 	if err != nil {
-		return netip.Prefix{}, fmt.Errorf("%q is no IP address", host)
+		return netip.Prefix{}, fmt.Errorf("%q is not an IP address", host)
 	}
 	a = a.Unmap()
 	if !found {
@@ -426,7 +426,7 @@ func hookWord(name string, style spec.HookStyle, states ...spec.InstanceState) f
 			v.Notify = map[string]spec.Hook{}
 		}
 		if _, twice := v.Notify[name]; twice {
-			v.look(s, "keepalived ignores a second script for the same")
+			v.look(s, "keepalived ignores a second script for the same event")
 			return
 		}
 		v.Notify[name] = hook
@@ -453,7 +453,7 @@ func readHook(to noted, s *statement, style spec.HookStyle) (spec.Hook, *use) {
 	}
 	p.report(to, s)
 	if p.shell != "" {
-		to.list().differ(s, "left out: %s, and name that in a hook", needsShell)
+		to.list().differ(s, "omitted: %s, and name that in a hook", needsShell)
 		return hook, nil
 	}
 	if len(p.command) == 0 {

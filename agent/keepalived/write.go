@@ -57,7 +57,7 @@ func (w *writer) main() string {
 	}
 	head := "# The configuration of keepalived on " + described(files) + ", written by lvs-agent convert.\n"
 	if w.all.looks() {
-		head += "# What somebody has to look at is marked TODO.\n"
+		head += "# Lines that need review are marked TODO.\n"
 	}
 	head += `
 terraform {
@@ -93,7 +93,7 @@ func (w *writer) variables() string {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type = string
   default = null
 }
@@ -377,7 +377,7 @@ func (w *writer) unicastAddress(m member) any {
 	}
 	return w.ask(variable{
 		name:        label(m.director) + "_" + label(objectName(m.Interface)) + "_unicast_address",
-		description: fmt.Sprintf("Address of %s on %s, from which its adverts come: keepalived.conf has no unicast_src_ip.", m.director, m.Interface),
+		description: fmt.Sprintf("Source address for the adverts of %s on %s: keepalived.conf has no unicast_src_ip.", m.director, m.Interface),
 	})
 }
 

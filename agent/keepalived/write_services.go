@@ -41,7 +41,7 @@ func (w *writer) services() {
 func (w *writer) service(b *balanced) {
 	follows := w.c.followed(b)
 	if follows != nil {
-		b.note(b.at, "only the active director has it: keepalived has it on the backup, too, which sends some connections back")
+		b.note(b.at, "only the active director has it: keepalived also has it on the backup, which sends some connections back")
 	}
 	w.comment(b.at, b.remarks)
 	fields := w.serviceFields(b)

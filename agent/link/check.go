@@ -28,13 +28,13 @@ func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstan
 		return spec.FieldErrors{{Pointer: "/interface", Detail: k.missingInterface(v.Interface)}}
 	case err != nil:
 		return spec.FieldErrors{
-			{Pointer: "/interface", Detail: fmt.Sprintf("unable to look at %s: %v", v.Interface, err)},
+			{Pointer: "/interface", Detail: fmt.Sprintf("cannot inspect %s: %v", v.Interface, err)},
 		}
 	case !v.Unicasts() && !multicasts(l):
 		return spec.FieldErrors{
 			{
 				Pointer: "/interface",
-				Detail:  fmt.Sprintf("%s cannot multicast, as adverts need: use another interface", v.Interface),
+				Detail:  fmt.Sprintf("%s does not support multicast, which adverts need: use another interface", v.Interface),
 			},
 		}
 	}
@@ -45,7 +45,7 @@ func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstan
 		if err := k.CheckSource(v.Interface, v.UnicastSource); err != nil {
 			errs = append(
 				errs,
-				spec.FieldError{Pointer: "/unicast_source", Detail: err.Error() + ": adverts cannot come from it"},
+				spec.FieldError{Pointer: "/unicast_source", Detail: err.Error() + ": adverts cannot be sent from it"},
 			)
 		}
 	}
@@ -97,7 +97,7 @@ func checkMTU(v spec.VRRPInstance, mtu int) spec.FieldErrors {
 		return nil
 	}
 	return spec.FieldErrors{{Pointer: "/virtual_addresses", Detail: fmt.Sprintf(
-		"%d addresses do not fit into an advert on %s, whose MTU is %d: at most %d",
+		"%d addresses do not fit in an advert on %s, whose MTU is %d: use at most %d",
 		len(v.VirtualAddresses),
 		v.Interface,
 		mtu,
@@ -170,7 +170,7 @@ func (c *claims) Check(v spec.VRRPInstance, _ ...map[string]spec.VRRPInstance) s
 				spec.FieldError{
 					Pointer: pointer,
 					Detail: fmt.Sprintf(
-						"%s is %s's own address: use one that no machine has%s",
+						"%s is %s's own address: use an unused address%s",
 						p.Addr(),
 						iface,
 						alternative+c.removalAdvice(iface, p.Addr()),

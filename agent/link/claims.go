@@ -49,7 +49,7 @@ type claims struct {
 func readClaims(d device, l Ledger) (*claims, error) {
 	entries, err := l.Entries()
 	if err != nil {
-		return nil, fmt.Errorf("read which addresses are ours: %w", err)
+		return nil, fmt.Errorf("read the list of managed addresses: %w", err)
 	}
 	c := &claims{device: d, ledger: l, claimed: map[ClaimedAddress]bool{}}
 	for _, h := range entries {
@@ -84,7 +84,7 @@ func (c *claims) markAll() {
 func (c *claims) Claim(iface string, addresses []netip.Prefix) error {
 	return c.claim(iface, addresses, func(_, own []netip.Prefix) ([]netip.Prefix, error) {
 		return nil, fmt.Errorf(
-			"%s is an address of %s itself: use one that no machine has, or priority 255 here%s",
+			"%s is an address of %s itself: use an unused address, or priority 255 here%s",
 			own[0].Addr(),
 			iface,
 			c.removalAdvice(iface, own[0].Addr()),
@@ -123,7 +123,7 @@ func (c *claims) claim(
 	}
 	entries := claimsOn(iface, fresh)
 	if err := c.ledger.Record(entries...); err != nil {
-		return fmt.Errorf("record that addresses on %s are ours: %w", iface, err)
+		return fmt.Errorf("record the addresses on %s as managed: %w", iface, err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -190,7 +190,7 @@ func (c *claims) removalAdvice(iface string, ip netip.Addr) string {
 			remove,
 		)
 	}
-	return "; if it is none of the machine's, but was left by keepalived or by an agent whose state is lost, remove it: " + remove
+	return "; if it is not the host's own, but was left by keepalived or by an agent that lost its state, remove it: " + remove
 }
 
 // Retain removes all claimed addresses that are not listed, and their claims. The first call also removes addresses of
@@ -203,7 +203,7 @@ func (c *claims) Retain(addresses map[string][]netip.Prefix) error {
 		return err
 	}
 	if bad := c.ledger.Forget(gone...); bad != nil {
-		err = errors.Join(err, fmt.Errorf("forget addresses that are gone: %w", bad))
+		err = errors.Join(err, fmt.Errorf("delete the records of removed addresses: %w", bad))
 	}
 	return err
 }

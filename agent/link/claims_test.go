@@ -107,7 +107,7 @@ func TestClaim_RefusesTheMachinesOwnAddresses(t *testing.T) {
 		ledger := &link.MemoryLedger{}
 		m := machine(t, ledger)
 		err := m.Claim("eth0", prefixes("192.0.2.100/24", own))
-		if want := "192.0.2.11 is an address of eth0 itself: use one that no machine has, or priority 255 here"; err == nil ||
+		if want := "192.0.2.11 is an address of eth0 itself: use an unused address, or priority 255 here"; err == nil ||
 			err.Error() != want {
 			t.Errorf("error %v, want %s", err, want)
 		}

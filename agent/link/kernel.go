@@ -216,7 +216,7 @@ func (d kernelDevice) mark(iface string, addresses []netip.Prefix) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("look at interface %s: %w", iface, err)
+		return fmt.Errorf("inspect interface %s: %w", iface, err)
 	}
 	for i, err := range d.requestEach(unix.RTM_NEWADDR, unix.NLM_F_REPLACE, l, addresses) {
 		if err != nil {
@@ -238,7 +238,7 @@ func (d kernelDevice) add(iface string, addresses []netip.Prefix) (added []netip
 		_, err := d.removeFrom(index, iface, addresses)
 		return err
 	}); err != nil {
-		return nil, fmt.Errorf("another interface was %s before: %w", iface, err)
+		return nil, fmt.Errorf("clean up the interface that was previously named %s: %w", iface, err)
 	}
 	if d.virtual.isOurs(l) {
 		return d.putIntoService(l, addresses)

@@ -66,7 +66,7 @@ func (k *Kernel) DropPacketsTo(addresses []netip.Addr) error {
 		err = a.replaceTable(addresses, there)
 	}
 	if err != nil {
-		return fmt.Errorf("refuse packets to addresses with accept_mode = false, by nftables: %w", err)
+		return fmt.Errorf("add nftables rules that drop packets to addresses with accept_mode = false: %w", err)
 	}
 	a.empty = len(addresses) == 0
 	return nil

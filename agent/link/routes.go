@@ -119,7 +119,7 @@ func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
 	if err != nil {
 		return err // the route may be missing in an interrupted list
 	}
-	return errors.New("there is one with this metric that is not ours: use another metric, or remove it")
+	return errors.New("an unmanaged route with this metric exists: use another metric, or remove that route")
 }
 
 // sameWay reports whether two routes with the same key lead to the same place. b may leave the interface to the kernel.

@@ -29,7 +29,7 @@ type settings struct {
 func readSettings(ledger LedgerOf[Setting]) (*settings, error) {
 	saved, err := ledger.Entries()
 	if err != nil {
-		return nil, fmt.Errorf("read which settings are changed: %w", err)
+		return nil, fmt.Errorf("read the list of changed settings: %w", err)
 	}
 	return &settings{ledger: ledger, saved: saved}, nil
 }
@@ -75,7 +75,7 @@ func (s *settings) change(iface string, key sysctl.Key, want func(now int) int) 
 	if !saved {
 		before := Setting{Interface: iface, Path: string(key), Value: strconv.Itoa(now)}
 		if err := s.ledger.Record(before); err != nil {
-			return fmt.Errorf("record what %s was: %w", key, err)
+			return fmt.Errorf("record the original value of %s: %w", key, err)
 		}
 		s.saved = append(s.saved, before)
 	}
@@ -98,7 +98,7 @@ func (s *settings) retain(links []spec.VirtualLink) error {
 			continue
 		}
 		if err := s.ledger.Forget(before); err != nil {
-			errs = append(errs, fmt.Errorf("forget what %s was: %w", before.Path, err))
+			errs = append(errs, fmt.Errorf("delete the record of the original value of %s: %w", before.Path, err))
 			continue
 		}
 		s.saved = slices.DeleteFunc(s.saved, func(o Setting) bool { return o == before })
@@ -124,7 +124,7 @@ func checkGlobalSettings() error {
 		}
 		if now > no.most {
 			return fmt.Errorf(
-				"%s is %d, and so %s: set it to %d, or leave virtual_mac out",
+				"%s is %d, so %s: set it to %d, or omit virtual_mac",
 				key,
 				now,
 				no.why,

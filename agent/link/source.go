@@ -100,7 +100,7 @@ func (k *Kernel) upLink(iface string) (netlink.Link, error) {
 		return nil, fmt.Errorf("interface %s does not exist", iface)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("look at interface %s: %w", iface, err)
+		return nil, fmt.Errorf("inspect interface %s: %w", iface, err)
 	}
 	switch flags := l.Attrs().RawFlags; {
 	case flags&unix.IFF_UP == 0:
@@ -143,7 +143,7 @@ func usable(a address) bool { return a.flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DA
 func (k *Kernel) CheckSource(iface string, ip netip.Addr) error {
 	l, err := k.netlink.link(iface)
 	if err != nil {
-		return fmt.Errorf("look at interface %s: %w", iface, err)
+		return fmt.Errorf("inspect interface %s: %w", iface, err)
 	}
 	list, err := k.netlink.list(l)
 	interrupted := errors.Is(err, netlink.ErrDumpInterrupted)

@@ -43,7 +43,7 @@ func (d kernelDevice) preferOwnAddresses(iface string, ours func(netip.Prefix) b
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("look at interface %s: %w", iface, err)
+		return fmt.Errorf("inspect interface %s: %w", iface, err)
 	}
 	list, err := d.list(l)
 	if errors.Is(err, netlink.ErrDumpInterrupted) || isAbsent(err) {
@@ -68,7 +68,7 @@ func (d kernelDevice) preferOwnAddresses(iface string, ours func(netip.Prefix) b
 	var errs []error
 	for i := 1; i < len(outcomes); i += 2 { // the results of adding
 		if outcomes[i] != nil && !errors.Is(outcomes[i], unix.EEXIST) {
-			errs = append(errs, fmt.Errorf("put a virtual address after %s's own: %w", iface, outcomes[i]))
+			errs = append(errs, fmt.Errorf("reorder a virtual address after %s's own: %w", iface, outcomes[i]))
 		}
 	}
 	return errors.Join(errs...)
@@ -141,7 +141,7 @@ func (l *addressLister) promotes(index int) (bool, error) {
 			return binary.NativeEndian.Uint32(values[at:]) != 0, nil
 		}
 	}
-	return false, errors.New("the kernel does not say what promote_secondaries is")
+	return false, errors.New("the kernel does not report promote_secondaries")
 }
 
 // nestedAttribute follows a path of attribute types, and returns the last one or nil.

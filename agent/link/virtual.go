@@ -38,7 +38,7 @@ func (k *Kernel) EnsureLink(l spec.VirtualLink, addresses []netip.Prefix) (index
 	}
 	if len(own) > 0 {
 		return 0, fmt.Errorf(
-			"%s is an address of %s itself, with the MAC of that: use one that no machine has%s",
+			"%s is an address of %s itself and uses its MAC: use an unused address%s",
 			own[0].Addr(),
 			l.Parent,
 			k.removalAdvice(l.Parent, own[0].Addr()),
@@ -46,7 +46,7 @@ func (k *Kernel) EnsureLink(l spec.VirtualLink, addresses []netip.Prefix) (index
 	}
 	made, err := k.netlink.ensureLink(l)
 	if err != nil {
-		return 0, fmt.Errorf("provide interface %s with the virtual MAC on %s: %w", l.Name, l.Parent, err)
+		return 0, fmt.Errorf("create interface %s with the virtual MAC on %s: %w", l.Name, l.Parent, err)
 	}
 	if err := k.settings.configure(l); err != nil {
 		return 0, err
@@ -84,9 +84,9 @@ func (d kernelDevice) ensureLink(l spec.VirtualLink) (netlink.Link, error) {
 	there, err := d.link(l.Name)
 	switch {
 	case err == nil && !d.virtual.isOurName(l.Name):
-		return nil, errors.New("there is one that is not ours: remove it, or give it another name")
+		return nil, errors.New("an unmanaged interface has that name: remove or rename it")
 	case err == nil && !isVirtual(there, parent):
-		return nil, errors.New("there is another one instead of ours: remove it, or give it another name")
+		return nil, errors.New("an unmanaged interface has replaced the agent's: remove or rename it")
 	case err == nil && vrfOf(there) != vrfOf(parent): // a move would leave its local routes in an unknown state
 		if err := d.handle.LinkDel(there); err != nil {
 			return nil, fmt.Errorf("remove it from its previous VRF: %w", err)
@@ -149,7 +149,7 @@ func (d kernelDevice) addStandbyAddresses(l netlink.Link, addresses []netip.Pref
 	}
 	if slices.ContainsFunc(fresh, func(p netip.Prefix) bool { return p.Addr().Is6() }) {
 		if err := d.cycleLink(l); err != nil {
-			return fmt.Errorf("take %s up and down once: %w", name, err)
+			return fmt.Errorf("bring %s up and down: %w", name, err)
 		}
 		if err := d.removeLocalRoutes(l); err != nil { // cycleLink has restored those of IPv4
 			return err
@@ -297,7 +297,7 @@ func (k *Kernel) StandBy(name string) (wasUp bool, err error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("look at interface %s: %w", name, err)
+		return false, fmt.Errorf("inspect interface %s: %w", name, err)
 	}
 	wasUp = l.Attrs().RawFlags&unix.IFF_UP != 0
 	if !k.netlink.virtual.isOurs(l) || !wasUp && k.netlink.virtual.isStandingBy(name, l.Attrs().Index) {

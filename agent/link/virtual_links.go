@@ -33,7 +33,7 @@ type standbyAddresses struct {
 func readVirtualLinks(ledger LedgerOf[spec.VirtualLink]) (*virtualLinks, error) {
 	entries, err := ledger.Entries()
 	if err != nil {
-		return nil, fmt.Errorf("read which interfaces are ours: %w", err)
+		return nil, fmt.Errorf("read the list of managed interfaces: %w", err)
 	}
 	v := &virtualLinks{
 		ledger:     ledger,
@@ -88,7 +88,7 @@ func (v *virtualLinks) isOurs(l netlink.Link) bool {
 
 func (v *virtualLinks) record(l spec.VirtualLink) error {
 	if err := v.ledger.Record(l); err != nil {
-		return fmt.Errorf("record that interface %s is ours: %w", l.Name, err)
+		return fmt.Errorf("record interface %s as managed: %w", l.Name, err)
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -103,7 +103,7 @@ func (v *virtualLinks) forget(l spec.VirtualLink) error {
 	delete(v.standingBy, l.Name)
 	v.mu.Unlock()
 	if err := v.ledger.Forget(l); err != nil {
-		return fmt.Errorf("forget interface %s, which is gone: %w", l.Name, err)
+		return fmt.Errorf("delete the record of removed interface %s: %w", l.Name, err)
 	}
 	return nil
 }

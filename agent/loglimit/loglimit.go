@@ -1,6 +1,6 @@
 // Package loglimit keeps repeated log lines from filling a disk. It counts them and logs the count.
 //
-// It knows slog alone.
+// It depends only on slog.
 package loglimit
 
 import (
@@ -27,7 +27,7 @@ const (
 const Exempt = "audit"
 
 // omittedMessage is the message with the number of omitted lines.
-const omittedMessage = "left out lines that repeat themselves"
+const omittedMessage = "suppressed repeated log lines"
 
 // Handler limits repeated records at level Info and above. It passes on all others, because somebody has asked for
 // them.

@@ -35,7 +35,7 @@ func TestRepeatedLinesAreCounted(t *testing.T) {
 	if n := strings.Count(text, `msg="it is full" server=192.0.2.21:80`); n != sameLines {
 		t.Errorf("%d are written, want %d", n, sameLines)
 	}
-	for _, want := range []string{`server=192.0.2.22:80`, `service=web`, `level=WARN msg="left out lines that repeat themselves" message="it is full" lines=99995 within=10s`} {
+	for _, want := range []string{`server=192.0.2.22:80`, `service=web`, `level=WARN msg="suppressed repeated log lines" message="it is full" lines=99995 within=10s`} {
 		if strings.Count(text, want) != 1 {
 			t.Errorf("%q is not there once: %s", want, text)
 		}

@@ -29,14 +29,14 @@ func lookupAccount(name string) (*account, error) {
 	}
 	if err != nil {
 		return nil, fmt.Errorf(
-			"the user %q, as whom scripts run, does not exist on this director: create it",
+			"the user %q, which runs scripts, does not exist on this director: create it",
 			name,
 		)
 	}
 	uid, err1 := strconv.ParseUint(u.Uid, 10, 32)
 	gid, err2 := strconv.ParseUint(u.Gid, 10, 32)
 	if err1 != nil || err2 != nil {
-		return nil, fmt.Errorf("the user %q has the ids %s and %s, which are no numbers", name, u.Uid, u.Gid)
+		return nil, fmt.Errorf("the user %q has the non-numeric IDs %s and %s", name, u.Uid, u.Gid)
 	}
 	return &account{name: name, uid: uint32(uid), gid: uint32(gid)}, nil
 }
@@ -75,7 +75,7 @@ func (a *account) mayRun(path string, info fs.FileInfo) error {
 	}
 	if info.Mode().Perm()&need == 0 {
 		return fmt.Errorf(
-			"%s may not be executed by %s, as whom scripts run (mode %#o): chmod 0755 %s",
+			"%s is not executable by %s, the user that runs scripts (mode %#o): chmod 0755 %s",
 			path,
 			a.name,
 			info.Mode().Perm(),

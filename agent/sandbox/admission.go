@@ -39,7 +39,7 @@ func (a admission) admit(path string) (string, fs.FileInfo, error) {
 	inside, err := filepath.Rel(directory, file)
 	if err != nil || inside == ".." || strings.HasPrefix(inside, "../") {
 		return "", nil, fmt.Errorf(
-			"%s is outside %s, the agent's scripts.directory: put the program itself there, or let it run where it is: program %q { user = \"NAME\" } in agent.hcl, and systemctl reload lvs-agent",
+			`%s is outside %s, the agent's scripts.directory: put the program itself there, or allow it to run where it is: program %q { user = "NAME" } in agent.hcl, and systemctl reload lvs-agent`,
 			file,
 			a.directory,
 			filepath.Clean(path),
@@ -66,7 +66,7 @@ func (a admission) admit(path string) (string, fs.FileInfo, error) {
 func checkExecutable(file string, info fs.FileInfo) error {
 	switch {
 	case info.IsDir():
-		return fmt.Errorf("%s is a folder: name a program in it", file)
+		return fmt.Errorf("%s is a directory: name a program in it", file)
 	case !info.Mode().IsRegular():
 		return fmt.Errorf("%s is not a regular file: put the program itself there", file)
 	case info.Mode().Perm()&0o111 == 0:
@@ -105,7 +105,7 @@ func (a admission) admitGranted(path string, as *account) (string, error) {
 			break
 		}
 		if links++; links > maxLinks {
-			return "", fmt.Errorf("%s: its links lead in a circle", path)
+			return "", fmt.Errorf("%s: its symbolic links form a loop", path)
 		}
 		rest = append(names(target), rest...)
 		if step, info = above, folder; filepath.IsAbs(target) {
@@ -114,7 +114,7 @@ func (a admission) admitGranted(path string, as *account) (string, error) {
 		}
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		return "", fmt.Errorf("%s: the agent may not look there: put the program below /etc or /usr, in folders with mode 0755", step)
+		return "", fmt.Errorf("%s: the agent cannot access it: put the program under /etc or /usr, in directories with mode 0755", step)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s: %s on this director: put the program there", step, plainError(err))
@@ -162,7 +162,7 @@ func (a admission) checkWritable(path string, info fs.FileInfo) error {
 	}
 	// If an access control list allows others to write, the group's mode shows it.
 	if mode := info.Mode().Perm(); mode&0o022 != 0 {
-		return fmt.Errorf("%s can be changed by others (mode %#o): chmod go-w %s", path, mode, path)
+		return fmt.Errorf("%s is writable by other users (mode %#o): chmod go-w %s", path, mode, path)
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (a admission) checkWritable(path string, info fs.FileInfo) error {
 // checkOwner reports whether a file or folder belongs to another user.
 func (a admission) checkOwner(path string, info fs.FileInfo) error {
 	if owner := info.Sys().(*syscall.Stat_t).Uid; owner != 0 && owner != a.self {
-		return fmt.Errorf("%s belongs to user id %d: chown root %s", path, owner, path)
+		return fmt.Errorf("%s belongs to user ID %d: chown root %s", path, owner, path)
 	}
 	return nil
 }

@@ -37,20 +37,20 @@ func TestAdmission(t *testing.T) {
 		"outside by a link":                     {both(program("OUT/good", 0o755), link("OUT/good", "DIR/link")), "DIR/link", outside("OUT/good", "DIR/link")},
 		"outside by a linked folder":            {both(program("OUT/good", 0o755), link("OUT", "DIR/sub")), "DIR/sub/good", outside("OUT/good", "DIR/sub/good")},
 		"beside, with the same beginning":       {both(folder("DIR-more", 0o755), program("DIR-more/good", 0o755)), "DIR-more/good", outside("DIR-more/good", "DIR-more/good")},
-		"the folder itself":                     {nothing, "DIR", "DIR is a folder: name a program in it"},
-		"a folder":                              {folder("DIR/sub", 0o755), "DIR/sub", "DIR/sub is a folder: name a program in it"},
+		"the folder itself":                     {nothing, "DIR", "DIR is a directory: name a program in it"},
+		"a folder":                              {folder("DIR/sub", 0o755), "DIR/sub", "DIR/sub is a directory: name a program in it"},
 		"a pipe": {func(t *testing.T, dir, _ string) {
 			if err := syscall.Mkfifo(filepath.Join(dir, "pipe"), 0o755); err != nil {
 				t.Fatal(err)
 			}
 		}, "DIR/pipe", "DIR/pipe is not a regular file: put the program itself there"},
 		"not executable":                                        {program("DIR/plain", 0o644), "DIR/plain", "DIR/plain is not executable: chmod 0755 DIR/plain"},
-		"writable by all":                                       {program("DIR/open", 0o757), "DIR/open", "DIR/open can be changed by others (mode 0757): chmod go-w DIR/open"},
-		"writable by the group":                                 {program("DIR/open", 0o775), "DIR/open", "DIR/open can be changed by others (mode 0775): chmod go-w DIR/open"},
-		"in a folder that all may write to":                     {both(folder("DIR/sub", 0o777), program("DIR/sub/good", 0o755)), "DIR/sub/good", "DIR/sub can be changed by others (mode 0777): chmod go-w DIR/sub"},
-		"in a sticky folder that all may write to":              {both(folder("DIR/sub", 0o777|fs.ModeSticky), program("DIR/sub/good", 0o755)), "DIR/sub/good", "DIR/sub can be changed by others (mode 0777): chmod go-w DIR/sub"},
-		"where all may write to the scripts' folder":            {both(program("DIR/good", 0o755), mode("DIR", 0o777)), "DIR/good", "DIR can be changed by others (mode 0777): chmod go-w DIR"},
-		"where all may write above the scripts' folder":         {both(program("DIR/good", 0o755), mode("DIR/..", 0o777)), "DIR/good", "ROOT can be changed by others (mode 0777): chmod go-w ROOT"},
+		"writable by all":                                       {program("DIR/open", 0o757), "DIR/open", "DIR/open is writable by other users (mode 0757): chmod go-w DIR/open"},
+		"writable by the group":                                 {program("DIR/open", 0o775), "DIR/open", "DIR/open is writable by other users (mode 0775): chmod go-w DIR/open"},
+		"in a folder that all may write to":                     {both(folder("DIR/sub", 0o777), program("DIR/sub/good", 0o755)), "DIR/sub/good", "DIR/sub is writable by other users (mode 0777): chmod go-w DIR/sub"},
+		"in a sticky folder that all may write to":              {both(folder("DIR/sub", 0o777|fs.ModeSticky), program("DIR/sub/good", 0o755)), "DIR/sub/good", "DIR/sub is writable by other users (mode 0777): chmod go-w DIR/sub"},
+		"where all may write to the scripts' folder":            {both(program("DIR/good", 0o755), mode("DIR", 0o777)), "DIR/good", "DIR is writable by other users (mode 0777): chmod go-w DIR"},
+		"where all may write above the scripts' folder":         {both(program("DIR/good", 0o755), mode("DIR/..", 0o777)), "DIR/good", "ROOT is writable by other users (mode 0777): chmod go-w ROOT"},
 		"where all may write above it, each to what is his own": {both(program("DIR/good", 0o755), mode("DIR/..", 0o777|fs.ModeSticky)), "DIR/good", "admitted"},
 		"where there is no scripts' folder": {func(t *testing.T, dir, _ string) {
 			if err := os.Remove(dir); err != nil {
@@ -81,8 +81,7 @@ func TestAdmission(t *testing.T) {
 
 // outside returns the error for a program that is outside scripts.directory.
 func outside(file, command string) string {
-	return fmt.Sprintf("%s is outside DIR, the agent's scripts.directory: put the program itself there, or let it run "+
-		"where it is: program %q { user = \"NAME\" } in agent.hcl, and systemctl reload lvs-agent", file, command)
+	return fmt.Sprintf("%s is outside DIR, the agent's scripts.directory: put the program itself there, or allow it to run where it is: program %q { user = \"NAME\" } in agent.hcl, and systemctl reload lvs-agent", file, command)
 }
 
 func TestAdmissionResolvesLinks(t *testing.T) {
@@ -105,8 +104,8 @@ func TestAdmissionByOwner(t *testing.T) {
 		"root":                {0, 1000, "admitted"},
 		"the agent":           {1000, 1000, "admitted"},
 		"root, agent is root": {0, 0, "admitted"},
-		"another":             {1001, 1000, "/s/x belongs to user id 1001: chown root /s/x"},
-		"another, agent root": {1000, 0, "/s/x belongs to user id 1000: chown root /s/x"},
+		"another":             {1001, 1000, "/s/x belongs to user ID 1001: chown root /s/x"},
+		"another, agent root": {1000, 0, "/s/x belongs to user ID 1000: chown root /s/x"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -137,7 +136,7 @@ func TestAdmissionByOwner(t *testing.T) {
 func TestAccountMayRun(t *testing.T) {
 	t.Parallel()
 	someone := &account{name: "lvs-check", uid: 990, gid: 980}
-	const denied = "/s/x may not be executed by lvs-check, as whom scripts run (mode %#o): chmod 0755 /s/x"
+	const denied = "/s/x is not executable by lvs-check, the user that runs scripts (mode %#o): chmod 0755 /s/x"
 	for name, tt := range map[string]struct {
 		as       *account
 		mode     fs.FileMode
@@ -186,7 +185,7 @@ func TestCheckReportsThePointerOfTheProgram(t *testing.T) {
 		"missing": {newSandbox(t, dir, "nobody"), []string{dir + "/none"}, spec.FieldErrors{{Pointer: "/command/0",
 			Detail: dir + "/none: does not exist on this director: put the program there"}}},
 		"no such user": {withoutUser(dir), []string{dir + "/good"},
-			spec.FieldErrors{{Pointer: "/command/0", Detail: `the user "no-such-user", as whom scripts run, does not exist on this director: create it, or name another as scripts.user in the agent's file`}}},
+			spec.FieldErrors{{Pointer: "/command/0", Detail: `the user "no-such-user", which runs scripts, does not exist on this director: create it, or set scripts.user in agent.hcl to another user`}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

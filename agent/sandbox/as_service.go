@@ -85,10 +85,10 @@ func groupsOf(name string, others []string) (ids []int, err error) {
 func becomeThread(as *account, groups []int, with capabilities) error {
 	// Unlike syscall.Setgroups, this changes only the calling thread.
 	if err := unix.Setgroups(groups); err != nil {
-		return fmt.Errorf("take on the groups of %s: %w", as.name, err)
+		return fmt.Errorf("switch to the groups of %s: %w", as.name, err)
 	}
 	if err := unix.Setfsgid(int(as.gid)); err != nil {
-		return fmt.Errorf("take on the group of %s: %w", as.name, err)
+		return fmt.Errorf("switch to the group of %s: %w", as.name, err)
 	}
 	if err := unix.Setfsuid(int(as.uid)); err != nil {
 		return fmt.Errorf("read files as %s: %w", as.name, err)
@@ -100,7 +100,7 @@ func becomeThread(as *account, groups []int, with capabilities) error {
 		{Effective: uint32(with >> 32), Permitted: uint32(with >> 32)}, // #nosec G115
 	}
 	if err := unix.Capset(&header, &sets[0]); err != nil {
-		return fmt.Errorf("keep to the capabilities of the service: %w", err)
+		return fmt.Errorf("drop to the capabilities of the service: %w", err)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func TestEachCallHasItsOwnRights(t *testing.T) {
 	}})
 	place := fmt.Sprintf("agent.hcl:1: program %q: ", path)
 	rejected := place + fmt.Sprintf(`arguments allows nothing but command = [%q] or [%[1]q, "start", "a"] or [%[1]q, "status", "b"] or [%[1]q, "stop"]`, path)
-	noUser := place + `the user "no-such-user", as whom scripts run, does not exist on this director: create it, or name another`
+	noUser := place + `the user "no-such-user", which runs scripts, does not exist on this director: create it, or use another user`
 	for arguments, want := range map[string]string{
 		"":          "exit status 1: daemon 1000",
 		"start a":   "exit status 1: root 1000",

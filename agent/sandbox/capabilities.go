@@ -26,7 +26,7 @@ func parseCapabilities(names []string) (set capabilities, err error) {
 	for _, name := range names {
 		i := slices.Index(capabilityNames, strings.TrimPrefix(strings.ToLower(name), "cap_"))
 		if i < 0 {
-			return 0, fmt.Errorf("%q is no capability: write one of capabilities(7), such as \"net_admin\"", name)
+			return 0, fmt.Errorf(`%q is not a capability: use one from capabilities(7), such as "net_admin"`, name)
 		}
 		set |= 1 << i
 	}

@@ -41,9 +41,9 @@ func checkInterpreter(path string) error {
 	program, _ := spec.Interpreter(string(text))
 	switch {
 	case strings.HasPrefix(string(text), "\ufeff#!"):
-		return errors.New("it begins with a byte-order mark, which nobody sees: save it as UTF-8 without one")
+		return errors.New("it begins with an invisible byte-order mark: save it as UTF-8 without one")
 	case strings.HasSuffix(program, "\r"):
-		return errors.New("its first line ends as on Windows: write it with Unix line ends")
+		return errors.New("its first line has a Windows line ending: save it with Unix line endings")
 	case program == "":
 		return nil
 	}

@@ -39,7 +39,7 @@ func confineThread(with rights, then func() error) error {
 	if with.capabilities != 0 && with.isRoot() {
 		// Unlike other users, root gets the whole bounding set at the start of a program.
 		if more := boundingSet() & permittedCapabilities() &^ with.capabilities; more != 0 {
-			return fmt.Errorf("keep %s from root: it takes CAP_SETPCAP", strings.Join(more.names(), ", "))
+			return fmt.Errorf("drop %s for root: this requires CAP_SETPCAP", strings.Join(more.names(), ", "))
 		}
 	}
 	return then()

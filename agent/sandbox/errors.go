@@ -70,8 +70,8 @@ type LeftoverError struct {
 
 // Error names the processes, and says how to start such.
 func (e *LeftoverError) Error() string {
-	return describeFailure("killed what it left running: "+strings.Join(e.Names, ", "), "", e.with,
-		"what has to outlive a script is started by systemctl start or systemd-run")
+	return describeFailure("killed the processes that it left running: "+strings.Join(e.Names, ", "), "", e.with,
+		"start a process that must outlive the script with systemctl start or systemd-run")
 }
 
 // describeFailure returns one line. It mentions the rights, because those that are missing surprise users who have
@@ -114,7 +114,7 @@ func (a response) startError(file string, as *account) error {
 	case unix.ENOEXEC:
 		return &StartError{
 			reason: fmt.Sprintf(
-				"%s is neither a program of this machine nor a script: begin it with a line such as #!/bin/sh",
+				"%s is neither an executable for this host nor a script: begin it with a line such as #!/bin/sh",
 				file,
 			),
 		}
@@ -124,7 +124,7 @@ func (a response) startError(file string, as *account) error {
 		if as != nil {
 			return &StartError{
 				reason: fmt.Sprintf(
-					"%s cannot be executed by %s, as whom scripts run: see the modes of the folders above it",
+					"%s cannot be executed by %s, the user that runs scripts: check the modes of its parent directories",
 					file,
 					as.name,
 				),

@@ -121,7 +121,7 @@ func TestScriptThatKillsTheSupervisorIsKilled(t *testing.T) {
 	s := newSandbox(t, dir, "nobody")
 	note := noteIn(t, dir)
 	got := runScript(t, s, patience, write(t, dir, "kill", daemon+written+"kill -KILL $PPID; sleep 60"), note)
-	if diff := cmp.Diff("what runs scripts has ended: signal: killed", got); diff != "" {
+	if diff := cmp.Diff("the program supervisor exited: signal: killed", got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if got := runScript(t, s, patience, write(t, dir, "next", "exit 0")); got != "passed" {

@@ -44,7 +44,7 @@ func (s *Sandbox) SetGrants(all []Grant) {
 	for _, g := range all {
 		g.Program = filepath.Clean(g.Program)
 		if other, twice := found[g.Program]; twice && g.Mistake == nil {
-			g.Mistake = g.explain(fmt.Errorf("%s is about the same program: make one block of both, with an allow block for each argument list", other.Place))
+			g.Mistake = g.explain(fmt.Errorf("%s names the same program: merge both blocks, with an allow block for each argument list", other.Place))
 		}
 		if err := g.checkCalls(); err != nil && g.Mistake == nil {
 			g.Mistake = g.explain(err)
@@ -120,7 +120,7 @@ func (s *Sandbox) rights(g Grant, agent capabilities) (rights, error) {
 	}
 	if g.User != "" && !agent.maySwitchUser() {
 		return rights{}, fmt.Errorf(
-			"the agent may not run programs as %s: it takes CAP_SETUID and CAP_SETGID, which the agent's service has",
+			"the agent may not run programs as %s: this requires CAP_SETUID and CAP_SETGID, which the agent's service has",
 			g.User,
 		)
 	}

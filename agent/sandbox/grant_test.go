@@ -176,19 +176,19 @@ func TestMistakesInGrants(t *testing.T) {
 		"a link":                          {both(program("DIR/good", 0o755), link("good", "DIR/link")), Grant{Program: "DIR/link"}, ""},
 		"a link to another folder":        {both(program("OUT/good", 0o755), link("../out/good", "DIR/link")), Grant{Program: "DIR/link"}, ""},
 		"relative":                        {nothing, Grant{Program: "notify.sh"}, "this is not an absolute path: write it as the command in Terraform does"},
-		"unknown capability":              {program("DIR/good", 0o755), Grant{Program: "DIR/good", Capabilities: []string{"netadmin"}}, `"netadmin" is no capability: write one of capabilities(7), such as "net_admin"`},
-		"unknown user":                    {program("DIR/good", 0o755), Grant{Program: "DIR/good", User: "no-such-user"}, `the user "no-such-user", as whom scripts run, does not exist on this director: create it, or name another`},
+		"unknown capability":              {program("DIR/good", 0o755), Grant{Program: "DIR/good", Capabilities: []string{"netadmin"}}, `"netadmin" is not a capability: use one from capabilities(7), such as "net_admin"`},
+		"unknown user":                    {program("DIR/good", 0o755), Grant{Program: "DIR/good", User: "no-such-user"}, `the user "no-such-user", which runs scripts, does not exist on this director: create it, or use another user`},
 		"missing":                         {nothing, Grant{Program: "DIR/good"}, "DIR/good: does not exist on this director: put the program there"},
 		"below a file":                    {program("DIR/good", 0o755), Grant{Program: "DIR/good/more"}, "DIR/good/more: not a directory on this director: put the program there"},
-		"a circle":                        {link("link", "DIR/link"), Grant{Program: "DIR/link"}, "DIR/link: its links lead in a circle"},
-		"a folder":                        {nothing, Grant{Program: "DIR"}, "DIR is a folder: name a program in it"},
+		"a circle":                        {link("link", "DIR/link"), Grant{Program: "DIR/link"}, "DIR/link: its symbolic links form a loop"},
+		"a folder":                        {nothing, Grant{Program: "DIR"}, "DIR is a directory: name a program in it"},
 		"not executable":                  {program("DIR/good", 0o644), Grant{Program: "DIR/good"}, "DIR/good is not executable: chmod 0755 DIR/good"},
-		"writable by all":                 {program("DIR/good", 0o777), Grant{Program: "DIR/good"}, "DIR/good can be changed by others (mode 0777): chmod go-w DIR/good"},
-		"in a folder of all":              {both(program("DIR/good", 0o755), mode("DIR", 0o777)), Grant{Program: "DIR/good"}, "DIR can be changed by others (mode 0777): chmod go-w DIR"},
-		"in a folder like /tmp":           {both(program("DIR/good", 0o755), mode("DIR", 0o777|os.ModeSticky)), Grant{Program: "DIR/good"}, "DIR can be changed by others (mode 0777): chmod go-w DIR"},
-		"a link in a folder of all":       {both(both(program("OUT/good", 0o755), link("../out/good", "DIR/link")), mode("DIR", 0o777)), Grant{Program: "DIR/link"}, "DIR can be changed by others (mode 0777): chmod go-w DIR"},
-		"a link into a folder of all":     {both(both(program("OUT/good", 0o755), link("../out/good", "DIR/link")), mode("OUT", 0o777)), Grant{Program: "DIR/link"}, "OUT can be changed by others (mode 0777): chmod go-w OUT"},
-		"its user may not run it":         {program("DIR/good", 0o700), Grant{Program: "DIR/good", User: "nobody"}, "DIR/good may not be executed by nobody, as whom scripts run (mode 0700): chmod 0755 DIR/good"},
+		"writable by all":                 {program("DIR/good", 0o777), Grant{Program: "DIR/good"}, "DIR/good is writable by other users (mode 0777): chmod go-w DIR/good"},
+		"in a folder of all":              {both(program("DIR/good", 0o755), mode("DIR", 0o777)), Grant{Program: "DIR/good"}, "DIR is writable by other users (mode 0777): chmod go-w DIR"},
+		"in a folder like /tmp":           {both(program("DIR/good", 0o755), mode("DIR", 0o777|os.ModeSticky)), Grant{Program: "DIR/good"}, "DIR is writable by other users (mode 0777): chmod go-w DIR"},
+		"a link in a folder of all":       {both(both(program("OUT/good", 0o755), link("../out/good", "DIR/link")), mode("DIR", 0o777)), Grant{Program: "DIR/link"}, "DIR is writable by other users (mode 0777): chmod go-w DIR"},
+		"a link into a folder of all":     {both(both(program("OUT/good", 0o755), link("../out/good", "DIR/link")), mode("OUT", 0o777)), Grant{Program: "DIR/link"}, "OUT is writable by other users (mode 0777): chmod go-w OUT"},
+		"its user may not run it":         {program("DIR/good", 0o700), Grant{Program: "DIR/good", User: "nobody"}, "DIR/good is not executable by nobody, the user that runs scripts (mode 0700): chmod 0755 DIR/good"},
 		"what the agent's file has wrong": {program("DIR/good", 0o755), Grant{Program: "DIR/good", Mistake: errors.New("agent.hcl:8: unsupported")}, "agent.hcl:8: unsupported"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -229,7 +229,7 @@ func TestTwoGrantsForOneProgramAreAMistake(t *testing.T) {
 	t.Parallel()
 	s := granting(t, Grant{Program: "/bin/true", User: "root"}, Grant{Program: "/bin//true"})
 	errs := s.GrantErrors()
-	want := `agent.hcl:2: program "/bin/true": agent.hcl:1 is about the same program: make one block of both, with an allow block for each argument list`
+	want := `agent.hcl:2: program "/bin/true": agent.hcl:1 names the same program: merge both blocks, with an allow block for each argument list`
 	if len(errs) != 1 || errs[0].Error() != want {
 		t.Errorf("got %v, want %s", errs, want)
 	}
@@ -296,7 +296,7 @@ func TestLeftoversAreTold(t *testing.T) {
 	s := newSandbox(t, dir, "nobody")
 	line := []string{write(t, dir, "daemon", daemon+written+"exit $2"), note, "0"}
 	err := s.Run(t.Context(), Command{Line: line, TellLeftovers: true})
-	if err == nil || !strings.HasPrefix(err.Error(), "killed what it left running: sleep (run as ") {
+	if err == nil || !strings.HasPrefix(err.Error(), "killed the processes that it left running: sleep (run as ") {
 		t.Errorf("got %v", err)
 	}
 	if err := s.Run(t.Context(), Command{Line: line}); err != nil {

@@ -22,13 +22,13 @@ func inlineScript(content string) (request, error) {
 	switch {
 	case err != nil:
 		return request{}, fmt.Errorf(
-			"the first line names %s to run the script: %s on this director",
+			"the first line names the interpreter %s: %s on this director",
 			program,
 			plainError(err),
 		)
 	case !info.Mode().IsRegular() || info.Mode()&0o111 == 0:
 		return request{}, fmt.Errorf(
-			"the first line names %s to run the script, which is no program on this director",
+			"the first line names the interpreter %s, which is not an executable on this director",
 			program,
 		)
 	}
@@ -47,7 +47,7 @@ func sealedFile(content string) (*os.File, error) {
 		fd, err = unix.MemfdCreate("script", unix.MFD_CLOEXEC|unix.MFD_ALLOW_SEALING)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make room for the script: %w", err)
+		return nil, fmt.Errorf("create a file for the script: %w", err)
 	}
 	file := os.NewFile(uintptr(fd), "script")
 	if _, err = file.WriteString(content); err == nil {
@@ -59,7 +59,7 @@ func sealedFile(content string) (*os.File, error) {
 	}
 	if err != nil {
 		_ = file.Close()
-		return nil, fmt.Errorf("write down the script: %w", err)
+		return nil, fmt.Errorf("write the script: %w", err)
 	}
 	return file, nil
 }

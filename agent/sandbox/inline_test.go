@@ -27,8 +27,8 @@ func TestInlineScripts(t *testing.T) {
 		"is for awk":                        {"#!/usr/bin/awk -f\nBEGIN { print \"low\"; exit 4 }", "exit status 4: low"},
 		"cannot change itself":              {"#!/bin/sh\necho exit 0 >>$0 2>/dev/null && exit 1; exit 7", "exit status 7"},
 		"is of some length":                 {"#!/bin/sh\n#" + strings.Repeat("x", 60_000) + "\nexit 5", "exit status 5"},
-		"is run by what is not there":       {"#!/no/such/program\n", "the first line names /no/such/program to run the script: does not exist on this director"},
-		"is run by what is no program":      {"#!/etc/passwd\n", "the first line names /etc/passwd to run the script, which is no program on this director"},
+		"is run by what is not there":       {"#!/no/such/program\n", "the first line names the interpreter /no/such/program: does not exist on this director"},
+		"is run by what is no program":      {"#!/etc/passwd\n", "the first line names the interpreter /etc/passwd, which is not an executable on this director"},
 		"has only PATH":                     {"#!/bin/sh\ntr '\\0' ' ' </proc/$$/environ; exit 1", "exit status 1: PATH=/usr/sbin:/usr/bin:/sbin:/bin"},
 		"leaves nothing behind":             {"#!/bin/sh\nsetsid sleep 60 &\nexit 0", "passed"},
 	} {
@@ -44,7 +44,7 @@ func TestInlineScripts(t *testing.T) {
 func TestInlineScriptsNeedPermission(t *testing.T) {
 	const content = "#!/bin/sh\nexit 0\n"
 	allowed, forbidden := inlineSandbox(t), newSandbox(t, "/etc/lvs-agent/scripts", "nobody")
-	const why = "this agent runs no script whose text is in Terraform: set scripts { allow_inline = true } in its file, or put the script into /etc/lvs-agent/scripts and name it in command"
+	const why = "this agent does not allow inline scripts: set scripts { allow_inline = true } in agent.hcl, or put the script in /etc/lvs-agent/scripts and name it in command"
 	for name, tt := range map[string]struct {
 		sandbox       *Sandbox
 		content       string
@@ -53,7 +53,7 @@ func TestInlineScriptsNeedPermission(t *testing.T) {
 		"allowed":   {allowed, content, nil, nil},
 		"forbidden": {forbidden, content, spec.FieldErrors{{Pointer: "/content", Detail: why}}, spec.FieldErrors{{Pointer: "/content", Detail: why}}},
 		"allowed, and cannot run": {allowed, "#!/no/such/program\n", spec.FieldErrors{{Pointer: "/content",
-			Detail: "the first line names /no/such/program to run the script: does not exist on this director"}}, nil},
+			Detail: "the first line names the interpreter /no/such/program: does not exist on this director"}}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if diff := cmp.Diff(tt.check, tt.sandbox.Check(Command{Content: tt.content})); diff != "" {

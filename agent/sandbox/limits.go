@@ -157,7 +157,7 @@ func lowerLimit(pid int, limit rlimit) error {
 		err = unix.Prlimit(pid, limit.resource, &limit.Rlimit, nil)
 	}
 	if err != nil && err != unix.ESRCH && (err != unix.EPERM || pid == 0) {
-		return fmt.Errorf("limit what the program may take: %w", err)
+		return fmt.Errorf("set the program's resource limits: %w", err)
 	}
 	return nil
 }

@@ -21,10 +21,10 @@ func TestErrorNamesTheLimitThatAScriptExceeded(t *testing.T) {
 	few.Processes = 60
 	file := noteIn(t, dir)
 	for name, tt := range map[string]struct{ body, want string }{
-		"processor time":              {"while :; do :; done", "signal: CPU time limit exceeded (used more processor time than the 1s of scripts.cpu_time)"},
-		"processor time of its child": {"sh -c 'while :; do :; done'", "exit status 152: CPU time limit exceeded (used more processor time than the 1s of scripts.cpu_time)"},
+		"processor time":              {"while :; do :; done", "signal: CPU time limit exceeded (used more CPU time than the 1s of scripts.cpu_time)"},
+		"processor time of its child": {"sh -c 'while :; do :; done'", "exit status 152: CPU time limit exceeded (used more CPU time than the 1s of scripts.cpu_time)"},
 		"memory":                      {"head -c 200000000 /dev/zero | tail -n 1 >/dev/null", "exit status 1: tail: memory exhausted (scripts.memory allows 64 MiB)"},
-		"processes":                   {`i=0; while [ $i -lt 100 ]; do sleep 60 & i=$((i+1)); done`, "exit status 2: SCRIPT: 0: Cannot fork (scripts.processes allows 60 to all scripts together)"},
+		"processes":                   {`i=0; while [ $i -lt 100 ]; do sleep 60 & i=$((i+1)); done`, "exit status 2: SCRIPT: 0: Cannot fork (scripts.processes allows 60 for all scripts together)"},
 		"a file":                      {"exec dd if=/dev/zero of=" + file + " bs=1 count=1 seek=2000000000 2>/dev/null", "signal: file size limit exceeded (wrote a file of more than 1024 MiB)"},
 		"descriptors":                 {`[ "$(ulimit -n)" = 1024 ] || ulimit -n`, "passed"},
 		"a core file":                 {`[ "$(ulimit -c)" = 0 ]`, "passed"},

@@ -24,7 +24,7 @@ func (l Limits) remedy(exit *exec.ExitError, output string) string {
 	}
 	switch {
 	case ended(unix.SIGXCPU):
-		return fmt.Sprintf("used more processor time than the %s of scripts.cpu_time", l.CPUTime)
+		return fmt.Sprintf("used more CPU time than the %s of scripts.cpu_time", l.CPUTime)
 	case ended(unix.SIGXFSZ):
 		return fmt.Sprintf("wrote a file of more than %d MiB", maxFile>>20)
 	// In the other cases a system call fails, and only the program's output shows that.
@@ -32,7 +32,7 @@ func (l Limits) remedy(exit *exec.ExitError, output string) string {
 		"failed to allocate"):
 		return fmt.Sprintf("scripts.memory allows %d MiB", l.Memory>>20)
 	case contains(output, "cannot fork", "resource temporarily unavailable", "can't fork"):
-		return fmt.Sprintf("scripts.processes allows %d to all scripts together", l.Processes)
+		return fmt.Sprintf("scripts.processes allows %d for all scripts together", l.Processes)
 	}
 	return ""
 }
@@ -47,11 +47,11 @@ func contains(text string, words ...string) bool {
 func (s *Sandbox) remedy(r request, with rights, output string) string {
 	switch {
 	case contains(output, "read-only file system"):
-		return "the agent's service may not write there: name the folder as ReadWritePaths= in systemctl edit lvs-agent"
+		return "the agent's service cannot write there: add the directory to ReadWritePaths= with systemctl edit lvs-agent"
 	case contains(output, "address family not supported"):
-		return "the agent's service may not use such sockets: name them as RestrictAddressFamilies= in systemctl edit lvs-agent"
+		return "the agent's service cannot use this socket family: add it to RestrictAddressFamilies= with systemctl edit lvs-agent"
 	case contains(output, "no new privileges"):
-		return "sudo gains nothing there: " + s.grantLine(r, `user = "NAME"`)
+		return "sudo cannot gain privileges there: " + s.grantLine(r, `user = "NAME"`)
 	case !contains(output, "permission denied", "operation not permitted", "you must be root"):
 		return ""
 	}
@@ -69,7 +69,7 @@ func (s *Sandbox) remedy(r request, with rights, output string) string {
 	}
 	const files = 1 << unix.CAP_DAC_OVERRIDE
 	if missing := files &^ permittedCapabilities(); missing != 0 {
-		return "with files root may do there what their owners let it: for more, " + widenService(missing)
+		return "root is subject to file permissions there: to override them, " + widenService(missing)
 	}
 	return ""
 }

@@ -40,7 +40,7 @@ func TestErrorNamesTheUserAndARemedy(t *testing.T) {
 	for body, want := range map[string]string{
 		"exit 1":                                   "exit status 1 " + as + ", without capabilities)",
 		"echo '/x: Permission denied'; exit 1":     "exit status 1: /x: Permission denied " + as + `, without capabilities; program "` + dir + `/script" { user = "NAME" } in agent.hcl grants that)`,
-		"echo '/x: Read-only file system'; exit 1": "exit status 1: /x: Read-only file system " + as + ", without capabilities; the agent's service may not write there: name the folder as ReadWritePaths= in systemctl edit lvs-agent)",
+		"echo '/x: Read-only file system'; exit 1": "exit status 1: /x: Read-only file system " + as + ", without capabilities; the agent's service cannot write there: add the directory to ReadWritePaths= with systemctl edit lvs-agent)",
 		"echo looking; exec sleep 60":              "context deadline exceeded: looking " + as + ", without capabilities)",
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -63,7 +63,7 @@ func TestRemedyGrantsWhatIsMissing(t *testing.T) {
 	const netAdmin = 1 << unix.CAP_NET_ADMIN
 	nobody, root := &account{name: "nobody", uid: 65534, gid: 65534}, &account{name: "root"}
 	s := New(Config{Grants: []Grant{{Program: "/etc/granted", Capabilities: []string{"net_raw"}, Place: "agent.hcl:3"}}})
-	missing := "with files root may do there what their owners let it: for more, "
+	missing := "root is subject to file permissions there: to override them, "
 	if permittedCapabilities().has(unix.CAP_DAC_OVERRIDE) {
 		missing = ""
 	} else {
@@ -81,7 +81,7 @@ func TestRemedyGrantsWhatIsMissing(t *testing.T) {
 		{rights{as: nobody}, Command{}, "haproxy(812): Operation not permitted\nhaproxy: no process found", `program "/x" { capabilities = ["kill"] } in agent.hcl grants that`},
 		{rights{as: nobody}, Command{}, "arping: socket: Operation not permitted", `program "/x" { capabilities = ["net_raw"] } in agent.hcl grants that`},
 		{rights{as: nobody}, Command{}, "ping: socket: Operation not permitted", "net.ipv4.ping_group_range has to include the group 65534"},
-		{rights{as: nobody}, Command{}, "sudo: The \"no new privileges\" flag is set", `sudo gains nothing there: program "/x" { user = "NAME" } in agent.hcl grants that`},
+		{rights{as: nobody}, Command{}, "sudo: The \"no new privileges\" flag is set", `sudo cannot gain privileges there: program "/x" { user = "NAME" } in agent.hcl grants that`},
 		{rights{as: nobody}, Command{Content: "#!/bin/sh"}, "/x: Permission denied", `program "FILE" { user = "NAME" } in agent.hcl grants that to a script in a file`},
 		{rights{as: root}, Command{}, "RTNETLINK answers: Operation not permitted", `program "/x" { capabilities = ["net_admin"] } in agent.hcl grants that`},
 		{rights{as: root, capabilities: netAdmin}, Command{}, "/x: Permission denied", missing},

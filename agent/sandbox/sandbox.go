@@ -94,7 +94,7 @@ func (s *Sandbox) Check(c Command) spec.FieldErrors {
 		ctx, cancel := context.WithTimeoutCause(
 			context.Background(),
 			checkTimeout,
-			errors.New("what runs scripts does not answer"),
+			errors.New("the program supervisor does not respond"),
 		)
 		defer cancel()
 		err = s.request(ctx, r, with)
@@ -120,7 +120,7 @@ func (s *Sandbox) Run(ctx context.Context, c Command) error {
 		return &StartError{reason: "there is no command"}
 	}
 	if ctx.Err() != nil {
-		return &StartError{reason: "its time was up before it could start"}
+		return &StartError{reason: "it timed out before it could start"}
 	}
 	r, with, err := s.admit(c)
 	if err != nil {
@@ -223,7 +223,7 @@ func (s *Sandbox) allowed(c Command) error {
 		return nil
 	}
 	return fmt.Errorf(
-		"this agent runs no script whose text is in Terraform: set scripts { allow_inline = true } in its file, or put the script into %s and name it in command",
+		"this agent does not allow inline scripts: set scripts { allow_inline = true } in agent.hcl, or put the script in %s and name it in command",
 		s.admission.directory,
 	)
 }
@@ -232,9 +232,9 @@ func (s *Sandbox) allowed(c Command) error {
 func (s *Sandbox) findAccount(name string) (*account, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	remedy := "name another"
+	remedy := "use another user"
 	if name == "" {
-		name, remedy = s.user, "name another as scripts.user in the agent's file"
+		name, remedy = s.user, "set scripts.user in agent.hcl to another user"
 	}
 	if found := s.accounts[name]; name == "" || found != nil {
 		return found, nil

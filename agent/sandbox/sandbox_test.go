@@ -117,9 +117,9 @@ func TestScriptResults(t *testing.T) {
 		"reads its input":             {[]string{write(t, dir, "read", "read x || echo nothing to read; exit 1")}, patience, "exit status 1: nothing to read"},
 		"takes arguments as given":    {[]string{write(t, dir, "args", `echo "$#:$1:$2"; exit 1`), "a b; exit 0", "$HOME"}, patience, "exit status 1: 2:a b; exit 0:$HOME"},
 		"names an interpreter":        {[]string{noInterpreter}, patience, noInterpreter + ": the interpreter in its first line does not exist on this director"},
-		"is not a program":            {[]string{noFormat}, patience, noFormat + " is neither a program of this machine nor a script: begin it with a line such as #!/bin/sh"},
-		"has Windows line ends":       {[]string{windows}, patience, "start " + windows + ": its first line ends as on Windows: write it with Unix line ends"},
-		"has a byte-order mark":       {[]string{marked}, patience, "start " + marked + ": it begins with a byte-order mark, which nobody sees: save it as UTF-8 without one"},
+		"is not a program":            {[]string{noFormat}, patience, noFormat + " is neither an executable for this host nor a script: begin it with a line such as #!/bin/sh"},
+		"has Windows line ends":       {[]string{windows}, patience, "start " + windows + ": its first line has a Windows line ending: save it with Unix line endings"},
+		"has a byte-order mark":       {[]string{marked}, patience, "start " + marked + ": it begins with an invisible byte-order mark: save it as UTF-8 without one"},
 		"is not there":                {[]string{filepath.Join(dir, "none")}, patience, filepath.Join(dir, "none") + ": does not exist on this director: put the program there"},
 		"is nothing":                  {nil, patience, "there is no command"},
 		"works in the root folder":    {[]string{write(t, dir, "pwd", "pwd; exit 1")}, patience, "exit status 1: /"},
@@ -244,7 +244,7 @@ func TestCheckReportsCommandsThatCannotStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	unreachable := write(t, closed, "good", "exit 0")
-	why := unreachable + " cannot be executed by nobody, as whom scripts run: see the modes of the folders above it"
+	why := unreachable + " cannot be executed by nobody, the user that runs scripts: check the modes of its parent directories"
 	if !maySwitchUser() {
 		why = "passed" // without root, the file belongs to the agent's own user
 	}
@@ -276,7 +276,7 @@ func TestScriptEndsWithItsContext(t *testing.T) {
 		t.Errorf("reason (-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff(
-		"its time was up before it could start",
+		"it timed out before it could start",
 		text(s.Run(ctx, Command{Line: []string{path}})),
 	); diff != "" {
 		t.Errorf("reason (-want +got):\n%s", diff)
@@ -293,7 +293,7 @@ func TestScriptThatOthersCanWriteDoesNotRun(t *testing.T) {
 	if err := os.Chmod(path, 0o777); err != nil {
 		t.Fatal(err)
 	}
-	want := fmt.Sprintf("%s can be changed by others (mode 0777): chmod go-w %s", path, path)
+	want := fmt.Sprintf("%s is writable by other users (mode 0777): chmod go-w %s", path, path)
 	if diff := cmp.Diff(want, runScript(t, s, patience, path)); diff != "" {
 		t.Errorf("reason (-want +got):\n%s", diff)
 	}

@@ -47,7 +47,7 @@ type supervisorProcess struct {
 // programs and returns.
 func Supervise(requests io.Reader, answers io.Writer) error {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("become the parent of what programs leave behind: %w", err)
+		return fmt.Errorf("become the subreaper of orphaned processes: %w", err)
 	}
 	// Signals are ignored, because a service manager may send them to all processes of the agent, and this one has to
 	// end after the agent. They are caught rather than set to SIG_IGN, which programs would inherit.
@@ -59,7 +59,7 @@ func Supervise(requests io.Reader, answers io.Writer) error {
 	// Programs run as the same user. Without this they could control this process by ptrace, or use its connection
 	// through /proc/PID/fd.
 	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
-		return fmt.Errorf("close this process to its programs: %w", err)
+		return fmt.Errorf("protect this process from its programs: %w", err)
 	}
 
 	unix.Umask(0o022) // the agent's umask protects secrets, but files of scripts are for others to read
@@ -94,7 +94,7 @@ func (s *supervisorProcess) serve(all context.Context, requests io.Reader, runni
 		if err := json.UnmarshalDecode(decoder, &r); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("read what the agent asks for: %w", err)
+			return fmt.Errorf("read the agent's request: %w", err)
 		}
 		mu.Lock()
 		end, known := ends[r.Run]
@@ -184,7 +184,7 @@ func (s *supervisorProcess) run(ctx context.Context, r request) response {
 	case unlimited != nil:
 		return response{Run: r.Run, Unstarted: unlimited.Error()}
 	case err != nil && ctx.Err() != nil:
-		return response{Run: r.Run, Unstarted: "it was ended", Line: out.line()}
+		return response{Run: r.Run, Unstarted: "it was terminated", Line: out.line()}
 	}
 	a := r.ended(err, &out)
 	a.Leftovers = leftovers

@@ -46,7 +46,7 @@ type supervisor struct {
 func startSupervisor(with rights) (*supervisor, error) {
 	stdin, requests, err := os.Pipe()
 	if err != nil {
-		return nil, fmt.Errorf("start what runs scripts: %w", err)
+		return nil, fmt.Errorf("start the program supervisor: %w", err)
 	}
 	defer func() { _ = stdin.Close() }()
 	cmd := exec.Command(self, SupervisorArgument)
@@ -63,11 +63,11 @@ func startSupervisor(with rights) (*supervisor, error) {
 		_ = requests.Close()
 		if errors.Is(err, unix.EACCES) && with.as != nil {
 			return nil, fmt.Errorf(
-				"%s, as whom scripts run, may not execute the agent's program: chmod 0755 it",
+				"%s, the user that runs scripts, cannot execute the agent's binary: chmod 0755 it",
 				with.as.name,
 			)
 		}
-		return nil, fmt.Errorf("start what runs scripts: %w", err)
+		return nil, fmt.Errorf("start the program supervisor: %w", err)
 	}
 	k := &supervisor{cmd: cmd, requests: requests, ended: make(chan struct{}), waiting: map[uint64]chan response{}}
 	go k.readResponses(answers)
@@ -97,9 +97,9 @@ func (s *supervisor) readResponses(answers io.Reader) {
 		_ = s.cmd.Process.Kill() // its responses cannot be understood
 	}
 	_ = s.cmd.Wait() // ProcessState has the same information
-	s.err = fmt.Errorf("what runs scripts has ended: %s", s.cmd.ProcessState)
+	s.err = fmt.Errorf("the program supervisor exited: %s", s.cmd.ProcessState)
 	if broken != nil {
-		s.err = fmt.Errorf("what runs scripts was ended: its answer: %w", broken)
+		s.err = fmt.Errorf("the program supervisor was terminated: its response: %w", broken)
 	}
 	close(s.ended)
 }
@@ -166,7 +166,7 @@ func (s *supervisor) send(r request) error {
 	}
 	if err != nil {
 		_ = s.cmd.Process.Kill()
-		return fmt.Errorf("ask what runs scripts: %w", err)
+		return fmt.Errorf("send a request to the program supervisor: %w", err)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ import (
 const skippedRevisions = 1 << 40
 
 // errNothingKept refuses a copy of a store in memory.
-var errNothingKept = errors.New("nothing is kept here that could be backed up")
+var errNothingKept = errors.New("there is no state to back up")
 
 // Backup writes a copy of the whole file, as it is now, for Restore. It holds the secrets of the state.
 func (s *Store) Backup(w io.Writer) error {
@@ -37,7 +37,7 @@ func (s *Store) Backup(w io.Writer) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("back %s up: %w", s.db.Path(), err)
+		return fmt.Errorf("back up %s: %w", s.db.Path(), err)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func RestoreAtMost(path, backup string, maxObjects int) (before string, err erro
 		}
 		objects, err := countObjects(fresh)
 		if damaged, ok := errors.AsType[*DamagedError](err); ok {
-			return fmt.Errorf("the backup is none: %s", damaged.Reason)
+			return fmt.Errorf("the file is not a valid backup: %s", damaged.Reason)
 		}
 		if err == nil && objects > maxObjects {
 			return fmt.Errorf("nothing was restored: %s has %d objects, more than %d: raise limits.objects in agent.hcl",
@@ -117,16 +117,16 @@ func replaceFile(path string, fill func(fresh string) error) (before string, err
 		return "", err
 	}
 	if err := giveToAgent(fresh); err != nil {
-		return "", fmt.Errorf("give the other state to the agent's user: %w", err)
+		return "", fmt.Errorf("change the owner of the restored state to the agent's user: %w", err)
 	}
 	if _, err := os.Lstat(path); err == nil {
 		before = unusedName(path + ".replaced-" + time.Now().UTC().Format("20060102T150405Z"))
 		if err := os.Link(path, before); err != nil {
-			return "", fmt.Errorf("keep what was there: %w", err)
+			return "", fmt.Errorf("keep the previous state: %w", err)
 		}
 	}
 	if err := os.Rename(fresh, path); err != nil {
-		return before, fmt.Errorf("put the other state in its place: %w", err)
+		return before, fmt.Errorf("install the restored state: %w", err)
 	}
 	return before, newfile.SyncFolder(filepath.Dir(path))
 }
@@ -189,7 +189,7 @@ func entries(tx *bbolt.Tx, bucket []byte) map[string][]byte {
 func (k carriedOver) writeTo(fresh string) error {
 	s, err := Open(fresh)
 	if damaged, ok := errors.AsType[*DamagedError](err); ok {
-		return fmt.Errorf("the backup is none: %s", damaged.Reason)
+		return fmt.Errorf("the file is not a valid backup: %s", damaged.Reason)
 	}
 	if err != nil {
 		return err

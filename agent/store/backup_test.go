@@ -52,7 +52,7 @@ func TestRestore_KeepsNewerLedgersAndNotifications(t *testing.T) {
 	if err := hooks.Change(waits(2), waits(1)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Restore(path, backup); err == nil || !strings.Contains(err.Error(), "is an lvs-agent running already?") {
+	if _, err := Restore(path, backup); err == nil || !strings.Contains(err.Error(), "is an lvs-agent already running?") {
 		t.Errorf("beside an agent that runs: %v", err)
 	}
 	events, err := s.ReserveEventRevisions()

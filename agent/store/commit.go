@@ -21,7 +21,7 @@ type DiskFullError struct {
 
 // Error says what to do.
 func (e *DiskFullError) Error() string {
-	return fmt.Sprintf("there is no room for %s: make some and try again (%v)", e.Path, e.Err)
+	return fmt.Sprintf("there is no room for %s: free disk space and try again (%v)", e.Path, e.Err)
 }
 
 // Unwrap returns what the system said.

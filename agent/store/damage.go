@@ -25,7 +25,7 @@ func (e *DamagedError) Error() string {
 	if e.Aside != "" {
 		what += " (it is kept as " + e.Aside + ")"
 	}
-	return fmt.Sprintf("%s: %s: put a backup back with lvs-agent restore --from BACKUP, or begin without any state with lvs-agent restore --empty", what, e.Reason)
+	return fmt.Sprintf("%s: %s: restore a backup with lvs-agent restore --from BACKUP, or start with an empty state with lvs-agent restore --empty", what, e.Reason)
 }
 
 // asideSuffix stands between the name of a file that was set aside and the time.

@@ -35,7 +35,7 @@ func (s *Store) SaveEventRevision(revision uint64) error {
 	}
 	err := s.change(func(w *writer) error { return w.putNumber(keyEvents, revision) })
 	if err != nil {
-		return fmt.Errorf("write down the revision of the last event: %w", err)
+		return fmt.Errorf("store the revision of the last event: %w", err)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func openFile(path string) (*bbolt.DB, error) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		if aside := lastSetAside(path); aside != "" {
-			return nil, &DamagedError{Path: path, Aside: aside, Reason: "it was set aside, and nothing has taken its place"}
+			return nil, &DamagedError{Path: path, Aside: aside, Reason: "it was moved aside and has not been replaced"}
 		}
 		if err := create(path, func(*bbolt.DB) error { return nil }); err != nil {
 			return nil, err
@@ -83,9 +83,9 @@ func (s *Store) makePrivate(path string) error {
 		return nil
 	}
 	if err := os.Chmod(path, 0o600); err != nil {
-		return fmt.Errorf("open %s: others can use it (mode %#o), and it holds secrets: chown it to the user that lvs-agent runs as, and chmod 600 it: %w", path, mode, err)
+		return fmt.Errorf("open %s: other users can access it (mode %#o), and it holds secrets: chown it to the user that lvs-agent runs as, and chmod 600 it: %w", path, mode, err)
 	}
-	s.warnings = append(s.warnings, fmt.Sprintf("others could use %s, which holds secrets: it was mode %#o, and is 0600 now: replace passwords and keys that they must not have", path, mode))
+	s.warnings = append(s.warnings, fmt.Sprintf("other users could access %s, which holds secrets: its mode was %#o and is now 0600: rotate any passwords and keys that they must not have", path, mode))
 	return nil
 }
 
@@ -98,13 +98,13 @@ func explained(path string, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, bolterrors.ErrTimeout):
-		return fmt.Errorf("open %s: another process holds it: is an lvs-agent running already?", path)
+		return fmt.Errorf("open %s: another process has locked it: is an lvs-agent already running?", path)
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("open %s: the folder %s does not exist: create it, or set state_dir", path, folder)
+		return fmt.Errorf("open %s: the directory %s does not exist: create it, or set state_dir", path, folder)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("open %s: permission denied: %s and what is in it must belong to the user that lvs-agent runs as", path, folder)
+		return fmt.Errorf("open %s: permission denied: %s and its contents must belong to the user that lvs-agent runs as", path, folder)
 	case errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("open %s: %s is on a read-only file system: mount it for writing, or set state_dir", path, folder)
+		return fmt.Errorf("open %s: %s is on a read-only file system: mount it read-write, or set state_dir", path, folder)
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return &DiskFullError{Path: path, Err: err}
 	case system:
@@ -119,7 +119,7 @@ func recoverFaults(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if recover() != nil {
-			err = errors.New("it is garbled or truncated")
+			err = errors.New("it is corrupt or truncated")
 		}
 	}()
 	return f()

@@ -84,13 +84,13 @@ func migrate(db *bbolt.DB, all []migration) error {
 		case err != nil:
 			return err
 		case version > newest:
-			return fmt.Errorf("it was written by a newer agent (layout %d, this one knows %d): run that agent, or put a backup of this one's back with lvs-agent restore", version, newest)
+			return fmt.Errorf("it was written by a newer agent (layout %d, this one supports %d): run that agent, or restore a backup from this version with lvs-agent restore", version, newest)
 		case version == 0:
 			return fmt.Errorf("it has no layout")
 		}
 		for ; version < newest; version++ {
 			if err := all[version-1](w); err != nil {
-				return fmt.Errorf("bring it from layout %d to %d: %w", version, version+1, err)
+				return fmt.Errorf("migrate it from layout %d to %d: %w", version, version+1, err)
 			}
 			if err := w.putNumber(keySchema, version+1); err != nil {
 				return err

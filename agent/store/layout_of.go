@@ -58,7 +58,7 @@ func layoutOfCopy(path string) (layout uint64, err error) {
 func memoryFile(data []byte) (*os.File, error) {
 	fd, err := unix.MemfdCreate("state", unix.MFD_CLOEXEC)
 	if err != nil {
-		return nil, fmt.Errorf("make a file in memory: %w", err)
+		return nil, fmt.Errorf("create a file in memory: %w", err)
 	}
 	f := os.NewFile(uintptr(fd), "state") // #nosec G115 -- a descriptor
 	if _, err := f.Write(data); err != nil {

@@ -21,7 +21,7 @@ func (s *Store) load(path string) error {
 		return fmt.Errorf("read %s: %w", path, err)
 	}
 	if err := s.db.View(s.read); err != nil {
-		return fmt.Errorf("read %s: %w: it was written by another version of lvs-agent: run that one, or put a backup back with lvs-agent restore", path, err)
+		return fmt.Errorf("read %s: %w: it was written by another version of lvs-agent: run that version, or restore a backup with lvs-agent restore", path, err)
 	}
 	return nil
 }
@@ -38,7 +38,7 @@ func (s *Store) verify(path string) error {
 		return explained(path, err)
 	}
 	if len(tree.metaPages()) < 2 {
-		s.warnings = append(s.warnings, fmt.Sprintf("one of the two heads of %s is damaged, and the other one counts: the change that was made last may be missing: look at terraform plan", path))
+		s.warnings = append(s.warnings, fmt.Sprintf("one of the two meta pages of %s is damaged, so the other one is used: the latest change may be missing: check terraform plan", path))
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func verify(tx *bbolt.Tx, tree *pages) error {
 	metas := tree.metaPages()
 	at := slices.IndexFunc(metas, func(m metaPage) bool { return m.transaction == uint64(tx.ID()) })
 	if at < 0 {
-		return fmt.Errorf("it has no head of transaction %d", tx.ID())
+		return fmt.Errorf("it has no meta page for transaction %d", tx.ID())
 	}
 	if err := tree.checkFreelist(metas[at]); err != nil {
 		return err
@@ -69,7 +69,7 @@ func verify(tx *bbolt.Tx, tree *pages) error {
 		if version, err := number(tx, keySchema); err == nil && version > SchemaVersion {
 			return nil // it may count in another way
 		}
-		return fmt.Errorf("its checksum is not that of its contents")
+		return fmt.Errorf("its checksum does not match its contents")
 	}
 	var first error
 	for err := range tx.Check() {

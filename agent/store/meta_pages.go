@@ -66,19 +66,19 @@ func (p *pages) checkFreelist(m metaPage) error {
 		return err
 	}
 	if flags := binary.NativeEndian.Uint16(page[8:]); flags != pageFreelist {
-		return fmt.Errorf("the list of free pages is of no known kind: %#x", flags)
+		return fmt.Errorf("the list of free pages has an unknown type: %#x", flags)
 	}
 	count, ids := uint64(binary.NativeEndian.Uint16(page[10:])), page[pageHeader:]
 	if count == longFreelist {
 		count, ids = binary.NativeEndian.Uint64(ids), ids[8:]
 	}
 	if count > uint64(len(ids)/8) {
-		return fmt.Errorf("the list of free pages has no room for the %d that it says it has", count)
+		return fmt.Errorf("the list of free pages is too short for its %d entries", count)
 	}
 	for last := uint64(1); count > 0; count-- { // the meta pages are 0 and 1
 		id := binary.NativeEndian.Uint64(ids)
 		if id <= last || id >= m.pages {
-			return fmt.Errorf("the list of free pages has page %d behind page %d, of %d pages", id, last, m.pages)
+			return fmt.Errorf("the list of free pages has page %d after page %d, of %d pages", id, last, m.pages)
 		}
 		last, ids = id, ids[8:]
 	}

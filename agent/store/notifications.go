@@ -41,7 +41,7 @@ func (n Notifications) Notifications() (map[spec.HookID][]spec.Notification, err
 		})
 	})
 	if err != nil {
-		return all, fmt.Errorf("read what hooks are still to be told: %w", err)
+		return all, fmt.Errorf("read pending hook notifications: %w", err)
 	}
 	return all, nil
 }
@@ -74,7 +74,7 @@ func (n Notifications) Change(keep, forget map[spec.HookID][]spec.Notification) 
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("write down what hooks are still to be told: %w", err)
+		return fmt.Errorf("store pending hook notifications: %w", err)
 	}
 	return nil
 }

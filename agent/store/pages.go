@@ -42,7 +42,7 @@ func (p *pages) walk(id uint64) error {
 func (p *pages) page(id uint64) ([]byte, error) {
 	page := p.data[int(id)*p.size:]
 	if got := binary.NativeEndian.Uint64(page); got != id {
-		return nil, fmt.Errorf("page %d says that it is page %d", id, got)
+		return nil, fmt.Errorf("page %d has the ID of page %d", id, got)
 	}
 	overflow := int(binary.NativeEndian.Uint32(page[12:]))
 	return page[:(1+overflow)*p.size], nil
@@ -70,7 +70,7 @@ func (p *pages) walkPage(page []byte) error {
 		}
 	}
 	if flags != pageBranch && flags != pageLeaf {
-		return fmt.Errorf("a page is of no known kind: %#x", flags)
+		return fmt.Errorf("a page has an unknown type: %#x", flags)
 	}
 	return nil
 }

@@ -264,7 +264,7 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 	}
 	if err = errors.Join(ruleErr, err); err != nil {
 		state.removeRetry = time.Now().Add(addressRetry)
-		c.warn("take virtual addresses and routes away", err)
+		c.warn("remove virtual addresses and routes", err)
 		return false
 	}
 	state.addresses, state.routes = without(state.addresses, gone), without(state.routes, routes)
@@ -319,7 +319,7 @@ func (a *addressReconciler) evictStrays() {
 			c.evicted(evicted)
 		}
 		if err != nil {
-			c.warn("look for virtual addresses that should not be there", err)
+			c.warn("look for stray virtual addresses", err)
 			err = nil // report it once
 		}
 	}
@@ -401,7 +401,7 @@ func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, a
 		c.restored(prefixesOf(missing))
 	}
 	if err := a.routes.EnsureRoutes(w.routes); err != nil {
-		c.warn("put the virtual routes in place", err) // the next pass tries again
+		c.warn("add the virtual routes", err) // the next pass tries again
 	}
 	if err := a.rules.EnsureRules(w.rules); err != nil {
 		c.warn("add the virtual rules", err)

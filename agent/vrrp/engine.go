@@ -378,7 +378,7 @@ func (e *Engine) logWithoutRealtime() func(error) {
 	return func(err error) {
 		once.Do(func() {
 			e.Log.Info(
-				"adverts are sent and heard without real-time priority: a loaded machine may delay them",
+				"VRRP runs without real-time priority: high load may delay adverts",
 				"error",
 				err,
 			)
@@ -392,7 +392,7 @@ func (e *Engine) start(loop *machineLoop, receiver *receiver, reconciler *addres
 	defer e.mu.Unlock()
 	e.loop, e.receiver, e.reconciler = loop, receiver, reconciler
 	if err := e.claim(slices.Sorted(maps.Keys(e.instances))); err != nil {
-		e.Log.Warn("some virtual addresses may not be had", "error", err)
+		e.Log.Warn("cannot claim some virtual addresses", "error", err)
 	}
 	e.updateInstances()
 	if e.preparing {

@@ -713,7 +713,7 @@ func TestEngine_19_AnotherVirtualRouterWithTheSameIDDoesNotTakeOver(t *testing.T
 	eventually(t, "an event tells of it", func() bool {
 		return slices.ContainsFunc(ours.events.of(spec.EventOdditySeen), func(e spec.Event) bool {
 			return e.Oddity.Oddity == "virtual_router_id" && e.Oddity.Source == "192.0.2.12" &&
-				strings.Contains(e.Reason, "give one of them an id")
+				strings.Contains(e.Reason, "give one of them an unused ID")
 		})
 	})
 

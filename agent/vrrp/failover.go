@@ -11,7 +11,7 @@ import (
 
 var (
 	// ErrNobodyTookOver says that no other router took over, and that the instance is active again.
-	ErrNobodyTookOver = errors.New("nobody took over")
+	ErrNobodyTookOver = errors.New("no router took over")
 	// ErrNotRunning says that there is no such instance, or that the engine does not run.
 	ErrNotRunning = errors.New("no such VRRP instance is running")
 )

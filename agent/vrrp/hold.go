@@ -40,7 +40,7 @@ func startupHoldReason(virtualServers []string, until time.Time) string {
 		on = strings.Join(virtualServers, ", ")
 	}
 	return fmt.Sprintf(
-		"waits for the first checks of %s, until %s at the latest",
+		"waiting for the first checks of %s, until %s at the latest",
 		on,
 		until.UTC().Format(time.RFC3339),
 	)

@@ -32,7 +32,7 @@ func TestStartupHold_PreemptsNobodyBeforeRealServersAreChecked(t *testing.T) {
 	if !d.is(spec.InstanceBackup)() || peer.status().BecameActive != 1 {
 		t.Errorf("it is %s, the peer %s", d.status().State, peer.status().State)
 	}
-	if got, want := d.status().Reason, "waits for the first checks of mail, web, until "; !strings.HasPrefix(
+	if got, want := d.status().Reason, "waiting for the first checks of mail, web, until "; !strings.HasPrefix(
 		got,
 		want,
 	) {

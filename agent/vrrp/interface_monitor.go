@@ -62,7 +62,7 @@ func (e *Engine) listenForAnnouncements(on interfaceFamily, index int) *announce
 	source, err := e.Network.Announcements(on.iface, index, on.family)
 	if err != nil {
 		e.Log.Warn(
-			"unable to hear announcements of addresses: a handover may cost requests",
+			"unable to receive address announcements: a handover may drop requests",
 			"interface",
 			on.iface,
 			"error",
@@ -99,7 +99,7 @@ func (e *Engine) addressFault(inst *instance) string {
 		is := e.monitoredInterfaces[p.on()]
 		mayBeDown := i >= len(inst.spec.VirtualAddresses) || inst.spec.TrackInterfaces[p.iface].Weight != 0
 		if is.fault != "" && p.iface != inst.spec.Interface && (is.missing || !mayBeDown) {
-			return fmt.Sprintf("%s: the address %s belongs there", is.fault, p.prefix)
+			return fmt.Sprintf("%s: the address %s is configured on it", is.fault, p.prefix)
 		}
 	}
 	return ""

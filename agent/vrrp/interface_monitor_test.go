@@ -61,7 +61,7 @@ func TestEngine_83_AddressOnAnotherInterfaceGoesWithTheRole(t *testing.T) {
 
 	d1.machine.SetFailure("eth2", "interface eth2 has no carrier")
 	eventually(t, "d1 is in fault", d1.is(spec.InstanceFault))
-	if diff := cmp.Diff("interface eth2 has no carrier: the address 198.51.100.1/26 belongs there", d1.status().Reason); diff != "" {
+	if diff := cmp.Diff("interface eth2 has no carrier: the address 198.51.100.1/26 is configured on it", d1.status().Reason); diff != "" {
 		t.Error(diff)
 	}
 	eventually(t, "d2 took over", func() bool { return d2.is(spec.InstanceActive)() && d2.has("eth2") && !d1.has("eth2") })

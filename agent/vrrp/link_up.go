@@ -41,7 +41,7 @@ func (e *Engine) linkUpHold(iface string, index int) error {
 		l.ended, l.stop = ctx.Done(), stop
 		go func() {
 			if err := e.Network.AwaitStation(ctx, iface, index); err != nil {
-				e.Log.Warn("nobody can tell whether the switch forwards yet", "interface", iface, "error", err)
+				e.Log.Warn("cannot detect whether the switch is forwarding yet", "interface", iface, "error", err)
 			}
 			stop()
 			e.Trigger()
@@ -52,7 +52,7 @@ func (e *Engine) linkUpHold(iface string, index int) error {
 		delete(e.links, iface)
 		return nil
 	default:
-		return fmt.Errorf("interface %s has just got its link, and hears no other station: the switch may not forward yet, "+
+		return fmt.Errorf("interface %s has just come up and receives no traffic from other hosts: the switch may not be forwarding yet, "+
 			"so it waits until %s at the latest", iface, l.until.UTC().Format(time.RFC3339))
 	}
 }

@@ -57,7 +57,7 @@ func (e *Engine) writeLog(entries <-chan logEntry, l *machineLoop) {
 // rivalryEnded tells once more that the instance is active.
 func (r *virtualRouter) rivalryEnded() logEntry {
 	e := r.stateChanged(spec.InstanceActive)
-	e.Time, e.Reason = time.Now().Round(0), "another router was active, too, and is no longer"
+	e.Time, e.Reason = time.Now().Round(0), "split brain ended: another router is no longer active"
 	return logEntry{events: []spec.Event{e}}
 }
 
@@ -128,7 +128,7 @@ func (e *Engine) reportLost(l *machineLoop) {
 		e.Publish(spec.Event{
 			Type:   spec.EventLost,
 			Kind:   spec.KindVRRPInstance,
-			Reason: fmt.Sprintf("%d events of VRRP instances came faster than they could be told", n),
+			Reason: fmt.Sprintf("%d VRRP events arrived faster than they could be reported", n),
 		})
 	}
 }

@@ -25,7 +25,7 @@ func TestLogQueue_ReportsEventsLostToAFullQueue(t *testing.T) {
 		{
 			Type:   spec.EventLost,
 			Kind:   spec.KindVRRPInstance,
-			Reason: "2 events of VRRP instances came faster than they could be told",
+			Reason: "2 VRRP events arrived faster than they could be reported",
 		},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -108,47 +108,47 @@ func (o Mismatch) remedy() string {
 func (o Mismatch) explain() (message, fix string) {
 	switch o {
 	case MismatchPseudoHeader:
-		return "another router has IPv4 checksums cover a pseudo-header, as keepalived does; it may drop ours, and then both are active",
-			`set checksum_compatibility = "rfc5798" as long as it takes part`
+		return "another router includes a pseudo-header in IPv4 checksums, as keepalived does; it may drop this director's adverts, and then both are active",
+			`set checksum_compatibility = "rfc5798" while that router is a member`
 	case MismatchVirtualRouterID:
 		return "another virtual router on this network has the same virtual_router_id for other addresses",
-			"give one of them an id that nobody uses there; until then its adverts are ignored, but with virtual_mac the lower priority yields, because both have one MAC; if the two are meant to be one virtual router, give both the same virtual_addresses"
+			"give one of them an unused ID; until then its adverts are ignored, but with virtual_mac the lower priority yields, because both have the same MAC; if the two should be one virtual router, give both the same virtual_addresses"
 	case MismatchAddresses:
-		return "another router has other virtual_addresses",
-			"give both the same; keepalived up to 2.3.2 drops adverts with another list, and then both are active"
+		return "another router has different virtual_addresses",
+			"use the same list on both; keepalived up to 2.3.2 drops adverts with a different list, and then both are active"
 	case MismatchInterval:
-		return "another router has another advertisement_interval",
-			"give both the same; in version 2 its adverts are dropped, and then both are active"
+		return "another router has a different advertisement_interval",
+			"use the same interval on both; in version 2 its adverts are dropped, and then both are active"
 	case MismatchTwoOwners:
-		return "another router has priority 255, too",
-			"only one can own the virtual addresses"
+		return "another router also has priority 255",
+			"only one router can own the virtual addresses"
 	case MismatchVersion:
-		return "another router speaks another version of VRRP; its adverts are dropped, and then both are active",
-			"set version to the same"
+		return "another router uses a different VRRP version; its adverts are dropped, and then both are active",
+			"use the same version on both"
 	case MismatchAuthentication:
-		return "another router has another auth_pass, or none; its adverts are dropped, and then both are active",
-			"give both the same"
+		return "another router has a different auth_pass, or none; its adverts are dropped, and then both are active",
+			"use the same auth_pass on both"
 	case MismatchTTL:
-		return "another router's adverts arrive with a lower TTL or hop limit than is taken, and are dropped, so that both may be active",
-			"have it send with 255 (keepalived: unicast_ttl 255), or, with unicast over routers, set unicast_minimum_ttl"
+		return "another router's adverts are dropped because their TTL or hop limit is too low, so both may be active",
+			"set its TTL to 255 (keepalived: unicast_ttl 255), or, for routed unicast, set unicast_minimum_ttl"
 	case MismatchDestination:
 		return "another router sends its adverts elsewhere, to the multicast group or to another address of this director; they are dropped, and both may be active",
-			"use multicast on both or unicast on both, and there name the unicast_address that this director has"
+			"use multicast on both or unicast on both, and configure that router with this director's unicast_address"
 	case MismatchOwnAddress:
 		return "adverts come from this director's own address, and are dropped",
-			"another machine has the address, too, and both may be active, or the network sends adverts back; give each director its own address"
+			"another host also has the address, and both may be active, or the network reflects adverts; give each director its own address"
 	case MismatchPeer:
-		return "a router that is no unicast peer sends adverts; they are dropped, and both may be active",
-			"make it a member, or name it in additional_unicast_peers, or stop it"
+		return "a router that is not a unicast peer sends adverts; they are dropped, and both may be active",
+			"make it a member, add it to additional_unicast_peers, or stop it"
 	case MismatchChecksum:
-		return "another router's adverts have a wrong checksum and are dropped, so that both may be active",
-			"with keepalived remove old_unicast_checksum; otherwise something on the way damages them"
+		return "another router's adverts have a wrong checksum and are dropped, so both may be active",
+			"with keepalived, remove old_unicast_checksum; otherwise the network is corrupting them"
 	case MismatchNoAddress:
-		return "another router's adverts carry no address and are dropped, so that both may be active",
-			"have them carry the same virtual_addresses (keepalived: virtual_ipaddress instead of virtual_ipaddress_excluded)"
+		return "another router's adverts carry no address and are dropped, so both may be active",
+			"configure the same virtual_addresses on that router (keepalived: virtual_ipaddress instead of virtual_ipaddress_excluded)"
 	case MismatchFirstAddress:
-		return "another router's adverts do not begin with a link-local address and are dropped, so that both may be active",
-			"put the link-local address first there, as in virtual_addresses"
+		return "another router's adverts do not begin with a link-local address and are dropped, so both may be active",
+			"put the link-local address first on that router, as in virtual_addresses"
 	case MismatchHMACMissing:
 		return "another router's adverts are not signed; enforce mode drops them, so both may be active",
 			"configure the same auth_hmac on that router; if it is not yours, find out who sends the adverts"

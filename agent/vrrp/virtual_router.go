@@ -385,7 +385,7 @@ func (r *virtualRouter) resumeAfterKill(now time.Duration) {
 	w := *r.desired.Load()
 	w.active = true
 	r.desired.Store(&w)
-	r.log().Info("goes on as active: its last advert is not too long ago", "ago", now-last)
+	r.log().Info("staying active: its last advert is recent enough", "ago", now-last)
 }
 
 // deadline is the machine's deadline. There is none while the machine would act on silence, but unread datagrams may
@@ -420,7 +420,7 @@ func (r *virtualRouter) restored(addresses []netip.Prefix) {
 	if r.publish != nil {
 		r.publish(addressesRestored(r.name(), addresses)...)
 	}
-	r.log().Warn("virtual addresses were missing, and are back", "addresses", addresses)
+	r.log().Warn("restored missing virtual addresses", "addresses", addresses)
 }
 
 func (r *virtualRouter) evicted(addresses []netip.Prefix) {
@@ -429,7 +429,7 @@ func (r *virtualRouter) evicted(addresses []netip.Prefix) {
 		r.publish(addressesEvicted(r.name(), addresses)...)
 	}
 	r.log().Warn(
-		"virtual addresses were on this director although it is not active, and were taken off",
+		"removed virtual addresses from this director, which is not active",
 		"addresses",
 		addresses,
 	)

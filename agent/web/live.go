@@ -66,7 +66,7 @@ func (l *Live) Handler(next http.Handler) http.Handler {
 		case l.lookers <- struct{}{}:
 			defer func() { <-l.lookers }()
 		default:
-			http.Error(w, fmt.Sprintf("%d pages are open already: close one", maxLookers), http.StatusServiceUnavailable)
+			http.Error(w, fmt.Sprintf("%d status pages are already open: close one", maxLookers), http.StatusServiceUnavailable)
 			return
 		}
 		l.serve(w, r)

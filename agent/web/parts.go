@@ -78,11 +78,11 @@ func addresses(c spec.Cluster) []address {
 		a.Holder, a.Sign = strings.Join(active, " and "), signOK
 		switch len(active) {
 		case 0:
-			a.Sign, a.Why = signBad, "no director that answers is active"
+			a.Sign, a.Why = signBad, "no reachable director is active"
 		case 1:
 			a.Why = why(c, name, active[0])
 		default:
-			a.Sign, a.Why = signBad, "they do not hear one another: lvs-agent doctor finds out why"
+			a.Sign, a.Why = signBad, "split brain: run lvs-agent doctor to find the cause"
 		}
 		all = append(all, a)
 	}
@@ -112,9 +112,9 @@ func why(c spec.Cluster, instance, holder string) string {
 		case d.Name == holder:
 			own = v.EffectivePriority
 		case v.Failover:
-			return d.Name + " handed over on request"
+			return d.Name + " was failed over manually"
 		case v.State == spec.InstanceFault:
-			return d.Name + " is in fault"
+			return d.Name + " is in the fault state"
 		case v.EffectivePriority > best:
 			best, rival = v.EffectivePriority, d.Name
 		}
@@ -126,11 +126,11 @@ func why(c spec.Cluster, instance, holder string) string {
 	}
 	switch {
 	case rival == "":
-		return "it is alone"
+		return "it is the only candidate"
 	case own > best:
 		return fmt.Sprintf("its priority, %d, is the highest", own)
 	case own < best:
-		return fmt.Sprintf("it was active before, and %s does not take over from one that works", rival)
+		return fmt.Sprintf("it was already active, and %s does not preempt it", rival)
 	}
 	return "it was active first"
 }
@@ -175,7 +175,7 @@ func problems(c spec.Cluster) []problem {
 		for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
 			v := d.Status.VRRPInstances[name]
 			if v.State == spec.InstanceFault {
-				l.add(signBad, d.Name, fmt.Sprintf("VRRP instance %s is in fault: %s", name, v.Reason))
+				l.add(signBad, d.Name, fmt.Sprintf("VRRP instance %s is in the fault state: %s", name, v.Reason))
 			}
 		}
 		for _, kind := range spec.ObjectKinds() {
@@ -191,7 +191,7 @@ func problems(c spec.Cluster) []problem {
 		}
 		for _, drift := range d.Status.Drift {
 			if drift.Repaired.IsZero() {
-				l.add(signWarn, d.Name, fmt.Sprintf("%s: %s is %s, and was to be %s: terraform plan shows it",
+				l.add(signWarn, d.Name, fmt.Sprintf("%s: %s is %s instead of %s: run terraform plan to see the drift",
 					object(drift), drift.Field, drift.Actual, drift.Want))
 			}
 		}

@@ -91,7 +91,7 @@ func (p *picture) part(name string, value any) { p.parts[name] = encode(value) }
 func encode(value any) string {
 	data, err := spec.Encode(value)
 	if err != nil {
-		panic(fmt.Sprintf("the page's data does not encode: %v", err)) // it holds only texts and numbers
+		panic(fmt.Sprintf("cannot encode the status page data: %v", err)) // it holds only texts and numbers
 	}
 	return string(data)
 }

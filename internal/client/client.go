@@ -1,7 +1,7 @@
 // Package client is a client of the HTTP API of lvs-agent. One Client talks to one director.
 //
-// It knows requests, retries and errors. It must not know Terraform, nor that there is more than one director: what a
-// failure of one means for the others is for its caller to decide.
+// It handles requests, retries and errors. It must not depend on Terraform or know about other directors: the caller
+// decides what the failure of one director means for the rest.
 package client
 
 import (
@@ -124,8 +124,8 @@ func cleanToken(token string) (string, error) {
 	}
 	token = strings.TrimSpace(token)
 	if strings.ContainsFunc(token, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) {
-		return "", errors.New("the token (token or LVS_TOKEN) has white space in it, and a token is one word: take the " +
-			"content of the file token, and not that of tokens, which the agent reads")
+		return "", errors.New("the token (token or LVS_TOKEN) contains white space, but a token is one word: use the contents of the file " +
+			"token, not of tokens, which the agent reads")
 	}
 	return token, nil
 }
@@ -199,7 +199,7 @@ func (c *Client) TellPartners(ctx context.Context, p spec.Partners) error {
 	if err != nil {
 		return fmt.Errorf("encode the partners: %w", err)
 	}
-	return c.call(ctx, "tell it where the other directors are",
+	return c.call(ctx, "send the endpoints of the other directors",
 		request{method: http.MethodPut, path: []string{"v1", "partners"}, body: body}, nil)
 }
 
@@ -359,7 +359,7 @@ func (c *Client) call(ctx context.Context, op string, r request, out any) error 
 	}
 	if len(answer) > maxAnswer {
 		return &Error{Director: c.name, Op: op, Problem: spec.Problem{
-			Detail: fmt.Sprintf("the answer is longer than %d MiB: is %s really lvs-agent?", maxAnswer>>20,
+			Detail: fmt.Sprintf("the response is longer than %d MiB: is %s really lvs-agent?", maxAnswer>>20,
 				c.endpoint)}}
 	}
 	if resp.StatusCode == http.StatusNotModified && r.header.Get("If-None-Match") != "" {

@@ -168,12 +168,12 @@ func TestErrorNamesDirectorOperationAndRemedy(t *testing.T) {
 	}{
 		"wrong token": {
 			answer(401, problemJSON, `{"title":"Unauthorized","detail":"the token is not known"}`),
-			"director d1: read virtual server web: it refused the token: set token (or LVS_TOKEN) to one of the " +
+			"director d1: read virtual server web: it rejected the token: set token (or LVS_TOKEN) to one of the " +
 				"agent's tokens, or use a client certificate (the token is not known)",
 		},
 		"read-only token": {
 			answer(403, problemJSON, `{"title":"Forbidden"}`),
-			"director d1: read virtual server web: the token may not do that: use one with the write scope",
+			"director d1: read virtual server web: the token is not permitted to do that: use one with the write scope",
 		},
 		"detail": {answer(409, problemJSON, `{"title":"Conflict","detail":"it has servers"}`), "director d1: " +
 			"read virtual server web: it has servers"},
@@ -181,23 +181,21 @@ func TestErrorNamesDirectorOperationAndRemedy(t *testing.T) {
 			"director d1: read virtual server web: port: too big"},
 		"title": {answer(500, problemJSON, `{"title":"Internal Server Error"}`), "director d1: read virtual " +
 			"server web: Internal Server Error"},
-		"bare": {answer(500, problemJSON, `{}`), "director d1: read virtual server web: it answered " +
-			"with status 500"},
-		"cut off": {answer(500, problemJSON, `{"title":`), "the answer (500 Internal Server Error) is cut " +
-			"off or garbled"},
-		"another's 404": {answer(404, "text/html", `<html>`), "the answer (404 Not Found) is not that of lvs-agent: " +
+		"bare":    {answer(500, problemJSON, `{}`), "director d1: read virtual server web: it responded with status 500"},
+		"cut off": {answer(500, problemJSON, `{"title":`), "the response (500 Internal Server Error) is truncated or malformed"},
+		"another's 404": {answer(404, "text/html", `<html>`), "the response (404 Not Found) is not from lvs-agent: " +
 			"is http://127.0.0.1:"},
-		"another's 200": {answer(200, "text/html", `<html>`), "the answer is not that of lvs-agent: is " +
+		"another's 200": {answer(200, "text/html", `<html>`), "the response is not from lvs-agent: is " +
 			"http://127.0.0.1:"},
-		"another's API": {answer(200, "application/json", `{"items":[]}`), "the answer is not that of lvs-agent: is " +
+		"another's API": {answer(200, "application/json", `{"items":[]}`), "the response is not from lvs-agent: is " +
 			"http://127.0.0.1:"},
-		"empty": {answer(200, "application/json", ``), "the answer is not that of lvs-agent"},
-		"redirect": {http.RedirectHandler("https://192.0.2.1/", http.StatusFound).ServeHTTP, "the answer (302 " +
-			"Found) is not that of lvs-agent"},
+		"empty": {answer(200, "application/json", ``), "the response is not from lvs-agent"},
+		"redirect": {http.RedirectHandler("https://192.0.2.1/", http.StatusFound).ServeHTTP, "the response (302 " +
+			"Found) is not from lvs-agent"},
 		"too long": {
 			// the client hangs up
 			func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, maxAnswer+2)) },
-			"the answer is longer than 64 MiB",
+			"the response is longer than 64 MiB",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -271,7 +269,7 @@ func TestKnownSnapshotIsNotSentAgain(t *testing.T) {
 func TestUnaskedNotModifiedIsAnError(t *testing.T) {
 	t.Parallel()
 	c := newClient(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotModified) })
-	if _, err := c.Snapshot(t.Context()); err == nil || !strings.Contains(err.Error(), "not that of lvs-agent") {
+	if _, err := c.Snapshot(t.Context()); err == nil || !strings.Contains(err.Error(), "not from lvs-agent") {
 		t.Errorf("error is %v", err)
 	}
 }
@@ -283,7 +281,7 @@ func TestAnswersOfAnotherServerAreRefused(t *testing.T) {
 	_, err2 := c.Status(t.Context())
 	for _, err := range []error{err, err2} {
 		// If it passed for a director's answer, it would mean that no object exists.
-		if err == nil || !strings.Contains(err.Error(), "not that of lvs-agent") {
+		if err == nil || !strings.Contains(err.Error(), "not from lvs-agent") {
 			t.Errorf("error is %v", err)
 		}
 	}
@@ -375,8 +373,8 @@ func TestSilentDirectorIsUnreachable(t *testing.T) {
 		want   string
 	}{
 		"refused":           {Config{Endpoint: gone}, "connection refused: is lvs-agent running there"},
-		"stalled":           {Config{Endpoint: stuck.URL, Timeout: 200 * time.Millisecond}, "did not answer in time"},
-		"no socket":         {Config{Endpoint: "unix://" + t.TempDir() + "/agent.sock"}, "no such socket"},
+		"stalled":           {Config{Endpoint: stuck.URL, Timeout: 200 * time.Millisecond}, "did not respond in time"},
+		"no socket":         {Config{Endpoint: "unix://" + t.TempDir() + "/agent.sock"}, "the socket does not exist"},
 		"unknown authority": {Config{Endpoint: secure.url}, "set ca_cert_file"},
 		"plain on TLS": {Config{Endpoint: strings.Replace(plain.URL, "http:", "https:", 1)},
 			"does not speak TLS"},
@@ -388,7 +386,7 @@ func TestSilentDirectorIsUnreachable(t *testing.T) {
 			test.config.Name = "d2"
 			_, err := dialed(t, test.config).Snapshot(t.Context())
 			if !IsUnreachable(err) ||
-				!strings.Contains(err.Error(), "director d2: read the snapshot: no answer from "+
+				!strings.Contains(err.Error(), "director d2: read the snapshot: no response from "+
 					test.config.Endpoint) ||
 				!strings.Contains(err.Error(), test.want) {
 				t.Errorf("error is %v,\nwant it to say %q", err, test.want)
@@ -400,14 +398,14 @@ func TestSilentDirectorIsUnreachable(t *testing.T) {
 func TestUnreachableDirectorIsNamedOnce(t *testing.T) {
 	t.Parallel()
 	for want, cause := range map[string]error{
-		"there is no way to it: is the machine up, and the address right?": &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.EHOSTUNREACH)},
+		"no route to the host: is it up, and is the address correct?": &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.EHOSTUNREACH)},
 		"broken pipe": syscall.EPIPE,
 	} {
 		err := &UnreachableError{
 			Director: "d2", Endpoint: "https://192.0.2.12:8443", Op: "read the status",
 			Err: &url.Error{Op: "Get", URL: "https://192.0.2.12:8443/v1/status", Err: cause},
 		}
-		if got := err.Reason(); got != "no answer from https://192.0.2.12:8443: "+want {
+		if got := err.Reason(); got != "no response from https://192.0.2.12:8443: "+want {
 			t.Errorf("it says %q", got)
 		}
 	}
@@ -476,7 +474,7 @@ func TestInvalidConfigIsRefused(t *testing.T) {
 	for want, config := range map[string]Config{
 		"director d1: \"\" does not begin": {Name: "d1"},
 		"there is no certificate in it":    {Endpoint: "https://d1", CACert: []byte("no PEM")},
-		"come together":                    {Endpoint: "https://d1", ClientCert: mine.pem},
+		"must be set together":             {Endpoint: "https://d1", ClientCert: mine.pem},
 		"a token is one word":              {Endpoint: "https://d1", Token: "terraform write sha256:00"},
 		"read the client certificate": {Endpoint: "https://d1", ClientCert: mine.pem,
 			ClientKey: certificate(t, "you").key},

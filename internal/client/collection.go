@@ -197,8 +197,8 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	if err == nil && o.DryRun && leftOut.Versioned() && object.Secrets == nil {
 		return nil, &Error{Director: c.client.name, Op: c.op(op, key),
 			Problem: spec.Problem{Status: http.StatusUnprocessableEntity,
-				Detail: "its agent is older than this provider, and would remove a secret that is not given: upgrade " +
-					"lvs-agent there, or give the secret"}}
+				Detail: "its agent is older than this provider and would remove an omitted secret: upgrade lvs-agent there, or set the " +
+					"secret"}}
 	}
 	return object, err
 }
@@ -217,7 +217,7 @@ func (c *Client) Delete(ctx context.Context, kind spec.Kind, key string, o Delet
 			return Collection[struct{}, struct{}]{c, info}.Delete(ctx, key, o)
 		}
 	}
-	return fmt.Errorf("delete %s %s: this version does not know that kind of object", kind, key)
+	return fmt.Errorf("delete %s %s: this version does not support that kind of object", kind, key)
 }
 
 // Destroy is Delete for a Terraform resource. It also returns why the director kept the object, or "".

@@ -31,10 +31,10 @@ func parseEndpoint(endpoint string) (*url.URL, error) {
 			endpoint)
 	}
 	if u.User != nil {
-		return nil, errors.New("an endpoint holds no user or password: use token or a client certificate")
+		return nil, errors.New("an endpoint cannot contain a user or password: use token or a client certificate")
 	}
 	if u.RawQuery != "" || u.Fragment != "" {
-		return nil, fmt.Errorf("%q has a query or a fragment: leave out all after the port", endpoint)
+		return nil, fmt.Errorf("%q has a query or a fragment: remove everything after the port", endpoint)
 	}
 	switch u.Scheme {
 	case "unix":
@@ -48,7 +48,7 @@ func parseEndpoint(endpoint string) (*url.URL, error) {
 		return nil, fmt.Errorf("%q does not begin with https://, http:// or unix://", endpoint)
 	}
 	if u.Hostname() == "" {
-		return nil, fmt.Errorf("%q names no host: write %s://192.0.2.11:8443", endpoint, u.Scheme)
+		return nil, fmt.Errorf("%q has no host: write %s://192.0.2.11:8443", endpoint, u.Scheme)
 	}
 	if u.Scheme == "http" && !isLoopback(u.Hostname()) {
 		return nil, fmt.Errorf("%q would send the token in the clear: http:// is for loopback only, use https://%s",
@@ -109,7 +109,7 @@ func tlsConfig(c Config) (*tls.Config, error) {
 		return config, nil
 	}
 	if len(c.ClientCert) == 0 || len(c.ClientKey) == 0 {
-		return nil, errors.New("a client certificate and its key come together: one of them is missing")
+		return nil, errors.New("a client certificate and its key must be set together: one of them is missing")
 	}
 	pair, err := pemfile.KeyPair(c.ClientCert, c.ClientKey)
 	if err != nil {

@@ -35,10 +35,9 @@ func (e *Error) Error() string {
 func (e *Error) Reason() string {
 	switch e.Problem.Status {
 	case http.StatusUnauthorized:
-		return "it refused the token: set token (or LVS_TOKEN) to one of the agent's tokens, or use a client " +
-			"certificate" + e.detail()
+		return "it rejected the token: set token (or LVS_TOKEN) to one of the agent's tokens, or use a client certificate" + e.detail()
 	case http.StatusForbidden:
-		return "the token may not do that: use one with the write scope" + e.detail()
+		return "the token is not permitted to do that: use one with the write scope" + e.detail()
 	}
 	switch p := e.Problem; {
 	case p.Detail != "":
@@ -48,7 +47,7 @@ func (e *Error) Reason() string {
 	case p.Title != "":
 		return p.Title
 	default:
-		return fmt.Sprintf("it answered with status %d", p.Status)
+		return fmt.Sprintf("it responded with status %d", p.Status)
 	}
 }
 
@@ -85,7 +84,7 @@ func (e *UnreachableError) Error() string {
 
 // Reason returns the reason and what to do about it, without the director and the operation.
 func (e *UnreachableError) Reason() string {
-	return fmt.Sprintf("no answer from %s: %s", e.Endpoint, diagnose(e.Err))
+	return fmt.Sprintf("no response from %s: %s", e.Endpoint, diagnose(e.Err))
 }
 
 // Unwrap returns the network error.
@@ -109,13 +108,13 @@ func (c *Client) answeredError(op string, resp *http.Response, answer []byte) er
 	e := &Error{Director: c.name, Op: op, Problem: spec.Problem{Status: resp.StatusCode, Title: resp.Status}}
 	media, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")) // an invalid type is not problem+json either
 	if media != "application/problem+json" {
-		e.Problem.Detail = fmt.Sprintf("the answer (%s) is not that of lvs-agent: is %s the right endpoint?",
+		e.Problem.Detail = fmt.Sprintf("the response (%s) is not from lvs-agent: is %s the right endpoint?",
 			resp.Status, c.endpoint)
 		return e
 	}
 	var p spec.Problem
 	if err := spec.DecodeAnswer(bytes.NewReader(answer), &p); err != nil {
-		e.Problem.Detail = fmt.Sprintf("the answer (%s) is cut off or garbled: %v", resp.Status, err)
+		e.Problem.Detail = fmt.Sprintf("the response (%s) is truncated or malformed: %v", resp.Status, err)
 		return e
 	}
 	p.Status = resp.StatusCode // the body may lack it
@@ -126,7 +125,7 @@ func (c *Client) answeredError(op string, resp *http.Response, answer []byte) er
 // unexpectedAnswer returns the error for a successful response that is not one of lvs-agent.
 func (c *Client) unexpectedAnswer(op string, status int, why error) error {
 	return &Error{Director: c.name, Op: op, Problem: spec.Problem{Status: status,
-		Detail: fmt.Sprintf("the answer is not that of lvs-agent: is %s the right endpoint? (%v)", c.endpoint, why)}}
+		Detail: fmt.Sprintf("the response is not from lvs-agent: is %s the right endpoint? (%v)", c.endpoint, why)}}
 }
 
 // diagnose describes a network error, and what to do about it.
@@ -137,8 +136,7 @@ func diagnose(err error) string {
 	var timeout net.Error
 	switch {
 	case errors.As(err, &unknown):
-		return "its certificate is signed by an authority that is not trusted here: set ca_cert_file to the CA " +
-			"of the agents"
+		return "its certificate is signed by an untrusted CA: set ca_cert_file to the CA of the agents"
 	case errors.As(err, &host):
 		return fmt.Sprintf("its certificate is for another name (%v): use that name in the endpoint, or a "+
 			"certificate that names it", host)
@@ -147,18 +145,17 @@ func diagnose(err error) string {
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return "it does not speak TLS: use http:// if it listens on loopback, or give the agent a certificate"
 	case isAlert(err):
-		return fmt.Sprintf("it broke off the TLS handshake (%v): does it want a client certificate "+
-			"(client_cert_file, client_key_file)?", errors.Unwrap(err))
+		return fmt.Sprintf("it aborted the TLS handshake (%v): does it require a client certificate (client_cert_file, client_key_file)?", errors.Unwrap(err))
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused: is lvs-agent running there, and on that port?"
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		return "there is no way to it: is the machine up, and the address right?"
+		return "no route to the host: is it up, and is the address correct?"
 	case errors.Is(err, fs.ErrNotExist):
-		return "there is no such socket: is lvs-agent running, and listening on it?"
+		return "the socket does not exist: is lvs-agent running, and listening on it?"
 	case errors.Is(err, fs.ErrPermission):
-		return "permission denied: the socket is its owner's only, run as the user of lvs-agent"
+		return "permission denied: only the socket's owner can use it, so run as the user of lvs-agent"
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout():
-		return "it did not answer in time: is the director up, and the port open in its firewall?"
+		return "it did not respond in time: is the director up, and is the port open in its firewall?"
 	}
 	if request, ok := errors.AsType[*url.Error](err); ok { // which repeats the endpoint
 		err = request.Err

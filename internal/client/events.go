@@ -23,7 +23,7 @@ const (
 	maxEvent = 1 << 20
 )
 
-var errSilence = errors.New("it has said nothing for " + maxSilence.String())
+var errSilence = errors.New("it has sent nothing for " + maxSilence.String())
 
 // Events returns the events of the director after a revision; spec.Status has the last one. The sequence ends with ctx,
 // when the caller stops, or when the director ends the stream: at its shutdown, and after an event of type
@@ -70,7 +70,7 @@ func (c *Client) readEvents(ctx context.Context, since uint64, alive func(), yie
 		return c.answeredError(op, answer, text)
 	}
 	if media := answer.Header.Get("Content-Type"); !strings.HasPrefix(media, "text/event-stream") {
-		return c.unexpectedAnswer(op, answer.StatusCode, errors.New("it is "+media+", and no stream of events"))
+		return c.unexpectedAnswer(op, answer.StatusCode, errors.New("it is "+media+", not an event stream"))
 	}
 	lines := bufio.NewScanner(answer.Body)
 	lines.Buffer(nil, maxEvent)

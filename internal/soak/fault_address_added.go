@@ -10,7 +10,7 @@ func addressAdded() fault {
 		name: "address-added", says: "somebody puts the virtual addresses on a director that does not have them",
 		hosts: directors(), part: "addresses",
 		effect: misleading, recovers: time.Second,
-		logs: []string{"virtual addresses were on this director although it is not active"},
+		logs: []string{"removed virtual addresses from this director, which is not active"},
 		begin: func(ctx context.Context, s *site, host string) error {
 			for _, r := range virtualRouters() {
 				// It fails where the director has the address, or eth0 is away.

@@ -9,7 +9,7 @@ func addressRemoved() fault {
 	return fault{
 		name: "address-removed", says: "somebody removes the virtual addresses of the director", hosts: directors(),
 		part:   "addresses",
-		effect: misleading, recovers: time.Second, logs: []string{"virtual addresses were missing, and are back"},
+		effect: misleading, recovers: time.Second, logs: []string{"restored missing virtual addresses"},
 		begin: func(ctx context.Context, s *site, host string) error {
 			for _, r := range virtualRouters() {
 				// It fails where the director does not have the address.

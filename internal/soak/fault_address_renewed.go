@@ -9,7 +9,7 @@ func addressRenewed() fault {
 	return fault{
 		name: "address-renewed", says: "somebody sets the virtual addresses with lifetimes without end, which a " +
 			"director that is not active gets anew", hosts: directors(), part: "addresses",
-		recovers: time.Second, logs: []string{"virtual addresses were on this director although it is not active"},
+		recovers: time.Second, logs: []string{"removed virtual addresses from this director, which is not active"},
 		begin: func(ctx context.Context, s *site, host string) error {
 			for _, r := range virtualRouters() {
 				// It fails for an IPv4 address that the director does not have.

@@ -17,14 +17,14 @@ import (
 // serve them, and routers spread connections over the directors (ECMP).
 type AnycastAddress struct {
 	Addresses           []netip.Addr     `json:"addresses" doc:"the addresses, IPv4 or IPv6, without prefix length"`
-	AdvertiseBy         AdvertiseBy      `json:"advertise_by" enum:"bgp,kernel_route,none" required:"false" default:"bgp" doc:"who tells routers: bgp, the agent itself; kernel_route, a routing daemon of this machine that redistributes kernel routes; none, where routers have static routes"`
-	Peers               []string         `json:"peers,omitempty" doc:"BGP peers that the addresses are announced to"`
-	Communities         []string         `json:"communities,omitempty" doc:"BGP communities that go with the announcement, such as 65000:100"`
-	OnFailure           AdvertiseFailure `json:"on_failure,omitempty" enum:"prepend,withdraw" required:"false" doc:"what a director does that cannot serve: prepend goes on announcing as a last resort, with a longer AS path; withdraw ends the announcement; default: prepend with bgp, otherwise withdraw"`
-	WithdrawDelay       Duration         `json:"withdraw_delay" required:"false" doc:"default 5s, at most 5m; how long an agent that stops goes on after it has withdrawn, so that routers have heard of it"`
-	TrackVirtualServers []string         `json:"track_virtual_servers,omitempty" doc:"virtual servers that have to be up; left out, one of those at the addresses is enough"`
-	TrackScripts        []string         `json:"track_scripts,omitempty" doc:"check scripts that have to pass"`
-	Notify              map[string]Hook  `json:"notify,omitempty" doc:"hooks that are told of each change of state, by a name of your own"`
+	AdvertiseBy         AdvertiseBy      `json:"advertise_by" enum:"bgp,kernel_route,none" required:"false" default:"bgp" doc:"how routers learn the addresses: bgp (from the agent), kernel_route (from a local routing daemon that redistributes kernel routes) or none (static routes)"`
+	Peers               []string         `json:"peers,omitempty" doc:"BGP peers that the addresses are advertised to"`
+	Communities         []string         `json:"communities,omitempty" doc:"BGP communities attached to the routes, such as 65000:100"`
+	OnFailure           AdvertiseFailure `json:"on_failure,omitempty" enum:"prepend,withdraw" required:"false" doc:"what a director does when it cannot serve: prepend keeps advertising as a last resort, with a longer AS path; withdraw withdraws the routes; default: prepend with bgp, otherwise withdraw"`
+	WithdrawDelay       Duration         `json:"withdraw_delay" required:"false" doc:"default 5s, at most 5m; how long a stopping agent keeps serving after it withdraws the routes, so that routers can converge"`
+	TrackVirtualServers []string         `json:"track_virtual_servers,omitempty" doc:"virtual servers that must be up; if omitted, at least one of those at the addresses must be up"`
+	TrackScripts        []string         `json:"track_scripts,omitempty" doc:"check scripts that must pass"`
+	Notify              map[string]Hook  `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
 }
 
 // AdvertiseBy says who tells routers of an address.
@@ -84,7 +84,7 @@ func (v *AnycastAddress) secrets() []secretField { return hookSecrets(v.Notify) 
 func (v *AnycastAddress) Validate() FieldErrors {
 	var errs FieldErrors
 	if len(v.Addresses) == 0 {
-		errs.add("/addresses", "an address is needed, such as 192.0.2.100")
+		errs.add("/addresses", "an address is required, such as 192.0.2.100")
 	}
 	for i, a := range v.Addresses {
 		at := fmt.Sprintf("/addresses/%d", i)
@@ -92,9 +92,9 @@ func (v *AnycastAddress) Validate() FieldErrors {
 		case problem != "":
 			errs.add(at, "%s", problem)
 		case a.IsLoopback(), a.IsLinkLocalUnicast():
-			errs.add(at, "%s is for one machine or network: routers cannot lead to it", a)
+			errs.add(at, "%s is local to one host or network, so routers cannot route to it", a)
 		case slices.Contains(v.Addresses[:i], a):
-			errs.add(at, "%s stands there twice: remove one", a)
+			errs.add(at, "%s is listed twice: remove one", a)
 		}
 	}
 	errs.oneOf("/advertise_by", string(v.AdvertiseBy), []string{string(AdvertiseByBGP), string(AdvertiseByKernelRoute), string(AdvertiseByNobody)})
@@ -119,7 +119,7 @@ func (v *AnycastAddress) validateAnnouncement(errs *FieldErrors) {
 	}
 	if v.AdvertiseBy == AdvertiseByBGP {
 		if len(v.Peers) == 0 {
-			errs.add("/peers", "a BGP peer is needed that the addresses are announced to; where a routing daemon or static routes do that, say so in advertise_by")
+			errs.add("/peers", "at least one BGP peer is required; if a routing daemon or static routes advertise the addresses, set advertise_by")
 		}
 		for i, community := range v.Communities {
 			if _, err := ParseCommunity(community); err != nil {
@@ -133,7 +133,7 @@ func (v *AnycastAddress) validateAnnouncement(errs *FieldErrors) {
 		given bool
 	}{{"peers", len(v.Peers) > 0}, {"communities", len(v.Communities) > 0}, {"on_failure", v.OnFailure == Prepend}} {
 		if field.given {
-			errs.add("/"+field.name, "it is for BGP that the agent speaks, and advertise_by is %q: remove one of them", v.AdvertiseBy)
+			errs.add("/"+field.name, "it applies only to the agent's own BGP, but advertise_by is %q: remove one of them", v.AdvertiseBy)
 		}
 	}
 }
@@ -144,7 +144,7 @@ func ParseCommunity(text string) (uint32, error) {
 	first, err := strconv.ParseUint(high, 10, 16)
 	second, err2 := strconv.ParseUint(low, 10, 16)
 	if !found || err != nil || err2 != nil {
-		return 0, fmt.Errorf("%q is no community: write two numbers of 0 to 65535, such as 65000:100", text)
+		return 0, fmt.Errorf("%q is not a BGP community: write two numbers from 0 to 65535, such as 65000:100", text)
 	}
 	return uint32(first<<16 | second), nil // #nosec G115 -- 16 bits each
 }
@@ -170,12 +170,12 @@ func (s AnycastState) Serves() bool { return s == AnycastAdvertised || s == Anyc
 
 // AnycastAddressState is the state of an address on a director.
 type AnycastAddressState struct {
-	State  AnycastState `json:"state" enum:"advertised,last_resort,withdrawn,no_peer," doc:"last_resort: it cannot serve, and routers use it when no other director is left; no_peer: no router hears the announcement; empty in the answer to a dry run of a new one"`
+	State  AnycastState `json:"state" enum:"advertised,last_resort,withdrawn,no_peer," doc:"last_resort: it cannot serve, and routers use it only if no other director is left; no_peer: no router receives the routes; empty in a dry run of a create"`
 	Reason string       `json:"reason,omitempty" doc:"why it is not advertised"`
 	// Failover: the director leaves the address to others on request.
 	Failover bool `json:"failover,omitzero" doc:"it is withdrawn on request, or about to be, and stays so until the failover is deleted or the agent restarts"`
 	// Waits is no trouble: after a start, a director first hears of health and of the others' connections.
-	Waits bool      `json:"waits,omitzero" doc:"it is about to be announced, and the reason says what the director waits for: a minute at most"`
+	Waits bool      `json:"waits,omitzero" doc:"it is about to be advertised, and reason shows what the director is waiting for, for at most a minute"`
 	Since time.Time `json:"since,omitzero" doc:"time of the last change of state"`
 	// Addresses are there for those who see no spec.
 	Addresses []netip.Addr `json:"addresses,omitempty" doc:"the addresses that are in this state"`

@@ -21,7 +21,7 @@ func (d Desired) FitAnycastAddress(name string, v AnycastAddress) Fit {
 		}
 	}
 	if internal != "" && external != "" && v.FailureAction() == Prepend {
-		fit.Conflicts.add("/on_failure", "%s is in the director's own autonomous system and %s in another one, and a last resort is announced to each in another way: use withdraw, or two anycast addresses", internal, external)
+		fit.Conflicts.add("/on_failure", "%s is an iBGP peer and %s is an eBGP peer, and a route of last resort is advertised differently to each: use withdraw, or two anycast addresses", internal, external)
 	}
 	for i, a := range v.Addresses {
 		if at := d.deafTo(v, a); at != "" {
@@ -60,7 +60,7 @@ func (d Desired) deafTo(v AnycastAddress, a netip.Addr) string {
 			return ""
 		}
 	}
-	return fmt.Sprintf("%s is %s, and routes are announced to peers of their own family: add a BGP peer with such an address", a, FamilyOf(a))
+	return fmt.Sprintf("%s is %s, and routes are advertised only to peers of the same address family: add a BGP peer of that family", a, FamilyOf(a))
 }
 
 // AnycastConflicts reports why an object cannot be beside the others because of an anycast address: it is one, or the
@@ -74,7 +74,7 @@ func (d Desired) AnycastConflicts(key string, v any) FieldErrors {
 		for _, name := range sortedNames(d.AnycastAddresses) {
 			for _, a := range d.AnycastAddresses[name].Addresses {
 				if v.has(a) {
-					errs.add("/virtual_addresses", "%s is anycast address %q, which all directors have at the same time: an address is one or the other", a, name)
+					errs.add("/virtual_addresses", "%s belongs to anycast address %q, which is active on all directors: an address cannot use both VRRP and anycast", a, name)
 				}
 			}
 		}
@@ -107,12 +107,12 @@ func (d Desired) anycastConflicts(errs *FieldErrors, name string, v AnycastAddre
 		at := fmt.Sprintf("/addresses/%d", i)
 		for _, other := range sortedNames(d.AnycastAddresses) {
 			if other != name && slices.Contains(d.AnycastAddresses[other].Addresses, a) {
-				errs.add(at, "%s is anycast address %q, too: an address is in one object only", a, other)
+				errs.add(at, "%s already belongs to anycast address %q: an address can be in only one object", a, other)
 			}
 		}
 		for _, instance := range sortedNames(d.VRRPInstances) {
 			if o := d.VRRPInstances[instance]; o.has(a) {
-				errs.add(at, "%s belongs to VRRP instance %q, which has it on one director at a time: an address is one or the other", a, instance)
+				errs.add(at, "%s belongs to VRRP instance %q, which is active on one director at a time: an address cannot use both VRRP and anycast", a, instance)
 			}
 		}
 		for _, service := range sortedNames(d.VirtualServers) {
@@ -151,32 +151,32 @@ func (d Desired) AnycastAt(a netip.Addr) string {
 }
 
 // A router may send the next packet of a connection through another director, which has to choose the same real server.
-const otherDirector = "another director may get the next packet of a connection to anycast address %q, "
+const otherDirector = "another director may receive the next packet of a connection to anycast address %q, "
 
 // disagreement reports what would have directors choose different real servers for one connection.
 func (v *VirtualServer) disagreement(anycast string) FieldErrors {
 	var errs FieldErrors
 	why := fmt.Sprintf(otherDirector, anycast)
 	if v.ForwardingMethod == NAT {
-		errs.add("/forwarding_method", "%sand could not translate the answers: use dr or tunnel instead of nat", why)
+		errs.add("/forwarding_method", "%sand could not translate the responses: use dr or tunnel instead of nat", why)
 	}
 	if !v.KeepsPlaces() {
-		errs.add("/scheduler", "%sand only scheduler mh with the flag mh-fallback chooses the same real server there: use them instead of %s", why, v.Scheduler)
+		errs.add("/scheduler", "%sand only scheduler mh with the flag mh-fallback selects the same real server there: use them instead of %s", why, v.Scheduler)
 	}
 	if v.Persistence != nil {
-		errs.add("/persistence", "%sand does not know which server a client was with: remove it; mh without mh-port keeps a client with its server", why)
+		errs.add("/persistence", "%sand does not know the client's real server: remove it; mh without mh-port keeps a client on its server", why)
 	}
 	if v.OnFailure == Remove {
-		errs.add("/on_failure", "%sand chooses another real server while this one is removed on one of them alone: use quiesce", why)
+		errs.add("/on_failure", "%sand selects a different real server if only one director has removed this one: use quiesce", why)
 	}
 	if v.SlowStart > 0 {
-		errs.add("/slow_start", "%sand chooses by weights, which would not grow at the same time: remove it", why)
+		errs.add("/slow_start", "%sand selects by weights, which would not ramp up at the same time: remove it", why)
 	}
 	if v.HealthCheck != nil && v.HealthCheck.Script != nil && v.HealthCheck.Script.DynamicWeight {
-		errs.add("/health_check/script/dynamic_weight", "%sand chooses by weights, which a script may say differently there: remove it", why)
+		errs.add("/health_check/script/dynamic_weight", "%sand selects by weights, which a script may report differently there: remove it", why)
 	}
 	if v.Follow != "" {
-		errs.add("/follow", "%swhether VRRP instance %q is active there or not: remove it", why, v.Follow)
+		errs.add("/follow", "%swhether or not VRRP instance %q is active there: remove it", why, v.Follow)
 	}
 	return errs
 }
@@ -186,16 +186,16 @@ func (v RealServer) disagreement(service *VirtualServer, anycast string) FieldEr
 	var errs FieldErrors
 	why := fmt.Sprintf(otherDirector, anycast)
 	if v.Method(service) == NAT && service.ForwardingMethod != NAT {
-		errs.add("/forwarding_method", "%sand could not translate the answers: use dr or tunnel instead of nat", why)
+		errs.add("/forwarding_method", "%sand could not translate the responses: use dr or tunnel instead of nat", why)
 	}
 	if v.OnFailure == Remove {
-		errs.add("/on_failure", "%sand chooses another real server while this one is removed on one of them alone: use quiesce", why)
+		errs.add("/on_failure", "%sand selects a different real server if only one director has removed this one: use quiesce", why)
 	}
 	if v.SlowStart != nil && *v.SlowStart > 0 {
-		errs.add("/slow_start", "%sand chooses by weights, which would not grow at the same time: remove it", why)
+		errs.add("/slow_start", "%sand selects by weights, which would not ramp up at the same time: remove it", why)
 	}
 	if v.UpperThreshold > 0 {
-		errs.add("/upper_threshold", "%sand counts connections of its own: remove it", why)
+		errs.add("/upper_threshold", "%sand counts its connections separately: remove it", why)
 	}
 	return errs
 }
@@ -208,13 +208,13 @@ func (v *IPVSSettings) disagreement(anycast string) FieldErrors {
 	}
 	why := fmt.Sprintf(otherDirector, anycast)
 	if s := v.Sysctls.ExpireNodestConn; s != nil && *s {
-		errs.add("/sysctls/expire_nodest_conn", "with it connections end while servers are put in order, as anycast address %q needs them: remove it", anycast)
+		errs.add("/sysctls/expire_nodest_conn", "it closes connections while the real servers are reordered, which anycast address %q requires: remove it", anycast)
 	}
 	if s := v.Sysctls.SloppyTCP; s != nil && !*s {
-		errs.add("/sysctls/sloppy_tcp", "%sand resets it without this: remove it, or say true", why)
+		errs.add("/sysctls/sloppy_tcp", "%sand resets the connection without this setting: remove it, or set it to true", why)
 	}
 	if s := v.Sysctls.ScheduleICMP; s != nil && !*s {
-		errs.add("/sysctls/schedule_icmp", "%sand the ICMP errors of path MTU discovery, which it drops without this: remove it, or say true", why)
+		errs.add("/sysctls/schedule_icmp", "%sand the ICMP errors of path MTU discovery, which it drops without this setting: remove it, or set it to true", why)
 	}
 	return errs
 }

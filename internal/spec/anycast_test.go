@@ -38,18 +38,18 @@ func TestValidateAnycastAddress(t *testing.T) {
 		change        func(*AnycastAddress)
 		pointer, want string
 	}{
-		"as it should be":   {func(*AnycastAddress) {}, "", ""},
-		"no address":        {func(v *AnycastAddress) { v.Addresses = nil }, "/addresses", "an address is needed"},
-		"link-local":        {func(v *AnycastAddress) { v.Addresses[0] = netip.MustParseAddr("fe80::1") }, "/addresses/0", "fe80::1 is for one machine"},
-		"the same twice":    {func(v *AnycastAddress) { v.Addresses = append(v.Addresses, v.Addresses[0]) }, "/addresses/1", "203.0.113.100 stands there twice"},
-		"no peer":           {func(v *AnycastAddress) { v.Peers = nil }, "/peers", "a BGP peer is needed"},
-		"static routes":     {func(v *AnycastAddress) { v.Peers, v.AdvertiseBy = nil, AdvertiseByNobody }, "", ""},
-		"peers of a daemon": {func(v *AnycastAddress) { v.AdvertiseBy = AdvertiseByKernelRoute }, "/peers", "it is for BGP that the agent speaks"},
-		"no community":      {func(v *AnycastAddress) { v.Communities = []string{"65536:1"} }, "/communities/0", `"65536:1" is no community`},
-		"unknown":           {func(v *AnycastAddress) { v.OnFailure = "remove" }, "/on_failure", `"remove" is not known`},
+		"as it should be":     {func(*AnycastAddress) {}, "", ""},
+		"no address":          {func(v *AnycastAddress) { v.Addresses = nil }, "/addresses", "an address is required"},
+		"link-local":          {func(v *AnycastAddress) { v.Addresses[0] = netip.MustParseAddr("fe80::1") }, "/addresses/0", "fe80::1 is local to one host"},
+		"the same twice":      {func(v *AnycastAddress) { v.Addresses = append(v.Addresses, v.Addresses[0]) }, "/addresses/1", "203.0.113.100 is listed twice"},
+		"no peer":             {func(v *AnycastAddress) { v.Peers = nil }, "/peers", "at least one BGP peer is required"},
+		"static routes":       {func(v *AnycastAddress) { v.Peers, v.AdvertiseBy = nil, AdvertiseByNobody }, "", ""},
+		"peers of a daemon":   {func(v *AnycastAddress) { v.AdvertiseBy = AdvertiseByKernelRoute }, "/peers", "it applies only to the agent's own BGP"},
+		"not a BGP community": {func(v *AnycastAddress) { v.Communities = []string{"65536:1"} }, "/communities/0", `"65536:1" is not a BGP community`},
+		"unknown":             {func(v *AnycastAddress) { v.OnFailure = "remove" }, "/on_failure", `"remove" is not supported`},
 		"a state of VRRP": {func(v *AnycastAddress) {
 			v.Notify = map[string]Hook{"a": {Command: []string{"/a"}, Style: HookEvent, Timeout: Duration(time.Second), States: []string{"backup"}}}
-		}, "/notify/a/states/0", `"backup" is not known`},
+		}, "/notify/a/states/0", `"backup" is not supported`},
 		"waits for too long": {func(v *AnycastAddress) { v.WithdrawDelay = Duration(time.Hour) }, "/withdraw_delay", "1h0m0s is out of range"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -67,19 +67,19 @@ func TestValidateBGPPeer(t *testing.T) {
 		pointer, want string
 	}{
 		"as it should be":           {func(*BGPPeer) {}, "", ""},
-		"AS 0":                      {func(v *BGPPeer) { v.RemoteAS = 0 }, "/remote_as", "0 is no number of an autonomous system"},
-		"an AS of 33 bits":          {func(v *BGPPeer) { v.LocalAS = 1 << 32 }, "/local_as", "4294967296 is no number"},
+		"AS 0":                      {func(v *BGPPeer) { v.RemoteAS = 0 }, "/remote_as", "0 is not a valid AS number"},
+		"an AS of 33 bits":          {func(v *BGPPeer) { v.LocalAS = 1 << 32 }, "/local_as", "4294967296 is not a valid AS number"},
 		"a hold time of 1 s":        {func(v *BGPPeer) { v.HoldTime = Duration(time.Second) }, "/hold_time", "1s is out of range"},
-		"a hold time of 3.5 s":      {func(v *BGPPeer) { v.HoldTime = Duration(3500 * time.Millisecond) }, "/hold_time", "3.5s is not a number of whole seconds"},
-		"graceful without BFD":      {func(v *BGPPeer) { v.GracefulRestart = Duration(time.Minute) }, "/graceful_restart", "without bfd the router would go on sending"},
+		"a hold time of 3.5 s":      {func(v *BGPPeer) { v.HoldTime = Duration(3500 * time.Millisecond) }, "/hold_time", "3.5s is not a whole number of seconds"},
+		"graceful without BFD":      {func(v *BGPPeer) { v.GracefulRestart = Duration(time.Minute) }, "/graceful_restart", "without bfd, the router would keep sending"},
 		"a password of 81 bytes":    {func(v *BGPPeer) { v.Password = Secret(strings.Repeat("a", 81)) }, "/password", "it has 81 bytes"},
 		"a zone":                    {func(v *BGPPeer) { v.Address = netip.MustParseAddr("fe80::1%eth0") }, "/address", `fe80::1%eth0 has a zone: remove it, and set interface to "eth0"`},
 		"a needless interface":      {func(v *BGPPeer) { v.Interface = "eth0" }, "/interface", "192.0.2.1 is not a link-local IPv6 address"},
 		"multihop of one hop":       {func(v *BGPPeer) { v.Multihop = 1 }, "/multihop", "1 is out of range"},
 		"multihop of 256 hops":      {func(v *BGPPeer) { v.Multihop = 256 }, "/multihop", "256 is out of range"},
 		"link-local and multihop":   {func(v *BGPPeer) { v.Address, v.Multihop = netip.MustParseAddr("fe80::1"), 2 }, "/multihop", "fe80::1 is link-local"},
-		"a source of another kind":  {func(v *BGPPeer) { v.SourceAddress = netip.MustParseAddr("2001:db8::1") }, "/source_address", "2001:db8::1 is not of the family"},
-		"an identifier of 16 bytes": {func(v *BGPPeer) { v.RouterID = netip.MustParseAddr("2001:db8::1") }, "/router_id", "2001:db8::1 is no BGP identifier"},
+		"a source of another kind":  {func(v *BGPPeer) { v.SourceAddress = netip.MustParseAddr("2001:db8::1") }, "/source_address", "2001:db8::1 is not in the address family"},
+		"an identifier of 16 bytes": {func(v *BGPPeer) { v.RouterID = netip.MustParseAddr("2001:db8::1") }, "/router_id", "2001:db8::1 is not a valid BGP identifier"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -98,16 +98,16 @@ func TestAnycastAddress_ExcludesWhatWouldHaveDirectorsDisagree(t *testing.T) {
 		pointer, want string // of the other object; "" is that it fits
 	}{
 		"a service as it should be": {Change{Value: hashed(func(*VirtualServer) {})}, "", ""},
-		"nat":                       {Change{Value: hashed(func(v *VirtualServer) { v.ForwardingMethod = NAT })}, "/forwarding_method", "another director may get the next packet"},
-		"another scheduler":         {Change{Value: hashed(func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "wlc", nil })}, "/scheduler", "another director may get the next packet"},
-		"mh without fallback":       {Change{Value: hashed(func(v *VirtualServer) { v.SchedulerFlags = nil })}, "/scheduler", "another director may get the next packet"},
-		"persistence":               {Change{Value: hashed(func(v *VirtualServer) { v.Persistence = &Persistence{} })}, "/persistence", "another director may get the next packet"},
-		"servers that are removed":  {Change{Value: hashed(func(v *VirtualServer) { v.OnFailure = Remove })}, "/on_failure", "another director may get the next packet"},
-		"a slow start":              {Change{Value: hashed(func(v *VirtualServer) { v.SlowStart = Duration(time.Minute) })}, "/slow_start", "another director may get the next packet"},
-		"a server with a threshold": {Change{Kind: KindRealServer, Key: "web/" + server.String(), Value: RealServer{Weight: 1, UpperThreshold: 9}}, "/upper_threshold", "another director may get the next packet"},
-		"a VRRP instance":           {Change{Kind: KindVRRPInstance, Key: "web", Value: VRRPInstance{VirtualAddresses: []netip.Prefix{netip.MustParsePrefix("203.0.113.100/24")}}}, "/virtual_addresses", `203.0.113.100 is anycast address "web"`},
-		"settings that reset":       {Change{Kind: KindIPVSSettings, Value: IPVSSettings{Sysctls: &IPVSSysctls{SloppyTCP: new(false)}}}, "/sysctls/sloppy_tcp", "another director may get the next packet"},
-		"settings that end":         {Change{Kind: KindIPVSSettings, Value: IPVSSettings{Sysctls: &IPVSSysctls{ExpireNodestConn: new(true)}}}, "/sysctls/expire_nodest_conn", "with it connections end"},
+		"nat":                       {Change{Value: hashed(func(v *VirtualServer) { v.ForwardingMethod = NAT })}, "/forwarding_method", "another director may receive the next packet"},
+		"another scheduler":         {Change{Value: hashed(func(v *VirtualServer) { v.Scheduler, v.SchedulerFlags = "wlc", nil })}, "/scheduler", "another director may receive the next packet"},
+		"mh without fallback":       {Change{Value: hashed(func(v *VirtualServer) { v.SchedulerFlags = nil })}, "/scheduler", "another director may receive the next packet"},
+		"persistence":               {Change{Value: hashed(func(v *VirtualServer) { v.Persistence = &Persistence{} })}, "/persistence", "another director may receive the next packet"},
+		"servers that are removed":  {Change{Value: hashed(func(v *VirtualServer) { v.OnFailure = Remove })}, "/on_failure", "another director may receive the next packet"},
+		"a slow start":              {Change{Value: hashed(func(v *VirtualServer) { v.SlowStart = Duration(time.Minute) })}, "/slow_start", "another director may receive the next packet"},
+		"a server with a threshold": {Change{Kind: KindRealServer, Key: "web/" + server.String(), Value: RealServer{Weight: 1, UpperThreshold: 9}}, "/upper_threshold", "another director may receive the next packet"},
+		"a VRRP instance":           {Change{Kind: KindVRRPInstance, Key: "web", Value: VRRPInstance{VirtualAddresses: []netip.Prefix{netip.MustParsePrefix("203.0.113.100/24")}}}, "/virtual_addresses", `203.0.113.100 belongs to anycast address "web"`},
+		"settings that reset":       {Change{Kind: KindIPVSSettings, Value: IPVSSettings{Sysctls: &IPVSSysctls{SloppyTCP: new(false)}}}, "/sysctls/sloppy_tcp", "another director may receive the next packet"},
+		"settings that end":         {Change{Kind: KindIPVSSettings, Value: IPVSSettings{Sysctls: &IPVSSysctls{ExpireNodestConn: new(true)}}}, "/sysctls/expire_nodest_conn", "it closes connections"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -144,9 +144,9 @@ func TestFitAnycastAddress_NeedsAPeerOfItsFamily(t *testing.T) {
 	t.Parallel()
 	d := Desired{BGPPeers: map[string]BGPPeer{"router": bgpPeer(func(*BGPPeer) {}), "inside": bgpPeer(func(v *BGPPeer) { v.LocalAS = v.RemoteAS })}}
 	six := anycast(func(v *AnycastAddress) { v.Addresses[0] = netip.MustParseAddr("2001:db8::100") })
-	begins(t, d.FitAnycastAddress("web", six).Conflicts, "/addresses/0", "2001:db8::100 is IPv6, and routes are announced to peers of their own family")
+	begins(t, d.FitAnycastAddress("web", six).Conflicts, "/addresses/0", "2001:db8::100 is IPv6, and routes are advertised only to peers of the same address family")
 	both := anycast(func(v *AnycastAddress) { v.Peers = []string{"inside", "router"} })
-	begins(t, d.FitAnycastAddress("web", both).Conflicts, "/on_failure", "inside is in the director's own autonomous system")
+	begins(t, d.FitAnycastAddress("web", both).Conflicts, "/on_failure", "inside is an iBGP peer")
 	other := anycast(func(v *AnycastAddress) { v.Peers = []string{"other"} })
 	begins(t, d.FitAnycastAddress("web", other).Unresolved, "/peers/0", `BGP peer "other" does not exist`)
 }

@@ -15,25 +15,25 @@ import (
 // BGPPeer is a router to which a director announces addresses (BGP, RFC 4271). The director calls it, and takes no routes
 // from it.
 type BGPPeer struct {
-	Address         netip.Addr `json:"address" doc:"address of the router; routes of its family are announced to it"`
-	Interface       string     `json:"interface,omitempty" required:"false" doc:"interface of the director on which a link-local IPv6 address is; only for such an address"`
+	Address         netip.Addr `json:"address" doc:"address of the router; routes of its family are advertised to it"`
+	Interface       string     `json:"interface,omitempty" required:"false" doc:"interface through which a link-local IPv6 address is reached; only for such an address"`
 	Multihop        int        `json:"multihop,omitzero" required:"false" minimum:"0" maximum:"255" doc:"maximum number of hops to a router on another network, 2 to 255; selects multihop BFD (RFC 5883) and sets the limit of ttl_security"`
 	TTLSecurity     bool       `json:"ttl_security,omitzero" required:"false" doc:"drop BGP packets from further away than the router (RFC 5082); the router must send with TTL 255"`
 	RemoteAS        int64      `json:"remote_as" minimum:"1" maximum:"4294967295" doc:"number of the router's autonomous system"`
 	LocalAS         int64      `json:"local_as" minimum:"1" maximum:"4294967295" doc:"number of the director's autonomous system"`
-	HoldTime        Duration   `json:"hold_time" required:"false" doc:"default 9s; after so long without a message the other side counts as gone; 3s to 18h12m15s in whole seconds"`
-	BFD             *BFD       `json:"bfd,omitzero" required:"false" doc:"notices within a moment that the way to the router is cut (RFC 5880)"`
-	GracefulRestart Duration   `json:"graceful_restart,omitzero" required:"false" doc:"how long the router keeps the routes of an agent that ends without a word, so that its successor can go on; 1s to 4095s in whole seconds; left out, not at all; needs bfd"`
-	Password        Secret     `json:"password,omitempty" required:"false" maxLength:"80" doc:"key that TCP segments are signed with (RFC 2385), at most 80 bytes; taken, and never answered"`
-	PasswordVersion int        `json:"password_version,omitzero" required:"false" minimum:"0" doc:"a number of your own that goes with password, and is answered"`
-	SourceAddress   netip.Addr `json:"source_address,omitzero" required:"false" doc:"address of the director that the session comes from; left out, the one on the way to the router"`
-	RouterID        netip.Addr `json:"router_id,omitzero" required:"false" doc:"BGP identifier of the director, written as an IPv4 address; left out, the address of its sessions"`
+	HoldTime        Duration   `json:"hold_time" required:"false" doc:"default 9s; the session goes down after this long without a message; 3s to 18h12m15s in whole seconds"`
+	BFD             *BFD       `json:"bfd,omitzero" required:"false" doc:"detects a failed path to the router quickly (RFC 5880)"`
+	GracefulRestart Duration   `json:"graceful_restart,omitzero" required:"false" doc:"how long the router keeps the routes of an agent that exits unexpectedly, so that its successor can resume; 1s to 4095s in whole seconds; disabled if omitted; requires bfd"`
+	Password        Secret     `json:"password,omitempty" required:"false" maxLength:"80" doc:"TCP MD5 signature key (RFC 2385), at most 80 bytes; write-only"`
+	PasswordVersion int        `json:"password_version,omitzero" required:"false" minimum:"0" doc:"version number that you choose for password; returned in responses"`
+	SourceAddress   netip.Addr `json:"source_address,omitzero" required:"false" doc:"source address of the session; defaults to that of the route to the router"`
+	RouterID        netip.Addr `json:"router_id,omitzero" required:"false" doc:"BGP identifier of the director, written as an IPv4 address; defaults to the address of its sessions"`
 }
 
 // BFD says how soon the way to a router counts as cut: after multiplier intervals without a packet.
 type BFD struct {
 	Interval   Duration `json:"interval" required:"false" doc:"default 300ms; time between two packets, 10ms to 10s"`
-	Multiplier int      `json:"multiplier" minimum:"2" maximum:"50" required:"false" default:"3" doc:"how many may be missed"`
+	Multiplier int      `json:"multiplier" minimum:"2" maximum:"50" required:"false" default:"3" doc:"number of missed packets after which the session is down"`
 }
 
 // Limits of a BGP peer.
@@ -120,21 +120,21 @@ func (v *BGPPeer) Validate() FieldErrors {
 	if v.GracefulRestart != 0 {
 		errs.seconds("/graceful_restart", v.GracefulRestart, time.Second, maxGracefulRestart)
 		if v.BFD == nil {
-			errs.add("/graceful_restart", "without bfd the router would go on sending to a director that is cut off, for its hold time and %s more: add bfd", v.GracefulRestart)
+			errs.add("/graceful_restart", "without bfd, the router would keep sending traffic to an unreachable director for its hold time plus %s: add bfd", v.GracefulRestart)
 		}
 	}
 	if n := len(v.Password); n > maxTCPKey {
-		errs.add("/password", "it has %d bytes, and TCP takes at most %d", n, maxTCPKey)
+		errs.add("/password", "it has %d bytes, and TCP allows at most %d", n, maxTCPKey)
 	}
 	if a := v.SourceAddress; a.IsValid() {
 		if problem := unicast(a); problem != "" {
 			errs.add("/source_address", "%s", problem)
 		} else if v.Address.IsValid() && a.Is4() != v.Address.Is4() {
-			errs.add("/source_address", "%s is not of the family of %s: use an address of that family", a, v.Address)
+			errs.add("/source_address", "%s is not in the address family of %s: use an address of that family", a, v.Address)
 		}
 	}
 	if id := v.RouterID; id.IsValid() && (!id.Is4() || id.IsUnspecified()) {
-		errs.add("/router_id", "%s is no BGP identifier: write a number as an IPv4 address, such as the director's own", id)
+		errs.add("/router_id", "%s is not a valid BGP identifier: use an IPv4 address, such as the director's own", id)
 	}
 	return errs
 }
@@ -163,7 +163,7 @@ func (v *BGPPeer) validatePath(errs *FieldErrors) {
 
 func (e *FieldErrors) autonomousSystem(pointer string, number int64) {
 	if number < 1 || number > maxAS {
-		e.add(pointer, "%d is no number of an autonomous system: use 1 to %d, for yourself 64512 to 65534 or 4200000000 to 4294967294", number, int64(maxAS))
+		e.add(pointer, "%d is not a valid AS number: use 1 to %d; the private ranges are 64512 to 65534 and 4200000000 to 4294967294", number, int64(maxAS))
 	}
 }
 
@@ -173,7 +173,7 @@ func (e *FieldErrors) seconds(pointer string, d Duration, least, most time.Durat
 	case d.Std() < least || d.Std() > most:
 		e.add(pointer, "%s is out of range: use %s to %s", d, least, most)
 	case d.Std()%time.Second != 0:
-		e.add(pointer, "%s is not a number of whole seconds: use %s", d, d.Std().Round(time.Second))
+		e.add(pointer, "%s is not a whole number of seconds: use %s", d, d.Std().Round(time.Second))
 	}
 }
 
@@ -186,10 +186,10 @@ func (d Desired) FitBGPPeer(name string, v BGPPeer) Fit {
 		switch {
 		case other == name:
 		case o.Router() == v.Router():
-			fit.Conflicts.add("/address", "%s is BGP peer %q already: a router is one peer", v.Router(), other)
+			fit.Conflicts.add("/address", "%s is already BGP peer %q: a router can be only one peer", v.Router(), other)
 		case d.BGPPeers[name].RouterID.IsValid(): // a new router ID reaches the peers one at a time
 		case v.RouterID.IsValid() && o.RouterID.IsValid() && v.RouterID != o.RouterID:
-			fit.Conflicts.add("/router_id", "it is %s for BGP peer %q: a director has one", o.RouterID, other)
+			fit.Conflicts.add("/router_id", "it is %s for BGP peer %q: a director has only one router ID", o.RouterID, other)
 		}
 	}
 	return fit
@@ -197,7 +197,7 @@ func (d Desired) FitBGPPeer(name string, v BGPPeer) Fit {
 
 // BGPPeerState is the state of a session.
 type BGPPeerState struct {
-	State   string    `json:"state" enum:"established,connecting,down," doc:"connecting: it is too early to say more; empty in the answer to a dry run of a new one"`
+	State   string    `json:"state" enum:"established,connecting,down," doc:"connecting: the outcome is not known yet; empty in a dry run of a create"`
 	Reason  string    `json:"reason,omitempty" doc:"why there is no session, or what is wrong with it, and what to do"`
 	Since   time.Time `json:"since,omitzero" doc:"time of the last change of state"`
 	BFDDown bool      `json:"bfd_down,omitzero" doc:"the BGP session is up, but its BFD session is not"`
@@ -227,7 +227,7 @@ func (d Desired) renameAdvertisedTo(peer, name string) (changes []Change) {
 
 func (d Desired) peerInUse(name string) error {
 	if users := d.Advertisers(name); len(users) > 0 {
-		return fmt.Errorf("anycast address %s is announced to BGP peer %q: take the peer out there first", strings.Join(users, ", "), name)
+		return fmt.Errorf("anycast address %s is advertised to BGP peer %q: remove the peer from the address first", strings.Join(users, ", "), name)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ const (
 type Certificate struct {
 	File   string    `json:"file" doc:"the PEM file on the director"`
 	Begins time.Time `json:"begins"`
-	Ends   time.Time `json:"ends" doc:"from when it is refused"`
+	Ends   time.Time `json:"ends" doc:"when it expires"`
 }
 
 // EndsSoon says that a certificate has ended or ends soon: "ends on 2027-03-31". Otherwise it returns "".
@@ -24,15 +24,15 @@ func EndsSoon(begins, ends, now time.Time) string {
 	day := ends.UTC().Format(time.DateOnly)
 	switch {
 	case !now.Before(ends):
-		return "ended on " + day
+		return "expired on " + day
 	case ends.Sub(now) <= min(certificateWarning, ends.Sub(begins)/certificateShare):
-		return "ends on " + day
+		return "expires on " + day
 	}
 	return ""
 }
 
 // RenewCertificate is the fix for an expiring certificate.
-const RenewCertificate = "renew it, with lvs-agent renew if lvs-agent init made it"
+const RenewCertificate = "renew it, with lvs-agent renew if lvs-agent init created it"
 
 // CertificateWarnings reports the certificates that have expired or expire soon.
 func CertificateWarnings(certificates []Certificate, now time.Time) (all Warnings) {
@@ -40,7 +40,7 @@ func CertificateWarnings(certificates []Certificate, now time.Time) (all Warning
 		if when := EndsSoon(c.Begins, c.Ends, now); when != "" {
 			all = append(all, Warning{
 				Code: WarningCertificateEnds, Object: Subject{Name: c.File}, Fix: RenewCertificate,
-				Message: fmt.Sprintf("the certificate %s %s, and clients refuse it from then on", c.File, when),
+				Message: fmt.Sprintf("the certificate %s %s, and clients reject it from then on", c.File, when),
 			})
 		}
 	}

@@ -18,10 +18,10 @@ func TestCertificate_HasAWarningInItsLastMonth(t *testing.T) {
 	}
 	for before, want := range map[time.Duration]string{
 		31 * 24 * time.Hour: "",
-		30 * 24 * time.Hour: "ends on 2027-03-31",
-		time.Second:         "ends on 2027-03-31",
-		0:                   "ended on 2027-03-31",
-		-time.Hour:          "ended on 2027-03-31",
+		30 * 24 * time.Hour: "expires on 2027-03-31",
+		time.Second:         "expires on 2027-03-31",
+		0:                   "expired on 2027-03-31",
+		-time.Hour:          "expired on 2027-03-31",
 	} {
 		if got := EndsSoon(ends.AddDate(-2, 0, 0), ends, ends.Add(-before)); got != want {
 			t.Errorf("%s before: %q, want %q", before, got, want)

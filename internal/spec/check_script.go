@@ -17,21 +17,21 @@ import (
 // CheckScript is a test on the director: a program that runs without a shell and passes with exit status 0, processes
 // that have to run, or a tracked file that passes unless it contains a nonzero number.
 type CheckScript struct {
-	Command []string `json:"command,omitempty" required:"false" minItems:"1" doc:"absolute path of the program inside the agent's scripts.directory, or of one that its file names, and its arguments; in those, ${address} and ${port} are the real server's that the script checks"`
-	Content string   `json:"content,omitempty" required:"false" maxLength:"65536" doc:"instead of a command: the text of the script, which begins with a line such as #!/bin/sh; only where the agent's file allows it (scripts.allow_inline)"`
+	Command []string `json:"command,omitempty" required:"false" minItems:"1" doc:"absolute path of a program in scripts.directory or named in agent.hcl, and its arguments, in which ${address} and ${port} stand for the real server being checked"`
+	Content string   `json:"content,omitempty" required:"false" maxLength:"65536" doc:"instead of a command: the text of the script, which begins with a line such as #!/bin/sh; only where agent.hcl allows it (scripts.allow_inline)"`
 	Processes
 	File     string   `json:"file,omitzero" required:"false" doc:"instead of a command: absolute path of a file that tracked_files in agent.hcl lists; fails while the file starts with a nonzero number, and passes otherwise or if it is missing"`
 	Interval Duration `json:"interval" required:"false" doc:"default 1s; time between two runs, from start to start; 10ms to 24h"`
-	Timeout  Duration `json:"timeout" required:"false" doc:"default: the interval; after this the program and all it started are killed and the run has failed; at most the interval"`
-	Rise     int      `json:"rise" minimum:"1" maximum:"255" required:"false" default:"1" doc:"passes in a row that turn failing into passing"`
-	Fall     int      `json:"fall" minimum:"1" maximum:"255" required:"false" default:"1" doc:"failures in a row that turn passing into failing"`
+	Timeout  Duration `json:"timeout" required:"false" doc:"default: the interval; after this time, the program and its child processes are killed and the run fails; at most the interval"`
+	Rise     int      `json:"rise" minimum:"1" maximum:"255" required:"false" default:"1" doc:"consecutive passes needed to change from failing to passing"`
+	Fall     int      `json:"fall" minimum:"1" maximum:"255" required:"false" default:"1" doc:"consecutive failures needed to change from passing to failing"`
 }
 
 // Processes says which processes have to run on a director, and how many. Without a Process nothing is looked for.
 type Processes struct {
-	Process   string   `json:"process,omitzero" required:"false" doc:"instead of a command: passes while a process of this name runs on the director, as ps -e shows it, or one that was started by this absolute path; its end is noticed at once, its start at the next interval"`
-	Arguments []string `json:"arguments,omitempty" required:"false" doc:"with process: only those count whose command line has these arguments, one after another"`
-	Quorum    int      `json:"quorum,omitzero" required:"false" minimum:"0" maximum:"10000" doc:"with process: how many have to run; 0 or left out is one"`
+	Process   string   `json:"process,omitzero" required:"false" doc:"instead of a command: passes while a process with this name (as ps -e shows it) or absolute path runs on the director; its exit is detected immediately, and its start at the next interval"`
+	Arguments []string `json:"arguments,omitempty" required:"false" doc:"with process: count only processes whose command line has these consecutive arguments"`
+	Quorum    int      `json:"quorum,omitzero" required:"false" minimum:"0" maximum:"10000" doc:"with process: how many must be running; 1 if 0 or omitted"`
 }
 
 // Needed returns how many have to run.
@@ -44,24 +44,24 @@ const maxProcesses = 10_000
 func (p Processes) validate(e *FieldErrors) {
 	if p.Process == "" {
 		if len(p.Arguments) > 0 {
-			e.add("/arguments", "arguments tell processes apart, and there is no process: name one, or put them into command")
+			e.add("/arguments", "arguments apply only to process: set process, or put them in command")
 		}
 		if p.Quorum != 0 {
-			e.add("/quorum", "a quorum counts processes, and there is no process: name one, or remove it")
+			e.add("/quorum", "a quorum applies only to process: set process, or remove the quorum")
 		}
 		return
 	}
 	switch name, argument, _ := strings.Cut(p.Process, " "); {
 	case strings.ContainsFunc(p.Process, unicode.IsControl) || strings.TrimSpace(p.Process) != p.Process:
-		e.add("/process", "%q is no name of a process: write it as ps -e shows it", p.Process)
+		e.add("/process", "%q is not a process name: write it as ps -e shows it", p.Process)
 	case strings.HasPrefix(argument, "-") || strings.HasPrefix(argument, "/"):
-		e.add("/process", "%q has arguments: write process = %q and put these into arguments", p.Process, name)
+		e.add("/process", "%q has arguments: write process = %q and put them in arguments", p.Process, name)
 	case strings.Contains(p.Process, "/") && (!path.IsAbs(p.Process) || path.Clean(p.Process) != p.Process || p.Process == "/"):
-		e.add("/process", "%q is neither a name nor an absolute path without '.', '..' and doubled slashes: write haproxy or /usr/sbin/haproxy", p.Process)
+		e.add("/process", "%q is neither a name nor an absolute path without '.', '..' or extra slashes: write haproxy or /usr/sbin/haproxy", p.Process)
 	}
 	for i, arg := range p.Arguments {
 		if strings.ContainsRune(arg, 0) {
-			e.add(fmt.Sprintf("/arguments/%d", i), "an argument cannot hold a NUL byte")
+			e.add(fmt.Sprintf("/arguments/%d", i), "an argument cannot contain a NUL byte")
 		}
 	}
 	e.within("/quorum", p.Quorum, 0, maxProcesses)
@@ -123,17 +123,17 @@ func (e *FieldErrors) content(at, text string) {
 	program, _ := Interpreter(text)
 	switch first, _, _ := strings.Cut(text, "\n"); {
 	case len(text) > maxContent:
-		e.add(at, "the script has %d bytes: use at most %d, or put it into the agent's scripts.directory", len(text), maxContent)
+		e.add(at, "the script has %d bytes: use at most %d, or put it in the agent's scripts.directory", len(text), maxContent)
 	case strings.HasPrefix(text, "\ufeff"):
-		e.add(at, "the script begins with a byte-order mark, which nobody sees: save it as UTF-8 without one")
+		e.add(at, "the script begins with an invisible byte-order mark: save it as UTF-8 without one")
 	case !strings.HasPrefix(text, "#!"):
-		e.add(at, "the first line does not say what runs the script: begin it with a line such as #!/bin/sh")
+		e.add(at, "the first line does not name an interpreter: begin the script with a line such as #!/bin/sh")
 	case strings.HasSuffix(first, "\r"):
-		e.add(at, "the first line ends as on Windows, and nothing of that name is there: write the script with Unix line ends")
+		e.add(at, "the first line has a Windows line ending, so its interpreter cannot be found: save the script with Unix line endings")
 	case !path.IsAbs(program):
-		e.add(at, "the first line names %q to run the script, which is not an absolute path: write #!/bin/sh or #!/usr/bin/env python3", program)
+		e.add(at, "the interpreter %q in the first line is not an absolute path: write #!/bin/sh or #!/usr/bin/env python3", program)
 	case strings.ContainsRune(text, 0):
-		e.add(at, "a script cannot hold a NUL byte")
+		e.add(at, "a script cannot contain a NUL byte")
 	}
 }
 
@@ -172,14 +172,14 @@ func (v *CheckScript) Validate() FieldErrors {
 	case v.Process != "" && len(v.Command) > 0:
 		errs.add("/process", "a check script has a process or a command, not both: remove one")
 	case v.Process != "" && v.Content != "":
-		errs.add("/process", "a check script has a process or a content, not both: remove one")
+		errs.add("/process", "a check script has a process or content, not both: remove one")
 	case v.Process != "":
 	case v.Content == "" && len(v.Command) == 0:
-		errs.add("/command", "a command is needed: a list of the program's absolute path and its arguments; or content, the text of a script; or process, the name of one that has to run; or file, the path of a tracked file")
+		errs.add("/command", "one of these is required: command (the program's absolute path and its arguments), content (the text of a script), process (the name of a process that must be running) or file (the path of a tracked file)")
 	case v.Content == "":
 		errs.command("/command", v.Command)
 	case len(v.Command) > 0:
-		errs.add("/content", "a check script has a command or a content, not both: remove one")
+		errs.add("/content", "a check script has a command or content, not both: remove one")
 	default:
 		errs.content("/content", v.Content)
 	}
@@ -187,7 +187,7 @@ func (v *CheckScript) Validate() FieldErrors {
 	errs.interval("/interval", v.Interval)
 	switch {
 	case v.Timeout <= 0:
-		errs.add("/timeout", "%s is no time to answer in: use more than 0s", v.Timeout)
+		errs.add("/timeout", "%s is not a valid timeout: use more than 0s", v.Timeout)
 	case v.Timeout > v.Interval:
 		errs.add("/timeout", "%s is longer than the interval of %s: use at most the interval", v.Timeout, v.Interval)
 	}

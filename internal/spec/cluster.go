@@ -11,17 +11,17 @@ const ReaderName = "lvs-agent-reader"
 
 // Cluster is what the directors of a cluster do, as one of them sees it.
 type Cluster struct {
-	Directors []ClusterDirector `json:"directors" doc:"first the one that answers, and then the others that it knows, by name"`
+	Directors []ClusterDirector `json:"directors" doc:"the responding director first, then the others that it knows, by name"`
 	// Serving is nil from an older agent.
 	Serving *Serving `json:"serving,omitzero" doc:"whether the services are served and redundant"`
 }
 
 // ClusterDirector is one director of a cluster.
 type ClusterDirector struct {
-	Name     string  `json:"name" doc:"what it calls itself, or, before it has answered, what Terraform or the agent's file calls it"`
-	Endpoint string  `json:"endpoint,omitempty" doc:"where it was asked; left out for the one that answers"`
-	Status   *Status `json:"status,omitzero" doc:"left out while it cannot be reached"`
-	Error    string  `json:"error,omitempty" doc:"why it cannot be reached, and how to mend that"`
+	Name     string  `json:"name" doc:"the name that it reports or, until it has responded, its name in Terraform or agent.hcl"`
+	Endpoint string  `json:"endpoint,omitempty" doc:"where it was queried; omitted for the responding director"`
+	Status   *Status `json:"status,omitzero" doc:"omitted while it cannot be reached"`
+	Error    string  `json:"error,omitempty" doc:"why it cannot be reached, and how to fix that"`
 	// Events are the latest, in their order, while somebody follows the cluster.
 	Events []Event `json:"-"`
 	// Snapshot is nil if it could not be read. Error says why.
@@ -39,7 +39,7 @@ const maxPartners = 64
 // Validate reports what is wrong with the names. Endpoints are for internal/client to judge.
 func (p Partners) Validate() (errs FieldErrors) {
 	if len(p) > maxPartners {
-		errs.add("", "there are %d partners: give %d at most", len(p), maxPartners)
+		errs.add("", "there are %d partners: use at most %d", len(p), maxPartners)
 	}
 	for _, name := range slices.Sorted(maps.Keys(p)) {
 		if bad := misnamed(name); bad != "" {

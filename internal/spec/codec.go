@@ -25,7 +25,7 @@ func Decode(data []byte, v any) error {
 	case found && pointer == "":
 		return FieldErrors{{Detail: "the body is null: send a JSON object"}}
 	case found:
-		return FieldErrors{{Pointer: string(pointer), Detail: "null is no value: leave it out"}}
+		return FieldErrors{{Pointer: string(pointer), Detail: "null is not allowed: omit the field"}}
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func CreationKey(kind Kind, key string) string { return string(kind) + " " + key
 // ValidateIdempotencyKey reports what is wrong with one; it may be empty.
 func ValidateIdempotencyKey(key string) error {
 	if len(key) > MaxIdempotencyKey || strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r > '~' }) {
-		return fmt.Errorf("it is longer than %d bytes, or has others than those of ASCII that can be seen: use a random one, such as a UUID", MaxIdempotencyKey)
+		return fmt.Errorf("it is longer than %d bytes or has characters other than visible ASCII: use a random key, such as a UUID", MaxIdempotencyKey)
 	}
 	return nil
 }

@@ -128,19 +128,19 @@ func (d Desired) FitVRRPInstance(name string, v VRRPInstance) Fit {
 	for _, other := range d.near(name, v) {
 		o := d.VRRPInstances[other]
 		if !inGroup && o.SyncGroup != v.SyncGroup && strings.EqualFold(o.SyncGroup, v.SyncGroup) {
-			fit.Conflicts.add("/sync_group", "VRRP instance %q is in %q, which differs in case alone: write both alike", other, o.SyncGroup)
+			fit.Conflicts.add("/sync_group", "VRRP instance %q is in %q, which differs only in case: use the same spelling for both", other, o.SyncGroup)
 		}
 		if o.Interface == v.Interface && o.VirtualRouterID == v.VirtualRouterID && o.Family() == v.Family() {
-			fit.Conflicts.add("/virtual_router_id", "%d is used for %s by VRRP instance %q on %s: use another id", v.VirtualRouterID, v.Family(), other, v.Interface)
+			fit.Conflicts.add("/virtual_router_id", "%d is used for %s by VRRP instance %q on %s: use another ID", v.VirtualRouterID, v.Family(), other, v.Interface)
 		}
 		for i, address := range v.VirtualAddresses {
 			if o.holds(v.InterfaceOf(address), address.Addr()) {
-				fit.Conflicts.add(fmt.Sprintf("/virtual_addresses/%d", i), "%s belongs to VRRP instance %q: an address is in one instance only", address.Addr(), other)
+				fit.Conflicts.add(fmt.Sprintf("/virtual_addresses/%d", i), "%s belongs to VRRP instance %q: an address can be in only one instance", address.Addr(), other)
 			}
 		}
 		for i, x := range v.ExcludedAddresses {
 			if o.holds(x.on(v.Interface), x.Address.Addr()) {
-				fit.Conflicts.add(fmt.Sprintf("/excluded_addresses/%d/address", i), "%s belongs to VRRP instance %q: an address is in one instance only", x.Address.Addr(), other)
+				fit.Conflicts.add(fmt.Sprintf("/excluded_addresses/%d/address", i), "%s belongs to VRRP instance %q: an address can be in only one instance", x.Address.Addr(), other)
 			}
 		}
 	}
@@ -148,7 +148,7 @@ func (d Desired) FitVRRPInstance(name string, v VRRPInstance) Fit {
 	if !v.AcceptMode && v.Priority != OwnerPriority {
 		for _, service := range slices.Sorted(maps.Keys(d.VirtualServers)) {
 			if at := d.VirtualServers[service].Address; at.IsValid() && v.has(at) {
-				fit.Conflicts.add("/accept_mode", "virtual server %q is at %s, where no connection would reach it: leave accept_mode true, as every director of services needs it", service, at)
+				fit.Conflicts.add("/accept_mode", "virtual server %q is at %s and would receive no connections: keep accept_mode true, which virtual servers require", service, at)
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func (d Desired) FitVRRPInstance(name string, v VRRPInstance) Fit {
 	for _, script := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 		refer(&fit, pointer("/track_scripts", script), "check script", d.CheckScripts, script)
 		if v := d.CheckScripts[script]; v.NeedsServer() {
-			fit.Conflicts.add(pointer("/track_scripts", script), "the command of check script %q names the real server that it checks (%s, %s), and an instance has none: track another script", script, serverAddress, serverPort)
+			fit.Conflicts.add(pointer("/track_scripts", script), "the command of check script %q refers to the real server that it checks (%s, %s), and an instance has no real server: track another script", script, serverAddress, serverPort)
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(v.TrackVirtualServers)) {
@@ -203,7 +203,7 @@ func (d Desired) FitVirtualServer(name string, v VirtualServer) Fit {
 			if v.FirewallMark != 0 {
 				at = "/firewall_mark"
 			}
-			fit.Conflicts.add(at, "%s is served by virtual server %q: a service has one owner", v.Endpoint(), other)
+			fit.Conflicts.add(at, "%s is served by virtual server %q: a service can have only one owner", v.Endpoint(), other)
 		}
 	}
 	fit.Conflicts = append(fit.Conflicts, d.portConflicts(name, &v)...)
@@ -213,12 +213,12 @@ func (d Desired) FitVirtualServer(name string, v VirtualServer) Fit {
 	for _, instance := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
 		o := d.VRRPInstances[instance]
 		if !o.AcceptMode && o.Priority != OwnerPriority && v.Address.IsValid() && o.has(v.Address) {
-			fit.Conflicts.add("/address", "%s belongs to VRRP instance %q, whose accept_mode is false: no connection would reach the service; use another address, or leave accept_mode true", v.Address, instance)
+			fit.Conflicts.add("/address", "%s belongs to VRRP instance %q, whose accept_mode is false, so no connection would reach the service: use another address, or set accept_mode to true", v.Address, instance)
 		}
 	}
 	for _, server := range d.ServersOf(name) {
 		for _, problem := range append(v.Admit(server.Address, d.RealServers[name][server.Address]), d.unsynced(v, server.Address.Addr())...) {
-			fit.Conflicts.add(PointerToServers+server.Address.String(), "real server %s would no longer fit: %s", server.Address, problem.Detail)
+			fit.Conflicts.add(PointerToServers+server.Address.String(), "real server %s would no longer be valid: %s", server.Address, problem.Detail)
 		}
 	}
 	if v.SorryServer != nil {
@@ -257,7 +257,7 @@ func (d Desired) FitCheckScript(name string, v CheckScript) Fit {
 	}
 	for _, instance := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
 		if _, tracks := d.VRRPInstances[instance].TrackScripts[name]; tracks {
-			fit.Conflicts.add("/command", "%s and %s are a real server's, and VRRP instance %q, which tracks the script, has none: write them out, or use a script of its own for the health check", serverAddress, serverPort, instance)
+			fit.Conflicts.add("/command", "%s and %s refer to a real server, and VRRP instance %q, which tracks the script, has none: use literal values, or a separate script for the health check", serverAddress, serverPort, instance)
 		}
 	}
 	return fit

@@ -45,16 +45,16 @@ func TestFitVRRPInstance(t *testing.T) {
 		}, Fit{}},
 		"same id on the interface": {"mail", func(v *VRRPInstance) {
 			v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix("192.0.2.101/24")}
-		}, Fit{Conflicts: one("/virtual_router_id", `51 is used for IPv4 by VRRP instance "web" on eth0: use another id`)}},
+		}, Fit{Conflicts: one("/virtual_router_id", `51 is used for IPv4 by VRRP instance "web" on eth0: use another ID`)}},
 		"12 same id in the other family": {"mail", func(v *VRRPInstance) {
 			v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix("fe80::51/64")}
 		}, Fit{}},
 		"same address": {"mail", func(v *VRRPInstance) {
 			v.VirtualRouterID = 52
 			v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix("192.0.2.101/24"), netip.MustParsePrefix("192.0.2.100/32")}
-		}, Fit{Conflicts: one("/virtual_addresses/1", `192.0.2.100 belongs to VRRP instance "web": an address is in one instance only`)}},
+		}, Fit{Conflicts: one("/virtual_addresses/1", `192.0.2.100 belongs to VRRP instance "web": an address can be in only one instance`)}},
 		"a service on an address that packets are refused for": {"web", func(v *VRRPInstance) { v.AcceptMode = false },
-			Fit{Conflicts: one("/accept_mode", `virtual server "web" is at 192.0.2.100, where no connection would reach it: leave accept_mode true, as every director of services needs it`)}},
+			Fit{Conflicts: one("/accept_mode", `virtual server "web" is at 192.0.2.100 and would receive no connections: keep accept_mode true, which virtual servers require`)}},
 		"the owner takes them in any case": {"web", func(v *VRRPInstance) { v.AcceptMode, v.Priority = false, OwnerPriority }, Fit{}},
 		"tracked script":                   {"web", func(v *VRRPInstance) { v.TrackScripts = map[string]Track{"gateway": {}} }, Fit{}},
 		"tracked scripts that are missing": {"web", func(v *VRRPInstance) {
@@ -65,7 +65,7 @@ func TestFitVRRPInstance(t *testing.T) {
 		}}},
 		"tracked script that names the server it checks": {"web", func(v *VRRPInstance) {
 			v.TrackScripts = map[string]Track{"server": {}}
-		}, Fit{Conflicts: one("/track_scripts/server", `the command of check script "server" names the real server that it checks (${address}, ${port}), and an instance has none: track another script`)}},
+		}, Fit{Conflicts: one("/track_scripts/server", `the command of check script "server" refers to the real server that it checks (${address}, ${port}), and an instance has no real server: track another script`)}},
 		"tracked virtual server": {"web", func(v *VRRPInstance) { v.TrackVirtualServers = map[string]Track{"web": {}} }, Fit{}},
 		"tracked virtual server that is missing": {"web", func(v *VRRPInstance) { v.TrackVirtualServers = map[string]Track{"dns": {}} },
 			Fit{Unresolved: one("/track_virtual_servers/dns", `virtual server "dns" does not exist on this director: create it first`)}},
@@ -77,7 +77,7 @@ func TestFitVRRPInstance(t *testing.T) {
 		}}},
 		"a name that differs in case alone": {"Web", func(v *VRRPInstance) {
 			v.VirtualRouterID, v.VirtualAddresses = 52, []netip.Prefix{netip.MustParsePrefix("192.0.2.101/24")}
-		}, Fit{Conflicts: one("/name", `VRRP instance "web" exists, and differs in case alone: use another name`)}},
+		}, Fit{Conflicts: one("/name", `VRRP instance "web" exists and differs only in case: use another name`)}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -100,7 +100,7 @@ func TestFitCheckScript_RefusesToNameAServerWhereThereIsNone(t *testing.T) {
 	v := d.VRRPInstances["web"]
 	v.TrackScripts = map[string]Track{"gateway": {}}
 	d.VRRPInstances["web"] = v
-	want := Fit{Conflicts: one("/command", `${address} and ${port} are a real server's, and VRRP instance "web", which tracks the script, has none: write them out, or use a script of its own for the health check`)}
+	want := Fit{Conflicts: one("/command", `${address} and ${port} refer to a real server, and VRRP instance "web", which tracks the script, has none: use literal values, or a separate script for the health check`)}
 	if diff := cmp.Diff(want, d.FitCheckScript("gateway", script)); diff != "" {
 		t.Errorf("an instance tracks it (-want +got):\n%s", diff)
 	}
@@ -117,9 +117,9 @@ func TestFit_NamesAreUniqueWithoutRegardToCase(t *testing.T) {
 	service.Port = 81
 	got := []Fit{d.FitVRRPInstance("mail", v), d.FitVirtualServer("WEB", service), d.FitCheckScript("GateWay", goodScript()), d.FitCheckScript("gateway", goodScript())}
 	want := []Fit{
-		{Conflicts: one("/sync_group", `VRRP instance "web" is in "VG_1", which differs in case alone: write both alike`)},
-		{Conflicts: one("/name", `virtual server "web" exists, and differs in case alone: use another name`)},
-		{Conflicts: one("/name", `check script "gateway" exists, and differs in case alone: use another name`)},
+		{Conflicts: one("/sync_group", `VRRP instance "web" is in "VG_1", which differs only in case: use the same spelling for both`)},
+		{Conflicts: one("/name", `virtual server "web" exists and differs only in case: use another name`)},
+		{Conflicts: one("/name", `check script "gateway" exists and differs only in case: use another name`)},
 		{},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -151,7 +151,7 @@ func TestFitVirtualServer_RefusesAnAddressWithoutAcceptMode(t *testing.T) {
 	v := d.VRRPInstances["web"]
 	v.AcceptMode = false
 	d.VRRPInstances["web"] = v
-	want := Fit{Conflicts: one("/address", `192.0.2.100 belongs to VRRP instance "web", whose accept_mode is false: no connection would reach the service; use another address, or leave accept_mode true`)}
+	want := Fit{Conflicts: one("/address", `192.0.2.100 belongs to VRRP instance "web", whose accept_mode is false, so no connection would reach the service: use another address, or set accept_mode to true`)}
 	if diff := cmp.Diff(want, d.FitVirtualServer("web", goodService())); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -168,14 +168,14 @@ func TestFitVirtualServer(t *testing.T) {
 		"on another port":       {"mail", func(v *VirtualServer) { v.Port = 25 }, Fit{}},
 		"over another protocol": {"dns", func(v *VirtualServer) { v.Protocol = UDP }, Fit{}},
 		"same address and port": {"other", func(*VirtualServer) {}, Fit{
-			Conflicts: one("/address", `tcp:192.0.2.100:80 is served by virtual server "web": a service has one owner`)}},
+			Conflicts: one("/address", `tcp:192.0.2.100:80 is served by virtual server "web": a service can have only one owner`)}},
 		"a port that its servers do not have": {"web", func(v *VirtualServer) { v.Port = 8080 }, Fit{Conflicts: FieldErrors{
-			{"/real_servers/192.0.2.21:80", `real server 192.0.2.21:80 would no longer fit: forwarding_method "dr" keeps the port: use 8080, the service's, or nat`},
-			{"/real_servers/192.0.2.22:80", `real server 192.0.2.22:80 would no longer fit: forwarding_method "dr" keeps the port: use 8080, the service's, or nat`},
+			{"/real_servers/192.0.2.21:80", `real server 192.0.2.21:80 would no longer be valid: forwarding_method "dr" keeps the port: use the service's port 8080, or nat`},
+			{"/real_servers/192.0.2.22:80", `real server 192.0.2.22:80 would no longer be valid: forwarding_method "dr" keeps the port: use the service's port 8080, or nat`},
 		}}},
 		"a port that its servers need not have": {"web", func(v *VirtualServer) { v.Port, v.ForwardingMethod = 8080, NAT }, Fit{}},
 		"a real server as sorry server": {"web", sorry("192.0.2.22:80", ""), Fit{Conflicts: one("/real_servers/192.0.2.22:80",
-			"real server 192.0.2.22:80 would no longer fit: 192.0.2.22:80 is the service's sorry server: it cannot be one of its real servers, too")}},
+			"real server 192.0.2.22:80 would no longer be valid: 192.0.2.22:80 is the service's sorry server: it cannot also be one of its real servers")}},
 		"script": {"web", func(v *VirtualServer) {
 			check := DefaultHealthCheck()
 			check.Script = &ScriptCheck{Name: "gateway"}
@@ -211,10 +211,10 @@ func TestFitRealServer(t *testing.T) {
 		want   Fit
 	}{
 		"good":                 {cluster(), "web/192.0.2.23:80", RealServer{}, Fit{}},
-		"another port":         {cluster(), "web/192.0.2.23:8080", RealServer{}, Fit{Conflicts: one("/port", `forwarding_method "dr" keeps the port: use 80, the service's, or nat`)}},
+		"another port":         {cluster(), "web/192.0.2.23:8080", RealServer{}, Fit{Conflicts: one("/port", `forwarding_method "dr" keeps the port: use the service's port 80, or nat`)}},
 		"another port, by NAT": {nat, "web/192.0.2.23:8080", RealServer{}, Fit{}},
 		"another family": {nat, "web/[2001:db8::1]:80", RealServer{}, Fit{Conflicts: one("/address",
-			"2001:db8::1 is not IPv4, as the service is: use a server of that family, or the forwarding method tunnel")}},
+			"2001:db8::1 is not IPv4 like the service: use a server of that family, or the forwarding method tunnel")}},
 		"script that is missing": {cluster(), "web/192.0.2.23:80", RealServer{HealthCheck: &HealthCheck{Script: &ScriptCheck{Name: "db"}}}, Fit{
 			Unresolved: one("/health_check/script/name", `check script "db" does not exist on this director: create it first`)}},
 		"service that is missing": {cluster(), "mail/192.0.2.23:80", RealServer{}, Fit{Unresolved: one("/virtual_server",

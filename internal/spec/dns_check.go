@@ -13,13 +13,13 @@ import (
 
 // DNSCheck asks the server a question, and looks at the code and the records of its answer.
 type DNSCheck struct {
-	Address         netip.Addr `json:"address,omitzero" required:"false" doc:"address to send to; left out, it is the server's own"`
-	Port            *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to send to; left out, it is the server's own"`
-	Protocol        Protocol   `json:"protocol" enum:"udp,tcp" required:"false" default:"udp" doc:"transport protocol of the question"`
-	Name            string     `json:"name" doc:"domain name that is asked for, such as www.example.com"`
-	Type            string     `json:"type" enum:"A,AAAA,CAA,CNAME,DNSKEY,DS,HTTPS,MX,NAPTR,NS,PTR,SOA,SRV,SVCB,TLSA,TXT" required:"false" default:"A" doc:"type of the records that are asked for"`
+	Address         netip.Addr `json:"address,omitzero" required:"false" doc:"destination address; defaults to the server's"`
+	Port            *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"destination port; defaults to the server's"`
+	Protocol        Protocol   `json:"protocol" enum:"udp,tcp" required:"false" default:"udp" doc:"transport protocol of the query"`
+	Name            string     `json:"name" doc:"domain name to query, such as www.example.com"`
+	Type            string     `json:"type" enum:"A,AAAA,CAA,CNAME,DNSKEY,DS,HTTPS,MX,NAPTR,NS,PTR,SOA,SRV,SVCB,TLSA,TXT" required:"false" default:"A" doc:"record type to query"`
 	ExpectedRcode   string     `json:"expected_rcode" enum:"NOERROR,FORMERR,SERVFAIL,NXDOMAIN,NOTIMP,REFUSED" required:"false" default:"NOERROR" doc:"response code that passes"`
-	ExpectedAnswers []string   `json:"expected_answers,omitempty" required:"false" doc:"data of records that must be among the answers, as in a zone file, such as 192.0.2.1 or 10 mail.example.com; left out, the code is enough"`
+	ExpectedAnswers []string   `json:"expected_answers,omitempty" required:"false" doc:"record data that the answer section must contain, as in a zone file, such as 192.0.2.1 or 10 mail.example.com; if omitted, only the response code is checked"`
 }
 
 // DNSTypes lists the types of records that a check may ask for.
@@ -54,14 +54,14 @@ func (v *DNSCheck) Validate() FieldErrors {
 	errs.oneOf("/protocol", string(v.Protocol), []string{string(UDP), string(TCP)})
 	switch _, isName := dns.IsDomainName(v.Name); {
 	case v.Name == "":
-		errs.add("/name", "a name to ask for is needed, such as www.example.com")
+		errs.add("/name", "a name to query is required, such as www.example.com")
 	case !isName || strings.ContainsFunc(v.Name, notInName):
-		errs.add("/name", "%q is not a domain name: write www.example.com, in ASCII, with at most 63 characters between two dots", v.Name)
+		errs.add("/name", "%q is not a domain name: write www.example.com, in ASCII, with at most 63 characters per label", v.Name)
 	}
 	errs.oneOf("/type", v.Type, DNSTypes())
 	errs.oneOf("/expected_rcode", v.ExpectedRcode, DNSRcodes())
 	if len(v.ExpectedAnswers) > 0 && v.ExpectedRcode != "NOERROR" {
-		errs.add("/expected_answers", "an answer with the code %s has no records to expect: remove them, or expect NOERROR", v.ExpectedRcode)
+		errs.add("/expected_answers", "a response with the code %s has no records: remove the expected records, or expect NOERROR", v.ExpectedRcode)
 	}
 	if len(v.ExpectedAnswers) > maxAnswers {
 		errs.add("/expected_answers", "%d records are expected: use at most %d", len(v.ExpectedAnswers), maxAnswers)
@@ -82,10 +82,10 @@ func notInName(r rune) bool { return r <= ' ' || r > '~' }
 // ParseDNSAnswer reads the data of a record of a type, as a zone file has it. The record belongs to the root.
 func ParseDNSAnswer(recordType, data string) (dns.RR, error) {
 	bad := func() error {
-		return fmt.Errorf("%q is not the data of a record of type %s: write it as in a zone file", data, recordType)
+		return fmt.Errorf("%q is not valid data for a record of type %s: write it as in a zone file", data, recordType)
 	}
 	if strings.TrimSpace(data) == "" {
-		return nil, errors.New("the text is empty: give the data of a record, as in a zone file")
+		return nil, errors.New("the text is empty: specify the record data, as in a zone file")
 	}
 	if len(data) > maxCheckText || strings.ContainsFunc(data, func(r rune) bool { return r < ' ' }) {
 		return nil, bad()

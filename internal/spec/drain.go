@@ -46,7 +46,7 @@ func (d Desired) Removing(service string) []ServerKey {
 func ValidateDrainTimeout(timeout Duration) FieldErrors {
 	var errs FieldErrors
 	if timeout < 0 || timeout > maxDrainTimeout {
-		errs.add("", "%s is out of range: use 0s, which removes at once, to %s", timeout, maxDrainTimeout)
+		errs.add("", "%s is out of range: use 0s (immediate removal) to %s", timeout, maxDrainTimeout)
 	}
 	return errs
 }

@@ -13,7 +13,7 @@ type FieldError struct {
 	// Pointer is the JSON pointer of the field (RFC 6901). For a value in the URL it has the name of the Terraform
 	// attribute: /name, /address, /port, /virtual_server. "" is the object as a whole.
 	Pointer string `json:"pointer" doc:"JSON pointer (RFC 6901) of the field that is wrong"`
-	Detail  string `json:"detail" doc:"what is wrong, and how to mend it"`
+	Detail  string `json:"detail" doc:"what is wrong, and how to fix it"`
 }
 
 // FieldErrors is everything wrong with a request. A nil FieldErrors is a valid request.

@@ -7,13 +7,13 @@ import "time"
 type Event struct {
 	// Revision numbers the events of a director, each one more than the one before. A restart goes on
 	// counting. It is not the revision of the desired state.
-	Revision uint64    `json:"revision" doc:"number of the event: one more than that of the event before, also across restarts"`
+	Revision uint64    `json:"revision" doc:"sequence number of the event, which increases by one, also across restarts"`
 	Time     time.Time `json:"time" doc:"when it happened"`
 	Type     EventType `json:"type" enum:"agent_started,spec_changed,state_changed,failover_begun,failover_ended,drain_begun,drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,oddity_seen,drift_noticed,drift_repaired,events_lost"`
-	Kind     Kind      `json:"kind,omitempty" doc:"of the object that it happened to"`
-	Name     string    `json:"name,omitempty" doc:"name of the object; of a real server that of its virtual server; of agent_started that of the director"`
+	Kind     Kind      `json:"kind,omitempty" doc:"kind of the affected object"`
+	Name     string    `json:"name,omitempty" doc:"name of the object; for a real server, that of its virtual server; for agent_started, that of the director"`
 	Server   string    `json:"server,omitempty" doc:"address:port of the real server"`
-	Reason   string    `json:"reason,omitempty" doc:"why, in words"`
+	Reason   string    `json:"reason,omitempty" doc:"human-readable reason"`
 
 	Spec   *ObjectChange `json:"spec,omitzero" doc:"spec_changed"`
 	State  *StateChange  `json:"state,omitzero" doc:"state_changed"`
@@ -73,15 +73,15 @@ const (
 // ObjectChange is a change of an object's spec.
 type ObjectChange struct {
 	Revision uint64 `json:"revision" doc:"of the desired state, as in the status"`
-	ETag     string `json:"etag,omitempty" doc:"of the new spec; left out when the object was deleted"`
+	ETag     string `json:"etag,omitempty" doc:"of the new spec; omitted when the object was deleted"`
 }
 
 // StateChange has the states before and after.
 type StateChange struct {
-	From              string `json:"from,omitempty" doc:"left out when nothing was known before"`
+	From              string `json:"from,omitempty" doc:"omitted when nothing was known before"`
 	To                string `json:"to" doc:"VRRP instance: initialize, backup, active, fault; virtual server: up, down; real server: healthy, unhealthy; check script: passing, failing; BGP peer: established, down; anycast address: advertised, last_resort, withdrawn, no_peer"`
 	EffectivePriority int    `json:"effective_priority,omitzero" doc:"of a VRRP instance"`
-	ActiveRouter      string `json:"active_router,omitempty" doc:"of a VRRP instance: primary address of the router that is active as far as this one knows"`
+	ActiveRouter      string `json:"active_router,omitempty" doc:"for a VRRP instance: primary address of the active router, as far as this director knows"`
 }
 
 // OddityEvent says how the adverts of another router do not match.
@@ -93,7 +93,7 @@ type OddityEvent struct {
 // DriftEvent is a Drift without its object, which the event names.
 type DriftEvent struct {
 	Field  string `json:"field"`
-	Actual string `json:"actual" doc:"what somebody else made of it"`
+	Actual string `json:"actual" doc:"the value that another program set"`
 	Want   string `json:"want"`
 }
 
@@ -112,5 +112,5 @@ func (e Event) Repaired() Drift {
 // EventsStatus says which events a director can still tell.
 type EventsStatus struct {
 	Revision  uint64 `json:"revision" doc:"of the last event; 0 before the first"`
-	Compacted uint64 `json:"compacted" doc:"events up to this revision are gone: /v1/events?since= with it reads all that are kept"`
+	Compacted uint64 `json:"compacted" doc:"events up to this revision are no longer available: pass it to /v1/events?since= to read all retained events"`
 }

@@ -37,7 +37,7 @@ func (e Event) describe() string {
 	case e.State != nil:
 		return e.State.describe()
 	case e.Drain != nil && e.Type == EventDrainBegun:
-		return string(e.Drain.Kind) + " begun"
+		return string(e.Drain.Kind) + " started"
 	case e.Drain != nil:
 		return string(e.Drain.Kind) + " ended"
 	case e.Oddity != nil:
@@ -45,9 +45,9 @@ func (e Event) describe() string {
 	case e.Drift != nil && e.Type == EventDriftRepaired:
 		return fmt.Sprintf("repaired: %s=%s was %s", e.Drift.Field, e.Drift.Want, e.Drift.Actual)
 	case e.Drift != nil:
-		return fmt.Sprintf("somebody else changed it: %s=%s, want %s", e.Drift.Field, e.Drift.Actual, e.Drift.Want)
+		return fmt.Sprintf("changed by another program: %s=%s, want %s", e.Drift.Field, e.Drift.Actual, e.Drift.Want)
 	case e.Type == EventFailoverBegun:
-		return "failover begun"
+		return "failover started"
 	case e.Type == EventFailoverEnded:
 		return "failover ended"
 	case e.Type == EventFailOpenBegun:

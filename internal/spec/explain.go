@@ -28,9 +28,9 @@ func explain(err error) FieldError {
 func explainSyntax(e *jsontext.SyntacticError) string {
 	switch {
 	case errors.Is(e.Err, jsontext.ErrDuplicateName):
-		return "the field is given twice: remove one"
+		return "the field appears twice: remove one"
 	case errors.Is(e.Err, io.ErrUnexpectedEOF):
-		return fmt.Sprintf("not valid JSON: the body ends at byte %d, in the middle", e.ByteOffset)
+		return fmt.Sprintf("not valid JSON: the body is truncated at byte %d", e.ByteOffset)
 	}
 	return fmt.Sprintf("not valid JSON at byte %d: %v", e.ByteOffset, e.Err)
 }
@@ -40,9 +40,9 @@ func explainValue(e *json.SemanticError) string {
 	case errors.Is(e.Err, json.ErrUnknownName):
 		return "unknown field: " + fieldHint(e.GoType, e.JSONPointer.LastToken())
 	case e.Err == nil, errors.Is(e.Err, strconv.ErrSyntax), e.JSONKind != '"' && readsText(e.GoType):
-		return fmt.Sprintf("%s is not right here: give %s", kindOf(e.JSONKind), wanted(e.GoType))
+		return fmt.Sprintf("%s is not allowed here: use %s", kindOf(e.JSONKind), wanted(e.GoType))
 	case errors.Is(e.Err, strconv.ErrRange):
-		return fmt.Sprintf("this number is out of range: give %s", wanted(e.GoType))
+		return fmt.Sprintf("this number is out of range: use %s", wanted(e.GoType))
 	}
 	switch e.GoType {
 	case reflect.TypeFor[netip.Addr]():

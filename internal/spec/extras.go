@@ -11,20 +11,20 @@ import (
 // on any interface.
 type ExcludedAddress struct {
 	Address   netip.Prefix `json:"address" doc:"address with prefix length, IPv4 or IPv6"`
-	Interface string       `json:"interface,omitempty" doc:"network interface that carries it; the instance's where it is left out"`
-	Label     string       `json:"label,omitempty" maxLength:"15" doc:"name that ip and ifconfig show with the address, such as eth0:1; IPv4 alone"`
+	Interface string       `json:"interface,omitempty" doc:"network interface for the address; defaults to the instance's"`
+	Label     string       `json:"label,omitempty" maxLength:"15" doc:"label that ip and ifconfig show for the address, such as eth0:1; IPv4 only"`
 }
 
 // VirtualRoute is a route that a director has while it is active.
 type VirtualRoute struct {
-	Destination netip.Prefix `json:"destination" doc:"network that it leads to; 0.0.0.0/0 or ::/0 is the default route"`
-	Via         netip.Addr   `json:"via,omitzero" doc:"next router; left out, the network is on the link"`
+	Destination netip.Prefix `json:"destination" doc:"destination network; 0.0.0.0/0 or ::/0 is the default route"`
+	Via         netip.Addr   `json:"via,omitzero" doc:"next hop; if omitted, the network is directly connected"`
 	OnLink      bool         `json:"onlink,omitzero" doc:"via is on the link, although no address of the interface is in its network"`
-	Type        RouteType    `json:"type,omitempty" enum:"blackhole,unreachable,prohibit,throw" required:"false" doc:"instead of a way: blackhole drops packets, unreachable and prohibit also tell the sender, throw goes on with the next routing table; left out, they are forwarded"`
+	Type        RouteType    `json:"type,omitempty" enum:"blackhole,unreachable,prohibit,throw" required:"false" doc:"instead of a next hop: blackhole drops packets, unreachable and prohibit also notify the sender, and throw continues with the next routing table; if omitted, packets are forwarded"`
 	Interface   string       `json:"interface,omitempty" doc:"network interface; defaults to the instance's, or to the one that via is on"`
 	Source      netip.Addr   `json:"source,omitzero" doc:"preferred source address, usually a virtual one"`
-	Metric      int          `json:"metric,omitempty" minimum:"0" maximum:"4294967295" doc:"lower ones are preferred; left out, the kernel's default"`
-	Table       int          `json:"table,omitempty" minimum:"0" maximum:"4294967295" doc:"routing table; left out, the main one"`
+	Metric      int          `json:"metric,omitempty" minimum:"0" maximum:"4294967295" doc:"lower metrics are preferred; defaults to the kernel's value"`
+	Table       int          `json:"table,omitempty" minimum:"0" maximum:"4294967295" doc:"routing table; defaults to the main table"`
 
 	// AnyInterface lets the kernel choose the interface if Via is not on Interface. Only Routes sets it.
 	AnyInterface bool `json:"-"`
@@ -64,7 +64,7 @@ func (v *VRRPInstance) validateExtras(errs *FieldErrors) {
 		if problem := virtualAddress(x.Address); problem != "" {
 			errs.add(at+"/address", "%s", problem)
 		} else if taken[x.Address.Addr()] {
-			errs.add(at+"/address", "%s stands twice among the instance's addresses: remove one", x.Address.Addr())
+			errs.add(at+"/address", "%s appears twice among the instance's addresses: remove one", x.Address.Addr())
 		}
 		taken[x.Address.Addr()] = true
 		errs.label(at+"/label", x.Label, x.Address.Addr())
@@ -75,7 +75,7 @@ func (v *VRRPInstance) validateExtras(errs *FieldErrors) {
 	}
 	for is4, n := range families {
 		if n > MaxAddresses {
-			errs.add("/excluded_addresses", "with the virtual addresses they are %d of IPv%d: at most %d belong to one instance; use another one for the rest",
+			errs.add("/excluded_addresses", "together with the virtual addresses, there are %d IPv%d addresses: an instance can have at most %d, so use another instance for the rest",
 				n, map[bool]int{true: 4, false: 6}[is4], MaxAddresses)
 		}
 	}
@@ -92,12 +92,12 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 		at := fmt.Sprintf("/virtual_routes/%d", i)
 		switch d := r.Destination; {
 		case !d.IsValid():
-			errs.add(at+"/destination", "a network is needed, such as 198.51.100.0/24")
+			errs.add(at+"/destination", "a network is required, such as 198.51.100.0/24")
 			continue
 		case d.Addr().Is4In6():
-			errs.add(at+"/destination", "%s is IPv4 inside IPv6: write it as IPv4", d)
+			errs.add(at+"/destination", "%s is an IPv4-mapped address: write it as IPv4", d)
 		case d != d.Masked():
-			errs.add(at+"/destination", "%s has bits behind its prefix length: write %s", d, d.Masked())
+			errs.add(at+"/destination", "%s has host bits set: write %s", d, d.Masked())
 		}
 		for name, a := range map[string]netip.Addr{"/via": r.Via, "/source": r.Source} {
 			if !a.IsValid() {
@@ -106,7 +106,7 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 			if problem := unicast(a); problem != "" {
 				errs.add(at+name, "%s", problem)
 			} else if a.Is4() != r.Destination.Addr().Is4() {
-				errs.add(at+name, "%s is not of the family of %s: use an address of that family", a, r.Destination)
+				errs.add(at+name, "%s is not in the address family of %s: use an address of that family", a, r.Destination)
 			}
 		}
 		if r.Interface != "" {
@@ -117,7 +117,7 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 		errs.within(at+"/table", r.Table, 0, math.MaxUint32)
 		k := key{r.Destination, r.Metric, r.Table}
 		if seen[k] {
-			errs.add(at, "%s stands in the list twice with the same metric and table: remove one", r.Destination)
+			errs.add(at, "%s is listed twice with the same metric and table: remove one", r.Destination)
 		}
 		seen[k] = true
 	}
@@ -126,7 +126,7 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 // validateWay reports what does not go with the type of a route, or with onlink.
 func (r VirtualRoute) validateWay(errs *FieldErrors, at string) {
 	if r.OnLink && !r.Via.IsValid() {
-		errs.add(at+"/onlink", "it says that via is on the link, and there is none: give via, or remove onlink")
+		errs.add(at+"/onlink", "onlink requires a gateway: set via, or remove onlink")
 	}
 	if r.Type == "" {
 		return
@@ -137,7 +137,7 @@ func (r VirtualRoute) validateWay(errs *FieldErrors, at string) {
 		given bool
 	}{{"via", r.Via.IsValid()}, {"interface", r.Interface != ""}, {"source", r.Source.IsValid()}} {
 		if way.given {
-			errs.add(at+"/"+way.name, "packets go nowhere with the type %s: remove %s or type", r.Type, way.name)
+			errs.add(at+"/"+way.name, "a route of type %s does not forward packets: remove %s or type", r.Type, way.name)
 		}
 	}
 }
@@ -150,7 +150,7 @@ func virtualAddress(p netip.Prefix) string {
 	case p.Addr().IsLoopback():
 		return fmt.Sprintf("%s is a loopback address: it cannot move between directors", p)
 	case p.Bits() == 0:
-		return fmt.Sprintf("%s has no prefix length that an address could have: use the subnet's, or that of one host", p)
+		return fmt.Sprintf("%s has an invalid prefix length: use that of the subnet, or that of a single host", p)
 	}
 	return ""
 }

@@ -18,37 +18,37 @@ func TestExtras_Validate(t *testing.T) {
 		"of any family, here and elsewhere": {`"excluded_addresses":[{"address":"198.51.100.1/24"},{"address":"2001:db8::1/64","interface":"eth1"}]`, nil},
 		"routes of all kinds": {`"virtual_routes":[{"destination":"0.0.0.0/0","via":"192.0.2.1"},{"destination":"0.0.0.0/0","via":"192.0.2.1","metric":5},
 			{"destination":"::/0","via":"fe80::1","interface":"eth1","source":"2001:db8::1","table":100}]`, nil},
-		"excluded and virtual": {`"excluded_addresses":[{"address":"192.0.2.100/32"}]`, bad{"/excluded_addresses/0/address": "192.0.2.100 stands twice"}},
-		"excluded twice":       {`"excluded_addresses":[{"address":"192.0.2.7/32"},{"address":"192.0.2.7/24","interface":"eth1"}]`, bad{"/excluded_addresses/1/address": "192.0.2.7 stands twice"}},
-		"no address":           {`"excluded_addresses":[{}]`, bad{"/excluded_addresses/0/address": "an address is needed"}},
+		"excluded and virtual": {`"excluded_addresses":[{"address":"192.0.2.100/32"}]`, bad{"/excluded_addresses/0/address": "192.0.2.100 appears twice"}},
+		"excluded twice":       {`"excluded_addresses":[{"address":"192.0.2.7/32"},{"address":"192.0.2.7/24","interface":"eth1"}]`, bad{"/excluded_addresses/1/address": "192.0.2.7 appears twice"}},
+		"no address":           {`"excluded_addresses":[{}]`, bad{"/excluded_addresses/0/address": "an address is required"}},
 		"loopback":             {`"excluded_addresses":[{"address":"::1/128"}]`, bad{"/excluded_addresses/0/address": "::1/128 is a loopback address"}},
-		"multicast":            {`"excluded_addresses":[{"address":"ff02::1/128"}]`, bad{"/excluded_addresses/0/address": "ff02::1 is not the address of one machine"}},
-		"no prefix length":     {`"excluded_addresses":[{"address":"2001:db8::1/0"}]`, bad{"/excluded_addresses/0/address": "2001:db8::1/0 has no prefix length"}},
+		"multicast":            {`"excluded_addresses":[{"address":"ff02::1/128"}]`, bad{"/excluded_addresses/0/address": "ff02::1 is not a host address"}},
+		"no prefix length":     {`"excluded_addresses":[{"address":"2001:db8::1/0"}]`, bad{"/excluded_addresses/0/address": "2001:db8::1/0 has an invalid prefix length"}},
 		"interfaces that cannot be": {`"excluded_addresses":[{"address":"2001:db8::1/64","interface":"a b"}],"virtual_routes":[{"destination":"::/0","interface":"a/b"}]`,
 			bad{"/excluded_addresses/0/interface": `"a b" is not the name`, "/virtual_routes/0/interface": `"a/b" is not the name`}},
-		"no destination":                          {`"virtual_routes":[{"via":"192.0.2.1"}]`, bad{"/virtual_routes/0/destination": "a network is needed"}},
-		"host bits":                               {`"virtual_routes":[{"destination":"198.51.100.1/24"}]`, bad{"/virtual_routes/0/destination": "198.51.100.1/24 has bits behind its prefix length: write 198.51.100.0/24"}},
-		"families mixed":                          {`"virtual_routes":[{"destination":"198.51.100.0/24","via":"2001:db8::1"}]`, bad{"/virtual_routes/0/via": "2001:db8::1 is not of the family"}},
-		"source of the other":                     {`"virtual_routes":[{"destination":"::/0","source":"192.0.2.1"}]`, bad{"/virtual_routes/0/source": "192.0.2.1 is not of the family"}},
+		"no destination":                          {`"virtual_routes":[{"via":"192.0.2.1"}]`, bad{"/virtual_routes/0/destination": "a network is required"}},
+		"host bits":                               {`"virtual_routes":[{"destination":"198.51.100.1/24"}]`, bad{"/virtual_routes/0/destination": "198.51.100.1/24 has host bits set: write 198.51.100.0/24"}},
+		"families mixed":                          {`"virtual_routes":[{"destination":"198.51.100.0/24","via":"2001:db8::1"}]`, bad{"/virtual_routes/0/via": "2001:db8::1 is not in the address family"}},
+		"source of the other":                     {`"virtual_routes":[{"destination":"::/0","source":"192.0.2.1"}]`, bad{"/virtual_routes/0/source": "192.0.2.1 is not in the address family"}},
 		"metric out of range":                     {`"virtual_routes":[{"destination":"::/0","metric":-1}]`, bad{"/virtual_routes/0/metric": "-1 is out of range"}},
 		"table out of range":                      {`"virtual_routes":[{"destination":"::/0","table":4294967296}]`, bad{"/virtual_routes/0/table": "4294967296 is out of range"}},
 		"addresses elsewhere":                     {`"accept_mode":false,"address_options":{"192.0.2.100/24":{"interface":"eth2"}}`, nil},
 		"one elsewhere, one with the virtual MAC": {`"virtual_mac":true,"address_options":{"192.0.2.100/24":{"interface":"eth2"}},"excluded_addresses":[{"address":"192.0.2.101/24"}]`, nil},
 		"none with the virtual MAC": {`"virtual_mac":true,"address_options":{"192.0.2.100/24":{"interface":"eth2"}}`,
-			bad{"/virtual_mac": "all addresses are on other interfaces than eth0"}},
+			bad{"/virtual_mac": "no address is on eth0"}},
 		"no name of an interface": {`"address_options":{"192.0.2.100/24":{"interface":"eth 2"}}`,
 			bad{"/address_options/192.0.2.100~124/interface": `"eth 2" is not the name of a network interface`}},
 		"labels": {`"address_options":{"192.0.2.100/24":{"label":"eth0:1"}},"excluded_addresses":[{"address":"198.51.100.1/24","label":"vip"}]`, nil},
 		"labels that cannot be": {`"address_options":{"192.0.2.100/24":{"label":"eth0:with-a-tail"}},"excluded_addresses":[{"address":"2001:db8::1/64","label":"a"}]`,
-			bad{"/address_options/192.0.2.100~124/label": `"eth0:with-a-tail" is no label`, "/excluded_addresses/0/label": "2001:db8::1 is IPv6"}},
+			bad{"/address_options/192.0.2.100~124/label": `"eth0:with-a-tail" is not a valid label`, "/excluded_addresses/0/label": "2001:db8::1 is an IPv6 address"}},
 		"options of an address that is none": {`"address_options":{"192.0.2.100/32":{}}`,
-			bad{"/address_options/192.0.2.100~132": "192.0.2.100/32 is none of the virtual_addresses"}},
+			bad{"/address_options/192.0.2.100~132": "192.0.2.100/32 is not in virtual_addresses"}},
 		"routes to nowhere, and over the link": {`"virtual_routes":[{"destination":"10.0.0.0/8","type":"blackhole"},
 			{"destination":"2001:db8::/32","type":"prohibit","metric":5},{"destination":"::/0","via":"2001:db8:1::1","onlink":true}]`, nil},
-		"an unknown type":      {`"virtual_routes":[{"destination":"::/0","type":"nat"}]`, bad{"/virtual_routes/0/type": `"nat" is not known`}},
-		"a way to nowhere":     {`"virtual_routes":[{"destination":"::/0","type":"blackhole","via":"fe80::1"}]`, bad{"/virtual_routes/0/via": "packets go nowhere"}},
-		"nobody on the link":   {`"virtual_routes":[{"destination":"::/0","onlink":true}]`, bad{"/virtual_routes/0/onlink": "it says that via is on the link"}},
-		"the same route twice": {`"virtual_routes":[{"destination":"::/0","via":"fe80::1"},{"destination":"::/0","via":"fe80::2"}]`, bad{"/virtual_routes/1": "::/0 stands in the list twice"}},
+		"an unknown type":      {`"virtual_routes":[{"destination":"::/0","type":"nat"}]`, bad{"/virtual_routes/0/type": `"nat" is not supported`}},
+		"a way to nowhere":     {`"virtual_routes":[{"destination":"::/0","type":"blackhole","via":"fe80::1"}]`, bad{"/virtual_routes/0/via": "a route of type blackhole does not forward packets"}},
+		"nobody on the link":   {`"virtual_routes":[{"destination":"::/0","onlink":true}]`, bad{"/virtual_routes/0/onlink": "onlink requires a gateway"}},
+		"the same route twice": {`"virtual_routes":[{"destination":"::/0","via":"fe80::1"},{"destination":"::/0","via":"fe80::2"}]`, bad{"/virtual_routes/1": "::/0 is listed twice"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -87,7 +87,7 @@ func TestExtras_AtMostAThousandAddressesOfAFamily(t *testing.T) {
 		t.Errorf("1000 of each family: %v", bad)
 	}
 	v.ExcludedAddresses = append(v.ExcludedAddresses, ExcludedAddress{Address: netip.MustParsePrefix("198.51.255.1/32"), Interface: "eth1"})
-	want := FieldErrors{{"/excluded_addresses", "with the virtual addresses they are 1001 of IPv4: at most 1000 belong to one instance; use another one for the rest"}}
+	want := FieldErrors{{"/excluded_addresses", "together with the virtual addresses, there are 1001 IPv4 addresses: an instance can have at most 1000, so use another instance for the rest"}}
 	if diff := cmp.Diff(want, v.Validate()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -103,8 +103,8 @@ func TestExtras_AddressBelongsToOneInstance(t *testing.T) {
 	v.VirtualRouterID, v.VirtualAddresses = 8, []netip.Prefix{netip.MustParsePrefix("203.0.113.2/32")}
 	v.ExcludedAddresses = []ExcludedAddress{{Address: netip.MustParsePrefix("203.0.113.1/32"), Interface: "eth1"}}
 	want := FieldErrors{
-		{"/virtual_addresses/0", `203.0.113.2 belongs to VRRP instance "other": an address is in one instance only`},
-		{"/excluded_addresses/0/address", `203.0.113.1 belongs to VRRP instance "other": an address is in one instance only`},
+		{"/virtual_addresses/0", `203.0.113.2 belongs to VRRP instance "other": an address can be in only one instance`},
+		{"/excluded_addresses/0/address", `203.0.113.1 belongs to VRRP instance "other": an address can be in only one instance`},
 	}
 	if diff := cmp.Diff(want, d.FitVRRPInstance("web", v).Conflicts); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
@@ -123,7 +123,7 @@ func TestAddressOptions_LinkLocalAddressesAreOnesOfTheirInterface(t *testing.T) 
 	if got := d.FitVRRPInstance("web", on(8, "eth3")).Conflicts; got != nil {
 		t.Errorf("on another interface: %v", got)
 	}
-	want := FieldErrors{{"/virtual_addresses/0", `fe80::33 belongs to VRRP instance "other": an address is in one instance only`}}
+	want := FieldErrors{{"/virtual_addresses/0", `fe80::33 belongs to VRRP instance "other": an address can be in only one instance`}}
 	if diff := cmp.Diff(want, d.FitVRRPInstance("web", on(8, "eth2")).Conflicts); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

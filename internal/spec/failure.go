@@ -36,7 +36,7 @@ func (v *VirtualServer) drawsAtWeight0() string {
 	case v.Scheduler == "dh", v.Scheduler == "sh", v.Scheduler == "mh":
 		// ip_vs_dh.c gives every server its buckets, ip_vs_sh.c and ip_vs_mh.c by its last weight above
 		// 0. Without a fallback flag, connections that hash to a server whose weight is 0 now are dropped.
-		return fmt.Sprintf("scheduler %s goes on sending its share of clients to a server of weight 0, which drops them", v.Scheduler)
+		return fmt.Sprintf("scheduler %s keeps assigning clients to a server with weight 0, so their packets are dropped", v.Scheduler)
 	}
 	return ""
 }
@@ -56,7 +56,7 @@ func (v *VirtualServer) cannotQuiesce() string {
 	}
 	if v.Protocol == UDP {
 		// A flow is a connection to IPVS until it pauses, and stays with its server whatever the weight.
-		return "UDP flows stay with a server of weight 0 for as long as they do not pause"
+		return "UDP flows stay on a server with weight 0 until they pause"
 	}
 	return ""
 }
@@ -66,15 +66,15 @@ func (v *VirtualServer) FailureAction(server RealServer) (action FailureAction, 
 	why := v.cannotQuiesce()
 	if why == "" && v.Persistence != nil && v.Resolve(server).OnFailure == "" {
 		// Not refused where it is asked for: with net.ipv4.vs.expire_quiescent_template it works.
-		return Remove, "persistence goes on sending the clients of a server of weight 0 to it"
+		return Remove, "persistence keeps sending returning clients to a server with weight 0"
 	}
 	switch asked := v.Resolve(server).OnFailure; {
 	case asked == Remove && why == "":
-		return Remove, "on_failure asks for it"
+		return Remove, "on_failure specifies it"
 	case asked == Remove, why != "":
 		return Remove, why
 	}
-	return Quiesce, "a server of weight 0 gets no new connections and may finish its own"
+	return Quiesce, "a server with weight 0 gets no new connections and can finish its open ones"
 }
 
 // Fences reports whether a server must never get traffic unless it is known to be healthy, like a database writer that
@@ -92,7 +92,7 @@ func (v *VirtualServer) admitFailure(action FailureAction) FieldErrors {
 	}
 	errs.oneOf("/on_failure", string(action), FailureActions())
 	if why := v.cannotQuiesce(); action == Quiesce && why != "" {
-		errs.add("/on_failure", "%q would not keep clients away: %s: use %q, or leave it out", Quiesce, why, Remove)
+		errs.add("/on_failure", "%q would not keep clients off a failed server: %s: use %q, or omit it", Quiesce, why, Remove)
 	}
 	return errs
 }

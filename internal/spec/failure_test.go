@@ -52,7 +52,7 @@ func TestFailureAction_IsTheServersThenTheServicesThenTheDefault(t *testing.T) {
 
 func TestFailureAction_QuiesceIsRefusedWhereItDoesNotWork(t *testing.T) {
 	t.Parallel()
-	for scheduler, reason := range map[string]string{"sh": "scheduler sh goes on sending", "wrr": "UDP flows stay"} {
+	for scheduler, reason := range map[string]string{"sh": "scheduler sh keeps assigning", "wrr": "UDP flows stay"} {
 		v := goodService()
 		v.Scheduler, v.OnFailure = scheduler, Quiesce
 		if scheduler == "wrr" {

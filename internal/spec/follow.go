@@ -52,8 +52,8 @@ func (d Desired) Followers(instance string) []string {
 
 func (d Desired) instanceInUse(name string) error {
 	if followers := d.Followers(name); len(followers) > 0 {
-		return fmt.Errorf("virtual server %s follows VRRP instance %q, and would be out of the kernel's table for good: have it follow "+
-			"another instance, or none, first", strings.Join(followers, ", "), name)
+		return fmt.Errorf("virtual server %s follows VRRP instance %q and would be removed from the IPVS table permanently: change or "+
+			"remove its follow first", strings.Join(followers, ", "), name)
 	}
 	return nil
 }
@@ -102,8 +102,8 @@ func loopWarning(virtualServer string, servers []netip.AddrPort, instance string
 	}
 	return Warning{
 		Code: WarningForwardingLoop, Object: KindVirtualServer.Named(virtualServer),
-		Message: fmt.Sprintf("real server %s is this director itself: while another director is active, this one balances "+
-			"what it is sent once more, and some connections go in a circle", strings.Join(names, ", ")),
+		Message: fmt.Sprintf("real server %s is this director itself: while another director is active, this one balances forwarded "+
+			"connections a second time, and some of them loop", strings.Join(names, ", ")),
 		Fix: fmt.Sprintf("set follow = %q on the virtual server", instance),
 	}
 }

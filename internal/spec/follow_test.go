@@ -33,7 +33,7 @@ func TestLoopWarning(t *testing.T) {
 		}
 	}
 	const warning = `real server 192.0.2.11:80 is this director itself: while another director is active, this one ` +
-		`balances what it is sent once more, and some connections go in a circle; set follow = "outside" on the virtual server`
+		`balances forwarded connections a second time, and some of them loop; set follow = "outside" on the virtual server`
 	for name, tt := range map[string]struct {
 		change func(*VirtualServer, *RealServer)
 		want   string

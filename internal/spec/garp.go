@@ -11,11 +11,11 @@ import (
 // ARP, or by unsolicited neighbour advertisements for IPv6. A first round, of all addresses, always goes
 // out at once.
 type GARP struct {
-	Delay         Duration `json:"delay" required:"false" doc:"default 5s; time from the first round to the further ones: the first may fall into a switch's own recovery"`
-	Repeat        int      `json:"repeat" minimum:"0" maximum:"100" required:"false" default:"5" doc:"number of further rounds after delay; 0 for a single announcement, otherwise rounds 1, 2, 4, 8, 16 and 32 s after the first one make up for what got lost"`
+	Delay         Duration `json:"delay" required:"false" doc:"default 5s; time from the first round to the repeats, because a switch that is still recovering may miss the first"`
+	Repeat        int      `json:"repeat" minimum:"0" maximum:"100" required:"false" default:"5" doc:"number of further rounds after delay; 0 for a single announcement, otherwise rounds 1, 2, 4, 8, 16 and 32 s after the first one make up for lost packets"`
 	Refresh       Duration `json:"refresh" required:"false" doc:"default 0s; time between two announcements while active; 0s for none"`
-	RefreshRepeat int      `json:"refresh_repeat" minimum:"1" maximum:"100" required:"false" default:"1" doc:"rounds of each such announcement"`
-	Rate          int      `json:"rate" minimum:"1" maximum:"100000" required:"false" default:"1000" doc:"most announcements a second in all rounds but the first"`
+	RefreshRepeat int      `json:"refresh_repeat" minimum:"1" maximum:"100" required:"false" default:"1" doc:"number of rounds in each refresh"`
+	Rate          int      `json:"rate" minimum:"1" maximum:"100000" required:"false" default:"1000" doc:"maximum announcements per second in all rounds but the first"`
 }
 
 // Limits of GARP.
@@ -46,7 +46,7 @@ func (g *GARP) validate(pointer string) FieldErrors {
 	}
 	errs.within(pointer+"/repeat", g.Repeat, 0, maxGARPRounds)
 	if g.Refresh != 0 && (g.Refresh < minGARPRefresh || g.Refresh > maxGARPRefresh) {
-		errs.add(pointer+"/refresh", "%s is out of range: use %s to %s, or 0s for no refreshing", g.Refresh, minGARPRefresh, maxGARPRefresh)
+		errs.add(pointer+"/refresh", "%s is out of range: use %s to %s, or 0s to disable refreshing", g.Refresh, minGARPRefresh, maxGARPRefresh)
 	}
 	errs.within(pointer+"/refresh_repeat", g.RefreshRepeat, 1, maxGARPRounds)
 	errs.within(pointer+"/rate", g.Rate, 1, maxGARPRate)

@@ -7,10 +7,10 @@ import (
 
 // GRPCCheck asks the server's health service (grpc.health.v1) whether it serves.
 type GRPCCheck struct {
-	Address netip.Addr `json:"address,omitzero" required:"false" doc:"address to connect to; left out, it is the server's own"`
-	Port    *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to connect to; left out, it is the server's own"`
-	Service string     `json:"service,omitempty" required:"false" doc:"service that is asked about; left out, it is the server as a whole"`
-	TLS     *TLSCheck  `json:"tls,omitzero" required:"false" doc:"the call goes over TLS; left out, it goes in clear"`
+	Address netip.Addr `json:"address,omitzero" required:"false" doc:"address to connect to; defaults to the server's"`
+	Port    *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to connect to; defaults to the server's"`
+	Service string     `json:"service,omitempty" required:"false" doc:"service to check; if omitted, the server as a whole"`
+	TLS     *TLSCheck  `json:"tls,omitzero" required:"false" doc:"use TLS; plaintext if omitted"`
 }
 
 // Validate reports everything that is wrong with the values themselves.
@@ -19,7 +19,7 @@ func (v *GRPCCheck) Validate() FieldErrors {
 	errs.checkTarget(v.Address, v.Port)
 	errs.short("/service", v.Service)
 	if !utf8.ValidString(v.Service) {
-		errs.add("/service", "%q is not UTF-8, which names of services are", v.Service)
+		errs.add("/service", "%q is not valid UTF-8, which service names must be", v.Service)
 	}
 	if v.TLS != nil {
 		errs = append(errs, v.TLS.Validate().Under("/tls")...)

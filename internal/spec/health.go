@@ -41,5 +41,5 @@ func (h *Health) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q is no health: it is one of %q", text, healthTexts)
+	return fmt.Errorf("%q is not a health state: use one of %q", text, healthTexts)
 }

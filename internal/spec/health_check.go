@@ -14,34 +14,34 @@ import (
 // HealthCheck is how the real servers of a service are checked. Every kind that is named must pass.
 type HealthCheck struct {
 	Interval Duration `json:"interval" required:"false" doc:"default 2s; time between two checks of a server, from start to start; 10ms to 24h"`
-	Timeout  Duration `json:"timeout" required:"false" doc:"default 1s, or half the interval where that is 1s or less; a check without an answer by then has failed; less than the interval, unless retry_interval is set"`
-	Rise     int      `json:"rise" minimum:"1" maximum:"255" required:"false" default:"1" doc:"passes in a row that bring a server in"`
-	Fall     int      `json:"fall" minimum:"1" maximum:"255" required:"false" default:"3" doc:"failures in a row that take a server out"`
+	Timeout  Duration `json:"timeout" required:"false" doc:"default 1s, or half the interval if that is 1s or less; a check fails without a response in this time; less than the interval, unless retry_interval is set"`
+	Rise     int      `json:"rise" minimum:"1" maximum:"255" required:"false" default:"1" doc:"consecutive passes needed to mark a server healthy"`
+	Fall     int      `json:"fall" minimum:"1" maximum:"255" required:"false" default:"3" doc:"consecutive failures needed to mark a server unhealthy"`
 	// RetryInterval is nil if failed checks are repeated at Interval.
 	RetryInterval *Duration `json:"retry_interval,omitzero" required:"false" doc:"time from the end of a failed check to the next check, until the server passes or has failed fall times; 10ms to 24h; if omitted, interval applies"`
 	// OnlyWhenActive spares the real servers the checks of directors that do not need them.
-	OnlyWhenActive bool `json:"only_when_active,omitzero" required:"false" doc:"checks run only while the service's address is active here; elsewhere servers stay what they last were, and one that was never checked counts as up; an address that belongs to no VRRP instance is always active; default false"`
+	OnlyWhenActive bool `json:"only_when_active,omitzero" required:"false" doc:"run checks only while the service's VIP is active here; otherwise servers keep their last state, and one that was never checked counts as up; an address that belongs to no VRRP instance is always active; default false"`
 	// FlapDamping makes a server that fails again and again stay out for longer.
-	FlapDamping bool         `json:"flap_damping,omitzero" required:"false" doc:"a server that has failed more than 3 times in an hour takes twice as many passes in a row to come back for each time more, up to 32 times as many; default false"`
-	TCP         *TCPCheck    `json:"tcp,omitzero" required:"false" doc:"a TCP connection is accepted, and answered as expected"`
-	HTTP        *HTTPCheck   `json:"http,omitzero" required:"false" doc:"an HTTP request is answered as expected"`
-	DNS         *DNSCheck    `json:"dns,omitzero" required:"false" doc:"a DNS question is answered as expected"`
-	GRPC        *GRPCCheck   `json:"grpc,omitzero" required:"false" doc:"the server's gRPC health service says that it serves"`
-	SMTP        *SMTPCheck   `json:"smtp,omitzero" required:"false" doc:"a mail server greets and answers EHLO"`
-	UDP         *UDPCheck    `json:"udp,omitzero" required:"false" doc:"a datagram is answered as expected, or not refused"`
-	Ping        *PingCheck   `json:"ping,omitzero" required:"false" doc:"an echo request is answered"`
+	FlapDamping bool         `json:"flap_damping,omitzero" required:"false" doc:"after more than 3 failures in an hour, each further failure doubles the consecutive passes that a server needs to recover, up to 32 times as many; default false"`
+	TCP         *TCPCheck    `json:"tcp,omitzero" required:"false" doc:"the server accepts a TCP connection and responds as expected"`
+	HTTP        *HTTPCheck   `json:"http,omitzero" required:"false" doc:"the server responds to an HTTP request as expected"`
+	DNS         *DNSCheck    `json:"dns,omitzero" required:"false" doc:"the server responds to a DNS query as expected"`
+	GRPC        *GRPCCheck   `json:"grpc,omitzero" required:"false" doc:"the server's gRPC health service reports SERVING"`
+	SMTP        *SMTPCheck   `json:"smtp,omitzero" required:"false" doc:"the mail server sends a greeting and responds to EHLO"`
+	UDP         *UDPCheck    `json:"udp,omitzero" required:"false" doc:"the server responds to a datagram as expected, or does not reject it"`
+	Ping        *PingCheck   `json:"ping,omitzero" required:"false" doc:"the server responds to an echo request"`
 	Script      *ScriptCheck `json:"script,omitzero" required:"false" doc:"a check script passes: it exits with 0, or its process runs"`
 	// RequireVIP adds a probe along the clients' path: see VirtualServer.VIPPath.
 	RequireVIP bool `json:"require_vip,omitzero" required:"false" doc:"the server must also respond on the VIP, reached by direct routing or through the tunnel as clients reach it; default false"`
 	// Of all kinds but script:
-	Source       string `json:"source,omitempty" required:"false" doc:"address that packets come from, or network interface that they leave by; left out, the director's routes decide"`
-	FirewallMark int64  `json:"firewall_mark,omitzero" minimum:"0" maximum:"4294967295" required:"false" doc:"mark that packets bear, for the director's firewall and routing rules; left out, or 0, they have none"`
+	Source       string `json:"source,omitempty" required:"false" doc:"source address or outgoing network interface; if omitted, the director's routes decide"`
+	FirewallMark int64  `json:"firewall_mark,omitzero" minimum:"0" maximum:"4294967295" required:"false" doc:"mark to set on packets, for the director's firewall and routing rules; none if 0 or omitted"`
 }
 
 // ScriptCheck runs a check script with the server's address and port in its environment.
 type ScriptCheck struct {
 	Name          string `json:"name" doc:"name of the check script"`
-	DynamicWeight bool   `json:"dynamic_weight,omitzero" required:"false" default:"false" doc:"an exit status of 2 to 255 passes, too, and is the server's weight plus 2; 0 passes with the server's own weight, 1 fails"`
+	DynamicWeight bool   `json:"dynamic_weight,omitzero" required:"false" default:"false" doc:"an exit status of 2 to 255 also passes, and sets the server's weight to the status minus 2; 0 passes with the server's own weight, and 1 fails"`
 }
 
 // Validate reports everything that is wrong with the values themselves.
@@ -93,7 +93,7 @@ func (v *HealthCheck) Validate() FieldErrors {
 	}
 	switch {
 	case v.Timeout <= 0:
-		errs.add("/timeout", "%s is no time to answer in: use more than 0s", v.Timeout)
+		errs.add("/timeout", "%s is not a valid timeout: use more than 0s", v.Timeout)
 	case v.RetryInterval != nil:
 		if v.Timeout > Duration(maxCheckInterval) {
 			errs.add("/timeout", "%s is out of range: use at most %s", v.Timeout, maxCheckInterval)
@@ -103,7 +103,7 @@ func (v *HealthCheck) Validate() FieldErrors {
 	}
 	errs.inARow(v.Rise, v.Fall)
 	if v.kinds() == nil {
-		errs.add("", "a health check names at least one of %s", v.kindNames())
+		errs.add("", "a health check requires at least one of %s", v.kindNames())
 	}
 	for _, kind := range v.kinds() {
 		errs = append(errs, kind.validate().Under("/"+kind.name)...)
@@ -124,7 +124,7 @@ func (v *HealthCheck) RecoveryTime() time.Duration {
 // validateSocket reports what is wrong with the source address and the mark.
 func (v *HealthCheck) validateSocket(errs *FieldErrors) {
 	if v.FirewallMark < 0 || v.FirewallMark > math.MaxUint32 {
-		errs.add("/firewall_mark", "%d is out of range: use 1 to 4294967295, or leave it out", v.FirewallMark)
+		errs.add("/firewall_mark", "%d is out of range: use 1 to 4294967295, or omit it", v.FirewallMark)
 	}
 	source, err := netip.ParseAddr(v.Source)
 	switch {
@@ -142,10 +142,10 @@ func (v *HealthCheck) validateSocket(errs *FieldErrors) {
 	}
 	if kinds := v.kinds(); len(kinds) == 1 && kinds[0].external {
 		if v.Source != "" {
-			errs.add("/source", "a script makes its own connections: leave it out, or name another kind, too")
+			errs.add("/source", "a script opens its own connections: omit it, or add another kind of check")
 		}
 		if v.FirewallMark != 0 {
-			errs.add("/firewall_mark", "a script makes its own connections: leave it out, or name another kind, too")
+			errs.add("/firewall_mark", "a script opens its own connections: omit it, or add another kind of check")
 		}
 	}
 }
@@ -153,7 +153,7 @@ func (v *HealthCheck) validateSocket(errs *FieldErrors) {
 // fromSource reports a source address whose family is not that of the target.
 func (e *FieldErrors) fromSource(source netip.Addr, kind string, to netip.Addr) {
 	if to.IsValid() && FamilyOf(to) != FamilyOf(source) {
-		e.add("/source", "from %s the health check %s cannot go to %s, which is %s: use a source of that family, or an interface", source, kind, to, FamilyOf(to))
+		e.add("/source", "from source %s, the health check %s cannot reach %s, which is %s: use a source of that family, or an interface", source, kind, to, FamilyOf(to))
 	}
 }
 
@@ -255,7 +255,7 @@ func (v *HealthCheck) admit(server netip.AddrPort) FieldErrors {
 	var errs FieldErrors
 	for _, kind := range v.kinds() {
 		if kind.connects && kind.port == nil && server.Port() == 0 {
-			errs.add("/port", "the health check %s goes to the server's port, and 0 is none: give the check a port, or use nat and a port", kind.name)
+			errs.add("/port", "the health check %s uses the server's port, which is 0: set a port on the check, or use nat and a port", kind.name)
 		}
 		if source, err := netip.ParseAddr(v.Source); err == nil && !kind.external && !kind.address.IsValid() {
 			var problems FieldErrors
@@ -274,7 +274,7 @@ func (v *VirtualServer) speaks(errs *FieldErrors, at string, check *HealthCheck)
 	}
 	for _, kind := range check.kinds() {
 		if speaks := kind.protocol; speaks != "" && kind.port == nil && v.Protocol != speaks && slices.Contains(Protocols(), string(v.Protocol)) {
-			errs.add(at, "the health check %s speaks %s, and the service's port is %s: give the check a port of its own, or use another kind", kind.name, speaks, v.Protocol)
+			errs.add(at, "the health check %s uses %s, and the service's port is %s: set a separate port on the check, or use another kind", kind.name, speaks, v.Protocol)
 		}
 	}
 }

@@ -177,7 +177,7 @@ func shorten(text string) string {
 
 // HistoryFilter selects entries. Empty fields select all.
 type HistoryFilter struct {
-	Name   string    `query:"name" doc:"name of an object, which includes the real servers of a virtual server; or ADDRESS:PORT of a real server"`
+	Name   string    `query:"name" doc:"name of an object (a virtual server includes its real servers), or ADDRESS:PORT of a real server"`
 	Caller string    `query:"caller"`
 	Since  time.Time `query:"since"`
 	Limit  int       `query:"limit" minimum:"1" maximum:"100000" default:"100" doc:"how many of the newest matches to return"`

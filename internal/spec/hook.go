@@ -17,19 +17,19 @@ import (
 // Hook is a program on the director, or a web server, that is told of events of a VRRP instance, or of a virtual server
 // and its real servers.
 type Hook struct {
-	Command []string  `json:"command,omitempty" doc:"absolute path of a program inside the agent's scripts.directory, or of one that its file names, and its arguments; it runs without a shell, and reads the notification as JSON"`
-	Style   HookStyle `json:"style" enum:"event,keepalived,keepalived_group" required:"false" default:"event" doc:"what the program is given: event, JSON as its input; keepalived, of a VRRP instance, 'INSTANCE name MASTER 150' as more arguments; keepalived_group, of one in a sync group, 'GROUP group MASTER 0'"`
-	Webhook *Webhook  `json:"webhook,omitzero" required:"false" doc:"instead of a command: the web server that the notification is sent to"`
-	States  []string  `json:"states,omitempty" doc:"only what comes to be in one of these states is told: of a VRRP instance initialize, backup, active, fault, of a virtual server up, down and of its real servers healthy, unhealthy, of an anycast address advertised, last_resort, withdrawn, no_peer; left out, all is told"`
-	Timeout Duration  `json:"timeout" required:"false" doc:"default 10s; after this a program and all it started are killed, and a web server has not answered; 100ms to 5m"`
+	Command []string  `json:"command,omitempty" doc:"absolute path of a program in scripts.directory or named in agent.hcl, and its arguments; it runs without a shell, and reads the notification as JSON"`
+	Style   HookStyle `json:"style" enum:"event,keepalived,keepalived_group" required:"false" default:"event" doc:"what the program receives: event (JSON on standard input), keepalived (for a VRRP instance: the additional arguments 'INSTANCE name MASTER 150') or keepalived_group (for an instance in a sync group: 'GROUP group MASTER 0')"`
+	Webhook *Webhook  `json:"webhook,omitzero" required:"false" doc:"instead of a command: the endpoint that receives the notification"`
+	States  []string  `json:"states,omitempty" doc:"notify only of changes to these states: initialize, backup, active or fault for a VRRP instance; up or down for a virtual server, and healthy or unhealthy for its real servers; advertised, last_resort, withdrawn or no_peer for an anycast address; defaults to all"`
+	Timeout Duration  `json:"timeout" required:"false" doc:"default 10s; after this time, a program and its child processes are killed, and a webhook delivery fails; 100ms to 5m"`
 }
 
 // Webhook is a web server that gets events by POST.
 type Webhook struct {
-	URL           string `json:"url" doc:"where to, http or https; it is answered, so it is no place for a secret"`
-	Secret        Secret `json:"secret,omitempty" required:"false" doc:"key that the notification is signed with (HMAC-SHA256, as standardwebhooks.com says): text, or whsec_ and base64; taken, and never answered"`
-	SecretVersion int    `json:"secret_version,omitzero" required:"false" minimum:"0" doc:"a number of your own that goes with secret, and is answered"`
-	CACertPEM     string `json:"ca_cert_pem,omitempty" required:"false" doc:"certificates of the authorities that may have signed the server's, in PEM; left out, they are those of the director's system"`
+	URL           string `json:"url" doc:"HTTP or HTTPS URL; the API returns it, so do not put a secret in it"`
+	Secret        Secret `json:"secret,omitempty" required:"false" doc:"key that signs the notification (HMAC-SHA256, as specified by standardwebhooks.com): text, or whsec_ and base64; write-only"`
+	SecretVersion int    `json:"secret_version,omitzero" required:"false" minimum:"0" doc:"version number that you choose for secret; returned in responses"`
+	CACertPEM     string `json:"ca_cert_pem,omitempty" required:"false" doc:"PEM certificates of the CAs that are trusted to sign the server's certificate; defaults to the director's system CAs"`
 }
 
 // HookStyle says which arguments and input a program gets.
@@ -117,7 +117,7 @@ func (e *FieldErrors) hooks(kind Kind, hooks map[string]Hook, syncGroup string) 
 			e.add(pointer(at, name), "%s", bad)
 		}
 		if other := Lookalike(hooks, name); other != "" && other < name {
-			e.add(pointer(at, name), "hook %q differs in case alone: use another name", other)
+			e.add(pointer(at, name), "hook %q differs only in case: use another name", other)
 		}
 		v := hooks[name]
 		*e = append(*e, v.validate(kind, syncGroup).Under(pointer(at, name))...)
@@ -130,7 +130,7 @@ func (v *Hook) validate(kind Kind, syncGroup string) FieldErrors {
 	case len(v.Command) == 0 && v.Webhook == nil:
 		errs.add("", "a hook needs a command or a webhook")
 	case len(v.Command) > 0 && v.Webhook != nil:
-		errs.add("/webhook", "a hook has a command or a webhook, not both: make it two hooks")
+		errs.add("/webhook", "a hook has a command or a webhook, not both: use two hooks")
 	case v.Webhook != nil:
 		errs = append(errs, v.Webhook.validate().Under("/webhook")...)
 	default:
@@ -140,11 +140,11 @@ func (v *Hook) validate(kind Kind, syncGroup string) FieldErrors {
 	switch {
 	case v.Style == HookEvent:
 	case v.Webhook != nil:
-		errs.add("/style", "%q is for a command: a webhook is sent the event", v.Style)
+		errs.add("/style", "%q applies only to a command: a webhook receives the event", v.Style)
 	case kind != KindVRRPInstance && (v.Style == HookKeepalived || v.Style == HookKeepalivedGroup):
-		errs.add("/style", "keepalived gives arguments to the scripts of VRRP instances alone: leave style out, name arguments of its own in command, and say in states when it runs")
+		errs.add("/style", "keepalived passes arguments only to the scripts of VRRP instances: omit style, put the arguments in command, and use states to select when it runs")
 	case v.Style == HookKeepalivedGroup && syncGroup == "":
-		errs.add("/style", "the instance is in no sync group: set sync_group, or use the style keepalived")
+		errs.add("/style", "the instance is not in a sync group: set sync_group, or use the style keepalived")
 	}
 	states := InstanceStates()
 	switch kind {
@@ -156,7 +156,7 @@ func (v *Hook) validate(kind Kind, syncGroup string) FieldErrors {
 	for i, state := range v.States {
 		errs.oneOf(fmt.Sprintf("/states/%d", i), state, states)
 		if slices.Contains(v.States[:i], state) {
-			errs.add(fmt.Sprintf("/states/%d", i), "%q stands there twice: remove one", state)
+			errs.add(fmt.Sprintf("/states/%d", i), "%q is listed twice: remove one", state)
 		}
 	}
 	if d := v.Timeout.Std(); d < minHookTimeout || d > maxHookTimeout {
@@ -170,19 +170,19 @@ func (v *Webhook) validate() FieldErrors {
 	u, err := url.Parse(v.URL)
 	switch {
 	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
-		errs.add("/url", "%q is not the URL of a web server: write https://hooks.example.com/lvs", withoutPassword(v.URL))
+		errs.add("/url", "%q is not an HTTP or HTTPS URL: write https://hooks.example.com/lvs", withoutPassword(v.URL))
 	case u.User != nil:
-		errs.add("/url", "a password in it would be shown to everybody: remove it, and let the server see by secret who it is from")
+		errs.add("/url", "a password in the URL would be visible to all readers: remove it, and use secret to authenticate deliveries")
 	case u.Fragment != "":
-		errs.add("/url", "what follows '#' is not sent: remove it")
+		errs.add("/url", "the fragment after '#' is not sent: remove it")
 	}
 	errs.authorities("/ca_cert_pem", v.CACertPEM)
 	if v.Secret != "" {
 		switch n := len(v.Key()); {
 		case n == 0:
-			errs.add("/secret", "what follows %s is not base64", secretPrefix)
+			errs.add("/secret", "the text after %s is not base64", secretPrefix)
 		case n < minSecret:
-			errs.add("/secret", "it has %d bytes: use at least %d, at random", n, minSecret)
+			errs.add("/secret", "it has %d bytes: use at least %d random bytes", n, minSecret)
 		}
 	}
 	return errs
@@ -200,11 +200,11 @@ func withoutPassword(text string) string {
 // whatever machine this is.
 func (e *FieldErrors) command(at string, command []string) {
 	if !path.IsAbs(command[0]) || path.Clean(command[0]) != command[0] {
-		e.add(at+"/0", "%q is not an absolute path without '.', '..' and doubled slashes", command[0])
+		e.add(at+"/0", "%q is not an absolute path without '.', '..' or extra slashes", command[0])
 	}
 	for i, arg := range command {
 		if strings.ContainsRune(arg, 0) {
-			e.add(fmt.Sprintf("%s/%d", at, i), "an argument cannot hold a NUL byte")
+			e.add(fmt.Sprintf("%s/%d", at, i), "an argument cannot contain a NUL byte")
 		}
 	}
 }

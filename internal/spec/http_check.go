@@ -17,27 +17,27 @@ import (
 
 // HTTPCheck sends requests to the server, one after the other, in clear or over TLS. All answers must be as expected.
 type HTTPCheck struct {
-	Address            netip.Addr          `json:"address,omitzero" required:"false" doc:"address to send to; left out, it is the server's own"`
-	Port               *int                `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to send to; left out, it is the server's own"`
-	Version            HTTPVersion         `json:"version" enum:"1.1,2" required:"false" default:"1.1" doc:"version of HTTP; 2 in clear is spoken without asking (RFC 9113 §3.3)"`
-	TLS                *TLSCheck           `json:"tls,omitzero" required:"false" doc:"the requests go over TLS; left out, they go in clear"`
-	BasicAuth          *BasicAuth          `json:"basic_auth,omitzero" required:"false" doc:"the requests say who asks (RFC 7617)"`
-	FollowRedirects    bool                `json:"follow_redirects,omitzero" required:"false" doc:"whether redirects are followed, on the same server; otherwise they are the answer"`
+	Address            netip.Addr          `json:"address,omitzero" required:"false" doc:"destination address; defaults to the server's"`
+	Port               *int                `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"destination port; defaults to the server's"`
+	Version            HTTPVersion         `json:"version" enum:"1.1,2" required:"false" default:"1.1" doc:"HTTP version; without TLS, 2 uses prior knowledge (RFC 9113 §3.3)"`
+	TLS                *TLSCheck           `json:"tls,omitzero" required:"false" doc:"use TLS; plaintext if omitted"`
+	BasicAuth          *BasicAuth          `json:"basic_auth,omitzero" required:"false" doc:"HTTP basic authentication (RFC 7617)"`
+	FollowRedirects    bool                `json:"follow_redirects,omitzero" required:"false" doc:"whether to follow redirects on the same server; otherwise the redirect itself is checked"`
 	HTTPRequest                            // the first
-	AdditionalRequests []AdditionalRequest `json:"additional_requests,omitempty" required:"false" doc:"requests that follow, each over a connection of its own, at most 16; all must pass, each round"`
+	AdditionalRequests []AdditionalRequest `json:"additional_requests,omitempty" required:"false" doc:"further requests, each on its own connection, at most 16; all must pass in every round"`
 }
 
 // HTTPRequest is one request, and the answer that passes.
 type HTTPRequest struct {
 	Method         string            `json:"method" enum:"GET,HEAD,POST,PUT,OPTIONS" required:"false" default:"GET" doc:"method of the request"`
 	Path           string            `json:"path" required:"false" default:"/" doc:"path and query of the request, at most 8 KiB"`
-	Host           string            `json:"host,omitempty" required:"false" doc:"Host header, with a port if it is to have one; left out, it is the address and port that is sent to"`
-	Headers        map[string]string `json:"headers,omitempty" required:"false" doc:"more headers of the request; they are answered, so they are no place for a secret; each at most 8 KiB"`
+	Host           string            `json:"host,omitempty" required:"false" doc:"Host header, with an optional port; defaults to the destination address and port"`
+	Headers        map[string]string `json:"headers,omitempty" required:"false" doc:"additional request headers, each at most 8 KiB; the API returns them, so do not put secrets in them"`
 	Body           string            `json:"body,omitempty" required:"false" doc:"body of the request, at most 64 KiB, with POST and PUT"`
 	ExpectedStatus []StatusRange     `json:"expected_status" required:"false" doc:"status codes and ranges that pass, such as 204 or 200-299; the default is 200-299"`
-	ExpectedBody   string            `json:"expected_body,omitempty" required:"false" doc:"text that the answer's body holds, at most 4 KiB"`
-	ExpectedMatch  string            `json:"expected_match,omitempty" required:"false" doc:"regular expression (RE2) that the answer's body matches somewhere, at most 512 bytes"`
-	ExpectedJSON   map[string]string `json:"expected_json,omitempty" required:"false" doc:"values that the answer's body, which is JSON, has at JSON pointers (RFC 6901), such as /status"`
+	ExpectedBody   string            `json:"expected_body,omitempty" required:"false" doc:"text that the response body must contain, at most 4 KiB"`
+	ExpectedMatch  string            `json:"expected_match,omitempty" required:"false" doc:"regular expression (RE2) that must match somewhere in the response body, at most 512 bytes"`
+	ExpectedJSON   map[string]string `json:"expected_json,omitempty" required:"false" doc:"values that the JSON response body must have at JSON pointers (RFC 6901), such as /status"`
 	// UnexpectedMatch is the negation of ExpectedMatch. Both may be set.
 	UnexpectedMatch string `json:"unexpected_match,omitempty" required:"false" doc:"regular expression (RE2) that must not match anywhere in the response body, at most 512 bytes"`
 	ExpectedDigest  Digest `json:"expected_digest,omitempty" required:"false" doc:"MD5 or SHA-256 digest of the response body, as 32 or 64 hexadecimal digits"`
@@ -61,8 +61,8 @@ func HTTPVersions() []string { return []string{string(HTTP11), string(HTTP2)} }
 // BasicAuth has the user and password of basic authentication.
 type BasicAuth struct {
 	Username        string `json:"username" doc:"name of the user"`
-	Password        Secret `json:"password_wo,omitempty" required:"false" doc:"password of the user, which is needed; taken, and never answered"`
-	PasswordVersion int    `json:"password_wo_version,omitzero" required:"false" doc:"a number of your own that goes with password_wo, and is answered"`
+	Password        Secret `json:"password_wo,omitempty" required:"false" doc:"password of the user; required and write-only"`
+	PasswordVersion int    `json:"password_wo_version,omitzero" required:"false" doc:"version number that you choose for password_wo; returned in responses"`
 }
 
 // What a check may say at most, in bytes.
@@ -145,7 +145,7 @@ func (e *FieldErrors) authorizedTwice(requests []HTTPRequest) {
 	for _, request := range requests {
 		for name := range request.Headers {
 			if http.CanonicalHeaderKey(name) == "Authorization" {
-				e.add("/basic_auth", "the header %s says who asks, too: leave out one of them", name)
+				e.add("/basic_auth", "the header %s also sets credentials: remove one of them", name)
 				return
 			}
 		}
@@ -157,9 +157,9 @@ func (v *BasicAuth) Validate() FieldErrors {
 	var errs FieldErrors
 	switch control := func(r rune) bool { return r < ' ' || r == 0x7f }; {
 	case v.Username == "" || strings.Contains(v.Username, ":") || strings.ContainsFunc(v.Username, control):
-		errs.add("/username", "%q is not the name of a user: it has no ':', no control characters, and is not empty", v.Username)
+		errs.add("/username", "%q is not a valid user name: it cannot be empty or contain ':' or control characters", v.Username)
 	case v.Password == "":
-		errs.add("/password_wo", "a password is needed, and there is none to keep: give it")
+		errs.add("/password_wo", "a password is required, because none is stored")
 	case strings.ContainsFunc(string(v.Password), control):
 		errs.add("/password_wo", "the password has a control character, which cannot be sent")
 	}
@@ -178,7 +178,7 @@ func (v *HTTPRequest) validate() FieldErrors {
 		errs.add("/path", "%q is not a path: begin with '/', without white space or '#', and '%%' only before two hexadecimal digits", v.Path)
 	}
 	if len(v.Host) <= maxCheckText && (!httpguts.ValidHostHeader(v.Host) || strings.ContainsAny(v.Host, "/@?#%")) {
-		errs.add("/host", "%q is not a host: write a name or address, with a port if need be, such as www.example.com:8080", v.Host)
+		errs.add("/host", "%q is not a host: write a name or address, with a port if needed, such as www.example.com:8080", v.Host)
 	}
 	errs.headers("/headers", v.Headers)
 	switch {
@@ -188,7 +188,7 @@ func (v *HTTPRequest) validate() FieldErrors {
 		errs.add("/method", "%s has no body: use POST or PUT, or remove the body", v.Method)
 	}
 	if len(v.ExpectedStatus) == 0 {
-		errs.add("/expected_status", "the list is empty, so no answer could pass: give a code or range, such as 200-299")
+		errs.add("/expected_status", "the list is empty, so no response could pass: add a code or range, such as 200-299")
 	}
 	for i, r := range v.ExpectedStatus {
 		if r == (StatusRange{}) {
@@ -196,11 +196,11 @@ func (v *HTTPRequest) validate() FieldErrors {
 			continue
 		}
 		if r.First < 100 || r.Last > 599 || r.First > r.Last {
-			errs.add(fmt.Sprintf("/expected_status/%d", i), "%s is not a range of status codes: use 100 to 599, the smaller first", r)
+			errs.add(fmt.Sprintf("/expected_status/%d", i), "%s is not a range of status codes: use 100 to 599, with the lower code first", r)
 		}
 	}
 	if v.Method == http.MethodHead && (v.ExpectsBody() || v.ExpectedDigest != "") {
-		errs.add("/method", "an answer to HEAD has no body, of which something is expected: use GET")
+		errs.add("/method", "a response to HEAD has no body to check: use GET")
 	}
 	errs.short("/expected_body", v.ExpectedBody)
 	errs.match("/expected_match", v.ExpectedMatch)
@@ -237,15 +237,15 @@ func (e *FieldErrors) headers(at string, headers map[string]string) {
 		canonical := http.CanonicalHeaderKey(name)
 		switch other, twice := seen[canonical]; {
 		case !httpguts.ValidHeaderFieldName(name):
-			e.add(pointer(at, name), "%q is not the name of a header: use letters, digits and '-'", name)
+			e.add(pointer(at, name), "%q is not a valid header name: use letters, digits and '-'", name)
 		case canonical == "Host":
-			e.add(pointer(at, name), "the Host header has a field of its own: use host")
+			e.add(pointer(at, name), "the Host header has its own field: use host")
 		case canonical == "Content-Length", canonical == "Transfer-Encoding", canonical == "Connection", canonical == "Trailer":
-			e.add(pointer(at, name), "the agent writes the header %s itself: remove it", canonical)
+			e.add(pointer(at, name), "the agent sets the header %s itself: remove it", canonical)
 		case twice:
 			e.add(pointer(at, name), "%s and %s are the same header: remove one", other, name)
 		case !httpguts.ValidHeaderFieldValue(headers[name]):
-			e.add(pointer(at, name), "the value of a header is one line without control characters")
+			e.add(pointer(at, name), "a header value must be one line without control characters")
 		default:
 			e.atMost(pointer(at, name), headers[name], maxCheckLine)
 		}
@@ -260,7 +260,7 @@ func (e *FieldErrors) match(at, expression string) {
 		return
 	}
 	if _, err := regexp.Compile(expression); err != nil {
-		e.add(at, "%s: write it in the syntax of RE2", strings.TrimPrefix(err.Error(), "error parsing regexp: "))
+		e.add(at, "%s: use RE2 syntax", strings.TrimPrefix(err.Error(), "error parsing regexp: "))
 	}
 }
 

@@ -17,41 +17,41 @@ const IPVSSettingsKey = "default"
 // IPVSSettings are settings of a director's machine that belong to IPVS. A setting that is left out stays as it is. One
 // that is removed later, or with the object, gets its original value back.
 type IPVSSettings struct {
-	ConnectionSync *ConnectionSync `json:"connection_sync,omitzero" required:"false" doc:"connections are told to, and heard of from, other directors, so that one that takes over knows them"`
-	Timeouts       *IPVSTimeouts   `json:"timeouts,omitzero" required:"false" doc:"how long connections without traffic are remembered"`
-	Sysctls        *IPVSSysctls    `json:"sysctls,omitzero" required:"false" doc:"settings of the kernel, net.ipv4.vs.*, and whether it forwards packets"`
+	ConnectionSync *ConnectionSync `json:"connection_sync,omitzero" required:"false" doc:"synchronizes connections with other directors, so that they survive a failover"`
+	Timeouts       *IPVSTimeouts   `json:"timeouts,omitzero" required:"false" doc:"how long idle connections are kept"`
+	Sysctls        *IPVSSysctls    `json:"sysctls,omitzero" required:"false" doc:"kernel settings: net.ipv4.vs.* and IP forwarding"`
 }
 
 // ConnectionSync runs the kernel's two sync daemons: the master sends connections to other directors, and the backup
 // receives theirs.
 type ConnectionSync struct {
-	Interface string     `json:"interface" doc:"network interface of the messages; it has an IPv4 address where the group is an IPv4 one"`
-	Follow    string     `json:"follow,omitempty" doc:"VRRP instance: while it is active here the master runs, and the backup otherwise; left out, both run always"`
-	SyncID    int        `json:"sync_id" minimum:"0" maximum:"255" required:"false" default:"0" doc:"id in the messages; a backup hears those of its id alone, and with 0 all"`
+	Interface string     `json:"interface" doc:"network interface for sync messages; an IPv4 group requires it to have an IPv4 address"`
+	Follow    string     `json:"follow,omitempty" doc:"VRRP instance: the master daemon runs while it is active here, and the backup daemon otherwise; if omitted, both always run"`
+	SyncID    int        `json:"sync_id" minimum:"0" maximum:"255" required:"false" default:"0" doc:"ID in the messages; a backup accepts only messages with its ID, or all messages with 0"`
 	Group     netip.Addr `json:"group" required:"false" doc:"default 224.0.0.81; multicast address of the messages, IPv4 or IPv6"`
 	Port      int        `json:"port" minimum:"1" maximum:"65535" required:"false" default:"8848" doc:"UDP port of the messages"`
 	TTL       int        `json:"ttl" minimum:"1" maximum:"255" required:"false" default:"1" doc:"TTL or hop limit of the messages"`
 	Refresh   *Duration  `json:"refresh,omitzero" required:"false" doc:"how often a connection with traffic is reported again, so that other directors do not expire it; if unset, every minute"`
-	MaxLength int        `json:"max_length,omitzero" minimum:"1024" maximum:"65487" required:"false" doc:"most bytes of a message; left out, what fits into 1500 bytes with its headers"`
+	MaxLength int        `json:"max_length,omitzero" minimum:"1024" maximum:"65487" required:"false" doc:"maximum size of a message in bytes; defaults to what fits in 1500 bytes with headers"`
 }
 
 // IPVSTimeouts are times in whole seconds, 1s to 576h.
 type IPVSTimeouts struct {
-	TCP    *Duration `json:"tcp,omitzero" required:"false" doc:"of an established TCP connection; the kernel's is 15m"`
-	TCPFin *Duration `json:"tcp_fin,omitzero" required:"false" doc:"of a TCP connection after a FIN; the kernel's is 2m"`
-	UDP    *Duration `json:"udp,omitzero" required:"false" doc:"of a UDP flow; the kernel's is 5m"`
+	TCP    *Duration `json:"tcp,omitzero" required:"false" doc:"of an established TCP connection; the kernel's default is 15m"`
+	TCPFin *Duration `json:"tcp_fin,omitzero" required:"false" doc:"of a TCP connection after a FIN; the kernel's default is 2m"`
+	UDP    *Duration `json:"udp,omitzero" required:"false" doc:"of a UDP flow; the kernel's default is 5m"`
 }
 
 // IPVSSysctls have the kernel's names (Documentation/networking/ipvs-sysctl.rst).
 type IPVSSysctls struct {
-	ExpireNodestConn        *bool `json:"expire_nodest_conn,omitzero" required:"false" doc:"connections of a real server that was removed end at once, and do not wait for its return"`
-	ExpireQuiescentTemplate *bool `json:"expire_quiescent_template,omitzero" required:"false" doc:"persistence with a real server of weight 0 ends at once"`
-	ConnReuseMode           *int  `json:"conn_reuse_mode,omitzero" minimum:"0" maximum:"3" required:"false" doc:"what a new connection from a port that was just used does: 0 stays with the former server, 1 is scheduled anew, 2 also after a FIN"`
+	ExpireNodestConn        *bool `json:"expire_nodest_conn,omitzero" required:"false" doc:"expire the connections of a removed real server immediately, instead of waiting for it to return"`
+	ExpireQuiescentTemplate *bool `json:"expire_quiescent_template,omitzero" required:"false" doc:"expire persistence to a real server with weight 0 immediately"`
+	ConnReuseMode           *int  `json:"conn_reuse_mode,omitzero" minimum:"0" maximum:"3" required:"false" doc:"handling of a new connection that reuses a recent port: 0 keeps the previous server, 1 reschedules it, 2 also reschedules after a FIN"`
 	SloppyTCP               *bool `json:"sloppy_tcp,omitzero" required:"false" doc:"any TCP packet, not only a SYN, may begin a connection"`
 	ScheduleICMP            *bool `json:"schedule_icmp,omitzero" required:"false" doc:"ICMP errors, such as those of path MTU discovery, are sent to the real server also for a connection that is not known here"`
 	Conntrack               *bool `json:"conntrack,omitzero" required:"false" doc:"connections are kept in conntrack, too, so that netfilter rules see them"`
-	IPForward               *bool `json:"ip_forward,omitzero" required:"false" doc:"the machine forwards IPv4 packets (net.ipv4.ip_forward), as forwarding_method nat needs"`
-	IPv6Forward             *bool `json:"ipv6_forward,omitzero" required:"false" doc:"the machine forwards IPv6 packets (net.ipv6.conf.all.forwarding)"`
+	IPForward               *bool `json:"ip_forward,omitzero" required:"false" doc:"the host forwards IPv4 packets (net.ipv4.ip_forward), as forwarding_method nat needs"`
+	IPv6Forward             *bool `json:"ipv6_forward,omitzero" required:"false" doc:"the host forwards IPv6 packets (net.ipv6.conf.all.forwarding)"`
 }
 
 // Limits of the settings.
@@ -96,7 +96,7 @@ func (v *IPVSSettings) Validate() FieldErrors {
 func (v *ConnectionSync) validate() FieldErrors {
 	var errs FieldErrors
 	if v.Interface == "" {
-		errs.add("/interface", "an interface is needed, such as eth0")
+		errs.add("/interface", "an interface is required, such as eth0")
 	} else {
 		errs.interfaceName("/interface", v.Interface)
 	}
@@ -104,9 +104,9 @@ func (v *ConnectionSync) validate() FieldErrors {
 	errs.within("/sync_id", v.SyncID, 0, 255)
 	switch g := v.Group; {
 	case !g.IsValid() || !g.IsMulticast():
-		errs.add("/group", "%s is not a multicast address: use 224.0.0.81, or leave group out", g)
+		errs.add("/group", "%s is not a multicast address: use 224.0.0.81, or omit group", g)
 	case g.Zone() != "" || g.Is4In6():
-		errs.add("/group", "%s: a group has no zone, and an IPv4 one is written as IPv4", g)
+		errs.add("/group", "%s: a group cannot have a zone or be an IPv4-mapped address", g)
 	}
 	errs.within("/port", v.Port, 1, 65535)
 	errs.within("/ttl", v.TTL, 1, 255)
@@ -124,7 +124,7 @@ func (e *FieldErrors) timeout(pointer string, d *Duration) {
 	case d.Std() < time.Second || d.Std() > maxIPVSTimeout:
 		e.add(pointer, "%s is out of range: use 1s to %s", d, maxIPVSTimeout)
 	case d.Std()%time.Second != 0:
-		e.add(pointer, "%s is not a number of whole seconds: use %s", d, d.Std().Round(time.Second))
+		e.add(pointer, "%s is not a whole number of seconds: use %s", d, d.Std().Round(time.Second))
 	}
 }
 
@@ -142,7 +142,7 @@ func (d Desired) FitIPVSSettings(v IPVSSettings) Fit {
 	if follow := v.ConnectionSync.Follow; follow != "" {
 		refer(&fit, "/connection_sync/follow", "VRRP instance", d.VRRPInstances, follow)
 	}
-	const beside = "is of another family than its virtual server: the kernel has no connection sync beside such servers; remove one of them"
+	const beside = "has a different address family than its virtual server: the kernel does not support connection sync with such servers; remove one of them"
 	for _, key := range d.RealServers.keys() {
 		if service, ok := d.VirtualServers[key.VirtualServer]; ok && crossesFamilies(service, key.Address.Addr()) {
 			fit.Conflicts.add("/connection_sync", "real server %s %s", key, beside)
@@ -164,7 +164,7 @@ func (d Desired) unsynced(service VirtualServer, server netip.Addr) FieldErrors 
 		return nil
 	}
 	return FieldErrors{{Pointer: "/address", Detail: fmt.Sprintf(
-		"%s is of another family than its virtual server: the kernel has no such servers beside connection sync (ipvs settings); remove one of them", server)}}
+		"%s has a different address family than its virtual server: the kernel does not support such servers with connection sync (IPVS settings); remove one of them", server)}}
 }
 
 // crossesFamilies reports whether a tunnel carries the service's family inside another one.

@@ -35,12 +35,12 @@ func TestValidateIPVSSettings(t *testing.T) {
 		"most of everything": {syncWith(func(v *ConnectionSync) {
 			v.Follow, v.SyncID, v.Port, v.TTL, v.MaxLength = "web", 255, 65535, 255, 65487
 		}), nil},
-		"no interface":                {syncOn(""), one("/connection_sync/interface", "an interface is needed, such as eth0")},
-		"interface with a slash":      {syncOn("eth/0"), one("/connection_sync/interface", `"eth/0" is not the name of a network interface: at most 15 letters, digits, '_', '.', '-'`)},
-		"follow what has no name":     {syncWith(func(v *ConnectionSync) { v.Follow = "We b" }), one("/connection_sync/follow", `"We b" is not a name: use 1 to 63 of A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`)},
+		"no interface":                {syncOn(""), one("/connection_sync/interface", "an interface is required, such as eth0")},
+		"interface with a slash":      {syncOn("eth/0"), one("/connection_sync/interface", `"eth/0" is not the name of a network interface: use at most 15 letters, digits, '_', '.', '-'`)},
+		"follow what has no name":     {syncWith(func(v *ConnectionSync) { v.Follow = "We b" }), one("/connection_sync/follow", `"We b" is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`)},
 		"id above 255":                {syncWith(func(v *ConnectionSync) { v.SyncID = 256 }), one("/connection_sync/sync_id", "256 is out of range: use 0 to 255")},
-		"group that is one machine":   {syncWith(func(v *ConnectionSync) { v.Group = netip.MustParseAddr("192.0.2.1") }), one("/connection_sync/group", "192.0.2.1 is not a multicast address: use 224.0.0.81, or leave group out")},
-		"group with a zone":           {syncWith(func(v *ConnectionSync) { v.Group = netip.MustParseAddr("ff02::81%eth0") }), one("/connection_sync/group", "ff02::81%eth0: a group has no zone, and an IPv4 one is written as IPv4")},
+		"group that is one machine":   {syncWith(func(v *ConnectionSync) { v.Group = netip.MustParseAddr("192.0.2.1") }), one("/connection_sync/group", "192.0.2.1 is not a multicast address: use 224.0.0.81, or omit group")},
+		"group with a zone":           {syncWith(func(v *ConnectionSync) { v.Group = netip.MustParseAddr("ff02::81%eth0") }), one("/connection_sync/group", "ff02::81%eth0: a group cannot have a zone or be an IPv4-mapped address")},
 		"port 0":                      {syncWith(func(v *ConnectionSync) { v.Port = 0 }), one("/connection_sync/port", "0 is out of range: use 1 to 65535")},
 		"TTL 0":                       {syncWith(func(v *ConnectionSync) { v.TTL = 0 }), one("/connection_sync/ttl", "0 is out of range: use 1 to 255")},
 		"messages that are too short": {syncWith(func(v *ConnectionSync) { v.MaxLength = 1023 }), one("/connection_sync/max_length", "1023 is out of range: use 1024 to 65487")},
@@ -50,7 +50,7 @@ func TestValidateIPVSSettings(t *testing.T) {
 		"24 days":                     {lasting(576 * time.Hour), nil},
 		"no time":                     {lasting(0), one("/timeouts/tcp", "0s is out of range: use 1s to 576h0m0s")},
 		"half a second":               {lasting(500 * time.Millisecond), one("/timeouts/tcp", "500ms is out of range: use 1s to 576h0m0s")},
-		"a second and a half":         {lasting(1500 * time.Millisecond), one("/timeouts/tcp", "1.5s is not a number of whole seconds: use 2s")},
+		"a second and a half":         {lasting(1500 * time.Millisecond), one("/timeouts/tcp", "1.5s is not a whole number of seconds: use 2s")},
 		"too long":                    {lasting(576*time.Hour + time.Second), one("/timeouts/tcp", "576h0m1s is out of range: use 1s to 576h0m0s")},
 		"mode 3":                      {IPVSSettings{Sysctls: &IPVSSysctls{ConnReuseMode: new(3)}}, nil},
 		"mode 4":                      {IPVSSettings{Sysctls: &IPVSSysctls{ConnReuseMode: new(4)}}, one("/sysctls/conn_reuse_mode", "4 is out of range: use 0 to 3")},
@@ -83,7 +83,7 @@ func TestConnectionSync_ExcludesServersOfAnotherFamily(t *testing.T) {
 	mixed := cluster()
 	mixed.RealServers.Put(serverKey("web/[2001:db8::21]:80"), DefaultRealServer())
 	want := Fit{Conflicts: one("/connection_sync",
-		"real server web/[2001:db8::21]:80 is of another family than its virtual server: the kernel has no connection sync beside such servers; remove one of them")}
+		"real server web/[2001:db8::21]:80 has a different address family than its virtual server: the kernel does not support connection sync with such servers; remove one of them")}
 	if diff := cmp.Diff(want, mixed.FitIPVSSettings(syncOn("eth0"))); diff != "" {
 		t.Errorf("sync beside the server (-want +got):\n%s", diff)
 	}
@@ -94,7 +94,7 @@ func TestConnectionSync_ExcludesServersOfAnotherFamily(t *testing.T) {
 	synced := cluster()
 	settings := syncOn("eth0")
 	synced.IPVSSettings = &settings
-	const detail = "2001:db8::21 is of another family than its virtual server: the kernel has no such servers beside connection sync (ipvs settings); remove one of them"
+	const detail = "2001:db8::21 has a different address family than its virtual server: the kernel does not support such servers with connection sync (IPVS settings); remove one of them"
 	found := false
 	for _, e := range synced.FitRealServer(serverKey("web/[2001:db8::21]:80"), RealServer{ForwardingMethod: Tunnel}).Conflicts {
 		found = found || e == FieldError{Pointer: "/address", Detail: detail}
@@ -128,14 +128,14 @@ func TestConnectionSync_ExcludesASorryServerOfAnotherFamily(t *testing.T) {
 	settings := syncOn("eth0")
 	synced.IPVSSettings = &settings
 	want := Fit{Conflicts: one("/sorry_server/address",
-		"2001:db8::9 is of another family than its virtual server: the kernel has no such servers beside connection sync (ipvs settings); remove one of them")}
+		"2001:db8::9 has a different address family than its virtual server: the kernel does not support such servers with connection sync (IPVS settings); remove one of them")}
 	if diff := cmp.Diff(want, synced.FitVirtualServer("web", sorry)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	mixed := cluster()
 	mixed.VirtualServers["web"] = sorry
 	want = Fit{Conflicts: one("/connection_sync",
-		"the sorry server of web is of another family than its virtual server: the kernel has no connection sync beside such servers; remove one of them")}
+		"the sorry server of web has a different address family than its virtual server: the kernel does not support connection sync with such servers; remove one of them")}
 	if diff := cmp.Diff(want, mixed.FitIPVSSettings(settings)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

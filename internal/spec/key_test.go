@@ -36,8 +36,8 @@ func TestParseServerKey(t *testing.T) {
 		"192.0.2.21:80":          `"192.0.2.21:80" does not name a real server: write VIRTUAL_SERVER/ADDRESS:PORT, for example web/192.0.2.21:80`,
 		"":                       `"" does not name a real server: write VIRTUAL_SERVER/ADDRESS:PORT, for example web/192.0.2.21:80`,
 		"VI_1/192.0.2.21:80":     "",
-		"W!b/192.0.2.21:80":      `name: "W!b" is not a name: use 1 to 63 of A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`,
-		"/192.0.2.21:80":         `name: "" is not a name: use 1 to 63 of A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`,
+		"W!b/192.0.2.21:80":      `name: "W!b" is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`,
+		"/192.0.2.21:80":         `name: "" is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`,
 		"web/192.0.2.21":         `"192.0.2.21" is not address:port: write 192.0.2.21:80 or [2001:db8::1]:80`,
 		"web/2001:db8::1:80":     `"2001:db8::1:80" is not address:port: write 192.0.2.21:80 or [2001:db8::1]:80`,
 		"web/[192.0.2.21]:80":    `"[192.0.2.21]:80" is not address:port: write 192.0.2.21:80 or [2001:db8::1]:80`,
@@ -49,8 +49,8 @@ func TestParseServerKey(t *testing.T) {
 		"web/192.0.2.21:080":     `"192.0.2.21:080" is not in canonical form: write 192.0.2.21:80`,
 		"web/[2001:DB8::1]:80":   `"[2001:DB8::1]:80" is not in canonical form: write [2001:db8::1]:80`,
 		"web/[2001:db8:0::1]:80": `"[2001:db8:0::1]:80" is not in canonical form: write [2001:db8::1]:80`,
-		"web/[fe80::1%eth0]:80":  `"[fe80::1%eth0]:80": an address with a zone, or IPv4 inside IPv6, cannot be a real server`,
-		"web/[::ffff:1.2.3.4]:1": `"[::ffff:1.2.3.4]:1": an address with a zone, or IPv4 inside IPv6, cannot be a real server`,
+		"web/[fe80::1%eth0]:80":  `"[fe80::1%eth0]:80": a real server cannot have a zone or an IPv4-mapped address`,
+		"web/[::ffff:1.2.3.4]:1": `"[::ffff:1.2.3.4]:1": a real server cannot have a zone or an IPv4-mapped address`,
 	} {
 		key, err := ParseServerKey(id)
 		got := ""

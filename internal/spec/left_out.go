@@ -65,7 +65,7 @@ func (l LeftOut) Keep(before any, all bool) (fates map[string]SecretFate, missin
 		*s.value = ""
 		switch same := there && was.version == s.version; {
 		case !there && s.version != 0 && all:
-			missing.add(s.at, "this director has no %[1]s that it could keep: give %[1]s. Only where no director is to have one, remove its version instead", path.Base(s.at))
+			missing.add(s.at, "this director has no stored %[1]s to keep: set %[1]s. If no director should have one, remove its version instead", path.Base(s.at))
 		case !there || *was.value == "":
 			fates[s.at] = SecretNone
 		case same && (all || s.version != 0):
@@ -83,8 +83,8 @@ func Removals(fates map[string]SecretFate) (all Warnings) {
 	for _, at := range slices.Sorted(maps.Keys(fates)) {
 		if fates[at] == SecretRemoved {
 			all = append(all, Warning{
-				Code: WarningSecretRemoved, Pointer: at, Message: "it is not given, so the director removes it",
-				Fix: "give " + path.Base(at) + " unless that is meant",
+				Code: WarningSecretRemoved, Pointer: at, Message: "it is not set, so the director removes it",
+				Fix: "set " + path.Base(at) + " unless that is intended",
 			})
 		}
 	}

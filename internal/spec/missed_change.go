@@ -135,7 +135,7 @@ func (r MissedChanges) Validate() (errs FieldErrors) {
 			errs.add(at+"etag", "it is longer than %d bytes: use the object's ETag", maxETag)
 		}
 		if len(m.Owners) > maxOwners || slices.ContainsFunc(m.Owners, func(id string) bool { return id == "" || ValidateID(id) != nil }) {
-			errs.add(at+"owners", "give at most %d values of the Terraform-Owner header", maxOwners)
+			errs.add(at+"owners", "send at most %d values of the Terraform-Owner header", maxOwners)
 		}
 	}
 	return errs

@@ -18,7 +18,7 @@ func ValidateName(name string) FieldErrors {
 		return nil
 	}
 	return FieldErrors{{Pointer: "/name", Detail: fmt.Sprintf(
-		"%q is not a name: use 1 to 63 of A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit", name)}}
+		"%q is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit", name)}}
 }
 
 func misnamed(name string) string {
@@ -64,7 +64,7 @@ func taken[V any](errs *FieldErrors, what string, m map[string]V, name string) {
 		return
 	}
 	if other := Lookalike(m, name); other != "" {
-		errs.add("/name", "%s %q exists, and differs in case alone: use another name", what, other)
+		errs.add("/name", "%s %q exists and differs only in case: use another name", what, other)
 	}
 }
 

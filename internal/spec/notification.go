@@ -13,7 +13,7 @@ type Notification struct {
 	// SyncGroup is the sync group of the VRRP instance.
 	SyncGroup string `json:"sync_group,omitempty"`
 	// Lost counts the notifications before this one that the hook was never given.
-	Lost uint64 `json:"lost,omitzero" doc:"how many before this one were given up"`
+	Lost uint64 `json:"lost,omitzero" doc:"number of notifications that were dropped before this one"`
 }
 
 // HookID identifies a hook: the object that it belongs to, and its name in notify.
@@ -92,7 +92,7 @@ func (d Desired) Hooks(kind Kind, object string) map[string]Hook {
 type HookStatus struct {
 	Waiting   int    `json:"waiting" doc:"notifications that are still to be delivered"`
 	Delivered uint64 `json:"delivered"`
-	Failures  uint64 `json:"failures" doc:"attempts that failed, and programs that exited with another status than 0"`
-	Lost      uint64 `json:"lost" doc:"notifications that were given up: there were too many, or the web server refused them"`
+	Failures  uint64 `json:"failures" doc:"attempts that failed, and programs that exited with a nonzero status"`
+	Lost      uint64 `json:"lost" doc:"notifications that were dropped, because there were too many or the webhook endpoint rejected them"`
 	Reason    string `json:"reason,omitempty" doc:"why the last attempt failed"`
 }

@@ -47,7 +47,7 @@ func ValidateID(id string) error {
 	if id == "" || idRegexp.MatchString(id) {
 		return nil
 	}
-	return errors.New("an id has 1 to 64 of A-Z, a-z, 0-9, '_' and '-': use a random one")
+	return errors.New("an ID has 1 to 64 characters from A-Z, a-z, 0-9, '_' and '-': use a random one")
 }
 
 // Ownerships are those of all objects. What belongs to one virtual server is together, as in Servers.

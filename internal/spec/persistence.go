@@ -14,8 +14,8 @@ const EngineSIP = "sip"
 // Persistence keeps a client with its real server for a while after its last connection.
 type Persistence struct {
 	Timeout      Duration `json:"timeout" required:"false" doc:"default 5m0s; how long a client stays with its server after its last connection; whole seconds, 1s to 744h"`
-	PrefixLength int      `json:"prefix_length,omitzero" minimum:"1" maximum:"128" doc:"clients whose addresses agree in so many bits count as one; left out, each address is a client: 32, or 128 for IPv6"`
-	Engine       string   `json:"engine,omitempty" enum:"sip" doc:"what tells clients apart beside their addresses; sip, over UDP: the Call-ID"`
+	PrefixLength int      `json:"prefix_length,omitzero" minimum:"1" maximum:"128" doc:"clients whose addresses share a prefix of this length count as one; defaults to 32, or 128 for IPv6"`
+	Engine       string   `json:"engine,omitempty" enum:"sip" doc:"identifies clients by more than their address; sip uses the Call-ID, over UDP"`
 }
 
 // maxPersistence is what ipvsadm takes: 31 days.
@@ -37,7 +37,7 @@ func (v *VirtualServer) StillComing() string {
 	if v.Persistence == nil {
 		return ""
 	}
-	return ", except from clients that persistence brings back, unless the sysctl expire_quiescent_template is set"
+	return ", except from returning persistent clients, unless the sysctl expire_quiescent_template is set"
 }
 
 // validate reports what is wrong with the persistence of a service.
@@ -47,7 +47,7 @@ func (v *Persistence) validate(of *VirtualServer) FieldErrors {
 	case t < Duration(time.Second) || t > maxPersistence:
 		errs.add("/timeout", "%s is out of range: use 1s to 744h", t)
 	case t%Duration(time.Second) != 0:
-		errs.add("/timeout", "%s is not a number of whole seconds, as the kernel counts them: use %s", t, Duration(t.Std().Round(time.Second)))
+		errs.add("/timeout", "%s is not a whole number of seconds, which the kernel requires: use %s", t, Duration(t.Std().Round(time.Second)))
 	}
 	if v.PrefixLength != 0 {
 		longest := 128
@@ -59,7 +59,7 @@ func (v *Persistence) validate(of *VirtualServer) FieldErrors {
 	if v.Engine != "" {
 		errs.oneOf("/engine", v.Engine, []string{EngineSIP})
 		if v.Engine == EngineSIP && of.Protocol != UDP && of.FirewallMark == 0 {
-			errs.add("/engine", "sip reads UDP packets alone: use protocol udp, or leave it out")
+			errs.add("/engine", "sip supports only UDP: use protocol udp, or omit it")
 		}
 	}
 	return errs

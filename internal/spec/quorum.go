@@ -11,8 +11,8 @@ import (
 // Quorum is the sum of the weights of healthy real servers that a service needs to be up. The service comes up at
 // Weight+Hysteresis. It goes down below Weight-Hysteresis, and always without a healthy server.
 type Quorum struct {
-	Weight     int `json:"weight" minimum:"1" maximum:"2147483647" required:"false" default:"1" doc:"sum of the weights of the servers that are up from which the service is up"`
-	Hysteresis int `json:"hysteresis" minimum:"0" required:"false" default:"0" doc:"that much more brings the service up, and that much less takes it down; less than weight"`
+	Weight     int `json:"weight" minimum:"1" maximum:"2147483647" required:"false" default:"1" doc:"minimum total weight of the servers that are up, for the service to be up"`
+	Hysteresis int `json:"hysteresis" minimum:"0" required:"false" default:"0" doc:"the service comes up this far above weight, and goes down this far below it; less than weight"`
 }
 
 // maxQuorum keeps sums of weights within 32 bits.
@@ -35,7 +35,7 @@ func (q *Quorum) validate() FieldErrors {
 	case q.Hysteresis < 0:
 		errs.add("/hysteresis", "%d is out of range: use 0 or more", q.Hysteresis)
 	case q.Hysteresis >= q.Weight:
-		errs.add("/hysteresis", "%d is not less than the quorum's weight of %d, so the service would stay up with hardly any server: use less than that", q.Hysteresis, q.Weight)
+		errs.add("/hysteresis", "%d is not less than the quorum's weight of %d, so the service would stay up with almost no servers: use a lower value", q.Hysteresis, q.Weight)
 	}
 	return errs
 }
@@ -44,7 +44,7 @@ func (q *Quorum) validate() FieldErrors {
 // is not checked.
 type SorryServer struct {
 	Address          netip.Addr       `json:"address" doc:"address of the server"`
-	Port             int              `json:"port" minimum:"0" maximum:"65535" doc:"port of the server; with the forwarding methods dr and tunnel the service's"`
+	Port             int              `json:"port" minimum:"0" maximum:"65535" doc:"port of the server; with the forwarding methods dr and tunnel, it must be the service's port"`
 	ForwardingMethod ForwardingMethod `json:"forwarding_method,omitzero" enum:"nat,dr,tunnel" required:"false" doc:"default: the service's"`
 }
 

@@ -22,16 +22,16 @@ type RealServer struct {
 	Description      string           `json:"description,omitempty" required:"false" maxLength:"200" doc:"shown on the status page, such as a host name; it has no effect on traffic"`
 	Weight           int              `json:"weight" minimum:"0" maximum:"65535" required:"false" default:"1" doc:"share of new connections, relative to the other servers; 0 takes no new ones"`
 	Backup           bool             `json:"backup,omitzero" required:"false" doc:"the server is health-checked, but takes traffic only while the primary servers are below quorum"`
-	ForwardingMethod ForwardingMethod `json:"forwarding_method,omitempty" enum:"nat,dr,tunnel" doc:"how packets reach this server; left out, as those to the others of the service"`
-	Tunnel           *TunnelOptions   `json:"tunnel,omitzero" required:"false" doc:"how packets to this server are wrapped; left out, as those to the others of the service"`
-	UpperThreshold   int              `json:"upper_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of connections from which on the server gets no new ones; 0 is none"`
-	LowerThreshold   int              `json:"lower_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of connections below which a server that had the upper threshold gets new ones again; 0 is the kernel's: three quarters of the upper one"`
+	ForwardingMethod ForwardingMethod `json:"forwarding_method,omitempty" enum:"nat,dr,tunnel" doc:"how packets reach this server; defaults to the service's method"`
+	Tunnel           *TunnelOptions   `json:"tunnel,omitzero" required:"false" doc:"how packets to this server are encapsulated; defaults to the service's tunnel"`
+	UpperThreshold   int              `json:"upper_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of connections at which the server stops getting new ones; 0 for no limit"`
+	LowerThreshold   int              `json:"lower_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of connections below which a server that reached the upper threshold gets new ones again; 0 for the kernel's default, three quarters of the upper threshold"`
 	// Fields that are left out are inherited from the service.
-	HealthCheck  *HealthCheck  `json:"health_check,omitzero" required:"false" doc:"how this server is checked; default: as the service says"`
-	InitialState InitialState  `json:"initial_state,omitzero" enum:"down,up" required:"false" doc:"what it counts as until it is checked; default: as the service says"`
-	OnFailure    FailureAction `json:"on_failure,omitzero" enum:"remove,quiesce" required:"false" doc:"what becomes of it when it fails; default: as the service says"`
-	DrainTimeout *Duration     `json:"drain_timeout,omitzero" required:"false" doc:"how long its connections are waited for when it is removed; default: as the service says"`
-	SlowStart    *Duration     `json:"slow_start,omitzero" required:"false" doc:"how long its weight takes to grow when it comes up; default: as the service says"`
+	HealthCheck  *HealthCheck  `json:"health_check,omitzero" required:"false" doc:"how this server is checked; default: the service's setting"`
+	InitialState InitialState  `json:"initial_state,omitzero" enum:"down,up" required:"false" doc:"its state until the first check; default: the service's setting"`
+	OnFailure    FailureAction `json:"on_failure,omitzero" enum:"remove,quiesce" required:"false" doc:"what happens to it when it fails; default: the service's setting"`
+	DrainTimeout *Duration     `json:"drain_timeout,omitzero" required:"false" doc:"how long to wait for its connections when it is removed; default: the service's setting"`
+	SlowStart    *Duration     `json:"slow_start,omitzero" required:"false" doc:"how long its weight takes to ramp up when it comes up; default: the service's setting"`
 }
 
 // DefaultRealServer returns a real server in which everything that has a default has it.
@@ -79,7 +79,7 @@ func (v *RealServer) Validate(address netip.AddrPort) FieldErrors {
 	errs.within("/upper_threshold", v.UpperThreshold, 0, math.MaxInt32)
 	errs.within("/lower_threshold", v.LowerThreshold, 0, math.MaxInt32)
 	if v.LowerThreshold > 0 && v.LowerThreshold >= v.UpperThreshold {
-		errs.add("/lower_threshold", "%d is not below the upper threshold of %d: use less, or 0, which leaves it to the kernel", v.LowerThreshold, v.UpperThreshold)
+		errs.add("/lower_threshold", "%d is not below the upper threshold of %d: use a lower value, or 0 for the kernel's default", v.LowerThreshold, v.UpperThreshold)
 	}
 	return errs
 }

@@ -10,7 +10,7 @@ import (
 // RealServerGroup has all real servers of a virtual server, by address:port. They are only added, changed and removed
 // as a group.
 type RealServerGroup struct {
-	Servers map[string]RealServer `json:"servers" doc:"the real servers by address:port; those that are left out are removed"`
+	Servers map[string]RealServer `json:"servers" doc:"the real servers by address:port; servers that are not listed are removed"`
 }
 
 // Owned marks a virtual server whose real servers are a group.

@@ -117,7 +117,7 @@ func (k *KindInfo) FitName(d Desired, before, after string) (errs FieldErrors) {
 	}
 	delete(others, before)
 	if others[after] {
-		errs.add("/name", "%s %q exists already: rename that one first, or use another name", k.Kind, after)
+		errs.add("/name", "%s %q already exists: rename that one first, or use another name", k.Kind, after)
 	}
 	taken(&errs, k.Kind.String(), others, after)
 	return errs

@@ -32,7 +32,7 @@ func parseFirewallMark(s, rest string) (VirtualServer, error) {
 	number, family, given := strings.Cut(rest, ":")
 	mark, err := strconv.ParseUint(number, 10, 32)
 	if err != nil || mark == 0 {
-		return VirtualServer{}, fmt.Errorf("%q: %q is no firewall mark: use 1 to 4294967295", s, number)
+		return VirtualServer{}, fmt.Errorf("%q: %q is not a firewall mark: use 1 to 4294967295", s, number)
 	}
 	v := VirtualServer{FirewallMark: int64(mark), Family: IPv4}
 	switch {
@@ -40,7 +40,7 @@ func parseFirewallMark(s, rest string) (VirtualServer, error) {
 	case family == string(IPv4), family == string(IPv6):
 		v.Family = Family(family)
 	default:
-		return VirtualServer{}, fmt.Errorf("%q: %q is no family: use ipv4 or ipv6", s, family)
+		return VirtualServer{}, fmt.Errorf("%q: %q is not an address family: use ipv4 or ipv6", s, family)
 	}
 	return v, nil
 }

@@ -10,14 +10,14 @@ import (
 // Serving says what the clients of a cluster get, as far as one director can tell.
 type Serving struct {
 	Services map[string]ServiceVerdict `json:"services" doc:"every virtual server that any director has, by name"`
-	Problems Warnings                  `json:"problems,omitempty" doc:"why not all is well, worst first, with at most 10 services per code"`
+	Problems Warnings                  `json:"problems,omitempty" doc:"problems, most severe first, with at most 10 services per code"`
 	Notes    []string                  `json:"notes,omitempty" doc:"what this director cannot check in a valid setup"`
 }
 
 // ServiceVerdict says whether a service is served and redundant.
 type ServiceVerdict struct {
 	Served    Answer  `json:"served"`
-	Redundant *Answer `json:"redundant,omitzero" doc:"omitted if only one director is meant to have the service"`
+	Redundant *Answer `json:"redundant,omitzero" doc:"omitted if only one director should have the service"`
 	// Problems has the codes of all of the service's problems.
 	Problems []WarningCode `json:"problems,omitempty"`
 }

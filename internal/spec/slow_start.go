@@ -11,7 +11,7 @@ const (
 func validateSlowStart(d Duration) FieldErrors {
 	var errs FieldErrors
 	if d != 0 && (d < minSlowStart || d > maxSlowStart) {
-		errs.add("", "%s is out of range: use 0s, which gives the full weight at once, or %s to %s", d, minSlowStart, maxSlowStart)
+		errs.add("", "%s is out of range: use 0s (full weight immediately), or %s to %s", d, minSlowStart, maxSlowStart)
 	}
 	return errs
 }

@@ -1,9 +1,9 @@
-// Package spec is the vocabulary that the Terraform provider and the agent share: what a user may ask
-// for, when a request is valid, and what a director answers.
+// Package spec defines the API types that the Terraform provider and the agent share: the desired state, its
+// validation, and the responses of a director.
 //
-// It is pure: it uses no clock, socket or file, and imports nothing of this module. It checks everything that can be
-// known from the values alone, once for both sides. The agent checks what depends on the machine: whether an interface
-// exists, or a script may run.
+// It is pure: it uses no clock, socket or file, and imports only pemfile from this module. It validates everything that
+// depends only on the values, once for both sides. The agent validates what depends on the host, such as whether an
+// interface exists or a script is allowed.
 package spec
 
 import (
@@ -35,7 +35,7 @@ func ParseServerAddress(s string) (netip.AddrPort, error) {
 		return netip.AddrPort{}, fmt.Errorf("%q is not address:port: write 192.0.2.21:80 or [2001:db8::1]:80", s)
 	}
 	if address.Addr().Zone() != "" || address.Addr().Is4In6() {
-		return netip.AddrPort{}, fmt.Errorf("%q: an address with a zone, or IPv4 inside IPv6, cannot be a real server", s)
+		return netip.AddrPort{}, fmt.Errorf("%q: a real server cannot have a zone or an IPv4-mapped address", s)
 	}
 	if canonical := address.String(); canonical != s {
 		return netip.AddrPort{}, fmt.Errorf("%q is not in canonical form: write %s", s, canonical)
@@ -69,13 +69,13 @@ func serverKeyOrZero(id string) ServerKey {
 func unicast(a netip.Addr) string {
 	switch {
 	case !a.IsValid():
-		return "an address is needed"
+		return "an address is required"
 	case a.Zone() != "":
-		return fmt.Sprintf("%s has a zone: leave %%%s out", a, a.Zone())
+		return fmt.Sprintf("%s has a zone: remove %%%s", a, a.Zone())
 	case a.Is4In6():
-		return fmt.Sprintf("%s is IPv4 inside IPv6: write %s", a, a.Unmap())
+		return fmt.Sprintf("%s is an IPv4-mapped address: write %s", a, a.Unmap())
 	case a.IsUnspecified(), a.IsMulticast(), a == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
-		return fmt.Sprintf("%s is not the address of one machine: use a unicast address", a)
+		return fmt.Sprintf("%s is not a host address: use a unicast address", a)
 	}
 	return ""
 }

@@ -19,7 +19,7 @@ type Object[Spec, State any] struct {
 	Warnings       FieldErrors `json:"warnings,omitempty" doc:"warning_details as text"`
 	WarningDetails Warnings    `json:"warning_details,omitempty" doc:"dry run: likely mistakes in the request; snapshot: problems of the running object"`
 	// Secrets are answered by a dry run alone.
-	Secrets map[string]SecretFate `json:"secrets,omitempty" doc:"dry run: what becomes of the secrets that the request leaves out, by JSON pointer: kept, removed, or none, where there is nothing to keep"`
+	Secrets map[string]SecretFate `json:"secrets,omitempty" doc:"dry run: what happens to the secrets that the request omits, by JSON pointer: kept, removed, or none if no secret is stored"`
 }
 
 // Desired returns the object's spec.
@@ -36,13 +36,13 @@ type Snapshot struct {
 	CheckScripts   map[string]Object[CheckScript, CheckScriptState]   `json:"check_scripts"`
 	IPVSSettings   *Object[IPVSSettings, IPVSSettingsState]           `json:"ipvs_settings,omitzero"`
 	Drift          []Drift                                            `json:"drift"`
-	Ownerships     OwnershipReports                                   `json:"ownerships" doc:"to which Terraform resources the objects belong: by kind and name, and then, of real servers, by address:port"`
+	Ownerships     OwnershipReports                                   `json:"ownerships" doc:"the Terraform resources that own the objects: by kind and name, and for real servers also by address:port"`
 	WarningFields
-	Addresses []netip.Addr `json:"addresses,omitempty" doc:"addresses of this machine alone: no virtual ones, and none of loopback interfaces"`
+	Addresses []netip.Addr `json:"addresses,omitempty" doc:"this host's own addresses, excluding virtual and loopback addresses"`
 	PlanNotes bool         `json:"plan_notes,omitzero" doc:"the agent has the route /v1/plan-notes"`
 	Verifies  bool         `json:"verifies,omitzero" doc:"the agent supports the header Verify-Change"`
 	// Partners is nil from an agent that cannot be told.
-	Partners Partners `json:"partners,omitzero" doc:"where the other directors are, as Terraform has said: endpoints by name"`
+	Partners Partners `json:"partners,omitzero" doc:"endpoints of the other directors by name, as set by Terraform"`
 	// MissedChanges is nil from an agent that predates readiness.
 	MissedChanges []MissedChange    `json:"missed_changes,omitzero" doc:"Terraform writes that other directors have missed"`
 	Unmanaged     []UnmanagedObject `json:"unmanaged,omitempty" doc:"objects that were created through the API, and that no Terraform resource manages"`
@@ -65,20 +65,20 @@ type Status struct {
 	Name      string `json:"name"`
 	Version   string `json:"version"`
 	Dataplane string `json:"dataplane" enum:"kernel,memory"`
-	Degraded  string `json:"degraded,omitempty" doc:"why the agent cannot tell what is wanted: it touches nothing, takes part in no election and accepts no change"`
+	Degraded  string `json:"degraded,omitempty" doc:"why the agent cannot read its desired state: it leaves the kernel unchanged, stays out of elections and rejects changes"`
 	WarningFields
 	Certificates   []Certificate                  `json:"certificates,omitempty" doc:"those that the API's listener needs"`
 	IPVS           IPVSStatus                     `json:"ipvs"`
-	Facts          Facts                          `json:"facts" doc:"of the machine; empty with the memory data plane"`
-	Addresses      []netip.Addr                   `json:"addresses,omitempty" doc:"addresses of this machine alone: no virtual ones, and none of loopback interfaces"`
+	Facts          Facts                          `json:"facts" doc:"facts about the host; empty with the memory data plane"`
+	Addresses      []netip.Addr                   `json:"addresses,omitempty" doc:"this host's own addresses, excluding virtual and loopback addresses"`
 	Revision       uint64                         `json:"revision" doc:"of the desired state: how many changes it has seen"`
 	Events         EventsStatus                   `json:"events"`
 	VRRPInstances  map[string]VRRPInstanceStatus  `json:"vrrp_instances"`
 	VirtualServers map[string]VirtualServerStatus `json:"virtual_servers"`
 	CheckScripts   map[string]CheckScriptStatus   `json:"check_scripts"`
-	IPVSSettings   IPVSSettingsState              `json:"ipvs_settings" doc:"settings as they are on this machine, asked for or not"`
+	IPVSSettings   IPVSSettingsState              `json:"ipvs_settings" doc:"current settings of this host, managed or not"`
 	AnycastStatus
-	Hooks map[string]HookStatus `json:"hooks,omitempty" doc:"hooks that had something to tell since the agent was started, by kind, object and name: vrrp_instance/web/pager"`
+	Hooks map[string]HookStatus `json:"hooks,omitempty" doc:"hooks that have had a notification since the agent started, by kind, object and name: vrrp_instance/web/pager"`
 	Drift []Drift               `json:"drift"`
 
 	MissedChanges []MissedChange `json:"missed_changes,omitempty" doc:"Terraform writes that other directors have missed"`
@@ -95,7 +95,7 @@ type IPVSStatus struct {
 	Version   string `json:"version,omitempty" doc:"version of the kernel's IPVS, such as 1.2.1"`
 	Reason    string `json:"reason,omitempty" doc:"why it is not available, and what to load"`
 	// ForeignServices are never touched.
-	ForeignServices []string `json:"foreign_services,omitempty" doc:"services in the kernel's table that nobody asked this agent for, such as tcp/192.0.2.200:80"`
+	ForeignServices []string `json:"foreign_services,omitempty" doc:"services in the kernel's table that this agent does not manage, such as tcp/192.0.2.200:80"`
 }
 
 // InstanceState is a state of a VRRP instance: RFC 9568's three, and fault.
@@ -111,13 +111,13 @@ const (
 
 // VRRPInstanceState is the state of an instance.
 type VRRPInstanceState struct {
-	State             InstanceState `json:"state" enum:"initialize,backup,active,fault," doc:"empty in the answer to a dry run of a new one"`
+	State             InstanceState `json:"state" enum:"initialize,backup,active,fault," doc:"empty in a dry run of a create"`
 	Reason            string        `json:"reason,omitempty" doc:"why it is in fault, or what a backup waits for before it may become active"`
 	EffectivePriority int           `json:"effective_priority" doc:"the priority with the weights of what is tracked"`
 	Since             time.Time     `json:"since,omitzero" doc:"time of the last change of state"`
-	ActiveRouter      string        `json:"active_router,omitempty" doc:"primary address of the router that was last heard or is active here"`
-	SyncGroup         string        `json:"sync_group,omitempty" enum:"complete,incomplete" doc:"incomplete while the instance is alone in its sync group, and so does as it would without"`
-	Failover          bool          `json:"failover,omitzero" doc:"it handed over on request, and preempts nobody until the other leaves or the failover is deleted"`
+	ActiveRouter      string        `json:"active_router,omitempty" doc:"primary address of the router whose advert was last received, or of this one if it is active"`
+	SyncGroup         string        `json:"sync_group,omitempty" enum:"complete,incomplete" doc:"incomplete while the instance is the only member of its sync group, which then has no effect"`
+	Failover          bool          `json:"failover,omitzero" doc:"it failed over on request, and does not preempt until the other router leaves or the failover is deleted"`
 }
 
 // States of a sync group.
@@ -133,22 +133,22 @@ type VRRPInstanceStatus struct {
 	VirtualMAC        string            `json:"virtual_mac,omitempty" doc:"the virtual router's MAC, where the instance has virtual_mac"`
 	VirtualInterface  string            `json:"virtual_interface,omitempty" doc:"the network interface that has it and carries the addresses; it is down while the instance is not active"`
 	AdvertsSent       uint64            `json:"adverts_sent"`
-	AdvertsUnsent     uint64            `json:"adverts_unsent" doc:"adverts that the kernel did not take"`
+	AdvertsUnsent     uint64            `json:"adverts_unsent" doc:"adverts that the kernel did not accept"`
 	AdvertsReceived   uint64            `json:"adverts_received"`
 	BecameActive      uint64            `json:"became_active"`
-	AddressesRestored uint64            `json:"addresses_restored" doc:"virtual addresses that were missing while the instance was active, and were put back"`
-	AddressesEvicted  uint64            `json:"addresses_evicted,omitzero" doc:"virtual addresses that were on an interface while the instance was not active, and were taken off"`
+	AddressesRestored uint64            `json:"addresses_restored" doc:"virtual addresses that were missing while the instance was active, and were restored"`
+	AddressesEvicted  uint64            `json:"addresses_evicted,omitzero" doc:"virtual addresses that were on an interface while the instance was not active, and were removed"`
 	Drops             map[string]uint64 `json:"drops,omitempty" doc:"adverts that were dropped, by reason"`
-	Oddities          map[string]uint64 `json:"oddities,omitempty" doc:"adverts, taken or dropped, that show another router's configuration to be at odds with this one: checksum_rfc5798, virtual_router_id, address_list, interval, two_owners, version, authentication, ttl, destination, own, peer, checksum, count, address, hmac_missing, hmac_key, hmac_clock, hmac_replay, hmac_unexpected"`
+	Oddities          map[string]uint64 `json:"oddities,omitempty" doc:"adverts, accepted or dropped, that show a configuration mismatch with another router: checksum_rfc5798, virtual_router_id, address_list, interval, two_owners, version, authentication, ttl, destination, own, peer, checksum, count, address, hmac_missing, hmac_key, hmac_clock, hmac_replay, hmac_unexpected"`
 	WarningFields
 }
 
 // VirtualServerState is the state of a service: up while its servers that are up reach its quorum.
 type VirtualServerState struct {
-	State          string `json:"state" enum:"up,down,degraded," doc:"degraded: the kernel does not have it as it was asked for, and reason says why; it is tried again; empty in the answer to a dry run of a new one"`
+	State          string `json:"state" enum:"up,down,degraded," doc:"degraded: the kernel does not match the desired state, reason explains why, and the agent retries; empty in a dry run of a create"`
 	Reason         string `json:"reason,omitempty" doc:"why it is degraded"`
 	LiveWeight     int    `json:"live_weight" doc:"sum of the weights of the servers that are up, which the quorum is measured against"`
-	SorryServer    bool   `json:"sorry_server,omitzero" doc:"the sorry server takes the place of the real servers"`
+	SorryServer    bool   `json:"sorry_server,omitzero" doc:"the sorry server gets the traffic instead of the real servers"`
 	FailingOpen    bool   `json:"failing_open,omitzero" doc:"too few servers pass their health checks, so failing servers get traffic too"`
 	BackupsActive  bool   `json:"backups_active,omitzero" doc:"the primary servers are below quorum, so backup servers get traffic"`
 	Standby        string `json:"standby,omitempty" doc:"why the service is not in the kernel's table although nothing is wrong: the director is not active in the VRRP instance that it follows"`
@@ -169,7 +169,7 @@ func (s VirtualServerState) Fallback() string {
 	case s.BackupsActive:
 		return "primary servers below quorum: backup servers get traffic"
 	case s.SorryServer:
-		return "quorum lost: the sorry server takes its place"
+		return "quorum lost: the sorry server gets traffic"
 	}
 	return ""
 }
@@ -184,11 +184,11 @@ const (
 // VirtualServerStatus adds the servers.
 type VirtualServerStatus struct {
 	VirtualServerState
-	Identity Identity `json:"identity" doc:"what the kernel knows the service by"`
+	Identity Identity `json:"identity" doc:"the service's identity in the kernel"`
 	// AdditionalPorts and SourceAddress are those of the configuration that runs.
 	AdditionalPorts []string                    `json:"additional_ports,omitempty"`
 	SourceAddress   netip.Addr                  `json:"source_nat_address,omitzero" doc:"what real servers see instead of the client's address"`
-	Traffic         Traffic                     `json:"traffic" doc:"what the kernel counts, servers that are gone included"`
+	Traffic         Traffic                     `json:"traffic" doc:"the kernel's counters, including removed servers"`
 	RealServers     map[string]RealServerStatus `json:"real_servers"`
 	WarningFields
 }
@@ -210,10 +210,10 @@ func (s VirtualServerStatus) Extras() string {
 type RealServerState struct {
 	Healthy bool   `json:"healthy"`
 	Weight  int    `json:"weight"`
-	Reason  string `json:"reason,omitempty" doc:"what the last check said, in words"`
+	Reason  string `json:"reason,omitempty" doc:"human-readable result of the last check"`
 	Backup  bool   `json:"backup,omitzero" doc:"it is a backup server, whose weight is 0 while the primary servers have their quorum"`
 	// Drain is left out while the server takes connections.
-	Drain *DrainState `json:"drain,omitzero" doc:"why it gets no new connections though it is healthy; left out otherwise"`
+	Drain *DrainState `json:"drain,omitzero" doc:"why it gets no new connections though it is healthy; omitted otherwise"`
 }
 
 // DrainState says that a server gets no new connections, on request.
@@ -245,8 +245,8 @@ func (d Drain) State() *DrainState {
 type RealServerStatus struct {
 	RealServerState
 	// Check is left out for a server that is not checked.
-	Check                 *CheckFacts `json:"check,omitzero" doc:"what its health check has seen"`
-	ConnectionsLeft       uint64      `json:"connections_left,omitzero" doc:"connections that a drain waits for: the active ones, over UDP all"`
+	Check                 *CheckFacts `json:"check,omitzero" doc:"results of its health check"`
+	ConnectionsLeft       uint64      `json:"connections_left,omitzero" doc:"connections that a drain waits for: the active ones, or all for UDP"`
 	ActiveConnections     uint64      `json:"active_connections"`
 	InactiveConnections   uint64      `json:"inactive_connections"`
 	PersistentConnections uint64      `json:"persistent_connections" doc:"clients that persistence keeps with the server"`
@@ -267,14 +267,14 @@ func (s RealServerStatus) Leaving() string {
 
 // CheckFacts has the results of a check.
 type CheckFacts struct {
-	Passed       bool      `json:"passed" doc:"how the last round ended; it takes several in a row to change the health"`
-	Reason       string    `json:"reason,omitempty" doc:"why the last round failed, in words"`
+	Passed       bool      `json:"passed" doc:"result of the last round; the health changes only after several consecutive results"`
+	Reason       string    `json:"reason,omitempty" doc:"why the last round failed"`
 	LocalError   bool      `json:"local_error,omitzero" doc:"the last round could not run because the director lacked a port, file descriptor, memory or process slot"`
-	At           time.Time `json:"at,omitzero" doc:"when the last round ended; left out before the first"`
+	At           time.Time `json:"at,omitzero" doc:"when the last round ended; omitted before the first"`
 	Latency      Duration  `json:"latency" doc:"how long the last round took"`
-	Changed      time.Time `json:"changed,omitzero" doc:"when the health last changed; left out when it never did since the agent started"`
+	Changed      time.Time `json:"changed,omitzero" doc:"when the health last changed; omitted if it has not changed since the agent started"`
 	Flaps        int       `json:"flaps" doc:"how often it went from passing to failing in the last hour; at most 100 are counted"`
-	PassesNeeded int       `json:"passes_needed" doc:"passes in a row that it takes to come back: rise, and more with flap_damping"`
+	PassesNeeded int       `json:"passes_needed" doc:"consecutive passes needed to recover: rise, or more with flap_damping"`
 }
 
 // NotCheckedYet is the reason of a server or script whose first check has not ended yet.
@@ -286,7 +286,7 @@ const NotCheckedHere = "not checked while its service's address is not active he
 // CheckScriptState is the health of a check script.
 type CheckScriptState struct {
 	Passing bool   `json:"passing"`
-	Reason  string `json:"reason,omitempty" doc:"how the last run ended, in words"`
+	Reason  string `json:"reason,omitempty" doc:"human-readable result of the last run"`
 }
 
 // CheckScriptStatus adds the counters.
@@ -294,16 +294,16 @@ type CheckScriptStatus struct {
 	CheckScriptState
 	Runs     uint64     `json:"runs"`
 	Failures uint64     `json:"failures"`
-	Check    CheckFacts `json:"check" doc:"what the runs have seen"`
+	Check    CheckFacts `json:"check" doc:"results of its runs"`
 }
 
 // IPVSSettingsState has the settings as they are on the machine. Settings that the kernel does not have are left out.
 type IPVSSettingsState struct {
-	Master   *SyncDaemon    `json:"master,omitzero" doc:"the sync daemon that tells others of connections, while it runs"`
-	Backup   *SyncDaemon    `json:"backup,omitzero" doc:"the sync daemon that hears of connections, while it runs"`
+	Master   *SyncDaemon    `json:"master,omitzero" doc:"the sync daemon that sends connections to other directors, while it runs"`
+	Backup   *SyncDaemon    `json:"backup,omitzero" doc:"the sync daemon that receives connections, while it runs"`
 	Timeouts IPVSTimeouts   `json:"timeouts"`
 	Sysctls  map[string]int `json:"sysctls" doc:"by the kernel's name"`
-	Reason   string         `json:"reason,omitempty" doc:"why the settings are not as they are asked for, or cannot be read"`
+	Reason   string         `json:"reason,omitempty" doc:"why the settings differ from the desired state, or cannot be read"`
 }
 
 // SyncDaemon is a sync daemon of the kernel that runs.
@@ -325,7 +325,7 @@ type Drift struct {
 	Actual string `json:"actual"`
 	Want   string `json:"want"`
 	// Repaired is only set for drift that was repaired.
-	Repaired time.Time `json:"repaired,omitzero" doc:"when it was put right; left out while it is not"`
+	Repaired time.Time `json:"repaired,omitzero" doc:"when it was repaired; omitted until then"`
 }
 
 // Problem is an error answer (RFC 9457).

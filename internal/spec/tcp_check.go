@@ -4,10 +4,10 @@ import "net/netip"
 
 // TCPCheck connects to the server, and may talk to it.
 type TCPCheck struct {
-	Address netip.Addr `json:"address,omitzero" required:"false" doc:"address to connect to; left out, it is the server's own"`
-	Port    *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to connect to; left out, it is the server's own"`
-	Send    string     `json:"send,omitempty" required:"false" doc:"what is sent once connected, at most 4 KiB; left out, nothing is"`
-	Expect  string     `json:"expect,omitempty" required:"false" doc:"text that is in the first 64 KiB of what the server sends, at most 4 KiB; left out, the connection is enough"`
+	Address netip.Addr `json:"address,omitzero" required:"false" doc:"address to connect to; defaults to the server's"`
+	Port    *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to connect to; defaults to the server's"`
+	Send    string     `json:"send,omitempty" required:"false" doc:"text to send after connecting, at most 4 KiB; if omitted, nothing is sent"`
+	Expect  string     `json:"expect,omitempty" required:"false" doc:"text that must appear in the first 64 KiB that the server sends, at most 4 KiB; if omitted, a successful connection passes"`
 }
 
 // Validate reports everything that is wrong with the values themselves.

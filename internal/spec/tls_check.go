@@ -26,14 +26,14 @@ func TLSVersions() []string { return []string{string(TLS12), string(TLS13)} }
 
 // TLSCheck is how a probe speaks TLS, and what it asks of the server's certificate.
 type TLSCheck struct {
-	ServerName          string     `json:"server_name,omitempty" required:"false" doc:"name that is asked for (SNI) and that the certificate must be for; left out, it is the host of the request without its port, or else the address"`
-	CACertPEM           string     `json:"ca_cert_pem,omitempty" required:"false" doc:"certificates of the authorities that may have signed the server's, in PEM; left out, they are those of the director's system"`
-	MinimumVersion      TLSVersion `json:"minimum_version" enum:"1.2,1.3" required:"false" default:"1.2" doc:"least version of TLS that passes"`
-	Verify              bool       `json:"verify" required:"false" default:"true" doc:"whether the certificate must be signed by a known authority and be for the name"`
+	ServerName          string     `json:"server_name,omitempty" required:"false" doc:"server name to request (SNI) and to verify the certificate against; defaults to the request's host without its port, or else the address"`
+	CACertPEM           string     `json:"ca_cert_pem,omitempty" required:"false" doc:"PEM certificates of the CAs that are trusted to sign the server's certificate; defaults to the director's system CAs"`
+	MinimumVersion      TLSVersion `json:"minimum_version" enum:"1.2,1.3" required:"false" default:"1.2" doc:"lowest TLS version that passes"`
+	Verify              bool       `json:"verify" required:"false" default:"true" doc:"whether the certificate must be signed by a trusted CA and match the name"`
 	MinValidity         Duration   `json:"min_validity" required:"false" doc:"default 0s; a certificate that expires sooner fails; up to 8760h"`
-	ClientCertPEM       string     `json:"client_cert_pem,omitempty" required:"false" doc:"certificate that the agent shows the server if it asks for one, and the chain up to its authority, in PEM; left out, it shows none"`
-	ClientKeyPEM        Secret     `json:"client_key_pem_wo,omitempty" required:"false" doc:"key of the client certificate, in PEM, which is needed with one; taken, and never answered"`
-	ClientKeyPEMVersion int        `json:"client_key_pem_wo_version,omitzero" required:"false" doc:"a number of your own that goes with client_key_pem_wo, and is answered"`
+	ClientCertPEM       string     `json:"client_cert_pem,omitempty" required:"false" doc:"PEM client certificate and chain that the agent presents if the server requests one; none if omitted"`
+	ClientKeyPEM        Secret     `json:"client_key_pem_wo,omitempty" required:"false" doc:"PEM key of the client certificate, required with one; write-only"`
+	ClientKeyPEMVersion int        `json:"client_key_pem_wo_version,omitzero" required:"false" doc:"version number that you choose for client_key_pem_wo; returned in responses"`
 }
 
 const longestValidity = 365 * 24 * time.Hour
@@ -68,12 +68,12 @@ func (v *TLSCheck) validateClient(errs *FieldErrors) {
 	switch {
 	case v.ClientCertPEM == "" && v.ClientKeyPEM == "":
 	case v.ClientCertPEM == "":
-		errs.add("/client_cert_pem", "there is a key without its certificate: give the certificate, or remove the key")
+		errs.add("/client_cert_pem", "the key has no certificate: set the certificate, or remove the key")
 	case v.ClientKeyPEM == "":
-		errs.add("/client_key_pem_wo", "the certificate's key is needed, and there is none to keep: give it")
+		errs.add("/client_key_pem_wo", "the certificate's key is required, because none is stored")
 	default:
 		if _, err := pemfile.KeyPair([]byte(v.ClientCertPEM), []byte(v.ClientKeyPEM)); err != nil {
-			errs.add("/client_cert_pem", "it and its key cannot be used: %s", err)
+			errs.add("/client_cert_pem", "the certificate and its key cannot be used: %s", err)
 		}
 	}
 }

@@ -33,9 +33,9 @@ const (
 
 // TunnelOptions say how packets are encapsulated with the forwarding method Tunnel.
 type TunnelOptions struct {
-	Type     TunnelType     `json:"type" enum:"ipip,gue,gre" required:"false" default:"ipip" doc:"what packets are wrapped in"`
-	Port     int            `json:"port,omitzero" minimum:"1" maximum:"65535" doc:"UDP port of the real servers that takes gue; needed there, and of no use elsewhere"`
-	Checksum TunnelChecksum `json:"checksum" enum:"none,checksum,remote_checksum" required:"false" default:"none" doc:"checksum of the wrapping: ipip has none, gre no remote_checksum"`
+	Type     TunnelType     `json:"type" enum:"ipip,gue,gre" required:"false" default:"ipip" doc:"encapsulation type"`
+	Port     int            `json:"port,omitzero" minimum:"1" maximum:"65535" doc:"UDP port on which the real servers receive gue; required for gue, and not allowed otherwise"`
+	Checksum TunnelChecksum `json:"checksum" enum:"none,checksum,remote_checksum" required:"false" default:"none" doc:"checksum of the encapsulation: ipip has none, and gre has no remote_checksum"`
 }
 
 // DefaultTunnelOptions returns the options of a tunnel that has none of its own: IP in IP, without a checksum.
@@ -71,12 +71,12 @@ func (v *TunnelOptions) Validate() FieldErrors {
 	case errs != nil:
 	case v.Type == GUE:
 		if v.Port == 0 {
-			errs.add("/port", "gue needs the UDP port that the real servers take it on, such as 6080")
+			errs.add("/port", "gue requires the UDP port that the real servers listen on, such as 6080")
 			break
 		}
 		errs.within("/port", v.Port, 1, 65535)
 	case v.Port != 0:
-		errs.add("/port", "%s has no port: leave it out, or use gue", v.Type)
+		errs.add("/port", "%s has no port: omit it, or use gue", v.Type)
 	}
 	if errs == nil && !slices.Contains(allowed, string(v.Checksum)) {
 		errs.add("/checksum", "%s has no %s: use %s", v.Type, v.Checksum, strings.Join(allowed, " or "))

@@ -8,12 +8,12 @@ import (
 // UDPCheck sends the server one datagram, and looks at what comes back. Where nothing is expected, it passes unless
 // the server's machine says that nobody listens (ICMP).
 type UDPCheck struct {
-	Address   netip.Addr `json:"address,omitzero" required:"false" doc:"address to send to; left out, it is the server's own"`
-	Port      *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to send to; left out, it is the server's own"`
-	Send      string     `json:"send,omitempty" required:"false" doc:"text in the datagram, at most 4 KiB; left out, the datagram is empty"`
+	Address   netip.Addr `json:"address,omitzero" required:"false" doc:"destination address; defaults to the server's"`
+	Port      *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"destination port; defaults to the server's"`
+	Send      string     `json:"send,omitempty" required:"false" doc:"text in the datagram, at most 4 KiB; if omitted, the datagram is empty"`
 	SendHex   string     `json:"send_hex,omitempty" required:"false" doc:"instead of send: bytes in the datagram as hexadecimal digits, at most 1 KiB"`
-	Expect    string     `json:"expect,omitempty" required:"false" doc:"text that is in a datagram that comes back, at most 4 KiB; left out, none needs to come"`
-	ExpectHex string     `json:"expect_hex,omitempty" required:"false" doc:"instead of expect: bytes that are in a datagram that comes back, as hexadecimal digits, at most 1 KiB"`
+	Expect    string     `json:"expect,omitempty" required:"false" doc:"text that a response datagram must contain, at most 4 KiB; if omitted, no response is required"`
+	ExpectHex string     `json:"expect_hex,omitempty" required:"false" doc:"instead of expect: bytes that a response datagram must contain, as hexadecimal digits, at most 1 KiB"`
 }
 
 // maxCheckHex is how many bytes may be given as hexadecimal digits.
@@ -28,10 +28,10 @@ func (v *UDPCheck) Validate() FieldErrors {
 	errs.short("/expect", v.Expect)
 	errs.hex("/expect_hex", v.ExpectHex)
 	if v.Send != "" && v.SendHex != "" {
-		errs.add("/send_hex", "a datagram is given as text or as bytes, not twice: leave out send or send_hex")
+		errs.add("/send_hex", "a datagram is either text or hexadecimal: remove send or send_hex")
 	}
 	if v.Expect != "" && v.ExpectHex != "" {
-		errs.add("/expect_hex", "a datagram is given as text or as bytes, not twice: leave out expect or expect_hex")
+		errs.add("/expect_hex", "a datagram is either text or hexadecimal: remove expect or expect_hex")
 	}
 	return errs
 }
@@ -54,9 +54,9 @@ func bytesOf(text, digits string) []byte {
 func (e *FieldErrors) hex(at, digits string) {
 	switch _, err := hex.DecodeString(digits); {
 	case err != nil:
-		e.add(at, "%q is not bytes in hexadecimal digits, two for each: write 0aff", digits)
+		e.add(at, "%q is not hexadecimal with two digits per byte: write 0aff", digits)
 	case len(digits) > 2*maxCheckHex:
-		e.add(at, "these are %d bytes: use at most %d", len(digits)/2, maxCheckHex)
+		e.add(at, "it has %d bytes: use at most %d", len(digits)/2, maxCheckHex)
 	}
 }
 

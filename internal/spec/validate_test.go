@@ -82,11 +82,11 @@ func TestValidateVRRPInstance(t *testing.T) {
 		"delay too long":   {func(v *VRRPInstance) { v.PreemptDelay = Duration(1001 * time.Second) }, one("/preempt_delay", "16m41s is out of range: use 0s to 16m40s")},
 		"delay of nothing": {func(v *VRRPInstance) { v.Preempt, v.PreemptDelay = false, Duration(time.Second) }, one("/preempt_delay",
 			"preempt is false, so there is nothing to delay: remove one of them")},
-		"no interface":          {func(v *VRRPInstance) { v.Interface = "" }, one("/interface", "an interface is needed, such as eth0")},
-		"interface too long":    {func(v *VRRPInstance) { v.Interface = "interface0123456" }, one("/interface", `"interface0123456" is not the name of a network interface: at most 15 letters, digits, '_', '.', '-'`)},
-		"interface with a path": {func(v *VRRPInstance) { v.Interface = "../eth0" }, one("/interface", `"../eth0" is not the name of a network interface: at most 15 letters, digits, '_', '.', '-'`)},
+		"no interface":          {func(v *VRRPInstance) { v.Interface = "" }, one("/interface", "an interface is required, such as eth0")},
+		"interface too long":    {func(v *VRRPInstance) { v.Interface = "interface0123456" }, one("/interface", `"interface0123456" is not the name of a network interface: use at most 15 letters, digits, '_', '.', '-'`)},
+		"interface with a path": {func(v *VRRPInstance) { v.Interface = "../eth0" }, one("/interface", `"../eth0" is not the name of a network interface: use at most 15 letters, digits, '_', '.', '-'`)},
 		"interface of two lines": {func(v *VRRPInstance) { v.Interface = "eth0\n" }, one("/interface",
-			`"eth0\n" is not the name of a network interface: at most 15 letters, digits, '_', '.', '-'`)},
+			`"eth0\n" is not the name of a network interface: use at most 15 letters, digits, '_', '.', '-'`)},
 		"interval 0":         {func(v *VRRPInstance) { v.AdvertisementInterval = 0 }, one("/advertisement_interval", "0s is out of range: use 10ms to 40.95s")},
 		"interval too long":  {func(v *VRRPInstance) { v.AdvertisementInterval = Duration(40960 * time.Millisecond) }, one("/advertisement_interval", "40.96s is out of range: use 10ms to 40.95s")},
 		"interval in pieces": {func(v *VRRPInstance) { v.AdvertisementInterval = Duration(15 * time.Millisecond) }, one("/advertisement_interval", "15ms is not a multiple of 10ms, the unit of VRRP version 3")},
@@ -97,29 +97,29 @@ func TestValidateVRRPInstance(t *testing.T) {
 			v.VirtualAddresses, v.UnicastSource, v.UnicastPeers = nil, netip.MustParseAddr("192.0.2.11"), []netip.Addr{netip.MustParseAddr("2001:db8::12")}
 			v.VirtualMAC = true
 		}, FieldErrors{
-			{"/virtual_mac", "there are no virtual_addresses that could have it: remove it"},
+			{"/virtual_mac", "there are no virtual_addresses to use the virtual MAC: remove it"},
 			{"/unicast_peers/0", "2001:db8::12 is IPv6, and unicast_source is IPv4: use addresses of one family"},
 		}},
-		"no address":         {func(v *VRRPInstance) { v.VirtualAddresses = nil }, one("/virtual_addresses", "at least one virtual address is needed, such as 192.0.2.100/24; only with unicast there may be none")},
-		"too many addresses": {func(v *VRRPInstance) { v.VirtualAddresses = many(256) }, one("/virtual_addresses", "256 addresses do not fit into an advert: at most 255")},
-		"address twice":      {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("192.0.2.1/24", "192.0.2.2/24", "192.0.2.1/32") }, one("/virtual_addresses/2", "192.0.2.1 stands in the list twice: remove one")},
-		"IPv4 inside IPv6":   {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("::ffff:192.0.2.1/120") }, one("/virtual_addresses/0", "::ffff:192.0.2.1 is IPv4 inside IPv6: write 192.0.2.1")},
-		"multicast":          {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("192.0.2.1/24", "224.0.0.18/32") }, one("/virtual_addresses/1", "224.0.0.18 is not the address of one machine: use a unicast address")},
-		"broadcast":          {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("255.255.255.255/32") }, one("/virtual_addresses/0", "255.255.255.255 is not the address of one machine: use a unicast address")},
-		"unspecified":        {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("0.0.0.0/24") }, one("/virtual_addresses/0", "0.0.0.0 is not the address of one machine: use a unicast address")},
+		"no address":         {func(v *VRRPInstance) { v.VirtualAddresses = nil }, one("/virtual_addresses", "at least one virtual address is required, such as 192.0.2.100/24; only a unicast instance can have none")},
+		"too many addresses": {func(v *VRRPInstance) { v.VirtualAddresses = many(256) }, one("/virtual_addresses", "256 addresses do not fit in an advert: use at most 255")},
+		"address twice":      {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("192.0.2.1/24", "192.0.2.2/24", "192.0.2.1/32") }, one("/virtual_addresses/2", "192.0.2.1 is listed twice: remove one")},
+		"IPv4 inside IPv6":   {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("::ffff:192.0.2.1/120") }, one("/virtual_addresses/0", "::ffff:192.0.2.1 is an IPv4-mapped address: write 192.0.2.1")},
+		"multicast":          {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("192.0.2.1/24", "224.0.0.18/32") }, one("/virtual_addresses/1", "224.0.0.18 is not a host address: use a unicast address")},
+		"broadcast":          {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("255.255.255.255/32") }, one("/virtual_addresses/0", "255.255.255.255 is not a host address: use a unicast address")},
+		"unspecified":        {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("0.0.0.0/24") }, one("/virtual_addresses/0", "0.0.0.0 is not a host address: use a unicast address")},
 		"loopback":           {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("127.0.0.2/8") }, one("/virtual_addresses/0", "127.0.0.2/8 is a loopback address: it cannot move between directors")},
-		"no prefix length":   {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("192.0.2.1/0") }, one("/virtual_addresses/0", "192.0.2.1/0 has no prefix length that an address could have: use the subnet's, or /32")},
-		"zero address":       {func(v *VRRPInstance) { v.VirtualAddresses = []netip.Prefix{{}} }, one("/virtual_addresses/0", "an address is needed")},
+		"no prefix length":   {func(v *VRRPInstance) { v.VirtualAddresses = prefixes("192.0.2.1/0") }, one("/virtual_addresses/0", "192.0.2.1/0 has an invalid prefix length: use that of the subnet, or /32")},
+		"zero address":       {func(v *VRRPInstance) { v.VirtualAddresses = []netip.Prefix{{}} }, one("/virtual_addresses/0", "an address is required")},
 		"weights and names, in order": {func(v *VRRPInstance) {
 			v.TrackScripts = map[string]Track{"a": {Weight: 254}, "b": {Weight: -254}, "C/d": {}}
 		}, FieldErrors{
-			{"/track_scripts/C~1d", `"C/d" is not a name: use 1 to 63 of A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`},
+			{"/track_scripts/C~1d", `"C/d" is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`},
 			{"/track_scripts/a/weight", "254 is out of range: use -253 to 253"},
 			{"/track_scripts/b/weight", "-254 is out of range: use -253 to 253"},
 		}},
 		"sync group": {func(v *VRRPInstance) { v.SyncGroup = "nat" }, nil},
 		"sync group without a name": {func(v *VRRPInstance) { v.SyncGroup = "N A T" }, one("/sync_group",
-			`"N A T" is not a name: use 1 to 63 of A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`)},
+			`"N A T" is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`)},
 		"everything may be tracked": {func(v *VRRPInstance) {
 			v.TrackInterfaces = map[string]Track{"eth1": {}, "bond0.7": {Weight: -253, Inverse: true}}
 			v.TrackVirtualServers = map[string]Track{"web": {Weight: 253}}
@@ -128,19 +128,19 @@ func TestValidateVRRPInstance(t *testing.T) {
 			v.TrackInterfaces = map[string]Track{"eth1": {Weight: 300}, "a/b": {}}
 			v.TrackVirtualServers = map[string]Track{"W b": {Weight: -300}}
 		}, FieldErrors{
-			{"/track_interfaces/a~1b", `"a/b" is not the name of a network interface: at most 15 letters, digits, '_', '.', '-'`},
+			{"/track_interfaces/a~1b", `"a/b" is not the name of a network interface: use at most 15 letters, digits, '_', '.', '-'`},
 			{"/track_interfaces/eth1/weight", "300 is out of range: use -253 to 253"},
-			{"/track_virtual_servers/W b", `"W b" is not a name: use 1 to 63 of A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`},
+			{"/track_virtual_servers/W b", `"W b" is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`},
 			{"/track_virtual_servers/W b/weight", "-300 is out of range: use -253 to 253"},
 		}},
 		"nothing at all": {func(v *VRRPInstance) { *v = VRRPInstance{} }, FieldErrors{
 			{"/virtual_router_id", "0 is out of range: use 1 to 255"},
 			{"/priority", "0 is out of range: use 1 to 255"},
-			{"/interface", "an interface is needed, such as eth0"},
-			{"/version", "0 is not known: use 2 or 3, one for an instance: none speaks both"},
+			{"/interface", "an interface is required, such as eth0"},
+			{"/version", "0 is not a VRRP version: use 2 or 3; an instance cannot run both"},
 			{"/advertisement_interval", "0s is out of range: use 10ms to 40.95s"},
-			{"/checksum_compatibility", "a value is needed: one of rfc9568, rfc5798"},
-			{"/virtual_addresses", "at least one virtual address is needed, such as 192.0.2.100/24; only with unicast there may be none"},
+			{"/checksum_compatibility", "a value is required: one of rfc9568, rfc5798"},
+			{"/virtual_addresses", "at least one virtual address is required, such as 192.0.2.100/24; only a unicast instance can have none"},
 			{"/unicast_ttl", "0 is out of range: use 1 to 255"},
 			{"/garp/refresh_repeat", "0 is out of range: use 1 to 100"},
 			{"/garp/rate", "0 is out of range: use 1 to 100000"},
@@ -171,18 +171,18 @@ func TestValidateVirtualServer(t *testing.T) {
 		"lowest port":     {func(v *VirtualServer) { v.Port = 1 }, nil},
 		"highest port":    {func(v *VirtualServer) { v.Port = 65535 }, nil},
 		"good check":      {func(v *VirtualServer) { check := goodCheck(); v.HealthCheck = &check }, nil},
-		"no address":      {func(v *VirtualServer) { v.Address = netip.Addr{} }, one("/address", "an address is needed, or a firewall mark")},
-		"with a zone":     {address("fe80::1%eth0"), one("/address", "fe80::1%eth0 has a zone: leave %eth0 out")},
-		"multicast":       {address("ff02::12"), one("/address", "ff02::12 is not the address of one machine: use a unicast address")},
-		"unspecified":     {address("::"), one("/address", ":: is not the address of one machine: use a unicast address")},
-		"mapped":          {address("::ffff:192.0.2.1"), one("/address", "::ffff:192.0.2.1 is IPv4 inside IPv6: write 192.0.2.1")},
-		"port 0":          {func(v *VirtualServer) { v.Port = 0 }, one("/port", "a port is needed: use 1 to 65535; 0, which is every port, goes with persistence alone")},
+		"no address":      {func(v *VirtualServer) { v.Address = netip.Addr{} }, one("/address", "an address or a firewall mark is required")},
+		"with a zone":     {address("fe80::1%eth0"), one("/address", "fe80::1%eth0 has a zone: remove %eth0")},
+		"multicast":       {address("ff02::12"), one("/address", "ff02::12 is not a host address: use a unicast address")},
+		"unspecified":     {address("::"), one("/address", ":: is not a host address: use a unicast address")},
+		"mapped":          {address("::ffff:192.0.2.1"), one("/address", "::ffff:192.0.2.1 is an IPv4-mapped address: write 192.0.2.1")},
+		"port 0":          {func(v *VirtualServer) { v.Port = 0 }, one("/port", "a port is required: use 1 to 65535; 0 (every port) requires persistence")},
 		"port 65536":      {func(v *VirtualServer) { v.Port = 65536 }, one("/port", "65536 is out of range: use 1 to 65535")},
-		"protocol":        {func(v *VirtualServer) { v.Protocol = "TCP" }, one("/protocol", `"TCP" is not known: use one of tcp, udp, sctp`)},
-		"scheduler":       {func(v *VirtualServer) { v.Scheduler = "random" }, one("/scheduler", `"random" is not known: use one of rr, wrr, lc, wlc, fo, ovf, lblc, lblcr, dh, sh, mh, sed, nq, twos`)},
-		"no method":       {func(v *VirtualServer) { v.ForwardingMethod = "" }, one("/forwarding_method", "a value is needed: one of nat, dr, tunnel")},
-		"unknown method":  {func(v *VirtualServer) { v.ForwardingMethod = "masq" }, one("/forwarding_method", `"masq" is not known: use one of nat, dr, tunnel`)},
-		"check of a kind": {func(v *VirtualServer) { check := DefaultHealthCheck(); v.HealthCheck = &check }, one("/health_check", "a health check names at least one of tcp, http, dns, grpc, smtp, udp, ping and script")},
+		"protocol":        {func(v *VirtualServer) { v.Protocol = "TCP" }, one("/protocol", `"TCP" is not supported: use one of tcp, udp, sctp`)},
+		"scheduler":       {func(v *VirtualServer) { v.Scheduler = "random" }, one("/scheduler", `"random" is not supported: use one of rr, wrr, lc, wlc, fo, ovf, lblc, lblcr, dh, sh, mh, sed, nq, twos`)},
+		"no method":       {func(v *VirtualServer) { v.ForwardingMethod = "" }, one("/forwarding_method", "a value is required: one of nat, dr, tunnel")},
+		"unknown method":  {func(v *VirtualServer) { v.ForwardingMethod = "masq" }, one("/forwarding_method", `"masq" is not supported: use one of nat, dr, tunnel`)},
+		"check of a kind": {func(v *VirtualServer) { check := DefaultHealthCheck(); v.HealthCheck = &check }, one("/health_check", "a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script")},
 		"check's rhythm": {func(v *VirtualServer) {
 			check := goodCheck()
 			check.Rise = 0
@@ -191,19 +191,19 @@ func TestValidateVirtualServer(t *testing.T) {
 		"quorum": {func(v *VirtualServer) { v.Quorum = Quorum{Weight: 3, Hysteresis: 2} }, nil},
 		"no quorum": {func(v *VirtualServer) { v.Quorum = Quorum{} }, FieldErrors{
 			{"/quorum/weight", "0 is out of range: use 1 to 2147483647"},
-			{"/quorum/hysteresis", "0 is not less than the quorum's weight of 0, so the service would stay up with hardly any server: use less than that"},
+			{"/quorum/hysteresis", "0 is not less than the quorum's weight of 0, so the service would stay up with almost no servers: use a lower value"},
 		}},
 		"hysteresis": {func(v *VirtualServer) { v.Quorum = Quorum{Weight: 3, Hysteresis: 3} }, one("/quorum/hysteresis",
-			"3 is not less than the quorum's weight of 3, so the service would stay up with hardly any server: use less than that")},
+			"3 is not less than the quorum's weight of 3, so the service would stay up with almost no servers: use a lower value")},
 		"hysteresis below 0":                   {func(v *VirtualServer) { v.Quorum.Hysteresis = -1 }, one("/quorum/hysteresis", "-1 is out of range: use 0 or more")},
 		"sorry server":                         {sorry("192.0.2.99:80", ""), nil},
 		"sorry server on another port, by NAT": {sorry("192.0.2.99:8080", NAT), nil},
-		"sorry server on another port":         {sorry("192.0.2.99:8080", ""), one("/sorry_server/port", `forwarding_method "dr" keeps the port: use 80, the service's, or nat`)},
+		"sorry server on another port":         {sorry("192.0.2.99:8080", ""), one("/sorry_server/port", `forwarding_method "dr" keeps the port: use the service's port 80, or nat`)},
 		"sorry server of another family": {sorry("[2001:db8::1]:80", ""), one("/sorry_server/address",
-			"2001:db8::1 is not IPv4, as the service is: use a server of that family, or the forwarding method tunnel")},
-		"sorry server's method": {sorry("192.0.2.99:80", "masq"), FieldErrors{{"/sorry_server/forwarding_method", `"masq" is not known: use one of nat, dr, tunnel`}}},
-		"sorry server nowhere":  {func(v *VirtualServer) { v.SorryServer = &SorryServer{} }, one("/sorry_server/address", "an address is needed")},
-		"sorry server's port":   {sorry("192.0.2.99:0", ""), one("/sorry_server/port", `forwarding_method "dr" keeps the port: use 80, the service's, or nat`)},
+			"2001:db8::1 is not IPv4 like the service: use a server of that family, or the forwarding method tunnel")},
+		"sorry server's method": {sorry("192.0.2.99:80", "masq"), FieldErrors{{"/sorry_server/forwarding_method", `"masq" is not supported: use one of nat, dr, tunnel`}}},
+		"sorry server nowhere":  {func(v *VirtualServer) { v.SorryServer = &SorryServer{} }, one("/sorry_server/address", "an address is required")},
+		"sorry server's port":   {sorry("192.0.2.99:0", ""), one("/sorry_server/port", `forwarding_method "dr" keeps the port: use the service's port 80, or nat`)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -269,10 +269,10 @@ func TestValidateHealthCheck(t *testing.T) {
 		"fastest":                        {rhythm(10*time.Millisecond, 9*time.Millisecond), nil},
 		"slowest":                        {rhythm(24*time.Hour, 24*time.Hour-1), nil},
 		"codes and ranges":               {status(StatusRange{100, 100}, StatusRange{200, 599}), nil},
-		"nothing to check":               {func(v *HealthCheck) { v.TCP = nil }, one("", "a health check names at least one of tcp, http, dns, grpc, smtp, udp, ping and script")},
+		"nothing to check":               {func(v *HealthCheck) { v.TCP = nil }, one("", "a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script")},
 		"too fast":                       {rhythm(9*time.Millisecond, 8*time.Millisecond), one("/interval", "9ms is out of range: use 10ms to 24h0m0s")},
 		"too slow":                       {rhythm(25*time.Hour, time.Second), one("/interval", "25h0m0s is out of range: use 10ms to 24h0m0s")},
-		"no timeout":                     {rhythm(time.Second, 0), one("/timeout", "0s is no time to answer in: use more than 0s")},
+		"no timeout":                     {rhythm(time.Second, 0), one("/timeout", "0s is not a valid timeout: use more than 0s")},
 		"timeout beyond":                 {rhythm(time.Second, 1001*time.Millisecond), one("/timeout", "1.001s is not shorter than the interval of 1s: use less, or set retry_interval")},
 		"timeout as long":                {rhythm(time.Second, time.Second), one("/timeout", "1s is not shorter than the interval of 1s: use less, or set retry_interval")},
 		"rise and fall":                  {func(v *HealthCheck) { v.Rise, v.Fall = 256, -1 }, FieldErrors{{"/rise", "256 is out of range: use 1 to 255"}, {"/fall", "-1 is out of range: use 1 to 255"}}},
@@ -281,7 +281,7 @@ func TestValidateHealthCheck(t *testing.T) {
 			port := 65536
 			v.TCP = &TCPCheck{Address: netip.IPv6Unspecified(), Port: &port, Send: strings.Repeat("a", 4097), Expect: strings.Repeat("a", 4097)}
 		}, FieldErrors{
-			{"/tcp/address", ":: is not the address of one machine: use a unicast address"}, {"/tcp/port", "65536 is out of range: use 1 to 65535"},
+			{"/tcp/address", ":: is not a host address: use a unicast address"}, {"/tcp/port", "65536 is out of range: use 1 to 65535"},
 			{"/tcp/send", "the text has 4097 bytes: use at most 4096"}, {"/tcp/expect", "the text has 4097 bytes: use at most 4096"},
 		}},
 		"no path":       {path(""), noPath("")},
@@ -294,12 +294,12 @@ func TestValidateHealthCheck(t *testing.T) {
 		"path with a fragment":       {path("/a#b"), noPath("/a#b")},
 		"path with half an escape":   {path("/%zz"), noPath("/%zz")},
 		"path with a control":        {path("/\x7f"), noPath("/\x7f")},
-		"no status":                  {status(), one("/http/expected_status", "the list is empty, so no answer could pass: give a code or range, such as 200-299")},
-		"status too small":           {status(StatusRange{200, 299}, StatusRange{99, 99}), one("/http/expected_status/1", "99 is not a range of status codes: use 100 to 599, the smaller first")},
-		"status too great":           {status(StatusRange{200, 600}), one("/http/expected_status/0", "200-600 is not a range of status codes: use 100 to 599, the smaller first")},
-		"range the wrong way around": {status(StatusRange{299, 200}), one("/http/expected_status/0", "299-200 is not a range of status codes: use 100 to 599, the smaller first")},
+		"no status":                  {status(), one("/http/expected_status", "the list is empty, so no response could pass: add a code or range, such as 200-299")},
+		"status too small":           {status(StatusRange{200, 299}, StatusRange{99, 99}), one("/http/expected_status/1", "99 is not a range of status codes: use 100 to 599, with the lower code first")},
+		"status too great":           {status(StatusRange{200, 600}), one("/http/expected_status/0", "200-600 is not a range of status codes: use 100 to 599, with the lower code first")},
+		"range the wrong way around": {status(StatusRange{299, 200}), one("/http/expected_status/0", "299-200 is not a range of status codes: use 100 to 599, with the lower code first")},
 		"script without a name": {func(v *HealthCheck) { v.Script = &ScriptCheck{} },
-			one("/script/name", `"" is not a name: use 1 to 63 of A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`)},
+			one("/script/name", `"" is not a valid name: use 1 to 63 characters from A-Z, a-z, 0-9, '_', '.' and '-', beginning and ending with a letter or digit`)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -326,10 +326,10 @@ func TestValidateRealServer(t *testing.T) {
 		"negative":      {"192.0.2.21:80", -1, one("/weight", "-1 is out of range: use 0 to 65535")},
 		"too heavy":     {"192.0.2.21:80", 65536, one("/weight", "65536 is out of range: use 0 to 65535")},
 		"every port":    {"192.0.2.21:0", 1, nil},
-		"multicast":     {"224.0.0.1:80", 1, one("/address", "224.0.0.1 is not the address of one machine: use a unicast address")},
-		"link and zone": {"[fe80::1%eth0]:80", 1, one("/address", "fe80::1%eth0 has a zone: leave %eth0 out")},
+		"multicast":     {"224.0.0.1:80", 1, one("/address", "224.0.0.1 is not a host address: use a unicast address")},
+		"link and zone": {"[fe80::1%eth0]:80", 1, one("/address", "fe80::1%eth0 has a zone: remove %eth0")},
 		"several at once": {"0.0.0.0:0", -1, FieldErrors{
-			{"/address", "0.0.0.0 is not the address of one machine: use a unicast address"},
+			{"/address", "0.0.0.0 is not a host address: use a unicast address"},
 			{"/weight", "-1 is out of range: use 0 to 65535"},
 		}},
 	} {
@@ -368,7 +368,7 @@ func TestValidateCheckScript(t *testing.T) {
 		return func(v *CheckScript) { v.Command, v.Processes = nil, p }
 	}
 	noPath := func(path string) FieldErrors {
-		return one("/command/0", fmt.Sprintf("%q is not an absolute path without '.', '..' and doubled slashes", path))
+		return one("/command/0", fmt.Sprintf("%q is not an absolute path without '.', '..' or extra slashes", path))
 	}
 	for name, tt := range map[string]struct {
 		change func(*CheckScript)
@@ -377,43 +377,43 @@ func TestValidateCheckScript(t *testing.T) {
 		"good":           {func(*CheckScript) {}, nil},
 		"no arguments":   {func(v *CheckScript) { v.Command = v.Command[:1] }, nil},
 		"empty argument": {func(v *CheckScript) { v.Command[1] = "" }, nil},
-		"no command":     {func(v *CheckScript) { v.Command = nil }, one("/command", "a command is needed: a list of the program's absolute path and its arguments; or content, the text of a script; or process, the name of one that has to run; or file, the path of a tracked file")},
+		"no command":     {func(v *CheckScript) { v.Command = nil }, one("/command", "one of these is required: command (the program's absolute path and its arguments), content (the text of a script), process (the name of a process that must be running) or file (the path of a tracked file)")},
 		"text":           {content("#!/bin/sh\nexit 0\n"), nil},
 		"text for an interpreter with an argument": {content("#! /usr/bin/awk  -f \nBEGIN {}"), nil},
-		"text and a command":                       {func(v *CheckScript) { v.Content = "#!/bin/sh\n" }, one("/content", "a check script has a command or a content, not both: remove one")},
+		"text and a command":                       {func(v *CheckScript) { v.Content = "#!/bin/sh\n" }, one("/content", "a check script has a command or content, not both: remove one")},
 		"text without an interpreter": {content("exit 0"), one("/content",
-			"the first line does not say what runs the script: begin it with a line such as #!/bin/sh")},
+			"the first line does not name an interpreter: begin the script with a line such as #!/bin/sh")},
 		"text with an interpreter somewhere": {content("#!python3\n"), one("/content",
-			`the first line names "python3" to run the script, which is not an absolute path: write #!/bin/sh or #!/usr/bin/env python3`)},
+			`the interpreter "python3" in the first line is not an absolute path: write #!/bin/sh or #!/usr/bin/env python3`)},
 		"text with half an interpreter": {content("#! "), one("/content",
-			`the first line names "" to run the script, which is not an absolute path: write #!/bin/sh or #!/usr/bin/env python3`)},
+			`the interpreter "" in the first line is not an absolute path: write #!/bin/sh or #!/usr/bin/env python3`)},
 		"text from Windows": {content("#!/bin/sh\r\nexit 0\r\n"), one("/content",
-			"the first line ends as on Windows, and nothing of that name is there: write the script with Unix line ends")},
+			"the first line has a Windows line ending, so its interpreter cannot be found: save the script with Unix line endings")},
 		"text with a byte-order mark": {content("\ufeff#!/bin/sh\nexit 0\n"), one("/content",
-			"the script begins with a byte-order mark, which nobody sees: save it as UTF-8 without one")},
-		"text with a NUL": {content("#!/bin/sh\n\x00"), one("/content", "a script cannot hold a NUL byte")},
+			"the script begins with an invisible byte-order mark: save it as UTF-8 without one")},
+		"text with a NUL": {content("#!/bin/sh\n\x00"), one("/content", "a script cannot contain a NUL byte")},
 		"long text": {content("#!/bin/sh\n" + strings.Repeat("x", 64<<10)), one("/content",
-			"the script has 65546 bytes: use at most 65536, or put it into the agent's scripts.directory")},
+			"the script has 65546 bytes: use at most 65536, or put it in the agent's scripts.directory")},
 		"a process":               {process(Processes{Process: "haproxy"}), nil},
 		"a process by its path":   {process(Processes{Process: "/usr/sbin/haproxy", Arguments: []string{"-f", ""}, Quorum: 2}), nil},
 		"a process with a space":  {process(Processes{Process: "tmux: server"}), nil},
 		"a process and a command": {func(v *CheckScript) { v.Process = "haproxy" }, one("/process", "a check script has a process or a command, not both: remove one")},
-		"a process and a text":    {func(v *CheckScript) { v.Command, v.Content, v.Process = nil, "#!/bin/sh\n", "haproxy" }, one("/process", "a check script has a process or a content, not both: remove one")},
+		"a process and a text":    {func(v *CheckScript) { v.Command, v.Content, v.Process = nil, "#!/bin/sh\n", "haproxy" }, one("/process", "a check script has a process or content, not both: remove one")},
 		"a process with a command line": {process(Processes{Process: "haproxy -f /etc/haproxy.cfg"}), one("/process",
-			`"haproxy -f /etc/haproxy.cfg" has arguments: write process = "haproxy" and put these into arguments`)},
+			`"haproxy -f /etc/haproxy.cfg" has arguments: write process = "haproxy" and put them in arguments`)},
 		"a process by a relative path": {process(Processes{Process: "sbin/haproxy"}), one("/process",
-			`"sbin/haproxy" is neither a name nor an absolute path without '.', '..' and doubled slashes: write haproxy or /usr/sbin/haproxy`)},
-		"a process with a line end": {process(Processes{Process: "haproxy\n"}), one("/process", `"haproxy\n" is no name of a process: write it as ps -e shows it`)},
+			`"sbin/haproxy" is neither a name nor an absolute path without '.', '..' or extra slashes: write haproxy or /usr/sbin/haproxy`)},
+		"a process with a line end": {process(Processes{Process: "haproxy\n"}), one("/process", `"haproxy\n" is not a process name: write it as ps -e shows it`)},
 		"too many processes":        {process(Processes{Process: "haproxy", Quorum: 10_001}), one("/quorum", "10001 is out of range: use 0 to 10000")},
-		"arguments of a command":    {func(v *CheckScript) { v.Arguments = []string{"-x"} }, one("/arguments", "arguments tell processes apart, and there is no process: name one, or put them into command")},
-		"a quorum of a command":     {func(v *CheckScript) { v.Quorum = 1 }, one("/quorum", "a quorum counts processes, and there is no process: name one, or remove it")},
+		"arguments of a command":    {func(v *CheckScript) { v.Arguments = []string{"-x"} }, one("/arguments", "arguments apply only to process: set process, or put them in command")},
+		"a quorum of a command":     {func(v *CheckScript) { v.Quorum = 1 }, one("/quorum", "a quorum applies only to process: set process, or remove the quorum")},
 		"empty program":             {program(""), noPath("")},
 		"relative program":          {program("ping-gateway"), noPath("ping-gateway")},
 		"program with dots":         {program("/etc/lvs-agent/scripts/../x"), noPath("/etc/lvs-agent/scripts/../x")},
 		"doubled slash":             {program("/etc//x"), noPath("/etc//x")},
 		"a shell's line":            {program("ping -c1 192.0.2.1"), noPath("ping -c1 192.0.2.1")},
 		"NUL in an argument": {func(v *CheckScript) { v.Command[1] = "a\x00b" }, one("/command/1",
-			"an argument cannot hold a NUL byte")},
+			"an argument cannot contain a NUL byte")},
 		"timeout beyond": {func(v *CheckScript) { v.Timeout = Duration(3 * time.Second) }, one("/timeout", "3s is longer than the interval of 2s: use at most the interval")},
 		"rise and fall":  {func(v *CheckScript) { v.Rise, v.Fall = 0, 256 }, FieldErrors{{"/rise", "0 is out of range: use 1 to 255"}, {"/fall", "256 is out of range: use 1 to 255"}}},
 	} {
@@ -430,8 +430,8 @@ func TestValidateCheckScript(t *testing.T) {
 
 func TestFieldErrors_AreJoined(t *testing.T) {
 	t.Parallel()
-	errs := FieldErrors{{"", "a health check names at least one of tcp, http, dns, grpc, smtp, udp, ping and script"}, {"/rise", "0 is out of range"}}
-	want := "health_check: a health check names at least one of tcp, http, dns, grpc, smtp, udp, ping and script; health_check/rise: 0 is out of range"
+	errs := FieldErrors{{"", "a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script"}, {"/rise", "0 is out of range"}}
+	want := "health_check: a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script; health_check/rise: 0 is out of range"
 	if diff := cmp.Diff(want, errs.Under("/health_check").Error()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -64,7 +64,7 @@ func (s Status) Troubles() string {
 		}
 		count(problems, k.oneProblem, k.manyProblems)
 	}
-	count(len(s.UnrepairedDrift()), "difference to what was asked for", "differences to what was asked for")
+	count(len(s.UnrepairedDrift()), "difference from the desired state", "differences from the desired state")
 	count(len(s.AllWarnings()), "warning", "warnings")
 	return strings.Join(all, ", ")
 }
@@ -116,7 +116,7 @@ func (c Cluster) misplaced() (all []string) {
 		case len(on) > 1:
 			all = append(all, fmt.Sprintf("%s is active on %s", name, strings.Join(on, " and ")))
 		case len(on) == 0 && len(c.Directors) > 1:
-			all = append(all, name+" is active on no director that answers")
+			all = append(all, name+" is not active on any reachable director")
 		}
 	}
 	return all

@@ -54,7 +54,7 @@ func TestVerdictSaysWhatIsWrongWithACluster(t *testing.T) {
 	for want, directors := range map[string][]ClusterDirector{
 		AllIsWell:                    {is("d1", InstanceActive), is("d2", InstanceBackup)},
 		"web is active on d1 and d2": {is("d1", InstanceActive), is("d2", InstanceActive)},
-		"web is active on no director that answers; d3 cannot be reached": {is("d1", InstanceBackup), dead},
+		"web is not active on any reachable director; d3 cannot be reached": {is("d1", InstanceBackup), dead},
 		"1 warning":                     {is("d1", InstanceActive, "full"), is("d2", InstanceBackup, "full")},
 		"d1: 2 warnings; d2: 1 warning": {is("d1", InstanceActive, "full", "old"), is("d2", InstanceBackup, "old")},
 		"d2 and d4: 1 warning":          {is("d1", InstanceActive), is("d2", InstanceBackup, "old"), is("d4", InstanceBackup, "old")},

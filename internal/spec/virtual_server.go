@@ -57,28 +57,28 @@ func SchedulerFlags() []string { return slices.Concat(schedulerFlags()["sh"], sc
 // how connections to it are spread over real servers.
 type VirtualServer struct {
 	Address          netip.Addr       `json:"address,omitzero" required:"false" doc:"virtual IP address of the service; an instance usually carries it"`
-	Port             int              `json:"port,omitzero" minimum:"0" maximum:"65535" doc:"port of the service, needed with an address; 0, with persistence alone, is every port that no other service has"`
+	Port             int              `json:"port,omitzero" minimum:"0" maximum:"65535" doc:"port of the service, required with an address; 0 requires persistence, and matches every port that no other service has"`
 	AdditionalPorts  []string         `json:"additional_ports,omitempty" maxItems:"64" doc:"more ports and ranges of the same service, such as 443 and 30000-31000; needs nftables"`
-	FirewallMark     int64            `json:"firewall_mark,omitzero" minimum:"1" maximum:"4294967295" doc:"instead of an address and port: what the firewall has marked with this number"`
-	Family           Family           `json:"family,omitempty" enum:"ipv4,ipv6" doc:"family of what the firewall has marked, needed with a firewall mark"`
-	Protocol         Protocol         `json:"protocol" enum:"tcp,udp,sctp" required:"false" default:"tcp" doc:"transport protocol; with a firewall mark, that of what is marked, if it is but one"`
+	FirewallMark     int64            `json:"firewall_mark,omitzero" minimum:"1" maximum:"4294967295" doc:"instead of an address and port: match packets that have this firewall mark"`
+	Family           Family           `json:"family,omitempty" enum:"ipv4,ipv6" doc:"address family of the marked packets, required with a firewall mark"`
+	Protocol         Protocol         `json:"protocol" enum:"tcp,udp,sctp" required:"false" default:"tcp" doc:"transport protocol; with a firewall mark, that of the marked packets, if they all have the same"`
 	Scheduler        string           `json:"scheduler" enum:"rr,wrr,lc,wlc,fo,ovf,lblc,lblcr,dh,sh,mh,sed,nq,twos" required:"false" default:"wlc" doc:"IPVS scheduler, by the kernel's name"`
-	SchedulerFlags   []string         `json:"scheduler_flags,omitempty" enum:"sh-fallback,sh-port,mh-fallback,mh-port" doc:"switches of the scheduler: fallback takes another server when the one that a client hashes to has weight 0, port hashes the client's port along"`
-	ForwardingMethod ForwardingMethod `json:"forwarding_method" enum:"nat,dr,tunnel" doc:"how packets reach the real servers; no default, because each needs the real servers set up its own way"`
-	Tunnel           *TunnelOptions   `json:"tunnel,omitzero" required:"false" doc:"how packets are wrapped, with the forwarding method tunnel; without it, IP in IP"`
+	SchedulerFlags   []string         `json:"scheduler_flags,omitempty" enum:"sh-fallback,sh-port,mh-fallback,mh-port" doc:"scheduler flags: fallback selects another server if the one that a client hashes to has weight 0, and port includes the client's port in the hash"`
+	ForwardingMethod ForwardingMethod `json:"forwarding_method" enum:"nat,dr,tunnel" doc:"how packets reach the real servers; no default, because each method needs a different setup on the real servers"`
+	Tunnel           *TunnelOptions   `json:"tunnel,omitzero" required:"false" doc:"encapsulation for the forwarding method tunnel; defaults to IP in IP"`
 	SourceNAT        *SourceNAT       `json:"source_nat,omitzero" required:"false" doc:"with the forwarding method nat: also replace the client's address; needs nftables"`
 	Persistence      *Persistence     `json:"persistence,omitzero" required:"false" doc:"keeps a client with its real server; without it each connection goes where the scheduler sends it"`
-	OnePacket        bool             `json:"one_packet,omitzero" required:"false" doc:"each packet is scheduled by itself: for UDP whose requests are one packet"`
+	OnePacket        bool             `json:"one_packet,omitzero" required:"false" doc:"schedule each packet separately, for UDP services whose requests are one packet"`
 	HealthCheck      *HealthCheck     `json:"health_check,omitzero" required:"false" doc:"how real servers are checked; without it every server counts as healthy"`
-	InitialState     InitialState     `json:"initial_state" enum:"down,up" required:"false" default:"down" doc:"what a real server counts as until it is checked: down is out of the table until it passes, up is in until it fails; a server may say otherwise"`
-	OnFailure        FailureAction    `json:"on_failure,omitzero" enum:"remove,quiesce" required:"false" doc:"what becomes of a real server that fails: remove takes it out of the table, quiesce gives it weight 0, so that its connections may finish; default: quiesce where that keeps clients away, otherwise remove; a server may say otherwise"`
-	DrainTimeout     Duration         `json:"drain_timeout" required:"false" doc:"default 30s; how long the connections of a real server that is removed are waited for; 0s removes it at once; a server may say otherwise"`
-	SlowStart        Duration         `json:"slow_start,omitzero" required:"false" doc:"default 0s; how long the weight of a real server that comes up takes to grow from 1 to its full value; a server may say otherwise"`
+	InitialState     InitialState     `json:"initial_state" enum:"down,up" required:"false" default:"down" doc:"state of a real server until its first check: down keeps it out of the table until it passes, and up keeps it in until it fails; a server can override this"`
+	OnFailure        FailureAction    `json:"on_failure,omitzero" enum:"remove,quiesce" required:"false" doc:"what happens to a real server that fails: remove takes it out of the table, and quiesce sets its weight to 0 so that its connections can finish; default: quiesce if that keeps clients off the server, otherwise remove; a server can override this"`
+	DrainTimeout     Duration         `json:"drain_timeout" required:"false" doc:"default 30s; how long to wait for the connections of a removed real server; 0s removes it immediately; a server can override this"`
+	SlowStart        Duration         `json:"slow_start,omitzero" required:"false" doc:"default 0s; how long the weight of a real server that comes up takes to ramp up from 1 to its full value; a server can override this"`
 	Quorum           Quorum           `json:"quorum" required:"false" doc:"how many servers must be up for the service to be up, in units of their weights"`
 	FailOpen         *FailOpen        `json:"fail_open,omitzero" required:"false" doc:"keeps sending traffic to failing servers while too few pass their health checks; default: off"`
-	SorryServer      *SorryServer     `json:"sorry_server,omitzero" required:"false" doc:"takes the place of the real servers while the quorum is lost; without it they stay as they are"`
-	Follow           string           `json:"follow,omitempty" doc:"VRRP instance: the service is in the kernel's table only while this director is active in it; left out, always"`
-	Notify           map[string]Hook  `json:"notify,omitempty" doc:"hooks that are told of each change of state of the virtual server and its real servers, by a name of your own"`
+	SorryServer      *SorryServer     `json:"sorry_server,omitzero" required:"false" doc:"replaces the real servers while the quorum is lost; without it, they are left unchanged"`
+	Follow           string           `json:"follow,omitempty" doc:"VRRP instance: the service is in the kernel's table only while this director is active in it; if omitted, always"`
+	Notify           map[string]Hook  `json:"notify,omitempty" doc:"hooks that are notified of each state change of the virtual server and its real servers, keyed by a name that you choose"`
 }
 
 // DefaultVirtualServer returns a virtual server in which everything that has a default has it.
@@ -114,7 +114,7 @@ func (v *VirtualServer) Validate() FieldErrors {
 		errs = append(errs, v.Persistence.validate(v).Under("/persistence")...)
 	}
 	if v.OnePacket && v.FirewallMark == 0 && (v.Protocol == TCP || v.Protocol == SCTP) {
-		errs.add("/one_packet", "%s has connections, whose packets belong together: use it with udp, or a firewall mark", v.Protocol)
+		errs.add("/one_packet", "%s is connection-oriented, so its packets cannot be scheduled separately: use it with udp or a firewall mark", v.Protocol)
 	}
 	if v.HealthCheck != nil {
 		errs = append(errs, v.HealthCheck.Validate().Under("/health_check")...)
@@ -137,17 +137,17 @@ func (v *VirtualServer) Validate() FieldErrors {
 func (v *VirtualServer) validateIdentity(errs *FieldErrors) {
 	if v.FirewallMark == 0 {
 		if v.Address == (netip.Addr{}) {
-			errs.add("/address", "an address is needed, or a firewall mark")
+			errs.add("/address", "an address or a firewall mark is required")
 		} else if problem := unicast(v.Address); problem != "" {
 			errs.add("/address", "%s", problem)
 		}
 		if v.Port != 0 {
 			errs.within("/port", v.Port, 1, 65535)
 		} else if v.Persistence == nil {
-			errs.add("/port", "a port is needed: use 1 to 65535; 0, which is every port, goes with persistence alone")
+			errs.add("/port", "a port is required: use 1 to 65535; 0 (every port) requires persistence")
 		}
 		if v.Family != "" {
-			errs.add("/family", "an address says its family: leave it out, or use a firewall mark")
+			errs.add("/family", "the address determines the family: omit it, or use a firewall mark")
 		}
 		return
 	}
@@ -155,10 +155,10 @@ func (v *VirtualServer) validateIdentity(errs *FieldErrors) {
 		errs.add("/firewall_mark", "%d is out of range: use 1 to 4294967295", v.FirewallMark)
 	}
 	if v.Address != (netip.Addr{}) {
-		errs.add("/firewall_mark", "a service has a firewall mark or an address, not both: leave one out")
+		errs.add("/firewall_mark", "a service has a firewall mark or an address, not both: remove one")
 	}
 	if v.Port != 0 {
-		errs.add("/port", "the firewall's rule says which ports it marks: leave the port out")
+		errs.add("/port", "the firewall rule selects the ports that it marks: omit the port")
 	}
 	errs.oneOf("/family", string(v.Family), []string{string(IPv4), string(IPv6)})
 }
@@ -171,11 +171,11 @@ func (v *VirtualServer) validateSchedulerFlags(errs *FieldErrors) {
 	for i, flag := range v.SchedulerFlags {
 		switch {
 		case len(has) == 0:
-			errs.add("/scheduler_flags", "%q is no flag of scheduler %q, which has none: leave it out", flag, v.Scheduler)
+			errs.add("/scheduler_flags", "%q is not a flag of scheduler %q, which has no flags: remove it", flag, v.Scheduler)
 		case !slices.Contains(has, flag):
-			errs.add("/scheduler_flags", "%q is no flag of scheduler %q: use %s", flag, v.Scheduler, strings.Join(has, ", "))
+			errs.add("/scheduler_flags", "%q is not a flag of scheduler %q: use %s", flag, v.Scheduler, strings.Join(has, ", "))
 		case slices.Contains(v.SchedulerFlags[:i], flag):
-			errs.add("/scheduler_flags", "%q stands there twice: remove one", flag)
+			errs.add("/scheduler_flags", "%q is listed twice: remove one", flag)
 		}
 	}
 }
@@ -183,7 +183,7 @@ func (v *VirtualServer) validateSchedulerFlags(errs *FieldErrors) {
 // noTunnel reports a tunnel's options with another forwarding method.
 func (e *FieldErrors) noTunnel(method ForwardingMethod) {
 	if method == NAT || method == DirectRouting {
-		e.add("/tunnel", "forwarding_method %q has no tunnel: leave it out, or use the method tunnel", method)
+		e.add("/tunnel", "forwarding_method %q has no tunnel: omit it, or use the method tunnel", method)
 	}
 }
 
@@ -200,7 +200,7 @@ func (v *VirtualServer) Admit(address netip.AddrPort, server RealServer) FieldEr
 	errs = append(errs, v.admitFencing(server)...)
 	errs = append(errs, v.admitVIPProbe(address.Addr(), server)...)
 	if v.SorryServer != nil && v.SorryServer.AddrPort() == address {
-		errs.add("/address", "%s is the service's sorry server: it cannot be one of its real servers, too", address)
+		errs.add("/address", "%s is the service's sorry server: it cannot also be one of its real servers", address)
 	}
 	if check := v.Resolve(server).HealthCheck; errs == nil && check != nil {
 		errs = check.admit(address)
@@ -215,7 +215,7 @@ func (v *VirtualServer) Admit(address netip.AddrPort, server RealServer) FieldEr
 func (v *VirtualServer) admitHealthCheck(check *HealthCheck) FieldErrors {
 	var errs FieldErrors
 	if check != nil && check.OnlyWhenActive && v.FirewallMark != 0 {
-		errs.add("/health_check/only_when_active", "a service by firewall mark has no address of its own that could be active: leave it out")
+		errs.add("/health_check/only_when_active", "a firewall mark service has no address that could be active: omit it")
 	}
 	return errs
 }
@@ -225,7 +225,7 @@ func (v *VirtualServer) admit(address netip.AddrPort, server RealServer) FieldEr
 	var errs FieldErrors
 	method := server.Method(v)
 	if family := v.AddressFamily(); FamilyOf(address.Addr()) != family && method != Tunnel {
-		errs.add("/address", "%s is not %s, as the service is: use a server of that family, or the forwarding method tunnel", address.Addr(), family)
+		errs.add("/address", "%s is not %s like the service: use a server of that family, or the forwarding method tunnel", address.Addr(), family)
 	}
 	switch port := int(address.Port()); {
 	case v.HasAdditionalPorts():
@@ -233,11 +233,11 @@ func (v *VirtualServer) admit(address netip.AddrPort, server RealServer) FieldEr
 			errs.add("/port", "with additional_ports, each connection keeps its port: use 0, and give the health check a port")
 		}
 	case method != NAT && v.FirewallMark != 0 && port != 0:
-		errs.add("/port", "forwarding_method %q keeps the port, whichever it is, with a firewall mark: use 0, or nat", method)
+		errs.add("/port", "with a firewall mark, forwarding_method %q keeps the client's destination port: use 0, or nat", method)
 	case method != NAT && v.FirewallMark == 0 && port != v.Port:
-		errs.add("/port", "forwarding_method %q keeps the port: use %d, the service's, or nat", method, v.Port)
+		errs.add("/port", "forwarding_method %q keeps the port: use the service's port %d, or nat", method, v.Port)
 	case method == NAT && port == 0 && v.Port != 0:
-		errs.add("/port", "0 keeps the port that a client asked for, where a service has many: use 1 to 65535")
+		errs.add("/port", "0 keeps the client's destination port, and is only for services with several ports: use 1 to 65535")
 	}
 	if v.SourceNAT != nil && v.ForwardingMethod == NAT && method != NAT {
 		errs.add("/forwarding_method", "the service has source_nat, which needs nat for all servers: remove %q", method)
@@ -265,10 +265,10 @@ func (e *FieldErrors) oneOf(pointer, value string, words []string) {
 		return
 	}
 	if value == "" {
-		e.add(pointer, "a value is needed: one of %s", strings.Join(words, ", "))
+		e.add(pointer, "a value is required: one of %s", strings.Join(words, ", "))
 		return
 	}
-	e.add(pointer, "%q is not known: use one of %s", value, strings.Join(words, ", "))
+	e.add(pointer, "%q is not supported: use one of %s", value, strings.Join(words, ", "))
 }
 
 func (v *VirtualServer) secrets() []secretField {

@@ -17,39 +17,39 @@ import (
 type VRRPInstance struct {
 	VirtualRouterID       int                             `json:"virtual_router_id" minimum:"1" maximum:"255" doc:"VRID, 1 to 255, the same on every director of the virtual router and used once on an interface and family"`
 	Interface             string                          `json:"interface" doc:"network interface that adverts are sent from; the virtual addresses are there, too, unless address_options names another one"`
-	Priority              int                             `json:"priority" minimum:"1" maximum:"255" required:"false" default:"100" doc:"1 to 254; the highest priority among the directors that are alive becomes active; 255 is for the owner, whose interface has the virtual addresses as its own"`
+	Priority              int                             `json:"priority" minimum:"1" maximum:"255" required:"false" default:"100" doc:"1 to 254; the available director with the highest priority becomes active; 255 is for the owner, whose interface has the virtual addresses as its own"`
 	Preempt               bool                            `json:"preempt" required:"false" default:"true" doc:"take over from an active director of lower priority; an active one always yields to a higher priority"`
-	PreemptDelay          Duration                        `json:"preempt_delay" required:"false" doc:"default 0s, at most 1000s; how long an active director of lower priority is left alone from when it is first heard"`
-	Version               int                             `json:"version" minimum:"2" maximum:"3" required:"false" default:"3" doc:"version of VRRP: 3 (RFC 9568), or 2 (RFC 3768) beside routers that know no other; no instance speaks both"`
+	PreemptDelay          Duration                        `json:"preempt_delay" required:"false" doc:"default 0s, at most 1000s; how long to wait before preempting an active director of lower priority, from its first received advert"`
+	Version               int                             `json:"version" minimum:"2" maximum:"3" required:"false" default:"3" doc:"VRRP version: 3 (RFC 9568), or 2 (RFC 3768) for routers that support no other; an instance cannot run both"`
 	AdvertisementInterval Duration                        `json:"advertisement_interval" required:"false" doc:"default 1s; 10ms to 40.95s in steps of 10ms, in version 2 1s to 255s in whole seconds; takeover after a crash takes a little over three intervals"`
 	VirtualAddresses      []netip.Prefix                  `json:"virtual_addresses" maxItems:"255" doc:"addresses with prefix length, all of one family, that are on the active director, in the order in which adverts carry them; the first IPv6 address is link-local; with unicast there may be none"`
-	AddressOptions        map[netip.Prefix]AddressOptions `json:"address_options,omitempty" doc:"more about single virtual_addresses, by the address as it stands there"`
-	ChecksumCompatibility ChecksumCompatibility           `json:"checksum_compatibility" enum:"rfc9568,rfc5798" required:"false" default:"rfc9568" doc:"checksum of IPv4 adverts of version 3 that are sent: rfc9568, or with pseudo-header as keepalived takes it by default; both are understood"`
-	AuthPass              Secret                          `json:"auth_pass,omitempty" required:"false" maxLength:"8" doc:"version 2: password in clear that adverts carry (authentication type 1), at most 8 bytes; taken, and never answered"`
-	AuthPassVersion       int                             `json:"auth_pass_version,omitzero" required:"false" minimum:"0" doc:"a number of your own that goes with auth_pass, and is answered"`
+	AddressOptions        map[netip.Prefix]AddressOptions `json:"address_options,omitempty" doc:"options for individual virtual_addresses, keyed by the address exactly as it appears there"`
+	ChecksumCompatibility ChecksumCompatibility           `json:"checksum_compatibility" enum:"rfc9568,rfc5798" required:"false" default:"rfc9568" doc:"checksum of outgoing version 3 IPv4 adverts: rfc9568, or with a pseudo-header as keepalived expects by default; both are accepted"`
+	AuthPass              Secret                          `json:"auth_pass,omitempty" required:"false" maxLength:"8" doc:"version 2: plaintext password in adverts (authentication type 1), at most 8 bytes; write-only"`
+	AuthPassVersion       int                             `json:"auth_pass_version,omitzero" required:"false" minimum:"0" doc:"version number that you choose for auth_pass; returned in responses"`
 	AuthHMAC              *AuthHMAC                       `json:"auth_hmac,omitzero" required:"false" doc:"authenticates adverts, compatible with auth_hmac of keepalived 2.4"`
 	UnicastSource         netip.Addr                      `json:"unicast_source,omitzero" required:"false" doc:"address of the interface that unicast adverts come from"`
 	UnicastPeers          []netip.Addr                    `json:"unicast_peers,omitempty" required:"false" doc:"addresses of the other routers: adverts go to each of them, and not to the multicast group"`
 	UnicastTTL            int                             `json:"unicast_ttl" minimum:"1" maximum:"255" required:"false" default:"255" doc:"TTL or hop limit of unicast adverts that are sent"`
-	UnicastMinimumTTL     int                             `json:"unicast_minimum_ttl,omitzero" minimum:"1" maximum:"255" required:"false" doc:"least TTL or hop limit that unicast adverts may arrive with; left out, it is unicast_ttl: no router may be between"`
-	VirtualMAC            bool                            `json:"virtual_mac" required:"false" default:"false" doc:"the addresses have the virtual router's own MAC, 00:00:5e:00:01:VRID or 00:00:5e:00:02:VRID, on a macvlan of the interface that the active director brings up, so that neighbours need not learn anything in a takeover"`
-	AcceptMode            bool                            `json:"accept_mode" required:"false" default:"true" doc:"version 3: take packets to the virtual addresses while active; without, they are dropped, but for neighbour discovery and what the director sends to itself; an owner takes them in any case"`
-	ExcludedAddresses     []ExcludedAddress               `json:"excluded_addresses,omitempty" doc:"addresses of any family that are on the active director, too, and not in adverts"`
+	UnicastMinimumTTL     int                             `json:"unicast_minimum_ttl,omitzero" minimum:"1" maximum:"255" required:"false" doc:"minimum TTL or hop limit of received unicast adverts; defaults to unicast_ttl, which allows no router in between"`
+	VirtualMAC            bool                            `json:"virtual_mac" required:"false" default:"false" doc:"the addresses have the virtual router's own MAC, 00:00:5e:00:01:VRID or 00:00:5e:00:02:VRID, on a macvlan of the interface that the active director brings up, so that neighbors need not update their caches in a failover"`
+	AcceptMode            bool                            `json:"accept_mode" required:"false" default:"true" doc:"version 3: accept packets to the virtual addresses while active; otherwise they are dropped, except for neighbor discovery and the director's own packets; an owner always accepts them"`
+	ExcludedAddresses     []ExcludedAddress               `json:"excluded_addresses,omitempty" doc:"additional addresses of any family for the active director, which adverts do not carry"`
 	VirtualRoutes         []VirtualRoute                  `json:"virtual_routes,omitempty" doc:"routes that the active director has"`
 	VirtualRules          []VirtualRule                   `json:"virtual_rules,omitempty" doc:"policy routing rules that the active director has"`
 	GARP                  GARP                            `json:"garp" required:"false" doc:"how often the active director announces its addresses"`
-	SyncGroup             string                          `json:"sync_group,omitempty" pattern:"^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$" doc:"name that instances share which are active together or not at all"`
+	SyncGroup             string                          `json:"sync_group,omitempty" pattern:"^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$" doc:"instances with the same sync_group are active together or not at all"`
 	TrackPrimaryInterface *bool                           `json:"track_primary_interface,omitzero" required:"false" doc:"whether the instance is in fault while its interface is down or has no carrier; defaults to true"`
-	TrackScripts          map[string]Track                `json:"track_scripts,omitempty" doc:"check scripts that move the priority, by name"`
-	TrackInterfaces       map[string]Track                `json:"track_interfaces,omitempty" doc:"network interfaces that move the priority, by name; one passes while it is up and has a carrier"`
-	TrackVirtualServers   map[string]Track                `json:"track_virtual_servers,omitempty" doc:"virtual servers that move the priority, by name; one passes while its state is up"`
-	Notify                map[string]Hook                 `json:"notify,omitempty" doc:"hooks that are told of each change of state, by a name of your own"`
+	TrackScripts          map[string]Track                `json:"track_scripts,omitempty" doc:"check scripts that adjust the priority, by name"`
+	TrackInterfaces       map[string]Track                `json:"track_interfaces,omitempty" doc:"network interfaces that adjust the priority, by name; one passes while it is up and has a carrier"`
+	TrackVirtualServers   map[string]Track                `json:"track_virtual_servers,omitempty" doc:"virtual servers that adjust the priority, by name; one passes while its state is up"`
+	Notify                map[string]Hook                 `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
 }
 
 // Track says how a tracked object changes the priority of an instance.
 type Track struct {
 	Weight  int  `json:"weight" minimum:"-253" maximum:"253" required:"false" default:"0" doc:"above 0: added while it passes; below 0: subtracted while it fails; 0: the instance is in fault while it fails"`
-	Inverse bool `json:"inverse,omitzero" required:"false" default:"false" doc:"turns the sign round: above 0, subtracted while it passes; below 0, added while it fails; 0: in fault while it passes"`
+	Inverse bool `json:"inverse,omitzero" required:"false" default:"false" doc:"inverts the weight: above 0, subtracted while it passes; below 0, added while it fails; 0: in fault while it passes"`
 }
 
 // PriorityChange returns what the tracked object adds to the priority while it passes or fails.
@@ -109,7 +109,7 @@ func isInterfaceName(name string) bool {
 }
 
 func notAnInterface(name string) string {
-	return fmt.Sprintf("%q is not the name of a network interface: at most %d letters, digits, '_', '.', '-'", name, maxInterfaceNameBytes)
+	return fmt.Sprintf("%q is not the name of a network interface: use at most %d letters, digits, '_', '.', '-'", name, maxInterfaceNameBytes)
 }
 
 // HasIdleWeight reports whether a tracker has a weight that cannot move the role, because no backup preempts.
@@ -137,7 +137,7 @@ func (v *VRRPInstance) Validate() FieldErrors {
 	}
 	switch {
 	case v.Interface == "":
-		errs.add("/interface", "an interface is needed, such as eth0")
+		errs.add("/interface", "an interface is required, such as eth0")
 	case !isInterfaceName(v.Interface):
 		errs.add("/interface", "%s", notAnInterface(v.Interface))
 	}

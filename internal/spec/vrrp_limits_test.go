@@ -91,7 +91,7 @@ func TestLimits_76_OneVersionIsSpoken(t *testing.T) {
 	for _, version := range []int{0, 1, 4, 23} {
 		v := DefaultVRRPInstance()
 		v.Version = version
-		if got := v.Validate().Error(); !strings.Contains(got, "none speaks both") {
+		if got := v.Validate().Error(); !strings.Contains(got, "cannot run both") {
 			t.Errorf("version %d: %s", version, got)
 		}
 	}

@@ -66,19 +66,19 @@ func (v *VRRPInstance) validateProtocol(errs *FieldErrors) {
 	switch v.Version {
 	case VRRPv2, VRRPv3:
 	default:
-		errs.add("/version", "%d is not known: use 2 or 3, one for an instance: none speaks both", v.Version)
+		errs.add("/version", "%d is not a VRRP version: use 2 or 3; an instance cannot run both", v.Version)
 	}
 	v.validateInterval(errs)
 	errs.oneOf("/checksum_compatibility", string(v.ChecksumCompatibility), ChecksumCompatibilities())
 	if v.Version == VRRPv2 {
 		if !v.AcceptMode {
-			errs.add("/accept_mode", "VRRP version 2 has no Accept_Mode: leave it out, or use version 3")
+			errs.add("/accept_mode", "VRRP version 2 has no Accept_Mode: omit it, or use version 3")
 		}
 		if v.Family() == IPv6 {
-			errs.add("/version", "VRRP version 2 has no IPv6: use 3")
+			errs.add("/version", "VRRP version 2 does not support IPv6: use version 3")
 		}
 		if v.ChecksumCompatibility == ChecksumRFC5798 {
-			errs.add("/checksum_compatibility", "VRRP version 2 has one checksum only: leave it out, or use version 3")
+			errs.add("/checksum_compatibility", "VRRP version 2 has only one checksum: omit it, or use version 3")
 		}
 	}
 	v.validateAuthPass(errs)
@@ -98,7 +98,7 @@ func (v *VRRPInstance) validateInterval(errs *FieldErrors) {
 	}
 	switch {
 	case v.Version == VRRPv2 && d%step != 0:
-		errs.add("/advertisement_interval", "%s is not whole seconds, all that VRRP version 2 knows: use %s to %s, or version 3",
+		errs.add("/advertisement_interval", "%s is not a whole number of seconds, which VRRP version 2 requires: use %s to %s, or version 3",
 			d, Duration(step), Duration(longest))
 	case d < step || d > longest:
 		errs.add("/advertisement_interval", "%s is out of range: use %s to %s", d, Duration(step), Duration(longest))
@@ -119,7 +119,7 @@ func (v *VRRPInstance) validateAuthPass(errs *FieldErrors) {
 	}
 	for _, b := range []byte(v.AuthPass) {
 		if b == 0 {
-			errs.add("/auth_pass", "the password has a byte 0, which adverts fill up with: use another one")
+			errs.add("/auth_pass", "the password contains a NUL byte, which adverts use as padding: use another one")
 			return
 		}
 	}
@@ -130,7 +130,7 @@ func (v *VRRPInstance) validateUnicast(errs *FieldErrors) {
 	if v.UnicastMinimumTTL != 0 {
 		errs.within("/unicast_minimum_ttl", v.UnicastMinimumTTL, 1, DefaultTTL)
 		if v.UnicastMinimumTTL > v.UnicastTTL {
-			errs.add("/unicast_minimum_ttl", "%d is above unicast_ttl, which is %d: no director would hear another one", v.UnicastMinimumTTL, v.UnicastTTL)
+			errs.add("/unicast_minimum_ttl", "%d is above unicast_ttl, which is %d: the directors would drop each other's adverts", v.UnicastMinimumTTL, v.UnicastTTL)
 		}
 	}
 	if !v.Unicasts() {
@@ -140,7 +140,7 @@ func (v *VRRPInstance) validateUnicast(errs *FieldErrors) {
 		errs.add("/unicast_peers", "unicast needs the address of at least one other router")
 	}
 	if !v.UnicastSource.IsValid() {
-		errs.add("/unicast_source", "unicast needs an address of the interface that adverts come from")
+		errs.add("/unicast_source", "unicast needs a source address on the interface for its adverts")
 	} else {
 		v.validatePeer(errs, "/unicast_source", v.UnicastSource)
 	}
@@ -151,7 +151,7 @@ func (v *VRRPInstance) validateUnicast(errs *FieldErrors) {
 		case peer == v.UnicastSource:
 			errs.add(at, "%s is the director's own unicast address: each needs its own", peer)
 		case seen[peer]:
-			errs.add(at, "%s stands in the list twice: each director needs its own unicast address", peer)
+			errs.add(at, "%s is listed twice: each director needs its own unicast address", peer)
 		default:
 			v.validatePeer(errs, at, peer)
 		}
@@ -166,9 +166,9 @@ func (v *VRRPInstance) validatePeer(errs *FieldErrors, at string, a netip.Addr) 
 	case FamilyOf(a) != v.Family() && len(v.VirtualAddresses) == 0:
 		errs.add(at, "%s is %s, and unicast_source is %s: use addresses of one family", a, FamilyOf(a), v.Family())
 	case FamilyOf(a) != v.Family():
-		errs.add(at, "%s is %s, and the virtual addresses are %s: adverts travel in the family they are about", a, FamilyOf(a), v.Family())
+		errs.add(at, "%s is %s, and the virtual addresses are %s: adverts must use the family of their addresses", a, FamilyOf(a), v.Family())
 	case v.carries(a):
-		errs.add(at, "%s is a virtual address: it moves between directors, so use one that stays", a)
+		errs.add(at, "%s is a virtual address: it moves between directors, so use a fixed address", a)
 	}
 }
 
@@ -187,11 +187,11 @@ func linkLocal6(a netip.Addr) bool { return a.Is6() && a.IsLinkLocalUnicast() }
 func (v *VRRPInstance) validateAddresses(errs *FieldErrors) {
 	switch n := len(v.VirtualAddresses); {
 	case n == 0 && !v.Unicasts():
-		errs.add("/virtual_addresses", "at least one virtual address is needed, such as 192.0.2.100/24; only with unicast there may be none")
+		errs.add("/virtual_addresses", "at least one virtual address is required, such as 192.0.2.100/24; only a unicast instance can have none")
 	case n == 0 && v.VirtualMAC:
-		errs.add("/virtual_mac", "there are no virtual_addresses that could have it: remove it")
+		errs.add("/virtual_mac", "there are no virtual_addresses to use the virtual MAC: remove it")
 	case n > MaxVirtualAddresses:
-		errs.add("/virtual_addresses", "%d addresses do not fit into an advert: at most %d", n, MaxVirtualAddresses)
+		errs.add("/virtual_addresses", "%d addresses do not fit in an advert: use at most %d", n, MaxVirtualAddresses)
 	}
 	seen := map[netip.Addr]bool{}
 	for i, p := range v.VirtualAddresses {
@@ -200,17 +200,17 @@ func (v *VRRPInstance) validateAddresses(errs *FieldErrors) {
 		case problem != "":
 			errs.add(at, "%s", problem)
 		case FamilyOf(p.Addr()) != v.Family():
-			errs.add(at, "%s is %s, and the first address is %s: make it a virtual router of its own, which may have the same virtual_router_id",
+			errs.add(at, "%s is %s, and the first address is %s: use a separate VRRP instance, which can have the same virtual_router_id",
 				p, FamilyOf(p.Addr()), v.Family())
 		case i == 0 && p.Addr().Is6() && !linkLocal6(p.Addr()):
-			errs.add(at, "%s is not link-local: the first address of an IPv6 virtual router is of fe80::/10 (RFC 9568 §5.2.9), such as fe80::%x/64",
+			errs.add(at, "%s is not link-local: the first address of an IPv6 virtual router must be in fe80::/10 (RFC 9568 §5.2.9), such as fe80::%x/64",
 				p, v.VirtualRouterID)
 		case p.Addr().IsLoopback():
 			errs.add(at, "%s is a loopback address: it cannot move between directors", p)
 		case p.Bits() == 0:
-			errs.add(at, "%s has no prefix length that an address could have: use the subnet's, or /%d", p, p.Addr().BitLen())
+			errs.add(at, "%s has an invalid prefix length: use that of the subnet, or /%d", p, p.Addr().BitLen())
 		case seen[p.Addr()]:
-			errs.add(at, "%s stands in the list twice: remove one", p.Addr())
+			errs.add(at, "%s is listed twice: remove one", p.Addr())
 		}
 		seen[p.Addr()] = true
 	}

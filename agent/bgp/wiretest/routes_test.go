@@ -40,7 +40,7 @@ router bgp 65000
 	r.awaitPaths("203.0.113.25", "*192.0.2.12 Local preference 100")
 	r.awaitPaths("203.0.113.101")
 	outside.awaitState("web", spec.AnycastAdvertised, "")
-	outside.awaitState("deaf", spec.AnycastNoPeer, "BGP peer absent: no machine answers to 192.0.2.2")
+	outside.awaitState("deaf", spec.AnycastNoPeer, "BGP peer absent: no host responds at 192.0.2.2")
 
 	inside.ask(`{"up":false}`)
 	r.awaitPaths("203.0.113.25", "*192.0.2.12 Local preference 0")

@@ -27,7 +27,7 @@ func TestPortExhaustionIsToldFromAMissingSourceAddress(t *testing.T) {
 	expect("192.0.2.21:80", "", "no free local port")
 	expect("192.0.2.21:80", "192.0.2.12", "no free local port")
 	expect("[2001:db8::21]:80", "", "no free local port")
-	expect("192.0.2.21:80", "192.0.2.13", "the source 192.0.2.13 is no address of this director")
+	expect("192.0.2.21:80", "192.0.2.13", "the source 192.0.2.13 is not an address of this director")
 
 	shell("echo >/proc/sys/net/ipv4/ip_local_reserved_ports; ip -6 addr flush dev eth0; ip -6 addr flush dev lo; ip route replace 2001:db8::/64 dev eth0")
 	expect("[2001:db8::21]:80", "", "cannot assign requested address")

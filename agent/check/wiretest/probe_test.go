@@ -237,8 +237,8 @@ func TestCheckUsesItsSource(t *testing.T) {
 		"an IPv6 address":               {"2001:db8::11", "[2001:db8::21]:80", "[2001:db8::11]:", "passed"},
 		"an interface":                  {"eth0", "192.0.2.21:80", "192.0.2.11:", "passed"},
 		"an interface for IPv6":         {"eth0", "[2001:db8::21]:80", "[2001:db8::11]:", "passed"},
-		"an address of somebody else":   {"192.0.2.99", "192.0.2.21:80", "", "the source 192.0.2.99 is no address of this director"},
-		"an interface of somebody else": {"eth9", "192.0.2.21:80", "", "the source eth9 is no interface of this director"},
+		"an address of somebody else":   {"192.0.2.99", "192.0.2.21:80", "", "the source 192.0.2.99 is not an address of this director"},
+		"an interface of somebody else": {"eth9", "192.0.2.21:80", "", "the source eth9 is not an interface of this director"},
 	} {
 		for kind, c := range map[string]check.ServerCheck{
 			"tcp":  {TCP: &spec.TCPCheck{Expect: tt.from}},

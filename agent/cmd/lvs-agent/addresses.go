@@ -27,7 +27,7 @@ func parseAddress(flag, text string, port uint16) (netip.AddrPort, error) {
 	}
 	if err != nil || both.Addr().IsUnspecified() {
 		return netip.AddrPort{}, fmt.Errorf(
-			"%s: %q is not an address that others could reach: write 192.0.2.11 or [2001:db8::1]:%d",
+			"%s: %q is not an address that other hosts can reach: use a form such as 192.0.2.11 or [2001:db8::1]:%d",
 			flag, text, port,
 		)
 	}
@@ -39,7 +39,7 @@ func parseAddress(flag, text string, port uint16) (netip.AddrPort, error) {
 func machineAddresses() ([]netip.Addr, error) {
 	interfaces, err := net.Interfaces()
 	if err != nil {
-		return nil, fmt.Errorf("find the addresses of this machine: %w", err)
+		return nil, fmt.Errorf("list this host's addresses: %w", err)
 	}
 	var v4, v6 []netip.Addr
 	for _, i := range interfaces {
@@ -60,7 +60,7 @@ func machineAddresses() ([]netip.Addr, error) {
 	}
 	all := slices.Concat(v4, v6)
 	if len(all) == 0 {
-		return nil, errors.New("this machine has no address that others could reach: give --address")
+		return nil, errors.New("this host has no address that other hosts can reach: specify --address")
 	}
 	for _, anywhere := range []string{"192.0.2.1", "2001:db8::1"} {
 		routes, err := netlink.RouteGet(net.ParseIP(anywhere)) // asks the kernel, and sends nothing

@@ -23,16 +23,16 @@ const (
 )
 
 // errCodeEnded is the end of a code that nobody has used.
-var errCodeEnded = errors.New("nobody has joined within ten minutes, and the code is void: run it again")
+var errCodeEnded = errors.New("no director joined within ten minutes, and the join code has expired: run lvs-agent admit again")
 
 func admitCommand() *cobra.Command {
 	var dir, ca, address string
 	cmd := &cobra.Command{
 		Use:   "admit",
-		Short: "Let another director join: print the command for it, and wait for it",
-		Long: "Let another director join: print the command for it, and wait until it was run there.\n\n" +
-			"The code in that command is valid once, and for ten minutes. This command needs the key of the CA, which the\n" +
-			"service never has. So it is root's.",
+		Short: "Issue a join code and wait for a new director to join",
+		Long: "Print a join command for a new director, and wait until that director has run it.\n\n" +
+			"The join code is valid for one use within ten minutes. Run this command as root: it needs the CA key, which the\n" +
+			"service cannot read.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			hideKeysIn(cmd, dir)
@@ -57,22 +57,22 @@ func admitCommand() *cobra.Command {
 			defer cancel()
 			name, err := invitation.Wait(ctx)
 			if errors.Is(err, context.Canceled) {
-				return errors.New("interrupted: the code is void")
+				return errors.New("interrupted: the join code is no longer valid")
 			}
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s has its certificate.\n", name)
+			fmt.Fprintf(cmd.OutOrStdout(), "Issued a certificate to %s.\n", name)
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", filepath.Dir(defaultConfigFile), "the folder that init made")
-	cmd.Flags().StringVar(&ca, "ca", "", "the folder with ca.pem and ca-key.pem; left out, it is --dir")
+	cmd.Flags().StringVar(&dir, "dir", filepath.Dir(defaultConfigFile), "configuration directory created by init")
+	cmd.Flags().StringVar(&ca, "ca", "", "directory containing ca.pem and ca-key.pem (default: the value of --dir)")
 	cmd.Flags().StringVar(
 		&address,
 		"address",
 		"",
-		fmt.Sprintf("where the new director reaches this command: ADDRESS or ADDRESS:PORT; the default is the agent's address, and port %d", admitPort),
+		fmt.Sprintf("ADDRESS or ADDRESS:PORT that the new director connects to (default: the agent's address, port %d)", admitPort),
 	)
 	return cmd
 }

@@ -15,9 +15,9 @@ func backupCommand() *cobra.Command {
 	var to connection
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write a copy of a director's state to a file, for lvs-agent restore",
-		Long: "Write a copy of a running director's state to a new file, for lvs-agent restore.\n" +
-			"It holds the secrets of the state, and only its owner can read it.\n\n" + tokenHelp + "\nIt must have the scope write.",
+		Short: "Back up a director's state to a file",
+		Long: "Back up a running director's state to a new file, for use with lvs-agent restore.\n" +
+			"The backup contains secrets, so only its owner can read it.\n\n" + tokenHelp + "\nThe token needs the write scope.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			director, err := to.open()
@@ -44,11 +44,11 @@ func restoreCommand() *cobra.Command {
 	var empty bool
 	cmd := &cobra.Command{
 		Use:   "restore --from BACKUP | --empty",
-		Short: "Put a backup in the place of this director's state, or begin with an empty one",
-		Long: "Put a backup in the place of this director's state, or begin with an empty one.\n\n" +
-			"An agent that is degraded, because its state is damaged, goes on with the new state by itself. One that runs must\n" +
-			"be stopped first. The former state is kept beside the new one. What the agent has put into the kernel and the new\n" +
-			"state does not want is removed, where the former state still says that it was the agent's.",
+		Short: "Restore this director's state from a backup, or reset it",
+		Long: "Restore this director's state from a backup, or reset it to an empty state.\n\n" +
+			"Stop the agent first, unless it is degraded because its state is damaged: a degraded agent loads the new state\n" +
+			"automatically. The previous state is kept alongside the new one. The agent removes kernel objects that are not in\n" +
+			"the new state, provided that the previous state still identifies them as its own.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := config.Load(file)
@@ -63,22 +63,22 @@ func restoreCommand() *cobra.Command {
 				before, err = agent.Restore(c, from)
 			default: // an unset variable in a script must not delete everything
 				err = errors.New(
-					"nothing was restored: name a backup with --from BACKUP, or begin without any state with --empty",
+					"nothing was restored: specify a backup with --from BACKUP, or reset the state with --empty",
 				)
 			}
 			if err != nil {
 				return err
 			}
 			if before != "" {
-				fmt.Fprintf(cmd.OutOrStdout(), "the former state is kept as %s\n", before)
+				fmt.Fprintf(cmd.OutOrStdout(), "the previous state is saved as %s\n", before)
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), "restored; start lvs-agent if it does not run")
+			fmt.Fprintln(cmd.OutOrStdout(), "restored; start lvs-agent if it is not running")
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "the agent's file")
-	cmd.Flags().StringVar(&from, "from", "", "the file that lvs-agent backup wrote")
-	cmd.Flags().BoolVar(&empty, "empty", false, "no state: what the director was asked for is to be asked for again")
+	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
+	cmd.Flags().StringVar(&from, "from", "", "backup file written by lvs-agent backup")
+	cmd.Flags().BoolVar(&empty, "empty", false, "start with an empty state; all objects must be applied again")
 	cmd.MarkFlagsOneRequired("from", "empty")
 	cmd.MarkFlagsMutuallyExclusive("from", "empty")
 	return cmd

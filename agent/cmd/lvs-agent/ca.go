@@ -10,13 +10,13 @@ import (
 )
 
 func caCommand() *cobra.Command {
-	return commandGroup("ca", "Keep the CA away from the directors, and prepare unattended installations", caCreateCommand(), caIssueCommand())
+	return commandGroup("ca", "Manage an offline CA for unattended installations", caCreateCommand(), caIssueCommand())
 }
 
 func caCreateCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "create DIRECTORY",
-		Short: "Create a CA, and Terraform's certificate and token, unless they exist",
+		Short: "Create a CA and Terraform's certificate and token, unless they exist",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			created, err := install.CreateCA(args[0])
@@ -33,9 +33,10 @@ func caIssueCommand() *cobra.Command {
 	var addresses []string
 	cmd := &cobra.Command{
 		Use:   "issue FILE",
-		Short: "Write a director's bundle, for lvs-agent init --bundle",
-		Long: "Write a director's bundle, for lvs-agent init --bundle. It contains the director's private keys, and only its owner can\n" +
-			"read it. An existing bundle is replaced if the addresses, the CA or its tokens have changed, or it expires within 90 days.",
+		Short: "Issue a director's bundle for lvs-agent init --bundle",
+		Long: "Issue a director's bundle for lvs-agent init --bundle. The bundle contains the director's private keys, so only its\n" +
+			"owner can read it. An existing bundle is replaced if the addresses, the CA or its tokens have changed, or if it\n" +
+			"expires within 90 days.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkHostName(d.Name); err != nil {
@@ -56,10 +57,10 @@ func caIssueCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&d.Join, "ca", "", "the directory of lvs-agent ca create")
-	cmd.Flags().StringVar(&d.Name, "name", "", "the director's name")
+	cmd.Flags().StringVar(&d.Join, "ca", "", "CA directory created by lvs-agent ca create")
+	cmd.Flags().StringVar(&d.Name, "name", "", "name of the director")
 	cmd.Flags().StringSliceVar(&addresses, "address", nil,
-		"where the agent listens: ADDRESS or ADDRESS:PORT; repeat it to add addresses to the certificate")
+		"agent's listen address, as ADDRESS or ADDRESS:PORT; repeat to add addresses to the certificate")
 	for _, flag := range []string{"ca", "name", "address"} {
 		_ = cmd.MarkFlagRequired(flag) // the flags exist
 	}

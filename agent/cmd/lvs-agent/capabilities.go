@@ -29,7 +29,7 @@ func dropAmbientCapabilities() error {
 	case errors.Is(errno, syscall.ENOTSUP): // built with cgo, as in tests: only the C library could do it
 		return nil
 	case errno != 0:
-		return fmt.Errorf("keep capabilities from the programs that are started: %w", errno)
+		return fmt.Errorf("prevent child processes from inheriting capabilities: %w", errno)
 	}
 	return nil
 }

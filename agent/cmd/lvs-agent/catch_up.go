@@ -18,10 +18,10 @@ func catchUpCommand() *cobra.Command {
 	var o catchUpOptions
 	cmd := &cobra.Command{
 		Use:   "catch-up",
-		Short: "Delete the objects that Terraform destroyed while this director was unreachable",
-		Long: "Delete the objects that Terraform destroyed while this director was unreachable. The other directors remember them.\n" +
-			"The next terraform apply does the same, and also brings the objects that were created or changed.\n" +
-			"Prefer it if this director carries traffic: it adds new servers before it deletes old ones.\n\n" + tokenHelp,
+		Short: "Delete objects that Terraform destroyed while this director was unreachable",
+		Long: "Delete objects that Terraform destroyed while this director was unreachable, as recorded by the other directors.\n\n" +
+			"The next terraform apply does the same, and also creates and updates objects. Prefer it if this director carries\n" +
+			"traffic, because it adds new servers before it deletes old ones.\n\n" + tokenHelp,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			director, err := to.open()
@@ -32,7 +32,7 @@ func catchUpCommand() *cobra.Command {
 		},
 	}
 	to.flags(cmd)
-	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "list the objects, and delete nothing")
+	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "list the objects without deleting them")
 	cmd.Flags().BoolVar(&o.force, "force", false, "also delete objects that differ from those that were destroyed")
 	return cmd
 }
@@ -52,7 +52,7 @@ func catchUp(ctx context.Context, director *client.Client, out io.Writer, o catc
 	var errs []error
 	for _, d := range cluster.Directors[1:] {
 		if d.Status == nil {
-			errs = append(errs, fmt.Errorf("director %s may know of more, but cannot be asked: %s", d.Name, d.Error))
+			errs = append(errs, fmt.Errorf("director %s may have recorded more deletions, but cannot be queried: %s", d.Name, d.Error))
 			continue
 		}
 		remembered = append(remembered, d.Status.MissedChanges...)

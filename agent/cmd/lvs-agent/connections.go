@@ -15,9 +15,9 @@ func connectionsCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "connections",
-		Short: "Show which real server each client is on",
-		Long: "Show which real server each client is on, from this director's connection table. A backup knows only the\n" +
-			"connections that it has learned through connection sync.\n\n" + tokenHelp,
+		Short: "Show which real server each client is connected to",
+		Long: "Show which real server each client is connected to, from this director's connection table. A backup director\n" +
+			"lists only the connections that it has learned through connection sync.\n\n" + tokenHelp,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			director, err := to.open()
@@ -39,11 +39,11 @@ func connectionsCommand() *cobra.Command {
 		},
 	}
 	to.flags(cmd)
-	cmd.Flags().StringVar(&filter.Client, "client", "", "only this client: an address, ADDRESS:PORT or a network")
-	cmd.Flags().StringVar(&filter.VirtualServer, "virtual-server", "", "only the virtual server with this name")
-	cmd.Flags().StringVar(&filter.RealServer, "real-server", "", "only this real server: an address, ADDRESS:PORT or a network")
-	cmd.Flags().StringVar(&filter.State, "state", "", "only this state, such as established, or template for persistence")
-	cmd.Flags().IntVar(&filter.Limit, "limit", 1000, "stop after this many connections, at most 100000")
+	cmd.Flags().StringVar(&filter.Client, "client", "", "filter by client: an address, ADDRESS:PORT or a network")
+	cmd.Flags().StringVar(&filter.VirtualServer, "virtual-server", "", "filter by virtual server name")
+	cmd.Flags().StringVar(&filter.RealServer, "real-server", "", "filter by real server: an address, ADDRESS:PORT or a network")
+	cmd.Flags().StringVar(&filter.State, "state", "", "filter by state, such as established, or template for persistence templates")
+	cmd.Flags().IntVar(&filter.Limit, "limit", 1000, "maximum number of connections to list, up to 100000")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one connection per line")
 	return cmd
 }

@@ -34,17 +34,16 @@ func convertCommand() *cobra.Command {
 	var asJSON, comparing bool
 	cmd := &cobra.Command{
 		Use:   "convert [NAME=]KEEPALIVED.CONF...",
-		Short: "Turn keepalived's configuration into one for Terraform",
-		Long: `Turn keepalived's configuration into one for Terraform.
+		Short: "Convert keepalived configuration to Terraform",
+		Long: `Convert keepalived configuration to Terraform.
 
-Give the files of all directors of a pair at once, each with the director's name. Without names they are d1, d2 and so on.
-The configuration goes to standard output, and what needs a look to standard error.
+Pass the files of all directors in one command, each with its director's name. The names default to d1, d2 and so on.
+The configuration is written to standard output, and remarks to standard error. The exit status is 0 if everything
+was converted, 3 if something needs review, and 1 if a file cannot be read.
 
-The exit status is 0 when everything was carried over, 3 when something needs a look, and 1 when a file cannot be read.
-
-With --compare it writes no configuration. On a director where keepalived works it says in what the result differs from
-the kernel's IPVS table, the addresses and routes, and the VRRP adverts. It changes nothing. The exit status is 0 without
-a difference, 3 with some, and 1 when something cannot be read.`,
+With --compare, no configuration is written and nothing is changed. Run it on a director where keepalived is running
+to compare the result with the kernel's IPVS table, the addresses and routes, and the VRRP adverts. The exit status is
+0 if there are no differences, 3 if there are, and 1 if something cannot be read.`,
 		Example: `  lvs-agent convert /etc/keepalived/keepalived.conf > main.tf
   lvs-agent convert d1=lb1/keepalived.conf d2=lb2/keepalived.conf --out lvs/
   lvs-agent convert --compare`,
@@ -86,9 +85,10 @@ a difference, 3 with some, and 1 when something cannot be read.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&out, "out", "", "folder for main.tf and variables.tf, which are not there yet, and for programs.hcl, if programs run")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON: the files and the remarks")
-	cmd.Flags().BoolVar(&comparing, "compare", false, "compare the result with what keepalived does on this machine; the file is "+usualFile+" unless named")
+	cmd.Flags().StringVar(&out, "out", "", "output directory for main.tf, variables.tf and, if needed, programs.hcl; existing "+
+		"files are never overwritten")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the files and remarks as JSON")
+	cmd.Flags().BoolVar(&comparing, "compare", false, "compare the result with the keepalived running on this host; the file defaults to "+usualFile)
 	cmd.MarkFlagsMutuallyExclusive("out", "json")
 	cmd.MarkFlagsMutuallyExclusive("out", "compare")
 	return cmd
@@ -110,7 +110,7 @@ func inputs(args []string) []keepalived.Input {
 // writeConfiguration writes the files into a folder, and overwrites none.
 func writeConfiguration(dir string, result *keepalived.Result) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("make the folder for the configuration: %w", err)
+		return fmt.Errorf("create the output directory: %w", err)
 	}
 	files := []struct{ name, text string }{{"main.tf", result.Main}, {"variables.tf", result.Variables}}
 	if result.Programs != "" {
@@ -118,7 +118,7 @@ func writeConfiguration(dir string, result *keepalived.Result) error {
 	}
 	for _, f := range files {
 		if _, err := os.Lstat(filepath.Join(dir, f.name)); err == nil {
-			return fmt.Errorf("%s exists: move it away, or name another folder", filepath.Join(dir, f.name))
+			return fmt.Errorf("%s already exists: move it, or choose another directory", filepath.Join(dir, f.name))
 		}
 	}
 	for _, f := range files {
@@ -136,7 +136,7 @@ func writeConfiguration(dir string, result *keepalived.Result) error {
 
 // summarize prints the remarks: first those that need a look, and last one line for all routine ones.
 func summarize(w io.Writer, result *keepalived.Result) {
-	printRemarks(w, result.Remarks, true, "Needs a look:")
+	printRemarks(w, result.Remarks, true, "Needs review:")
 	printRemarks(w, result.Remarks, false, "Works as before:")
 	routine := map[string]bool{}
 	for _, r := range result.Remarks {

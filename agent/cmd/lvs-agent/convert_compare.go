@@ -60,7 +60,7 @@ func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 	case c.Differ():
 		return needsLook
 	case len(unseen) > 0:
-		return errors.New("the comparison is not complete")
+		return errors.New("the comparison is incomplete")
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func printComparison(w io.Writer, c comparison) {
 		fmt.Fprintf(w, "No difference on %s.\n", c.Director)
 	}
 	printRemarks(w, c.Differences, true, "Differs:")
-	printRemarks(w, c.Differences, false, "At this moment:")
+	printRemarks(w, c.Differences, false, "Temporary differences:")
 	if len(c.Unseen) > 0 {
 		fmt.Fprintln(w, "Not compared:")
 	}
@@ -96,12 +96,12 @@ func readMachine(ctx context.Context, expected *keepalived.Expected) (m keepaliv
 			return
 		}
 		if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EACCES) {
-			err = errors.New("only root can read that")
+			err = errors.New("reading this requires root")
 		}
 		unseen = append(unseen, what+": "+err.Error())
 	}
 	if !doctor.Runs("keepalived") {
-		cannot("keepalived", errors.New("it does not run on this machine, so what it has left is compared"))
+		cannot("keepalived", errors.New("not running on this host, so the comparison uses the state that it left behind"))
 	}
 	var err error
 	m.Services, err = readServices(ctx)

@@ -68,7 +68,7 @@ func TestConvertSaysByItsStatusWhetherSomebodyHasToLook(t *testing.T) {
 		t.Errorf("routine remarks: %v\n%s", err, diagnostics)
 	}
 	_, diagnostics, err = run(odd)
-	if !errors.Is(err, needsLook) || !strings.Contains(diagnostics, odd+":4: prioritiy 150: keepalived ignores this word: priority was probably meant") {
+	if !errors.Is(err, needsLook) || !strings.Contains(diagnostics, odd+":4: prioritiy 150: keepalived ignores this word: priority was probably intended") {
 		t.Errorf("a misspelt word: %v\n%s", err, diagnostics)
 	}
 	if out, _, err = run("--json", odd); !errors.Is(err, needsLook) || !strings.Contains(out, `"line": 4`) {
@@ -80,7 +80,7 @@ func TestConvertSaysByItsStatusWhetherSomebodyHasToLook(t *testing.T) {
 	if _, _, err = run(plain, "--out", filepath.Join(dir, "lvs")); err != nil {
 		t.Error(err)
 	}
-	if _, _, err = run(plain, "--out", filepath.Join(dir, "lvs")); err == nil || !strings.Contains(err.Error(), "main.tf exists") {
+	if _, _, err = run(plain, "--out", filepath.Join(dir, "lvs")); err == nil || !strings.Contains(err.Error(), "main.tf already exists") {
 		t.Errorf("the second time into a folder: %v", err)
 	}
 	if files := names(t, filepath.Join(dir, "lvs")); !slices.Equal(files, []string{"main.tf", "variables.tf"}) {

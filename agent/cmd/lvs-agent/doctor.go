@@ -33,15 +33,15 @@ func doctorCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Look for what usually goes wrong on this director and around it, and say what mends it",
-		Long: "Look for what usually goes wrong on this director and around it, and say what mends it.\n\n" +
-			"It changes nothing, and takes some seconds: it listens for other directors, and asks real servers for the virtual\n" +
-			"address as clients do. It is for root, and also works while the agent does not run. The exit status is 1 when\n" +
-			"something is wrong.",
+		Short: "Diagnose common problems and suggest fixes",
+		Long: "Diagnose common problems on this director and its network, and suggest fixes.\n\n" +
+			"The command changes nothing. It takes a few seconds, because it listens for other directors and probes the VIP on\n" +
+			"real servers as a client would. It requires root, and also works while the agent is stopped. The exit status is 1\n" +
+			"if it finds a problem.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if os.Geteuid() != 0 {
-				return errors.New("doctor listens to the network and reads the agent's files: run it as root")
+				return errors.New("doctor captures packets and reads the agent's files: run it as root")
 			}
 			report := doctor.Examine(cmd.Context(), p.look)
 			if asJSON {
@@ -59,9 +59,9 @@ func doctorCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&p.file, "config", defaultConfigFile, "the agent's file")
+	cmd.Flags().StringVar(&p.file, "config", defaultConfigFile, "path to the configuration file")
 	cmd.Flags().StringArrayVar(&p.partners, "partner", nil,
-		"https://ADDRESS:PORT of a director to compare with, instead of the known ones; uses LVS_TOKEN, the file token, or reader.pem")
+		"compare with the director at https://ADDRESS:PORT instead of the known directors; authenticates with LVS_TOKEN, the token file or reader.pem")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }
@@ -145,7 +145,7 @@ func (p patient) readPartners(ctx context.Context, own *spec.Snapshot) (all []*s
 		}
 	}
 	if len(partners) == 0 {
-		return nil, errors.New("no other director is known: name one with --partner https://ADDRESS:8443")
+		return nil, errors.New("no other director is known: specify one with --partner https://ADDRESS:8443")
 	}
 	for _, name := range slices.Sorted(maps.Keys(partners)) {
 		other, errOne := p.open(&c, name, partners[name])
@@ -184,9 +184,9 @@ func printReport(w io.Writer, r doctor.Report) {
 		fmt.Fprintln(w)
 	}
 	if len(r.Findings) == 0 {
-		fmt.Fprintln(w, "nothing is wrong")
+		fmt.Fprintln(w, "no problems found")
 	}
 	for _, u := range r.Unseen {
-		fmt.Fprintf(w, "not looked for: %s: %s\n", u.Name, printableLines(u.Reason))
+		fmt.Fprintf(w, "not checked: %s: %s\n", u.Name, printableLines(u.Reason))
 	}
 }

@@ -29,7 +29,7 @@ func TestDoctorSaysWhereWhyAndWhatToDo(t *testing.T) {
 real server web/192.0.2.21:80
     it fails its health check: connection refused
 
-not looked for: partner_differs: name it
+not checked: partner_differs: name it
 `
 	if diff := cmp.Diff(want, said.String()); diff != "" {
 		t.Errorf("said (-want +got):\n%s", diff)

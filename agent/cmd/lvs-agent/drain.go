@@ -28,10 +28,11 @@ func drainCommand() *cobra.Command {
 	var undo, everywhere bool
 	cmd := &cobra.Command{
 		Use:   "drain VIRTUAL_SERVER ADDRESS:PORT",
-		Short: "Give a real server no new connections, for maintenance, until that is undone",
-		Long: "Give a real server no new connections, for maintenance, until that is undone. It has weight 0 meanwhile, also after a\n" +
-			"restart, and its open connections can finish: lvs-agent status shows how many are left. Terraform plans no change.\n\n" +
-			"Without --cluster this affects only one director, and the others still send traffic to the server.\n\n" + tokenHelp,
+		Short: "Drain a real server for maintenance",
+		Long: "Drain a real server for maintenance. The server has weight 0 and receives no new connections until you undo the\n" +
+			"drain, even if the agent restarts. Established connections can finish; lvs-agent status shows how many remain.\n" +
+			"A drain does not appear as a change in Terraform plans.\n\n" +
+			"Without --cluster, only one director is affected, and the others still send traffic to the server.\n\n" + tokenHelp,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			key, err := spec.ParseServerKey(args[0] + "/" + args[1])
@@ -68,9 +69,9 @@ func drainCommand() *cobra.Command {
 		},
 	}
 	to.flags(cmd)
-	cmd.Flags().BoolVar(&undo, "undo", false, "give it connections again")
+	cmd.Flags().BoolVar(&undo, "undo", false, "return the server to service")
 	cmd.Flags().BoolVar(&everywhere, "cluster", false,
-		"act on every director that this one knows, with LVS_TOKEN or the credential beside agent.hcl")
+		"apply to all known directors, using LVS_TOKEN or the credentials in the directory of agent.hcl")
 	return cmd
 }
 
@@ -100,7 +101,7 @@ func (d drain) onOne(director *client.Client, own *spec.Snapshot, hasPartners bo
 		return err
 	}
 	if !d.undo {
-		result += fmt.Sprintf("; to end that: lvs-agent drain --undo %s %s", d.key.VirtualServer, d.key.Address)
+		result += fmt.Sprintf("; to undo: lvs-agent drain --undo %s %s", d.key.VirtualServer, d.key.Address)
 	}
 	fmt.Fprintln(d.cmd.OutOrStdout(), result)
 	if hasPartners {
@@ -141,7 +142,8 @@ func (d drain) onAll(directors []*client.Client) error {
 	case changed == nil:
 		return fmt.Errorf("no director has real server %s: lvs-agent status lists them", d.key)
 	case len(directors) == 1:
-		fmt.Fprintln(d.cmd.ErrOrStderr(), "warning: this director knows no others: if there are any, name them in partners.endpoints of agent.hcl")
+		fmt.Fprintln(d.cmd.ErrOrStderr(), "warning: this director knows of no other directors: if there are any, list them in "+
+			"partners.endpoints in agent.hcl")
 	}
 	return nil
 }

@@ -19,10 +19,10 @@ func eventsCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "Print what happens on a director, as it happens",
-		Long: "Print what happens on a director, as it happens, until interrupted.\n\n" +
-			"A connection that breaks is made again, and nothing is missed meanwhile: what was lost after all is said on\n" +
-			"standard error.\n\n" + tokenHelp,
+		Short: "Stream a director's events",
+		Long: "Stream a director's events until interrupted.\n\n" +
+			"If the connection drops, the command reconnects and resumes where it stopped. Events that are no longer available\n" +
+			"are reported on standard error.\n\n" + tokenHelp,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			director, err := to.open()
@@ -54,9 +54,9 @@ func eventsCommand() *cobra.Command {
 		&since,
 		"since",
 		0,
-		"begin with what happened after the event of that `REVISION`; 0 begins with the first (default: with what happens next)",
+		"start after the event with this `REVISION`; 0 starts with the first event (default: new events only)",
 	)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one event a line")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one event per line")
 	return cmd
 }
 
@@ -94,7 +94,7 @@ func (f *follower) run(ctx context.Context) error {
 		case err != nil && !again:
 			return err
 		case err != nil && wait == firstRetry:
-			fmt.Fprintf(f.errOut, "%s; trying again\n", spec.Printable(err.Error()))
+			fmt.Fprintf(f.errOut, "%s; retrying\n", spec.Printable(err.Error()))
 		}
 		if f.after != before {
 			wait = firstRetry
@@ -138,12 +138,12 @@ func (f *follower) skipLost(ctx context.Context) error {
 	case f.after > kept.Revision:
 		fmt.Fprintf(
 			f.errOut,
-			"events were lost: %d is not a revision of this director; going on after %d\n",
+			"events were lost: %d is not a revision of this director; resuming after %d\n",
 			f.after,
 			kept.Compacted,
 		)
 	case f.after < kept.Compacted:
-		fmt.Fprintf(f.errOut, "events were lost: those from %d to %d are gone\n", f.after+1, kept.Compacted)
+		fmt.Fprintf(f.errOut, "events were lost: revisions %d to %d are no longer available\n", f.after+1, kept.Compacted)
 	}
 	f.after = kept.Compacted
 	return nil

@@ -29,8 +29,8 @@ func TestEventIsPrintedAsOneLine(t *testing.T) {
 		"vrrp instance web: active -> fault, priority 150: interface eth0 is down": with(web, func(e *spec.Event) {
 			e.Type, e.Reason, e.State = spec.EventStateChanged, "interface eth0 is down", &spec.StateChange{From: "active", To: "fault", EffectivePriority: 150}
 		}),
-		"vrrp instance web: failover begun": with(web, func(e *spec.Event) { e.Type = spec.EventFailoverBegun }),
-		"vrrp instance web: failover ended": with(web, func(e *spec.Event) { e.Type = spec.EventFailoverEnded }),
+		"vrrp instance web: failover started": with(web, func(e *spec.Event) { e.Type = spec.EventFailoverBegun }),
+		"vrrp instance web: failover ended":   with(web, func(e *spec.Event) { e.Type = spec.EventFailoverEnded }),
 		"vrrp instance web: adverts of 192.0.2.12 do not match: address_list": with(web, func(e *spec.Event) {
 			e.Type, e.Oddity = spec.EventOdditySeen, &spec.OddityEvent{Oddity: "address_list", Source: "192.0.2.12"}
 		}),
@@ -41,9 +41,9 @@ func TestEventIsPrintedAsOneLine(t *testing.T) {
 		"real server web/192.0.2.21:80: unhealthy: connection refused": with(server, func(e *spec.Event) {
 			e.Type, e.Reason, e.State = spec.EventStateChanged, "connection refused", &spec.StateChange{To: "unhealthy"}
 		}),
-		"real server web/192.0.2.21:80: somebody else changed it: weight=9, want 1": with(server, func(e *spec.Event) { e.Type, e.Drift = spec.EventDriftNoticed, drift }),
-		"real server web/192.0.2.21:80: repaired: weight=1 was 9":                   with(server, func(e *spec.Event) { e.Type, e.Drift = spec.EventDriftRepaired, drift }),
-		"real server web/192.0.2.21:80: maintenance begun":                          with(server, func(e *spec.Event) { e.Type, e.Drain = spec.EventDrainBegun, spec.Drain{}.State() }),
+		"real server web/192.0.2.21:80: changed by another program: weight=9, want 1": with(server, func(e *spec.Event) { e.Type, e.Drift = spec.EventDriftNoticed, drift }),
+		"real server web/192.0.2.21:80: repaired: weight=1 was 9":                     with(server, func(e *spec.Event) { e.Type, e.Drift = spec.EventDriftRepaired, drift }),
+		"real server web/192.0.2.21:80: maintenance begun":                            with(server, func(e *spec.Event) { e.Type, e.Drain = spec.EventDrainBegun, spec.Drain{}.State() }),
 		"real server web/192.0.2.21:80: removal ended: removed": with(server, func(e *spec.Event) {
 			e.Type, e.Reason, e.Drain = spec.EventDrainEnded, "removed", spec.Drain{Server: &spec.RealServer{}}.State()
 		}),
@@ -112,7 +112,7 @@ func TestFollowerReconnectsAndReportsLostEvents(t *testing.T) {
 	if got := strings.Count(out.String(), "agent_started"); got != 2 {
 		t.Errorf("printed %d events, want 2:\n%s", got, out.String())
 	}
-	for _, want := range []string{"trying again", "events were lost: those from 3 to 7 are gone"} {
+	for _, want := range []string{"retrying", "events were lost: revisions 3 to 7 are no longer available"} {
 		if strings.Count(complaints.String(), want) == 0 {
 			t.Errorf("%q is not said in\n%s", want, complaints.String())
 		}

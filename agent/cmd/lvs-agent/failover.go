@@ -16,12 +16,14 @@ func failoverCommand() *cobra.Command {
 	var undo, anycast bool
 	cmd := &cobra.Command{
 		Use:   "failover NAME",
-		Short: "Hand a VRRP instance or an anycast address over to other directors",
-		Long: "Hand a VRRP instance over to another director, and stay away until that one leaves or the failover is undone.\n" +
-			"The addresses stay until the other one is heard. When none is, the instance stays here, and the exit status is 1.\n\n" +
-			"An anycast address is withdrawn, and the command ends when routers have had time to hear of it. When no other\n" +
-			"director announces it, it stays, and the exit status is 1.\n\n" +
-			"A restart of the agent undoes it, an upgrade does not.\n\n" + tokenHelp,
+		Short: "Fail over a VRRP instance or an anycast address to other directors",
+		Long: "Fail over a VRRP instance or an anycast address to other directors.\n\n" +
+			"For a VRRP instance, this director keeps the VIPs until it receives an advert from the new active director. It then\n" +
+			"stays backup until that director goes down or you undo the failover. If no director takes over, this one stays\n" +
+			"active and the exit status is 1.\n\n" +
+			"An anycast address is withdrawn, and the command returns once routers have had time to converge. If no other\n" +
+			"director announces the address, it stays announced and the exit status is 1.\n\n" +
+			"Restarting the agent undoes a failover; upgrading it does not.\n\n" + tokenHelp,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			director, err := to.open()
@@ -38,8 +40,8 @@ func failoverCommand() *cobra.Command {
 		},
 	}
 	to.flags(cmd)
-	cmd.Flags().BoolVar(&undo, "undo", false, "take part again")
-	cmd.Flags().BoolVar(&anycast, "anycast", false, "NAME is the anycast address, and not the VRRP instance of the same name")
+	cmd.Flags().BoolVar(&undo, "undo", false, "undo the failover, so that this director is eligible again")
+	cmd.Flags().BoolVar(&anycast, "anycast", false, "treat NAME as an anycast address, even if a VRRP instance has the same name")
 	return cmd
 }
 
@@ -64,7 +66,7 @@ func failoverOfInstance(ctx context.Context, director *client.Client, out io.Wri
 		if err := director.EndFailover(ctx, name); err != nil {
 			return err
 		}
-		fmt.Fprintf(out, "%s takes part again\n", name)
+		fmt.Fprintf(out, "%s can become active on this director again\n", name)
 		return nil
 	}
 	instance, err := director.Failover(ctx, name)
@@ -78,7 +80,7 @@ func failoverOfInstance(ctx context.Context, director *client.Client, out io.Wri
 func printFailover(w io.Writer, name string, s spec.VRRPInstanceStatus) {
 	fmt.Fprintf(
 		w,
-		"%s is %s here and stays away until the other leaves, or: lvs-agent failover --undo %[1]s\n",
+		"%s is %s here and will not take over unless the active director goes down; to undo: lvs-agent failover --undo %[1]s\n",
 		name,
 		s.State,
 	)
@@ -99,6 +101,6 @@ func failoverOfAddress(ctx context.Context, director *client.Client, out io.Writ
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%s is %s here and left to other directors until: lvs-agent failover --undo %[1]s\n", name, address.Status.State)
+	fmt.Fprintf(out, "%s is %s here and served by other directors; to undo: lvs-agent failover --undo %[1]s\n", name, address.Status.State)
 	return nil
 }

@@ -22,13 +22,13 @@ func TestFailoverPrintsHowToUndoIt(t *testing.T) {
 	}
 	var got strings.Builder
 	printFailover(&got, "web", status)
-	want := "web is backup here and stays away until the other leaves, or: lvs-agent failover --undo web\nactive router: 192.0.2.12\n"
+	want := "web is backup here and will not take over unless the active director goes down; to undo: lvs-agent failover --undo web\nactive router: 192.0.2.12\n"
 	if diff := cmp.Diff(want, got.String()); diff != "" {
 		t.Errorf("printed (-want +got):\n%s", diff)
 	}
 	got.Reset()
 	view.PrintStatus(view.ScreenOf(&got), spec.Status{VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": status}}, nil, time.Now())
-	if !strings.Contains(got.String(), "failover: stays away") {
+	if !strings.Contains(got.String(), "manual failover") {
 		t.Errorf("the status does not show the failover:\n%s", &got)
 	}
 }

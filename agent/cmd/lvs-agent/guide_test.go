@@ -21,13 +21,13 @@ func TestGuideToTheCommandLineIsTrue(t *testing.T) {
 	for _, section := range strings.Split(string(page), "\n## ")[1:] {
 		title, text, _ := strings.Cut(section, "\n")
 		flags := firstOfLines(text, "^\\| `--([a-z-]+)` \\|")
-		if strings.Contains(text, "(#reaching-an-agent)") {
-			flags = append(flags, sections["Reaching an agent"]...)
+		if strings.Contains(text, "(#connection-flags)") {
+			flags = append(flags, sections["Connection flags"]...)
 		}
 		slices.Sort(flags)
 		sections[title] = flags
 	}
-	delete(sections, "Reaching an agent")
+	delete(sections, "Connection flags")
 
 	commands := map[string][]string{}
 	for _, c := range rootCommand().Commands() {

@@ -19,8 +19,9 @@ func historyCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "history [NAME]",
-		Short: "Show who changed what on this director, and when",
-		Long: "Show who changed which field on this director, from what to what, and when. The newest change comes last.\n" +
+		Short: "Show the history of configuration changes",
+		Long: "Show the history of configuration changes on this director: the caller, the time, and each field's old and new\n" +
+			"value. The newest change is listed last.\n\n" +
 			"NAME selects an object, a virtual server with its real servers, or a real server by ADDRESS:PORT.\n\n" + tokenHelp,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -45,9 +46,9 @@ func historyCommand() *cobra.Command {
 		},
 	}
 	to.flags(cmd)
-	cmd.Flags().StringVar(&filter.Caller, "caller", "", "only changes by this token, certificate or user")
-	cmd.Flags().StringVar(&since, "since", "", "only changes within a duration, such as 2h or 7d, or since a date or RFC 3339 time")
-	cmd.Flags().IntVar(&filter.Limit, "limit", 100, "show the newest this many changes")
+	cmd.Flags().StringVar(&filter.Caller, "caller", "", "show only changes made by this token, certificate or user")
+	cmd.Flags().StringVar(&since, "since", "", "show only changes within a duration, such as 2h or 7d, or since a date or RFC 3339 time")
+	cmd.Flags().IntVar(&filter.Limit, "limit", 100, "number of most recent changes to show")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, one change per line")
 	return cmd
 }

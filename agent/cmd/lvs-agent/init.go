@@ -19,11 +19,11 @@ func initCommand() *cobra.Command {
 	var address, bundle string
 	cmd := &cobra.Command{
 		Use:   "init",
-		Short: "Make the files of a new director: a CA, certificates, a token, agent.hcl",
-		Long: "Make the files of a new director: a CA, certificates for the server and for Terraform, a token, and agent.hcl.\n\n" +
-			"With --join and a code of lvs-agent admit the director becomes a member of another one's cluster: it gets a\n" +
-			"certificate of the same CA, for a private key that it makes itself, and knows the same tokens. Nothing is\n" +
-			"overwritten, and only the owner can read what is written.",
+		Short: "Set up a new director: create its CA, certificates, token and agent.hcl",
+		Long: "Set up a new director: create a CA, server and Terraform certificates, a token, and agent.hcl.\n\n" +
+			"With --join and a join code from lvs-agent admit, the director joins an existing cluster instead. It generates its\n" +
+			"own private key, receives a certificate from the cluster's CA, and accepts the same tokens.\n\n" +
+			"Existing files are never overwritten, and new files are readable only by their owner.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if cmd.Flags().Changed("bundle") { // an empty variable must not create a CA here
@@ -49,21 +49,21 @@ func initCommand() *cobra.Command {
 		},
 	}
 	host, _ := os.Hostname() // without a host name the flag is required
-	cmd.Flags().StringVar(&d.Dir, "dir", filepath.Dir(defaultConfigFile), "the folder to make them in")
-	cmd.Flags().StringVar(&d.Name, "name", host, "the director's name")
+	cmd.Flags().StringVar(&d.Dir, "dir", filepath.Dir(defaultConfigFile), "directory in which to create the files")
+	cmd.Flags().StringVar(&d.Name, "name", host, "name of the director")
 	cmd.Flags().StringVar(
 		&address,
 		"address",
 		"",
-		"where the agent listens: ADDRESS or ADDRESS:PORT; the default is the address that this machine sends from",
+		"agent's listen address, as ADDRESS or ADDRESS:PORT (default: this host's outbound source address)",
 	)
 	cmd.Flags().StringVar(
 		&d.Join,
 		"join",
 		"",
-		"the code that lvs-agent admit prints on the first director, or a copy of that one's folder, with its CA",
+		"join code from lvs-agent admit on the first director, or a copy of that director's directory, including the CA",
 	)
-	cmd.Flags().StringVar(&bundle, "bundle", "", "install or update the director from this file of lvs-agent ca issue; safe to repeat")
+	cmd.Flags().StringVar(&bundle, "bundle", "", "install or update the director from a bundle written by lvs-agent ca issue; safe to repeat")
 	for _, flag := range []string{"join", "name", "address"} {
 		cmd.MarkFlagsMutuallyExclusive("bundle", flag)
 	}
@@ -72,7 +72,7 @@ func initCommand() *cobra.Command {
 
 func checkHostName(name string) error {
 	if !regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9.-]{0,61}[A-Za-z0-9])?$`).MatchString(name) {
-		return fmt.Errorf("--name: %q is no host name: use letters, digits, dots and hyphens", name)
+		return fmt.Errorf("--name: %q is not a valid host name: use letters, digits, dots and hyphens", name)
 	}
 	return nil
 }

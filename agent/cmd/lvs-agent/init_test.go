@@ -161,7 +161,7 @@ func TestAdmitLetsASecondDirectorJoin(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = lines.Scan() // what the scanner has read already
-	if !strings.Contains(lines.Text()+string(rest), "d2 has its certificate.") {
+	if !strings.Contains(lines.Text()+string(rest), "Issued a certificate to d2.") {
 		t.Errorf("admit ended with %q", rest)
 	}
 	director, err := client.New(client.Config{
@@ -182,7 +182,7 @@ func TestInitOverwritesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := command(t, "init", "--dir", dir, "--name", "d1", "--address", "192.0.2.11")
-	if err == nil || !strings.Contains(err.Error(), "server-key.pem is there already") {
+	if err == nil || !strings.Contains(err.Error(), "server-key.pem already exists") {
 		t.Errorf("error %v", err)
 	}
 	entries, err := os.ReadDir(dir)
@@ -197,10 +197,10 @@ func TestInitRejectsInvalidFlags(t *testing.T) {
 		words []string
 		want  string
 	}{
-		"half a code":            {[]string{"--dir", t.TempDir(), "--name", "d1", "--join", "192.0.2.11:8444/abc"}, "the code is not whole"},
-		"a name":                 {[]string{"--dir", t.TempDir(), "--name", "d 1"}, "is no host name"},
-		"an address":             {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "d1.example"}, "write 192.0.2.11"},
-		"every address":          {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "0.0.0.0:8443"}, "write 192.0.2.11"},
+		"half a code":            {[]string{"--dir", t.TempDir(), "--name", "d1", "--join", "192.0.2.11:8444/abc"}, "the join code is incomplete"},
+		"a name":                 {[]string{"--dir", t.TempDir(), "--name", "d 1"}, "is not a valid host name"},
+		"an address":             {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "d1.example"}, "use a form such as 192.0.2.11"},
+		"every address":          {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "0.0.0.0:8443"}, "use a form such as 192.0.2.11"},
 		"a cluster that is none": {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "192.0.2.11", "--join", t.TempDir()}, "read the CA"},
 	} {
 		t.Run(name, func(t *testing.T) {

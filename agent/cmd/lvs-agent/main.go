@@ -1,5 +1,5 @@
-// Command lvs-agent is the daemon of a Linux Virtual Server director. It gets the desired state over HTTP and applies
-// it.
+// Command lvs-agent is the daemon and command line of a Linux Virtual Server director. It receives the desired state
+// over HTTP and applies it.
 package main
 
 import (
@@ -53,7 +53,7 @@ func printableLines(text string) string {
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "lvs-agent",
-		Short:         "Run a Linux Virtual Server director from its desired state",
+		Short:         "Run and manage a Linux Virtual Server (LVS) load balancer",
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}

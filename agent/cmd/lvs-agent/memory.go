@@ -22,8 +22,8 @@ func limitMemory(log *slog.Logger) error {
 	}
 	limit, err := memlimit.Set()
 	if err != nil {
-		return fmt.Errorf("find out how much memory there may be: %w", err)
+		return fmt.Errorf("determine the memory limit: %w", err)
 	}
-	log.Debug("memory is bounded", "bytes", limit)
+	log.Debug("memory limit set", "bytes", limit)
 	return nil
 }

@@ -44,7 +44,7 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 	}
 	notify := func(state string) {
 		if _, err := daemon.SdNotify(false, state); err != nil {
-			log.Warn("the service manager could not be told", "state", state, "error", err)
+			log.Warn("cannot notify the service manager", "state", state, "error", err)
 		}
 	}
 	select {
@@ -65,7 +65,7 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 	}()
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {
-		log.Warn("the watchdog's interval cannot be read", "error", err)
+		log.Warn("cannot read the watchdog interval", "error", err)
 	}
 	period := housekeeping.Interval
 	if interval > 0 {

@@ -21,10 +21,10 @@ func releaseCommand() *cobra.Command {
 	var kernel, list bool
 	cmd := &cobra.Command{
 		Use:   "release",
-		Short: "Remove what an agent that died has left in the kernel: virtual addresses, and services with --ipvs",
-		Long: "Remove what an agent that died has left in the kernel: virtual addresses, and services with --ipvs.\n\n" +
-			"It is meant for ExecStopPost= of the service: after an orderly stop it finds nothing to do. Addresses of the\n" +
-			"machine's own and services of others stay. It refuses while an agent runs on the same state_dir.",
+		Short: "Remove the VIPs, and optionally the IPVS services, left by a crashed agent",
+		Long: "Remove the VIPs that a crashed agent left in the kernel and, with --ipvs, its IPVS services.\n\n" +
+			"The service runs this command in ExecStopPost=; after a clean shutdown there is nothing to remove. Addresses and\n" +
+			"services that the agent does not manage are kept. The command fails if an agent is running with the same state_dir.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			c, err := config.Load(file)
@@ -48,14 +48,14 @@ func releaseCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "the agent's file")
+	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	cmd.Flags().BoolVar(
 		&kernel,
 		"ipvs",
 		false,
-		"our IPVS services and sync daemons, too, and settings become what they were: established connections are cut",
+		"also remove the agent's IPVS services and sync daemons, and restore the original settings; drops established connections",
 	)
-	cmd.Flags().BoolVar(&list, "dry-run", false, "remove nothing, and print what would go, a line each")
+	cmd.Flags().BoolVar(&list, "dry-run", false, "list what would be removed, one item per line, without removing it")
 	return cmd
 }
 

@@ -96,7 +96,7 @@ func logReload(left []string, err error, log *slog.Logger) {
 	if err != nil {
 		log.Error("reload failed", "error", err)
 	} else {
-		log.Info("read the file, certificates and tokens again")
+		log.Info("reloaded the configuration, certificates and tokens")
 	}
 	restart := slices.DeleteFunc(slices.Clone(left), func(name string) bool { return !config.TakesRestart(name) })
 	if len(restart) > 0 {

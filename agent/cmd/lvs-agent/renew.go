@@ -19,10 +19,11 @@ func renewCommand() *cobra.Command {
 	var addresses []string
 	cmd := &cobra.Command{
 		Use:   "renew",
-		Short: "Renew the certificates that init made, for the same names",
-		Long: "Renew the certificates that init made, for the same names: the server's, the one with which the director asks the\n" +
-			"others what they do, and Terraform's where it is in the folder.\n\n" +
-			"It takes the key of the CA, or a code of lvs-agent admit on the director that has it. An agent that runs shows the new certificate from the next second on.",
+		Short: "Renew the certificates created by init",
+		Long: "Renew the certificates created by init, keeping their names: the server certificate, the certificate that the\n" +
+			"director uses to query other directors, and Terraform's client certificate if it is in the directory.\n\n" +
+			"Renewal requires the CA key, or a join code from lvs-agent admit on the director that has the key. A running agent\n" +
+			"loads the new certificate within a second.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			defer hideKeysIn(cmd, dir)
@@ -50,11 +51,11 @@ func renewCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", filepath.Dir(defaultConfigFile), "the folder that init made")
-	cmd.Flags().StringVar(&ca, "ca", "", "the folder with ca.pem and ca-key.pem; left out, it is --dir")
-	cmd.Flags().StringVar(&join, "join", "", "the code that lvs-agent admit prints on the first director: the CA's key stays there")
-	cmd.Flags().BoolVar(&missing, "missing", false, "renew nothing, and only make what an earlier version did not make")
-	cmd.Flags().StringSliceVar(&addresses, "address", nil, "add this IP address to the server certificate, which always gets the one in listen; repeatable")
+	cmd.Flags().StringVar(&dir, "dir", filepath.Dir(defaultConfigFile), "configuration directory created by init")
+	cmd.Flags().StringVar(&ca, "ca", "", "directory containing ca.pem and ca-key.pem (default: the value of --dir)")
+	cmd.Flags().StringVar(&join, "join", "", "join code from lvs-agent admit on the first director, which keeps the CA key")
+	cmd.Flags().BoolVar(&missing, "missing", false, "only create files that an earlier version did not create; renew nothing")
+	cmd.Flags().StringSliceVar(&addresses, "address", nil, "add an IP address to the server certificate, in addition to the listen address; repeatable")
 	cmd.MarkFlagsMutuallyExclusive("missing", "address")
 	cmd.MarkFlagsMutuallyExclusive("ca", "join")
 	cmd.MarkFlagsMutuallyExclusive("missing", "join")
@@ -63,7 +64,7 @@ func renewCommand() *cobra.Command {
 
 func printRenewed(cmd *cobra.Command, renewed []install.Renewed) {
 	for _, r := range renewed {
-		fmt.Fprintf(cmd.OutOrStdout(), "%s ends on %s\n", r.File, r.Ends.Format(time.DateOnly))
+		fmt.Fprintf(cmd.OutOrStdout(), "%s expires on %s\n", r.File, r.Ends.Format(time.DateOnly))
 		if r.Note != "" {
 			fmt.Fprintln(cmd.ErrOrStderr(), "note:", r.Note)
 		}

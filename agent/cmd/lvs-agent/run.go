@@ -25,7 +25,7 @@ func runCommand() *cobra.Command {
 	var dev bool
 	cmd := &cobra.Command{
 		Use:   "run",
-		Short: "Run the agent until it is told to stop",
+		Short: "Run the agent in the foreground",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			asked := onUpgradeSignal()
@@ -45,7 +45,7 @@ func runCommand() *cobra.Command {
 			output := &logOutput{to: os.Stderr}
 			defer output.flush(logFlushTimeout)
 			log := loggerAt(output, level, c.Log)
-			output.reportDropped = func(lines int) { log.Warn("dropped log lines while the log was not read", "lines", lines) }
+			output.reportDropped = func(lines int) { log.Warn("dropped log lines because the log reader was blocked", "lines", lines) }
 			if warning := agent.OpenToAll(c); warning != "" {
 				log.Warn(warning)
 			}
@@ -57,7 +57,7 @@ func runCommand() *cobra.Command {
 				return c, err
 			}
 			if err := limitMemory(log); err != nil {
-				log.Warn("the memory of the control group is not heeded", "error", err)
+				log.Warn("cannot apply the cgroup memory limit", "error", err)
 			}
 			next := currentProgram(ambientCapabilities())
 			if err := dropAmbientCapabilities(); err != nil {
@@ -78,14 +78,14 @@ func runCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "the agent's file")
+	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	cmd.Flags().BoolVar(
 		&dev,
 		"dev",
 		false,
-		"to try it: memory data plane on loopback, no privileges, nothing kept",
+		"development mode: in-memory data plane, loopback listener, no privileges required, no state saved",
 	)
-	cmd.Flags().StringVar(&listen, "listen", config.DefaultListen, "with --dev: 127.0.0.1:PORT or unix:///PATH")
+	cmd.Flags().StringVar(&listen, "listen", config.DefaultListen, "listen address for --dev: 127.0.0.1:PORT or unix:///PATH")
 	return cmd
 }
 
@@ -128,13 +128,14 @@ func runOne(
 func load(cmd *cobra.Command, file string, dev bool, listen string) (config.Config, error) {
 	if !dev {
 		if cmd.Flags().Changed("listen") {
-			return config.Config{}, errors.New("--listen is for --dev: write listen into the agent's file")
+			return config.Config{}, errors.New("--listen requires --dev: otherwise, set listen in the configuration file")
 		}
 		return config.Load(file)
 	}
 	if cmd.Flags().Changed("config") {
 		return config.Config{}, errors.New(
-			"--dev takes no --config: for a memory data plane with options write dataplane = \"memory\" into the file",
+			"--dev cannot be combined with --config: to use an in-memory data plane with other settings, set dataplane = \"memory\" " +
+				"in the configuration file",
 		)
 	}
 	return config.Dev(listen)

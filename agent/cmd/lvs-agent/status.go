@@ -28,16 +28,16 @@ type connection struct {
 	timeout time.Duration
 }
 
-const tokenHelp = "On a director, root needs no flag and no token. For another director give --endpoint; the token is taken from LVS_TOKEN."
+const tokenHelp = "On a director, root needs no flags or token. To reach another director, set --endpoint and LVS_TOKEN."
 
 func (c *connection) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(
 		&c.endpoint,
 		"endpoint",
 		os.Getenv("LVS_ENDPOINT"),
-		"https://ADDRESS:PORT, http:// on loopback, or unix:///PATH (LVS_ENDPOINT); left out, it is the agent on this machine",
+		"agent URL: https://ADDRESS:PORT, http:// on loopback, or unix:///PATH (LVS_ENDPOINT); defaults to the local agent",
 	)
-	cmd.Flags().StringVar(&c.file, "config", defaultConfigFile, "the file of the agent on this machine")
+	cmd.Flags().StringVar(&c.file, "config", defaultConfigFile, "path to the local agent's configuration file")
 	cmd.Flags().StringVar(
 		&c.caCertFile,
 		"ca-cert-file",
@@ -58,7 +58,7 @@ func (c *connection) open() (_ *client.Client, err error) {
 	if c.caCertFile != "" {
 		pem, err := os.ReadFile(c.caCertFile)
 		if err != nil {
-			return nil, fmt.Errorf("read the CA's certificate: %w", err)
+			return nil, fmt.Errorf("read the CA certificate: %w", err)
 		}
 		settings.CACert = pem
 	}
@@ -89,7 +89,8 @@ func localEndpoint(file string) (string, error) {
 		}
 		if c.TLS != nil {
 			return "", fmt.Errorf(
-				"reach the agent on this machine: %w: is it running (systemctl status lvs-agent), and are you root? Any other way in takes --endpoint https://%s, --ca-cert-file and LVS_TOKEN",
+				"connect to the local agent: %w: is it running (systemctl status lvs-agent), and are you root? Other users need "+
+					"--endpoint https://%s, --ca-cert-file and LVS_TOKEN",
 				err,
 				c.Listen,
 			)
@@ -106,14 +107,14 @@ func statusCommand() *cobra.Command {
 	var asJSON, check, watching, whole bool
 	cmd := &cobra.Command{
 		Use:   "status [ENDPOINT...]",
-		Short: "Print what a director does now: routers, services, servers, checks and drift",
-		Long: "Print what a director does now: routers, services, servers, checks and drift. The first line says whether\n" +
-			"all is well. With several endpoints it prints the directors side by side.\n\n" + tokenHelp,
+		Short: "Show a director's VRRP instances, services, real servers, checks and drift",
+		Long: "Show a director's VRRP instances, services, real servers, checks and drift. The first line summarizes its health.\n" +
+			"With several endpoints, the directors are shown side by side.\n\n" + tokenHelp,
 		RunE: func(cmd *cobra.Command, endpoints []string) error {
 			report := func(on view.Screen) (wrong bool, err error) { return reportOne(cmd.Context(), on, to, asJSON) }
 			switch {
 			case whole && len(endpoints) > 1:
-				return errors.New("--cluster asks one director for all others: give one endpoint, or leave it out")
+				return errors.New("--cluster queries one director for the whole cluster: specify at most one endpoint")
 			case len(endpoints) > 1:
 				report = func(on view.Screen) (wrong bool, err error) {
 					return reportAll(cmd.Context(), on, to, endpoints, asJSON)
@@ -138,10 +139,10 @@ func statusCommand() *cobra.Command {
 		},
 	}
 	to.flags(cmd)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON, as GET /v1/status answers it; of several directors a line each")
-	cmd.Flags().BoolVar(&check, "check", false, "exit with 1 when something is wrong")
-	cmd.Flags().BoolVar(&watching, "watch", false, "draw it anew each second, until interrupted")
-	cmd.Flags().BoolVar(&whole, "cluster", false, "print all directors that this one knows, side by side")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON in the format of GET /v1/status, one line per director if there are several")
+	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a problem")
+	cmd.Flags().BoolVar(&watching, "watch", false, "refresh every second until interrupted")
+	cmd.Flags().BoolVar(&whole, "cluster", false, "show all known directors side by side")
 	cmd.MarkFlagsMutuallyExclusive("watch", "json")
 	cmd.MarkFlagsMutuallyExclusive("watch", "check")
 	return cmd

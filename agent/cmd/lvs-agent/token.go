@@ -30,7 +30,7 @@ func commandGroup(name, short string, commands ...*cobra.Command) *cobra.Command
 
 // tokenSubcommand completes a command that works on the token file of agent.hcl.
 func tokenSubcommand(cmd *cobra.Command, run func(tokenfile.File, []string) error) *cobra.Command {
-	path := cmd.Flags().String("config", defaultConfigFile, "the agent's configuration file")
+	path := cmd.Flags().String("config", defaultConfigFile, "path to the configuration file")
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		c, err := config.Load(*path)
 		if err != nil {
@@ -59,10 +59,10 @@ func tokenCreateCommand() *cobra.Command {
 			"Standard error has the command that adds the same token to the other directors. That command contains no secret.",
 		Args: cobra.ExactArgs(1),
 	}
-	cmd.Flags().StringVar(&o.scope, "scope", "", "read or write; the default is read")
+	cmd.Flags().StringVar(&o.scope, "scope", "", "token scope: read or write (default: read)")
 	cmd.Flags().StringSliceVar(&o.services, "virtual-server", nil, "let the token manage the real servers of this virtual server; repeatable")
-	cmd.Flags().StringSliceVar(&o.networks, "network", nil, "with --virtual-server: a network that those real servers may be in; repeatable")
-	cmd.Flags().StringVar(&o.expires, "expires", "", "a duration such as 90d, a date or an RFC 3339 time; the default is never")
+	cmd.Flags().StringSliceVar(&o.networks, "network", nil, "with --virtual-server: a network that those real servers must be in; repeatable")
+	cmd.Flags().StringVar(&o.expires, "expires", "", "expiry: a duration such as 90d, a date or an RFC 3339 time (default: never)")
 	cmd.Flags().StringVar(&o.hash, "hash", "", "add the existing token with this hash, sha256:HEX, instead of creating one")
 	cmd.MarkFlagsRequiredTogether("virtual-server", "network")
 	cmd.MarkFlagsMutuallyExclusive("scope", "virtual-server")
@@ -79,7 +79,7 @@ func tokenCreateCommand() *cobra.Command {
 			fmt.Fprintf(cmd.OutOrStdout(), "this director accepts token %s\n", entry.Name)
 			return nil
 		}
-		fmt.Fprintf(cmd.ErrOrStderr(), "The token is shown only once. To add it to each other director, run there:\n\n"+
+		fmt.Fprintf(cmd.ErrOrStderr(), "The token is shown only once. To add it to the other directors, run this command on each:\n\n"+
 			"    lvs-agent token create %s %s --hash %s\n\n", entry.Name, flags, entry.Hash)
 		_, err = fmt.Fprintln(cmd.OutOrStdout(), secret)
 		return err
@@ -112,7 +112,7 @@ func (o tokenOptions) entry(name, hash string) (t spec.TokenInfo, flags string, 
 }
 
 func tokenListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the tokens that this director knows", Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "list", Short: "List this director's tokens", Args: cobra.NoArgs}
 	asJSON := cmd.Flags().Bool("json", false, "print JSON, one token per line")
 	return tokenSubcommand(cmd, func(file tokenfile.File, _ []string) error {
 		entries, err := file.List()

@@ -22,12 +22,12 @@ func upgradeCommand() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "upgrade",
-		Short: "Put the installed lvs-agent, and its file as it is now, in the place of the one that runs",
-		Long: "Put the installed lvs-agent, and its file as it is now, in the place of the one that runs.\n\n" +
-			"The new one is started beside the old, which leaves when the new one has taken everything over: no instance\n" +
-			"changes its state, the kernel's table stays as it is, and requests are answered. When the new one cannot, the old\n" +
-			"one goes on, and the exit status is 1. SIGUSR2 does the same, and the log says what came of it.\n" +
-			"It is for root and the user that the agent runs as.",
+		Short: "Switch to the installed binary and configuration without downtime",
+		Long: "Switch to the installed binary and configuration without downtime.\n\n" +
+			"The new process starts alongside the old one, which exits when the handover is complete. VRRP instances keep their\n" +
+			"state, the IPVS table is unchanged, and the API stays available. If the handover fails, the old process keeps\n" +
+			"running and the exit status is 1. SIGUSR2 starts the same upgrade and logs the result.\n\n" +
+			"Run this command as root or as the agent's user.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := config.Load(file)
@@ -46,7 +46,7 @@ func upgradeCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "the agent's file")
+	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	return cmd
 }
 
@@ -86,6 +86,6 @@ func upgradeWhenAsked(ctx context.Context, a *agent.Agent, asked <-chan os.Signa
 // notifyOfSuccessor tells the service manager the new main process.
 func notifyOfSuccessor(pid int, log *slog.Logger) {
 	if _, err := daemon.SdNotify(false, fmt.Sprintf("MAINPID=%d", pid)); err != nil {
-		log.Warn("the service manager could not be told of the process that takes over", "pid", pid, "error", err)
+		log.Warn("cannot notify the service manager of the new main process", "pid", pid, "error", err)
 	}
 }

@@ -16,10 +16,10 @@ func validateCommand() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "validate",
-		Short: "Check the agent's file, and whether the service could start with it",
-		Long: "Check the agent's file, and whether the service could start with it on this machine.\n\n" +
-			"As root it reads certificates, tokens and state as the service's user would. For another file than the service's,\n" +
-			"which may be for another machine, what is wrong with this one is only a warning.",
+		Short: "Validate the configuration file and check that the service can start",
+		Long: "Validate the configuration file and check that the service can start with it on this host.\n\n" +
+			"When run as root, the command reads certificates, tokens and state as the service's user. If the file is not the\n" +
+			"service's own, problems with this host are only warnings, because the file may be intended for another host.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := config.Load(file)
@@ -49,7 +49,7 @@ func validateCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "the agent's file")
+	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	return cmd
 }
 

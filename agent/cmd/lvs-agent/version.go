@@ -38,8 +38,8 @@ func versionCommand() *cobra.Command {
 		&layout,
 		"state-layout",
 		false,
-		"print instead the number of the layout that the state on disk has: an agent refuses one that is newer than its own",
+		"print the layout version of the state on disk instead; an agent rejects a layout newer than its own",
 	)
-	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "the agent's file")
+	cmd.Flags().StringVar(&file, "config", defaultConfigFile, "path to the configuration file")
 	return cmd
 }

@@ -224,22 +224,22 @@ func TestUpgrade_OldAgentContinuesIfTheNewOneFails(t *testing.T) {
 		mend  func()
 		want  string
 	}{
-		"it ends at once":      {spoil: func() { d.installScript("exit 3") }, want: "the new agent ended before it was prepared"},
+		"it ends at once":      {spoil: func() { d.installScript("exit 3") }, want: "the new agent exited before it was prepared"},
 		"it is no program":     {spoil: func() { d.installText("no program") }, want: "start the new agent, "},
-		"it says something":    {spoil: func() { d.installScript(`echo '{"step":"ready"}' >&3; sleep 60`) }, want: `the new agent said "ready", and was to say "prepared"`},
+		"it says something":    {spoil: func() { d.installScript(`echo '{"step":"ready"}' >&3; sleep 60`) }, want: `the new agent sent "ready" instead of "prepared"`},
 		"it knows no handover": {spoil: func() { d.installScript("unset LVS_AGENT_HANDOVER; exec 3>&-; exec " + agent + ` "$@"`) }, want: "before it was prepared"},
-		"it says no JSON":      {spoil: func() { d.installScript(`echo hello >&3; sleep 60`) }, want: "read what the other process says"},
+		"it says no JSON":      {spoil: func() { d.installScript(`echo hello >&3; sleep 60`) }, want: "read from the other process"},
 		"it dies when it has the state": {
 			spoil: func() {
 				d.installScript(`read offer <&3; echo '{"step":"prepared","version":"next"}' >&3; read state <&3; echo garbage > ` + d.dir + `/state.db; exit 4`)
 			},
-			want: "the new agent ended before it was ready",
+			want: "the new agent exited before it was ready",
 		},
 		"it dies when it has the instances": {
 			spoil: func() {
 				d.installScript(`read offer <&3; echo '{"step":"prepared","version":"next"}' >&3; read state <&3; echo '{"step":"ready"}' >&3; read instances <&3; exit 5`)
 			},
-			want: "the new agent ended before it was taken",
+			want: "the new agent exited before it was taken",
 		},
 		"it hangs when it has the instances": {
 			spoil: func() {

@@ -35,7 +35,7 @@ func (s *sockets) Feed(ctx context.Context, messages [][]byte) error {
 		}
 		before = after
 	}
-	return errors.Join(errors.New("the kernel's backup daemon does not keep up"), err)
+	return errors.Join(errors.New("the kernel's backup daemon cannot keep up"), err)
 }
 
 // awaitDrained waits until the sockets on the sync port have read everything, and returns how much they have dropped.

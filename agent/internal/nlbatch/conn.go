@@ -23,7 +23,7 @@ const (
 )
 
 // ErrTimeout means that a reply did not arrive. The kernel may or may not have carried out the request.
-var ErrTimeout = errors.New("the kernel did not answer in time")
+var ErrTimeout = errors.New("the kernel did not respond in time")
 
 // Conn is a netlink socket. It is not safe for concurrent use.
 //

@@ -32,8 +32,8 @@ func Known(c *config.Config, told spec.Partners) spec.Partners {
 // Access returns how to reach and verify another director, without a credential.
 func Access(c *config.Config, name, endpoint string) (access client.Config, err error) {
 	if c.Partners.Endpoints == nil && ofThisMachine(endpoint) && !ofThisMachine(c.Listen) {
-		return access, fmt.Errorf("it is at %s for Terraform, on that one's own machine: give this director its address, by partners { "+
-			"endpoints = { %s = \"https://…\" } } in agent.hcl", endpoint, name)
+		return access, fmt.Errorf("Terraform reaches it at %s, which is local to Terraform's host: set its address on this director with "+
+			`partners { endpoints = { %s = "https://…" } } in agent.hcl`, endpoint, name)
 	}
 	access = client.Config{Name: name, Endpoint: endpoint, Timeout: timeout}
 	if _, ca := c.PartnerFiles(); ca != "" && IsRemote(endpoint) {
@@ -64,7 +64,7 @@ func Reader(c *config.Config, name, endpoint string) (*client.Client, error) {
 // readCertificate returns the certificate to ask others with, and its key. The error says how to make one.
 func readCertificate(file string) ([]byte, error) {
 	if file == "" {
-		return nil, errors.New("this director has no certificate to ask it with: name one with partners.cert_file in agent.hcl")
+		return nil, errors.New("this director has no client certificate to query it with: set partners.cert_file in agent.hcl")
 	}
 	data, err := os.ReadFile(file) // #nosec G304 -- a file that the agent's names
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -74,7 +74,7 @@ func readCertificate(file string) ([]byte, error) {
 	if _, err := os.Lstat(filepath.Join(filepath.Dir(file), authorityKey)); err != nil {
 		remedy = "run lvs-agent admit on the director that has the CA's key, and lvs-agent renew --join CODE on this one"
 	}
-	return nil, fmt.Errorf("this director has no certificate to ask it with (%s): %s", file, remedy)
+	return nil, fmt.Errorf("this director has no client certificate to query it with (%s): %s", file, remedy)
 }
 
 // ofThisMachine reports whether an endpoint, or the address of a listener, is reached from the same machine alone.

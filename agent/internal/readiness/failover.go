@@ -37,7 +37,7 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 	case f.connections.PeersBehind:
 		return "no other director has learned the open connections", true
 	case f.silentPeer() != "":
-		return "director " + f.silentPeer() + " is not heard on the sync group, so it may lack the open connections", true
+		return "no sync messages arrive from director " + f.silentPeer() + ", so it may lack the open connections", true
 	}
 	cluster := f.cluster()
 	for _, name := range slices.Sorted(maps.Keys(others)) {

@@ -1,6 +1,5 @@
-// Package kerneltest holds agent/ipvs against the IPVS of a real kernel: the running one's, or, where
-// that has none, a guest's. It is a folder of its own so that the tests that need no kernel run
-// outside the guest, and under the race detector.
+// Package kerneltest tests agent/ipvs against the IPVS of the host's kernel, or of a guest if the host has none. It is
+// a separate package so that the tests that need no kernel can run outside the guest and under the race detector.
 package kerneltest
 
 import (
@@ -403,7 +402,7 @@ func TestApply_RefusesMixedFamiliesWithoutATunnel(t *testing.T) {
 	_, err := kernel.Apply(t.Context(), ipvs.Diff(ipvs.Table{}, ipvs.Table{web: service("wrr", map[string]ipvs.Destination{
 		"[2001:db8::21]:80": {Forwarding: ipvs.DirectRouting, Weight: 1},
 	})}))
-	if !errors.Is(err, syscall.EINVAL) || !strings.Contains(fmt.Sprint(err), "another family takes a tunnel") {
+	if !errors.Is(err, syscall.EINVAL) || !strings.Contains(fmt.Sprint(err), "another address family requires a tunnel") {
 		t.Errorf("error is %v, want EINVAL and that a tunnel is needed", err)
 	}
 	if diff := cmp.Diff(ipvs.Table{web: service("wrr", nil)}, read(t, kernel)); diff != "" {

@@ -1,5 +1,5 @@
-// Package kerneltest holds agent/ipvssettings against the IPVS and the sysctls of a real kernel. It is a folder of its
-// own so that the tests that need no kernel run outside the guest, and under the race detector.
+// Package kerneltest tests agent/ipvssettings against the IPVS and sysctls of a real kernel. It is a separate package
+// so that the tests that need no kernel can run outside the guest and under the race detector.
 package kerneltest
 
 import (
@@ -212,7 +212,7 @@ func TestCheck_RefusesAnInterfaceWithoutAnIPv4Address(t *testing.T) {
 	sync := spec.DefaultConnectionSync()
 	sync.Interface = "eth0"
 	want := spec.FieldErrors{{Pointer: "/connection_sync/interface",
-		Detail: "eth0 has no IPv4 address, which sync messages to 224.0.0.81 come from: give it one, or use another interface"}}
+		Detail: "eth0 has no IPv4 address to send sync messages to 224.0.0.81 from: add one, or use another interface"}}
 	if diff := cmp.Diff(want, d.Check(t.Context(), spec.IPVSSettings{ConnectionSync: &sync})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -234,7 +234,7 @@ func TestSync_ErrorExplainsDestinationsOfAnotherFamily(t *testing.T) {
 	sync := spec.DefaultConnectionSync()
 	sync.Interface = "eth0"
 	d.Set(&spec.IPVSSettings{ConnectionSync: &sync})
-	if err := d.Sync(t.Context()); err == nil || !strings.Contains(err.Error(), "start the master sync daemon: invalid argument: the kernel has none beside destinations of another family") {
+	if err := d.Sync(t.Context()); err == nil || !strings.Contains(err.Error(), "start the master sync daemon: invalid argument: the kernel does not support it with destinations whose address family differs") {
 		t.Errorf("the error is %v", err)
 	}
 }

@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,7 +17,7 @@ provider "lvs" {
 }
 
 # vrrp_instance front (balancing.conf:2)
-# TODO balancing.conf:10: notify "/etc/keepalived/tell.sh front": let it run there, as keepalived does: program
+# TODO balancing.conf:10: notify "/etc/keepalived/tell.sh front": allow it to run there, as keepalived does: program
 #   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
 # balancing.conf:10: notify "/etc/keepalived/tell.sh front": it is killed after 5m, the longest hook timeout; keepalived
 #   sets no limit
@@ -131,7 +131,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

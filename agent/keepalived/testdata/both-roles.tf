@@ -31,7 +31,7 @@ resource "lvs_vrrp_instance" "web" {
 }
 
 # virtual_server 192.0.2.45 80 (both-roles.d1.conf:15)
-# only the active director has it: keepalived has it on the backup, too, which sends some connections back
+# only the active director has it: keepalived also has it on the backup, which sends some connections back
 resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.45"
@@ -57,7 +57,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,7 +17,7 @@ provider "lvs" {
 }
 
 # virtual_server 192.0.2.51 80 (checks.conf:2)
-# TODO checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": let it run there, as keepalived does:
+# TODO checks.conf:8: quorum_down "/etc/keepalived/tell.sh quorum web down": allow it to run there, as keepalived does:
 #   program "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
 # checks.conf:7: quorum_up "/etc/keepalived/tell.sh quorum web up": it is killed after 5m, the longest hook timeout;
 #   keepalived sets no limit
@@ -174,7 +174,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

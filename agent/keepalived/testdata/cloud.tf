@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,7 +17,7 @@ provider "lvs" {
 }
 
 # vrrp_instance cloud (cloud.conf:1)
-# TODO cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": let it run there, as keepalived does: program
+# TODO cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": allow it to run there, as keepalived does: program
 #   "/opt/cloud/take.sh" { user = "root" } in agent.hcl on each director
 # cloud.conf:8: notify_master "/opt/cloud/take.sh 203.0.113.24": it is killed after 5m, the longest hook timeout;
 #   keepalived sets no limit
@@ -41,8 +41,8 @@ resource "lvs_vrrp_instance" "cloud" {
 }
 
 # vrrp_instance inner (cloud.conf:19)
-# TODO cloud.conf:16: notify "/opt/cloud/tell.sh": let it run there, as keepalived does: program "/opt/cloud/tell.sh" {
-#   user = "root" } in agent.hcl on each director
+# TODO cloud.conf:16: notify "/opt/cloud/tell.sh": allow it to run there, as keepalived does: program
+#   "/opt/cloud/tell.sh" { user = "root" } in agent.hcl on each director
 # cloud.conf:16: notify "/opt/cloud/tell.sh": it is killed after 5m, the longest hook timeout; keepalived sets no limit
 resource "lvs_vrrp_instance" "inner" {
   name                = "inner"
@@ -81,12 +81,12 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }
 
 variable "d1_ens5_unicast_address" {
-  description = "Address of d1 on ens5, from which its adverts come: keepalived.conf has no unicast_src_ip."
+  description = "Source address for the adverts of d1 on ens5: keepalived.conf has no unicast_src_ip."
   type        = string
 }

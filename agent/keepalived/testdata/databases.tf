@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -76,8 +76,8 @@ resource "lvs_real_server" "http" {
 }
 
 # virtual_server 192.0.2.23 3306 (databases.d2.conf:11)
-# TODO d1 and d2 differ in it (real servers 192.0.2.31:3306 and 192.0.2.32:3306), so each keeps its own: make them equal
-#   where that is a mistake
+# TODO d1 and d2 differ in it (real servers 192.0.2.31:3306 and 192.0.2.32:3306), so each keeps its own: if that is a
+#   mistake, make them equal
 resource "lvs_virtual_server" "mysql_d2" {
   name              = "mysql-d2"
   address           = "192.0.2.23"
@@ -108,7 +108,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -26,7 +26,7 @@ resource "lvs_ipvs_settings" "all" {
 }
 
 # vrrp_script forwards (direct.d1.conf:7)
-# TODO direct.d1.conf:8: script "/etc/keepalived/forwards.sh": let it run there, as keepalived does: program
+# TODO direct.d1.conf:8: script "/etc/keepalived/forwards.sh": allow it to run there, as keepalived does: program
 #   "/etc/keepalived/forwards.sh" { user = "root" } in agent.hcl on each director
 resource "lvs_check_script" "forwards" {
   name     = "forwards"
@@ -34,7 +34,7 @@ resource "lvs_check_script" "forwards" {
   interval = "5s"
 }
 
-# TODO direct.d1.conf:63: misc_path "/etc/keepalived/answers.sh 192.0.2.23": let it run there, as keepalived does:
+# TODO direct.d1.conf:63: misc_path "/etc/keepalived/answers.sh 192.0.2.23": allow it to run there, as keepalived does:
 #   program "/etc/keepalived/answers.sh" { user = "root" } in agent.hcl on each director
 resource "lvs_check_script" "answers" {
   name    = "answers"
@@ -112,7 +112,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,10 +17,10 @@ provider "lvs" {
 }
 
 # vrrp_instance both (families.conf:1)
-# TODO its link-local address comes first here, as RFC 9568 has it: every keepalived that takes part needs the same list
-#   first
-# TODO families.conf:7: 192.0.2.17/24: left out, as keepalived does: the instance is IPv6; make an instance of its own
-#   for it
+# TODO its link-local address comes first here, as RFC 9568 requires: every keepalived in the virtual router needs the
+#   same list first
+# TODO families.conf:7: 192.0.2.17/24: omitted, as in keepalived: the instance is IPv6; create a separate instance for
+#   it
 resource "lvs_vrrp_instance" "both" {
   name              = "both"
   virtual_router_id = 17
@@ -30,8 +30,8 @@ resource "lvs_vrrp_instance" "both" {
 }
 
 # vrrp_instance six (families.conf:12)
-# TODO fe80::12/64 is new: the first address is link-local, as RFC 9568 has it; every keepalived that takes part needs
-#   the same list first
+# TODO fe80::12/64 is new: the first address is link-local, as RFC 9568 requires; every keepalived in the virtual router
+#   needs the same list first
 resource "lvs_vrrp_instance" "six" {
   name              = "six"
   virtual_router_id = 18
@@ -46,7 +46,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

@@ -31,8 +31,8 @@ resource "lvs_vrrp_instance" "ground" {
 }
 
 # vrrp_instance attic (first-state.conf:13)
-# first-state.conf:14: state PRIMARY: it is no state, and keepalived takes it for BACKUP; the priority alone decides who
-#   is active
+# first-state.conf:14: state PRIMARY: it is not a valid state, and keepalived treats it as BACKUP; only the priority
+#   decides which director is active
 resource "lvs_vrrp_instance" "attic" {
   name              = "attic"
   virtual_router_id = 13
@@ -49,7 +49,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

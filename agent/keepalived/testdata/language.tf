@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -31,9 +31,9 @@ resource "lvs_ipvs_settings" "all" {
 
 # vrrp_instance web (parts/10-web.conf:1)
 # TODO parts/10-web.conf:5: priority 0x64: keepalived uses 100: "0x64" is not an integer from 1 to 255
-# TODO parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": let it run there, as keepalived does: program
-#   "/usr/local/bin/tell" { user = "root" } in agent.hcl on each director
-# parts/10-web.conf:5: priority 0x64: it stands there again, and the later one counts
+# TODO parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": allow it to run there, as keepalived does:
+#   program "/usr/local/bin/tell" { user = "root" } in agent.hcl on each director
+# parts/10-web.conf:5: priority 0x64: it is repeated, and the later one applies
 # parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: brd: the kernel needs no broadcast address
 # parts/10-web.conf:7: 192.0.2.26/24 brd 192.0.2.255 scope global: scope: it is the default
 # parts/10-web.conf:8: notify "/usr/local/bin/tell \"a b\" c\ d": it is killed after 5m, the longest hook timeout;
@@ -118,7 +118,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,21 +17,21 @@ provider "lvs" {
 }
 
 # TODO left-out.conf:6: static_routes { 198.51.100.0/26 via 192.0.2.1 dev eth0; 198.51.100.64/26 via 192.0.2.1 dev eth0;
-#   198.51.100.128/26 via 192.0.2.1 dev eth0; 198.51.100.192/26 via 192.0.2.1 dev eth0 }: routes that do not move belong
-#   into the machine's network configuration
+#   198.51.100.128/26 via 192.0.2.1 dev eth0; 198.51.100.192/26 via 192.0.2.1 dev eth0 }: static routes belong in the
+#   host's network configuration
 # TODO left-out.conf:13: vrrp_instance { interface eth0; virtual_router_id 41 }: keepalived ignores it: an instance
 #   needs one unique name
 # TODO left-out.conf:34: vrrp_instance template { interface eth0; virtual_router_id 42; virtual_ipaddress {
-#   VIRTUAL_ADDRESS }; track_script { away } }: not converted: virtual_addresses: "VIRTUAL_ADDRESS" (line 38) is no IP
-#   address, and there is no other: write one, and convert again
-# left-out.conf:18: vrrp_script away { script "/etc/keepalived/away.sh"; weight 5 }: left out with the instance that
+#   VIRTUAL_ADDRESS }; track_script { away } }: not converted: virtual_addresses: "VIRTUAL_ADDRESS" (line 38) is not an
+#   IP address, and there is no other: write one, and convert again
+# left-out.conf:18: vrrp_script away { script "/etc/keepalived/away.sh"; weight 5 }: omitted with the instance that
 #   tracks it
-# left-out.conf:66: virtual_server_group forgotten { 192.0.2.44 25 }: left out: no virtual_server uses this group, or an
+# left-out.conf:66: virtual_server_group forgotten { 192.0.2.44 25 }: omitted: no virtual_server uses this group, or an
 #   earlier group has its name
 
 # vrrp_script page (left-out.conf:23)
-# TODO left-out.conf:24: script "/usr/bin/curl -fs http://127.0.0.1/": let it run: program "/usr/bin/curl" in agent.hcl
-#   on each director, with an allow block for each of its 2 commands
+# TODO left-out.conf:24: script "/usr/bin/curl -fs http://127.0.0.1/": allow it: program "/usr/bin/curl" in agent.hcl on
+#   each director, with an allow block for each of its 2 commands
 resource "lvs_check_script" "page" {
   name     = "page"
   command  = ["/usr/bin/curl", "-fs", "http://127.0.0.1/"]
@@ -39,7 +39,7 @@ resource "lvs_check_script" "page" {
 }
 
 # vrrp_script mail (left-out.conf:28)
-# TODO left-out.conf:29: script "postqueue -p": let it run: program "/usr/bin/postqueue" in agent.hcl on each director,
+# TODO left-out.conf:29: script "postqueue -p": allow it: program "/usr/bin/postqueue" in agent.hcl on each director,
 #   with user = "postfix" and arguments = ["-p"]
 resource "lvs_check_script" "mail" {
   name     = "mail"
@@ -51,7 +51,7 @@ resource "lvs_check_script" "mail" {
 # TODO left-out.conf:54: 192.0.2.43/32: the address is listed twice, and an agent advertises it once; keepalived up to
 #   2.3.2 advertises both and drops adverts with another list, so both directors become active: remove the duplicate
 #   from keepalived.conf on all directors first
-# TODO left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: let it run: program
+# TODO left-out.conf:61: notify_master "/usr/bin/sudo /etc/keepalived/tell.sh up" nobody: allow it: program
 #   "/etc/keepalived/tell.sh" in agent.hcl on each director, with an allow block for each of its 2 commands
 # left-out.conf:48: unicast_src_ip 192.0.2.11/24: a host's address has no prefix length
 # left-out.conf:50: 192.0.2.12/24: a host's address has no prefix length
@@ -112,9 +112,9 @@ resource "lvs_real_server" "port_9000" {
 # virtual_server 192.0.2.43 25 (left-out.conf:78)
 # TODO left-out.conf:85: host: keepalived runs one check with the connection options outside this block, and another for
 #   the block: here they are one check
-# TODO left-out.conf:89: host { connect_ip 192.0.2.52 }: left out: a server has one check of each kind; write a check
+# TODO left-out.conf:89: host { connect_ip 192.0.2.52 }: omitted: a server has one check of each kind; write a check
 #   script for this one
-# TODO left-out.conf:93: TCP_CHECK: all checks of a server have one source: "192.0.2.11" counts, and not "192.0.2.10"
+# TODO left-out.conf:93: TCP_CHECK: all checks of a server have one source: "192.0.2.11" is used instead of "192.0.2.10"
 # Not needed here: connect_timeout 4 (line 82)
 resource "lvs_virtual_server" "smtp" {
   name              = "smtp"
@@ -146,7 +146,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

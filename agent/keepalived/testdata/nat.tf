@@ -72,7 +72,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

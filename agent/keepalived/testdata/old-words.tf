@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -16,13 +16,13 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
-# TODO old-words.conf:2: route_id OLD: keepalived ignores this word: router_id was probably meant
+# TODO old-words.conf:2: route_id OLD: keepalived ignores this word: router_id was probably intended
 # TODO old-words.conf:4: notification_email { admin@example.com }: no mail is sent: alert on the metrics and events of
 #   the agents
 # Not needed here: lvs_id OLD (old-words.conf:3), smtp_server 192.0.2.25 (old-words.conf:7)
 
 # virtual_server 192.0.2.14 8080 (old-words.conf:10)
-# TODO old-words.conf:11: delay_lop 6: keepalived ignores this word: delay_loop was probably meant
+# TODO old-words.conf:11: delay_lop 6: keepalived ignores this word: delay_loop was probably intended
 # old-words.conf:14: persistence_timeout 0: keepalived ignores 0
 # old-words.conf:21: nb_get_retry 5: keepalived reads it only in HTTP_GET and SSL_GET, so it has no effect: for more
 #   retries, raise fall
@@ -56,7 +56,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,9 +17,9 @@ provider "lvs" {
 }
 
 # virtual_server 192.0.2.16 443 (pages.conf:1)
-# TODO pages.conf:11: real_server 192.0.2.68 443: inhibit_on_failure is left out: "quiesce" would not keep clients away:
-#   scheduler mh goes on sending its share of clients to a server of weight 0, which drops them: use "remove", or leave
-#   it out
+# TODO pages.conf:11: real_server 192.0.2.68 443: inhibit_on_failure is omitted: "quiesce" would not keep clients off a
+#   failed server: scheduler mh keeps assigning clients to a server with weight 0, so their packets are dropped: use
+#   "remove", or omit it
 # its quorum is 4, the sum of all weights, as with keepalived
 # pages.conf:19: regex "state: (ready|busy)": only the body is searched: keepalived also searches the header of some
 #   responses
@@ -69,7 +69,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

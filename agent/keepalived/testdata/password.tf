@@ -16,7 +16,7 @@ provider "lvs" {
 }
 
 # vrrp_instance door (password.conf:1)
-# password.conf:7: auth_pass …: keepalived sends the first 8 bytes alone: give these
+# password.conf:7: auth_pass …: keepalived sends only the first 8 bytes: use those
 resource "lvs_vrrp_instance" "door" {
   name                 = "door"
   virtual_router_id    = 9
@@ -58,7 +58,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

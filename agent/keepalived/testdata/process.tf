@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -25,10 +25,10 @@ resource "lvs_check_script" "proxy" {
 }
 
 # vrrp_instance EDGE_1 (process.d1.conf:9)
-# TODO process.d1.conf:20: notify "/etc/keepalived/tell.sh": let it run there, as keepalived does: program
+# TODO process.d1.conf:20: notify "/etc/keepalived/tell.sh": allow it to run there, as keepalived does: program
 #   "/etc/keepalived/tell.sh" { user = "root" } in agent.hcl on each director
-# TODO process.d1.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": let it run there, as keepalived does:
-#   program "/etc/keepalived/take.sh" { user = "root" } in agent.hcl on each director
+# TODO process.d1.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": allow it to run there, as keepalived
+#   does: program "/etc/keepalived/take.sh" { user = "root" } in agent.hcl on each director
 # process.d1.conf:20, process.d2.conf:20: notify "/etc/keepalived/tell.sh": it is killed after 5m, the longest hook
 #   timeout; keepalived sets no limit
 # process.d1.conf:21, process.d2.conf:21: notify_master "/etc/keepalived/take.sh 192.0.2.43": it is killed after 5m, the
@@ -58,7 +58,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

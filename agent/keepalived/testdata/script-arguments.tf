@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -16,8 +16,8 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
-# TODO script-arguments.conf:9: misc_path "/opt/radius/check.pl 192.0.2.66 'two words'": let it run there, as keepalived
-#   does: program "/opt/radius/check.pl" { user = "root" } in agent.hcl on each director
+# TODO script-arguments.conf:9: misc_path "/opt/radius/check.pl 192.0.2.66 'two words'": allow it to run there, as
+#   keepalived does: program "/opt/radius/check.pl" { user = "root" } in agent.hcl on each director
 resource "lvs_check_script" "check" {
   name    = "check"
   command = ["/opt/radius/check.pl", "$${address}", "two words"]
@@ -70,7 +70,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -16,10 +16,10 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
-# TODO shell-check.conf:8: vrrp_script disk { script "df /var | awk '{ exit $5 > 90 }'"; interval 30; weight -5 }: left
-#   out: it needs a shell: write a script for it in /etc/lvs-agent/scripts, or set scripts { allow_inline = true } in
-#   agent.hcl and use content = "#!/bin/sh\n…"
-# shell-check.conf:14: vrrp_script spare { script "/etc/keepalived/spare.sh" }: left out: no instance tracks it, and
+# TODO shell-check.conf:8: vrrp_script disk { script "df /var | awk '{ exit $5 > 90 }'"; interval 30; weight -5 }:
+#   omitted: it needs a shell: write a script for it in /etc/lvs-agent/scripts, or set scripts { allow_inline = true }
+#   in agent.hcl and use content = "#!/bin/sh\n…"
+# shell-check.conf:14: vrrp_script spare { script "/etc/keepalived/spare.sh" }: omitted: no instance tracks it, and
 #   keepalived does not run it
 
 # vrrp_script proxy (shell-check.conf:1)
@@ -33,7 +33,7 @@ resource "lvs_check_script" "proxy" {
 }
 
 # vrrp_instance proxy (shell-check.conf:18)
-# TODO shell-check.conf:27: disk weight -10: not tracked, because the script is left out: add it as track_scripts = {
+# TODO shell-check.conf:27: disk weight -10: not tracked, because the script is omitted: add it as track_scripts = {
 #   disk = { weight = -10 } }
 # TODO shell-check.conf:28: cpu: keepalived ignores it: no vrrp_script of this name runs anything
 resource "lvs_vrrp_instance" "proxy" {
@@ -52,7 +52,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,8 +17,8 @@ provider "lvs" {
 }
 
 # virtual_server 192.0.2.19 25 (sorry-server.conf:1)
-# TODO sorry-server.conf:5: sorry_server 192.0.2.70 25: left out, because it is one of the real servers: when all checks
-#   fail, nobody answers any more; use another machine
+# TODO sorry-server.conf:5: sorry_server 192.0.2.70 25: omitted, because it is one of the real servers: when all checks
+#   fail, no server responds; use another host
 resource "lvs_virtual_server" "smtp" {
   name              = "smtp"
   address           = "192.0.2.19"
@@ -74,7 +74,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

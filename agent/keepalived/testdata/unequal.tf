@@ -1,5 +1,5 @@
 # The configuration of keepalived on d1 and d2, written by lvs-agent convert.
-# What somebody has to look at is marked TODO.
+# Lines that need review are marked TODO.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,7 +17,7 @@ provider "lvs" {
 }
 
 # vrrp_script line (unequal.d1.conf:1)
-# TODO unequal.d1.conf:2: script "/usr/local/bin/line.sh": let it run there, as keepalived does: program
+# TODO unequal.d1.conf:2: script "/usr/local/bin/line.sh": allow it to run there, as keepalived does: program
 #   "/usr/local/bin/line.sh" { user = "root" } in agent.hcl on each director
 resource "lvs_check_script" "line" {
   name     = "line"
@@ -26,15 +26,15 @@ resource "lvs_check_script" "line" {
 }
 
 # vrrp_instance mail (unequal.d1.conf:7)
-# TODO the weight -15 of line can never hand the role over at the priorities 180 and 120: use more than 60
-# TODO unequal.d2.conf:1: vrrp_instance POST: d2 lacks 192.0.2.22/24, which others have: all have it here; keepalived up
-#   to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right
-# TODO unequal.d2.conf:1: vrrp_instance POST: d2 does not track the script line, and others do: it counts for all here
+# TODO the weight -15 of line can never cause a failover at the priorities 180 and 120: use more than 60
+# TODO unequal.d2.conf:1: vrrp_instance POST: d2 lacks 192.0.2.22/24, which others have: all directors get it;
+#   keepalived up to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right
+# TODO unequal.d2.conf:1: vrrp_instance POST: d2 does not track the script line, and others do: all directors track it
 # TODO unequal.d2.conf:1: vrrp_instance POST: advertisement_interval differs: "3s" for d2, "1s" for d1, whose value
-#   counts for all here
+#   applies to all
 # unequal.d1.conf:12: preempt_delay 60: keepalived ignores it with state MASTER or in strict mode: to enable it, set
 #   preempt_delay = "1m"
-# unequal.d2.conf:3: nopreempt: it has no effect on d2, which has the lowest priority and takes over from nobody
+# unequal.d2.conf:3: nopreempt: it has no effect on d2, which has the lowest priority and never preempts
 # Not needed here: state MASTER (line 8), state BACKUP (unequal.d2.conf:2)
 resource "lvs_vrrp_instance" "mail" {
   name              = "mail"
@@ -52,7 +52,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

@@ -16,8 +16,8 @@ provider "lvs" {
 }
 
 # vrrp_instance gate (virtual-mac.d1.conf:2)
-# virtual-mac.d1.conf:8, virtual-mac.d2.conf:8: use_vmac: an address brings no route to its network: the interface's own
-#   address does, or one in virtual_routes
+# virtual-mac.d1.conf:8, virtual-mac.d2.conf:8: use_vmac: an address adds no route to its network: that comes from the
+#   interface's own address, or from virtual_routes
 resource "lvs_vrrp_instance" "gate" {
   name                   = "gate"
   virtual_router_id      = 44
@@ -35,7 +35,7 @@ variable "endpoints" {
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "File of the CA that signed the agents' certificates. Defaults to the system's CAs."
   type        = string
   default     = null
 }

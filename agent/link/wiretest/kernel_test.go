@@ -315,7 +315,7 @@ func TestKernel_37_AdvertsFitTheMTU(t *testing.T) {
 		var want spec.FieldErrors
 		if test.most > 0 {
 			want = spec.FieldErrors{{Pointer: "/virtual_addresses", Detail: fmt.Sprintf(
-				"%d addresses do not fit into an advert on eth0, whose MTU is 576: at most %d",
+				"%d addresses do not fit in an advert on eth0, whose MTU is 576: use at most %d",
 				test.most+1,
 				test.most,
 			)}}
@@ -340,7 +340,7 @@ func TestKernel_CheckLooksWhereEachAddressIs(t *testing.T) {
 		v.VirtualAddresses[2]: {Interface: "eth9"},
 	}
 	want := spec.FieldErrors{
-		{Pointer: "/virtual_addresses/1", Detail: "198.51.100.1 is eth2's own address: use one that no machine has, or priority 255 here"},
+		{Pointer: "/virtual_addresses/1", Detail: "198.51.100.1 is eth2's own address: use an unused address, or priority 255 here"},
 		{Pointer: "/address_options/203.0.113.1~124/interface", Detail: "eth9 does not exist on this director: it has eth0, eth2"},
 	}
 	if diff := cmp.Diff(want, k.Check(v)); diff != "" {
@@ -367,7 +367,7 @@ func TestKernel_Check(t *testing.T) {
 			"lo",
 			prefixes("192.0.2.100/24"),
 			spec.FieldErrors{
-				{Pointer: "/interface", Detail: "lo cannot multicast, as adverts need: use another interface"},
+				{Pointer: "/interface", Detail: "lo does not support multicast, which adverts need: use another interface"},
 			},
 		},
 		"own address": {
@@ -376,7 +376,7 @@ func TestKernel_Check(t *testing.T) {
 			spec.FieldErrors{
 				{
 					Pointer: "/virtual_addresses/1",
-					Detail:  "192.0.2.11 is eth0's own address: use one that no machine has, or priority 255 here",
+					Detail:  "192.0.2.11 is eth0's own address: use an unused address, or priority 255 here",
 				},
 			},
 		},

@@ -126,7 +126,7 @@ default via 192.0.2.1 dev eth0`
 		route("203.0.113.0/24", func(r *spec.VirtualRoute) { r.Via = via }),
 		route("198.51.102.0/24", nil),
 	}
-	if err := k.EnsureRoutes(foreign); err == nil || !strings.Contains(err.Error(), "not ours") {
+	if err := k.EnsureRoutes(foreign); err == nil || !strings.Contains(err.Error(), "an unmanaged route") {
 		t.Errorf("error %v", err)
 	}
 	if got := ours(t, h); !strings.Contains(got, "198.51.102.0/24") || strings.Contains(got, "203.0.113.0/24") {

@@ -122,7 +122,7 @@ func TestKernel_DoesNotUseSomebodyElsesVirtualLink(t *testing.T) {
 	run(t, h, "ip", "link", "add", l.Name, "link", l.Parent, "address", l.MAC, "type", "macvlan", "mode", "private")
 	was = index()
 	stranger := open(t, h, &link.MemoryLedger{})
-	if err := provide(h, stranger, l, addresses); err == nil || !strings.Contains(err.Error(), "not ours") {
+	if err := provide(h, stranger, l, addresses); err == nil || !strings.Contains(err.Error(), "an unmanaged interface") {
 		t.Errorf("another one's interface was taken: %v", err)
 	}
 	if err := h.Do(func() error { return stranger.RetainLinks(nil) }); err != nil || index() != was {

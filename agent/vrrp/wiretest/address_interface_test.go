@@ -78,7 +78,7 @@ func TestWire_31_83_AddressOnAnotherInterfaceGoesWithTheRole(t *testing.T) {
 	// Without the interface nobody reaches the address.
 	output(t, d1.host, "ip", "link", "set", "eth2", "down")
 	lab.Eventually(t, "d1 is in fault", func() bool { return d1.is(spec.InstanceFault) && d2.is(spec.InstanceActive) && hasOutside(t, d2) })
-	if diff := cmp.Diff("interface eth2 is down: the address "+outside+" belongs there", d1.status().Reason); diff != "" {
+	if diff := cmp.Diff("interface eth2 is down: the address "+outside+" is configured on it", d1.status().Reason); diff != "" {
 		t.Error(diff)
 	}
 	output(t, d1.host, "ip", "link", "set", "eth2", "up")
@@ -219,7 +219,7 @@ func TestWire_83_InterfaceThatMayBeDownHasToExist(t *testing.T) {
 			}
 			output(t, d1.host, "ip", "link", "delete", "eth2")
 			elected(d2, d1)
-			if diff := cmp.Diff("interface eth2 does not exist: the address "+tt.address+" belongs there", d1.status().Reason); diff != "" {
+			if diff := cmp.Diff("interface eth2 does not exist: the address "+tt.address+" is configured on it", d1.status().Reason); diff != "" {
 				t.Error(diff)
 			}
 			if err := d1.host.PlugInto(public, "eth2"); err != nil {

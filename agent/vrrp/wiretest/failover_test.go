@@ -28,7 +28,7 @@ func TestWire_56_FailoverLosesNoPacketsAndLasts(t *testing.T) {
 	lab.Eventually(t, "d1 replaces d2", func() bool { return d1.is(spec.InstanceActive) })
 	if a := d1.ask(
 		request{Failover: "web"},
-	); a.Error != "nobody took over" || a.Status["web"].State != spec.InstanceActive ||
+	); a.Error != "no router took over" || a.Status["web"].State != spec.InstanceActive ||
 		!carries(t, d1.host, virtual) {
 		t.Errorf("answered %q, %+v", a.Error, a.Status["web"])
 	}

@@ -108,7 +108,7 @@ func TestWire_78_TwoOwnersAreLoggedAndReported(t *testing.T) {
 			"\n",
 		); !strings.Contains(
 			warnings,
-			"only one can own the virtual addresses",
+			"only one router can own the virtual addresses",
 		) {
 			t.Errorf("%s warns of %q", d.host.Name(), warnings)
 		}
@@ -267,7 +267,7 @@ func TestWire_BackupRemovesAddressesThatSomebodyAdded(t *testing.T) {
 			if local(t, d2.host, address) {
 				t.Errorf("a backup has the address:\n%s", output(t, d2.host, "ip", "address"))
 			}
-			if log := d2.log.String(); !strings.Contains(log, "although it is not active") {
+			if log := d2.log.String(); !strings.Contains(log, "from this director, which is not active") {
 				t.Error("nothing was logged")
 			}
 			if s := d1.status(); s.AddressesEvicted > 0 || s.AddressesRestored > 0 || !local(t, d1.host, address) {

@@ -24,7 +24,7 @@ func TestWire_WaitsUntilTheSwitchForwards(t *testing.T) {
 			if err := backup.host.PlugIn(); err != nil {
 				t.Fatal(err)
 			}
-			lab.Eventually(t, "it waits", func() bool { return strings.Contains(backup.status().Reason, "hears no other station") })
+			lab.Eventually(t, "it waits", func() bool { return strings.Contains(backup.status().Reason, "receives no traffic from other hosts") })
 			time.Sleep(6 * interval) // after which it would be active
 			if err := backup.host.Restore(); err != nil {
 				t.Fatal(err)
@@ -53,7 +53,7 @@ func TestWire_IsActiveWhereNobodyElseIsHeard(t *testing.T) {
 	if err := d.host.Restore(); err != nil {
 		t.Fatal(err)
 	}
-	lab.Eventually(t, "it waits", func() bool { return strings.Contains(d.status().Reason, "hears no other station") })
+	lab.Eventually(t, "it waits", func() bool { return strings.Contains(d.status().Reason, "receives no traffic from other hosts") })
 	n.Host(t, "client", "192.0.2.1/24") // which looks for others with its address, as each machine does
 	lab.Eventually(t, "a client was heard", func() bool { return d.is(spec.InstanceActive) })
 }

@@ -398,7 +398,7 @@ func TestWire_80_AForeignInterfaceOfTheNameIsNeitherUsedNorRemoved(t *testing.T)
 	output(t, d.host, "ip", "link", "add", device(v), "type", "veth", "peer", "name", "theirs")
 	d.set(web(v))
 	has(t, d, spec.InstanceFault)
-	if got := d.status().Reason; !strings.Contains(got, device(v)) || !strings.Contains(got, "not ours") {
+	if got := d.status().Reason; !strings.Contains(got, device(v)) || !strings.Contains(got, "an unmanaged interface") {
 		t.Errorf("the reason is %q", got)
 	}
 	d.set(map[string]spec.VRRPInstance{})

@@ -448,7 +448,7 @@ func TestWire_AfterAPartitionTheActiveRouterTellsItsHooksOnceMore(t *testing.T) 
 	}
 	roles(t, d1, d2)
 	lab.Eventually(t, "d1 says that it is active alone", func() bool {
-		return strings.Contains(d1.log.String(), "another router was active, too, and is no longer")
+		return strings.Contains(d1.log.String(), "split brain ended: another router is no longer active")
 	})
 }
 

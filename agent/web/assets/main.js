@@ -14,7 +14,7 @@ const parts = {
     $("#notes").replaceChildren(...notes.map((note) => make("p", "aside", "Not checked: ", name(note))));
     $("#verdict").replaceChildren(sign(well ? "ok" : "bad"), make("span", "", text));
     $("#verdict").classList.toggle("well", well);
-    $("#here").replaceChildren("as ", name(here), " sees it");
+    $("#here").replaceChildren("as seen from ", name(here));
     document.title = `${well ? "" : "! "}${text} – ${here}`;
   },
 
@@ -33,7 +33,7 @@ const parts = {
       const others = more.length > 3 ? `, and ${more.length} others` : more.map((address) => `, ${address}`).join("");
       const address = [`${first ?? ""}${others}`, make("small", "", name(a.name))];
       const why = [name(a.why ?? ""), make("small", "", name(a.others.join("; ")))];
-      const row = cells(address, state(a.sign, name(a.holder ?? "nobody")), a.since ? age(a.since) : "", why);
+      const row = cells(address, state(a.sign, name(a.holder ?? "none")), a.since ? age(a.since) : "", why);
       row.cells[1].className = a.sign;
       return row;
     }));
@@ -46,7 +46,7 @@ const parts = {
   },
 
   events(all) {
-    fill("#events tbody", all.map((e) => cells(age(e.time), name(e.where), [name(e.text), e.more ? make("small", "", `and ${e.more} more like it`) : ""])));
+    fill("#events tbody", all.map((e) => cells(age(e.time), name(e.where), [name(e.text), e.more ? make("small", "", `and ${e.more} similar`) : ""])));
     $("#events").parentElement.hidden = !all.length;
   },
 };
@@ -73,7 +73,7 @@ follow({
     link("Live", true);
   },
   lost() {
-    link("No connection. Trying again…", false);
+    link("Disconnected. Reconnecting…", false);
     if (!live) return;
     live = false;
     const text = `Unknown: no connection to this director since ${new Date().toLocaleTimeString()}`;
@@ -84,13 +84,13 @@ follow({
     document.title = `? ${text}`;
   },
   refused(reason, again) {
-    link("Not let in yet", false);
+    link("Not signed in", false);
     $("#cluster").hidden = true;
     live = false;
     $("#verdict").replaceChildren();
     $("#notes").replaceChildren();
     document.title = "Directors";
-    $("#refusal").textContent = again ? reason : "This director asks for a token.";
+    $("#refusal").textContent = again ? reason : "This director requires a token.";
     $("#access").hidden = false;
     $("#token").focus();
     return new Promise((resolve) => {

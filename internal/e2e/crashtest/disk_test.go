@@ -65,7 +65,7 @@ func TestWriteToAFullDiskChangesNothing(t *testing.T) {
 		if status == http.StatusCreated {
 			continue
 		}
-		if status != http.StatusInsufficientStorage || !strings.Contains(answer, "make some and try again") {
+		if status != http.StatusInsufficientStorage || !strings.Contains(answer, "free disk space and try again") {
 			t.Fatalf("answered %d: %s", status, answer)
 		}
 		refused++
@@ -83,7 +83,7 @@ func TestWriteToAFullDiskChangesNothing(t *testing.T) {
 	}
 
 	before := onDisk(t, d)
-	if err := d.Upgrade(t.Context()); err == nil || !strings.Contains(err.Error(), "make some and try again") {
+	if err := d.Upgrade(t.Context()); err == nil || !strings.Contains(err.Error(), "free disk space and try again") {
 		t.Errorf("an upgrade, which copies the state, ended with %v", err)
 	}
 	if diff := cmp.Diff(before, onDisk(t, d)); diff != "" {

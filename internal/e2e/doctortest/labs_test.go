@@ -53,7 +53,7 @@ func causes() []cause {
 		{name: "certificate_ends", make: certificate(-30*24*time.Hour, 48*time.Hour), on: d1, where: []string{"d1.pem"}},
 		{name: "clock_wrong", make: certificate(24*time.Hour, 30*24*time.Hour), on: d1, where: []string{"d1.pem"}},
 		{name: "disk_full", make: fullDisk, on: d1, where: []string{"state"}},
-		{name: "two_agents", make: secondAgent, on: d1, where: []string{"this machine"}},
+		{name: "two_agents", make: secondAgent, on: d1, where: []string{"this host"}},
 		{name: "keepalived_runs", make: keepalived, on: d1, where: []string{"keepalived.conf"}},
 		{name: "partner_differs", make: udpWithOnePacket, on: d1, where: []string{"director d2"}, compares: true,
 			verdict: []spec.WarningCode{spec.WarningNotRedundant}},

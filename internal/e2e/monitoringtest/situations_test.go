@@ -60,7 +60,7 @@ func situations() []situation {
 		{"the partner is gone", onPair(killed(d2)), true, "d2 cannot be reached", "Director Unreachable", "LVSDirectorIsAway"},
 		{"a server is drained only on the backup", reversible(calls("d2", post, web+"/real-servers/192.0.2.21:80/drain", ""),
 			calls("d2", deleteCall, web+"/real-servers/192.0.2.21:80/drain", "")), true, "partially drained: web", "in maintenance", "LVSClusterIsInconsistent"},
-		{"a webhook always fails", failingWebhook, true, "1 warning", "failed the last time", "LVSHookFails"},
+		{"a webhook always fails", failingWebhook, true, "1 warning", "failed on its last attempt", "LVSHookFails"},
 		{"BFD is down", routerWithoutBFD, true, "1 warning", "BFD is down", "LVSBFDIsDown"},
 		{splitBrain, onPair(deafDirector), true, "web is active on d1 and d2", "Has a Split Brain", "LVSAddressHasTwoDirectors"},
 	}

@@ -195,7 +195,7 @@ func TestInlineScriptRunsWithinItsLimits(t *testing.T) {
 		"#!/bin/sh\n[ $(id -u) = 0 ]\n":                      `"passing":true`,
 		"#!/usr/bin/awk -f\nBEGIN { print \"low\"; exit 3 }": `"reason":"exit status 3: low (run as `,
 		"#!/bin/sh\nwhile :; do :; done\n": `"reason":"signal: CPU time limit exceeded (run as root, ` +
-			`without capabilities; used more processor time than the 1s of scripts.cpu_time)"`,
+			`without capabilities; used more CPU time than the 1s of scripts.cpu_time)"`,
 	} {
 		body := fmt.Sprintf(`{"content":%q,"interval":"20s"}`, content)
 		if status, answer := call(t, p.D1, http.MethodPut, "/v1/check-scripts/text", body); status >= 300 {

@@ -105,8 +105,8 @@ func wantValidateAsTheService(t *testing.T, m *machine.Machine) {
 		lvs-agent validate --config /root/another.hcl 2>&1`)
 	for _, want := range []string{
 		"/etc/lvs-agent/agent.hcl is valid\nlvs-agent: ", "chown lvs-agent: /etc/lvs-agent/server-key.pem",
-		"may not enter /etc/lvs-agent: chmod 755 /etc/lvs-agent",
-		"the service may not enter /home: put the file into /etc/lvs-agent", "use a port from 1024 on", "/root/another.hcl is valid\n",
+		"cannot access /etc/lvs-agent: chmod 755 /etc/lvs-agent",
+		"the service cannot access /home: put the file in /etc/lvs-agent", "use a port from 1024 on", "/root/another.hcl is valid\n",
 	} {
 		if !strings.Contains(output, want) {
 			t.Errorf("validate does not say %q:\n%s", want, output)

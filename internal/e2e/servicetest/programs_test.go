@@ -42,7 +42,7 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 
 	// Without a grant the plan is refused.
 	want := notifyScript + ` is outside /etc/lvs-agent/scripts, the agent's scripts.directory: put the program itself ` +
-		`there, or let it run where it is: program "` + notifyScript + `" { user = "NAME" } in agent.hcl, and systemctl ` +
+		`there, or allow it to run where it is: program "` + notifyScript + `" { user = "NAME" } in agent.hcl, and systemctl ` +
 		`reload lvs-agent`
 	if got := putGateway(t, d1, 150); !strings.Contains(got, jsonText(t, want)) {
 		t.Errorf("without a grant it says\n%s\nand not\n%s", got, want)

@@ -87,7 +87,7 @@ func TestScriptsInTheService(t *testing.T) {
 		`perl -e 'syscall(9, 0, 4096, 7, 34, -1, 0) > 0 or die "$!\n"'`: "",
 		"killall -0 haproxy": `exit status 1: haproxy: no process found (run as lvs-check, without capabilities; ` +
 			`a script cannot signal the processes of other users: ` +
-			`process = "NAME" instead of the command sees whether one runs; ` +
+			`to check that one is running, use process = "NAME" instead of the command; ` +
 			`or program "FILE" { capabilities = ["kill"] } in agent.hcl grants that to a script in a file)`,
 		"exec 2>&1; echo up >/var/log/log": "exit status 2: /proc/self/fd/3: 2: cannot create /var/log/log: " +
 			"Permission denied" + denied,
@@ -160,7 +160,7 @@ func TestScriptsInTheService(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually("the end of haproxy is noticed", func(all map[string]spec.CheckScriptStatus) bool {
-		return !all["process"].Passing && all["process"].Reason == "no process haproxy runs"
+		return !all["process"].Passing && all["process"].Reason == "no process haproxy is running"
 	})
 	for _, step := range []struct{ command, reason string }{
 		{"umask 022; echo 1 >/etc/lvs-agent/maintenance", "/etc/lvs-agent/maintenance contains a nonzero number"},

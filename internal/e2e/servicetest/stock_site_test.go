@@ -136,7 +136,7 @@ func (s *stockSite) wantFindings(t *testing.T, onD1, onD2 []string) (printed [2]
 			}
 		}
 		got = slices.Compact(slices.Sorted(slices.Values(got)))
-		if !slices.Equal(got, slices.Sorted(slices.Values(want))) || strings.Contains(printed[i], "not looked for: firewall") {
+		if !slices.Equal(got, slices.Sorted(slices.Values(want))) || strings.Contains(printed[i], "not checked: firewall") {
 			t.Fatalf("doctor on %s reports the firewall for %q, want %q", s.running[i].Name(), got, want)
 		}
 	}

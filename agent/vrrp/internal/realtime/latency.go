@@ -74,7 +74,7 @@ func latencyWarnings(v spec.VRRPInstance, late time.Duration) spec.Warnings {
 		enough = enough * []time.Duration{2, 5, 2}[step%3] / []time.Duration{1, 2, 1}[step%3] // 10, 20, 50, 100, ...
 	}
 	return spec.Warnings{{Code: spec.WarningIntervalTooShort, Pointer: "/advertisement_interval", Message: fmt.Sprintf(
-		"this director has woken up to %s late in the last %s, and others take over after three intervals without an advert: under such a load the role may change hands at %s",
+		"this director has woken up as much as %s late in the last %s, and other directors take over after three intervals without an advert: under such load, unwanted failovers are possible at %s",
 		late.Round(100*time.Microsecond),
 		spec.Duration(latencyWindow),
 		v.AdvertisementInterval,

@@ -41,7 +41,7 @@ func TestWakeupLatency_WarnsOfIntervalsThatAreTooShort(t *testing.T) {
 	}{
 		{10 * time.Millisecond, 0, ""},
 		{10 * time.Millisecond, 9 * time.Millisecond, ""},
-		{10 * time.Millisecond, 10 * time.Millisecond, "has woken up to 10ms late in the last 5m0s, and others take over after three intervals without an advert: under such a load the role may change hands at 10ms; use at least 20ms"},
+		{10 * time.Millisecond, 10 * time.Millisecond, "has woken up as much as 10ms late in the last 5m0s, and other directors take over after three intervals without an advert: under such load, unwanted failovers are possible at 10ms; use at least 20ms"},
 		{10 * time.Millisecond, 36 * time.Millisecond, "use at least 50ms"},
 		{100 * time.Millisecond, 50 * time.Millisecond, ""},
 		{100 * time.Millisecond, 260 * time.Millisecond, "use at least 500ms"},

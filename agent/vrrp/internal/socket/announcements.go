@@ -38,7 +38,7 @@ func openGratuitousARP(iface string, index int) (Announcements, error) {
 		return nil, fmt.Errorf("open a packet socket for ARP on %s: %w", iface, err)
 	}
 	for _, s := range []setupStep{
-		{"let nothing in but announcements", func() error {
+		{"set the filter for announcements", func() error {
 			return attachFilter(fd, []bpf.Instruction{
 				bpf.LoadAbsolute{Off: arpSender, Size: 4}, // equal to the target in an announcement (RFC 5227 §3)
 				bpf.TAX{},
@@ -96,7 +96,7 @@ func openNeighbourAdverts(iface string, index int) (Announcements, error) {
 		return nil, fmt.Errorf("look up %s: %w", iface, err)
 	}
 	fd, err := openRaw(unix.AF_INET6, unix.IPPROTO_ICMPV6, iface, index, func(fd, _ int) []setupStep {
-		return []setupStep{{"let nothing in but neighbour advertisements", func() error {
+		return []setupStep{{"set the filter for neighbor advertisements", func() error {
 			var blocked unix.ICMPv6Filter
 			for i := range blocked.Data {
 				blocked.Data[i] = ^uint32(0)
@@ -108,7 +108,7 @@ func openNeighbourAdverts(iface string, index int) (Announcements, error) {
 	if err != nil {
 		return nil, err
 	}
-	return neighbourAdverts{os.NewFile(uintptr(fd), "neighbour advertisements on "+iface), link.HardwareAddr}, nil
+	return neighbourAdverts{os.NewFile(uintptr(fd), "neighbor advertisements on "+iface), link.HardwareAddr}, nil
 }
 
 func (a neighbourAdverts) Next() (netip.Addr, error) {

@@ -76,7 +76,7 @@ func discardWaiting(c Conn) error {
 func receivingIPv4(fd, index int) []setupStep {
 	all := packet.MulticastGroup(spec.IPv4)
 	return []setupStep{
-		setOption(fd, unix.IPPROTO_IP, unix.IP_MULTICAST_ALL, 0, "leave other programs' groups out"),
+		setOption(fd, unix.IPPROTO_IP, unix.IP_MULTICAST_ALL, 0, "exclude the multicast groups of other programs"),
 		{"join " + all.String(), func() error {
 			return unix.SetsockoptIPMreqn(fd, unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP,
 				&unix.IPMreqn{Multiaddr: all.As4(), Ifindex: int32(index)})
@@ -89,7 +89,7 @@ func sendingIPv4(fd, _ int) []setupStep {
 	return []setupStep{
 		// The header is written by packet.AppendHeader, with the interface's own address as source.
 		setOption(fd, unix.IPPROTO_IP, unix.IP_HDRINCL, 1, "set IP_HDRINCL"),
-		setOption(fd, unix.IPPROTO_IP, unix.IP_MULTICAST_LOOP, 0, "stop our own adverts from coming back"),
+		setOption(fd, unix.IPPROTO_IP, unix.IP_MULTICAST_LOOP, 0, "disable multicast loopback"),
 		setPriority(fd),
 		sizeSendBuffer(fd),
 	}
@@ -102,7 +102,7 @@ func receivingIPv6(fd, index int) []setupStep {
 		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1, "set IPV6_RECVHOPLIMIT"),
 		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1, "set IPV6_RECVPKTINFO"),
 		// Linux 4.20. Without it the checks drop what is sent to another group.
-		ifKnown(setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_ALL, 0, "leave other programs' groups out")),
+		ifKnown(setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_ALL, 0, "exclude the multicast groups of other programs")),
 		{"join " + all.String(), func() error {
 			return unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP,
 				&unix.IPv6Mreq{Multiaddr: all.As16(), Interface: uint32(index)})
@@ -114,8 +114,8 @@ func receivingIPv6(fd, index int) []setupStep {
 func sendingIPv6(fd, index int) []setupStep {
 	return []setupStep{
 		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_HDRINCL, 1, "set IPV6_HDRINCL"),
-		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_LOOP, 0, "stop our own adverts from coming back"),
-		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_IF, index, "send to groups on the interface"),
+		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_LOOP, 0, "disable multicast loopback"),
+		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_IF, index, "set the multicast interface"),
 		setPriority(fd),
 		sizeSendBuffer(fd),
 	}
@@ -173,7 +173,7 @@ func (c *rawConn6) control(oob []byte) (hopLimit uint8, destination netip.Addr, 
 	for len(oob) >= unix.CmsgSpace(0) {
 		header, data, rest, err := unix.ParseOneSocketControlMessage(oob)
 		if err != nil {
-			return 0, netip.Addr{}, fmt.Errorf("read what the kernel says about an advert: %w", err)
+			return 0, netip.Addr{}, fmt.Errorf("parse the control messages of an advert: %w", err)
 		}
 		oob = rest
 		switch {

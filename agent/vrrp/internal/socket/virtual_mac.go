@@ -35,7 +35,7 @@ func OpenVirtual(l spec.VirtualLink, parent, index int, family spec.Family) (Con
 	}
 	for _, s := range []setupStep{
 		setPriority(fd),
-		{"let nothing in but adverts from the virtual MAC", c.filter},
+		{"set the filter for adverts from the virtual MAC", c.filter},
 		{"bind to the interface", func() error {
 			return unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(c.etherType), Ifindex: index})
 		}},

@@ -25,7 +25,7 @@ func busy() spec.Status {
 	refused := spec.RealServerStatus{RealServerState: spec.RealServerState{Reason: "status 503: \x1b]0;owned\x07\x1b[2J\u202eout of order, 故障しています"}}
 	return spec.Status{
 		Name: "d1", Version: "1.0.0", Dataplane: "kernel", IPVS: spec.IPVSStatus{Available: true, Version: "1.2.1"},
-		WarningFields: spec.WarningFields{Warnings: []string{"the certificate /etc/lvs-agent/server.pem ends on 2027-03-31, and clients refuse it from then on"}},
+		WarningFields: spec.WarningFields{Warnings: []string{"the certificate /etc/lvs-agent/server.pem expires on 2027-03-31, and clients reject it from then on"}},
 		VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {VRRPInstanceState: spec.VRRPInstanceState{
 			State: spec.InstanceBackup, EffectivePriority: 100, ActiveRouter: "192.0.2.12", Reason: "waits for preempt_delay"}}},
 		VirtualServers: map[string]spec.VirtualServerStatus{
@@ -42,8 +42,8 @@ func TestTablesFitNarrowWindows(t *testing.T) {
 	want := `d1  1 virtual server down, 1 real server unhealthy, 1
     warning
 lvs-agent 1.0.0, kernel data plane, IPVS 1.2.1, revision 0
-WARNING: the certificate /etc/lvs-agent/server.pem ends on
-2027-03-31, and clients refuse it from then on
+WARNING: the certificate /etc/lvs-agent/server.pem expires on
+2027-03-31, and clients reject it from then on
 
 VRRP      STATE   PRIORITY  SINCE  ACTIVE      REASON
 INSTANCE                           ROUTER

@@ -153,7 +153,7 @@ func driftTable(drift []spec.Drift, now time.Time) table {
 // instanceReason returns why an instance is not in the state that its priority suggests.
 func instanceReason(v spec.VRRPInstanceStatus) string {
 	if v.Reason == "" && v.Failover {
-		return "failover: stays away"
+		return "manual failover"
 	}
 	return v.Reason
 }

@@ -79,7 +79,7 @@ func TestStatusTables(t *testing.T) {
 			},
 		},
 	}
-	want := `d1  1 real server unhealthy, 2 differences to what was asked for, 3 warnings
+	want := `d1  1 real server unhealthy, 2 differences from the desired state, 3 warnings
 lvs-agent 1.0.0, kernel data plane, IPVS 1.2.1, revision 17
 
 VRRP INSTANCE  STATE   PRIORITY  SINCE  ACTIVE ROUTER  REASON
@@ -108,7 +108,7 @@ SYNC DAEMON  INTERFACE  ID  GROUP       PORT
 backup       eth0       7   224.0.0.81  8848
 
 DRIFT          SERVER         FIELD              ACTUAL                  WANT            REPAIRED
-ipvs settings  -              timeouts.tcp       15m0s                   1h0m0s          no
+IPVS settings  -              timeouts.tcp       15m0s                   1h0m0s          no
 web            192.0.2.22:80  weight             9                       1               no
 web            -              virtual_addresses  without 192.0.2.100/24  192.0.2.100/24  3s ago
 `

@@ -17,8 +17,7 @@ import (
 const watchInterval = time.Second
 
 // errNoTerminal says what to do instead.
-var errNoTerminal = errors.New("--watch draws on a terminal, and this is none: run lvs-agent events, which prints a line for " +
-	"each change")
+var errNoTerminal = errors.New("--watch requires a terminal: use lvs-agent events, which prints one line per change")
 
 // Watch redraws the output of show every second until the context is canceled.
 func Watch(ctx context.Context, terminal io.Writer, show func(Screen) error) error {
@@ -63,7 +62,7 @@ func redraw(text string, rows int) string {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	if rows > 0 && len(lines) >= max(rows, 2) {
 		rows = max(rows, 2)
-		lines = append(lines[:rows-2], fmt.Sprintf("… and %d lines more", len(lines)-rows+2))
+		lines = append(lines[:rows-2], fmt.Sprintf("… and %d more lines", len(lines)-rows+2))
 	}
 	var b strings.Builder
 	b.WriteString(toTheTop)

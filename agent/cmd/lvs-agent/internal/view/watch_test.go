@@ -15,8 +15,8 @@ func TestPictureFitsTheTerminal(t *testing.T) {
 		want []string
 	}{
 		"it fits":      {"one\ntwo\n", 3, []string{"one", "two"}},
-		"many lines":   {"1\n2\n3\n4\n5\n", 4, []string{"1", "2", "… and 3 lines more"}},
-		"no room":      {"one\ntwo\n", 1, []string{"… and 2 lines more"}},
+		"many lines":   {"1\n2\n3\n4\n5\n", 4, []string{"1", "2", "… and 3 more lines"}},
+		"no room":      {"one\ntwo\n", 1, []string{"… and 2 more lines"}},
 		"unknown size": {"one\ntwo", 0, []string{"one", "two"}},
 	} {
 		want := "\x1b[H" + strings.Join(tt.want, "\x1b[K\r\n") + "\x1b[K\r\n\x1b[J"
