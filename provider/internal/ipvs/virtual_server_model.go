@@ -170,7 +170,7 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 				Optional:    true,
 				MarkdownDescription: "Up to 64 more ports and ranges of the same service, such as `[443, \"30000-31000\"]`. They share " +
 					"servers and persistence with `port`, and connections keep their port. Requires nftables. Adding the first " +
-					"or removing the last breaks open connections. See [Several ports](../guides/ipvs.md#several-ports).",
+					"or removing the last breaks open connections. See [Several ports](../guides/ipvs.md#multiple-ports).",
 			},
 			"firewall_mark": schema.Int64Attribute{
 				Optional: true,
