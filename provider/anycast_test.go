@@ -173,7 +173,7 @@ func TestNamesOfAnycastObjectsChangeInPlace(t *testing.T) {
 		// Written as text, a name would be left behind.
 		resource.TestStep{
 			Config:      strings.NewReplacer(`"uplink"`, `"other"`, "[lvs_bgp_peer.router.name]", `["uplink"]`).Replace(renamed),
-			ExpectError: errorWith(`write lvs_bgp_peer.….name`),
+			ExpectError: errorWith(`use lvs_bgp_peer.….name`),
 		},
 	)
 }

@@ -80,7 +80,7 @@ func TestFollowedInstanceIsMissing(t *testing.T) {
   depends_on = [lvs_vrrp_instance.test]`)},
 		resource.TestStep{Config: block + followerConfig(`follow = "web"`), PlanOnly: true, ExpectError: errorWith(deleted)},
 		resource.TestStep{Config: block + followConfig("outside", bothMembers, `follow = "web"`), PlanOnly: true,
-			ExpectError: errorWith("write lvs_vrrp_instance.….name")},
+			ExpectError: errorWith("use lvs_vrrp_instance.….name")},
 		// The instance passes to another resource, and is not deleted.
 		resource.TestStep{Config: block + strings.ReplaceAll(followConfig("web", bothMembers, `follow = "web"`),
 			`"lvs_vrrp_instance" "test"`, `"lvs_vrrp_instance" "other"`)},

@@ -316,7 +316,7 @@ func TestInvalidServerOfAGroupIsAnErrorAtItsAttribute(t *testing.T) {
 		`"192.0.2.21:80" = { health_check = { http = { expected_status = ["abc"] } } }`: `servers["192.0.2.21:80"].health_check.http.expected_status[0]`,
 		`"192.0.2.21:80" = { weight = 70000 }`:                                          `servers["192.0.2.21:80"].weight: 70000 is out of range`,
 		`"192.0.2.21" = {}`:                                                             `"192.0.2.21" is not address:port`,
-		`"192.0.2.21:81" = {}`:                                                          `forwarding_method "dr" keeps the port: use 80`,
+		`"192.0.2.21:81" = {}`:                                                          `forwarding_method "dr" keeps the port: use the service's port 80`,
 		`"[2001:DB8::1]:80" = {}`:                                                       `is not in canonical form: write [2001:db8::1]:80`,
 	} {
 		t.Run(servers, func(t *testing.T) {

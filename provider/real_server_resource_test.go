@@ -27,7 +27,7 @@ resource "lvs_real_server" "test" {
 func TestServerThatConflictsWithItsPlannedServiceIsAnErrorAtPlan(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ good, bad, want string }{
-		"another port":   {`port           = 80`, `port = 8080`, `forwarding_method "dr" keeps the port: use 80`},
+		"another port":   {`port           = 80`, `port = 8080`, `forwarding_method "dr" keeps the port: use the service's port 80`},
 		"another family": {`"192.0.2.21"`, `"2001:db8::21"`, "is not IPv4 like the service"},
 		"no way to quiesce": {`forwarding_method = "dr"`, `forwarding_method = "dr"
   scheduler = "sh"
@@ -83,7 +83,7 @@ func TestServerThatConflictsWithAnExistingServiceIsNotCreated(t *testing.T) {
 	}
 	runSteps(t,
 		resource.TestStep{Config: providerBlock(directors) + goodServer,
-			ExpectError: errorWith(`On d2: forwarding_method "dr" keeps the port: use 8080`)})
+			ExpectError: errorWith(`On d2: forwarding_method "dr" keeps the port: use the service's port 8080`)})
 	wantNoWrites(t, directors)
 }
 

@@ -136,7 +136,7 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 		{goodService, `"dr"`, `"dr"
   quorum = { weight = 2, hysteresis = 2 }`, "quorum", "quorum.hysteresis: 2 is not less than the quorum's weight of 2"},
 		{goodService, `"dr"`, `"dr"
-  sorry_server = { address = "192.0.2.99", port = 8080 }`, "sorry_server", `sorry_server.port: forwarding_method "dr" keeps the port: use 80`},
+  sorry_server = { address = "192.0.2.99", port = 8080 }`, "sorry_server", `sorry_server.port: forwarding_method "dr" keeps the port: use the service's port 80`},
 		{goodService, `"dr"`, `"dr"
   sorry_server = { address = "2001:db8::1", port = 80 }`, "sorry_server", "is not IPv4 like the service"},
 

@@ -97,7 +97,7 @@ resource "lvs_real_server" "web" {
 		t.Errorf("the plan warns:\n%s", plan)
 	}
 	w.write(t, "main.tf", config(8080, 80))
-	if plan, status := w.terraform(t, "plan"); status != 1 || !errorWith(`forwarding_method "dr" keeps the port: use 8080`).MatchString(plan) {
+	if plan, status := w.terraform(t, "plan"); status != 1 || !errorWith(`forwarding_method "dr" keeps the port: use the service's port 8080`).MatchString(plan) {
 		t.Errorf("the plan ended with %d:\n%s", status, plan)
 	}
 }

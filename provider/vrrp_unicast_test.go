@@ -175,7 +175,7 @@ func TestInvalidUnicastIsAnError(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ lines, d1, d2, want string }{
 		"a member without an address": {"unicast = true", `unicast_address = "192.0.2.11"`, "",
-			`On d2: members["d2"].unicast_address: unicast requires an address`},
+			`On d2: members["d2"].unicast_address: unicast needs a source address`},
 		"an address twice": {"unicast = true", `unicast_address = "192.0.2.11"`,
 			`unicast_address = "192.0.2.11"`, "192.0.2.11 is the director's own unicast address"},
 		"the other family": {"unicast = true", `unicast_address = "2001:db8::11"`,

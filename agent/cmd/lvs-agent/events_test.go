@@ -43,7 +43,7 @@ func TestEventIsPrintedAsOneLine(t *testing.T) {
 		}),
 		"real server web/192.0.2.21:80: changed by another program: weight=9, want 1": with(server, func(e *spec.Event) { e.Type, e.Drift = spec.EventDriftNoticed, drift }),
 		"real server web/192.0.2.21:80: repaired: weight=1 was 9":                     with(server, func(e *spec.Event) { e.Type, e.Drift = spec.EventDriftRepaired, drift }),
-		"real server web/192.0.2.21:80: maintenance begun":                            with(server, func(e *spec.Event) { e.Type, e.Drain = spec.EventDrainBegun, spec.Drain{}.State() }),
+		"real server web/192.0.2.21:80: maintenance started":                          with(server, func(e *spec.Event) { e.Type, e.Drain = spec.EventDrainBegun, spec.Drain{}.State() }),
 		"real server web/192.0.2.21:80: removal ended: removed": with(server, func(e *spec.Event) {
 			e.Type, e.Reason, e.Drain = spec.EventDrainEnded, "removed", spec.Drain{Server: &spec.RealServer{}}.State()
 		}),

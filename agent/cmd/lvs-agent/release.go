@@ -23,8 +23,9 @@ func releaseCommand() *cobra.Command {
 		Use:   "release",
 		Short: "Remove the VIPs, and optionally the IPVS services, left by a crashed agent",
 		Long: "Remove the VIPs that a crashed agent left in the kernel and, with --ipvs, its IPVS services.\n\n" +
-			"The service runs this command in ExecStopPost=; after a clean shutdown there is nothing to remove. Addresses and\n" +
-			"services that the agent does not manage are kept. The command fails if an agent is running with the same state_dir.",
+			"The systemd unit does not run this command, so that a restarted agent can resume as active. If VIPs must not\n" +
+			"outlive an agent that cannot start, add it as ExecStopPost=. Addresses and services that the agent does not\n" +
+			"manage are kept. The command fails if an agent is running with the same state_dir.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			c, err := config.Load(file)

@@ -149,7 +149,7 @@ func (m *instanceModel) validateUnicast(director string, errs spec.FieldErrors) 
 	if !m.unicastAddress(director).IsValid() &&
 		!slices.ContainsFunc(errs, func(e spec.FieldError) bool { return e.Pointer == "/unicast_source" }) {
 		errs = append(errs,
-			spec.FieldError{Pointer: "/unicast_source", Detail: "unicast requires an address of the interface that sends adverts"})
+			spec.FieldError{Pointer: "/unicast_source", Detail: "unicast needs a source address on the interface for its adverts"})
 	}
 	return errs
 }

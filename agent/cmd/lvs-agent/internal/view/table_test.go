@@ -108,7 +108,7 @@ SYNC DAEMON  INTERFACE  ID  GROUP       PORT
 backup       eth0       7   224.0.0.81  8848
 
 DRIFT          SERVER         FIELD              ACTUAL                  WANT            REPAIRED
-IPVS settings  -              timeouts.tcp       15m0s                   1h0m0s          no
+ipvs settings  -              timeouts.tcp       15m0s                   1h0m0s          no
 web            192.0.2.22:80  weight             9                       1               no
 web            -              virtual_addresses  without 192.0.2.100/24  192.0.2.100/24  3s ago
 `
