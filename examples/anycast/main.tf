@@ -1,5 +1,5 @@
-# A web service on one address that three directors serve at the same time. Routers hear of the address from each of them
-# by BGP, and spread connections.
+# A web service on an anycast VIP that three directors serve at the same time. Each director advertises the VIP with BGP,
+# and the router distributes connections across them (ECMP).
 
 terraform {
   required_version = ">= 1.11"
@@ -16,7 +16,7 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
-# The directors tell each other of connections. One that joins knows all that carry traffic after 15 seconds.
+# Connection sync. A director that joins learns every connection that carries traffic within 15 seconds.
 resource "lvs_ipvs_settings" "all" {
   connection_sync = {
     interface = var.interface
@@ -40,7 +40,7 @@ resource "lvs_anycast_address" "web" {
   peers     = [lvs_bgp_peer.router.name]
 }
 
-# mh sends a client to the same real server through each director.
+# With mh, every director sends a given client to the same real server.
 resource "lvs_virtual_server" "web" {
   for_each          = toset([for port in var.ports : tostring(port)])
   name              = "web-${each.key}"

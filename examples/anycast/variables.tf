@@ -1,5 +1,5 @@
 variable "directors" {
-  description = "Where the agents of the directors listen."
+  description = "Agent endpoint of each director."
   type        = map(string)
   default = {
     d1 = "https://192.0.2.11:8443"
@@ -9,44 +9,44 @@ variable "directors" {
 }
 
 variable "token" {
-  description = "Token of the agents, with the write scope. Left out, LVS_TOKEN holds it."
+  description = "API token with the write scope. Defaults to the LVS_TOKEN environment variable."
   type        = string
   sensitive   = true
   default     = null
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "Path to the certificate of the CA that signed the agents' certificates. Defaults to the system trust store."
   type        = string
   default     = null
 }
 
 variable "interface" {
-  description = "Network interface of the directors on which they tell each other of connections."
+  description = "Network interface for connection sync."
   type        = string
   default     = "eth0"
 }
 
 variable "router" {
-  description = "The router: its address on the directors' network, and its autonomous system."
+  description = "Address of the router on the directors' network, and its AS number."
   type        = object({ address = string, as = number })
   default     = { address = "192.0.2.1", as = 65000 }
 }
 
 variable "local_as" {
-  description = "Autonomous system of the directors."
+  description = "AS number of the directors."
   type        = number
   default     = 65001
 }
 
 variable "bfd_interval" {
-  description = "Time between two packets of BFD. A director that is cut off is noticed after three."
+  description = "Interval between BFD packets. A director is declared down after three missed packets."
   type        = string
   default     = "300ms"
 }
 
 variable "address" {
-  description = "Address of the service. It is in none of the networks that the directors are on."
+  description = "Anycast VIP of the service. It must be outside the directors' subnets."
   type        = string
   default     = "203.0.113.100"
 }
@@ -58,7 +58,7 @@ variable "ports" {
 }
 
 variable "real_servers" {
-  description = "Addresses of the servers behind the service."
+  description = "Addresses of the real servers."
   type        = list(string)
   default     = ["192.0.2.21", "192.0.2.22"]
 }

@@ -1,5 +1,5 @@
-# The writer of a database cluster behind one address. The directors ask each server whether it is the writer, so that a
-# failover of the cluster moves clients, too.
+# A VIP for the writer of a database cluster. Only the writer passes the health check, so clients follow a database
+# failover.
 
 terraform {
   required_version = ">= 1.11"
@@ -25,14 +25,14 @@ module "db" {
   priorities        = { for name, d in var.directors : name => d.priority }
   servers           = ["192.0.2.21:5432", "192.0.2.22:5432"]
 
-  # A director that reaches no real server gives way to one that does.
+  # Fail over if this director cannot reach any real server.
   track_service_weight = -60
 
   # A server that has lost the VIP fails the check.
   require_vip = true
 }
 
-# A client whose writer has gone hears of it at once, and connects again.
+# Close connections to a former writer immediately, so that clients reconnect.
 resource "lvs_ipvs_settings" "all" {
   sysctls = { expire_nodest_conn = true }
 }

@@ -1,5 +1,5 @@
-# Two machines that are directors and real servers at once: the active one balances connections over
-# both by direct routing.
+# Two hosts that are both directors and real servers. The active director balances connections across both hosts with
+# direct routing.
 
 terraform {
   required_version = ">= 1.11"
@@ -16,7 +16,7 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
-# An instance cannot track a service that follows it. Each machine reaches at least its own server.
+# An instance cannot track a service that follows it. Each host can reach at least its own server.
 resource "lvs_vrrp_instance" "web" {
   name              = "web"
   virtual_router_id = 51
@@ -33,7 +33,7 @@ resource "lvs_virtual_server" "web" {
   forwarding_method = "dr"
   health_check      = { tcp = {}, require_vip = true }
 
-  # Only the active machine balances. What it sends to the other one is answered there.
+  # Only the active director load balances. The backup serves forwarded connections locally.
   follow = lvs_vrrp_instance.web.name
 }
 
@@ -44,13 +44,13 @@ resource "lvs_real_server" "web" {
   port           = var.port
 }
 
-# Open connections survive a takeover, too.
+# With connection sync, established connections survive a failover.
 resource "lvs_ipvs_settings" "all" {
   connection_sync = {
     interface = var.interface
     follow    = lvs_vrrp_instance.web.name
   }
 
-  # A client that reconnects from the same port, as NFS does, leaves a dead server.
+  # Move clients that reuse their source port, such as NFS, off a failed server.
   sysctls = { expire_nodest_conn = true }
 }

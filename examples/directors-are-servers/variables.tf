@@ -1,5 +1,5 @@
 variable "machines" {
-  description = "The machines: their addresses, where agents and web servers listen, and their priorities."
+  description = "Address and VRRP priority of each host. The agent and the web server listen on that address."
   type = map(object({
     address  = string
     priority = number
@@ -11,26 +11,26 @@ variable "machines" {
 }
 
 variable "token" {
-  description = "Token of the agents, with the write scope. Left out, LVS_TOKEN holds it."
+  description = "API token with the write scope. Defaults to the LVS_TOKEN environment variable."
   type        = string
   sensitive   = true
   default     = null
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "Path to the certificate of the CA that signed the agents' certificates. Defaults to the system trust store."
   type        = string
   default     = null
 }
 
 variable "interface" {
-  description = "Network interface of the machines that carries the virtual address."
+  description = "Network interface for the VIP."
   type        = string
   default     = "eth0"
 }
 
 variable "virtual_address" {
-  description = "Virtual address of the service, with the prefix length of its network."
+  description = "VIP of the service, with the prefix length of its subnet."
   type        = string
   default     = "192.0.2.100/24"
 }

@@ -1,5 +1,5 @@
 # HTTP and HTTPS as one service: a client's connections to both ports go to the same real server. The directors' firewall
-# marks what belongs together: directors.rules.
+# marks the packets for both ports (see directors.rules).
 
 terraform {
   required_version = ">= 1.11"
@@ -23,7 +23,7 @@ resource "lvs_vrrp_instance" "shop" {
   virtual_addresses = ["192.0.2.100/24"]
   members           = { for name, d in var.directors : name => { priority = d.priority } }
 
-  # A director that reaches no real server gives way to one that does.
+  # Fail over if this director cannot reach any real server.
   track_virtual_servers = { (lvs_virtual_server.shop.name) = { weight = -60 } }
 }
 
@@ -34,9 +34,9 @@ resource "lvs_virtual_server" "shop" {
   scheduler         = "wlc"
   forwarding_method = "dr"
   persistence       = { timeout = "10m" }
-  drain_timeout     = "10s" # all of it: with a mark, connections that are over count for as long as the kernel remembers them
+  drain_timeout     = "10s" # expect the full wait: with a mark, closed connections count until they expire in the kernel
 
-  # The service has no port of its own, so each check says which; both must pass.
+  # The service has no port, so each check specifies one. Both checks must pass.
   health_check = {
     http = { port = 80, path = "/" }
     tcp  = { port = 443 }
@@ -47,10 +47,10 @@ resource "lvs_real_server" "shop" {
   for_each       = toset(["192.0.2.21", "192.0.2.22"])
   virtual_server = lvs_virtual_server.shop.name
   address        = each.value
-  port           = 0 # the port that the client asked for
+  port           = 0 # keep the original destination port
 }
 
-# A client that reconnects from the same port, as NFS and busy proxies do, leaves a dead server.
+# Move clients that reuse their source port, such as NFS and busy proxies, off a failed server.
 resource "lvs_ipvs_settings" "all" {
   sysctls = { expire_nodest_conn = true }
 }

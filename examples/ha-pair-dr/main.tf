@@ -1,5 +1,5 @@
-# A highly available web service: two directors that hold one address between them, and balance
-# connections to it over two real servers by direct routing.
+# A highly available web service: an active/backup pair of directors shares a VIP and balances connections across two
+# real servers with direct routing.
 
 terraform {
   required_version = ">= 1.11"
@@ -16,7 +16,7 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
-# Is the director itself fit to serve? Optional: without a command nothing is tracked.
+# Optional health check of the director itself. Without a command, no script is tracked.
 resource "lvs_check_script" "gateway" {
   count    = var.check_command == null ? 0 : 1
   name     = "gateway"
@@ -32,10 +32,10 @@ resource "lvs_vrrp_instance" "web" {
   virtual_addresses      = [var.virtual_address]
   members                = { for name, d in var.directors : name => { priority = d.priority } }
 
-  # More than the distance between the priorities: a director that fails its check gives way.
+  # The weight exceeds the difference between the priorities, so a failed check causes a failover.
   track_scripts = { for script in lvs_check_script.gateway : script.name => { weight = -60 } }
 
-  # A director that reaches no real server gives way to one that does.
+  # Fail over if this director cannot reach any real server.
   track_virtual_servers = { (lvs_virtual_server.web.name) = { weight = -60 } }
 }
 
@@ -71,7 +71,7 @@ resource "lvs_real_server" "web" {
   weight         = each.value.weight
 }
 
-# A client that reconnects from the same port, as NFS and busy proxies do, leaves a dead server.
+# Move clients that reuse their source port, such as NFS and busy proxies, off a failed server.
 resource "lvs_ipvs_settings" "all" {
   sysctls = { expire_nodest_conn = true }
 }

@@ -1,5 +1,5 @@
 variable "directors" {
-  description = "The directors: where their agents listen, and their priorities."
+  description = "Agent endpoint and VRRP priority of each director."
   type = map(object({
     endpoint = string
     priority = number
@@ -11,38 +11,38 @@ variable "directors" {
 }
 
 variable "token" {
-  description = "Token of the agents, with the write scope. Left out, LVS_TOKEN holds it."
+  description = "API token with the write scope. Defaults to the LVS_TOKEN environment variable."
   type        = string
   sensitive   = true
   default     = null
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "Path to the certificate of the CA that signed the agents' certificates. Defaults to the system trust store."
   type        = string
   default     = null
 }
 
 variable "interface" {
-  description = "Network interface of the directors that carries the virtual address."
+  description = "Network interface for the VIP."
   type        = string
   default     = "eth0"
 }
 
 variable "virtual_router_id" {
-  description = "VRID, 1 to 255, unused by others on this network."
+  description = "Virtual router ID (VRID), 1 to 255. It must be unique on the network."
   type        = number
   default     = 51
 }
 
 variable "virtual_address" {
-  description = "Virtual address of the service, with the prefix length of its network."
+  description = "VIP of the service, with the prefix length of its subnet."
   type        = string
   default     = "192.0.2.100/24"
 }
 
 variable "advertisement_interval" {
-  description = "Time between two VRRP adverts. Takeover after a crash takes a little over three of them."
+  description = "Interval between VRRP adverts. Failover after a crash takes a little over three intervals."
   type        = string
   default     = "1s"
 }
@@ -60,13 +60,13 @@ variable "scheduler" {
 }
 
 variable "forwarding_method" {
-  description = "nat, dr or tunnel. For dr and tunnel the real servers hold the virtual address, too, and do not answer ARP for it."
+  description = "Forwarding method: nat, dr or tunnel. With dr and tunnel, the real servers must have the VIP and must not reply to ARP for it."
   type        = string
   default     = "dr"
 }
 
 variable "real_servers" {
-  description = "The servers behind the service."
+  description = "Real servers (backends) of the service."
   type = map(object({
     address = string
     weight  = optional(number, 1)
@@ -78,25 +78,25 @@ variable "real_servers" {
 }
 
 variable "health_path" {
-  description = "Path that a healthy server answers with 2xx. Left out, a TCP connection is enough."
+  description = "HTTP path for which a healthy server returns 2xx. If null, the check only opens a TCP connection."
   type        = string
   default     = null
 }
 
 variable "check_interval" {
-  description = "Time between two checks of a server."
+  description = "Interval between health checks of a server."
   type        = string
   default     = "1s"
 }
 
 variable "check_timeout" {
-  description = "A check without an answer by then has failed."
+  description = "Timeout of each health check."
   type        = string
   default     = "500ms"
 }
 
 variable "check_command" {
-  description = "Program on the directors, with its arguments, whose failure makes a director give way: [\"/etc/lvs-agent/scripts/ping-gateway\", \"192.0.2.1\"]."
+  description = "Program and arguments to run on each director. If it fails, the VIP fails over. Example: [\"/etc/lvs-agent/scripts/ping-gateway\", \"192.0.2.1\"]."
   type        = list(string)
   default     = null
 }

@@ -1,5 +1,5 @@
-# A web service by NAT: the directors stand between two networks, and the real servers send their answers back through
-# the one that is active.
+# A web service with NAT forwarding. The directors connect two networks, and the real servers route their responses
+# through the active director.
 
 terraform {
   required_version = ">= 1.11"
@@ -32,9 +32,9 @@ module "web" {
   # If every server fails its check, suspect the check and keep sending traffic.
   fail_open = {}
 
-  # A director that reaches no real server gives way to one that does.
+  # Fail over if this director cannot reach any real server.
   track_service_weight = -60
 
-  # A client that reconnects from the same port, as NFS does, leaves a dead server.
+  # Move clients that reuse their source port, such as NFS, off a failed server.
   expire_nodest_conn = true
 }

@@ -1,5 +1,5 @@
-# Hundreds of real servers: one resource has them all, and one request a director carries them. Here they are the ports of a
-# few machines on which many instances of an application run.
+# Hundreds of real servers in one resource, applied with one request per director. Here, a few hosts each run many
+# instances of an application on different ports.
 
 terraform {
   required_version = ">= 1.11"
@@ -28,7 +28,7 @@ resource "lvs_vrrp_instance" "outside" {
   sync_group        = "app"
   members           = { for name, d in var.directors : name => { priority = d.priority } }
 
-  # A director that reaches no real server gives way to one that does.
+  # Fail over if this director cannot reach any real server.
   track_virtual_servers = { (lvs_virtual_server.app.name) = { weight = -60 } }
 }
 
@@ -44,7 +44,7 @@ resource "lvs_vrrp_instance" "inside" {
 resource "lvs_ipvs_settings" "nat" {
   sysctls = {
     ip_forward         = true
-    expire_nodest_conn = true # a client that reconnects from the same port leaves a dead server
+    expire_nodest_conn = true # move clients that reuse their source port off a failed server
   }
 }
 
@@ -54,7 +54,7 @@ resource "lvs_virtual_server" "app" {
   port              = 80
   scheduler         = "rr"
   forwarding_method = "nat"
-  quorum            = { weight = length(local.ports) } # of several machines one is enough
+  quorum            = { weight = length(local.ports) } # the servers of one host are enough
   health_check      = { interval = "10s", timeout = "2s", fall = 2, tcp = {} }
 }
 

@@ -1,5 +1,5 @@
 variable "directors" {
-  description = "The directors: where their agents listen, and their priorities."
+  description = "Agent endpoint and VRRP priority of each director."
   type = map(object({
     endpoint = string
     priority = number
@@ -11,20 +11,20 @@ variable "directors" {
 }
 
 variable "token" {
-  description = "Token of the agents, with the write scope. Left out, LVS_TOKEN holds it."
+  description = "API token with the write scope. Defaults to the LVS_TOKEN environment variable."
   type        = string
   sensitive   = true
   default     = null
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "Path to the certificate of the CA that signed the agents' certificates. Defaults to the system trust store."
   type        = string
   default     = null
 }
 
 variable "machines" {
-  description = "Addresses of the machines that the application runs on."
+  description = "Addresses of the application hosts."
   type        = list(string)
   default     = ["10.0.0.21", "10.0.0.22"]
 }
@@ -36,12 +36,12 @@ variable "first_port" {
 }
 
 variable "ports" {
-  description = "Number of instances on each machine, on consecutive ports."
+  description = "Number of instances on each host, on consecutive ports."
   type        = number
   default     = 250
 
   validation {
     condition     = var.ports >= 1 && var.ports <= 1024
-    error_message = "Use 1 to 1024, which is as far as Terraform's range() goes. More servers are on more machines."
+    error_message = "Use 1 to 1024, the limit of Terraform's range(). For more servers, add hosts."
   }
 }

@@ -1,5 +1,5 @@
-# Two services on two directors, each of which is active for one of them and stands by for the other: both work, and
-# either can do it all.
+# An active/active pair: each director is active for one service and backup for the other. Both carry traffic, and
+# either can take over both services.
 
 terraform {
   required_version = ">= 1.11"
@@ -44,10 +44,10 @@ module "shop" {
   }
 }
 
-# Each tells the other of its connections: both of the kernel's sync daemons run on both.
+# Connections are synced in both directions: each director runs both of the kernel's sync daemons.
 resource "lvs_ipvs_settings" "sync" {
   connection_sync = { interface = "eth0", sync_id = 51 }
 
-  # A client that reconnects from the same port, as NFS does, leaves a dead server.
+  # Move clients that reuse their source port, such as NFS, off a failed server.
   sysctls = { expire_nodest_conn = true }
 }

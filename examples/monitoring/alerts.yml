@@ -1,47 +1,47 @@
-# What somebody has to know about the directors of a cluster. Each cluster is a job of Prometheus, with all of its directors.
+# Prometheus alerting rules for lvs-agent. Use one scrape job per cluster, with all of its directors as targets.
 groups:
   - name: lvs
-    interval: 15s # as often as the directors are asked
+    interval: 15s # same as the scrape interval
     rules:
       - alert: LVSNoDirectorAnswers
         expr: max by (job) (up) == 0 and on (job) group by (job) (last_over_time(lvs_agent_info[1d]))
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: No director of {{ $labels.job }} answers
-          action: "Look whether clients are served. Then `systemctl status lvs-agent` on each director."
+          summary: All directors of {{ $labels.job }} are unreachable
+          action: "Check whether clients can reach the VIPs, then run `systemctl status lvs-agent` on each director."
 
       - alert: LVSAddressHasNoDirector
         expr: sum by (job, exported_instance) (lvs_vrrp_instance_state{state="active"}) == 0
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: No director that answers has the addresses of {{ $labels.exported_instance }}
-          action: "`lvs-agent status` on each director says why it is not active."
+          summary: No reachable director holds the VIPs of {{ $labels.exported_instance }}
+          action: "Run `lvs-agent status` on each director to see why it is not active."
 
       - alert: LVSAddressHasTwoDirectors
         expr: sum by (job, exported_instance) (lvs_vrrp_instance_state{state="active"}) > 1
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} directors have the addresses of {{ $labels.exported_instance }}"
-          action: They do not hear one another. `lvs-agent doctor` on each of them says why.
+          summary: "Split brain: {{ $value }} directors hold the VIPs of {{ $labels.exported_instance }}"
+          action: The directors are not receiving each other's adverts. Run `lvs-agent doctor` on each one to find the cause.
 
       - alert: LVSDirectorIsAway
         expr: up == 0 and on (job) group by (job) (last_over_time(lvs_agent_info[1d]))
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer. If another director fails, too, nobody is left"
-          action: "`systemctl status lvs-agent` on that director."
+          summary: "{{ $labels.instance }} is unreachable, so another director failure could cause an outage"
+          action: "Run `systemctl status lvs-agent` on that director."
 
       - alert: LVSDirectorIsDegraded
         expr: lvs_agent_degraded == 1
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has lost its state, and takes part in no election. If another director fails, too, nobody is left"
-          action: "`lvs-agent restore --from BACKUP` there."
+          summary: "{{ $labels.instance }} has lost its state and does not join VRRP elections, so another director failure could cause an outage"
+          action: "Run `lvs-agent restore --from BACKUP` on that director."
 
       - alert: LVSDirectorHasNoIPVS
         expr: lvs_ipvs_available == 0
@@ -49,7 +49,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The kernel of {{ $labels.instance }} has no IPVS, so no service works while that director is active
-          action: "`modprobe ip_vs` there, or boot a kernel that has it."
+          action: "Run `modprobe ip_vs` on that director, or boot a kernel with IPVS."
 
       - alert: LVSDirectorCannotTakeOver
         expr: lvs_vrrp_instance_state{state="fault"} == 1
@@ -57,14 +57,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot take over {{ $labels.exported_instance }}"
-          action: "`lvs-agent status` there says why."
+          action: "Run `lvs-agent status` on that director to see the cause."
 
       - alert: LVSRoleFlaps
         expr: sum by (job, exported_instance) (increase(lvs_vrrp_became_active_total[15m])) > 4
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.exported_instance }} has changed its director again and again for a quarter of an hour"
-          action: "`lvs-agent events` names the reason of each change."
+          summary: "{{ $labels.exported_instance }} is flapping: more than 4 failovers in 15 minutes"
+          action: "Run `lvs-agent events` to see the reason for each state change."
 
       - alert: LVSAdvertsAreLate
         expr: |
@@ -73,8 +73,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is so busy that it sends adverts more than 0.1 s late"
-          action: Find what takes its processors, or use a longer `advertisement_interval`.
+          summary: "{{ $labels.instance }} is overloaded and sends adverts more than 0.1 s late"
+          action: Find what is using its CPUs, or use a longer `advertisement_interval`.
 
       - alert: LVSServiceIsNotServed
         expr: min by (job, virtual_server) (lvs_virtual_server_served) == 0
@@ -82,7 +82,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Clients cannot reach {{ $labels.virtual_server }}"
-          action: "`lvs-agent status` on any director shows why."
+          action: "Run `lvs-agent status` on any director to see the cause."
 
       - alert: LVSServiceIsNotRedundant
         expr: |
@@ -92,7 +92,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "No second director is ready for {{ $labels.virtual_server }}"
-          action: "`lvs-agent status` on any director shows why. Do not reboot the active one."
+          action: "Run `lvs-agent status` on any director to see the cause. Do not reboot the active one."
 
       - alert: LVSClusterIsInconsistent
         expr: max by (job, code) (lvs_serving_problems{code!~"not_served|not_redundant"}) > 0
@@ -100,7 +100,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The directors of {{ $labels.job }} report {{ $labels.code }}"
-          action: "`lvs-agent status` on each director shows the details."
+          action: "Run `lvs-agent status` on each director for details."
 
       - alert: LVSAnycastIsNotAdvertised
         expr: sum by (job, anycast_address) (lvs_anycast_address_state{state="advertised"}) == 0
@@ -108,7 +108,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "No healthy director advertises {{ $labels.anycast_address }}"
-          action: "`lvs-agent status` on each director shows why."
+          action: "Run `lvs-agent status` on each director to see the cause."
 
       - alert: LVSBGPPeerIsDown
         expr: lvs_bgp_peer_up == 0
@@ -116,7 +116,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has no BGP session with {{ $labels.bgp_peer }}"
-          action: "`lvs-agent status` there shows why."
+          action: "Run `lvs-agent status` on that director to see the cause."
 
       - alert: LVSBFDIsDown
         expr: lvs_bgp_peer_bfd_down == 1
@@ -132,15 +132,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Hook {{ $labels.hook }} fails on {{ $labels.instance }}"
-          action: "`lvs-agent status` there shows the last error."
+          action: "Run `lvs-agent status` on that director to see the last error."
 
       - alert: LVSServiceIsDown
         expr: max by (job, virtual_server) (lvs_virtual_server_up) == 0
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.virtual_server }} is out of service: too few of its real servers answer"
-          action: "`lvs-agent status` says what its checks hear."
+          summary: "{{ $labels.virtual_server }} is down: too few of its real servers are healthy"
+          action: "Run `lvs-agent status` to see why the health checks fail."
 
       - alert: LVSServiceFailsOpen
         expr: max by (job, virtual_server) (lvs_virtual_server_failing_open) == 1
@@ -155,7 +155,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "A change of {{ $labels.virtual_server }} is incomplete, and its previous configuration expires within 24 hours"
+          summary: "A change to {{ $labels.virtual_server }} is incomplete, and its previous configuration expires within 24 hours"
           action: "Complete or revert the change, and run `terraform apply`. `lvs-agent status` shows the deadline."
 
       - alert: LVSServiceUsesBackups
@@ -172,7 +172,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot run health checks, so it would not notice a failed server"
-          action: "`lvs-agent status` there names the resource that has run out."
+          action: "Run `lvs-agent status` on that director to see which resource is exhausted."
 
       - alert: LVSRealServerIsDown
         expr: |
@@ -182,15 +182,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.real_server }} of {{ $labels.virtual_server }} has failed its checks for 5 minutes"
-          action: "`lvs-agent status` says what its checks hear."
+          action: "Run `lvs-agent status` to see why the health checks fail."
 
       - alert: LVSDriftStays
         expr: lvs_drift > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The kernel of {{ $labels.instance }} differs from what Terraform asked for
-          action: "`lvs-agent status` names the differences, and `terraform apply` ends them."
+          summary: The kernel of {{ $labels.instance }} differs from the desired state
+          action: "Run `lvs-agent status` to list the differences, and `terraform apply` to fix them."
 
       - alert: LVSSyncHasStopped
         expr: |
@@ -199,24 +199,24 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not take part in connection sync, so connections end with the next takeover"
-          action: "`lvs-agent status` there says why."
+          summary: "Connection sync is not running on {{ $labels.instance }}, so the next failover will drop connections"
+          action: "Run `lvs-agent status` on that director to see the cause."
 
       - alert: LVSCertificateEnds
-        # A certificate that lives for a day is renewed long before its last quarter.
+        # Short-lived certificates only alert in the last quarter of their lifetime. They are normally renewed before that.
         expr: |
           lvs_certificate_expiry_timestamp_seconds - time() < 14 * 86400
             unless lvs_certificate_expiry_timestamp_seconds - time()
               > (lvs_certificate_expiry_timestamp_seconds - lvs_certificate_start_timestamp_seconds) / 4
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.file }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
-          action: "`lvs-agent renew` renews it."
+          summary: "{{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          action: "Renew it with `lvs-agent renew`."
 
       - alert: LVSDirectorWarns
         expr: sum by (job, instance) ({__name__=~"lvs_(vrrp_instance_|virtual_server_)?warnings"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does its work, and something is wrong there"
-          action: "`lvs-agent status` says what, and how to mend it."
+          summary: "{{ $labels.instance }} is running but reports warnings"
+          action: "Run `lvs-agent status` on that director to see the warnings and how to fix them."

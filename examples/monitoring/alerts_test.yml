@@ -2,7 +2,7 @@
 rule_files: [alerts.yml]
 evaluation_interval: 15s
 tests:
-  - name: a healthy hour, with a takeover and a server that restarts
+  - name: a healthy hour, with a failover and a server that restarts
     interval: 15s
     input_series:
       - series: 'up{job="lvs",instance="d1"}'
@@ -60,7 +60,7 @@ tests:
         eval_time: 1h
         exp_samples: []
 
-  - name: no director has the address
+  - name: no director holds the VIP
     interval: 15s
     input_series:
       - series: 'lvs_vrrp_instance_state{job="lvs",instance="d1",exported_instance="web",state="active"}'
@@ -74,7 +74,7 @@ tests:
           - labels: '{alertname="LVSAddressHasNoDirector"}'
             value: 1
 
-  - name: two directors have the address
+  - name: two directors hold the VIP
     interval: 15s
     input_series:
       - series: 'lvs_vrrp_instance_state{job="lvs",instance="d1",exported_instance="web",state="active"}'
@@ -88,7 +88,7 @@ tests:
           - labels: '{alertname="LVSAddressHasTwoDirectors"}'
             value: 1
 
-  - name: one director is away
+  - name: one director is unreachable
     interval: 15s
     input_series:
       - series: 'up{job="lvs",instance="d1"}'
@@ -108,7 +108,7 @@ tests:
           - labels: '{alertname="LVSDirectorIsAway"}'
             value: 1
 
-  - name: all directors are away
+  - name: all directors are unreachable
     interval: 15s
     input_series:
       - series: 'up{job="lvs",instance="d1"}'
@@ -142,7 +142,7 @@ tests:
           - labels: '{alertname="LVSDirectorCannotTakeOver"}'
             value: 1
 
-  - name: the role flaps
+  - name: a VRRP instance flaps
     interval: 15s
     input_series:
       - series: 'lvs_vrrp_became_active_total{job="lvs",instance="d1",exported_instance="web"}'
@@ -168,7 +168,7 @@ tests:
           - labels: '{alertname="LVSAdvertsAreLate"}'
             value: 1
 
-  - name: no real server answers
+  - name: all real servers are down
     interval: 15s
     input_series:
       - series: 'lvs_virtual_server_up{job="lvs",instance="d1",virtual_server="web"}'
@@ -182,7 +182,7 @@ tests:
           - labels: '{alertname="LVSServiceIsDown"}'
             value: 1
 
-  - name: a real server is dead
+  - name: a real server is down
     interval: 15s
     input_series:
       - series: 'lvs_real_server_healthy{job="lvs",instance="d1",virtual_server="web",real_server="192.0.2.21:80"}'
@@ -194,7 +194,7 @@ tests:
           - labels: '{alertname="LVSRealServerIsDown"}'
             value: 1
 
-  - name: a real server is repaired, and a certificate lives for a day
+  - name: a real server is in maintenance, and a certificate is valid for one day
     interval: 15s
     input_series:
       - series: 'lvs_real_server_healthy{job="lvs",instance="d1",virtual_server="web",real_server="192.0.2.21:80"}'
@@ -258,7 +258,7 @@ tests:
           - labels: '{alertname="LVSChecksCannotRun"}'
             value: 1
 
-  - name: somebody has changed the table
+  - name: the IPVS table has drifted
     interval: 15s
     input_series:
       - series: 'lvs_drift{job="lvs",instance="d1"}'
@@ -270,7 +270,7 @@ tests:
           - labels: '{alertname="LVSDriftStays"}'
             value: 1
 
-  - name: the sync daemon of one director has ended
+  - name: the sync daemon of one director has stopped
     interval: 15s
     input_series:
       - series: 'lvs_ipvs_sync_daemon_running{job="lvs",instance="d1",state="master"}'
@@ -284,7 +284,7 @@ tests:
           - labels: '{alertname="LVSSyncHasStopped"}'
             value: 1
 
-  - name: nobody syncs connections
+  - name: connection sync is not configured
     interval: 15s
     input_series:
       - series: 'lvs_ipvs_sync_daemon_running{job="lvs",instance="d1",state="master"}'
@@ -294,7 +294,7 @@ tests:
         eval_time: 20m
         exp_samples: []
 
-  - name: a certificate ends in a week
+  - name: a certificate expires in a week
     interval: 15s
     input_series:
       - series: 'lvs_certificate_expiry_timestamp_seconds{job="lvs",instance="d1",file="server.pem"}'
@@ -336,7 +336,7 @@ tests:
           - labels: '{alertname="LVSDirectorHasNoIPVS"}'
             value: 1
 
-  - name: another router is at odds
+  - name: another router sends mismatched adverts
     interval: 15s
     input_series:
       - series: 'lvs_warnings{job="lvs",instance="d1"}'

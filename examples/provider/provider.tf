@@ -8,7 +8,7 @@ terraform {
 }
 
 variable "token" {
-  description = "Token of the agents, with the write scope."
+  description = "API token with the write scope."
   type        = string
   sensitive   = true
 }

@@ -1,4 +1,4 @@
-# A server that says so when all others are down, instead of nobody who answers.
+# A sorry server serves an error page while all real servers are down.
 
 terraform {
   required_version = ">= 1.11"
@@ -22,7 +22,7 @@ resource "lvs_vrrp_instance" "web" {
   virtual_addresses = ["192.0.2.100/24"]
   members           = { for name, d in var.directors : name => { priority = d.priority } }
 
-  # A director that reaches no real server gives way to one that does.
+  # Fail over if this director cannot reach any real server.
   track_virtual_servers = { (lvs_virtual_server.web.name) = { weight = -60 } }
 }
 
@@ -45,7 +45,7 @@ resource "lvs_real_server" "web" {
   port           = 80
 }
 
-# A client that reconnects from the same port, as NFS and busy proxies do, leaves a dead server.
+# Move clients that reuse their source port, such as NFS and busy proxies, off a failed server.
 resource "lvs_ipvs_settings" "all" {
   sysctls = { expire_nodest_conn = true }
 }

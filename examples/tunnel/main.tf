@@ -1,5 +1,5 @@
-# Real servers in another network: packets to them are wrapped in IP, so routers may lie between, and answers go straight
-# to the client.
+# Real servers on another subnet. IPIP encapsulation carries packets across routers, and responses go directly to the
+# client.
 
 terraform {
   required_version = ">= 1.11"
@@ -23,7 +23,7 @@ resource "lvs_vrrp_instance" "web" {
   virtual_addresses = ["192.0.2.100/24"]
   members           = { for name, d in var.directors : name => { priority = d.priority } }
 
-  # A director that reaches no real server gives way to one that does.
+  # Fail over if this director cannot reach any real server.
   track_virtual_servers = { (lvs_virtual_server.web.name) = { weight = -60 } }
 }
 
@@ -44,7 +44,7 @@ resource "lvs_real_server" "web" {
   port           = 80 # a tunnel keeps the port
 }
 
-# A client that reconnects from the same port, as NFS and busy proxies do, leaves a dead server.
+# Move clients that reuse their source port, such as NFS and busy proxies, off a failed server.
 resource "lvs_ipvs_settings" "all" {
   sysctls = { expire_nodest_conn = true }
 }

@@ -1,4 +1,4 @@
-# DNS. Over UDP a request is one packet: each is scheduled by itself, and none is remembered as a connection.
+# DNS load balancing. Each UDP query is scheduled separately and leaves no connection entry.
 
 terraform {
   required_version = ">= 1.11"

@@ -1,5 +1,5 @@
 variable "directors" {
-  description = "The directors: where their agents listen, and their priorities."
+  description = "Agent endpoint and VRRP priority of each director."
   type = map(object({
     endpoint = string
     priority = number
@@ -11,14 +11,14 @@ variable "directors" {
 }
 
 variable "token" {
-  description = "Token of the agents, with the write scope. Left out, LVS_TOKEN holds it."
+  description = "API token with the write scope. Defaults to the LVS_TOKEN environment variable."
   type        = string
   sensitive   = true
   default     = null
 }
 
 variable "ca_cert_file" {
-  description = "File of the CA that signed the agents' certificates. Left out, the system's are trusted."
+  description = "Path to the certificate of the CA that signed the agents' certificates. Defaults to the system trust store."
   type        = string
   default     = null
 }

@@ -1,5 +1,5 @@
 variable "health_password" {
-  description = "Password of the health page. It is in no plan and no state."
+  description = "Password for the health endpoint. It is never stored in the plan or state."
   type        = string
   sensitive   = true
   ephemeral   = true

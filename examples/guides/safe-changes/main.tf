@@ -1,5 +1,5 @@
 variable "live" {
-  description = "The pool that takes new connections."
+  description = "The pool that receives new connections."
   type        = string
   default     = "blue"
   validation {

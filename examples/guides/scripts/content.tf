@@ -1,4 +1,4 @@
-# The director has a default route.
+# Passes if the director has a default route.
 resource "lvs_check_script" "uplink" {
   name     = "uplink"
   interval = "5s"

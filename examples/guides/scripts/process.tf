@@ -1,10 +1,10 @@
-# A director on which HAProxy does not run yields to one on which it does.
+# Track this check to fail over when HAProxy is not running.
 resource "lvs_check_script" "haproxy" {
   name    = "haproxy"
   process = "haproxy"
 }
 
-# HAProxy may be away for up to two seconds: it is missed at once, and then at two more intervals.
+# Tolerate up to two seconds without HAProxy: its exit counts as the first failure, and two more follow at the interval.
 resource "lvs_check_script" "haproxy_web" {
   name      = "haproxy-web"
   process   = "/usr/sbin/haproxy"

@@ -1,4 +1,4 @@
-# The cloud sends an address to one machine. A program asks it to send the address to the active director.
+# A cloud floating IP is routed to one host. The hook reassigns it to the active director.
 resource "lvs_vrrp_instance" "cloud" {
   name              = "cloud"
   virtual_router_id = 52

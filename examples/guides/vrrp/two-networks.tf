@@ -1,4 +1,4 @@
-# Adverts travel on eth1, and clients come to eth0.
+# Adverts are sent on eth1, and the VIP is on eth0.
 resource "lvs_vrrp_instance" "public" {
   name              = "public"
   virtual_router_id = 53

@@ -1,5 +1,5 @@
-# The writer of a database cluster behind one address. The check asks each server whether it is the writer, so only that
-# one is up. When the cluster makes another server the writer, connections go there.
+# A VIP for the writer of a database cluster. Only the writer passes the health check. When the cluster promotes another
+# server, connections go to the new writer.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,7 +17,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses = [var.virtual_address]
   members           = { for name, priority in var.priorities : name => { priority = priority } }
 
-  # A director that reaches no real server gives way to one that does.
+  # With track_service_weight, fail over if this director cannot reach any real server.
   track_virtual_servers = var.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = var.track_service_weight } }
 }
 
@@ -25,9 +25,9 @@ resource "lvs_virtual_server" "this" {
   name              = var.name
   address           = split("/", var.virtual_address)[0]
   port              = var.port
-  scheduler         = "fo" # everything goes to the one with the highest weight, if two say that they are the writer
+  scheduler         = "fo" # if two servers claim to be the writer, the one with the higher weight gets all connections
   forwarding_method = var.forwarding_method
-  on_failure        = "remove" # whoever is no longer the writer gets no more packets, of open connections either
+  on_failure        = "remove" # a former writer receives no more packets, even on established connections
   drain_timeout     = "0s"
   directors         = keys(var.priorities)
 

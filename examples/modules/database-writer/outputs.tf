@@ -1,10 +1,10 @@
 output "service" {
-  description = "Where the writer answers."
+  description = "Address and port for connections to the writer."
   value       = "${lvs_virtual_server.this.address}:${lvs_virtual_server.this.port}"
 }
 
 output "status" {
-  description = "How the virtual router, the service and its servers are on each director."
+  description = "State of the VRRP instance, the service and its servers on each director."
   value = {
     vrrp_instance     = lvs_vrrp_instance.this.director_status
     virtual_server    = lvs_virtual_server.this.director_status

@@ -1,42 +1,42 @@
 variable "name" {
-  description = "Name of the virtual router and of the virtual server."
+  description = "Name of the VRRP instance and of the virtual server."
   type        = string
 }
 
 variable "virtual_router_id" {
-  description = "VRID, 1 to 255, unused by others on this network."
+  description = "Virtual router ID (VRID), 1 to 255. It must be unique on the network."
   type        = number
 }
 
 variable "virtual_address" {
-  description = "Virtual IPv4 address of the writer, with the prefix length of its network: 192.0.2.100/24."
+  description = "IPv4 VIP of the writer, with the prefix length of its subnet, such as 192.0.2.100/24."
   type        = string
 }
 
 variable "priorities" {
-  description = "The directors that take part, each with a priority of its own, 1 to 254: the highest that is alive is active."
+  description = "VRRP priority of each director, 1 to 254. Use distinct values. The available director with the highest priority is active."
   type        = map(number)
 }
 
 variable "track_service_weight" {
-  description = "Added to a director's priority while the service is down there, -253 to 0. Use more than the distance between the priorities, such as -60. 0 tracks nothing."
+  description = "Added to a director's priority while the service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities, for example -60. 0 disables tracking."
   type        = number
   default     = 0
 }
 
 variable "servers" {
-  description = "The database servers, by address and port: [\"192.0.2.21:5432\", \"192.0.2.22:5432\"]. If two say that they are the writer, the first counts."
+  description = "Database servers by address and port, such as [\"192.0.2.21:5432\", \"192.0.2.22:5432\"]. If two claim to be the writer, the first in the list is used."
   type        = list(string)
 }
 
 variable "port" {
-  description = "Port of the service. For dr and tunnel it is that of the servers."
+  description = "Port of the service. With dr and tunnel, it must match the servers' port."
   type        = number
   default     = 5432
 }
 
 variable "writer_check" {
-  description = "Who is the writer: the server that answers this path with 2xx, as Patroni does, or for which this lvs_check_script succeeds."
+  description = "Identifies the writer: the server that returns 2xx for this path, as Patroni does, or for which this lvs_check_script succeeds."
   type = object({
     path   = optional(string, "/primary")
     port   = optional(number, 8008)
@@ -46,13 +46,13 @@ variable "writer_check" {
 }
 
 variable "interface" {
-  description = "Network interface of the directors that carries the virtual address."
+  description = "Network interface for the VIP."
   type        = string
   default     = "eth0"
 }
 
 variable "forwarding_method" {
-  description = "nat, dr or tunnel. For dr and tunnel the servers hold the virtual address, too, and do not answer ARP for it."
+  description = "Forwarding method: nat, dr or tunnel. With dr and tunnel, the servers must have the VIP and must not reply to ARP for it."
   type        = string
   default     = "dr"
 }

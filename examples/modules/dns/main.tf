@@ -1,5 +1,5 @@
-# Name servers behind one address. Over UDP a question is one packet: each is scheduled by itself, and none is remembered
-# as a connection. Longer answers come over TCP.
+# Name servers behind one VIP. Each UDP query is scheduled separately and leaves no connection entry. A TCP service
+# handles large responses.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,7 +17,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses = [var.virtual_address]
   members           = { for name, priority in var.priorities : name => { priority = priority } }
 
-  # A director that reaches no name server gives way to one that does.
+  # Fail over if this director cannot reach any name server.
   track_virtual_servers = { for service in lvs_virtual_server.this : service.name => { weight = var.track_service_weight } }
 }
 

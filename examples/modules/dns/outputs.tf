@@ -1,10 +1,10 @@
 output "address" {
-  description = "What resolvers ask."
+  description = "VIP for resolvers to query."
   value       = split("/", var.virtual_address)[0]
 }
 
 output "status" {
-  description = "How the virtual router, the services and their servers are on each director."
+  description = "State of the VRRP instance, the services and their servers on each director."
   value = {
     vrrp_instance      = lvs_vrrp_instance.this.director_status
     virtual_servers    = { for protocol, service in lvs_virtual_server.this : protocol => service.director_status }

@@ -1,31 +1,31 @@
 variable "name" {
-  description = "Name of the virtual router. The virtual servers are called NAME-udp and NAME-tcp."
+  description = "Name of the VRRP instance. The virtual servers are named NAME-udp and NAME-tcp."
   type        = string
   default     = "dns"
 }
 
 variable "virtual_router_id" {
-  description = "VRID, 1 to 255, unused by others on this network."
+  description = "Virtual router ID (VRID), 1 to 255. It must be unique on the network."
   type        = number
 }
 
 variable "virtual_address" {
-  description = "Virtual IPv4 address of the service, with the prefix length of its network: 192.0.2.100/24."
+  description = "IPv4 VIP of the service, with the prefix length of its subnet, such as 192.0.2.100/24."
   type        = string
 }
 
 variable "priorities" {
-  description = "The directors that take part, each with a priority of its own, 1 to 254: the highest that is alive is active."
+  description = "VRRP priority of each director, 1 to 254. Use distinct values. The available director with the highest priority is active."
   type        = map(number)
 }
 
 variable "name_servers" {
-  description = "Addresses of the name servers. They answer on port 53, at these and at the virtual address."
+  description = "Addresses of the name servers. Each must listen on port 53, on its own address and on the VIP."
   type        = set(string)
 }
 
 variable "question" {
-  description = "What a healthy name server answers."
+  description = "DNS query for the health check."
   type = object({
     name = string
     type = optional(string, "SOA")
@@ -33,19 +33,19 @@ variable "question" {
 }
 
 variable "interface" {
-  description = "Network interface of the directors that carries the virtual address."
+  description = "Network interface for the VIP."
   type        = string
   default     = "eth0"
 }
 
 variable "forwarding_method" {
-  description = "nat, dr or tunnel. For dr and tunnel the name servers hold the virtual address, too, and do not answer ARP for it."
+  description = "Forwarding method: nat, dr or tunnel. With dr and tunnel, the name servers must have the VIP and must not reply to ARP for it."
   type        = string
   default     = "dr"
 }
 
 variable "track_service_weight" {
-  description = "Added to a director's priority while a service is down there, -253 to -1. It has to be more than the distance between the priorities."
+  description = "Added to a director's priority while a service is down on it, -253 to -1. To cause a failover, it must outweigh the difference between the priorities."
   type        = number
   default     = -60
 }

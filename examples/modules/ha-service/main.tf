@@ -1,4 +1,4 @@
-# A service in one call: a virtual address that moves between directors, a service on it, and the real servers behind it.
+# A highly available service: a VIP that fails over between directors, a virtual server, and its real servers.
 
 terraform {
   required_version = ">= 1.11"
@@ -17,7 +17,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses      = [var.virtual_address]
   members                = { for name, priority in var.priorities : name => { priority = priority } }
 
-  # A director that reaches too few real servers gives way to one that reaches more.
+  # Fail over if this director reaches too few real servers.
   track_virtual_servers = var.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = var.track_service_weight } }
 }
 

@@ -1,15 +1,15 @@
 output "service" {
-  description = "Where the service answers."
+  description = "Address and port of the service."
   value       = "${lvs_virtual_server.this.address}:${lvs_virtual_server.this.port}"
 }
 
 output "directors" {
-  description = "The directors that take part."
+  description = "Names of the directors in the VRRP instance."
   value       = lvs_vrrp_instance.this.directors
 }
 
 output "status" {
-  description = "How the virtual router, the service and its servers are on each director."
+  description = "State of the VRRP instance, the service and its servers on each director."
   value = {
     vrrp_instance     = lvs_vrrp_instance.this.director_status
     virtual_server    = lvs_virtual_server.this.director_status

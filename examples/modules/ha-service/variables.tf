@@ -1,25 +1,25 @@
 variable "name" {
-  description = "Name of the virtual router and of the virtual server."
+  description = "Name of the VRRP instance and of the virtual server."
   type        = string
 }
 
 variable "virtual_router_id" {
-  description = "VRID, 1 to 255, unused by others on this network."
+  description = "Virtual router ID (VRID), 1 to 255. It must be unique on the network."
   type        = number
 }
 
 variable "virtual_address" {
-  description = "Virtual IPv4 address of the service, with the prefix length of its network: 192.0.2.100/24."
+  description = "IPv4 VIP of the service, with the prefix length of its subnet, such as 192.0.2.100/24."
   type        = string
 }
 
 variable "priorities" {
-  description = "The directors that take part, each with a priority of its own, 1 to 254: the highest that is alive is active."
+  description = "VRRP priority of each director, 1 to 254. Use distinct values. The available director with the highest priority is active."
   type        = map(number)
 }
 
 variable "servers" {
-  description = "The real servers, by address and port: { \"192.0.2.21:80\" = { weight = 2 } }."
+  description = "Real servers by address and port, such as { \"192.0.2.21:80\" = { weight = 2 } }."
   type = map(object({
     weight = optional(number, 1)
     backup = optional(bool)
@@ -27,19 +27,19 @@ variable "servers" {
 }
 
 variable "interface" {
-  description = "Network interface of the directors that carries the virtual address."
+  description = "Network interface for the VIP."
   type        = string
   default     = "eth0"
 }
 
 variable "advertisement_interval" {
-  description = "Time between two VRRP adverts. A takeover after a crash takes a little over three of them."
+  description = "Interval between VRRP adverts. Failover after a crash takes a little over three intervals."
   type        = string
   default     = "1s"
 }
 
 variable "track_service_weight" {
-  description = "Added to a director's priority while the service is down there, -253 to 0; 0 leaves the priority alone. It has to be more than the distance between the priorities."
+  description = "Added to a director's priority while the service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities. 0 disables tracking."
   type        = number
   default     = -60
 }
@@ -51,7 +51,7 @@ variable "port" {
 }
 
 variable "protocol" {
-  description = "tcp, udp or sctp."
+  description = "Protocol of the service: tcp, udp or sctp."
   type        = string
   default     = "tcp"
 }
@@ -63,25 +63,25 @@ variable "scheduler" {
 }
 
 variable "forwarding_method" {
-  description = "nat, dr or tunnel. For dr and tunnel the real servers hold the virtual address, too, and do not answer ARP for it."
+  description = "Forwarding method: nat, dr or tunnel. With dr and tunnel, the real servers must have the VIP and must not reply to ARP for it."
   type        = string
   default     = "dr"
 }
 
 variable "health_check" {
-  description = "health_check of lvs_virtual_server. Left out, a server that accepts connections is healthy. With dr and tunnel, add require_vip = true."
+  description = "health_check of lvs_virtual_server. By default, a server that accepts connections is healthy. With dr and tunnel, add require_vip = true."
   type        = any
   default     = { tcp = {} }
 }
 
 variable "drain_timeout" {
-  description = "How long the connections of a server that is removed are waited for."
+  description = "Maximum time to wait for the connections of a removed server to close."
   type        = string
   default     = "30s"
 }
 
 variable "persistence" {
-  description = "persistence of lvs_virtual_server: keeps a client with its server."
+  description = "persistence of lvs_virtual_server: sends a client's connections to the same server."
   type = object({
     timeout       = optional(string)
     prefix_length = optional(number)
@@ -90,7 +90,7 @@ variable "persistence" {
 }
 
 variable "quorum" {
-  description = "How many servers must be up, in units of their weights."
+  description = "Minimum total weight of healthy servers for the service to be up."
   type = object({
     weight     = optional(number)
     hysteresis = optional(number)
@@ -99,7 +99,7 @@ variable "quorum" {
 }
 
 variable "sorry_server" {
-  description = "Takes the place of the servers while the quorum is lost."
+  description = "Server that receives traffic while the service is below quorum."
   type = object({
     address = string
     port    = number

@@ -1,5 +1,5 @@
-# A service by NAT: the directors stand between two networks, and the real servers send their answers back through the
-# one that is active.
+# A service with NAT forwarding. The directors connect two networks, and the real servers route their responses through
+# the active director.
 
 terraform {
   required_version = ">= 1.11"
@@ -10,7 +10,7 @@ terraform {
   }
 }
 
-# Two virtual routers that are active together or not at all: what clients ask for, and the real servers' way back.
+# Two VRRP instances in a sync group, so that the VIP and the real servers' gateway fail over together.
 resource "lvs_vrrp_instance" "this" {
   for_each          = { outside = var.outside, inside = var.inside }
   name              = "${var.name}-${each.key}"
@@ -20,7 +20,7 @@ resource "lvs_vrrp_instance" "this" {
   sync_group        = var.name
   members           = { for name, priority in var.priorities : name => { priority = priority } }
 
-  # A director that reaches no real server gives way to one that does.
+  # With track_service_weight, fail over if this director cannot reach any real server.
   track_virtual_servers = var.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = var.track_service_weight } }
 }
 
@@ -28,7 +28,7 @@ resource "lvs_ipvs_settings" "this" {
   count     = var.settings ? 1 : 0
   directors = keys(var.priorities)
 
-  # Connections that are open when the role moves go on: the other director knows them.
+  # With connection sync, established connections survive a failover.
   connection_sync = { interface = var.inside.interface, sync_id = var.inside.virtual_router_id }
   sysctls         = { ip_forward = true, expire_nodest_conn = var.expire_nodest_conn }
 }

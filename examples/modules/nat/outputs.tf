@@ -1,5 +1,5 @@
 output "service" {
-  description = "Where the service answers."
+  description = "Address and port of the service."
   value       = "${lvs_virtual_server.this.address}:${lvs_virtual_server.this.port}"
 }
 
@@ -9,7 +9,7 @@ output "gateway" {
 }
 
 output "status" {
-  description = "How the virtual routers, the service and its servers are on each director."
+  description = "State of the VRRP instances, the service and its servers on each director."
   value = {
     vrrp_instances    = { for side, instance in lvs_vrrp_instance.this : side => instance.director_status }
     virtual_server    = lvs_virtual_server.this.director_status

@@ -1,21 +1,21 @@
 variable "name" {
-  description = "Name of the virtual server. The virtual routers are called NAME-outside and NAME-inside."
+  description = "Name of the virtual server. The VRRP instances are named NAME-outside and NAME-inside."
   type        = string
 }
 
 variable "priorities" {
-  description = "The directors that take part, each with a priority of its own, 1 to 254: the highest that is alive is active."
+  description = "VRRP priority of each director, 1 to 254. Use distinct values. The available director with the highest priority is active."
   type        = map(number)
 }
 
 variable "track_service_weight" {
-  description = "Added to a director's priority while the service is down there, -253 to 0. Use more than the distance between the priorities, such as -60. 0 tracks nothing."
+  description = "Added to a director's priority while the service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities, for example -60. 0 disables tracking."
   type        = number
   default     = 0
 }
 
 variable "outside" {
-  description = "The network of the clients, and the address that they ask for."
+  description = "VRID, VIP and interface on the client-facing network."
   type = object({
     virtual_router_id = number
     virtual_address   = string
@@ -24,7 +24,7 @@ variable "outside" {
 }
 
 variable "inside" {
-  description = "The network of the real servers, and the address that is their default gateway."
+  description = "VRID, VIP and interface on the real servers' network. This VIP is their default gateway."
   type = object({
     virtual_router_id = number
     virtual_address   = string
@@ -33,7 +33,7 @@ variable "inside" {
 }
 
 variable "servers" {
-  description = "The real servers, by address and port: { \"10.0.0.21:8080\" = { weight = 2 } }."
+  description = "Real servers by address and port, such as { \"10.0.0.21:8080\" = { weight = 2 } }."
   type = map(object({
     weight = optional(number, 1)
     backup = optional(bool)
@@ -41,19 +41,19 @@ variable "servers" {
 }
 
 variable "port" {
-  description = "Port of the service. NAT rewrites it to that of the real server."
+  description = "Port of the service. NAT rewrites it to the real server's port."
   type        = number
   default     = 80
 }
 
 variable "health_check" {
-  description = "health_check of lvs_virtual_server. Left out, a server that accepts connections is healthy."
+  description = "health_check of lvs_virtual_server. By default, a server that accepts connections is healthy."
   type        = any
   default     = { tcp = {} }
 }
 
 variable "settings" {
-  description = "Whether the module has the directors forward packets and tell each other of connections. A director has such settings once: false for a second module."
+  description = "Whether the module turns on IP forwarding and connection sync. A director has one lvs_ipvs_settings, so use false in a second module."
   type        = bool
   default     = true
 }
@@ -67,7 +67,7 @@ variable "fail_open" {
 }
 
 variable "expire_nodest_conn" {
-  description = "With `true`, a client that reconnects from the same port, as NFS and busy proxies do, leaves a dead server. `null` keeps the host's value. Requires `settings`."
+  description = "Whether to move clients that reuse their source port, such as NFS and busy proxies, off a failed server. `null` keeps the host's value. Requires `settings`."
   type        = bool
   default     = null
 }

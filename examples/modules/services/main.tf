@@ -1,4 +1,4 @@
-# Many services from one map, behind the addresses of one virtual router.
+# Multiple services defined in one map, on the VIPs of one VRRP instance.
 
 terraform {
   required_version = ">= 1.11"
@@ -10,7 +10,7 @@ terraform {
 }
 
 locals {
-  # Each service has an address of its own, or the first one of the virtual router.
+  # A service without an address uses the first VIP.
   address = { for name, service in var.services : name => coalesce(service.address, split("/", var.virtual_addresses[0])[0]) }
 }
 
@@ -21,7 +21,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses = var.virtual_addresses
   members           = { for name, priority in var.priorities : name => { priority = priority } }
 
-  # A director that reaches no real server gives way to one that does.
+  # With track_service_weight, fail over if this director cannot reach any real server of a service.
   track_virtual_servers = var.track_service_weight == 0 ? null : { for service in lvs_virtual_server.this : service.name => { weight = var.track_service_weight } }
 }
 

@@ -1,10 +1,10 @@
 output "services" {
-  description = "Where each service answers, by its name."
+  description = "Address and port of each service, by name."
   value       = { for name, service in lvs_virtual_server.this : name => "${service.address}:${service.port}" }
 }
 
 output "status" {
-  description = "How the virtual router, the services and their servers are on each director."
+  description = "State of the VRRP instance, the services and their servers on each director."
   value = {
     vrrp_instance      = lvs_vrrp_instance.this.director_status
     virtual_servers    = { for name, service in lvs_virtual_server.this : name => service.director_status }

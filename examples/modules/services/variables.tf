@@ -1,31 +1,31 @@
 variable "name" {
-  description = "Name of the virtual router."
+  description = "Name of the VRRP instance."
   type        = string
 }
 
 variable "virtual_router_id" {
-  description = "VRID, 1 to 255, unused by others on this network."
+  description = "Virtual router ID (VRID), 1 to 255. It must be unique on the network."
   type        = number
 }
 
 variable "virtual_addresses" {
-  description = "Virtual IPv4 addresses of the services, with the prefix length of their network: [\"192.0.2.100/24\"]."
+  description = "IPv4 VIPs of the services, with the prefix length of their subnet, such as [\"192.0.2.100/24\"]."
   type        = list(string)
 }
 
 variable "priorities" {
-  description = "The directors that take part, each with a priority of its own, 1 to 254: the highest that is alive is active."
+  description = "VRRP priority of each director, 1 to 254. Use distinct values. The available director with the highest priority is active."
   type        = map(number)
 }
 
 variable "track_service_weight" {
-  description = "Added to a director's priority while any one service is down there, -253 to 0. Use more than the distance between the priorities, such as -60. 0 tracks nothing."
+  description = "Added to a director's priority while any service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities, for example -60. 0 disables tracking."
   type        = number
   default     = 0
 }
 
 variable "services" {
-  description = "The services by name. Only port and servers, by address and port, are needed."
+  description = "Services by name. Only port and servers (each as address:port) are required."
   type = map(object({
     port           = number
     servers        = set(string)
@@ -40,13 +40,13 @@ variable "services" {
 }
 
 variable "interface" {
-  description = "Network interface of the directors that carries the virtual addresses."
+  description = "Network interface for the VIPs."
   type        = string
   default     = "eth0"
 }
 
 variable "forwarding_method" {
-  description = "nat, dr or tunnel. For dr and tunnel the real servers hold the virtual addresses, too, and do not answer ARP for them."
+  description = "Forwarding method: nat, dr or tunnel. With dr and tunnel, the real servers must have the VIPs and must not reply to ARP for them."
   type        = string
   default     = "dr"
 }

@@ -1,4 +1,4 @@
-# A service on a pair of directors whose real servers need no change: the directors replace the client's address.
+# A service with unmodified real servers: the directors rewrite the client's source address to the VIP.
 
 terraform {
   required_version = ">= 1.11"
@@ -23,7 +23,7 @@ resource "lvs_vrrp_instance" "this" {
   # VRRP for IPv6 requires a link-local address first.
   virtual_addresses = concat(local.ipv6 ? [format("fe80::%x/64", var.virtual_router_id)] : [], [var.virtual_address])
 
-  # A director that reaches no real server gives way to one that does.
+  # Fail over if this director cannot reach any real server.
   track_virtual_servers = var.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = var.track_service_weight } }
 }
 
@@ -37,7 +37,7 @@ resource "lvs_ipvs_settings" "this" {
   sysctls = {
     ip_forward         = local.ipv6 ? null : true
     ipv6_forward       = local.ipv6 ? true : null
-    expire_nodest_conn = true # a client that reconnects from the same port leaves a dead server
+    expire_nodest_conn = true # move clients that reuse their source port off a failed server
   }
 }
 
@@ -51,7 +51,7 @@ resource "lvs_virtual_server" "this" {
   fail_open         = var.fail_open
   directors         = keys(var.priorities)
 
-  depends_on = [lvs_ipvs_settings.this] # IP forwarding comes first and goes last
+  depends_on = [lvs_ipvs_settings.this] # enable IP forwarding before the service is created, and keep it until it is destroyed
 }
 
 resource "lvs_real_server_group" "this" {

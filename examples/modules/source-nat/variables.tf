@@ -4,12 +4,12 @@ variable "name" {
 }
 
 variable "priorities" {
-  description = "VRRP priority of each director, 1 to 254. The highest that is alive is active."
+  description = "VRRP priority of each director, 1 to 254. The available director with the highest priority is active."
   type        = map(number)
 }
 
 variable "virtual_router_id" {
-  description = "VRID, 1 to 255, unique on the network. It is also the ID of connection sync."
+  description = "VRID, 1 to 255, unique on the network. It is also the connection sync ID."
   type        = number
 }
 
@@ -33,7 +33,7 @@ variable "interface" {
 }
 
 variable "port" {
-  description = "TCP port of the service. The real servers may have another."
+  description = "TCP port of the service. The real servers may use a different port."
   type        = number
   default     = 80
 }
@@ -53,7 +53,7 @@ variable "fail_open" {
 }
 
 variable "track_service_weight" {
-  description = "Added to a director's priority while the service is down there, -253 to 0. It has to exceed the distance between the priorities. 0 tracks nothing."
+  description = "Added to a director's priority while the service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities. 0 disables tracking."
   type        = number
   default     = -60
 }

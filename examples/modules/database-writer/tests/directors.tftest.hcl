@@ -1,4 +1,4 @@
-# On two directors, which LVS_DIRECTORS names: agents on this machine (lvs-agent run --dev) will do.
+# Runs against the two directors in LVS_DIRECTORS. In-memory agents (lvs-agent run --dev) are enough.
 provider "lvs" {}
 
 variables {
@@ -13,7 +13,7 @@ run "directors_have_it" {
 
   assert {
     condition     = alltrue([for director in values(output.status.real_server_group) : director.state == "in_sync"])
-    error_message = "The directors have other servers: ${jsonencode(output.status)}."
+    error_message = "The real servers are not in sync: ${jsonencode(output.status)}."
   }
 }
 
@@ -25,6 +25,6 @@ run "a_server_less" {
 
   assert {
     condition     = alltrue([for director in values(output.status.real_server_group) : director.state == "in_sync"])
-    error_message = "The directors have other servers: ${jsonencode(output.status)}."
+    error_message = "The real servers are not in sync: ${jsonencode(output.status)}."
   }
 }

@@ -1,4 +1,4 @@
-# Without any director: terraform test -filter=tests/mock.tftest.hcl
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
 mock_provider "lvs" {}
 
 variables {
@@ -14,17 +14,17 @@ run "asks_who_is_the_writer" {
 
   assert {
     condition     = lvs_virtual_server.this.health_check.http.path == "/primary"
-    error_message = "Nobody asks who is the writer."
+    error_message = "The health check must request /primary."
   }
 
   assert {
     condition     = lvs_virtual_server.this.on_failure == "remove"
-    error_message = "A former writer keeps its connections."
+    error_message = "A former writer must not keep its connections."
   }
 
   assert {
     condition     = lvs_real_server_group.this.servers["192.0.2.21:5432"].weight == 3
-    error_message = "The first server does not come first."
+    error_message = "The first server must have the highest weight."
   }
 }
 
@@ -37,7 +37,7 @@ run "asks_a_script" {
 
   assert {
     condition     = lvs_virtual_server.this.health_check.http == null && lvs_virtual_server.this.health_check.script.name == "writer"
-    error_message = "The script is not asked."
+    error_message = "The script check must replace the HTTP check."
   }
 }
 
@@ -50,6 +50,6 @@ run "requires_the_vip" {
 
   assert {
     condition     = lvs_virtual_server.this.health_check.require_vip
-    error_message = "The VIP is not checked."
+    error_message = "The health check must require the VIP."
   }
 }

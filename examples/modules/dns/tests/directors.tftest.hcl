@@ -1,4 +1,4 @@
-# On two directors, which LVS_DIRECTORS names: agents on this machine (lvs-agent run --dev) will do.
+# Runs against the two directors in LVS_DIRECTORS. In-memory agents (lvs-agent run --dev) are enough.
 provider "lvs" {}
 
 variables {
@@ -13,6 +13,6 @@ run "directors_have_it" {
 
   assert {
     condition     = alltrue([for service in values(output.status.virtual_servers) : service["d1"].state == "in_sync" && service["d2"].state == "in_sync"])
-    error_message = "The directors have other services: ${jsonencode(output.status)}."
+    error_message = "The virtual servers are not in sync: ${jsonencode(output.status)}."
   }
 }

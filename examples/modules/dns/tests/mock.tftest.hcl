@@ -1,4 +1,4 @@
-# Without any director: terraform test -filter=tests/mock.tftest.hcl
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
 mock_provider "lvs" {}
 
 variables {
@@ -14,12 +14,12 @@ run "both_protocols" {
 
   assert {
     condition     = lvs_virtual_server.this["udp"].one_packet && !lvs_virtual_server.this["tcp"].one_packet
-    error_message = "Only questions over UDP are single packets."
+    error_message = "Only the UDP service may use one-packet scheduling."
   }
 
   assert {
     condition     = lvs_virtual_server.this["tcp"].health_check.dns.protocol == "tcp"
-    error_message = "TCP is not checked over TCP."
+    error_message = "The TCP service must be checked over TCP."
   }
 
   assert {
@@ -37,6 +37,6 @@ run "requires_the_vip" {
 
   assert {
     condition     = lvs_virtual_server.this["udp"].health_check.require_vip
-    error_message = "The VIP is not checked."
+    error_message = "The health check must require the VIP."
   }
 }

@@ -1,4 +1,4 @@
-# On two directors, which LVS_DIRECTORS names: agents on this machine (lvs-agent run --dev) will do.
+# Runs against the two directors in LVS_DIRECTORS. In-memory agents (lvs-agent run --dev) are enough.
 provider "lvs" {}
 
 variables {
@@ -13,12 +13,12 @@ run "directors_have_it" {
 
   assert {
     condition     = alltrue([for director in values(output.status.virtual_server) : director.state == "in_sync"])
-    error_message = "The directors have another service: ${jsonencode(output.status)}."
+    error_message = "The virtual server is not in sync: ${jsonencode(output.status)}."
   }
 
   assert {
     condition     = output.directors == toset(["d1", "d2"])
-    error_message = "Not all directors take part."
+    error_message = "Both directors must be members of the VRRP instance."
   }
 }
 
@@ -30,6 +30,6 @@ run "a_server_more" {
 
   assert {
     condition     = alltrue([for director in values(output.status.real_server_group) : director.state == "in_sync"])
-    error_message = "The directors have other servers: ${jsonencode(output.status)}."
+    error_message = "The real servers are not in sync: ${jsonencode(output.status)}."
   }
 }

@@ -1,4 +1,4 @@
-# Without any director: terraform test -filter=tests/mock.tftest.hcl
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
 mock_provider "lvs" {}
 
 variables {
@@ -14,22 +14,22 @@ run "address_and_servers" {
 
   assert {
     condition     = lvs_virtual_server.this.fail_open == null
-    error_message = "Fail open is on by default."
+    error_message = "Fail open must be off by default."
   }
 
   assert {
     condition     = output.service == "192.0.2.100:80"
-    error_message = "The service is not where clients ask for it: ${output.service}."
+    error_message = "Unexpected service address: ${output.service}."
   }
 
   assert {
     condition     = lvs_vrrp_instance.this.members["d1"].priority > lvs_vrrp_instance.this.members["d2"].priority
-    error_message = "d1 is not the first to be active."
+    error_message = "d1 must have the higher priority."
   }
 
   assert {
     condition     = lvs_vrrp_instance.this.track_virtual_servers["web"].weight == -60
-    error_message = "A director without the service does not give way."
+    error_message = "A director's priority must drop while its service is down."
   }
 }
 
@@ -42,7 +42,7 @@ run "without_tracking" {
 
   assert {
     condition     = lvs_vrrp_instance.this.track_virtual_servers == null
-    error_message = "The priority still follows the service."
+    error_message = "A weight of 0 must disable service tracking."
   }
 }
 
@@ -56,6 +56,6 @@ run "fallbacks" {
 
   assert {
     condition     = lvs_virtual_server.this.fail_open.below_percent == 30 && lvs_real_server_group.this.servers["192.0.2.22:80"].backup
-    error_message = "The module drops fail_open or backup."
+    error_message = "The module must pass fail_open and backup through."
   }
 }

@@ -1,4 +1,4 @@
-# On two directors, which LVS_DIRECTORS names: agents on this machine (lvs-agent run --dev) will do.
+# Runs against the two directors in LVS_DIRECTORS. In-memory agents (lvs-agent run --dev) are enough.
 provider "lvs" {}
 
 variables {
@@ -13,6 +13,6 @@ run "directors_have_it" {
 
   assert {
     condition     = alltrue([for side in values(output.status.vrrp_instances) : side["d1"].state == "in_sync" && side["d2"].state == "in_sync"])
-    error_message = "The directors have other virtual routers: ${jsonencode(output.status)}."
+    error_message = "The VRRP instances are not in sync: ${jsonencode(output.status)}."
   }
 }

@@ -1,4 +1,4 @@
-# Without any director: terraform test -filter=tests/mock.tftest.hcl
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
 mock_provider "lvs" {}
 
 variables {
@@ -14,17 +14,17 @@ run "both_sides_move_together" {
 
   assert {
     condition     = alltrue([for side in values(lvs_vrrp_instance.this) : side.sync_group == "web"])
-    error_message = "The virtual routers may be active on different directors."
+    error_message = "Both VRRP instances must be in one sync group."
   }
 
   assert {
     condition     = output.gateway == "10.0.0.1"
-    error_message = "The real servers have another gateway: ${output.gateway}."
+    error_message = "Unexpected gateway: ${output.gateway}."
   }
 
   assert {
     condition     = lvs_ipvs_settings.this[0].sysctls.ip_forward
-    error_message = "The directors do not forward packets."
+    error_message = "IP forwarding must be enabled."
   }
 }
 
@@ -37,6 +37,6 @@ run "a_second_module_leaves_the_settings" {
 
   assert {
     condition     = length(lvs_ipvs_settings.this) == 0
-    error_message = "There are settings twice."
+    error_message = "With settings = false, the module must not create lvs_ipvs_settings."
   }
 }

@@ -1,4 +1,4 @@
-# On two directors, which LVS_DIRECTORS names: agents on this machine (lvs-agent run --dev) will do.
+# Runs against the two directors in LVS_DIRECTORS. In-memory agents (lvs-agent run --dev) are enough.
 provider "lvs" {}
 
 variables {
@@ -17,7 +17,7 @@ run "directors_have_them" {
 
   assert {
     condition     = alltrue([for service in values(output.status.virtual_servers) : service["d1"].state == "in_sync" && service["d2"].state == "in_sync"])
-    error_message = "The directors have other services: ${jsonencode(output.status)}."
+    error_message = "The virtual servers are not in sync: ${jsonencode(output.status)}."
   }
 }
 
@@ -29,6 +29,6 @@ run "one_service_less" {
 
   assert {
     condition     = keys(output.services) == ["web"]
-    error_message = "A service is left: ${jsonencode(output.services)}."
+    error_message = "A removed service still exists: ${jsonencode(output.services)}."
   }
 }

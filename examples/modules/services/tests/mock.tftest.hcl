@@ -1,4 +1,4 @@
-# Without any director: terraform test -filter=tests/mock.tftest.hcl
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
 mock_provider "lvs" {}
 
 variables {
@@ -18,17 +18,17 @@ run "services_of_the_map" {
 
   assert {
     condition     = output.services == { web = "192.0.2.100:80", mail = "192.0.2.101:25", ntp = "192.0.2.100:123" }
-    error_message = "The services are at ${jsonencode(output.services)}."
+    error_message = "Unexpected service addresses: ${jsonencode(output.services)}."
   }
 
   assert {
     condition     = lvs_virtual_server.this["web"].health_check.http.path == "/healthz"
-    error_message = "The web servers are not asked for their health."
+    error_message = "The web servers must have an HTTP health check."
   }
 
   assert {
     condition     = lvs_virtual_server.this["ntp"].health_check.tcp == null
-    error_message = "A service over UDP is checked over TCP."
+    error_message = "A UDP service must not have a TCP check."
   }
 }
 
@@ -41,6 +41,6 @@ run "requires_the_vip" {
 
   assert {
     condition     = lvs_virtual_server.this["web"].health_check.require_vip
-    error_message = "The VIP is not checked."
+    error_message = "The health check must require the VIP."
   }
 }

@@ -1,4 +1,4 @@
-# On the two directors that LVS_DIRECTORS names. Agents in memory (lvs-agent run --dev) are enough.
+# Runs against the two directors in LVS_DIRECTORS. In-memory agents (lvs-agent run --dev) are enough.
 provider "lvs" {}
 
 variables {
@@ -12,6 +12,6 @@ variables {
 run "applies" {
   assert {
     condition     = alltrue([for director in values(output.status.virtual_server) : director.state == "in_sync"])
-    error_message = "The directors have another virtual server: ${jsonencode(output.status)}."
+    error_message = "The virtual server is not in sync: ${jsonencode(output.status)}."
   }
 }

@@ -1,4 +1,4 @@
-# Without any director: terraform test -filter=tests/mock.tftest.hcl
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
 mock_provider "lvs" {}
 
 variables {
