@@ -1,4 +1,4 @@
-# The agent as a package of Debian, Fedora and the like: `make packages`, which makes what is in bin/.
+# nFPM configuration for the deb and rpm packages. `make packages` builds their contents in bin/.
 name: lvs-agent
 version: ${VERSION}
 arch: ${ARCH}
@@ -17,7 +17,7 @@ recommends: [kmod]
 suggests: [ipvsadm]
 overrides:
   deb:
-    depends: [systemd | systemd-standalone-sysusers] # for its users: a container needs no systemd
+    depends: [systemd | systemd-standalone-sysusers] # creates the users; a container does not need systemd
   rpm:
     depends: [systemd]
 rpm:

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs when the package's files are there. dpkg says "configure" and the version before, if there was one, and rpm how
-# many versions there are.
+# Runs after the files are installed. dpkg passes "configure" and the previous version, if any. rpm passes the number of
+# installed versions.
 set -e
 # An rpm transaction cannot roll back, so its scriptlets report a failure and succeed.
 case "$1" in [0-9]*) trap 'exit 0' EXIT ;; esac
@@ -20,12 +20,12 @@ esac
 systemd-sysusers lvs-agent.conf
 rm -f /var/lib/lvs-agent-removed # see preremove.sh
 
-# The first release was installed by hand, with a unit in a folder that has precedence over the package's. That unit goes,
-# unless somebody has changed it.
+# The first release was installed manually, with a unit that takes precedence over the packaged one. Remove that unit
+# unless it has been modified.
 unit=/etc/systemd/system/lvs-agent.service
 if [ -f "$unit" ] && [ ! -L "$unit" ]; then
 	first=
-	[ ! -e /etc/lvs-agent/ca-key.pem ] || chown root: /etc/lvs-agent/ca-key.pem # it was the service's
+	[ ! -e /etc/lvs-agent/ca-key.pem ] || chown root: /etc/lvs-agent/ca-key.pem # previously owned by the service user
 	case "$(sha256sum <"$unit")" in
 	de45720abdf3afa202bbc76c65bd7239dc8dac77f79875d939a4861051a5c5a5*) known=yes ;;
 	*) cmp -s "$unit" /usr/lib/systemd/system/lvs-agent.service && known=yes || known= ;;
@@ -36,23 +36,23 @@ if [ -f "$unit" ] && [ ! -L "$unit" ]; then
 		[ "$enabled" != enabled ] || systemctl --quiet --no-reload reenable lvs-agent
 	else
 		cat <<-END
-			lvs-agent: $unit is not as it was released. So it stays, and hides the package's. To use that one, put your
-			changes into a drop-in (systemctl edit lvs-agent), and remove the file.
+			lvs-agent: $unit differs from the packaged unit, so it was kept and takes precedence.
+			To use the packaged unit, move your changes to a drop-in (systemctl edit lvs-agent) and remove the file.
 		END
 	fi
 fi
-# Earlier versions made no certificate to ask the other directors with. On the director that has the CA's key it can be made.
+# Earlier versions did not create reader.pem, the certificate for querying other directors. Issue it if the CA key is here.
 if [ -e /etc/lvs-agent/ca-key.pem ] && [ -e /etc/lvs-agent/server.pem ] && [ ! -e /etc/lvs-agent/reader.pem ]; then
-	lvs-agent renew --missing >/dev/null || echo 'lvs-agent: the page of this director does not show the others: run lvs-agent renew.'
+	lvs-agent renew --missing >/dev/null || echo 'lvs-agent: the status page on this director cannot show the other directors: run lvs-agent renew.'
 fi
-# Without agent.hcl the service does not start. So it can be enabled before lvs-agent init.
+# The service does not start without agent.hcl, so it is safe to enable it before lvs-agent init.
 case "$1,$first" in
 configure,yes) deb-systemd-helper enable lvs-agent.service >/dev/null ;;
 configure,) deb-systemd-helper update-state lvs-agent.service >/dev/null ;;
 *,yes) systemctl --quiet --no-reload preset lvs-agent ;;
 esac
 if [ -n "$first" ] && [ ! -e /etc/lvs-agent/agent.hcl ]; then
-	echo 'lvs-agent: lvs-agent init makes this machine a director.'
+	echo 'lvs-agent: to set up this host as a director, run lvs-agent init.'
 fi
 
 [ -d /run/systemd/system ] || exit 0
@@ -69,21 +69,21 @@ fi
 # An upgrade does not restart the service, so nothing else would start these. systemctl reports a failure.
 systemctl start lvs-agent-hide-keys.path lvs-agent-hide-keys.service || :
 
-# The new agent takes over from the one that runs, or that one goes on. A drop-in may have given it another file.
+# Upgrade in place. If that fails, the old agent keeps running. A drop-in may specify a different configuration file.
 config=$(tr '\0' '\n' <"/proc/$(systemctl show --property=MainPID --value lvs-agent)/cmdline" |
 	sed -n 's/^--config=//p; /^--config$/ { n; p; }')
 if ! lvs-agent upgrade --config "${config:-/etc/lvs-agent/agent.hcl}"; then
 	cat >&2 <<-END
-		lvs-agent: the new version is installed, and the agent before it still runs. A restart would start the new one. So
-		mend what it says above, and run lvs-agent upgrade.
+		lvs-agent: the new version is installed, but the previous version is still running. A restart would start the new one.
+		Fix the error above, then run lvs-agent upgrade.
 	END
-	[ "$1" != configure ] || echo 'Then dpkg --configure lvs-agent finishes the installation.' >&2
+	[ "$1" != configure ] || echo 'After that, run dpkg --configure lvs-agent to finish the installation.' >&2
 	exit 1
 fi
 if [ -e /run/lvs-agent.before ]; then
 	systemctl cat lvs-agent | grep -v '^ *#' | cmp -s - /run/lvs-agent.before || cat <<-END
-		lvs-agent: the service's settings have changed. Some of them, such as its rights, take effect with the next restart. The
-		guide "Upgrading agents" says how to restart a director without its clients noticing.
+		lvs-agent: the systemd unit has changed. Some settings, such as privileges, only take effect at the next restart.
+		To restart a director without downtime, see the guide "Upgrading and Rebooting".
 	END
 	rm /run/lvs-agent.before
 fi

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs when the package's files are gone. dpkg says "remove", and "purge" when nothing is to stay. rpm only says 0.
+# Runs after the files are removed. dpkg passes "remove", or "purge" to also delete configuration and state. rpm passes 0.
 set -e
 # An rpm transaction cannot roll back, so its scriptlets report a failure and succeed.
 case "$1" in [0-9]*) trap 'exit 0' EXIT ;; esac
@@ -9,7 +9,7 @@ remove | 0)
 	[ ! -d /run/systemd/system ] || systemctl daemon-reload
 	;;
 purge)
-	# By the state the program knows what is its own in the kernel. So the state goes after that.
+	# The state records which kernel objects the agent owns, so release them before deleting it.
 	if [ -e /var/lib/lvs-agent-removed ]; then
 		[ -e /etc/lvs-agent/agent.hcl ] && config=/etc/lvs-agent/agent.hcl || config=/dev/null
 		/var/lib/lvs-agent-removed release --ipvs --config "$config"
@@ -22,7 +22,7 @@ purge)
 	rm -f agent.hcl server.pem server-key.pem reader.pem tokens
 	[ -e ca-key.pem ] || rm -f ca.pem
 	cd /
-	# The keys of the CA and of Terraform are needed for other directors, and scripts are the administrator's.
-	rmdir /etc/lvs-agent 2>/dev/null || echo "lvs-agent: these stay in /etc/lvs-agent: $(ls /etc/lvs-agent | tr '\n' ' ')"
+	# Keep the CA key and Terraform's credentials, which are needed for other directors, and the administrator's scripts.
+	rmdir /etc/lvs-agent 2>/dev/null || echo "lvs-agent: these files were kept in /etc/lvs-agent: $(ls /etc/lvs-agent | tr '\n' ' ')"
 	;;
 esac

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs before the package's files are there. dpkg says "install" or "upgrade", and rpm how many versions there will be.
+# Runs before the files are installed. dpkg passes "install" or "upgrade". rpm passes the resulting number of versions.
 set -e
 
 case "$1" in
@@ -7,23 +7,21 @@ install | upgrade | [1-9]) ;;
 *) exit 0 ;;
 esac
 
-# An agent refuses a state whose layout is newer than its own. This is the last moment at which nothing has changed. The
-# program that is installed says which layout the state has, by the defaults if agent.hcl has a mistake. That of the first
-# release does not know the flag, and has an older layout.
+# An agent rejects state with a newer layout than its own, so check before anything changes. The installed binary reports
+# the layout, using the default settings if agent.hcl is invalid. The first release lacks the flag and has an older layout.
 newest=@LAYOUT@
 layout=$(lvs-agent version --state-layout 2>/dev/null) ||
 	layout=$(lvs-agent version --state-layout --config /dev/null 2>/dev/null) || layout=0
 if [ "$layout" -gt "$newest" ]; then
 	cat >&2 <<-END
-		lvs-agent: a newer agent has written this director's state (layout $layout), and the one in this package reads up to
-		layout $newest. Nothing has changed, and the agent that runs goes on.
-		To go back all the same, you need a backup that an agent of this version has made: the guide "Upgrading agents" has the
-		steps.
+		lvs-agent: a newer agent has written this director's state (layout $layout), but this package only supports up to
+		layout $newest. Nothing was changed, and the running agent is unaffected.
+		To downgrade anyway, you need a backup created by this version. See "Rollback" in the guide "Upgrading and Rebooting".
 	END
 	exit 1
 fi
 
-# For postinstall.sh, which says whether the service's settings have changed.
+# Save the unit, so that postinstall.sh can report whether it changed.
 if [ -d /run/systemd/system ] && systemctl is-active --quiet lvs-agent; then
 	systemctl cat lvs-agent 2>/dev/null | grep -v '^ *#' >/run/lvs-agent.before || :
 fi

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs before the package's files go. dpkg says "remove" when no other version follows, and rpm 0.
+# Runs before the files are removed. On removal, as opposed to an upgrade, dpkg passes "remove" and rpm passes 0.
 set -e
 # An rpm transaction cannot roll back, so its scriptlets report a failure and succeed.
 case "$1" in [0-9]*) trap 'exit 0' EXIT ;; esac
@@ -16,14 +16,14 @@ else
 	systemctl --quiet --no-reload disable lvs-agent
 fi
 
-# The kernel goes on balancing. A copy of the program can end that later, by the state that stays.
-lvs-agent version --state-layout >/dev/null 2>&1 || [ -e /var/lib/lvs-agent/state.db ] || exit 0 # there never was one
-left=$(lvs-agent release --ipvs --dry-run) || left="what ipvsadm -Ln prints"
+# IPVS keeps forwarding after removal. Keep a copy of the binary, which can clear the services later using the saved state.
+lvs-agent version --state-layout >/dev/null 2>&1 || [ -e /var/lib/lvs-agent/state.db ] || exit 0 # no state exists
+left=$(lvs-agent release --ipvs --dry-run) || left="the services listed by ipvsadm -Ln"
 if [ -n "$left" ]; then
 	install -m 0700 /usr/bin/lvs-agent /var/lib/lvs-agent-removed
 	cat <<-END
-		lvs-agent: this stays in the kernel until the next reboot, and clients may be served through it:
+		lvs-agent: these objects remain in the kernel until the next reboot and may still serve clients:
 		$left
-		To take it out, run /var/lib/lvs-agent-removed release --ipvs$([ "$1" = 0 ] || echo ', or apt purge lvs-agent').
+		To remove them, run /var/lib/lvs-agent-removed release --ipvs$([ "$1" = 0 ] || echo ', or apt purge lvs-agent').
 	END
 fi
