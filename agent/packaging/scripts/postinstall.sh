@@ -20,14 +20,15 @@ esac
 systemd-sysusers lvs-agent.conf
 rm -f /var/lib/lvs-agent-removed # see preremove.sh
 
-# The first release was installed manually, with a unit that takes precedence over the packaged one. Remove that unit
-# unless it has been modified.
+# A manually installed unit takes precedence over the packaged one. Remove it if it is an unmodified copy from this
+# version or from a release.
 unit=/etc/systemd/system/lvs-agent.service
 if [ -f "$unit" ] && [ ! -L "$unit" ]; then
 	first=
 	[ ! -e /etc/lvs-agent/ca-key.pem ] || chown root: /etc/lvs-agent/ca-key.pem # previously owned by the service user
 	case "$(sha256sum <"$unit")" in
-	de45720abdf3afa202bbc76c65bd7239dc8dac77f79875d939a4861051a5c5a5*) known=yes ;;
+	de45720abdf3afa202bbc76c65bd7239dc8dac77f79875d939a4861051a5c5a5*) known=yes ;; # 6bde822
+	41399a0e0491413b9af0e35887d19c6c51c949e9d392194e31e3f5024eaeb240*) known=yes ;; # 7a2eca3
 	*) cmp -s "$unit" /usr/lib/systemd/system/lvs-agent.service && known=yes || known= ;;
 	esac
 	if [ -n "$known" ]; then
