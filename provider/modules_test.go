@@ -151,9 +151,9 @@ func TestReadmesOfModulesHaveTheirVariables(t *testing.T) {
 			t.Fatal(err)
 		}
 		text, _, _ := strings.Cut(string(written), begin)
-		want := strings.TrimRight(text, "\n") + "\n" + begin + "\n| name | type | default | |\n|---|---|---|---|\n" +
+		want := strings.TrimRight(text, "\n") + "\n" + begin + "\n| Name | Type | Default | Description |\n|---|---|---|---|\n" +
 			described(t, filepath.Join(folder, "variables.tf"), "type", "default") +
-			"\n## Outputs\n\n| name | |\n|---|---|\n" + described(t, filepath.Join(folder, "outputs.tf"))
+			"\n## Outputs\n\n| Name | Description |\n|---|---|\n" + described(t, filepath.Join(folder, "outputs.tf"))
 		if os.Getenv("WRITE_MODULE_READMES") != "" {
 			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
 				t.Fatal(err)
@@ -181,7 +181,7 @@ func described(t *testing.T, file string, attributes ...string) string {
 	for _, block := range parsed.Body.(*hclsyntax.Body).Blocks {
 		fmt.Fprintf(&rows, "| `%s` |", block.Labels[0])
 		for _, name := range attributes {
-			cell := "needed"
+			cell := "required"
 			if a := block.Body.Attributes[name]; a != nil {
 				lines := regexp.MustCompile(`\n\s*`).ReplaceAllString(string(a.Expr.Range().SliceBytes(source)), ", ")
 				lines = strings.NewReplacer("{, ", "{ ", ", }", " }").Replace(lines)
