@@ -35,7 +35,7 @@ func main() {
 
 func run(ctx context.Context, scenario []event) error {
 	if !lab.HasRoot() {
-		return errors.New("it connects machines to networks of its own, which takes root: run it with sudo")
+		return errors.New("it creates networks for its VMs, which requires root: run it with sudo")
 	}
 	if err := lab.Installed(); err != nil {
 		return err

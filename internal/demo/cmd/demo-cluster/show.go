@@ -20,7 +20,7 @@ func show(ctx context.Context, events []event) (err error) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	began := time.Now()
-	fmt.Println("Six directors, each with a kernel of its own, a router (FRR), four real servers, and a client behind the router")
+	fmt.Println("Six directors, each with its own kernel, a router (FRR), four real servers, and a client behind the router")
 	s, err := newSite(ctx, dir)
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func show(ctx context.Context, events []event) (err error) {
 		return err
 	}
 	if err := lab.GoFirst(); err != nil {
-		fmt.Println("What else this machine does changes the figures:", err)
+		fmt.Println("Other load on this host affects the figures:", err)
 	}
 	routes, err := s.router.Output(ctx, "ip", "route", "show", s.cluster.address.String())
 	if err != nil {
@@ -59,8 +59,8 @@ func show(ctx context.Context, events []event) (err error) {
 			return err
 		}
 	}
-	fmt.Printf("\nbroken: connections that the client held. failed: new ones. gap: the longest time between two answers to new ones.\n"+
-		"All of it took %s.\n", time.Since(began).Round(time.Second))
+	fmt.Printf("\nbroken: connections that the client held. failed: new ones. gap: the longest time between responses to new ones.\n"+
+		"The demo took %s.\n", time.Since(began).Round(time.Second))
 	return nil
 }
 

@@ -54,14 +54,14 @@ func (d *demo) run(ctx context.Context) (err error) {
 		{"A client, two directors and two real servers on one switch", d.build},
 		{"An lvs-agent on each director, with TLS and a token", d.startAgents},
 		{"terraform init and apply of examples/ha-pair-dr", d.apply},
-		{"The client asks " + service.String(), d.ask},
+		{"The client sends requests to " + service.String(), d.ask},
 		{"ipvsadm -Ln on both directors", d.tables},
 		{"terraform apply again", d.applyAgain},
 		{"terraform apply with a typo in the health check: " + traffic.MissingPath, d.typo},
 		{"kill -9 of the backup's agent, and a restart", d.restart},
 		{"kill -9 of the active director's agent, and its link cut", d.failover},
 		{"The director comes back", d.comeBack},
-		{"Behind Terraform's back, d2's API gets weight 9 for 192.0.2.22:80; terraform plan", d.drift},
+		{"Outside Terraform, d2's API sets weight 9 for 192.0.2.22:80; terraform plan", d.drift},
 		{"terraform apply, and plan again", d.repair},
 		{"terraform destroy", d.destroy},
 	} {
@@ -123,7 +123,7 @@ func (d *demo) ask(ctx context.Context) (string, error) {
 	}
 	var counts []string
 	for _, name := range slices.Sorted(maps.Keys(d.probe.Answers())) {
-		counts = append(counts, fmt.Sprintf("%s answered %d times", name, d.probe.Answers()[name]))
+		counts = append(counts, fmt.Sprintf("%s responded %d times", name, d.probe.Answers()[name]))
 	}
 	return strings.Join(counts, ", "), nil
 }
@@ -277,7 +277,7 @@ func (d *demo) comeBack(ctx context.Context) (string, error) {
 	if err := errors.Join(d.D1.Start(starting), d.D1.Host.Restore()); err != nil {
 		return "", err
 	}
-	if err := d.waitUntil(ctx, "d1 takes its role back", func() (bool, error) {
+	if err := d.waitUntil(ctx, "d1 is active again", func() (bool, error) {
 		return d.checkActive(d.D1, d.D2) == nil, nil
 	}); err != nil {
 		return "", fmt.Errorf("%w\n%s", err, d.D1.Log())
@@ -303,7 +303,7 @@ func (d *demo) drift(ctx context.Context) (string, error) {
 	if !changes || !strings.Contains(plan, `"d2"`) || !strings.Contains(plan, "weight=9, want 1") {
 		return "", fmt.Errorf("the plan does not name director and field:\n%s", plan)
 	}
-	return "it names director and field\n" + between(plan, "will be updated", "# (5 unchanged"), nil
+	return "the plan names the director and the field\n" + between(plan, "will be updated", "# (5 unchanged"), nil
 }
 
 func (d *demo) repair(ctx context.Context) (string, error) {

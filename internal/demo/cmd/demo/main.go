@@ -19,7 +19,7 @@ func main() {
 	status, err := run(ctx)
 	switch {
 	case ctx.Err() != nil:
-		fmt.Fprintln(os.Stderr, "\ndemo: interrupted; what it made is gone")
+		fmt.Fprintln(os.Stderr, "\ndemo: interrupted; its hosts and files were removed")
 		status = 130
 	case err != nil:
 		fmt.Fprintln(os.Stderr, "\ndemo:", err)
@@ -41,7 +41,7 @@ func run(ctx context.Context) (status int, err error) {
 	if err != nil {
 		return 1, err
 	}
-	fmt.Println("This kernel has no IPVS that we may use: booting a guest kernel that has.")
+	fmt.Println("IPVS is not available on this kernel: booting a guest kernel.")
 	return lab.Guest{}.Run(ctx, os.Stdout, self)
 }
 
