@@ -33,6 +33,10 @@ const costPeriods = 4
 // a median of shorter periods would hide them.
 const housekeepingCycle = time.Minute
 
+// settleTime keeps the backup's startup and the repeated gratuitous ARP out of the cost. For one instance, starting
+// keepalived takes more CPU time than a minute as backup.
+const settleTime = 7 * time.Second
+
 // costCase is a workload, and how often and how long it is measured.
 type costCase struct {
 	routers virtualRouters
@@ -65,15 +69,16 @@ func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *b
 			if err := p.startInTurn(ctx, v); err != nil {
 				return err
 			}
+			if err := sleep(ctx, settleTime); err != nil {
+				return err
+			}
 			for role := range processor {
 				processor[role][i].Program, memory[role][i].Program, files[role][i].Program = p.name, p.name, p.name
 			}
 			for range c.periods {
 				before := [2]bench.Usage{bench.UsageOf(p.preferred.group()), bench.UsageOf(p.other.group())}
-				select {
-				case <-time.After(c.period):
-				case <-ctx.Done():
-					return context.Cause(ctx)
+				if err := sleep(ctx, c.period); err != nil {
+					return err
 				}
 				for role, d := range []program{p.preferred, p.other} {
 					used := bench.UsageOf(d.group())
@@ -100,6 +105,15 @@ func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *b
 		}
 		return nil
 	})
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }
 
 // medianPuts is how many requests a median is taken of.
