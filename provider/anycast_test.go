@@ -86,7 +86,7 @@ func TestSessionsAreChangedOneAfterAnother(t *testing.T) {
 func TestServiceThatDirectorsWouldDisagreeAboutIsRefusedAtPlan(t *testing.T) {
 	t.Parallel()
 	config := providerBlock(newDirectors(t, "d1", "d2")) + strings.Replace(anycastConfig, `"dr"`, `"nat"`, 1)
-	wantRefusal(t, config, `another director may get the next packet of a connection to anycast address "web", and could not`)
+	wantRefusal(t, config, `another director may receive the next packet of a connection to anycast address "web", and could not`)
 }
 
 // A director that joins has no address yet, and the others go on announcing theirs.
@@ -122,7 +122,7 @@ func TestChangeTakesNoAnycastAddressOffTheNetwork(t *testing.T) {
 				}
 				return false
 			})
-		}, `director d1 has the change, and does not announce anycast address "web" any more`, []string{"d1"}},
+		}, `director d1 was changed and no longer announces anycast address "web"`, []string{"d1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -173,7 +173,7 @@ func TestNamesOfAnycastObjectsChangeInPlace(t *testing.T) {
 		// Written as text, a name would be left behind.
 		resource.TestStep{
 			Config:      strings.NewReplacer(`"uplink"`, `"other"`, "[lvs_bgp_peer.router.name]", `["uplink"]`).Replace(renamed),
-			ExpectError: errorWith(`write lvs_bgp_peer.….name`),
+			ExpectError: errorWith(`use lvs_bgp_peer.….name`),
 		},
 	)
 }

@@ -70,7 +70,7 @@ func TestFollowedInstanceIsMissing(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	block := providerBlock(directors)
-	const deleted = `this plan deletes VRRP instance "web", and the virtual server would be in no director's table any more`
+	const deleted = `this plan deletes VRRP instance "web", so no director would serve the virtual server`
 	runSteps(t,
 		resource.TestStep{Config: block + followerConfig(`follow = "wbe"`),
 			ExpectError: errorWith(`VRRP instance "wbe" does not exist on this director: create it first`)},
@@ -80,7 +80,7 @@ func TestFollowedInstanceIsMissing(t *testing.T) {
   depends_on = [lvs_vrrp_instance.test]`)},
 		resource.TestStep{Config: block + followerConfig(`follow = "web"`), PlanOnly: true, ExpectError: errorWith(deleted)},
 		resource.TestStep{Config: block + followConfig("outside", bothMembers, `follow = "web"`), PlanOnly: true,
-			ExpectError: errorWith("write lvs_vrrp_instance.….name")},
+			ExpectError: errorWith("use lvs_vrrp_instance.….name")},
 		// The instance passes to another resource, and is not deleted.
 		resource.TestStep{Config: block + strings.ReplaceAll(followConfig("web", bothMembers, `follow = "web"`),
 			`"lvs_vrrp_instance" "test"`, `"lvs_vrrp_instance" "other"`)},
@@ -117,8 +117,8 @@ resource "lvs_real_server" "test" {
 		t.Errorf("the first plan does not say it once, of d1:\n%s", output)
 	}
 	w.must(t, "apply", "-auto-approve")
-	directors["d1"].setServiceWarning("some connections go in a circle")
-	if output := plan("dr", ""); !strings.Contains(output, "some connections go in a circle.") {
+	directors["d1"].setServiceWarning("some of them loop")
+	if output := plan("dr", ""); !strings.Contains(output, "some of them loop.") {
 		t.Errorf("a later plan does not say it:\n%s", output)
 	}
 }

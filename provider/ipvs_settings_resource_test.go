@@ -145,7 +145,7 @@ func TestSettingsAreImportedByTheirOnlyID(t *testing.T) {
 	runSteps(t, resource.TestStep{
 		Config:       providerBlock(newDirectors(t, "d1", "d2")) + "resource \"lvs_ipvs_settings\" \"test\" {\n}\n",
 		ResourceName: "lvs_ipvs_settings.test", ImportState: true, ImportStateId: "web",
-		ExpectError: errorWith(`"web" is not their id: a director has one such object, and its id is "default"`),
+		ExpectError: errorWith(`"web" is not a valid ID: a director has one such object, and its ID is "default"`),
 	})
 }
 
@@ -166,7 +166,7 @@ resource "lvs_real_server" "test" {
   port           = 80
 }
 `
-	const why = "is of another family than its virtual server: the kernel has no connection sync beside such servers"
+	const why = "has a different address family than its virtual server: the kernel does not support connection sync with such servers"
 	service := func(more string) string {
 		return `
 resource "lvs_virtual_server" "test" {

@@ -95,12 +95,12 @@ resource "lvs_real_server" "single" {
 }`
 	group := block + groupOf(`"192.0.2.21:80" = {}`)
 	runSteps(t,
-		resource.TestStep{Config: group + single, ExpectError: errorWith("has real servers of both kinds")},
+		resource.TestStep{Config: group + single, ExpectError: errorWith("has both lvs_real_server and lvs_real_server_group")},
 		resource.TestStep{Config: group},
 		resource.TestStep{
 			// With the name as a literal, Terraform knows no order between the resources.
 			Config:      group + strings.Replace(single, "lvs_virtual_server.test.name", `"web"`, 1),
-			ExpectError: errorWith("has real servers of both kinds"),
+			ExpectError: errorWith("has both lvs_real_server and lvs_real_server_group"),
 		},
 		resource.TestStep{Config: block + groupService + single}, // one resource type instead of the other
 	)
@@ -120,7 +120,7 @@ func TestGroupTakesOverServersThatWereMadeOneByOne(t *testing.T) {
 		`"web"`, 1)
 	runSteps(t,
 		resource.TestStep{Config: block + group,
-			ExpectError: errorWith("exists already, and this resource did not make it")},
+			ExpectError: errorWith("already exists, and this resource did not create it")},
 		resource.TestStep{Config: block + group,
 			ExpectError: errorWith("removed { from = lvs_real_server.NAME lifecycle { destroy = false } }")},
 		resource.TestStep{
@@ -199,7 +199,7 @@ resource "terraform_data" "weight" {
 		resource.TestStep{PreConfig: applied, Config: config, ConfigPlanChecks: noChanges()},
 		resource.TestStep{
 			Config:      strings.Replace(config, "= 7", `= "heavy"`, 1),
-			ExpectError: errorWith(`servers["192.0.2.21:80"].weight: a string is not right here: give a whole number`),
+			ExpectError: errorWith(`servers["192.0.2.21:80"].weight: a string is not allowed here: use a whole number`),
 		},
 	)
 }
@@ -269,8 +269,8 @@ removed {
 		// A single server does not end a group by accident. The error says how to do it.
 		resource.TestStep{
 			Config: config + forget,
-			ExpectError: errorWith("What is lvs_real_server_group of this configuration goes out of the state in " +
-				"the same apply"),
+			ExpectError: errorWith("In the same apply, remove this configuration's lvs_real_server_group resources " +
+				"from the state"),
 		},
 		resource.TestStep{
 			PreConfig: func() {
@@ -310,13 +310,13 @@ func TestInvalidServerOfAGroupIsAnErrorAtItsAttribute(t *testing.T) {
 	t.Parallel()
 	for servers, want := range map[string]string{
 		`"192.0.2.21:80" = { weigth = 1 }`:       `servers["192.0.2.21:80"]: there is no attribute "weigth": use backup, description,`,
-		`"192.0.2.21:80" = { weight = "heavy" }`: `servers["192.0.2.21:80"].weight: a string is not right here: give a whole number`,
-		`"192.0.2.21:80" = 1`:                    `servers["192.0.2.21:80"]: this number is not right here: give an object`,
+		`"192.0.2.21:80" = { weight = "heavy" }`: `servers["192.0.2.21:80"].weight: a string is not allowed here: use a whole number`,
+		`"192.0.2.21:80" = 1`:                    `servers["192.0.2.21:80"]: this number is not allowed here: use an object`,
 		`"192.0.2.21/80" = {}`:                   `servers["192.0.2.21/80"]`,
 		`"192.0.2.21:80" = { health_check = { http = { expected_status = ["abc"] } } }`: `servers["192.0.2.21:80"].health_check.http.expected_status[0]`,
 		`"192.0.2.21:80" = { weight = 70000 }`:                                          `servers["192.0.2.21:80"].weight: 70000 is out of range`,
 		`"192.0.2.21" = {}`:                                                             `"192.0.2.21" is not address:port`,
-		`"192.0.2.21:81" = {}`:                                                          `forwarding_method "dr" keeps the port: use 80`,
+		`"192.0.2.21:81" = {}`:                                                          `forwarding_method "dr" keeps the port: use the service's port 80`,
 		`"[2001:DB8::1]:80" = {}`:                                                       `is not in canonical form: write [2001:db8::1]:80`,
 	} {
 		t.Run(servers, func(t *testing.T) {
@@ -338,7 +338,7 @@ func TestInvalidListElementInAGroupIsAnErrorAtItsIndex(t *testing.T) {
 		check(
 			`expected_status = [terraform_data.late.output, "700"]`): `servers["192.0.2.21:80"].health_check.http.expected_status[1]: 700 is not a range of status codes`,
 		check(
-			`expected_status = ["204", null]`): `servers["192.0.2.21:80"].health_check.http.expected_status[1]: null is no value`,
+			`expected_status = ["204", null]`): `servers["192.0.2.21:80"].health_check.http.expected_status[1]: null is not allowed`,
 		check(
 			`additional_requests = [terraform_data.late.output, { path = terraform_data.late.output }, { path = "a" }]`): `servers["192.0.2.21:80"].health_check.http.additional_requests[2].path`,
 	} {
@@ -364,7 +364,7 @@ func TestServersOfAGroupAreAMap(t *testing.T) {
 	t.Parallel()
 	config := providerBlock(newDirectors(t, "d1", "d2")) + groupService + "\nresource \"lvs_real_server_group\" " +
 		"\"test\" {\n  virtual_server = lvs_virtual_server.test.name\n  servers = [\"192.0.2.21:80\"]\n}"
-	wantRefusal(t, config, "this is no map")
+	wantRefusal(t, config, "this is not a map")
 }
 
 // A change of a group is one request to each director, however large it is. `make bench-provider` measures how long it

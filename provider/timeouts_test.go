@@ -35,7 +35,7 @@ func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
 		d2.setFault(stallOnWrites)
 		runSteps(t,
 			resource.TestStep{Config: config,
-				ExpectError: errorWith("It took longer than 1s: see what the other errors say, or raise " + attribute +
+				ExpectError: errorWith("The operation took longer than 1s: check the other errors, or raise " + attribute +
 					".")},
 			resource.TestStep{
 				PreConfig: func() {
@@ -49,14 +49,14 @@ func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
 			},
 			resource.TestStep{Config: config, ConfigPlanChecks: noChanges()},
 			resource.TestStep{PreConfig: func() { d2.setFault(stallOnWrites) }, Config: update,
-				ExpectError: errorWith("On d2: no answer from")},
+				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{
 				PreConfig: func() { d2.setFault(nil) }, Config: update,
 				ConfigPlanChecks: planChecks(valueBeforePlan{o.address, []string{"director_status", "d2", "state"},
 					placement.Drifted}),
 			},
 			resource.TestStep{PreConfig: func() { d2.setFault(stallOnWrites) }, Config: update, Destroy: true,
-				ExpectError: errorWith("It took longer than 1s")},
+				ExpectError: errorWith("The operation took longer than 1s")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update, Destroy: true},
 		)
 	})

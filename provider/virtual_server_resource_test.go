@@ -97,7 +97,7 @@ resource "lvs_real_server" "web" {
 		t.Errorf("the plan warns:\n%s", plan)
 	}
 	w.write(t, "main.tf", config(8080, 80))
-	if plan, status := w.terraform(t, "plan"); status != 1 || !errorWith(`forwarding_method "dr" keeps the port: use 8080`).MatchString(plan) {
+	if plan, status := w.terraform(t, "plan"); status != 1 || !errorWith(`forwarding_method "dr" keeps the port: use the service's port 8080`).MatchString(plan) {
 		t.Errorf("the plan ended with %d:\n%s", status, plan)
 	}
 }
@@ -127,7 +127,7 @@ func TestDirectorRemovedFromTheProviderIsAWarning(t *testing.T) {
 	delete(directors, "d2")
 	w.override(t, providerBlock(directors))
 	plan := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
-	if want := `The provider has no director d2 any more, so virtual server "web" stays as it is there`; !strings.Contains(plan, want) {
+	if want := `The provider no longer has director d2, so virtual server "web" stays in service there`; !strings.Contains(plan, want) {
 		t.Errorf("the plan does not say %q:\n%s", want, plan)
 	}
 	w.must(t, "apply", "-auto-approve")

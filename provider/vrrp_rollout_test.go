@@ -89,8 +89,8 @@ func TestChangeThatStopsAdvertsEndsAtTheFirstFailure(t *testing.T) {
 		wrote []string
 		text  string
 	}{
-		"at the backup":         {"d2", []string{"d2"}, "On d2: no answer"},
-		"at the active one":     {"d1", []string{"d2", "d1"}, "On d1: no answer"},
+		"at the backup":         {"d2", []string{"d2"}, "On d2: no response"},
+		"at the active one":     {"d1", []string{"d2", "d1"}, "On d1: no response"},
 		"where the roles moved": {"", []string{"d2"}, "On d2: it is active here"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -169,13 +169,13 @@ func TestHalfDoneChangeThatStopsAdvertsWarnsOfTwoActiveDirectors(t *testing.T) {
 	apply()
 	config("52")
 	directors["d1"].setFault(hangUpOnWrites)
-	if output := apply(); !strings.Contains(output, "d2: the change is made there, but not on the active director") ||
+	if output := apply(); !strings.Contains(output, "d2: the change was applied there but not on the active director") ||
 		!strings.Contains(output, "Apply again within 38s") {
 		t.Errorf("an active director that fails: %s", output)
 	}
 	config("53")
 	directors["d1"].setFault(hangUp)
-	if output := apply(); !strings.Contains(output, "d1 was left out, and no longer hears the others") {
+	if output := apply(); !strings.Contains(output, "d1 was skipped, and can no longer exchange adverts") {
 		t.Errorf("an active director that is left out: %s", output)
 	}
 }

@@ -1,6 +1,5 @@
-// Command demo shows on a real kernel what the project is for: Terraform sets up a pair of directors, a client is
-// served through a failover, a plan names drift, and a destroy leaves nothing behind. It ends with exit status 1 if a
-// step does not do what it says.
+// Command demo demonstrates the project on a real kernel: Terraform sets up a pair of directors, a client is served
+// through a failover, a plan reports drift, and a destroy removes everything. It exits with status 1 if a step fails.
 package main
 
 import (
@@ -20,7 +19,7 @@ func main() {
 	status, err := run(ctx)
 	switch {
 	case ctx.Err() != nil:
-		fmt.Fprintln(os.Stderr, "\ndemo: interrupted; what it made is gone")
+		fmt.Fprintln(os.Stderr, "\ndemo: interrupted; its hosts and files were removed")
 		status = 130
 	case err != nil:
 		fmt.Fprintln(os.Stderr, "\ndemo:", err)
@@ -42,7 +41,7 @@ func run(ctx context.Context) (status int, err error) {
 	if err != nil {
 		return 1, err
 	}
-	fmt.Println("This kernel has no IPVS that we may use: booting a guest kernel that has.")
+	fmt.Println("IPVS is not available on this kernel: booting a guest kernel.")
 	return lab.Guest{}.Run(ctx, os.Stdout, self)
 }
 
