@@ -228,7 +228,7 @@ func TestServersBecomeAGroupAndBackInAServiceOfAnotherConfiguration(t *testing.T
 	}
 	directors["d1"].change(spec.KindRealServer, "web/192.0.2.29:80", spec.DefaultRealServer())
 	w.write(t, "resource.tf", servers("group"))
-	if output := w.must(t, "plan"); !strings.Contains(output, `real server group "web" is on d1 already`) {
+	if output := w.must(t, "plan"); !strings.Contains(output, `real server group "web" already exists on d1`) {
 		t.Errorf("the plan for a group over somebody else's server says:\n%s", output)
 	}
 }

@@ -23,7 +23,7 @@ func TestCheck_NamesTheFieldThatTheKernelCannotHave(t *testing.T) {
 			Pointer: "/scheduler", Detail: `the kernel of this director has no scheduler "twos": use one of rr, lc, or install its module ip_vs_twos`,
 		}}},
 		"engine": {ipvs.Modules{"rr"}, spec.VirtualServer{Scheduler: "rr", Persistence: sip}, spec.FieldErrors{{
-			Pointer: "/persistence/engine", Detail: `the kernel of this director has no persistence engine "sip": leave it out, or install its module ip_vs_pe_sip`,
+			Pointer: "/persistence/engine", Detail: `the kernel of this director has no persistence engine "sip": omit it, or install its module ip_vs_pe_sip`,
 		}}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -274,7 +274,7 @@ func TestAnnouncer_NamesTheAddressThatNoRouterHears(t *testing.T) {
 		v.Addresses = append(v.Addresses, netip.MustParseAddr("2001:db8::100"))
 		b.desired.AnycastAddresses["web"] = v
 		b.begin()
-		if _, addresses := b.Status(); addresses["web"].Reason != "no BGP peer has an IPv6 address, as 2001:db8::100 needs one" {
+		if _, addresses := b.Status(); addresses["web"].Reason != "no BGP peer has an IPv6 address, which 2001:db8::100 needs" {
 			t.Errorf("the state is %+v", addresses["web"])
 		}
 	})

@@ -85,7 +85,7 @@ func TestInvalidOffersAreRefusedWithAReason(t *testing.T) {
 		offer, want string
 	}{
 		"another protocol": {`{"step":"offer","protocol":2,"version":"9"}`, "the running agent uses handover protocol 2, and this one uses protocol 1"},
-		"no protocol":      {`{"step":"offer"}`, "by protocol 0"},
+		"no protocol":      {`{"step":"offer"}`, "uses handover protocol 0"},
 		"another step":     {`{"step":"state"}`, `sent "state" instead of "offer"`},
 		"no step":          {`{}`, "names no step"},
 		"no JSON":          {`hello`, "read from the other process"},

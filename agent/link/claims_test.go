@@ -265,7 +265,7 @@ func TestCheck_ReportsThePointerOfTheAddress(t *testing.T) {
 	want := spec.FieldErrors{
 		{
 			Pointer: "/virtual_addresses/1",
-			Detail:  "192.0.2.11 is eth0's own address: use one that no machine has, or priority 255 here",
+			Detail:  "192.0.2.11 is eth0's own address: use an unused address, or priority 255 here",
 		},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -32,7 +32,7 @@ func Known(c *config.Config, told spec.Partners) spec.Partners {
 // Access returns how to reach and verify another director, without a credential.
 func Access(c *config.Config, name, endpoint string) (access client.Config, err error) {
 	if c.Partners.Endpoints == nil && ofThisMachine(endpoint) && !ofThisMachine(c.Listen) {
-		return access, fmt.Errorf("Terraform reaches it at %s, which is local to Terraform's host: set its address on this director with "+
+		return access, fmt.Errorf("its endpoint %s is local to Terraform's host: set its address on this director with "+
 			`partners { endpoints = { %s = "https://…" } } in agent.hcl`, endpoint, name)
 	}
 	access = client.Config{Name: name, Endpoint: endpoint, Timeout: timeout}

@@ -42,8 +42,8 @@ func TestTablesFitNarrowWindows(t *testing.T) {
 	want := `d1  1 virtual server down, 1 real server unhealthy, 1
     warning
 lvs-agent 1.0.0, kernel data plane, IPVS 1.2.1, revision 0
-WARNING: the certificate /etc/lvs-agent/server.pem expires on
-2027-03-31, and clients reject it from then on
+WARNING: the certificate /etc/lvs-agent/server.pem expires
+on 2027-03-31, and clients reject it from then on
 
 VRRP      STATE   PRIORITY  SINCE  ACTIVE      REASON
 INSTANCE                           ROUTER
