@@ -93,7 +93,7 @@ func TestInvalidHealthCheckIsAnErrorAtItsAttribute(t *testing.T) {
 		`grpc = { tls = { ca_cert_pem = "ca" } }`: "health_check.grpc.tls.ca_cert_pem: there " +
 			"is no certificate in it",
 		`smtp = { starttls = {}, tls = {} }`: "health_check.smtp.starttls: TLS starts either with the connection or after EHLO",
-		`smtp = { hello = "a b" }`:           `health_check.smtp.hello: "a b" is not a valid name`,
+		`smtp = { hello = "a b" }`:           `health_check.smtp.hello: "a b" is not a valid EHLO name`,
 		`udp = {}`: "the health check udp uses udp, and the " +
 			"service's port is tcp: set a separate port on the check",
 		`udp = { send_hex = "abc" }`: `health_check.udp.send_hex: "abc" is not hexadecimal with two digits`,

@@ -202,7 +202,7 @@ func TestNameThatIsTextIsRefusedWhenTheObjectGetsAnother(t *testing.T) {
 			runSteps(t,
 				resource.TestStep{Config: block + namedConfig("web", "web")},
 				resource.TestStep{Config: block + replaceOnce(t, namedConfig("outside", "www"), reference, text),
-					PlanOnly: true, ExpectError: errorWith("write " + want)},
+					PlanOnly: true, ExpectError: errorWith("use " + want)},
 			)
 		})
 	}

@@ -39,7 +39,7 @@ func whyEnded(text string, v spec.BGPPeer) string {
 		case "sent 6/4": // only a BFD failure resets a session
 			return fmt.Sprintf("BFD received no packets from %s: check the network path, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
 		case "received 2/2":
-			return fmt.Sprintf("%s rejects AS %d for this director: fix local_as, or the neighbor's AS on the router", v.Router(), v.LocalAS)
+			return fmt.Sprintf("%s rejects this director's AS %d: fix local_as, or the neighbor's AS on the router", v.Router(), v.LocalAS)
 		case "received 2/3":
 			return fmt.Sprintf("%s rejects this director's BGP identifier, which may be a duplicate: set a unique one in router_ids", v.Router())
 		case "received 2/6":

@@ -44,7 +44,7 @@ router bgp 65000
 			"web":{"addresses":["203.0.113.100"],"peers":["router"]}}}`
 	)
 	for _, tt := range []struct{ name, at, peer, addresses, state, reason string }{
-		{"local_as", "11", `"address":"192.0.2.1","remote_as":65000`, web, spec.PeerDown, "192.0.2.1 rejects AS 65001 for this director: fix local_as, or"},
+		{"local_as", "11", `"address":"192.0.2.1","remote_as":65000`, web, spec.PeerDown, "192.0.2.1 rejects this director's AS 65001: fix local_as, or"},
 		{"remote_as", "12", `"address":"192.0.2.1","remote_as":65008`, web, spec.PeerDown, "192.0.2.1 is in AS 65000, and remote_as is 65008: fix remote_as"},
 		{"password", "13", `"address":"192.0.2.1","remote_as":65000,"password":"wrong"`, web, spec.PeerDown, "192.0.2.1 does not respond on TCP port 179: check that it has the same password"},
 		{"no-password", "14", `"address":"192.0.2.1","remote_as":65000`, web, spec.PeerDown, "192.0.2.1 does not respond on TCP port 179: check that it requires no password"},

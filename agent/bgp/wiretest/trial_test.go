@@ -46,7 +46,7 @@ func TestMistakeInAPeerLeavesTheOnlyRouteInPlace(t *testing.T) {
 				d.awaitState("web", spec.AnycastAdvertised, "")
 				changes := monitorRoutes(t, r)
 				d.try(strings.Replace(peer, "65000", "65008", 1), "192.0.2.1 is in AS 65000")
-				d.try(strings.Replace(peer, "65001", "65010", 1), "rejects AS 65010 for this director: fix local_as")
+				d.try(strings.Replace(peer, "65001", "65010", 1), "AS 65010: fix local_as")
 				d.try(strings.Replace(peer, "192.0.2.1", "192.0.2.2", 1), "192.0.2.2 refuses TCP port 179")
 				d.try(peer+`,"source_address":"192.0.2.99"`, "it needs 192.0.2.99 as a neighbor")
 				if daemon == "FRR" && name == "plain" { // the kernel checks it, and it takes a timeout
