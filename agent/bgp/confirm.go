@@ -4,14 +4,8 @@ import (
 	"context"
 	"maps"
 	"net"
-	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/osrg/gobgp/v4/pkg/apiutil"
-	"github.com/vishvananda/netlink"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 const (
@@ -23,34 +17,17 @@ const (
 // confirm counts a session as established once the router's TCP has acknowledged all that was sent. BGP has no such
 // acknowledgment: the speaker needs only the router's KEEPALIVE, which also comes if the router drops the speaker's. FRR
 // does that with TTL security, which it applies to a connection after accepting it.
-func (s *Server) confirm(v spec.BGPPeer, since time.Time, t apiutil.Transport) {
-	local := netip.AddrPortFrom(t.LocalAddress, uint16(t.LocalPort)) // #nosec G115 -- a port
-	remote := netip.AddrPortFrom(v.Router(), portBGP)
-	for pause, failedBefore := minConfirmPoll, false; ; pause = min(2*pause, maxConfirmPoll) {
-		// The lookup fails without the module tcp_diag, and just before the speaker reports a closed connection.
-		socket, err := netlink.SocketGet(net.TCPAddrFromAddrPort(local), net.TCPAddrFromAddrPort(remote))
-		confirmed := err == nil && socket.WQueue == 0 || err != nil && failedBefore
-		failedBefore = err != nil
-		s.mu.Lock()
-		was := s.sessions[v.Router()]
-		is, current := was, was.unconfirmed && was.since.Equal(since)
-		switch {
-		case !current:
-		case confirmed:
-			s.sessions[v.Router()] = session{Session: Session{Established: true}, since: since}
+func (n *neighbor) confirm(ctx context.Context, conn *net.TCPConn) (confirmed bool) {
+	for since, pause := time.Now(), minConfirmPoll; ; pause = min(2*pause, maxConfirmPoll) {
+		switch wait(ctx, pause); {
+		case ctx.Err() != nil:
+			return false
+		case acknowledged(conn):
+			n.report(Session{Established: true})
+			return true
 		case time.Since(since) > confirmTimeout:
-			is.Begins, is.Reason = false, whyUnconfirmed(v)
-			s.sessions[v.Router()] = is
+			n.report(Session{Reason: whyUnconfirmed(n.config.Peer)})
 		}
-		changed := s.sessions[v.Router()] != was
-		s.mu.Unlock()
-		if changed {
-			s.changed()
-		}
-		if !current || confirmed {
-			return
-		}
-		time.Sleep(pause)
 	}
 }
 

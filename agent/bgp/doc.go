@@ -1,8 +1,8 @@
 // Package bgp announces anycast addresses: addresses that several directors serve at the same time.
 //
 // Announcer decides what this director announces. It starts once the host can serve, and withdraws its routes before it
-// stops. A Speaker sends the routes to routers: Server is the embedded BGP speaker (github.com/osrg/gobgp), which no
-// other package imports, and Memory is a fake for which every announcement succeeds.
+// stops. A Speaker sends the routes to routers: Server is the embedded BGP speaker, and Memory is a fake for which
+// every announcement succeeds.
 //
 // TryPeer and TryAddress verify a change before it is stored, and retention bridges edits that span several objects.
 //

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// trialTimeout bounds the wait for a session or a first check result. It leaves inspect time to find a reason.
+	// trialTimeout bounds the wait for a session or a first check result. It leaves the speaker time to find a reason.
 	trialTimeout = 15 * time.Second
 	// settleTime is how long a new session must stay up, so that the router has accepted and installed its routes.
 	settleTime = time.Second

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"net"
 	"net/netip"
 	"sync"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -87,11 +87,13 @@ const delayOpen = time.Second
 // The router speaks first. Otherwise a busy FRR discards its queued OPEN when it resolves the collision, and looks like a
 // router that rejects a second connection unread.
 func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id netip.Addr) (result probeResult, responded bool) {
-	open, err := openMessage(v, id)
+	v.GracefulRestart = 0 // the router must not take the probe for a restart
+	config := session.Config{Peer: v, ID: id}
+	open, err := config.Open()
 	if err != nil {
 		return probeResult{}, false
 	}
-	sendOpen := sync.OnceFunc(func() { _ = send(connection, open) }) // after an error, the next read fails too
+	sendOpen := sync.OnceFunc(func() { _ = session.Write(connection, open) }) // after an error, the next read fails too
 	defer time.AfterFunc(delayOpen, sendOpen).Stop()
 	for opened := false; ; opened = true {
 		message, err := readMessage(ctx, connection)
@@ -100,41 +102,30 @@ func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id n
 		}
 		switch body := message.Body.(type) {
 		case *bgp.BGPOpen:
-			if reason := whyNotOpened(body, v); reason != "" {
-				return probeResult{rejection: reason}, true
+			if _, err := config.Negotiate(body); err != nil {
+				return probeResult{rejection: whyEnded(err, v)}, true
 			}
 			sendOpen()
 		case *bgp.BGPNotification:
 			if body.ErrorCode != bgp.BGP_ERROR_CEASE {
-				return probeResult{rejection: whyNotified(body, v)}, true
+				return probeResult{rejection: whyEnded(session.Received(body), v)}, true
 			}
 			return probeResult{collides: true}, opened
 		default:
 			// A Cease keeps the router from counting the close as an error. The result stands without it.
-			_ = send(connection, bgp.NewBGPNotificationMessage(bgp.BGP_ERROR_CEASE, bgp.BGP_ERROR_SUB_CONNECTION_COLLISION_RESOLUTION, nil))
+			_ = session.Write(connection, bgp.NewBGPNotificationMessage(bgp.BGP_ERROR_CEASE, bgp.BGP_ERROR_SUB_CONNECTION_COLLISION_RESOLUTION, nil))
 			return probeResult{}, true
 		}
 	}
 }
 
-func openMessage(v spec.BGPPeer, id netip.Addr) (*bgp.BGPMessage, error) {
-	shortAS := uint16(bgp.AS_TRANS)
-	if v.LocalAS <= math.MaxUint16 {
-		shortAS = uint16(v.LocalAS) // #nosec G115 -- validated
+// readMessage reads a BGP message before the deadline of ctx.
+func readMessage(ctx context.Context, connection net.Conn) (*bgp.BGPMessage, error) {
+	deadline, _ := ctx.Deadline()
+	if err := connection.SetReadDeadline(deadline); err != nil {
+		return nil, err
 	}
-	offered := bgp.NewOptionParameterCapability([]bgp.ParameterCapabilityInterface{
-		bgp.NewCapMultiProtocol(familyOf(v)), bgp.NewCapFourOctetASNumber(uint32(v.LocalAS)), // #nosec G115 -- validated
-	})
-	holdTime := uint16(v.HoldTime.Std() / time.Second) // #nosec G115 -- validated
-	return bgp.NewBGPOpenMessage(shortAS, holdTime, id, []bgp.OptionParameterInterface{offered})
-}
-
-func send(connection net.Conn, message *bgp.BGPMessage) error {
-	data, err := message.Serialize()
-	if err == nil {
-		_, err = connection.Write(data)
-	}
-	return err
+	return session.Read(connection)
 }
 
 // sourceOf returns the local address of a session with a peer.

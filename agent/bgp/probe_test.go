@@ -9,12 +9,13 @@ import (
 
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Each router has a session with the director, so it ends the probe's connection with a Cease.
 func TestExchangeOpen_TellsWhetherTheRouterHasReadOurOpen(t *testing.T) {
-	routersOpen, err := openMessage(spec.BGPPeer{Address: otherRouter.Address, LocalAS: otherRouter.RemoteAS}, otherRouter.Address)
+	routersOpen, err := session.Config{Peer: spec.BGPPeer{Address: otherRouter.Address, LocalAS: otherRouter.RemoteAS}, ID: otherRouter.Address}.Open()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,11 +31,11 @@ func TestExchangeOpen_TellsWhetherTheRouterHasReadOurOpen(t *testing.T) {
 		begin     func(net.Conn) bool
 		responded bool
 	}{
-		"speaks first": {func(c net.Conn) bool { return send(c, routersOpen) == nil && hears(c, time.Millisecond) }, true},
+		"speaks first": {func(c net.Conn) bool { return session.Write(c, routersOpen) == nil && hears(c, time.Millisecond) }, true},
 		"is busy, and discards its OPEN if ours overtakes it": {func(c net.Conn) bool {
-			return hears(c, 200*time.Millisecond) || send(c, routersOpen) == nil && hears(c, callTimeout)
+			return hears(c, 200*time.Millisecond) || session.Write(c, routersOpen) == nil && hears(c, callTimeout)
 		}, true},
-		"waits for our OPEN":            {func(c net.Conn) bool { return hears(c, callTimeout) && send(c, routersOpen) == nil }, true},
+		"waits for our OPEN":            {func(c net.Conn) bool { return hears(c, callTimeout) && session.Write(c, routersOpen) == nil }, true},
 		"rejects the connection unread": {func(net.Conn) bool { return true }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -43,7 +44,7 @@ func TestExchangeOpen_TellsWhetherTheRouterHasReadOurOpen(t *testing.T) {
 				defer func() { _ = ours.Close() }()
 				go func() {
 					if router.begin(theirs) {
-						_ = send(theirs, cease)
+						_ = session.Write(theirs, cease)
 					}
 					_ = theirs.Close()
 				}()

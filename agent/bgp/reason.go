@@ -5,68 +5,72 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/bfd"
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// notification is how the speaker names a NOTIFICATION message that ended a session (RFC 4271 §4.5).
-var notification = regexp.MustCompile(`^notification-(sent|received) code (\d+)\(.*?\) subcode (\d+)\(`)
+// rejectsOpen reports whether either side closed a session with an OPEN Message Error (RFC 4271 §6.2).
+func rejectsOpen(err error) bool {
+	n, ok := errors.AsType[*session.Notification](err)
+	return ok && n.Code == bgp.BGP_ERROR_OPEN_MESSAGE_ERROR
+}
 
-// endedByUs is the speaker's text for a session whose peer was deleted or changed.
-const endedByUs = "deconfigured"
-
-// rejectsOpen reports whether a session ended with an OPEN Message Error (RFC 4271 §6.2). text is the speaker's.
-func rejectsOpen(text string) bool {
-	m := notification.FindStringSubmatch(text)
-	return m != nil && m[2] == "2"
+// whyEnded explains the error that closed a session, and how to fix it.
+func whyEnded(err error, v spec.BGPPeer) string {
+	if wrong, ok := errors.AsType[*session.WrongASError](err); ok {
+		return wrongRemoteAS(wrong.Actual, v)
+	}
+	switch n, notified := errors.AsType[*session.Notification](err); {
+	case !notified:
+		return fmt.Sprintf("the connection to %s was lost", v.Router())
+	case errors.Is(err, errBFDDown):
+		return fmt.Sprintf("BFD received no packets from %s: check the network path, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
+	case errors.Is(err, session.ErrHoldTimer):
+		return fmt.Sprintf("the hold timer expired without a message from %s", v.Router())
+	case !n.Received:
+		return fmt.Sprintf("this director closed the session with %s: %s", v.Router(), n)
+	case n.Communication() != "":
+		return fmt.Sprintf("%s (the router's message: %q)", whyNotified(n, v), n.Communication())
+	default:
+		return whyNotified(n, v)
+	}
 }
 
 // whyNotified explains a NOTIFICATION message from a router.
-func whyNotified(body *bgp.BGPNotification, v spec.BGPPeer) string {
-	return whyEnded("notification-received "+bgp.NewNotificationErrorCode(body.ErrorCode, body.ErrorSubcode).String(), v)
-}
-
-// whyEnded says why a session ended, and what to do. text is the speaker's.
-func whyEnded(text string, v spec.BGPPeer) string {
-	family := spec.FamilyOf(v.Address)
-	if m := notification.FindStringSubmatch(text); m != nil {
-		switch m[1] + " " + m[2] + "/" + m[3] {
-		case "sent 6/4": // only a BFD failure resets a session
-			return fmt.Sprintf("BFD received no packets from %s: check the network path, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
-		case "received 2/2":
-			return fmt.Sprintf("%s rejects this director's AS %d: fix local_as, or the neighbor's AS on the router", v.Router(), v.LocalAS)
-		case "received 2/3":
-			return fmt.Sprintf("%s rejects this director's BGP identifier, which may be a duplicate: set a unique one in router_ids", v.Router())
-		case "received 2/6":
-			return fmt.Sprintf("%s rejects a hold time of %s: raise hold_time", v.Router(), v.HoldTime)
-		case "received 2/7":
-			return fmt.Sprintf("%s accepts no %s routes from this director: activate the neighbor for %s on the router", v.Router(), family, family)
-		case "received 6/1":
-			return fmt.Sprintf("%s accepts no more routes from this director: raise the neighbor's prefix limit on the router, and clear the session there", v.Router())
-		case "received 6/2":
-			return fmt.Sprintf("the session was shut down on %s: enable the neighbor there again", v.Router())
-		case "received 6/3":
-			return fmt.Sprintf("%s no longer has this director as a neighbor: add it there", v.Router())
-		case "received 6/10":
-			return fmt.Sprintf("%s received no BFD packets from this director: check the network path, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
-		}
+func whyNotified(n *session.Notification, v spec.BGPPeer) string {
+	type code struct{ major, minor uint8 }
+	const open, cease, bfdDown = bgp.BGP_ERROR_OPEN_MESSAGE_ERROR, bgp.BGP_ERROR_CEASE, 10 // RFC 9384
+	switch family := spec.FamilyOf(v.Address); (code{n.Code, n.Subcode}) {
+	case code{open, bgp.BGP_ERROR_SUB_BAD_PEER_AS}:
+		return fmt.Sprintf("%s rejects this director's AS %d: fix local_as, or the neighbor's AS on the router", v.Router(), v.LocalAS)
+	case code{open, bgp.BGP_ERROR_SUB_BAD_BGP_IDENTIFIER}:
+		return fmt.Sprintf("%s rejects this director's BGP identifier, which may be a duplicate: set a unique one in router_ids", v.Router())
+	case code{open, bgp.BGP_ERROR_SUB_UNACCEPTABLE_HOLD_TIME}:
+		return fmt.Sprintf("%s rejects a hold time of %s: raise hold_time", v.Router(), v.HoldTime)
+	case code{open, bgp.BGP_ERROR_SUB_UNSUPPORTED_CAPABILITY}:
+		return fmt.Sprintf("%s accepts no %s routes from this director: activate the neighbor for %s on the router", v.Router(), family, family)
+	case code{cease, bgp.BGP_ERROR_SUB_MAXIMUM_NUMBER_OF_PREFIXES_REACHED}:
+		return fmt.Sprintf("%s accepts no more routes from this director: raise the neighbor's prefix limit on the router, and clear the session there", v.Router())
+	case code{cease, bgp.BGP_ERROR_SUB_ADMINISTRATIVE_SHUTDOWN}:
+		return fmt.Sprintf("the session was shut down on %s: enable the neighbor there again", v.Router())
+	case code{cease, bgp.BGP_ERROR_SUB_PEER_DECONFIGURED}:
+		return fmt.Sprintf("%s no longer has this director as a neighbor: add it there", v.Router())
+	case code{cease, bfdDown}:
+		return fmt.Sprintf("%s received no BFD packets from this director: check the network path, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
 	}
-	switch text {
-	case "hold-timer-expired":
-		return fmt.Sprintf("the hold timer expired without a message from %s", v.Router())
-	case "read-failed", "write-failed", "graceful-restart":
-		return fmt.Sprintf("the connection to %s was lost", v.Router())
-	}
-	return fmt.Sprintf("the session with %s ended: %s", v.Router(), text)
+	return fmt.Sprintf("%s closed the session: %s", v.Router(), n)
 }
 
 // whyUnreached says why a router could not be called, and what to do.
 func whyUnreached(err error, v spec.BGPPeer) string {
+	if errs := v.LacksInterface(); errs != nil {
+		return errs[0].Detail
+	}
 	on := fmt.Sprintf("TCP port %d", portBGP)
 	var timeout net.Error
 	switch {
@@ -115,52 +119,22 @@ func whyHungUp(from netip.Addr, v spec.BGPPeer) string {
 	return fmt.Sprintf("%s closes the connection immediately: it needs %s as a neighbor in AS %d, activated for %s and not shut down", v.Router(), from, v.LocalAS, spec.FamilyOf(v.Address))
 }
 
-// whyNotOpened says why no session can begin with a router that introduces itself so, or "".
-func whyNotOpened(open *bgp.BGPOpen, v spec.BGPPeer) string {
-	is := int64(open.MyAS)
-	for _, c := range capabilities(open) {
-		if four, ok := c.(*bgp.CapFourOctetASNumber); ok {
-			is = int64(four.CapValue)
-		}
-	}
-	if is != v.RemoteAS {
-		return wrongRemoteAS(is, v)
-	}
-	return ""
-}
-
 func wrongRemoteAS(actual int64, v spec.BGPPeer) string {
 	return fmt.Sprintf("%s is in AS %d, and remote_as is %d: fix remote_as or address", v.Router(), actual, v.RemoteAS)
 }
 
-func familyOf(v spec.BGPPeer) bgp.Family {
-	if v.Address.Is6() {
-		return bgp.RF_IPv6_UC
+// whyStalled explains a connection on which no session starts.
+func whyStalled(acknowledged bool, v spec.BGPPeer) string {
+	switch {
+	case v.TTLSecurity:
+		return whySilent(v)
+	case !acknowledged:
+		return whyUnconfirmed(v)
 	}
-	return bgp.RF_IPv4_UC
+	return fmt.Sprintf("%s accepts the connection, but no session is established: check its log for this director, and that it has the director in AS %d", v.Address, v.LocalAS)
 }
 
-func capabilities(open *bgp.BGPOpen) (all []bgp.ParameterCapabilityInterface) {
-	for _, p := range open.OptParams {
-		if c, ok := p.(*bgp.OptionParameterCapability); ok {
-			all = append(all, c.Capability...)
-		}
-	}
-	return all
-}
-
-// deaf says that a router takes no routes to addresses of the peer's family in a session, or "".
-func deaf(capabilities []bgp.ParameterCapabilityInterface, v spec.BGPPeer) string {
-	family, said := familyOf(v), false
-	for _, c := range capabilities {
-		if of, ok := c.(*bgp.CapMultiProtocol); ok {
-			if said = true; of.CapValue == family {
-				return ""
-			}
-		}
-	}
-	if !said && v.Address.Is4() {
-		return "" // a router that says nothing takes IPv4 (RFC 4760 §8)
-	}
-	return fmt.Sprintf("%s accepts no %s routes in this session: activate the neighbor for %s on the router", v.Router(), spec.FamilyOf(v.Address), spec.FamilyOf(v.Address))
+// whyNoFamily explains a session in which the router takes no routes of the peer's address family.
+func whyNoFamily(v spec.BGPPeer) string {
+	return fmt.Sprintf("%s accepts no %s routes in this session: activate the neighbor for %[2]s on the router", v.Router(), spec.FamilyOf(v.Address))
 }

@@ -2,9 +2,9 @@ package bgp
 
 import (
 	"net/netip"
-	"reflect"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -46,8 +46,6 @@ type Session struct {
 	confirming bool
 }
 
-func (r Route) equal(other Route) bool { return reflect.DeepEqual(r, other) }
-
 // byAddress calls peers by their addresses: another name changes nothing for a router.
 func (w Wanted) byAddress() Wanted {
 	is := Wanted{Peers: map[string]spec.BGPPeer{}, Routes: map[netip.Addr]Route{}}
@@ -66,6 +64,17 @@ func (w Wanted) byAddress() Wanted {
 		is.Routes[a] = r
 	}
 	return is
+}
+
+// routesFor returns the routes that name a peer and are in its address family. w must come from byAddress.
+func (w Wanted) routesFor(v spec.BGPPeer) session.Routes {
+	routes, name := session.Routes{}, v.Router().String()
+	for vip, r := range w.Routes {
+		if vip.Is4() == v.Address.Is4() && slices.Contains(r.Peers, name) {
+			routes[vip] = session.Attributes{Communities: r.Communities, LastResort: r.LastResort}
+		}
+	}
+	return routes
 }
 
 // Memory is a speaker whose peers are always there, for the memory data plane.

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"runtime"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -32,6 +33,8 @@ type request struct {
 	Up *bool `json:"up,omitzero"`
 	// Suspend ends the sessions as an upgrade does.
 	Suspend bool `json:"suspend,omitzero"`
+	// Heap requests the size of the live heap.
+	Heap bool `json:"heap,omitzero"`
 }
 
 // response is the answer to a request.
@@ -40,6 +43,7 @@ type response struct {
 	Addresses map[string]spec.AnycastAddressState `json:"addresses"`
 	// Rejection is the error of a trial.
 	Rejection string `json:"rejection"`
+	Heap      uint64 `json:"heap"`
 }
 
 // directorMain runs a director until SIGTERM.
@@ -131,6 +135,12 @@ func obey(announcer *bgp.Announcer, web *service, in io.Reader, out io.Writer) {
 			desired.BGPPeers = spec.WithPeer(desired.BGPPeers, name, v)
 			announcer.Set(desired)
 			done()
+		}
+		if q.Heap {
+			var memory runtime.MemStats
+			runtime.GC()
+			runtime.ReadMemStats(&memory)
+			a.Heap = memory.HeapAlloc
 		}
 		a.Peers, a.Addresses = announcer.Status()
 		line, err := spec.Encode(a)
