@@ -480,8 +480,12 @@ func (a *addressReconciler) add(c client) {
 func (a *addressReconciler) remove(c client) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.removeUnwanted(c, a.clients[c], &desired{virtual: c.desiredState().virtual})
+	state := a.clients[c]
 	delete(a.clients, c)
+	if state.isEmpty() {
+		return
+	}
+	a.removeUnwanted(c, state, &desired{virtual: c.desiredState().virtual})
 	a.removedSome = true
 	a.verify() // another client may want the same address
 }
@@ -535,8 +539,11 @@ func (s *applied) isSettled(w *desired, now time.Time) bool {
 	case w.active:
 		return w == s.fulfilled
 	}
-	return s.fulfilled == nil && len(s.addresses) == 0 && len(s.routes) == 0 && len(s.rules) == 0
+	return s.fulfilled == nil && s.isEmpty()
 }
+
+// isEmpty reports whether the client has nothing in the kernel.
+func (s *applied) isEmpty() bool { return len(s.addresses)+len(s.routes)+len(s.rules) == 0 }
 
 // forgetAnnouncements is called when the desired state is no longer applied.
 func (s *applied) forgetAnnouncements() {

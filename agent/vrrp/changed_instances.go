@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -107,17 +108,18 @@ func (e *Engine) inspectInterfacesOf(v spec.VRRPInstance) (same bool) {
 
 // forgetAddressInterfaces stops listening on interfaces that have no addresses of instances any more.
 func (e *Engine) forgetAddressInterfaces() {
-	used := make(map[interfaceFamily]bool, len(e.monitoredInterfaces))
+	unused := maps.Clone(e.monitoredInterfaces)
 	for _, inst := range e.instances {
-		for _, p := range placeVIPs(inst.spec) {
-			used[p.on()] = true
+		for _, p := range inst.vips {
+			delete(unused, p.on())
+		}
+		if len(unused) == 0 {
+			return
 		}
 	}
-	for on, is := range e.monitoredInterfaces {
-		if !used[on] {
-			e.stopListening(on, is.announcements)
-			delete(e.monitoredInterfaces, on)
-		}
+	for on, is := range unused {
+		e.stopListening(on, is.announcements)
+		delete(e.monitoredInterfaces, on)
 	}
 }
 

@@ -113,7 +113,9 @@ type Engine struct {
 
 // instance is a configured VRRP instance, with the input that its virtual router got last.
 type instance struct {
-	spec     spec.VRRPInstance
+	spec spec.VRRPInstance
+	// vips is placeVIPs(spec).
+	vips     []placedVIP
 	claimErr error
 	// serviceResults are the last known results of tracked virtual servers.
 	serviceResults map[string]bool
@@ -219,9 +221,9 @@ func (e *Engine) replaceInstances(next map[string]spec.VRRPInstance, changed []s
 	for _, name := range changed {
 		v, wanted := next[name]
 		if inst, ok := e.instances[name]; ok {
-			inst.spec = v
+			inst.spec, inst.vips = v, placeVIPs(v)
 		} else if wanted {
-			e.instances[name] = &instance{spec: v}
+			e.instances[name] = &instance{spec: v, vips: placeVIPs(v)}
 		}
 	}
 	return before
@@ -234,7 +236,7 @@ func (e *Engine) retain() (err error) {
 	var rules []spec.VirtualRule
 	var links []spec.VirtualLink
 	for _, inst := range e.instances {
-		for _, p := range placeVIPs(inst.spec) {
+		for _, p := range inst.vips {
 			wanted[p.iface] = append(wanted[p.iface], p.prefix)
 		}
 		if l, has := inst.spec.VirtualLink(); has {

@@ -272,7 +272,7 @@ func (e *Engine) dropPackets() error {
 	var addresses []netip.Addr
 	for _, name := range slices.Sorted(maps.Keys(e.instances)) {
 		if inst := e.instances[name]; dropsPackets(inst.spec) {
-			addresses = append(addresses, addrs(prefixesOf(placeVIPs(inst.spec)))...)
+			addresses = append(addresses, addrs(prefixesOf(inst.vips))...)
 		}
 	}
 	return e.PacketFilter.DropPacketsTo(addresses)
@@ -282,7 +282,7 @@ func (e *Engine) dropPackets() error {
 func (e *Engine) labelAddresses() {
 	labels := map[string]map[netip.Prefix]string{}
 	for _, inst := range e.instances {
-		for _, p := range placeVIPs(inst.spec) {
+		for _, p := range inst.vips {
 			if p.label == "" {
 				continue
 			}

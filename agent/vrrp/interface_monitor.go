@@ -25,7 +25,7 @@ func (e *Engine) inspectMonitoredInterfaces() {
 	e.monitoredInterfaces = make(map[interfaceFamily]monitoredInterface, len(before))
 	for _, inst := range e.instances {
 		virtual := virtualLinkName(inst.spec) // neighbours know its MAC
-		for _, p := range placeVIPs(inst.spec) {
+		for _, p := range inst.vips {
 			if _, done := e.monitoredInterfaces[p.on()]; !done && p.iface != virtual {
 				e.monitoredInterfaces[p.on()] = e.inspectMonitoredInterface(p.on(), before[p.on()])
 			}
@@ -95,7 +95,7 @@ func (e *Engine) monitoredInterfacesOf(addresses []placedVIP) map[interfaceFamil
 // addressFault returns why the instance cannot serve an address on another interface than that of the adverts, or "".
 // An interface may be down if it has excluded addresses alone, or if the instance tracks it with a weight.
 func (e *Engine) addressFault(inst *instance) string {
-	for i, p := range placeVIPs(inst.spec) {
+	for i, p := range inst.vips {
 		is := e.monitoredInterfaces[p.on()]
 		mayBeDown := i >= len(inst.spec.VirtualAddresses) || inst.spec.TrackInterfaces[p.iface].Weight != 0
 		if is.fault != "" && p.iface != inst.spec.Interface && (is.missing || !mayBeDown) {

@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"maps"
 	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -79,7 +80,7 @@ func (e *Engine) ensureVirtualPort(inst *instance, f interfaceFacts) (*port, err
 		return nil, nil
 	}
 	var addresses []netip.Prefix
-	for _, place := range placeVIPs(inst.spec) {
+	for _, place := range inst.vips {
 		if place.iface == l.Name {
 			addresses = append(addresses, place.prefix)
 		}
@@ -115,16 +116,19 @@ func (e *Engine) addPort(on interfaceFamily, index int, conn Conn) *port {
 
 // closeUnusedPorts closes ports without instances.
 func (e *Engine) closeUnusedPorts() {
-	used := map[interfaceFamily]bool{}
+	unused := maps.Clone(e.ports)
 	for _, inst := range e.instances {
-		used[inst.interfaceFamily()] = true
-		used[inst.virtualInterfaceFamily()] = !inst.spec.Unicasts()
-	}
-	for on, p := range e.ports {
-		if !used[on] {
-			e.closePort(p)
-			delete(e.ports, on)
+		delete(unused, inst.interfaceFamily())
+		if !inst.spec.Unicasts() {
+			delete(unused, inst.virtualInterfaceFamily())
 		}
+		if len(unused) == 0 {
+			return
+		}
+	}
+	for on, p := range unused {
+		e.closePort(p)
+		delete(e.ports, on)
 	}
 }
 
