@@ -108,12 +108,18 @@ func (s *Store) read(tx *bbolt.Tx) error {
 func (s *Store) readKind(tx *bbolt.Tx, kind spec.Kind) error {
 	bucket := tx.Bucket([]byte(kind))
 	changes := make([]spec.Change, 0, bucket.Stats().KeyN)
+	var previous []byte
 	err := bucket.ForEach(func(key, data []byte) error {
+		// The servers of a service usually differ only in their keys. Stored values are never modified, so they can be shared.
+		if len(changes) > 0 && bytes.Equal(data, previous) {
+			changes = append(changes, spec.Change{Kind: kind, Key: string(key), Value: changes[len(changes)-1].Value})
+			return nil
+		}
 		change, err := spec.DecodeChange(kind, string(key), data)
 		if err != nil {
 			return fmt.Errorf("%s %q: %w", kind, key, err)
 		}
-		changes = append(changes, change)
+		changes, previous = append(changes, change), data
 		return nil
 	})
 	if err != nil {

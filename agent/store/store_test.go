@@ -76,6 +76,25 @@ func TestStore_KeepsEverythingThroughARestart(t *testing.T) {
 	}
 }
 
+func TestStore_LoadsRunsOfIdenticalServers(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "state.db")
+	s, all := open(t, path), changes()
+	for i, weight := range []int{5, 5, 5, 7, 5, 7, 7} {
+		change, v := server(i+1), spec.DefaultRealServer()
+		v.Weight = weight
+		change.Value = v
+		all = append(all, change)
+	}
+	want, err := s.Update(give(all...))
+	if err := errors.Join(err, s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, open(t, path).Desired(), compareAddresses); diff != "" {
+		t.Errorf("after the restart (-want +got):\n%s", diff)
+	}
+}
+
 func TestUpdate_DeletesObjects(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "state.db")
