@@ -163,7 +163,7 @@ func New(c Config) *Balancer {
 		wake: make(chan struct{}, 1),
 	}
 	b.watch = drift.Watch{
-		Counters: &b.counters, Log: c.Log, Publish: c.Publish, Message: "somebody else changed the kernel's table",
+		Counters: &b.counters, Log: c.Log, Publish: c.Publish, Message: "drift detected in the IPVS table",
 	}
 	return b
 }

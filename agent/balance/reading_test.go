@@ -31,7 +31,7 @@ func TestIncompleteListing_DoesNotRemoveServices(t *testing.T) {
 			onDirector(t, policy, func(t *testing.T, d *director) {
 				up(d)
 				d.writes(0, func() { time.Sleep(3 * drift.DefaultResyncInterval) })
-				if drift := d.Metrics().Drift; len(drift) > 0 || strings.Contains(d.log.String(), "somebody else") {
+				if drift := d.Metrics().Drift; len(drift) > 0 || strings.Contains(d.log.String(), "drift detected") {
 					t.Errorf("drift is %v, the log\n%s", drift, d.log)
 				}
 				if status, _, drift := d.Status(t.Context()); status["web"].State != spec.ServiceUp || len(drift) > 0 {

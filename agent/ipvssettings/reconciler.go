@@ -98,7 +98,7 @@ func New(c Config) *Reconciler {
 	}
 	r := &Reconciler{Config: c, wake: make(chan struct{}, 1)}
 	r.watch = drift.Watch{
-		Counters: &r.counters, Log: c.Log, Publish: c.Publish, Message: "somebody else changed a setting of IPVS",
+		Counters: &r.counters, Log: c.Log, Publish: c.Publish, Message: "drift detected in an IPVS setting",
 	}
 	r.failure = drift.Failure{
 		Log: c.Log, Begins: "cannot update the IPVS settings; retrying",

@@ -67,7 +67,7 @@ func Key(text []byte) (*pem.Block, error) {
 		switch {
 		case b.Block == nil || !strings.HasSuffix(b.Type, "PRIVATE KEY"):
 		case b.Type == "ENCRYPTED PRIVATE KEY" || b.Headers["DEK-Info"] != "":
-			return nil, errors.New("the key is encrypted, and nobody is there to type its password: decrypt it with " +
+			return nil, errors.New("the key is encrypted, which is not supported: decrypt it with " +
 				"openssl pkey -in KEY.pem -out NEW.pem")
 		case b.Type == "OPENSSH PRIVATE KEY":
 			return nil, errors.New("the key is one of SSH: give the key that the certificate was made for")

@@ -6,7 +6,7 @@ func tableChanged() fault {
 	return fault{
 		name: "table-changed", says: "somebody changes a weight and a scheduler, and adds a real server",
 		hosts: directors(), part: "table",
-		logs: []string{"somebody else changed the kernel's table"},
+		logs: []string{"drift detected in the IPVS table"},
 		begin: func(ctx context.Context, s *site, host string) error {
 			return s.run(ctx, host,
 				"ipvsadm -E -t 192.0.2.100:80 -s wlc",
