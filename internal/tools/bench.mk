@@ -2,7 +2,7 @@
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 .PHONY: bench
-bench: ## run all benchmarks, as root (about 40 minutes), then bench-page
+bench: ## run all benchmarks, as root (under an hour), then bench-page
 	@status=0; for b in bench-vrrp bench-reboot bench-ipvs bench-nftables bench-check bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
 	  $(MAKE) bench-page && exit $$status
 
