@@ -85,11 +85,8 @@ func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d 
 		p.withAdverts = append(p.withAdverts, to)
 		p.hasAdverts.Store(true)
 	}
-	// While a backup follows an active router, a repeated advert only moves its deadline. The machine loop reads such
-	// adverts when the deadline comes, so there is no need to wake it.
-	if !to.router.following.Load() || advert != to.last {
-		to.last, p.urgent = advert, true
-	}
+	p.urgency = max(p.urgency, urgencyOf(advert, now, to.last, to.router.following.Load()))
+	to.last = receivedAdvert{advert, now}
 	to.recordAdvert(logs, now, d.Source, parsed, checksum)
 	return packet.Accepted
 }

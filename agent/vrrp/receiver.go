@@ -28,6 +28,7 @@ type receiver struct {
 	stopped   bool
 	lastHeard time.Duration // when it last read anything
 	busy      bool          // the last two reads followed one another closely
+	wakeups   wakeups
 	polls     []unix.PollFd
 }
 
@@ -59,18 +60,19 @@ func (r *receiver) serve() error {
 // readPorts reads from all readable ports, and wakes the machine loop once for all of them.
 func (r *receiver) readPorts(readable func(*port) bool) {
 	now := realtime.Now()
-	received, urgent := false, false
+	received := false
 	for _, p := range r.ports {
 		if readable(p) {
-			h, n := p.readForReceiver(r.logQueue, now)
-			received, urgent = received || h, urgent || n
+			read, u := p.readForReceiver(r.logQueue, now)
+			received = received || read
+			r.wakeups.request(u)
 		}
 	}
 	if received {
 		r.busy = now-r.lastHeard < busyGap
 		r.lastHeard = now
 	}
-	if urgent {
+	if r.wakeups.take(now) {
 		r.loop.Wake()
 	}
 }
@@ -85,7 +87,7 @@ const (
 	busyGap = 4 * maxBatchPause
 )
 
-// wait blocks until there is a datagram or a command.
+// wait blocks until there is a datagram or a command, or the machine loop has to be woken.
 func (r *receiver) wait() (readable func(*port) bool, err error) {
 	r.polls = append(r.polls[:0], unix.PollFd{Fd: int32(r.FD()), Events: unix.POLLIN})
 	if pause := r.lastHeard + r.loop.batchPause() - realtime.Now(); r.busy && pause > 0 {
@@ -97,7 +99,7 @@ func (r *receiver) wait() (readable func(*port) bool, err error) {
 	for _, p := range r.ports {
 		r.polls = append(r.polls, unix.PollFd{Fd: int32(p.conn.FD()), Events: unix.POLLIN})
 	}
-	if err := ppoll(r.polls, forever); err != nil {
+	if err := ppoll(r.polls, r.wakeups.timeout(realtime.Now())); err != nil {
 		return nil, err
 	}
 	if r.polls[0].Revents != 0 {
@@ -150,7 +152,7 @@ type port struct {
 	addressBuffer []netip.Addr // for the addresses of the current advert
 	limit         rateLimit
 	withAdverts   []*listener // listeners with adverts for the machine loop
-	urgent        bool        // one of those adverts changes something
+	urgency       urgency     // the highest among those adverts
 	datagrams     uint64      // number of datagrams read
 
 	// These belong to the machine loop. Silence is certain once datagrams reaches readTarget, which is 0 while nobody
@@ -173,7 +175,7 @@ type listener struct {
 // listenerState outlives a change of the listener. The port's lock protects it.
 type listenerState struct {
 	latest latestAdverts
-	last   election.Advert // the last one that the machine loop was woken for
+	last   receivedAdvert // from any sender
 	limit  rateLimit
 }
 
@@ -192,15 +194,18 @@ const (
 	maxQueuedDatagrams = 2 * socket.ReceiveBuffer / 512
 )
 
-// readForReceiver reads up to maxReadAtOnce datagrams. received: there were any. urgent: the machine loop has to be
-// woken.
-func (p *port) readForReceiver(logs logQueue, now time.Duration) (received, urgent bool) {
+// readForReceiver reads up to maxReadAtOnce datagrams. It reports whether there were any, and when to wake the
+// machine loop.
+func (p *port) readForReceiver(logs logQueue, now time.Duration) (received bool, u urgency) {
 	p.mu.Lock()
 	before := p.datagrams
 	p.readDatagrams(logs, now)
-	received, urgent = p.datagrams != before, p.urgent
+	received, u = p.datagrams != before, p.urgency
 	p.mu.Unlock()
-	return received, p.loopWaits.Swap(false) || urgent
+	if p.loopWaits.Swap(false) {
+		u = immediately
+	}
+	return received, u
 }
 
 // readDatagrams reads up to maxReadAtOnce datagrams and reports whether the socket is empty. The caller holds the lock.
@@ -258,7 +263,7 @@ func (p *port) collectAdverts(logs logQueue, now time.Duration, adverts []router
 		}
 		to.latest.n = 0
 	}
-	p.withAdverts, p.urgent = p.withAdverts[:0], false
+	p.withAdverts, p.urgency = p.withAdverts[:0], atDeadline
 	p.hasAdverts.Store(false)
 	return adverts, again
 }
