@@ -55,6 +55,12 @@ func (k *Keepalived) start(ctx context.Context, h *Host, config string, args []s
 	}
 	go func() {
 		k.err = k.cmd.Wait()
+		if errors.Is(k.err, exec.ErrWaitDelay) {
+			// keepalived exited cleanly but left a stuck child behind. Kill it, as systemd would.
+			if k.err = k.cmd.Cancel(); errors.Is(k.err, syscall.ESRCH) {
+				k.err = nil
+			}
+		}
 		_ = os.RemoveAll(k.dir) // these files are of no more use
 		close(k.ended)
 	}()
