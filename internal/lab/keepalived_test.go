@@ -3,6 +3,9 @@ package lab_test
 import (
 	"fmt"
 	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -96,4 +99,25 @@ func TestKeepalivedKilledLeavesTheAddressAndItsPeerTakesOver(t *testing.T) {
 	if !holds(t, d1, "192.0.2.100/24") {
 		t.Error("a keepalived that was killed took its address away")
 	}
+}
+
+func TestStopKillsAChildThatKeepalivedLeavesBehind(t *testing.T) {
+	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
+	dir := t.TempDir()
+	const leavesChild = "#!/bin/sh\ntrap 'exit 0' TERM\nsleep 600 &\necho started\nwait\n"
+	if err := os.WriteFile(filepath.Join(dir, "keepalived"), []byte(leavesChild), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	k := startKeepalived(t, h, 150)
+	if err := k.WaitForLog(shortContext(t), "started"); err != nil {
+		t.Fatal(err)
+	}
+	if err := k.Stop(); err != nil {
+		t.Fatal(err)
+	}
+	waitUntil(t, "the host has no processes", func() bool {
+		pids, err := exec.CommandContext(t.Context(), "ip", "netns", "pids", h.Namespace()).Output()
+		return err == nil && len(pids) == 0
+	})
 }
