@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"reflect"
 	"time"
@@ -40,6 +41,40 @@ func registerPlanNotes(h huma.API, a *api) {
 		_, err := a.addPlanNote(ctx, t.Kind, t.Key, spec.PlanNote{PlanIntent: t.Intent(), Unbound: true})
 		return nil, err
 	})
+	registerPlanNoteList(h, a)
+}
+
+// registerPlanNoteList adds the routes by which operators inspect and delete notes.
+func registerPlanNoteList(h huma.API, a *api) {
+	type output struct{ Body spec.PlanNoteList }
+	huma.Register(h, huma.Operation{
+		OperationID: "list-plan-notes", Method: http.MethodGet, Path: planNotesPath, Tags: []string{"director"},
+		Summary: "Count the plan notes by caller and object",
+	}, func(_ context.Context, filter *spec.PlanNoteFilter) (*output, error) {
+		return &output{a.store.Desired().PlanNotes.List(*filter)}, nil
+	})
+	huma.Register(h, huma.Operation{
+		OperationID: "clear-plan-notes", Method: http.MethodDelete, Path: planNotesPath, Tags: []string{"director"},
+		Summary:                      "Delete plan notes, and list them. Saved plans that depend on them must be created again",
+		RejectUnknownQueryParameters: true, // a misspelled filter would select all notes
+	}, func(ctx context.Context, filter *spec.PlanNoteFilter) (*output, error) {
+		var out output
+		if _, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+			out.Body = d.PlanNotes.List(*filter)
+			return d.PlanNotes.Clear(*filter), nil
+		}); err != nil {
+			return nil, a.errorBeforeStore(err, "delete plan notes")
+		}
+		a.snapshots.applied.Add(1)
+		a.writeAudit(ctx, "deleted plan notes", slog.String("audit", "clear plan notes"), slog.String("name", filter.Name),
+			slog.String("from", filter.Caller))
+		return &out, nil
+	})
+}
+
+// importsOwnServer reports whether a note records the import of an object that a limited token may write.
+func (c caller) importsOwnServer(d spec.Desired, kind spec.Kind, key string, n spec.PlanNote) bool {
+	return n.Manages != "" && c.limit != nil && isServerKind(kind) && c.limit.Permits(d, []spec.Change{{Kind: kind, Key: key}}) == nil
 }
 
 // registerPost adds a POST route whose body spec.Decode reads, as it does for a PUT.
@@ -65,7 +100,8 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 	if errs := n.Validate(); errs != nil {
 		return spec.Desired{}, invalidFields(http.StatusUnprocessableEntity, errs)
 	}
-	n.At, n.ReadOnly = time.Now(), !callerOf(ctx).writesAll()
+	who := callerOf(ctx)
+	n.At, n.Caller, n.ReadOnly = time.Now(), who.name, !who.writesAll() && !who.importsOwnServer(a.store.Desired(), kind, key, n)
 	destroyed := ownership.Resource{ID: n.Owner, Workspace: n.Workspace}
 	d, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
 		if !hasObject(d, kind, key) {
@@ -82,9 +118,10 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 		n.Owner = cmp.Or(is.Owner, n.Owner)
 		changes, ok := d.AddPlanNote(kind, key, n)
 		if !ok {
-			return nil, newProblem(http.StatusInsufficientStorage, fmt.Sprintf("this director holds %d plan notes of this "+
-				"scope from the last 7 days, which is the limit: move the resource with a moved block, which needs no note, "+
-				"or plan with a token of the other scope", spec.MaxPlanNotes), nil)
+			a.log.Warn("a credential has used up its quota of plan notes", "caller", who.name, "limit", spec.MaxPlanNotes)
+			return nil, newProblem(http.StatusInsufficientStorage, fmt.Sprintf("this director holds %d plan notes of %q from "+
+				"the last 7 days, which is the limit for one credential: plan with another credential, or delete the notes "+
+				"with lvs-agent plan-notes clear", spec.MaxPlanNotes, who.name), nil)
 		}
 		return changes, nil
 	})

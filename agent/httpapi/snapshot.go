@@ -135,6 +135,7 @@ type snapshot struct {
 type stateVersion struct{ revision, events, applied uint64 }
 
 func (s snapshot) answer(ctx context.Context, tags entityTags) *snapshotOutput {
+	s.body.Unmanaged = spec.UnmanagedFor(callerOf(ctx).name, s.body.Unmanaged)
 	out := &snapshotOutput{Status: http.StatusOK, ETag: s.etag, EventRevision: strconv.FormatUint(s.events, 10),
 		Body: &s.body}
 	if limit := callerOf(ctx).limit; limit != nil {

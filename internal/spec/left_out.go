@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"crypto/rand"
 	"maps"
 	"path"
 	"slices"
@@ -53,12 +54,7 @@ const (
 // is only kept if all is true; otherwise to leave it out is to remove it. Keep returns what becomes of each secret, by
 // pointer. With all it also returns errors for versions whose secret the director does not have.
 func (l LeftOut) Keep(before any, all bool) (fates map[string]SecretFate, missing FieldErrors) {
-	had := map[string]secretField{}
-	if c, ok := before.(confidential); ok {
-		for _, s := range c.secrets() {
-			had[s.at] = s
-		}
-	}
+	had := secretsByPointer(before)
 	fates = make(map[string]SecretFate, len(l))
 	for _, s := range l {
 		was, there := had[s.at]
@@ -76,6 +72,31 @@ func (l LeftOut) Keep(before any, all bool) (fates map[string]SecretFate, missin
 		}
 	}
 	return fates, missing
+}
+
+// ReplaceSecrets discards the secrets in v, so that no later result depends on whether they match the stored ones. Each
+// becomes the secret at the same place in stored, or else random text.
+func ReplaceSecrets[Spec any](v, stored *Spec) {
+	had := secretsByPointer(stored)
+	for at, s := range secretsByPointer(v) {
+		switch was, exists := had[at]; {
+		case *s.value == "":
+		case exists && *was.value != "":
+			*s.value = *was.value
+		default:
+			*s.value = Secret(rand.Text())
+		}
+	}
+}
+
+func secretsByPointer(v any) map[string]secretField {
+	all := map[string]secretField{}
+	if c, ok := v.(confidential); ok {
+		for _, s := range c.secrets() {
+			all[s.at] = s
+		}
+	}
+	return all
 }
 
 // Removals warns about the secrets that a request removes by omitting them.

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"regexp"
 	"slices"
@@ -20,7 +21,7 @@ type PlanIntent struct {
 	Owner    string `json:"owner,omitempty" doc:"ID of that resource"`
 
 	Keeps   bool        `json:"keeps,omitzero" doc:"another resource of the plan manages the object afterward"`
-	Creates Fingerprint `json:"creates,omitempty" doc:"hashes of that resource's attributes, if the plan creates it"`
+	Creates Fingerprint `json:"creates,omitempty" doc:"hashes of that resource's attributes, if the plan creates it; with edit, the hash of the virtual server after the update"`
 	To      string      `json:"to,omitempty" doc:"ID of that resource, if it is in the state already"`
 	Ungroup bool        `json:"ungroup,omitzero" doc:"the object is a group, and that resource is a single real server"`
 
@@ -45,7 +46,10 @@ type PlanNoteResponse struct {
 type PlanNote struct {
 	PlanIntent
 	At time.Time `json:"at"`
-	// ReadOnly marks a note that was sent with the read scope.
+	// Caller names the credential that sent the note, and is empty for the notes of older agents. It is stored in the
+	// note's ID, from which PlanNotes.Of restores it.
+	Caller string `json:"-"`
+	// ReadOnly marks a note whose caller lacks the rights to carry it out.
 	ReadOnly bool `json:"read_only,omitzero"`
 	// Unbound marks a note from a PlannedTransfer, which does not describe the resource that its plan creates.
 	Unbound bool `json:"unbound,omitzero"`
@@ -54,7 +58,7 @@ type PlanNote struct {
 const (
 	// PlanNoteLasts is the minimum lifetime of a note while its object exists.
 	PlanNoteLasts = 7 * 24 * time.Hour
-	// MaxPlanNotes limits the notes of each scope, so that readers cannot use up the room of writers.
+	// MaxPlanNotes limits the notes of each credential.
 	MaxPlanNotes = 20_000
 	// AnyPlan replaces a plan ID that Terraform does not pass on to the apply.
 	AnyPlan = "*"
@@ -102,9 +106,17 @@ func (n PlanNote) Current(is Ownership) bool { return is.Owner == "" || is.Owner
 
 // Put returns the change that stores the note for an OwnershipKey. A repeated note replaces itself and no other.
 func (n PlanNote) Put(object string) Change {
-	id := n
-	id.At = time.Time{}
-	return Change{Kind: KindPlanNote, Key: planNoteKey(object, strings.Trim(ETag(id), `"`)), Value: n}
+	return Change{Kind: KindPlanNote, Key: planNoteKey(object, n.id()), Value: n}
+}
+
+// id returns a hash of the note's content, followed by its caller.
+func (n PlanNote) id() string {
+	n.At = time.Time{}
+	hash := strings.Trim(ETag(n), `"`)
+	if n.Caller == "" {
+		return hash
+	}
+	return hash + " " + n.Caller
 }
 
 // PlanNotes holds all notes, by the OwnershipKey of their object and then by their own ID.
@@ -117,9 +129,20 @@ func splitPlanNoteKey(key string) (object, id string) {
 	return object, id
 }
 
+// about yields the notes for an OwnershipKey by ID, with their callers.
+func (p PlanNotes) about(object string) iter.Seq2[string, PlanNote] {
+	return func(yield func(string, PlanNote) bool) {
+		for id, n := range p[object] {
+			if _, n.Caller, _ = strings.Cut(id, " "); !yield(id, n) {
+				return
+			}
+		}
+	}
+}
+
 // Of returns the notes about an object that match, oldest first.
 func (p PlanNotes) Of(kind Kind, key string, match func(PlanNote) bool) (notes []PlanNote) {
-	for _, n := range p[OwnershipKey(kind, key)] {
+	for _, n := range p.about(OwnershipKey(kind, key)) {
 		if match(n) {
 			notes = append(notes, n)
 		}
@@ -130,21 +153,26 @@ func (p PlanNotes) Of(kind Kind, key string, match func(PlanNote) bool) (notes [
 	return notes
 }
 
-// AddPlanNote returns the changes that store a note, or false if its scope is full. Only expired notes are ever
-// removed: when their object has changed owners, or to make room.
+// AddPlanNote returns the changes that store a note, or false if its caller has used up its quota. Only expired notes
+// are ever removed: those whose object has changed owners, the caller's simple edits, and its other notes to make room.
 func (d Desired) AddPlanNote(kind Kind, key string, n PlanNote) (changes []Change, ok bool) {
+	if _, repeated := d.PlanNotes[OwnershipKey(kind, key)][n.id()]; repeated {
+		return []Change{n.Put(OwnershipKey(kind, key))}, true
+	}
 	var expired []Change
 	live := 0
-	for object, notes := range d.PlanNotes {
-		for id, other := range notes {
-			switch {
+	for object := range d.PlanNotes {
+		for id, other := range d.PlanNotes.about(object) {
+			switch own := other.Caller == n.Caller; {
 			case other.ReadOnly != n.ReadOnly:
 			case !other.Expired(n.At):
-				live++
-			case other.Current(d.OwnershipOf(parseOwnershipKey(object))):
-				expired = append(expired, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
-			default:
+				if own {
+					live++
+				}
+			case !other.Current(d.OwnershipOf(parseOwnershipKey(object))), own && other.Edit != nil && !other.Edit.Compound:
 				changes = append(changes, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
+			case own:
+				expired = append(expired, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
 			}
 		}
 	}
@@ -165,7 +193,7 @@ func (d Desired) forgetPlanNotes(kind Kind, key string) []Change {
 // DeletePlanNotes returns the changes that delete the matching notes about an object.
 func (d Desired) DeletePlanNotes(kind Kind, key string, match func(PlanNote) bool) (changes []Change) {
 	object := OwnershipKey(kind, key)
-	for id, n := range d.PlanNotes[object] {
+	for id, n := range d.PlanNotes.about(object) {
 		if match(n) {
 			changes = append(changes, Change{Kind: KindPlanNote, Key: planNoteKey(object, id)})
 		}
@@ -176,7 +204,7 @@ func (d Desired) DeletePlanNotes(kind Kind, key string, match func(PlanNote) boo
 // renamePlanNotes returns the changes that move the notes about an object to its new key.
 func (d Desired) renamePlanNotes(kind Kind, before, after string) []Change {
 	changes := d.forgetPlanNotes(kind, before)
-	for _, n := range d.PlanNotes[OwnershipKey(kind, before)] {
+	for _, n := range d.PlanNotes.about(OwnershipKey(kind, before)) {
 		changes = append(changes, n.Put(OwnershipKey(kind, after)))
 	}
 	return changes

@@ -39,6 +39,14 @@ func (v RealServer) PrimaryWeight() int {
 	return v.Weight
 }
 
+// SameReach reports whether two forms of a server have the same health check and forwarding, apart from secrets.
+func (v RealServer) SameReach(other RealServer) bool {
+	reach := func(v RealServer) RealServer {
+		return RealServer{HealthCheck: v.HealthCheck, ForwardingMethod: v.ForwardingMethod, Tunnel: v.Tunnel}
+	}
+	return reach(v) == reach(other) || ETag(reach(v)) == ETag(reach(other))
+}
+
 func (e *PlannedEdit) validate() (errs FieldErrors) {
 	if e == nil {
 		return nil

@@ -9,7 +9,8 @@ import (
 // UnmanagedObject is an object that an API client created, and that no Terraform resource manages.
 type UnmanagedObject struct {
 	Subject
-	Creator string `json:"creator" doc:"name of the token, certificate or user that created it"`
+	Creator   string   `json:"creator" doc:"name of the token, certificate or user that created it"`
+	ClaimedBy []string `json:"claimed_by,omitempty" doc:"credentials that have imported the object but cannot write it; only their own snapshots omit it"`
 }
 
 // importLasts is how long an import counts before a refresh confirms it. The plan with the import may have been discarded.
@@ -31,15 +32,31 @@ func (d Desired) Unmanaged(now time.Time) (all []UnmanagedObject) {
 				continue
 			}
 			kind, key := parseOwnershipKey(strings.TrimSuffix(scope+"/"+rest, "/"))
-			if d.PlanNotes.Of(kind, key, func(n PlanNote) bool {
+			claims := d.PlanNotes.Of(kind, key, func(n PlanNote) bool {
 				return n.Manages == ManagedInState || n.Manages == ManagedByImport && now.Sub(n.At) < importLasts || n.Unbound && n.To != ""
-			}) == nil {
-				all = append(all, UnmanagedObject{kind.Named(key), is.Creator})
+			})
+			if !slices.ContainsFunc(claims, func(n PlanNote) bool { return !n.ReadOnly }) {
+				all = append(all, UnmanagedObject{kind.Named(key), is.Creator, callersOf(claims)})
 			}
 		}
 	}
 	slices.SortFunc(all, func(a, b UnmanagedObject) int { return strings.Compare(a.String(), b.String()) })
 	return all
+}
+
+func callersOf(notes []PlanNote) (callers []string) {
+	for _, n := range notes {
+		if n.Caller != "" {
+			callers = append(callers, n.Caller)
+		}
+	}
+	slices.Sort(callers)
+	return slices.Compact(callers)
+}
+
+// UnmanagedFor returns the objects that a caller has not claimed.
+func UnmanagedFor(caller string, all []UnmanagedObject) []UnmanagedObject {
+	return slices.DeleteFunc(slices.Clone(all), func(o UnmanagedObject) bool { return slices.Contains(o.ClaimedBy, caller) })
 }
 
 // Management says how a resource manages an object that it has never written to.

@@ -108,11 +108,26 @@ func (r Resource) closest(notes []spec.PlanNote) (selected []spec.PlanNote, move
 	return notes, true
 }
 
-// NotesOfApply selects the notes that may belong to the plan which the resource is applying.
-func (r Resource) NotesOfApply(notes []spec.PlanNote) []spec.PlanNote {
+// NotesOfApply selects the notes that may belong to the plan which the resource is applying. Those from other workspaces
+// are returned separately: they can only belong to a saved plan that was moved.
+func (r Resource) NotesOfApply(notes []spec.PlanNote) (near, elsewhere []spec.PlanNote) {
 	if r.Plan != "" && r.Plan != spec.AnyPlan {
-		return slices.DeleteFunc(notes, func(n spec.PlanNote) bool { return n.Plan != r.Plan })
+		return slices.DeleteFunc(notes, func(n spec.PlanNote) bool { return n.Plan != r.Plan }), nil
 	}
-	notes, _ = r.closest(notes)
-	return notes
+	var sameRun []spec.PlanNote
+	for _, n := range notes {
+		switch {
+		case n.Plan == r.Replan:
+		case r.Run != "" && n.Run == r.Run:
+			sameRun = append(sameRun, n)
+		case n.Workspace == r.Workspace:
+			near = append(near, n)
+		case !r.unbound():
+			elsewhere = append(elsewhere, n)
+		}
+	}
+	if sameRun != nil {
+		return sameRun, nil
+	}
+	return near, elsewhere
 }

@@ -16,34 +16,22 @@ import (
 // stored state, so no progress is recorded. The zero value is a write with no other half.
 type Plan struct {
 	spec.PlannedEdit
-	removed map[netip.AddrPort]bool
-	service string
-	at      time.Time // of its last note
+	// Presumed is set if the plan was made in another workspace, so the write may have nothing to do with it.
+	Presumed bool
+	// Disputed is set if another plan accounts for the write too, and leads to a different result.
+	Disputed bool
+
+	id, caller string
+	removed    map[netip.AddrPort]bool
+	service    string
+	// result is the EditTag of the virtual server after the update, or "" if the plan did not know it.
+	result string
+	at     time.Time // of its last note
+	// candidates are all plans that the write may belong to.
+	candidates []*Plan
 }
 
 func isEdit(n spec.PlanNote) bool { return n.Edit != nil }
-
-// PlanOf returns the plan that a write belongs to. Terraform rarely says which plan it applies, so this is the newest
-// one, among those closest to the client, that accounts for the write.
-func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan {
-	plans := map[string]*Plan{}
-	for _, n := range by.NotesOfApply(before.PlanNotes.Of(spec.KindVirtualServer, name, isEdit)) {
-		if plans[n.Plan] == nil {
-			plans[n.Plan] = &Plan{service: name, removed: map[netip.AddrPort]bool{}, PlannedEdit: spec.PlannedEdit{Weights: map[netip.AddrPort]int{}}}
-		}
-		plans[n.Plan].add(n)
-	}
-	var newest Plan
-	for _, p := range plans {
-		if p.at.After(newest.at) && (by.Undo || p.accountsFor(before, after)) {
-			newest = *p
-		}
-	}
-	if !newest.Compound {
-		return Plan{service: name, at: newest.at}
-	}
-	return newest
-}
 
 // add merges a note into the plan. A removed server gets weight 0, unless another resource of the plan writes it.
 func (p *Plan) add(n spec.PlanNote) {
@@ -55,7 +43,7 @@ func (p *Plan) add(n spec.PlanNote) {
 			p.Weights[address] = 0
 		}
 	}
-	p.at, p.Updates = n.At, cmp.Or(e.Updates, p.Updates)
+	p.at, p.Updates, p.result = n.At, cmp.Or(e.Updates, p.Updates), cmp.Or(string(n.Creates), p.result)
 	p.Compound, p.AddsUnknown = p.Compound || e.Compound, p.AddsUnknown || e.AddsUnknown
 	p.Moves, p.Destroys, p.Rechecks = p.Moves || e.Moves, p.Destroys || e.Destroys, p.Rechecks || e.Rechecks
 	p.RemovesVIP, p.AddsVIP = p.RemovesVIP || e.RemovesVIP, p.AddsVIP || e.AddsVIP
@@ -63,7 +51,7 @@ func (p *Plan) add(n spec.PlanNote) {
 
 func (p *Plan) accountsFor(before, after spec.Desired) bool {
 	was, is := before.VirtualServers[p.service], after.VirtualServers[p.service]
-	if was.EditTag() != is.EditTag() && !p.UpdatePending(before) {
+	if tag := is.EditTag(); was.EditTag() != tag && (!p.UpdatePending(before) || p.result != "" && p.result != tag) {
 		return false
 	}
 	if before.SourceOf(was.Address) != nil && after.SourceOf(was.Address) == nil && !p.RemovesVIP {
@@ -75,7 +63,8 @@ func (p *Plan) accountsFor(before, after spec.Desired) bool {
 			planned, listed := p.Weights[address]
 			weight := current[address].PrimaryWeight()
 			expected := listed && planned == weight || weight == 0 && p.removed[address] || p.AddsUnknown && (weight > 0 || !listed)
-			if weight != old[address].PrimaryWeight() && !expected {
+			changed := weight != old[address].PrimaryWeight() || weight > 0 && !old[address].SameReach(current[address])
+			if changed && !expected {
 				return false
 			}
 		}
@@ -109,9 +98,13 @@ func (p *Plan) Awaits(d spec.Desired) bool {
 // Outcome returns the virtual server's part of the state once the plan has lowered the weights that it is going to. A
 // server that the present write puts is final, whatever the plan knew.
 func (p *Plan) Outcome(d spec.Desired, written func(netip.AddrPort) bool) spec.Desired {
-	servers := maps.Clone(d.RealServers[p.service])
+	service, servers, replaces := d.VirtualServers[p.service], maps.Clone(d.RealServers[p.service]), p.WritesServers()
 	for address, weight := range p.Weights {
 		if server := servers[address]; weight < server.PrimaryWeight() && !written(address) {
+			// Taking out a fenced server, or all servers, exempts a write from its trial.
+			if weight == 0 && (service.Fences(server) || !replaces) && !p.certainlyTakesOut(address) {
+				continue
+			}
 			server.Weight = weight
 			servers[address] = server
 		}
@@ -122,13 +115,18 @@ func (p *Plan) Outcome(d spec.Desired, written func(netip.AddrPort) bool) spec.D
 }
 
 // Obsolete returns the changes that delete edit notes which no apply can need anymore. Applying a plan makes the
-// earlier plans of its workspace stale.
+// earlier plans of its caller and workspace stale. Its own notes stay, since they identify its remaining writes.
 func (p *Plan) Obsolete(d spec.Desired, by ownership.Resource, now time.Time) []spec.Change {
 	if p.Compound {
 		return nil
 	}
+	possible := map[string]bool{}
+	for _, c := range p.candidates {
+		possible[c.id] = true
+	}
 	return d.DeletePlanNotes(spec.KindVirtualServer, p.service, func(n spec.PlanNote) bool {
-		return isEdit(n) && (n.Expired(now) || n.Workspace == by.Workspace && !n.At.After(p.at))
+		stale := n.Expired(now) || n.Workspace == by.Workspace && n.Caller == p.caller && !n.At.After(p.at)
+		return isEdit(n) && stale && !possible[n.Plan]
 	})
 }
 

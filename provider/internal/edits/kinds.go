@@ -28,6 +28,9 @@ func VirtualServer(d *Director, c Change[spec.VirtualServer]) {
 	s.shrinks = s.shrinks || s.planned.Quorum != was.Quorum
 	if s.planned.EditTag() != was.EditTag() {
 		s.edit.Updates = was.EditTag()
+		if !c.Unknown {
+			s.result = spec.Fingerprint(s.planned.EditTag())
+		}
 	}
 	for key, server := range s.present.RealServers {
 		address, err := netip.ParseAddrPort(key)

@@ -4,6 +4,7 @@ package edits
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"sync"
 
@@ -40,6 +41,11 @@ type Change[Spec any] struct {
 	Unknown bool
 }
 
+// OptionalNoteError is the failure to announce a simple edit. The plan can be applied without that note.
+type OptionalNoteError struct{ error }
+
+func (e OptionalNoteError) Unwrap() error { return e.error }
+
 // Recorder records the change of one kind of object.
 type Recorder[Spec any] func(*Director, Change[Spec])
 
@@ -53,18 +59,21 @@ func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Clu
 	edits.mu.Lock()
 	defer edits.mu.Unlock()
 	record(edits, change)
+	var optional error
 	for name, s := range edits.touched {
 		delete(edits.touched, name)
 		err := s.announce(edits.addedVIPs, func(edit spec.PlannedEdit) error {
 			_, err := d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: spec.KindVirtualServer, Key: name, PlanIntent: spec.PlanIntent{
-				Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, Edit: &edit}})
+				Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, Edit: &edit, Creates: s.result}})
 			return err
 		})
-		if err != nil {
+		if _, ok := errors.AsType[OptionalNoteError](err); ok {
+			optional = err
+		} else if err != nil {
 			return err
 		}
 	}
-	return nil
+	return optional
 }
 
 func (p *Plan) of(d *cluster.Director, s *spec.Snapshot) *Director {

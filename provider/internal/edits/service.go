@@ -13,6 +13,8 @@ type service struct {
 	present spec.VirtualServerSnapshot
 	// planned is the virtual server after the plan. Its address is zero while unknown.
 	planned spec.VirtualServer
+	// result is the EditTag of planned, if the plan updates the virtual server and knows all of its values.
+	result spec.Fingerprint
 	// edit has the flags so far, and the servers that have not been announced yet.
 	edit      spec.PlannedEdit
 	resources int
@@ -24,6 +26,8 @@ type service struct {
 	reweighs, shrinks bool
 	// misfits: a present server does not fit the planned virtual server.
 	misfits bool
+	// reroutes: the plan changes the health check or the forwarding of a server.
+	reroutes bool
 
 	// sent is the hash of the last flags that were announced.
 	sent string
@@ -48,16 +52,14 @@ func (s *service) remove(address netip.AddrPort) {
 
 func (s *service) put(address netip.AddrPort, server spec.RealServer) {
 	s.edit.Weights[address] = server.PrimaryWeight()
+	s.reroutes = s.reroutes || s.changesReach(address, server)
 	s.reweighs = s.reweighs || server.PrimaryWeight() != s.presentWeight(address)
 	s.lower(address, server.PrimaryWeight())
 }
 
 // recheck counts a server as lost if its own check or forwarding changes, since the change may be a mistake.
 func (s *service) recheck(address netip.AddrPort, server spec.RealServer) {
-	reach := func(v spec.RealServer) string {
-		return spec.ETag(spec.RealServer{HealthCheck: v.HealthCheck, ForwardingMethod: v.ForwardingMethod, Tunnel: v.Tunnel})
-	}
-	if present, exists := s.present.RealServers[address.String()]; exists && reach(present.Spec) != reach(server) {
+	if s.changesReach(address, server) {
 		s.edit.Rechecks = true
 		s.lower(address, 0)
 	}
@@ -74,28 +76,46 @@ func (s *service) presentWeight(address netip.AddrPort) int {
 	return s.present.RealServers[address.String()].Spec.PrimaryWeight()
 }
 
+func (s *service) changesReach(address netip.AddrPort, server spec.RealServer) bool {
+	present, exists := s.present.RealServers[address.String()]
+	return exists && !present.Spec.SameReach(server)
+}
+
+func (s *service) belowQuorum() bool {
+	was, is := s.present.Spec.Quorum, s.planned.Quorum
+	return s.shrinks && s.worst < max(was.Weight+was.Hysteresis, is.Weight+is.Hysteresis)
+}
+
+// mayBeRejected reports whether the plan has a write that would stop the service if it is a mistake.
+func (s *service) mayBeRejected() bool {
+	return s.edit.Updates != "" || s.edit.RemovesVIP || s.reroutes || s.belowQuorum() && (s.reweighs || s.edit.AddsUnknown)
+}
+
 // compound reports whether some order of the writes passes through a state that cannot serve.
 func (s *service) compound() bool {
 	e, was, is := s.edit, s.present.Spec.Quorum, s.planned.Quorum
-	belowQuorum := s.shrinks && s.worst < max(was.Weight+was.Hysteresis, is.Weight+is.Hysteresis)
-	servers := s.resources > 1 && (s.misfits || belowQuorum && (s.reweighs || e.Rechecks || e.AddsUnknown || was != is))
+	servers := s.resources > 1 && (s.misfits || s.belowQuorum() && (s.reweighs || e.Rechecks || e.AddsUnknown || was != is))
 	return servers || e.AddsVIP || e.RemovesVIP && (e.Moves || e.Destroys) || !s.present.Status.StagedUntil.IsZero()
 }
 
-// announce sends what is new about a compound edit. A simple edit is announced only if the director has a compound one
-// from another plan, which this plan's apply must not be mistaken for.
+// announce sends what is new about a compound edit. A simple edit is announced if its apply could be mistaken for
+// half of another plan: one that the director already has, or a later one that would excuse a mistake.
 func (s *service) announce(addedVIPs map[netip.Addr]bool, send func(spec.PlannedEdit) error) error {
 	e := &s.edit
 	if vip := s.planned.Address; e.Moves || e.RemovesVIP {
 		e.AddsVIP = addedVIPs[vip] || addedVIPs[netip.Addr{}] || !vip.IsValid() && len(addedVIPs) > 0
 	}
 	e.Compound = e.Compound || s.compound()
-	if !e.Compound && !s.present.EditPlanned {
+	if !e.Compound && !s.present.EditPlanned && s.sent == "" && !s.mayBeRejected() {
 		return nil
 	}
 	for _, part := range s.parts() {
-		if err := send(part); err != nil && e.Compound { // without its note, a simple edit is at worst staged
+		switch err := send(part); {
+		case err == nil:
+		case e.Compound:
 			return err
+		default:
+			return OptionalNoteError{err}
 		}
 	}
 	return nil

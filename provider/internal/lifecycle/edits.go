@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"errors"
 	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -28,9 +29,17 @@ func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *re
 		switch err := r.kind.Edits.Record(ctx, &r.edits, r.cluster, d, change); {
 		case err == nil, client.IsStatus(err, http.StatusNotFound), !r.cluster.Verify:
 		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning:
+		case errors.As(err, new(edits.OptionalNoteError)):
+			warnOfMissingNote(resp, err)
 		default:
 			r.addErrors(&resp.Diagnostics, resp.Plan.Schema.Type(), m, "Plan", map[string]error{d.Name: err})
 			return
 		}
 	}
+}
+
+// warnOfMissingNote reports a note that only serves to distinguish this plan from others.
+func warnOfMissingNote(resp *resource.ModifyPlanResponse, err error) {
+	resp.Diagnostics.AddWarning("Plan Note Was Not Stored", err.Error()+
+		"\n\nThe plan can be applied, but the director may mistake it for another plan that changes the same object.")
 }

@@ -1,0 +1,111 @@
+package staging
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// PlanOf returns the plan that a write belongs to. Terraform rarely reports which plan it applies, so several may account
+// for the write. The result then exempts the write from verification only where all of them do.
+func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan {
+	matching := func(notes []spec.PlanNote) []*Plan {
+		return slices.DeleteFunc(plansIn(notes, name), func(p *Plan) bool { return !by.Undo && !p.accountsFor(before, after) })
+	}
+	near, elsewhere := by.NotesOfApply(before.PlanNotes.Of(spec.KindVirtualServer, name, isEdit))
+	candidates := matching(near)
+	presumed := len(candidates) == 0
+	if presumed {
+		candidates = matching(elsewhere)
+	}
+	if len(candidates) == 0 {
+		return Plan{service: name}
+	}
+
+	_, staged := before.Stages[name]
+	chosen := mostCareful(candidates, staged || onlyTakesOut(before.RealServers[name], after.RealServers[name]))
+	p := *chosen
+	if !p.Compound {
+		p = Plan{service: name, caller: p.caller, at: p.at}
+	}
+	p.Presumed, p.candidates = presumed, candidates
+	for _, other := range candidates {
+		p.Disputed = p.Disputed || other.Compound != chosen.Compound || other.Destroys != chosen.Destroys
+		p.Destroys = p.Destroys && other.Destroys
+	}
+	return p
+}
+
+// plansIn merges notes into their plans, and returns the newest plan first.
+func plansIn(notes []spec.PlanNote, service string) (plans []*Plan) {
+	type key struct{ id, caller string }
+	known := map[key]*Plan{}
+	for _, n := range notes {
+		p := known[key{n.Plan, n.Caller}]
+		if p == nil {
+			p = &Plan{id: n.Plan, caller: n.Caller, service: service, removed: map[netip.AddrPort]bool{}}
+			p.Weights = map[netip.AddrPort]int{}
+			known[key{n.Plan, n.Caller}], plans = p, append(plans, p)
+		}
+		p.add(n)
+	}
+	slices.SortStableFunc(plans, func(a, b *Plan) int { return b.at.Compare(a.at) })
+	return plans
+}
+
+// mostCareful chooses among the newest plans of each caller: a caller who plans the same write again has revised the
+// earlier plan. A simple plan has the write verified immediately, which is the careful choice unless the write would
+// take effect without the rest of its edit. needsRest is set in that case.
+func mostCareful(newestFirst []*Plan, needsRest bool) *Plan {
+	best, seen := newestFirst[0], map[string]bool{}
+	care := func(p *Plan) int {
+		switch {
+		case p.Compound && (needsRest || p.Rechecks && p.Updates == ""): // each recheck gets a trial of its own
+			return 2
+		case !p.Compound:
+			return 1
+		}
+		return 0
+	}
+	for _, p := range newestFirst {
+		if !seen[p.caller] && care(p) > care(best) {
+			best = p
+		}
+		seen[p.caller] = true
+	}
+	return best
+}
+
+// onlyTakesOut reports whether a write takes all weight from a server, and adds weight to none.
+func onlyTakesOut(before, after map[netip.AddrPort]spec.RealServer) bool {
+	for address, server := range after {
+		if server.PrimaryWeight() > before[address].PrimaryWeight() {
+			return false
+		}
+	}
+	for address, server := range before {
+		if server.PrimaryWeight() > 0 && after[address].PrimaryWeight() == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// certainlyTakesOut reports whether the apply takes a server out, whichever plan it belongs to.
+func (p *Plan) certainlyTakesOut(address netip.AddrPort) bool {
+	return !p.Presumed && !slices.ContainsFunc(p.candidates, func(c *Plan) bool {
+		weight, listed := c.Weights[address]
+		return !listed || weight > 0
+	})
+}
+
+// Doubt returns a sentence to append to the rejection of a write whose plan is disputed, or "".
+func (p *Plan) Doubt() string {
+	if !p.Disputed {
+		return ""
+	}
+	return ". Several plans contain this change, and Terraform does not report which saved plan it applies, so the director " +
+		"assumed the strictest. If this plan is complete, run terraform apply without a saved plan"
+}
