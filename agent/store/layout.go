@@ -14,9 +14,10 @@ import (
 //	2  a checksum over all entries, in meta
 //	3  fields and kinds of objects that agents of layout 2 refuse
 //	4  plan notes replace the transfers and claims in ownerships; stages, missed changes, history, new fields
+//	5  new fields in plan notes and health checks
 //
 // A release that adds a field adds a layout, too: a package of an older agent refuses to be installed over a newer layout.
-const SchemaVersion = 4
+const SchemaVersion = 5
 
 // Buckets and keys of the file, beside a bucket for each kind of object.
 var (
@@ -36,6 +37,7 @@ func migrations() []migration {
 		addChecksum,
 		func(*writer) error { return nil },
 		extractPlanNotes,
+		func(*writer) error { return nil },
 	}
 }
 

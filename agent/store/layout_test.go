@@ -125,3 +125,19 @@ func TestOpen_TurnsTransfersAndClaimsIntoPlanNotes(t *testing.T) {
 		}
 	}
 }
+
+func TestOpen_MigratesLayout4Unchanged(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "state.db")
+	s := open(t, path)
+	want, err := s.Update(give(changes()...))
+	if err := errors.Join(err, s.change(func(w *writer) error { return w.putNumber(keySchema, 4) }), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, open(t, path).Desired(), compareAddresses); diff != "" {
+		t.Errorf("read (-want +got):\n%s", diff)
+	}
+	if got, err := LayoutOf(path); err != nil || got != SchemaVersion {
+		t.Errorf("layout %d, %v, want %d", got, err, SchemaVersion)
+	}
+}
