@@ -51,8 +51,8 @@ func TestFollow_ServiceIsInTheTableWhileTheInstanceIsActive(t *testing.T) {
 				d.writes(0, func() { d.role(true); time.Sleep(time.Minute) })
 				d.role(false)
 				d.wants(nothing...)
-				if len(d.ledger.disk) > 0 {
-					t.Errorf("the ledger has %v", d.ledger.disk)
+				if len(d.ledger.disk) != 1 {
+					t.Errorf("the ledger has %v, want the service reserved for the next takeover", d.ledger.disk)
 				}
 				// What is checked meanwhile counts at once.
 				d.checks.set(a, spec.Unhealthy)
@@ -232,6 +232,28 @@ func TestServiceOnStandbyHasItsModulesLoaded(t *testing.T) {
 		d.sync()
 		if diff := cmp.Diff([]string{"sed sip"}, d.table.Loaded()); diff != "" {
 			t.Errorf("loaded (-want +got):\n%s", diff)
+		}
+	})
+}
+
+func TestFollow_TakeoverNeedsNoDisk(t *testing.T) {
+	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
+		d.checks.set(a, spec.Healthy)
+		d.checks.set(b, spec.Healthy)
+		d.role(false)
+		d.Set(following(web(a, 1, b, 5)))
+		d.wants(nothing...)
+		d.ledger.fill(true)
+		for range 2 {
+			d.role(true)
+			d.wants(served...)
+			d.role(false)
+			d.wants(nothing...)
+		}
+		d.ledger.fill(false)
+		d.Set(spec.Desired{})
+		if d.wants(nothing...); len(d.ledger.disk) > 0 {
+			t.Errorf("after the delete, the ledger has %v", d.ledger.disk)
 		}
 	})
 }

@@ -22,7 +22,9 @@ type Ledger interface {
 // ownership knows which services are ours. Nobody else writes to the ledger, so it is read once.
 type ownership struct {
 	ledger Ledger
-	ours   map[ipvs.ServiceKey]bool // nil until it is read
+	// ours has the ledger's entries, and is nil until it is read. An entry is false while it only reserves a service on
+	// standby, so that a takeover needs no disk. Until then, such a service in the table is another program's.
+	ours map[ipvs.ServiceKey]bool
 }
 
 // load reads the ledger, unless that is done. Call it before all other methods.
@@ -41,11 +43,19 @@ func (o *ownership) load() error {
 	return nil
 }
 
-// record makes all services of a table ours. After an error those that were not yet are not ours now.
-func (o *ownership) record(desired ipvs.Table) error {
+// record makes all services of a table ours, and reserves those on standby. After an error, only those that were
+// already in the ledger are ours.
+func (o *ownership) record(desired ipvs.Table, waiting standby) error {
 	var more []ipvs.ServiceKey
 	for key := range desired {
-		if !o.ours[key] {
+		if _, recorded := o.ours[key]; recorded {
+			o.ours[key] = true
+		} else if waiting[key] == "" {
+			more = append(more, key)
+		}
+	}
+	for key := range waiting {
+		if _, recorded := o.ours[key]; !recorded {
 			more = append(more, key)
 		}
 	}
@@ -57,14 +67,14 @@ func (o *ownership) record(desired ipvs.Table) error {
 		return fmt.Errorf("record the service as managed: %w", err)
 	}
 	for _, key := range more {
-		o.ours[key] = true
+		_, o.ours[key] = desired[key]
 	}
 	return nil
 }
 
 func (o *ownership) has(key ipvs.ServiceKey) bool { return o.ours[key] }
 
-// services returns those that are ours.
+// services returns those that are ours or reserved.
 func (o *ownership) services() []ipvs.ServiceKey { return slices.Collect(maps.Keys(o.ours)) }
 
 // partOf returns the services of a table that are ours. They are shared with the table.
@@ -78,13 +88,26 @@ func (o *ownership) partOf(table ipvs.Table) ipvs.Table {
 	return part
 }
 
+// keepReserved returns the services that are not on standby. The others stay in the ledger, and are only reserved once
+// they have left the table.
+func (o *ownership) keepReserved(services []ipvs.ServiceKey, waiting standby, actual ipvs.Table) (rest []ipvs.ServiceKey) {
+	for _, key := range services {
+		if waiting[key] == "" {
+			rest = append(rest, key)
+		} else if o.ours[key] {
+			_, o.ours[key] = actual[key]
+		}
+	}
+	return rest
+}
+
 // forgetGone removes from the ledger those of these services that are no longer wanted and gone from the table.
 func (o *ownership) forgetGone(services []ipvs.ServiceKey, desired, actual ipvs.Table) error {
 	var gone []ipvs.ServiceKey
 	for _, key := range services {
 		_, wanted := desired[key]
 		_, there := actual[key]
-		if o.ours[key] && !wanted && !there {
+		if ours, recorded := o.ours[key]; recorded && !wanted && (!there || !ours) {
 			gone = append(gone, key)
 		}
 	}

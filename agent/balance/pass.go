@@ -90,7 +90,7 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	// Record which services are ours before they are in the table. After a crash in between, the next agent still knows
 	// them as its own. Services that cannot be recorded are not written.
 	ours := b.toRecord(seen, r.undo)
-	unrecorded := b.ownership.record(ours)
+	unrecorded := b.ownership.record(ours, seen.standby)
 	goal := seen.desired.Part(services...)
 	if b.policy == drift.Report && !r.undo.all {
 		goal = b.withForeignChanges(seen, services, r.undo)
@@ -123,7 +123,7 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	if !seen.isPart() {
 		gone = b.ownership.services()
 	}
-	unforgotten := b.ownership.forgetGone(gone, seen.desired, seen.table)
+	unforgotten := b.ownership.forgetGone(b.ownership.keepReserved(gone, seen.standby, seen.table), seen.desired, seen.table)
 	b.unforgotten.Set(errors.Join(unforgotten, b.endDrains(desired, seen.table)))
 	b.forgetAdopted()
 	b.publishDrains(r.changed)

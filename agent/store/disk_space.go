@@ -37,6 +37,9 @@ func (d *diskSpace) wrote(path string, err error) {
 
 // Unwritable returns why the system refuses writes, or nil. What was stored before is not lost.
 func (s *Store) Unwritable() error {
+	if s.stall.overdue.Load() > 0 {
+		return errStalled
+	}
 	d := &s.space
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -36,7 +36,7 @@ func (s *Store) Suspend() error {
 	s.ledgerMu.Lock()
 	defer s.ledgerMu.Unlock()
 	path := s.db.Path()
-	err := s.db.Close()
+	err := errors.Join(s.syncLedgers(), s.db.Close())
 	if err == nil {
 		err = copyFile(path+copySuffix, path)
 	}

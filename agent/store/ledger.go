@@ -9,7 +9,8 @@ import (
 )
 
 // Ledger is a set on disk: what the agent has put into the kernel. An entry is recorded before the object is put there,
-// and forgotten after it is gone. So the ledger tells after a crash which objects are the agent's.
+// and forgotten after it is gone. So the ledger tells after a crash which objects are the agent's. No method waits
+// for a stalled disk: see ledgerTimeout.
 type Ledger[T comparable] struct {
 	store *Store
 	name  string
@@ -127,7 +128,7 @@ func (l *Ledger[T]) write(data []byte, err error) error {
 	case l.store.degraded != nil:
 		err = l.store.degraded
 	case l.store.db != nil:
-		err = l.store.change(func(w *writer) error { return w.put(bucketLedger, []byte(l.name), data) })
+		err = l.store.saveLedger(l.name, data)
 	}
 	if err != nil {
 		return fmt.Errorf("write the ledger of %s: %w", l.name, err)

@@ -32,10 +32,12 @@ type Store struct {
 
 	writing sync.Mutex // held by whoever writes a batch
 
-	ledgerMu sync.Mutex
-	ledgers  map[string][]byte
+	ledgerMu     sync.Mutex
+	ledgers      map[string][]byte
+	ledgerWriter ledgerWriter
 
 	space    diskSpace
+	stall    stallWatch
 	warnings []string
 	// suspended is the path of the file while another process may have it.
 	suspended string
@@ -86,7 +88,9 @@ func (s *Store) Close() error {
 	if s.db == nil {
 		return nil
 	}
-	return s.db.Close()
+	s.ledgerMu.Lock()
+	defer s.ledgerMu.Unlock()
+	return errors.Join(s.syncLedgers(), s.db.Close())
 }
 
 // OnStored has f called with changes once they are stored, in their order, with the state after them. Call OnStored

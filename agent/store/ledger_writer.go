@@ -1,0 +1,97 @@
+package store
+
+import (
+	"maps"
+	"sync"
+	"time"
+)
+
+// ledgerTimeout is how long a ledger waits for the disk. Takeovers and health changes share locks with the users of
+// ledgers, so on a stalled disk the write finishes in the background.
+const ledgerTimeout = 500 * time.Millisecond
+
+// ledgerWriter has the ledgers whose latest content is not on disk yet.
+type ledgerWriter struct {
+	mu      sync.Mutex
+	unsaved map[string][]byte
+	// result receives the outcome of the flush in progress. It is nil if there is none.
+	result chan error
+}
+
+// saveLedger writes a ledger, or queues it if the disk is stalled. After an error, the ledger is unchanged. The caller
+// holds ledgerMu.
+func (s *Store) saveLedger(name string, data []byte) error {
+	w := &s.ledgerWriter
+	w.mu.Lock()
+	before, stalled := maps.Clone(w.unsaved), w.result != nil
+	if w.unsaved == nil {
+		w.unsaved = map[string][]byte{}
+	}
+	w.unsaved[name] = data
+	result := s.startFlush()
+	w.mu.Unlock()
+	if stalled {
+		return nil
+	}
+	select {
+	case <-time.After(ledgerTimeout):
+		return nil
+	case err := <-result:
+		if err != nil {
+			w.mu.Lock()
+			w.unsaved = before
+			w.mu.Unlock()
+		}
+		return err
+	}
+}
+
+// syncLedgers waits until all ledgers are on disk. The caller holds ledgerMu.
+func (s *Store) syncLedgers() error {
+	s.ledgerWriter.mu.Lock()
+	result := s.startFlush()
+	s.ledgerWriter.mu.Unlock()
+	return <-result
+}
+
+// startFlush starts a flush unless one is in progress. The caller holds ledgerWriter.mu.
+func (s *Store) startFlush() <-chan error {
+	w := &s.ledgerWriter
+	if w.result == nil {
+		w.result = make(chan error, 1)
+		go s.flushLedgers()
+	}
+	return w.result
+}
+
+// flushLedgers writes until nothing is unsaved. What fails stays queued for the next flush.
+func (s *Store) flushLedgers() {
+	w := &s.ledgerWriter
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var err error
+	for len(w.unsaved) > 0 && err == nil {
+		batch := w.unsaved
+		w.unsaved = nil
+		w.mu.Unlock()
+		err = s.writeLedgers(batch)
+		w.mu.Lock()
+		if err != nil {
+			maps.Copy(batch, w.unsaved)
+			w.unsaved = batch
+		}
+	}
+	w.result <- err
+	w.result = nil
+}
+
+func (s *Store) writeLedgers(batch map[string][]byte) error {
+	return s.change(func(w *writer) error {
+		for name, data := range batch {
+			if err := w.put(bucketLedger, []byte(name), data); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
