@@ -42,7 +42,7 @@ func (a *Agent) newMonitor() *readiness.Monitor {
 	return &readiness.Monitor{
 		Sources: a.readinessSources(), Partners: a.partners.known,
 		Remembers:       func() bool { return len(a.store.Desired().Missed) > 0 },
-		Hold:            func(name string, atMost time.Duration) { _ = a.engine.Hold(name, atMost) }, // an active instance keeps its role
+		Hold:            func(name string, atMost time.Duration) { _ = a.engine.PreventSplitBrain(name, atMost) }, // an active instance keeps its role
 		Unauthenticated: a.engine.Unauthenticated, Wake: a.engine.UnauthenticatedHints(),
 		Forget: func(settled []spec.MissedChange) {
 			if err := a.forgetMissed(settled); err != nil {

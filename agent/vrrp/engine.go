@@ -86,7 +86,7 @@ type Engine struct {
 
 	mu        sync.Mutex
 	instances map[string]*instance
-	holds     map[string]time.Time // the ends of requested holds, by instance
+	holds     holds
 	ports     map[interfaceFamily]*port
 	links     map[string]*linkUp // interfaces that had no carrier, and are not used yet
 	// retained: nothing is left of instances that are gone or have changed.
@@ -152,7 +152,7 @@ func NewEngine(c Config) *Engine {
 		trigger:             make(chan struct{}, 1),
 		unauthenticated:     make(chan struct{}, 1),
 		instances:           map[string]*instance{},
-		holds:               map[string]time.Time{},
+		holds:               holds{{}, {}},
 		ports:               map[interfaceFamily]*port{},
 		links:               map[string]*linkUp{},
 		monitoredInterfaces: map[interfaceFamily]monitoredInterface{},

@@ -18,6 +18,8 @@ type Handover struct {
 	Instances map[string]InstanceHandover `json:"instances"`
 	// Holds are the ends of requested holds, by instance.
 	Holds map[string]time.Time `json:"holds,omitempty"`
+	// SplitBrainHolds are those of PreventSplitBrain.
+	SplitBrainHolds map[string]time.Time `json:"split_brain_holds,omitempty"`
 	// Senders are the replay marks of instances with auth_hmac.
 	Senders map[string][]SenderMark `json:"senders,omitempty"`
 }
@@ -51,9 +53,11 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 	}
 	l, now := e.loop, realtime.Now()
 	e.preparing = false
-	for name, until := range h.Holds {
-		e.holds[name] = until
-		time.AfterFunc(time.Until(until), e.Trigger)
+	for owner, expiries := range (holds{heldOnRequest: h.Holds, heldAgainstSplitBrain: h.SplitBrainHolds}) {
+		for name, until := range expiries {
+			e.holds[owner][name] = until
+			time.AfterFunc(time.Until(until), e.Trigger)
+		}
 	}
 	var taken []*virtualRouter
 	for name, in := range e.prepared {
@@ -125,7 +129,10 @@ func (e *Engine) Suspend() (Handover, error) {
 	if e.loop == nil {
 		return Handover{}, ErrNotRunning
 	}
-	h := Handover{Instances: make(map[string]InstanceHandover, len(e.instances)), Holds: maps.Clone(e.holds)}
+	h := Handover{
+		Instances: make(map[string]InstanceHandover, len(e.instances)),
+		Holds:     maps.Clone(e.holds[heldOnRequest]), SplitBrainHolds: maps.Clone(e.holds[heldAgainstSplitBrain]),
+	}
 	e.suspended = true
 	announced := e.reconciler.pause()
 	l := e.loop

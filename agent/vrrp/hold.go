@@ -49,19 +49,45 @@ func startupHoldReason(virtualServers []string, until time.Time) string {
 // ErrActive says that an active instance cannot be held back.
 var ErrActive = errors.New("the VRRP instance is active")
 
+// holdOwner is the source of a hold. No owner can shorten or end the hold of another.
+type holdOwner int
+
+const (
+	heldOnRequest holdOwner = iota
+	heldAgainstSplitBrain
+	holdOwners
+)
+
+var holdReasons = [holdOwners]string{
+	heldOnRequest:         "held back on request",
+	heldAgainstSplitBrain: "held back because another director is active and its adverts are not accepted",
+}
+
+// holds has the expiry of each hold, by owner and instance.
+type holds [holdOwners]map[string]time.Time
+
 // Hold keeps a backup from becoming active for atMost, or until EndHold. During that time an instance can be changed so
 // that it no longer accepts the active router's adverts, without becoming active beside it.
 //
 // The hold remains when a change restarts the instance, and may begin before the instance exists. A process that ends
 // forgets it. If the instance is active, Hold returns ErrActive and does nothing.
 func (e *Engine) Hold(name string, atMost time.Duration) error {
+	return e.hold(heldOnRequest, name, atMost)
+}
+
+// PreventSplitBrain is Hold for an instance whose VIPs are known to be active elsewhere. EndHold does not affect it.
+func (e *Engine) PreventSplitBrain(name string, atMost time.Duration) error {
+	return e.hold(heldAgainstSplitBrain, name, atMost)
+}
+
+func (e *Engine) hold(owner holdOwner, name string, atMost time.Duration) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.holds[name] = time.Now().Add(atMost)
+	e.holds[owner][name] = time.Now().Add(atMost)
 	e.updateChanged([]string{name}, nil)
 	if inst, ok := e.instances[name]; ok && inst.router != nil &&
 		inst.router.state.Load().State == spec.InstanceActive {
-		delete(e.holds, name)
+		delete(e.holds[owner], name)
 		e.updateChanged([]string{name}, nil)
 		return ErrActive
 	}
@@ -69,25 +95,32 @@ func (e *Engine) Hold(name string, atMost time.Duration) error {
 	return nil
 }
 
-// EndHold ends a hold. It is no error if there is none.
+// EndHold ends the effect of Hold. It is no error if there is none.
 func (e *Engine) EndHold(name string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if _, held := e.holds[name]; held {
-		delete(e.holds, name)
+	if _, held := e.holds[heldOnRequest][name]; held {
+		delete(e.holds[heldOnRequest], name)
 		e.updateChanged([]string{name}, nil)
 	}
 }
 
-// requestedHold returns why Hold keeps an instance back, or "". The caller holds mu.
-func (e *Engine) requestedHold(name string) string {
-	until, held := e.holds[name]
-	if !held {
-		return ""
+// reason returns why an instance is held back, or "". It discards expired holds.
+func (h holds) reason(name string) string {
+	for owner, expiries := range h {
+		if until := expiries[name]; time.Now().Before(until) {
+			return fmt.Sprintf("%s, until %s at the latest", holdReasons[owner], until.UTC().Format(time.RFC3339))
+		}
+		delete(expiries, name)
 	}
-	if !time.Now().Before(until) {
-		delete(e.holds, name)
-		return ""
+	return ""
+}
+
+func (h holds) rename(from, to string) {
+	for _, expiries := range h {
+		if until, held := expiries[from]; held {
+			delete(expiries, from)
+			expiries[to] = until
+		}
 	}
-	return fmt.Sprintf("held back on request, until %s at the latest", until.UTC().Format(time.RFC3339))
 }

@@ -126,3 +126,20 @@ func TestHold_EndsAfterItsTime(t *testing.T) {
 		t.Errorf("it waited %s, want %s at least", waited, hold)
 	}
 }
+
+func TestHoldAgainstSplitBrainAndRequestedHoldAreIndependent(t *testing.T) {
+	t.Parallel()
+	d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
+	wantHeld := func(reason string, errs ...error) {
+		t.Helper()
+		d.set(web(instance(150)))
+		eventually(t, "it is backup", d.is(spec.InstanceBackup))
+		if got, err := d.status(), errors.Join(errs...); err != nil || !strings.Contains(got.Reason, reason) {
+			t.Fatalf("%+v, %v; want the reason %q", got, err, reason)
+		}
+	}
+	wantHeld("on request", d.engine.Hold("web", time.Hour), d.engine.PreventSplitBrain("web", time.Nanosecond))
+	err := errors.Join(d.engine.PreventSplitBrain("web", time.Hour), d.engine.Hold("web", time.Nanosecond))
+	d.engine.EndHold("web")
+	wantHeld("another director is active", err)
+}

@@ -126,7 +126,7 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 			in.fault = e.filterErr.Error()
 		}
 		if in.hold == "" {
-			in.hold = e.requestedHold(name)
+			in.hold = e.holds.reason(name)
 			in.params.Hold = in.hold != ""
 		}
 		if other, taken := users[on][inst.spec.VirtualRouterID]; taken {

@@ -56,10 +56,7 @@ func (e *Engine) followNames(next map[string]spec.VRRPInstance, changed []string
 		}
 		delete(e.instances, former)
 		e.instances[name] = inst
-		if until, held := e.holds[former]; held {
-			delete(e.holds, former)
-			e.holds[name] = until
-		}
+		e.holds.rename(former, name)
 		if r := inst.router; r != nil && e.loop != nil {
 			r.setName(name, e.Log)
 			slot := e.lastAdvertOf(name, inst)
