@@ -101,6 +101,10 @@ func (a anycast) Failover(ctx context.Context, name string) error {
 		if alone := lastOf(name, state, a.partners.Cluster(ctx).Directors[1:]); alone != "" {
 			return &httpapi.Conflict{Reason: alone}
 		}
+		if lost := a.gate.Abandoned(ctx, name); lost != "" {
+			return &httpapi.Conflict{Reason: fmt.Sprintf("no other director would serve %s, so this one keeps anycast address %q; "+
+				"to withdraw it anyway, stop the agent", lost, name)}
+		}
 		return nil
 	})
 }

@@ -289,6 +289,11 @@ type CheckScriptState struct {
 	Reason  string `json:"reason,omitempty" doc:"human-readable result of the last run"`
 }
 
+// Known reports whether the script has a result.
+func (s CheckScriptState) Known() bool {
+	return s.Passing || s.Reason != "" && s.Reason != NotCheckedYet
+}
+
 // CheckScriptStatus adds the counters.
 type CheckScriptStatus struct {
 	CheckScriptState

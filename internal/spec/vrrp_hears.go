@@ -55,3 +55,13 @@ func (v *VRRPInstance) advertised() []netip.Addr {
 	}
 	return all
 }
+
+// VIPs returns the virtual and the excluded addresses, sorted.
+func (v VRRPInstance) VIPs() []netip.Addr {
+	all := v.advertised()
+	for _, x := range v.ExcludedAddresses {
+		all = append(all, x.Address.Addr())
+	}
+	slices.SortFunc(all, netip.Addr.Compare)
+	return slices.Compact(all)
+}

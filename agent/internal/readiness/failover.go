@@ -32,7 +32,7 @@ func (g *Gate) AwaitSuccessor(ctx context.Context, instance string) string {
 func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 	own, others := f.own, f.others
 	switch {
-	case own.VRRPInstances[instance].Status.State != spec.InstanceActive:
+	case own.VRRPInstances[instance].Status.State != spec.InstanceActive, f.hasBetterSuccessor(instance):
 		return "", false
 	case f.connections.PeersBehind:
 		return "no other director has learned the open connections", true
@@ -52,21 +52,33 @@ func (f facts) withoutSuccessor(instance string) (reason string, mayPass bool) {
 	return reason, mayPass
 }
 
+// hasBetterSuccessor reports whether this director is failing in a way that a backup is not.
+func (f facts) hasBetterSuccessor(instance string) bool {
+	own := member{f.own, f.own.VRRPInstances[instance]}
+	for _, s := range f.others {
+		if other, found := memberOf(s, own.Spec); found && other.Status.State == spec.InstanceBackup &&
+			(own.failsUnlike(other) && serving.Lost(f.own, s, own.vips()) == "" || serving.Rescued(f.own, s, own.vips()) != "") {
+			return true
+		}
+	}
+	return false
+}
+
 // successorObstacle judges another director for the VIPs of an instance and its sync group.
 func successorObstacle(cluster serving.Cluster, director, instance string) serving.Answer {
-	own := cluster[self].VRRPInstances
-	for _, name := range slices.Sorted(maps.Keys(own)) {
-		if group := own[instance].Spec.SyncGroup; name != instance && (group == "" || own[name].Spec.SyncGroup != group) {
-			continue
+	own := member{cluster[self], cluster[self].VRRPInstances[instance]}
+	for _, vip := range own.vips() {
+		if cluster[director] != nil && !serving.Manages(cluster[director], vip) {
+			return serving.Answer{Verdict: serving.No, Reason: serving.Ineligible}
 		}
-		for _, vip := range addressesOf(own[name].Spec) {
-			if cluster[director] != nil && !serving.Manages(cluster[director], vip) {
-				return serving.Answer{Verdict: serving.No, Reason: serving.Ineligible}
-			}
-			if ready := cluster.Ready(director, vip); ready.Verdict != serving.Yes {
-				return ready
-			}
+		if ready := cluster.Ready(director, vip); ready.Verdict != serving.Yes {
+			return ready
 		}
 	}
 	return serving.Answer{Verdict: serving.Yes}
+}
+
+// Abandoned names a VIP or a service that no director would serve after a failover of an anycast address, or returns "".
+func (g *Gate) Abandoned(ctx context.Context, address string) string {
+	return g.Others(ctx).Abandoned(g.Self(ctx), address)
 }

@@ -55,6 +55,8 @@ type Config struct {
 type Gate struct {
 	Config
 	wake chan struct{}
+	// streaks belongs to Run.
+	streaks streaks
 
 	mu sync.Mutex
 	// empty means that the director has no real server. filled is the last write of its first apply.
@@ -111,12 +113,13 @@ func (g *Gate) Run(ctx context.Context) error {
 
 // judge answers all candidates, and returns when to do so again, or 0.
 func (g *Gate) judge(ctx context.Context) (again time.Duration) {
+	g.streaks.nextRound()
 	instances, addresses := g.Instances.Waiting(), g.Addresses.Waiting()
 	if len(instances)+len(addresses) == 0 {
 		return 0
 	}
 	f := g.facts(ctx)
-	f.sinceFilled, again = g.sinceFilled(), maxPoll
+	f.sinceFilled, f.lasted, again = g.sinceFilled(), g.streaks.observe, maxPoll
 	reasons, blockedGroups := map[string]string{}, map[string]bool{}
 	for name, waited := range instances {
 		reasons[name] = f.obstacle(name, waited)

@@ -33,8 +33,8 @@ type Monitor struct {
 	// Wake receives when Unauthenticated may have a new result. It may be nil.
 	Wake <-chan struct{}
 
-	// holding means that the last survey has held an instance back.
-	holding bool
+	// held has the instances that the last survey held back.
+	held []string
 	// unasked has the partners that have not responded since the agent started.
 	unasked spec.Partners
 
@@ -69,10 +69,10 @@ func (m *Monitor) Run(ctx context.Context) error {
 	var asked time.Time
 	for open, last := time.Now(), [5]bool{}; ; {
 		questions := [5]bool{len(m.unasked) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone, len(m.unauthenticated()) > 0}
-		if questions != last || m.holding {
+		if questions != last || len(m.held) > 0 {
 			open, last = time.Now(), questions
 		}
-		asking := questions != [5]bool{} && len(m.Partners()) > 0
+		asking := (questions != [5]bool{} || len(m.held) > 0) && len(m.Partners()) > 0
 		if asking && time.Since(asked) >= min(time.Since(open)/10, maxSurvey) {
 			asked = time.Now()
 			m.survey(ctx)
@@ -109,19 +109,7 @@ func (m *Monitor) survey(ctx context.Context) {
 		m.Forget(settled)
 	}
 	missed, silent := f.cluster().Missed(self), f.silentPeer()
-	m.holding = false
-	for _, c := range missed {
-		if c.Kind == spec.KindVRRPInstance && f.isDeaf(c.Key) {
-			m.holding = true
-			m.Hold(c.Key, holdLasts)
-		}
-	}
-	for _, instance := range m.unauthenticated() { // the API tells a director with a wrong clock from a replay
-		if len(f.activeElsewhere(instance)) > 0 {
-			m.holding = true
-			m.Hold(instance, holdLasts)
-		}
-	}
+	m.holdDeafInstances(f, missed)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if missed != nil || !slices.Contains(slices.Collect(maps.Values(f.others)), nil) { // an unreachable director may still remember
@@ -130,26 +118,50 @@ func (m *Monitor) survey(ctx context.Context) {
 	m.silent, m.confirmed = silent, silent != "" && silent == m.silent
 }
 
-// isDeaf reports whether another director holds a VIP of an instance, which does not accept its adverts. The instance would
+// holdDeafInstances holds back the instances that would become active alongside another director. A write ends the
+// staleness of an instance, but not necessarily its deafness, so one that is held is examined again.
+func (m *Monitor) holdDeafInstances(f facts, missed []spec.MissedChange) {
+	suspects := m.held
+	for _, c := range missed {
+		if c.Kind == spec.KindVRRPInstance {
+			suspects = append(suspects, c.Key)
+		}
+	}
+	deaf := slices.DeleteFunc(suspects, func(instance string) bool { return !f.isDeaf(instance) })
+	for _, instance := range m.unauthenticated() { // the API tells a director with a wrong clock from a replay
+		if len(f.activeElsewhere(instance)) > 0 {
+			deaf = append(deaf, instance)
+		}
+	}
+	slices.Sort(deaf)
+	m.held = slices.Compact(deaf)
+	for _, instance := range m.held {
+		m.Hold(instance, holdLasts)
+	}
+}
+
+// isDeaf reports whether other directors hold VIPs of an instance that accepts none of their adverts. The instance would
 // take the silence for a failure, and cause a split brain.
 func (f facts) isDeaf(instance string) bool {
-	own := f.own.VRRPInstances[instance].Spec
-	return slices.ContainsFunc(f.activeElsewhere(instance), func(other spec.VRRPInstance) bool {
-		return !own.Hears(&other) || own.Interface != other.Interface
+	own, active := f.own.VRRPInstances[instance], f.activeElsewhere(instance)
+	return len(active) > 0 && !slices.ContainsFunc(active, func(other member) bool {
+		// Interfaces on one network may have different names.
+		received := own.Status.ActiveRouter != "" && own.Status.ActiveRouter == other.Status.ActiveRouter
+		return own.Spec.Hears(&other.Spec) && (received || own.Spec.Interface == other.Spec.Interface)
 	})
 }
 
 // activeElsewhere returns the active instances of other directors that hold a VIP of an instance.
-func (f facts) activeElsewhere(instance string) (active []spec.VRRPInstance) {
+func (f facts) activeElsewhere(instance string) (active []member) {
 	own, exists := f.own.VRRPInstances[instance]
 	for _, s := range f.others {
 		if s == nil || !exists {
 			continue
 		}
 		for _, other := range s.VRRPInstances {
-			if other.Status.State == spec.InstanceActive && len(addressesOf(own.Spec)) > 0 &&
-				spec.SameVirtualRouter(addressesOf(own.Spec), addressesOf(other.Spec)) {
-				active = append(active, other.Spec)
+			if other.Status.State == spec.InstanceActive && len(own.Spec.VIPs()) > 0 &&
+				spec.SameVirtualRouter(own.Spec.VIPs(), other.Spec.VIPs()) {
+				active = append(active, member{s, other})
 			}
 		}
 	}

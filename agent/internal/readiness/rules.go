@@ -33,6 +33,8 @@ type facts struct {
 	connections connsync.State
 	own         *spec.Snapshot
 	others      serving.Cluster
+	// lasted records that a condition is true now, and returns for how long it has been.
+	lasted func(condition) time.Duration
 }
 
 func (f facts) cluster() serving.Cluster {
@@ -44,45 +46,65 @@ func (f facts) cluster() serving.Cluster {
 // obstacle returns why an instance may not preempt yet, or "".
 func (f facts) obstacle(instance string, waited time.Duration) string {
 	v, exists := f.own.VRRPInstances[instance]
+	_, readable := holderOf(f.others, v.Spec)
 	switch {
 	case !exists:
 		return "the instance is being changed"
 	case f.holderIsFailing(instance):
 		return ""
-	case holderOf(f.others, v.Spec) == nil:
+	case !readable:
+		if f.connections.BlockedIn && f.lasted(condition{candidate: spec.KindVRRPInstance.Named(instance)}) >= maxUncertain {
+			f.connections = connsync.State{} // the holder may be failing, and waiting does not open the firewall
+		}
 		return cmp.Or(f.unsynced(waited), f.filling(waited), f.recovering(instance, waited))
 	}
 	// The reason of a backup is this very answer.
 	own := *f.own
 	own.VRRPInstances, v.Status = maps.Clone(own.VRRPInstances), spec.VRRPInstanceState{State: spec.InstanceBackup}
 	own.VRRPInstances[instance], f.own = v, &own
-	return cmp.Or(f.unsynced(waited), f.compare(addressesOf(v.Spec), waited))
+	return cmp.Or(f.unsynced(waited), f.compare(v.Spec.VIPs(), waited))
 }
 
-// holderIsFailing reports whether the active director has lost priority to its trackers.
+// holderIsFailing reports whether clients are better off on this director, however unready it is.
 func (f facts) holderIsFailing(instance string) bool {
-	v := f.own.VRRPInstances[instance].Spec
-	holder := holderOf(f.others, v)
-	return holder != nil && bestPriority(*holder) >= bestPriority(v)
+	own := member{f.own, f.own.VRRPInstances[instance]}
+	holder, found := holderOf(f.others, own.Spec)
+	// A holder that would otherwise outrank this director has lost priority, even if its snapshot does not show it yet.
+	return found && (holder.bestPriority() >= own.bestPriority() || holder.failsUnlike(own) ||
+		f.endsOutage(spec.KindVRRPInstance.Named(instance), own.vips(), holder.director))
+}
+
+// endsOutage reports whether this director can serve a service that no holder can. The holders first get the time to
+// notice a recovery that this director happened to see earlier.
+func (f facts) endsOutage(candidate spec.Subject, vips []netip.Addr, holders ...*spec.Snapshot) bool {
+	service := serving.Rescued(holders[0], f.own, vips)
+	if service == "" || slices.ContainsFunc(holders[1:], func(s *spec.Snapshot) bool { return serving.Rescued(s, f.own, vips) == "" }) {
+		return false
+	}
+	return f.lasted(condition{candidate, service}) >= min(recoveryTime(holders[0].VirtualServers[service]), maxUncertain)
 }
 
 // announcementObstacle returns why an anycast address may not have its first announcement yet, or "".
 func (f facts) announcementObstacle(name string, waited time.Duration) string {
 	v := f.own.AnycastAddresses[name]
-	held, unknown := false, false
-	for _, s := range f.others {
+	var holders []*spec.Snapshot
+	unknown := false
+	for _, director := range slices.Sorted(maps.Keys(f.others)) {
+		s := f.others[director]
 		if s == nil {
 			unknown = true
 			continue
 		}
 		for _, other := range s.AnycastAddresses {
-			held = held || other.Status.State == spec.AnycastAdvertised && overlap(other.Spec.Addresses, v.Spec.Addresses)
+			if other.Status.State == spec.AnycastAdvertised && overlap(other.Spec.Addresses, v.Spec.Addresses) {
+				holders = append(holders, s)
+			}
 		}
 	}
 	switch {
-	case !held && unknown:
+	case holders == nil && unknown:
 		return f.filling(waited)
-	case !held:
+	case holders == nil, f.endsOutage(spec.KindAnycastAddress.Named(name), v.Spec.Addresses, holders...):
 		return ""
 	}
 	// Judge it as if it announced. Otherwise this very wait would be the reason.
@@ -133,7 +155,7 @@ func overlap(a, b []netip.Addr) bool {
 
 func vipsOf(s *spec.Snapshot) (all []netip.Addr) {
 	for _, v := range s.VRRPInstances {
-		all = append(all, addressesOf(v.Spec)...)
+		all = append(all, v.Spec.VIPs()...)
 	}
 	for _, v := range s.AnycastAddresses {
 		all = append(all, v.Spec.Addresses...)
@@ -147,43 +169,6 @@ func (f facts) filling(waited time.Duration) string {
 		return "an apply is still adding this director's services"
 	}
 	return ""
-}
-
-// holderOf returns the instance of another director that is active for one of v's addresses, or nil.
-func holderOf(others serving.Cluster, v spec.VRRPInstance) *spec.VRRPInstance {
-	for _, s := range others {
-		if s == nil {
-			continue
-		}
-		for _, other := range s.VRRPInstances {
-			if other.Status.State == spec.InstanceActive && other.Spec.VirtualRouterID == v.VirtualRouterID &&
-				spec.SameVirtualRouter(addressesOf(v), addressesOf(other.Spec)) {
-				return &other.Spec
-			}
-		}
-	}
-	return nil
-}
-
-func addressesOf(v spec.VRRPInstance) (all []netip.Addr) {
-	for _, prefixes := range v.AddressesOn() {
-		for _, p := range prefixes {
-			all = append(all, p.Addr())
-		}
-	}
-	slices.SortFunc(all, netip.Addr.Compare)
-	return all
-}
-
-// bestPriority returns an instance's priority with all trackers in its favor.
-func bestPriority(v spec.VRRPInstance) int {
-	priority := v.Priority
-	for _, tracks := range []map[string]spec.Track{v.TrackScripts, v.TrackInterfaces, v.TrackVirtualServers} {
-		for _, t := range tracks {
-			priority += max(t.PriorityChange(true), t.PriorityChange(false))
-		}
-	}
-	return priority
 }
 
 // compare returns what the holders of some VIPs have or serve, and this director does not.
@@ -208,7 +193,7 @@ func (f facts) compare(vips []netip.Addr, waited time.Duration) string {
 // has not given a server yet.
 func (f facts) recovering(instance string, waited time.Duration) string {
 	own := f.own
-	vips := addressesOf(own.VRRPInstances[instance].Spec)
+	vips := own.VRRPInstances[instance].Spec.VIPs()
 	for _, name := range slices.Sorted(maps.Keys(own.VirtualServers)) {
 		service := own.VirtualServers[name]
 		if v := service.Spec; v.FirewallMark == 0 && v.Follow != instance && !slices.Contains(vips, v.Address) {

@@ -26,7 +26,7 @@ func director(state spec.InstanceState, priority, trackerWeight int, server *spe
 	s := &spec.Snapshot{VRRPInstances: map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{"web": {
 		Spec: spec.VRRPInstance{VirtualRouterID: 51, Priority: priority, VirtualAddresses: []netip.Prefix{vip},
 			TrackScripts: map[string]spec.Track{"probe": {Weight: trackerWeight}}},
-		Status: spec.VRRPInstanceState{State: state, Reason: "an earlier answer"},
+		Status: spec.VRRPInstanceState{State: state, EffectivePriority: priority, Reason: "an earlier answer"},
 	}}}
 	if server != nil {
 		var service spec.VirtualServerSnapshot
@@ -66,7 +66,7 @@ func TestObstacle(t *testing.T) {
 		"first apply is under way":     {filling: true, own: healthy, waits: maxBusy, reason: "still adding"},
 		"learning":                     {facts: facts{connections: connsync.State{Learning: true}}, own: healthy, waits: maxBusy, reason: "learning"},
 		"peer replays no connections":  {facts: facts{connections: connsync.State{Alone: true}}, own: healthy, waits: peerSearch, reason: "learning"},
-		"firewall drops sync messages": {facts: facts{connections: connsync.State{BlockedIn: true}}, own: healthy, waits: forever, reason: "firewall"},
+		"firewall drops sync messages": {facts: facts{connections: connsync.State{BlockedIn: true}}, own: healthy, peer: holder(healthy), waits: forever, reason: "firewall"},
 	} {
 		if !c.filling {
 			c.facts.sinceFilled = maxBusy

@@ -1,0 +1,92 @@
+package readiness
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// member is one director's part in a virtual router.
+type member struct {
+	director *spec.Snapshot
+	spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]
+}
+
+// memberOf returns a director's instance of the same virtual router as v. It may have another name there.
+func memberOf(s *spec.Snapshot, v spec.VRRPInstance) (_ member, found bool) {
+	if s == nil {
+		return member{}, false
+	}
+	for _, other := range s.VRRPInstances {
+		if other.Spec.VirtualRouterID == v.VirtualRouterID && spec.SameVirtualRouter(v.VIPs(), other.Spec.VIPs()) {
+			return member{s, other}, true
+		}
+	}
+	return member{}, false
+}
+
+// holderOf returns the active member of v's virtual router among the other directors.
+func holderOf(others serving.Cluster, v spec.VRRPInstance) (_ member, found bool) {
+	for _, s := range others {
+		if m, found := memberOf(s, v); found && m.Status.State == spec.InstanceActive {
+			return m, true
+		}
+	}
+	return member{}, false
+}
+
+// group returns the instances that move together with the member, including its own.
+func (m member) group() (all []spec.VRRPInstance) {
+	if m.Spec.SyncGroup == "" {
+		return []spec.VRRPInstance{m.Spec}
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.director.VRRPInstances)) {
+		if v := m.director.VRRPInstances[name].Spec; v.SyncGroup == m.Spec.SyncGroup {
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// vips returns the addresses of the member's group.
+func (m member) vips() (all []netip.Addr) {
+	for _, v := range m.group() {
+		all = append(all, v.VIPs()...)
+	}
+	return all
+}
+
+// bestPriority returns the effective priority with all trackers in the member's favor.
+func (m member) bestPriority() int {
+	best := spec.OwnerPriority - 1
+	for _, v := range m.group() {
+		priority := v.Priority
+		for _, tracks := range []map[string]spec.Track{v.TrackScripts, v.TrackInterfaces, v.TrackVirtualServers} {
+			for _, t := range tracks {
+				priority += max(t.PriorityChange(true), t.PriorityChange(false))
+			}
+		}
+		best = min(best, priority)
+	}
+	return best
+}
+
+// lostPriority returns how much priority the member's trackers cost it.
+func (m member) lostPriority() int { return max(m.bestPriority()-m.Status.EffectivePriority, 0) }
+
+// failsUnlike reports whether a tracker counts against the member but not against the other one. A tracker that fails
+// on both is no reason to move the VIPs.
+func (m member) failsUnlike(other member) bool {
+	for _, v := range m.group() {
+		for name, t := range v.TrackScripts {
+			here, there := m.director.CheckScripts[name].Status, other.director.CheckScripts[name].Status
+			if here.Known() && there.Known() && t.PriorityChange(here.Passing) < t.PriorityChange(there.Passing) {
+				return true
+			}
+		}
+	}
+	return m.lostPriority() > other.lostPriority()
+}
