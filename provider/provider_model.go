@@ -134,6 +134,7 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 			return nil, fmt.Errorf("director %s: %w", name, err)
 		}
 		config.Timeout, config.UserAgent, config.Observe = settings.Timeout, settings.UserAgent, settings.Observe
+		config.UseProxy = true
 		one, err := client.New(config)
 		if err != nil {
 			return nil, err

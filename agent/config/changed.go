@@ -49,6 +49,7 @@ func (c Config) Changed(other Config) []string {
 	compare("partners.endpoints", maps.Equal(c.Partners.Endpoints, other.Partners.Endpoints))
 	compare("partners.cert_file", c.Partners.CertFile == other.Partners.CertFile)
 	compare("partners.ca_file", c.Partners.CAFile == other.Partners.CAFile)
+	compare("partners.use_proxy", c.Partners.UseProxy == other.Partners.UseProxy)
 	compare("limits.objects", c.Limits.Objects == other.Limits.Objects)
 	compare("limits.connections", c.Limits.Connections == other.Limits.Connections)
 	compare("log.level", c.Log.Level == other.Log.Level)
@@ -71,7 +72,7 @@ func Reloadable(name string) bool {
 	return slices.Contains([]string{
 		"drift_policy", "on_stop", "auth.clients", "program.user", "program.capabilities", "program.arguments",
 		"program.allow", "tracked_files",
-		"partners.endpoints", "partners.cert_file", "partners.ca_file", "limits.objects", "limits.connections", "log.level",
+		"partners.endpoints", "partners.cert_file", "partners.ca_file", "partners.use_proxy", "limits.objects", "limits.connections", "log.level",
 	}, name)
 }
 

@@ -165,6 +165,8 @@ type Partners struct {
 	// defaults.
 	CertFile string `hcl:"cert_file,optional"`
 	CAFile   string `hcl:"ca_file,optional"`
+	// UseProxy applies HTTPS_PROXY and NO_PROXY to connections to the other directors.
+	UseProxy bool `hcl:"use_proxy,optional"`
 }
 
 // Limits bound what the API's clients can have the agent keep.

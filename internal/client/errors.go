@@ -75,6 +75,7 @@ func IsRegression(err error) bool {
 type UnreachableError struct {
 	Director, Endpoint, Op string
 	Err                    error
+	proxy                  *url.URL
 }
 
 // Error returns the director, the operation and the reason.
@@ -84,6 +85,9 @@ func (e *UnreachableError) Error() string {
 
 // Reason returns the reason and what to do about it, without the director and the operation.
 func (e *UnreachableError) Reason() string {
+	if e.proxy != nil {
+		return e.proxyReason()
+	}
 	return fmt.Sprintf("no response from %s: %s", e.Endpoint, diagnose(e.Err))
 }
 
@@ -100,7 +104,7 @@ func (c *Client) unreachable(op string, err error) error {
 	if errors.Is(err, context.Canceled) {
 		return fmt.Errorf("director %s: %s: %w", c.name, op, err)
 	}
-	return &UnreachableError{Director: c.name, Endpoint: c.endpoint, Op: op, Err: err}
+	return &UnreachableError{Director: c.name, Endpoint: c.endpoint, Op: op, Err: err, proxy: c.proxy}
 }
 
 // answeredError returns the error of a response. Something else than lvs-agent may have sent it.
@@ -157,7 +161,12 @@ func diagnose(err error) string {
 	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout():
 		return "it did not respond in time: is the director up, and is the port open in its firewall?"
 	}
-	if request, ok := errors.AsType[*url.Error](err); ok { // which repeats the endpoint
+	return withoutURL(err)
+}
+
+// withoutURL returns the text of an error without the request's URL, which would repeat the endpoint.
+func withoutURL(err error) string {
+	if request, ok := errors.AsType[*url.Error](err); ok {
 		err = request.Err
 	}
 	return strings.TrimSpace(err.Error())

@@ -171,8 +171,12 @@ func (p patient) open(c *config.Config, name, endpoint string) (*client.Client, 
 	if token == "" {
 		return partner.Reader(c, name, endpoint)
 	}
-	_, ca := c.PartnerFiles()
-	return (&connection{endpoint: endpoint, token: token, caCertFile: ca}).open()
+	access, err := partner.Access(c, name, endpoint)
+	if err != nil {
+		return nil, err
+	}
+	access.Token, access.Timeout = token, 0 // the client's default
+	return client.New(access)
 }
 
 func printReport(w io.Writer, r doctor.Report) {

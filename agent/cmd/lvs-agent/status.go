@@ -54,7 +54,7 @@ func (c *connection) open() (_ *client.Client, err error) {
 		}
 	}
 	settings := client.Config{Name: c.endpoint, Endpoint: c.endpoint, Token: c.token, Timeout: c.timeout,
-		UserAgent: "lvs-agent/" + version}
+		UserAgent: "lvs-agent/" + version, UseProxy: true}
 	if c.caCertFile != "" {
 		pem, err := os.ReadFile(c.caCertFile)
 		if err != nil {
