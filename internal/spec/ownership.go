@@ -97,6 +97,9 @@ func (s *Snapshot) OwnershipOf(kind Kind, key string) OwnershipReport {
 	return s.Ownerships.Get(kind, key)
 }
 
+// RecordsPlacement reports whether the agent stores Ownership.Directors. The same release added missed changes.
+func (s *Snapshot) RecordsPlacement() bool { return s.MissedChanges != nil }
+
 // BelongsOn reports whether an object of another director may be meant for the one with this snapshot too.
 func (o Ownership) BelongsOn(s *Snapshot) bool {
 	return o.Directors == "" || slices.ContainsFunc(strings.Split(o.Directors, ","), s.mayBeNamed)

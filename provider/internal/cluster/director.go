@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
@@ -17,6 +18,8 @@ type Director struct {
 	// Partners are the others of the cluster; nil where Terraform knows no cluster. told is done once it knows them.
 	Partners spec.Partners
 	told     sync.Once
+	// introduced is set once IntroduceOthers has tried this director.
+	introduced atomic.Bool
 
 	mu      sync.Mutex
 	hasRead bool

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"maps"
+	"time"
 
 	"github.com/hashicorp/terraform-plugin-log/tflog"
 
@@ -26,6 +27,31 @@ func (c *Cluster) Introduce() {
 				d.Partners[other] = partner.Client.Endpoint()
 			}
 		}
+	}
+}
+
+// introductionTimeout limits how long a director that is not part of a change can delay an apply.
+const introductionTimeout = 2 * time.Second
+
+// IntroduceOthers sends their partners to the directors that do not get an object, if they have none yet. A director
+// infers its own name from its partners, so without them it would be reported as lacking the object.
+func (c *Cluster) IntroduceOthers(ctx context.Context, placedOn []string) {
+	ctx, cancel := context.WithTimeout(ctx, introductionTimeout)
+	defer cancel()
+	others, _ := c.Find(Without(c.DirectorNames(), placedOn))
+	sent := InParallel(ctx, others, func(ctx context.Context, d *Director) (none struct{}, _ error) {
+		if d.Partners == nil || d.introduced.Swap(true) {
+			return none, nil
+		}
+		// The shared snapshot would keep a failure for resources that need this director later in the apply.
+		s, err := d.Client.Snapshot(ctx)
+		if err != nil || s.Partners == nil || len(s.Partners) > 0 {
+			return none, err
+		}
+		return none, d.Client.TellPartners(ctx, d.Partners)
+	})
+	for _, err := range sent.Errs() {
+		tflog.Warn(ctx, "failed to send the list of partners: "+err.Error())
 	}
 }
 

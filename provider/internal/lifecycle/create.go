@@ -62,6 +62,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	// Store what the directors have answered.
 	r.recordMissedWrite(ctx, m, m, o, skipped, nil)
 	r.noteWritten(ctx, &resp.Diagnostics, targets, written, key)
+	r.cluster.IntroduceOthers(ctx, m.Placement().DirectorNames())
 	r.setWritten(m, written.Values(), skipped)
 	resp.Diagnostics.Append(resp.State.Set(ctx, m)...)
 	r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())

@@ -138,6 +138,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	}
 	if !imported && len(actual) > 0 {
 		r.showMissed(ctx, &resp.Diagnostics, m, targets, statuses)
+		r.showStalePlacement(ctx, m, o, statuses)
 		r.showUnmanaged(ctx, &resp.Diagnostics, m, targets, statuses)
 	}
 	for _, name := range gone {

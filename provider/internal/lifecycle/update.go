@@ -78,6 +78,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
 	r.recordMissedWrite(ctx, m, prior, o, skipped, before)
 	r.noteWritten(ctx, &resp.Diagnostics, targets, written, m.Key(), prior.Key(), o.FormerKey)
+	r.cluster.IntroduceOthers(ctx, names)
 	remain := r.skipDeletes(ctx, &resp.Diagnostics, prior, o, removed.Errs())
 	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", remain)
 

@@ -1,0 +1,43 @@
+package lifecycle
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
+)
+
+// showStalePlacement reports drift where a director expects the object on other directors than the resource specifies,
+// which causes false alarms in its status. That happens after an import, after a write by an older provider or to an
+// older agent, and when the provider gains a director. Any update corrects the record.
+func (r *clusterResource[Spec, State, M]) showStalePlacement(ctx context.Context, m M, o ownership.Owner,
+	statuses map[string]*placement.Status,
+) {
+	want := m.Placement().DirectorNames()
+	targets, gone := r.cluster.Find(want)
+	if len(gone) > 0 {
+		return // the plan already changes directors
+	}
+	for _, d := range targets {
+		if statuses[d.Name].State != placement.InSync {
+			continue
+		}
+		s, err := d.Snapshot(ctx)
+		if err != nil || !s.RecordsPlacement() {
+			continue
+		}
+		is := s.OwnershipOf(r.kind.specKind(), m.Key())
+		if is.Owner != "" && is.Owner != r.actingID(ctx, d, m.Key(), o) {
+			continue // an update does not change another resource's record
+		}
+		expected := slices.DeleteFunc(r.cluster.DirectorNames(), func(name string) bool {
+			return is.Directors != "" && !slices.Contains(strings.Split(is.Directors, ","), name)
+		})
+		if len(cluster.Without(expected, want))+len(cluster.Without(want, expected)) > 0 {
+			statuses[d.Name] = statuses[d.Name].WithDrift("it has not recorded that the object belongs on " + strings.Join(want, ", "))
+		}
+	}
+}
