@@ -235,28 +235,23 @@ func (d *director) checkScript(c *check) string {
 	if c.user != nil {
 		run.user = userOf(c, c.user, c.user.words[1:])
 	}
-	for _, s := range d.scripts {
-		if s.at == nil && slices.Equal(s.Command, c.script.command) && s.Process == c.script.process.Process {
-			if last := s.programs[len(s.programs)-1]; last.user != run.user {
-				s.use(run)
-			}
-			return s.name
+	action := scriptAction{commandKey(c.script.command), c.script.process.Process}
+	if s := d.scriptIndex.ofChecks[action]; s != nil {
+		if last := s.programs[len(s.programs)-1]; last.user != run.user {
+			s.use(run)
 		}
+		return s.name
 	}
 	base := c.script.process.Process
 	if base == "" {
 		base = path.Base(c.script.command[0])
 	}
-	taken := map[string]bool{}
-	for _, s := range d.scripts {
-		taken[objectName(s.name)] = true
-	}
 	s := &script{CheckScript: spec.DefaultCheckScript(), tracked: true}
 	s.Timeout = s.Interval
-	s.name = unique(objectName(strings.TrimSuffix(path.Base(base), path.Ext(base))), taken)
+	s.name = d.scriptIndex.names.unique(objectName(strings.TrimSuffix(path.Base(base), path.Ext(base))))
 	s.Command, s.Processes = c.script.command, c.script.process
 	s.use(run)
-	d.scripts = append(d.scripts, s)
+	d.scripts, d.scriptIndex.ofChecks[action] = append(d.scripts, s), s
 	return s.name
 }
 

@@ -22,6 +22,7 @@ const (
 // group.
 func (d *director) completeIPVS() {
 	var all []*service
+	groups := d.addressGroups()
 	for _, v := range d.services {
 		if len(v.servers) == 0 {
 			d.remarks = append(d.remarks, v.remarks...)
@@ -34,7 +35,10 @@ func (d *director) completeIPVS() {
 			all = append(all, v)
 			continue
 		}
-		endpoints := d.endpointsOf(v.group)
+		var endpoints []endpoint
+		if g := groups[v.group]; g != nil {
+			g.used, endpoints = true, g.endpoints
+		}
 		if why := v.joinGroup(endpoints); why != "" {
 			d.remarks = append(d.remarks, v.remarks...)
 			d.leave(v.at, "omitted, as in keepalived: the group %q %s", v.group, why)
@@ -60,15 +64,15 @@ func (d *director) completeIPVS() {
 	}
 }
 
-// endpointsOf returns the addresses of a virtual_server_group. The first group of a name that has any counts.
-func (d *director) endpointsOf(name string) []endpoint {
+// addressGroups returns the virtual_server_group blocks by name. The first one of a name that has addresses applies.
+func (d *director) addressGroups() map[string]*addressGroup {
+	groups := map[string]*addressGroup{}
 	for _, g := range d.addresses {
-		if g.name == name && len(g.endpoints) > 0 {
-			g.used = true
-			return g.endpoints
+		if groups[g.name] == nil && len(g.endpoints) > 0 {
+			groups[g.name] = g
 		}
 	}
-	return nil
+	return groups
 }
 
 // completeFamily takes the family from the servers, if no line has set it.

@@ -12,12 +12,13 @@ import (
 // completeVRRP fills in what keepalived decides when it has read everything: defaults, and settings that exclude one
 // another.
 func (d *director) completeVRRP() {
-	taken := map[string]bool{}
+	var names namespace
 	for _, v := range d.scripts {
 		if v.complete(); v.runs() || v.shell != "" {
-			v.name = unique(objectName(v.name), taken)
+			v.name = names.unique(objectName(v.name))
 		}
 	}
+	d.scriptIndex = indexScripts(d.scripts)
 	for _, v := range d.instances {
 		v.owner = v.Priority == spec.OwnerPriority || v.Priority == 0 && v.state == "MASTER"
 	}
@@ -77,9 +78,9 @@ func (v *script) complete() {
 // joinGroups connects sync groups and their members. The first member gets the group's hooks and remarks.
 func (d *director) joinGroups() {
 	for _, g := range d.groups {
-		found := 0
+		found, members := 0, setOf(g.members)
 		for _, v := range d.instances {
-			if !slices.Contains(g.members, v.name) {
+			if !members[v.name] {
 				continue
 			}
 			if found++; v.group != nil {
@@ -356,8 +357,9 @@ func (v *instance) completeUnicast() {
 		v.UnicastSource, v.UnicastTTL = netip.Addr{}, spec.DefaultTTL
 		return
 	}
+	seen := setOf(v.UnicastPeers)
 	for _, peer := range v.peers {
-		if peer != v.UnicastSource && !slices.Contains(v.UnicastPeers, peer) {
+		if peer != v.UnicastSource && seen.add(peer) {
 			v.UnicastPeers = append(v.UnicastPeers, peer)
 		}
 	}

@@ -22,6 +22,8 @@ type configuration struct {
 	at       *statement // of the settings
 	granted  []*grant
 	files    []string // that check scripts track
+	// scriptLabels has the resource name of each script.
+	scriptLabels map[string]string
 }
 
 func newConfiguration(directors []*director) *configuration {
@@ -43,19 +45,21 @@ func newConfiguration(directors []*director) *configuration {
 
 // name gives each object the name of its resource.
 func (c *configuration) name() {
-	taken, routers, scripts, services := map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]bool{}
+	var names, routers, scripts, services namespace
 	for _, r := range c.routers {
-		name := unique(objectName(r.name), taken)
+		name := names.unique(objectName(r.name))
 		if name != r.name && r.seesName() {
 			r.look(r.at, "its name is %s here, and programs receive that name: update any that compare it", name)
 		}
-		r.name, r.label = name, unique(label(name), routers)
+		r.name, r.label = name, routers.unique(label(name))
 	}
+	c.scriptLabels = map[string]string{}
 	for _, s := range c.scripts {
-		s.label = unique(label(s.name), scripts)
+		s.label = scripts.unique(label(s.name))
+		c.scriptLabels[s.name] = s.label
 	}
 	for _, b := range c.services {
-		b.label = unique(label(b.name), services)
+		b.label = services.unique(label(b.name))
 	}
 }
 

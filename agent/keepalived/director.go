@@ -23,6 +23,9 @@ type director struct {
 	services  []*service
 	addresses []*addressGroup
 	file      string
+
+	groupNames  set[string]
+	scriptIndex scriptIndex
 }
 
 // addressGroup is a virtual_server_group.
@@ -96,7 +99,7 @@ func roots(all *index) vocabulary[*director] {
 			d.instances = append(d.instances, v)
 		}},
 		word{name: "vrrp_sync_group", take: func(d *director, s *statement) {
-			if len(s.words) != 2 || slices.ContainsFunc(d.groups, func(g *syncGroup) bool { return g.name == s.word(1) }) {
+			if len(s.words) != 2 || !d.groupNames.add(s.word(1)) {
 				d.leave(s, "keepalived ignores it: a sync group needs one unique name")
 				return
 			}

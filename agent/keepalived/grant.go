@@ -38,12 +38,20 @@ func userOf(to noted, s *statement, words []string) string {
 type grant struct {
 	path  string
 	calls []call
+	// positions indexes calls by their arguments.
+	positions map[string]int
 	// exact is set if the program may have only the arguments of its calls.
 	exact bool
 	// copied is set for a program in the agents' own directory, which needs no grant.
 	copied bool
 	// first are the remarks of the object that needs the grant first.
 	first *remarks
+}
+
+// grantList has grants in the order of their first use.
+type grantList struct {
+	all    []*grant
+	byPath map[string]*grant
 }
 
 // call is one way in which a program runs.
@@ -55,28 +63,28 @@ type call struct {
 
 // grants returns what agents have to be granted for what the configuration runs. The object that needs one first says so.
 func (c *configuration) grants() []*grant {
-	var all []*grant
+	found := &grantList{byPath: map[string]*grant{}}
 	for _, s := range c.scripts {
-		all = s.grant(all, s.programs, s.Command)
+		s.grant(found, s.programs, s.Command)
 	}
 	for _, r := range c.routers {
 		for _, m := range r.members {
 			for _, name := range slices.Sorted(maps.Keys(r.Notify)) {
-				all = r.grant(all, m.programs, r.Notify[name].Command)
+				r.grant(found, m.programs, r.Notify[name].Command)
 			}
 		}
 	}
 	for _, b := range c.services {
 		for _, name := range slices.Sorted(maps.Keys(b.Notify)) {
-			all = b.grant(all, b.programs, b.Notify[name].Command)
+			b.grant(found, b.programs, b.Notify[name].Command)
 		}
 	}
-	for _, g := range all {
+	for _, g := range found.all {
 		if !g.copied {
 			g.first.look(g.calls[0].by, "%s", g.todo())
 		}
 	}
-	all = slices.DeleteFunc(all, func(g *grant) bool { return g.copied })
+	all := slices.DeleteFunc(found.all, func(g *grant) bool { return g.copied })
 	for _, d := range c.directors {
 		if s := d.globals.user; s != nil && !s.used {
 			c.idle(s, "nothing runs as this user")
@@ -87,7 +95,7 @@ func (c *configuration) grants() []*grant {
 }
 
 // grant adds what a command needs that one of the lines runs.
-func (r *remarks) grant(all []*grant, lines []use, command []string) []*grant {
+func (r *remarks) grant(found *grantList, lines []use, command []string) {
 	for _, u := range lines {
 		if !slices.Equal(u.command, command) || len(command) == 0 {
 			continue
@@ -99,21 +107,23 @@ func (r *remarks) grant(all []*grant, lines []use, command []string) []*grant {
 		if u.asRoot {
 			one.user = "root"
 		}
-		i := slices.IndexFunc(all, func(o *grant) bool { return o.path == command[0] })
-		if i < 0 {
-			i, all = len(all), append(all, &grant{path: command[0], exact: u.ofSystem, copied: !u.ofSystem && !path.IsAbs(u.from), first: r})
-			if all[i].copied {
+		g := found.byPath[command[0]]
+		if g == nil {
+			g = &grant{path: command[0], positions: map[string]int{}, exact: u.ofSystem, copied: !u.ofSystem && !path.IsAbs(u.from), first: r}
+			found.all, found.byPath[g.path] = append(found.all, g), g
+			if g.copied {
 				r.look(u.at, "copy %s to %s on each director, where an agent runs programs, without privileges", u.from, scriptsFolder)
 			}
 		}
-		all[i].add(r, one)
+		g.add(r, one)
 	}
-	return all
 }
 
 func (g *grant) add(to *remarks, one call) {
-	switch i := slices.IndexFunc(g.calls, func(o call) bool { return slices.Equal(o.arguments, one.arguments) }); {
-	case i < 0:
+	key := commandKey(one.arguments)
+	switch i, exists := g.positions[key]; {
+	case !exists:
+		g.positions[key] = len(g.calls)
 		g.calls = append(g.calls, one)
 		g.exact = g.exact || one.user != g.calls[0].user
 	case g.calls[i].user != one.user:

@@ -61,16 +61,16 @@ func balancedServices(directors []*director) []*balanced {
 			}
 		}
 	}
-	taken := map[string]bool{}
+	var names namespace
 	for _, b := range all {
 		name := b.proposedName()
 		if len(at[b.Endpoint()]) > 1 {
 			name += "-" + b.directors[0]
 		}
-		if taken[name] && b.FirewallMark == 0 {
+		if names.taken[name] && b.FirewallMark == 0 {
 			name += "-" + strings.ReplaceAll(b.Address.String(), ":", "-")
 		}
-		b.name = unique(objectName(name), taken)
+		b.name = names.unique(objectName(name))
 	}
 	return all
 }

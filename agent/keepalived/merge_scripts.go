@@ -1,8 +1,6 @@
 package keepalived
 
 import (
-	"slices"
-
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -17,24 +15,26 @@ type checkScript struct {
 // gets another name, or loses where an instance tracks it.
 func checkScripts(directors []*director) []*checkScript {
 	var all []*checkScript
-	taken := map[string]bool{}
+	var names namespace
+	positions := map[string]int{}
 	for _, d := range directors {
+		renamed := map[string]string{}
 		for _, s := range d.scripts {
 			if !s.tracked || !s.runs() {
 				d.remarks = append(d.remarks, s.remarks...)
 				continue
 			}
 			name := objectName(s.name)
-			i := slices.IndexFunc(all, func(c *checkScript) bool { return c.name == name })
-			switch {
-			case i < 0:
-				taken[name] = true
+			switch i, exists := positions[name]; {
+			case !exists:
+				positions[names.unique(name)] = len(all)
 				all = append(all, &checkScript{script: s, name: name, director: d.name})
 			case spec.Equal(all[i].CheckScript, s.CheckScript):
 				all[i].remarks = append(all[i].remarks, s.remarks...)
 				all[i].use(s.programs...)
 			case s.at == nil:
-				d.rename(s, unique(name, taken))
+				free := names.unique(name)
+				renamed[s.name], positions[free], s.name = free, len(all), free
 				all = append(all, &checkScript{script: s, name: s.name, director: d.name})
 			default:
 				all[i].remarks = append(all[i].remarks, s.remarks...)
@@ -44,18 +44,19 @@ func checkScripts(directors []*director) []*checkScript {
 					all[i].director, d.name, first, shownValue(usual.get(first)), shownValue(own.get(first)))
 			}
 		}
+		d.renameScripts(renamed)
 	}
 	return all
 }
 
-// rename gives the script of a health check another name.
-func (d *director) rename(s *script, name string) {
+// renameScripts updates the health checks in one pass, because one script's new name can be another's old name.
+func (d *director) renameScripts(renamed map[string]string) {
 	change := func(h *spec.HealthCheck) *spec.HealthCheck {
-		if h == nil || h.Script == nil || h.Script.Name != s.name {
+		if h == nil || h.Script == nil || renamed[h.Script.Name] == "" {
 			return h
 		}
 		changed, script := *h, *h.Script
-		script.Name = name
+		script.Name = renamed[script.Name]
 		changed.Script = &script
 		return &changed
 	}
@@ -65,5 +66,4 @@ func (d *director) rename(s *script, name string) {
 			r.HealthCheck = change(r.HealthCheck)
 		}
 	}
-	s.name = name
 }

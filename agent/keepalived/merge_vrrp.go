@@ -140,8 +140,9 @@ func (r *router) mergeExcluded(m member) {
 // missingFrom returns what the second list has and the first has not.
 func missingFrom[T comparable](list, other []T) []T {
 	var missing []T
+	has := setOf(list)
 	for _, one := range other {
-		if !slices.Contains(list, one) {
+		if !has[one] {
 			missing = append(missing, one)
 		}
 	}

@@ -40,12 +40,22 @@ func label(name string) string {
 	return name
 }
 
-// unique returns the name, or the name with a number that nobody has taken.
-func unique(name string, taken map[string]bool) string {
-	free := name
-	for n := 2; taken[free]; n++ {
-		free = name[:min(len(name), 58)] + "-" + itoa(n)
+// namespace hands out unique names. The zero value is empty.
+type namespace struct {
+	taken set[string]
+	// suffixes has the last number that was tried for each stem.
+	suffixes map[string]int
+}
+
+// unique reserves the name, or else the name with the lowest free number.
+func (n *namespace) unique(name string) string {
+	if n.suffixes == nil {
+		n.suffixes = map[string]int{}
 	}
-	taken[free] = true
-	return free
+	stem := name[:min(len(name), 58)]
+	for !n.taken.add(name) {
+		n.suffixes[stem] = max(n.suffixes[stem], 1) + 1
+		name = stem + "-" + itoa(n.suffixes[stem])
+	}
+	return name
 }

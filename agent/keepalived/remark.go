@@ -98,17 +98,7 @@ func (r remarks) sorted() remarks {
 	slices.SortStableFunc(all, func(a, b Remark) int {
 		return cmp.Or(strings.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
 	})
-	kept := all[:0]
-	for _, one := range all {
-		twice := false
-		for i := len(kept) - 1; i >= 0 && kept[i].Line == one.Line && kept[i].File == one.File && !twice; i-- {
-			twice = kept[i] == one
-		}
-		if !twice {
-			kept = append(kept, one)
-		}
-	}
-	return kept
+	return distinct(all)
 }
 
 // looks reports whether somebody has to read one of the remarks.

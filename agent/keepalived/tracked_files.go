@@ -59,8 +59,9 @@ func fileTrack(to noted, s *statement, t spec.Track) spec.Track {
 
 // trackedFiles returns the files that agent.hcl has to list.
 func (c *configuration) trackedFiles() (files []string) {
+	var seen set[string]
 	for _, s := range c.scripts {
-		if s.File != "" && !slices.Contains(files, s.File) {
+		if s.File != "" && seen.add(s.File) {
 			files = append(files, s.File)
 			s.look(s.at.find("file"), "allow the agent to read it: add %q to tracked_files in agent.hcl on each director, and give the file mode 0644", s.File)
 		}

@@ -91,11 +91,8 @@ func (v *instance) trackers(d *director) (all []tracker) {
 		lines []tracked
 	}{{"vrrp_script", v.scripts}, {"vrrp_track_process", v.processes}, {"track_file", v.files}} {
 		for _, t := range kind.lines {
-			i := slices.IndexFunc(d.scripts, func(s *script) bool {
-				return strings.HasSuffix(s.at.words[0], kind.block) && s.at.word(1) == t.name && (s.runs() || s.shell != "")
-			})
-			switch {
-			case i < 0:
+			switch i, found := d.scriptIndex.trackable[scriptBlock{kind.block, t.name}]; {
+			case !found:
 				v.look(t.at, "keepalived ignores it: no %s of this name runs anything", kind.block)
 			case i >= v.definedScripts:
 				v.look(t.at, "not tracked, because keepalived ignores a %s that is defined below its use: to track it, move it up and convert again", kind.block)

@@ -395,10 +395,8 @@ func (w *writer) serversOn(r *router) []any {
 
 // scriptName refers to a check script as a key.
 func (w *writer) scriptName(name string) string {
-	for _, s := range w.c.scripts {
-		if s.name == name {
-			return "(lvs_check_script." + s.label + ".name)"
-		}
+	if label, exists := w.c.scriptLabels[name]; exists {
+		return "(lvs_check_script." + label + ".name)"
 	}
 	return name
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
-	"slices"
 )
 
 // VirtualRule is a policy routing rule that a director has while it is active.
@@ -42,13 +41,14 @@ func (v *VRRPInstance) Rules() (rules []VirtualRule) {
 }
 
 func (v *VRRPInstance) validateRules(errs *FieldErrors) {
-	rules := v.Rules()
+	rules, seen := v.Rules(), map[VirtualRule]bool{}
 	for i, r := range v.VirtualRules {
 		at := fmt.Sprintf("/virtual_rules/%d", i)
 		r.validate(errs, at)
-		if slices.Contains(rules[:i], rules[i]) {
+		if seen[rules[i]] {
 			errs.add(at, "the rule is listed twice: remove one")
 		}
+		seen[rules[i]] = true
 	}
 }
 
