@@ -61,7 +61,14 @@ func (p *Parts) save(ctx context.Context, r *Report) error {
 			r.Machine.Versions[Agent] = words[len(words)-1]
 		}
 	}
-	return errors.Join(r.Print(os.Stdout), r.Write(p.reports))
+	return errors.Join(r.Print(os.Stdout), p.record(*r))
+}
+
+// record adds a run to the part's file.
+func (p *Parts) record(r Report) error {
+	saved, _ := ReadReports(p.reports) // a damaged report is replaced
+	r = Merge(r, saved[r.Part])
+	return r.Write(p.reports)
 }
 
 // workloadFlags returns the flags on the command line, except for those that only select parts and paths.

@@ -27,6 +27,8 @@ type Report struct {
 	// Machine is where it was measured, and At when.
 	Machine Machine
 	At      time.Time
+	// Earlier has the previous runs, newest first. See Merge.
+	Earlier []Report `json:",omitempty"`
 }
 
 // Line is one thing that was measured, for the agent and for its peers.
@@ -38,6 +40,8 @@ type Line struct {
 	Of     []Values
 	Bound  Bound
 	Missed bool `json:",omitempty"`
+	// ControlBelow is the limit of a control, and 0 for other lines. See AddControl.
+	ControlBelow float64 `json:",omitempty"`
 }
 
 // Values are the values of a program, one for each run.
@@ -104,6 +108,13 @@ func (r *Report) Add(what string, unit Unit, bound Bound, of ...Values) {
 		Of: slices.DeleteFunc(of, func(v Values) bool { return len(v.Values) == 0 })}
 	l.Missed = len(l.Of) > 0 && bound.missed(l)
 	r.Lines = append(r.Lines, l)
+}
+
+// AddControl adds a line that shows whether the programs work while undisturbed. A program that reaches the limit is
+// not compared in any scenario of that workload, which is the text before the scenario's first comma.
+func (r *Report) AddControl(what string, unit Unit, below float64, of ...Values) {
+	r.Add(what, unit, Bound{}, of...)
+	r.Lines[len(r.Lines)-1].ControlBelow = below
 }
 
 // Programs returns the programs of all lines, in the order of their appearance.

@@ -1,9 +1,11 @@
 # Benchmarks. Included by the GNUmakefile.
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
+# The page publishes a comparison only if three runs agree (bench.Runs), so the targets that compare programs run three times.
+COMPARING := bench-vrrp bench-reboot bench-ipvs bench-check
 .PHONY: bench
-bench: ## run all benchmarks, as root (under an hour), then bench-page
-	@status=0; for b in bench-vrrp bench-reboot bench-ipvs bench-nftables bench-check bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
+bench: ## run all benchmarks, as root (about three hours), then bench-page
+	@status=0; for b in $(COMPARING) $(COMPARING) $(COMPARING) bench-nftables bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
 	  $(MAKE) bench-page && exit $$status
 
 .PHONY: bench-page

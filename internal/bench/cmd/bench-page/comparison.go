@@ -20,23 +20,19 @@ const (
 // unranked matches metrics that describe the test conditions or break another metric down.
 var unranked = regexp.MustCompile(`flood rate|reference thread|file-backed`)
 
-// compared reports whether the row ranks the agent against keepalived.
-func (w row) compared() bool {
-	_, ok := w.median(keepalived)
-	return ok && !unranked.MatchString(w.metric)
-}
-
 // winner returns the better of the agent and keepalived, or "" for a tie and for a row that does not compare them.
-func (w row) winner() string {
+func (w row) winner() string { return w.winnerAgainst(keepalived) }
+
+func (w row) winnerAgainst(peer string) string {
 	ours, _ := w.median(bench.Agent)
-	theirs, _ := w.median(keepalived)
+	theirs, measured := w.median(peer)
 	switch {
-	case !w.compared() || max(ours, theirs) <= (1+margin)*min(ours, theirs):
+	case !measured || unranked.MatchString(w.metric) || max(ours, theirs) <= (1+margin)*min(ours, theirs):
 		return ""
 	case (ours > theirs) == w.Unit.MoreIsBetter():
 		return bench.Agent
 	}
-	return keepalived
+	return peer
 }
 
 // keepalivedWins lists every metric of every report in which keepalived wins at least one scenario.
@@ -48,6 +44,9 @@ func (r *results) keepalivedWins() string {
 		}
 		winners := map[string]map[string]int{} // by metric
 		for _, w := range r.rows(part) {
+			if _, published := w.median(keepalived); !published {
+				continue
+			}
 			if winners[w.metric] == nil {
 				winners[w.metric] = map[string]int{}
 			}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 )
 
 // hardware describes the hosts of the reports used so far.
@@ -23,7 +25,7 @@ func (r *results) hardware() string {
 
 // environment describes the conditions of the reports used so far. Where reports differ, it lists every value.
 func (r *results) environment() string {
-	var guests, programs, times []string
+	var guests, programs, times, earlier []string
 	noted := map[string][]string{} // names of reports, by note
 	var loads []float64
 	for _, report := range r.used {
@@ -33,6 +35,11 @@ func (r *results) environment() string {
 			guests = append(guests, fmt.Sprintf("User-Mode Linux %s, %d CPU", m.Kernel, m.Cores))
 		} else {
 			loads = append(loads, m.Load)
+		}
+		for _, run := range report.Earlier {
+			if !run.Machine.Guest {
+				earlier = append(earlier, bench.Agent+" "+run.Machine.Versions[bench.Agent]+" on "+run.Machine.Processor)
+			}
 		}
 		if m.Note != "" {
 			noted[m.Note] = append(noted[m.Note], "`"+report.Part+"`")
@@ -58,6 +65,7 @@ func (r *results) environment() string {
 		{"Benchmarks started", slices.Min(times) + " to " + slices.Max(times) + " UTC"},
 		{"Load average", fmt.Sprintf("%.1f to %.1f at the end of each benchmark on the host, including its own load",
 			slices.Min(loads), slices.Max(loads))},
+		{"Earlier runs", strings.Join(distinct(earlier), "; ")},
 		{"Conditions", strings.Join(distinct(notes), " ")},
 	}
 	return markdown([]string{"Item", "Value"}, slices.DeleteFunc(rows, func(cells []string) bool { return cells[1] == "" }))

@@ -1,5 +1,5 @@
 // Command bench-page generates the benchmark guide, its charts and the README's figures from the committed results.
-// Newer reports in bin/bench replace the committed ones, so a single part can be measured again.
+// Newer runs in bin/bench displace the oldest committed ones, so a single part can be measured again.
 package main
 
 import (

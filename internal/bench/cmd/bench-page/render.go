@@ -50,6 +50,8 @@ func render(r *results, out paths) (map[string]string, error) {
 	functions := template.FuncMap{
 		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines, "ratios": ratios,
 		"keepalivedWins": r.keepalivedWins, "environment": r.environment, "hardware": r.hardware,
+		"withheld": r.withheldTable,
+		"runs":     func() int { return bench.Runs },
 		"smallest": func(rows []row) []row { return rows[:min(1, len(rows))] },
 		"largest":  func(rows []row) []row { return rows[max(0, len(rows)-1):] },
 		"margin":   func() string { return bench.Percent.Format(100 * margin) },

@@ -91,7 +91,7 @@ func TestEveryWinOfKeepalivedIsListed(t *testing.T) {
 	add("  flood rate", bench.PerSecond, 1, 2)
 	add("medium: CPU", bench.Core, 1.04, 1)
 	add("large: CPU", bench.Core, 1, 2)
-	_, got, _ := strings.Cut(resultsOf(t, report).keepalivedWins(), "---|\n")
+	_, got, _ := strings.Cut(resultsOf(t, repeated(report)...).keepalivedWins(), "---|\n")
 	want := "| [VRRP cost](#vrrp-cost) (`vrrp-cpu`) | CPU | 1 | 1 | 1 |\n| [VRRP cost](#vrrp-cost) (`vrrp-cpu`) | transitions | 1 | 0 | 0 |"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -104,7 +104,7 @@ func TestRatioIsToKeepalivedOrTheOnlyPeer(t *testing.T) {
 	report.Add("a: CPU", bench.Core, bench.Bound{}, bench.Ours(3), bench.Peer(keepalived, 2), bench.Peer("FRR", 1))
 	report.Add("b: time", bench.Seconds, bench.Bound{}, bench.Ours(1), bench.Peer("ipvsadm", 4))
 	report.Add("c: transitions", bench.Number, bench.Bound{}, bench.Ours(1), bench.Peer(keepalived, 0))
-	_, got, _ := strings.Cut(ratios(resultsOf(t, report).rows("vrrp-cpu")), "---|\n")
+	_, got, _ := strings.Cut(ratios(resultsOf(t, repeated(report)...).rows("vrrp-cpu")), "---|\n")
 	want := "| a | CPU | 1.50 × | keepalived |\n| b | time | 0.25 × | ipvsadm |\n| c | transitions | – | keepalived |"
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)

@@ -15,7 +15,7 @@ type results struct {
 	missing       []string
 }
 
-// readResults reads the newest report of each part from the directories.
+// readResults reads the newest runs of each part from the directories.
 func readResults(dirs ...string) (*results, error) {
 	r := &results{reports: map[string]bench.Report{}, used: map[string]bench.Report{}}
 	for _, dir := range dirs {
@@ -24,9 +24,7 @@ func readResults(dirs ...string) (*results, error) {
 			return nil, err
 		}
 		for part, report := range reports {
-			if !report.At.Before(r.reports[part].At) {
-				r.reports[part] = report
-			}
+			r.reports[part] = bench.Merge(report, r.reports[part])
 		}
 	}
 	return r, nil
@@ -36,12 +34,14 @@ func readResults(dirs ...string) (*results, error) {
 type row struct {
 	scenario, metric string
 	bench.Line
+	// withheld has the reason for each peer whose result is not published.
+	withheld map[string]string
 }
 
 // regressionGuard matches lines that exist only to enforce a bound.
 var regressionGuard = regexp.MustCompile(`grew by|a PUT of`)
 
-// rows returns what the parts measured.
+// rows returns the publishable results of the parts.
 func (r *results) rows(parts ...string) (rows []row) {
 	for _, part := range parts {
 		report, ok := r.reports[part]
@@ -50,15 +50,21 @@ func (r *results) rows(parts ...string) (rows []row) {
 			continue
 		}
 		r.used[part] = report
-		var scenario string
-		for _, line := range report.Lines {
-			metric, indented := strings.CutPrefix(line.What, "  ")
-			if !indented {
-				scenario, metric, _ = strings.Cut(line.What, ": ")
-			}
-			if !regressionGuard.MatchString(metric) {
-				rows = append(rows, row{scenario, metric, line})
-			}
+		rows = append(rows, publishable(report)...)
+	}
+	return rows
+}
+
+// rowsOf returns the results of one run.
+func rowsOf(run bench.Report) (rows []row) {
+	var scenario string
+	for _, line := range run.Lines {
+		metric, indented := strings.CutPrefix(line.What, "  ")
+		if !indented {
+			scenario, metric, _ = strings.Cut(line.What, ": ")
+		}
+		if !regressionGuard.MatchString(metric) {
+			rows = append(rows, row{scenario: scenario, metric: metric, Line: line})
 		}
 	}
 	return rows

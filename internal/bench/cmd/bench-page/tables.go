@@ -62,32 +62,45 @@ func (r *results) matrix(part string) string {
 	return markdown(headings, body) + "\n\nCells show " + strings.Join(programs, " vs. ") + ". " + r.caption(part)
 }
 
-// headlines compares selected rows with keepalived.
+// headlines compares selected rows with keepalived. Every row of the table has both programs.
 func headlines(rows ...[]row) string {
 	var body [][]string
+	var skipped []row
 	for _, w := range slices.Concat(rows...) {
+		if _, published := w.median(keepalived); !published {
+			skipped = append(skipped, w)
+			continue
+		}
 		body = append(body, []string{w.scenario, w.metric,
 			w.cell(bench.Agent, w.medianText(bench.Agent)), w.cell(keepalived, w.medianText(keepalived))})
 	}
-	return markdown([]string{"Scenario", "Metric", bench.Agent, keepalived}, body)
+	return markdown([]string{"Scenario", "Metric", bench.Agent, keepalived}, body) + omitted(skipped)
 }
 
 // ratios shows the agent's medians as multiples of those of keepalived, or of the row's only peer.
 func ratios(rows ...[]row) string {
 	var body [][]string
+	var skipped []row
 	for _, w := range slices.Concat(rows...) {
+		if len(w.Of) < 2 || w.withheld[keepalived] != "" {
+			skipped = append(skipped, w)
+			continue
+		}
 		peer := keepalived
 		if _, measured := w.median(peer); !measured {
 			peer = w.Of[len(w.Of)-1].Program
 		}
 		ours, _ := w.median(bench.Agent)
 		ratio := notMeasured
-		if theirs, _ := w.median(peer); theirs > 0 && peer != bench.Agent {
+		if theirs, _ := w.median(peer); theirs > 0 {
 			ratio = strconv.FormatFloat(ours/theirs, 'f', 2, 64) + " ×"
+			if ours/theirs < 0.01 {
+				ratio = "< 0.01 ×"
+			}
 		}
 		body = append(body, []string{w.scenario, w.metric, ratio, peer})
 	}
-	return markdown([]string{"Scenario", "Metric", "Ratio", "Compared with"}, body)
+	return markdown([]string{"Scenario", "Metric", "Ratio", "Compared with"}, body) + omitted(skipped)
 }
 
 // caption says where and how the parts were measured.
@@ -106,6 +119,8 @@ func (r *results) caption(parts ...string) string {
 // cell marks a program's result if it is the better one.
 func (w row) cell(program, text string) string {
 	switch {
+	case w.withheld[program] != "":
+		return "[withheld](#withheld-comparisons)"
 	case text == "":
 		return notMeasured
 	case w.winner() == program:

@@ -79,7 +79,7 @@ func measureFlood(ctx context.Context, s settings, dir string, r *bench.Report) 
 				}
 			}
 			for i, a := range seen[ours] {
-				addFloodResult(r, a, seen[theirs][i])
+				addFloodResult(r, v, a, seen[theirs][i])
 			}
 			return nil
 		})
@@ -92,8 +92,9 @@ func measureFlood(ctx context.Context, s settings, dir string, r *bench.Report) 
 
 // floodResult is what one flood did.
 type floodResult struct {
-	what string
-	rate float64 // datagrams a second
+	what    string
+	control bool    // neither flood nor load
+	rate    float64 // datagrams a second
 	// changes counts transitions. silence is the longest time without an advert of the preferred program, for any one
 	// virtual router.
 	changes int
@@ -101,13 +102,17 @@ type floodResult struct {
 	late    bench.Histogram
 }
 
-func addFloodResult(r *bench.Report, ours, theirs floodResult) {
+func addFloodResult(r *bench.Report, v virtualRouters, ours, theirs floodResult) {
 	r.Add(ours.what+": flood rate", bench.PerSecond, bench.Bound{}, bench.Ours(ours.rate), bench.Peer("keepalived", theirs.rate))
 	r.AddP99("advert delay", bench.Bound{}, ours.late)
-	r.Add("  longest advert gap", bench.Seconds, bench.Bound{}, bench.Ours(bench.In(ours.silence)...),
-		bench.Peer("keepalived", bench.In(theirs.silence)...))
-	r.Add("  unwanted transitions", bench.Number, bench.Bound{}, bench.Ours(float64(ours.changes)),
-		bench.Peer("keepalived", float64(theirs.changes)))
+	gaps := []bench.Values{bench.Ours(ours.silence.Seconds()), bench.Peer("keepalived", theirs.silence.Seconds())}
+	transitions := []bench.Values{bench.Ours(float64(ours.changes)), bench.Peer("keepalived", float64(theirs.changes))}
+	if ours.control {
+		addStabilityControl(r, ours.what, v, gaps, transitions)
+		return
+	}
+	r.Add("  longest advert gap", bench.Seconds, bench.Bound{}, gaps...)
+	r.Add("  unwanted transitions", bench.Number, bench.Bound{}, transitions...)
 }
 
 // runFloods runs all floods, first on idle cores and then on busy ones.
@@ -129,6 +134,7 @@ func (p *pair) runFloods(ctx context.Context, s settings, v virtualRouters) (all
 				return nil, errors.Join(err, stop())
 			}
 			r.what = fmt.Sprintf("%s, %s CPUs, %s for %s", v, cores, f.name, s.flood)
+			r.control = cores == "idle" && f.message == nil
 			all = append(all, r)
 			p.waitForRecovery(ctx, v)
 		}

@@ -65,6 +65,7 @@ func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *b
 	v := c.routers
 	return comparePairs(ctx, s, dir, v, func(ours, theirs *pair) error {
 		var processor, memory, files [2][2]bench.Values // role, program
+		var transitions []bench.Values
 		for i, p := range s.measured(ours, theirs) {
 			if err := p.startInTurn(ctx, v); err != nil {
 				return err
@@ -75,6 +76,7 @@ func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *b
 			for role := range processor {
 				processor[role][i].Program, memory[role][i].Program, files[role][i].Program = p.name, p.name, p.name
 			}
+			first := p.wire.transitionCount()
 			for range c.periods {
 				before := [2]bench.Usage{bench.UsageOf(p.preferred.group()), bench.UsageOf(p.other.group())}
 				if err := sleep(ctx, c.period); err != nil {
@@ -88,6 +90,7 @@ func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *b
 					files[role][i].Values = append(files[role][i].Values, float64(used.Files))
 				}
 			}
+			transitions = append(transitions, bench.Peer(p.name, float64(p.wire.transitionCount()-first)))
 			if err := errors.Join(p.preferred.stop(), p.other.stop()); err != nil {
 				return err
 			}
@@ -97,6 +100,9 @@ func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *b
 			r.Add(what+": CPU", bench.Core, bench.Bound{Times: costBound}, processor[role][:]...)
 			r.Add(what+": memory", bench.Bytes, bench.Bound{Below: memoryBound}, memory[role][:]...)
 			r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files[role][:]...)
+			if s.peers {
+				r.AddControl("  unwanted transitions", bench.Number, 1, transitions...)
+			}
 		}
 		if a, ok := ours.preferred.(*agent); ok && len(a.puts) >= 2*medianPuts {
 			r.Add("  a PUT of one of the first of them", bench.Seconds, bench.Bound{}, bench.Ours(bench.In(a.puts[:medianPuts]...)...))
@@ -151,6 +157,11 @@ func (s settings) measured(ours, theirs *pair) []*pair {
 // measureUnderLoad counts transitions on a machine all of whose cores are busy, and compares the adverts with a thread that
 // only sleeps.
 func measureUnderLoad(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
+	if s.peers {
+		if err := measureIdleControl(ctx, s, dir, v, r); err != nil {
+			return err
+		}
+	}
 	return comparePairs(ctx, s, dir, v, func(ours, theirs *pair) (err error) {
 		end, err := loadAllCores(ctx)
 		if err != nil {

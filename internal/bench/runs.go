@@ -1,0 +1,29 @@
+package bench
+
+import "slices"
+
+// Runs is how many runs must agree before a comparison is published.
+const Runs = 3
+
+// AllRuns returns this run and the earlier ones, newest first.
+func (r Report) AllRuns() []Report {
+	earlier := r.Earlier
+	r.Earlier = nil
+	return append([]Report{r}, earlier...)
+}
+
+// Merge returns the newest run of two reports of one part. Its earlier runs are the latest ones with the same workload
+// that measured another program too.
+func Merge(a, b Report) Report {
+	runs := slices.Concat(a.AllRuns(), b.AllRuns())
+	slices.SortStableFunc(runs, func(x, y Report) int { return y.At.Compare(x.At) })
+	runs = slices.CompactFunc(runs, func(x, y Report) bool { return x.At.Equal(y.At) })
+	newest := runs[0]
+	for _, run := range runs[1:] {
+		same := slices.Equal(run.Flags, newest.Flags) && run.Machine.Guest == newest.Machine.Guest
+		if same && len(Programs(run.Lines)) > 1 && len(newest.Earlier) < Runs-1 {
+			newest.Earlier = append(newest.Earlier, run)
+		}
+	}
+	return newest
+}
