@@ -157,6 +157,7 @@ func (a *Agent) assemble() {
 		Places:      store.LedgerOf[balance.Place](a.store, ledgerPlaces),
 		DriftPolicy: drift.Policy(a.config.DriftPolicy), ResyncInterval: a.config.ResyncInterval,
 		EndsConnections: a.plane.settings.endsConnections,
+		PrepareReset:    a.plane.prepareReset,
 		Publish:         a.tableChanged, Log: a.log,
 	})
 	a.engine = vrrp.NewEngine(vrrp.Config{

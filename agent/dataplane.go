@@ -12,6 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connreset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -55,6 +56,8 @@ type dataplane struct {
 	routeProblem func(server netip.Addr, direct bool) link.RouteProblem
 	// connections reads the connection table; nil where there is none.
 	connections func() iter.Seq[conntable.Entry]
+	// prepareReset resets the connections of fenced servers; nil without a connection table.
+	prepareReset func([]ipvs.Op) (reset func())
 	// speaker announces anycast addresses; nil is one that speaks BGP.
 	speaker bgp.Speaker
 	// wakeupLatency says how late the machine wakes threads; nil where it is not touched.
@@ -142,6 +145,7 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		return dataplane{}, err
 	}
 	files := check.NewFiles(c.TrackedFiles)
+	resetter := connreset.New(log)
 	return dataplane{
 		network:       vrrp.RawNetwork{},
 		timestamps:    timestamps,
@@ -160,11 +164,13 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		isLocal:       link.IsLocal,
 		routeProblem:  routes.Problem,
 		connections:   conntable.All,
+		prepareReset:  resetter.Prepare,
 		wakeupLatency: wakeupLatency,
 		modules:       balancing.modules,
 		close: func() error {
 			routes.Close()
 			vips.Close()
+			resetter.Close()
 			return errors.Join(programs.Close(), interfaces.Close(), balancing.close(), connector.Close(), files.Close())
 		},
 	}, nil

@@ -57,6 +57,9 @@ type Config struct {
 	// EndsConnections reports whether the kernel ends the connections of a server at once that is taken out of the table
 	// (net.ipv4.vs.expire_nodest_conn); nil means that it does not.
 	EndsConnections func() bool
+	// PrepareReset is called before the kernel removes fenced servers and expires their connections, and reset afterward.
+	// It may be nil.
+	PrepareReset func(removals []ipvs.Op) (reset func())
 
 	// Health is used if Checks is nil.
 	//
@@ -78,6 +81,7 @@ type Balancer struct {
 	modules  func() (ipvs.Modules, error)
 
 	endsConnections func() bool
+	prepareReset    func([]ipvs.Op) func()
 	places          places
 
 	// passing holds a token while a pass goes on. Whoever put it there owns the fields that follow.
@@ -146,7 +150,7 @@ func New(c Config) *Balancer {
 	b := &Balancer{
 		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, drains: c.Drains, log: c.Log,
 		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, endsConnections: c.EndsConnections,
-		places: places{disk: c.Places},
+		places: places{disk: c.Places}, prepareReset: c.PrepareReset,
 
 		passing: make(chan struct{}, 1), policy: c.DriftPolicy,
 		ownership: ownership{ledger: c.Ledger}, adopted: map[ipvs.ServiceKey]time.Time{}, retiring: retiring{},

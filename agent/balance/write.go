@@ -35,7 +35,7 @@ func (b *Balancer) write(
 		}
 		b.filling = b.filling || addsFirstServer(ops, seen.table)
 		var writes int
-		writes, failure = b.kernel.Apply(ctx, ops)
+		writes, failure = b.applyOps(ctx, ops, seen.names)
 		failpoint.Reach(failpoint.Applied)
 		b.counters.Wrote(writes)
 		b.log.Info("changed the kernel's table", "writes", writes)

@@ -32,7 +32,7 @@ module "db" {
   require_vip = true
 }
 
-# Close connections to a former writer immediately, so that clients reconnect.
+# Reset the connections of a former writer once it has failed its check, so that clients reconnect.
 resource "lvs_ipvs_settings" "all" {
   sysctls = { expire_nodest_conn = true }
 }

@@ -58,6 +58,11 @@ func (r request) packet() []byte {
 // reset aborts the handshake, so that the application never sees a connection.
 func (r request) reset() []byte { return r.segment(r.token, flagRST) }
 
+// SYNACK returns a SYN-ACK segment that belongs to no handshake, without an IP header.
+func SYNACK(from, to netip.AddrPort) []byte {
+	return request{from: from, to: to}.segment(0, flagSYN|flagACK)[byFamily(to.Addr(), ipv4Header, ipv6Header):]
+}
+
 func (r request) segment(sequence uint32, flags byte, options ...byte) []byte {
 	s := append(make([]byte, tcpHeader), options...)
 	binary.BigEndian.PutUint16(s, r.from.Port())
