@@ -19,9 +19,14 @@ import (
 // Each type in this file adapts a part of the agent to an interface that another part declares.
 
 // drains has the balancer delete drains from the store whose servers are gone.
-type drains struct{ store *store.Store }
+type drains struct {
+	store *store.Store
+	// unapplied is signaled if a destroyed virtual server was deleted with its last drain.
+	unapplied chan<- struct{}
+}
 
 func (d drains) End(ended map[spec.ServerKey]spec.Drain) error {
+	var emptied []spec.Change
 	_, err := d.store.Update(func(desired spec.Desired) ([]spec.Change, error) {
 		var changes []spec.Change
 		for key, gone := range ended {
@@ -29,8 +34,15 @@ func (d drains) End(ended map[spec.ServerKey]spec.Drain) error {
 				changes = append(changes, spec.Change{Kind: spec.KindDrain, Key: key.String()})
 			}
 		}
-		return append(changes, desired.DeleteEmptied(changes)...), nil
+		emptied = desired.DeleteEmptied(changes)
+		return append(changes, emptied...), nil
 	})
+	if err == nil && len(emptied) > 0 {
+		select {
+		case d.unapplied <- struct{}{}:
+		default:
+		}
+	}
 	return err
 }
 

@@ -2,9 +2,9 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
@@ -18,10 +18,7 @@ func (a *Agent) newVerifier() *trial.Verifier {
 		Unforwardable: a.networkProbe(doctor.Unforwardable), AddressConflict: a.networkProbe(doctor.AddressConflict),
 		Forwarding: a.forwarding, Dropped: a.dropped, Log: a.log,
 		IsLocal: func(address netip.Addr) bool { return a.plane.isLocal == nil || a.plane.isLocal(address) },
-		Switch: func(ctx context.Context, service string) {
-			// The service moves before its old VIP is released. The parts log their failures and retry.
-			_ = errors.Join(a.applyService(ctx, service), a.applyEverything(ctx, ""))
-		},
+		Switch:  a.switchService,
 	}
 }
 
@@ -63,8 +60,14 @@ func (a *Agent) forwarding(family spec.Family, v *spec.IPVSSettings) (now, then 
 	return a.settings.Forwarding(family, v)
 }
 
-// addStages marks the virtual servers that still run in their previous form.
+// addStages marks the virtual servers that still run in their previous form, or wait for new servers.
 func (a *Agent) addStages(services map[string]spec.VirtualServerStatus) {
+	for name, warning := range a.verifier.StartupWarnings(time.Now()) {
+		if service, ok := services[name]; ok {
+			service.WarningFields = append(slices.Clip(service.WarningDetails), warning).Fields()
+			services[name] = service
+		}
+	}
 	stored := a.store.Desired()
 	for name, stage := range stored.Stages {
 		if service, ok := services[name]; ok {

@@ -25,10 +25,20 @@ type backends struct {
 	anyVIP atomic.Bool
 	outage atomic.Bool
 	probes atomic.Int64
+	// Checks of /slow count in slowProbes, and pass once slowPasses is set.
+	slowProbes atomic.Int64
+	slowPasses atomic.Bool
 }
 
 func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
 	b.probes.Add(1)
+	if c.HTTP != nil && c.HTTP.Path == "/slow" {
+		for b.slowProbes.Add(1); !b.slowPasses.Load() && ctx.Err() == nil; {
+			time.Sleep(time.Millisecond)
+		}
+		c.HTTP = new(*c.HTTP)
+		c.HTTP.Path = "/v1"
+	}
 	switch generation := c.Server.Address.Addr().As4()[3] / 10; {
 	case b.outage.Load(), generation != 2 && generation != 3:
 		return errors.New("connection refused")

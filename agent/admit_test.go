@@ -367,8 +367,8 @@ func TestServerSwitchesToDirectRoutingOnlyWithoutConnections(t *testing.T) {
 	withConnections := func(c ipvs.Connections) {
 		a.table.SetConnections(ipvs.DestinationKey{Service: ipvs.AddressKey(ipvs.TCP, netip.MustParseAddrPort("192.0.2.100:80")),
 			Address: netip.MustParseAddrPort("192.0.2.21:80")}, c)
-		a.accepts(putServer("22:80", 1)) // reads the counts back
 	}
+	a.Refresh(t.Context()) // the status now has a recent count of 0
 	withConnections(ipvs.Connections{Inactive: 1})
 	if reason := a.send(putServer("21:80", 1)); !strings.Contains(reason, "192.0.2.21:80 has connections") {
 		t.Errorf("the reason is %q", reason)

@@ -110,6 +110,8 @@ type Agent struct {
 	// following is what followers was when the desired state was last applied. applying guards it.
 	following ipvssettings.Followers
 	applied   atomic.Bool
+	// unapplied wakes applyUnrequested.
+	unapplied chan struct{}
 }
 
 // New opens the state, so that it fails before anything starts, and the listeners that can be opened already. An Agent
@@ -144,6 +146,7 @@ func (a *Agent) open() (err error) {
 // assemble makes the parts. Nothing runs yet.
 func (a *Agent) assemble() {
 	a.started = make(chan struct{})
+	a.unapplied = make(chan struct{}, 1)
 	a.upgrades = make(chan upgrade)
 	a.reloaded.Store(&a.config)
 	a.checker = check.New(check.Config{
@@ -153,7 +156,7 @@ func (a *Agent) assemble() {
 	})
 	a.balancer = balance.New(balance.Config{
 		Kernel: a.plane.table, Modules: a.plane.modules, Checks: a.checker, Weights: a.checker.Weight,
-		Ledger: store.LedgerOf[ipvs.ServiceKey](a.store, ledgerServices), Drains: drains{a.store},
+		Ledger: store.LedgerOf[ipvs.ServiceKey](a.store, ledgerServices), Drains: drains{a.store, a.unapplied},
 		Places:      store.LedgerOf[balance.Place](a.store, ledgerPlaces),
 		DriftPolicy: drift.Policy(a.config.DriftPolicy), ResyncInterval: a.config.ResyncInterval,
 		EndsConnections: a.plane.settings.endsConnections,
@@ -246,6 +249,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	parts.Go(func() error { a.listenForCommands(working); return nil })
 	parts.Go(func() error { a.handOverAgain(working); return nil })
+	parts.Go(func() error { return a.applyUnrequested(working) })
 	parts.Go(func() error { return a.verifier.Run(working) })
 	parts.Go(func() error { return a.monitor.Run(working) })
 	parts.Go(func() error { a.logWarnings(working); return nil })

@@ -44,7 +44,30 @@ func (a *Agent) applySettings(ctx context.Context, key string) error {
 // applyService applies a change of one virtual server or its real servers.
 func (a *Agent) applyService(ctx context.Context, name string) error {
 	names := a.withFormerName(spec.KindVirtualServer, name)
-	return a.applyAll(func() error { return a.balancer.SyncServices(ctx, names...) }, names...)
+	_, existed := a.store.Desired().VirtualServers[name]
+	err := a.applyAll(func() error { return a.balancer.SyncServices(ctx, names...) }, names...)
+	if _, exists := a.store.Desired().VirtualServers[name]; existed && !exists { // its last drain ended in that pass
+		return a.applyService(ctx, name)
+	}
+	return err
+}
+
+// switchService applies the end of a stage. The service moves before its old VIP is released.
+func (a *Agent) switchService(ctx context.Context, name string) {
+	_ = errors.Join(a.applyService(ctx, name), a.applyEverything(ctx, "")) // the components log their failures and retry
+}
+
+// applyUnrequested applies the changes that a component stores by itself, until the context is canceled. The component
+// cannot apply them, because that would wait for its own pass.
+func (a *Agent) applyUnrequested(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-a.unapplied:
+			_ = a.applyEverything(ctx, "") // the components log their failures and retry
+		}
+	}
 }
 
 // applyInstance applies a change of one VRRP instance. Only the virtual servers that follow it are synced.

@@ -17,13 +17,22 @@ const trialTimeout = writeTimeout - 20*time.Second
 // decision returns the changes of a write. It may run more than once, and the last call counts.
 type decision func(spec.Desired) ([]spec.Change, error)
 
-// admitted asks the director whether a write may be stored. It returns the decision with the director's additions, and
-// a function to call once the write has been applied or has failed.
-func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide decision) (_ decision, done func(), _ error) {
-	if decide = permitted(ctx, w.Kind, w.Key, decide); a.admit == nil {
-		return decide, func() {}, nil
-	}
+// admittedWrite is a write that the director has allowed to be stored.
+type admittedWrite struct {
+	api       *api
+	decide    decision
+	admit     func() (trial.Admission, error)
+	admission trial.Admission
+	cancel    context.CancelFunc
+}
+
+// admitted submits a write to the director for verification. The caller calls done once it has been applied or has failed.
+func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide decision) (_ *admittedWrite, err error) {
+	decide = permitted(ctx, w.Kind, w.Key, decide)
 	w.Verify, w.DryRun, w.Cascade, w.By = r.verify, r.dryRun, r.cascade, r.resource
+	if limit := callerOf(ctx).limit; limit != nil {
+		w.Permits = limit.Permits
+	}
 	w.Preview = func(d spec.Desired) (spec.Desired, error) {
 		changes, err := decide(d)
 		if err != nil {
@@ -32,35 +41,76 @@ func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide dec
 		return d.With(changes...)
 	}
 	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
-	admission, err := a.admit(ctx, w)
-	if err != nil {
-		cancel()
-		return nil, nil, a.rejection(w, err)
-	}
-	return amended(decide, admission.Amend), func() {
-		if admission.Done != nil {
-			admission.Done()
-			a.snapshots.applied.Add(1)
+	write := &admittedWrite{api: a, decide: decide, cancel: cancel, admit: func() (admission trial.Admission, err error) {
+		if a.admit == nil {
+			return admission, nil
 		}
+		if err = ctx.Err(); err == nil {
+			admission, err = a.admit(ctx, w)
+		}
+		return admission, a.rejection(w, err)
+	}}
+	if write.admission, err = write.admit(); err != nil {
 		cancel()
-	}, nil
+		return nil, err
+	}
+	return write, nil
 }
 
-func amended(decide decision, amend func(spec.Desired) []spec.Change) decision {
-	if amend == nil {
-		return decide
-	}
-	return func(d spec.Desired) ([]spec.Change, error) {
-		changes, err := decide(d)
-		if err != nil {
-			return nil, err
+// store commits the write together with the director's additions, and has it verified again if the state has changed
+// meanwhile. check can reject the final changes, and may be nil.
+func (w *admittedWrite) store(ctx context.Context, check func(spec.Desired, []spec.Change) error) error {
+	for {
+		stale := false
+		_, err := w.api.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
+			changes, err := withinLimit(ctx, w.changes)(d)
+			if stale = errors.Is(err, trial.ErrStale); stale {
+				return nil, nil // unlike an error, this waits until the newer state is readable
+			}
+			if err == nil && check != nil {
+				err = check(d, changes)
+			}
+			return changes, err
+		})
+		if errors.Is(err, trial.ErrSuperseded) {
+			return newProblem(http.StatusConflict, err.Error()+": repeat the change if it is still intended", nil)
 		}
-		after, err := d.With(changes...)
-		if err != nil {
-			return nil, err
+		if err != nil || !stale {
+			return err
 		}
-		return append(changes, amend(after)...), nil
+		w.release()
+		if w.admission, err = w.admit(); err != nil {
+			return err
+		}
 	}
+}
+
+func (w *admittedWrite) changes(d spec.Desired) ([]spec.Change, error) {
+	if w.admission.Valid != nil && !w.admission.Valid(d) {
+		return nil, trial.ErrStale
+	}
+	changes, err := w.decide(d)
+	if err != nil || w.admission.Amend == nil {
+		return changes, err
+	}
+	after, err := d.With(changes...)
+	if err != nil {
+		return nil, err
+	}
+	more, err := w.admission.Amend(d, after)
+	return append(changes, more...), err
+}
+
+func (w *admittedWrite) release() {
+	if w.admission.Done != nil {
+		w.admission.Done()
+		w.api.snapshots.applied.Add(1)
+	}
+}
+
+func (w *admittedWrite) done() {
+	w.release()
+	w.cancel()
 }
 
 // rejection returns the response to a write that was not admitted.
@@ -74,6 +124,6 @@ func (a *api) rejection(w trial.Write, err error) error {
 	}
 	a.log.Info("change rejected", "kind", string(w.Kind), "name", w.Key, "reason", regression.Reason)
 	p := newProblem(http.StatusConflict, abbreviate(regression.Reason), nil)
-	p.Type, p.RetryFor = spec.ProblemRegression, spec.Duration(regression.RetryFor)
+	p.Type, p.RetryFor, p.Starting = spec.ProblemRegression, spec.Duration(regression.RetryFor), regression.Starting
 	return p
 }

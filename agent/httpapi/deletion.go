@@ -35,7 +35,7 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 	var former string
 	changed := false
 	out := &deleteOutput{Status: http.StatusNoContent}
-	decide, done, err := a.admitted(ctx, trial.Write{Kind: k.Kind, Key: key, Deletes: true}, r, func(d spec.Desired) ([]spec.Change, error) {
+	write, err := a.admitted(ctx, trial.Write{Kind: k.Kind, Key: key, Deletes: true}, r, func(d spec.Desired) ([]spec.Change, error) {
 		if r.resource.ID != "" {
 			key = d.CurrentKey(k.Kind, key)
 		}
@@ -62,8 +62,8 @@ func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string,
 	if err != nil {
 		return nil, err
 	}
-	defer done()
-	if _, err := a.update(ctx, decide); err != nil {
+	defer write.done()
+	if err := write.store(ctx, nil); err != nil {
 		return nil, a.errorBeforeStore(err, fmt.Sprintf("delete %s %q", k.Kind, key))
 	}
 

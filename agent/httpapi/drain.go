@@ -8,6 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,6 +21,11 @@ func registerDrain(h huma.API, a *api) {
 		OperationID: "drain-real-server", Method: http.MethodPost, Path: path, Tags: tags, DefaultStatus: http.StatusOK,
 		Summary: "Drain a real server: it gets no new connections until the drain ends, and its spec is unchanged",
 	}, func(ctx context.Context, in *ServerPath) (*objectOutput[spec.RealServer, spec.RealServerStatus], error) {
+		if released, err := a.drainStaged(ctx, in.key()); err != nil {
+			return nil, err
+		} else if released != nil {
+			return servers.answer(a.director.StatusOf(ctx, servers.Kind, in.key()), http.StatusOK, in.key(), *released), nil
+		}
 		if err := a.setDrain(ctx, "drain", in.key(), func(drain spec.Drain, rests bool) (any, error) {
 			switch {
 			case drain.Removes():
@@ -47,6 +53,25 @@ func registerDrain(h huma.API, a *api) {
 			return nil, nil
 		})
 	})
+}
+
+// drainStaged starts the removal of a deleted server that a stage keeps in service, and returns its spec. It returns nil
+// for any other server.
+func (a *api) drainStaged(ctx context.Context, key string) (released *spec.RealServer, _ error) {
+	parsed, _ := spec.ParseServerKey(key) // an invalid key finds no server
+	doing := fmt.Sprintf("drain real server %q", key)
+	_, err := a.update(ctx, permitted(ctx, spec.KindRealServer, key, func(d spec.Desired) ([]spec.Change, error) {
+		changes := staging.Release(d, parsed, time.Now())
+		if changes != nil {
+			released = new(d.Stages[parsed.VirtualServer].Servers[parsed.Address])
+		}
+		return changes, nil
+	}))
+	if err != nil || released == nil {
+		return nil, a.errorBeforeStore(err, doing)
+	}
+	a.audit(ctx, "drain", spec.KindRealServer, key, "", "")
+	return released, a.errorAfterStore(a.apply(ctx, spec.KindRealServer, key), doing)
 }
 
 // setDrain stores the drain that decide returns, or none for nil, and applies it. what is the name of the change in the

@@ -36,11 +36,11 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	if err := p.validate(ctx, a, body); err != nil {
 		return nil, err
 	}
-	decide, done, err := a.admitted(ctx, trial.Write{Kind: k.Kind, Key: key}, r, p.decide)
+	write, err := a.admitted(ctx, trial.Write{Kind: k.Kind, Key: key}, r, p.decide)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
+	defer write.done()
 	if err := a.beginHold(key, r); err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	if r.dryRun {
 		return p.dryRun(ctx, a)
 	}
-	if err := p.store(ctx, a, decide); err != nil {
+	if err := p.store(ctx, a, write); err != nil {
 		return nil, err
 	}
 	if err := a.apply(ctx, k.Kind, key); err != nil {
@@ -156,15 +156,11 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 }
 
 // store commits the decision in one transaction, and records it in the audit log.
-func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, decide decision) error {
+func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, write *admittedWrite) error {
 	kind, held, changed := p.kind.Kind, p.request.hold != "", false
-	_, err := a.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
-		changes, err := decide(d)
-		if err != nil {
-			return nil, err
-		}
+	err := write.store(ctx, func(d spec.Desired, changes []spec.Change) error {
 		changed = len(changes) > 0
-		return changes, a.checkCapacity(d, changes)
+		return a.checkCapacity(d, changes)
 	})
 	if err != nil {
 		if held {

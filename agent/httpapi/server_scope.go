@@ -28,7 +28,12 @@ func permitted(ctx context.Context, kind spec.Kind, key string, decide decision)
 		return decide
 	}
 	return withinLimit(ctx, func(d spec.Desired) ([]spec.Change, error) {
-		if err := limit.PermitsWrite(spec.Change{Kind: kind, Key: key}); err != nil {
+		target := spec.Change{Kind: kind, Key: key}
+		err := limit.PermitsWrite(target)
+		if err == nil && kind == spec.KindRealServer { // also for a request that turns out to change nothing
+			err = limit.Permits(d, []spec.Change{target})
+		}
+		if err != nil {
 			return nil, forbidden(ctx, err)
 		}
 		return decide(d)

@@ -23,15 +23,34 @@ func (c *Client) verify(r *request) {
 	}
 }
 
-// whileStarting repeats a rejected write for as long as the director says that new servers may still be starting.
+type startupWaitKey struct{}
+
+// WithStartupWait sets how long verified writes wait for new servers, in place of the director's default.
+func WithStartupWait(ctx context.Context, wait time.Duration) context.Context {
+	return context.WithValue(ctx, startupWaitKey{}, wait)
+}
+
+// whileStarting repeats a rejected write for as long as new servers may still be starting.
 func whileStarting(ctx context.Context, call func() error) error {
 	began := time.Now()
+	var last error
 	for pause := firstRepeat; ; pause = min(2*pause, lastRepeat) {
 		err := call()
 		rejected, ok := errors.AsType[*Error](err)
-		if !ok || time.Since(began) >= rejected.Problem.RetryFor.Std() {
+		switch {
+		case !ok && err != nil && last != nil && ctx.Err() != nil:
+			return last // the rejection explains the timeout
+		case !ok:
 			return err
 		}
+		wait := rejected.Problem.RetryFor.Std()
+		if own, set := ctx.Value(startupWaitKey{}).(time.Duration); set && rejected.Problem.Starting {
+			wait = own
+		}
+		if time.Since(began) >= wait {
+			return err
+		}
+		last = err
 		select {
 		case <-ctx.Done():
 			return err

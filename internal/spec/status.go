@@ -341,4 +341,5 @@ type Problem struct {
 	Detail   string      `json:"detail,omitempty"`
 	Errors   FieldErrors `json:"errors,omitempty"`
 	RetryFor Duration    `json:"retry_for,omitzero" doc:"for a regression: how long to keep repeating the write, because new servers may still be starting"`
+	Starting bool        `json:"starting,omitzero" doc:"for a regression: only new servers fail, so a client may use its own timeout instead of retry_for"`
 }

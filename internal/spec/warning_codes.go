@@ -51,6 +51,7 @@ const (
 	WarningFirewallDrops  WarningCode = "firewall_drops"
 	WarningSourceSeparate WarningCode = "source_nat_separate"
 
+	WarningServersStarting          WarningCode = "servers_starting"
 	WarningFailingOpen              WarningCode = "failing_open"
 	WarningBackupsActive            WarningCode = "backups_active"
 	WarningCheckCannotRun           WarningCode = "check_cannot_run"

@@ -126,13 +126,15 @@ func (d drain) onAll(directors []*client.Client) error {
 	}
 	var changed []*client.Client
 	for i, s := range snapshots {
-		if service, _ := s.Service(d.key.VirtualServer); errs[i] != nil || service.RealServers[d.key.Address.String()].ETag == "" {
+		if errs[i] != nil || !d.mayHaveServer(s) {
 			continue
 		}
 		var result string
 		if result, errs[i] = d.apply(ctx, directors[i], s); errs[i] == nil {
 			changed = append(changed, directors[i])
 			fmt.Fprintf(d.cmd.OutOrStdout(), "%s: %s\n", spec.Printable(s.Name), result)
+		} else if client.IsStatus(errs[i], http.StatusNotFound) {
+			errs[i] = nil
 		}
 	}
 	d.warnOfLastServer(changed...)
@@ -159,14 +161,16 @@ func (d drain) preflight(ctx context.Context, director *client.Client) (*spec.Sn
 	if err != nil {
 		return nil, err
 	}
-	// Repeating the present state changes nothing, and needs the same rights.
-	switch server, has := s.VirtualServers[d.key.VirtualServer].RealServers[d.key.Address.String()]; {
-	case has && server.Status.Drain == nil:
-		err = director.EndDrain(ctx, d.key.String())
-	case has:
-		_, err = director.Drain(ctx, d.key.String())
+	if d.mayHaveServer(s) {
+		err = director.MayDrain(ctx, d.key.String())
 	}
 	return s, err
+}
+
+// mayHaveServer reports whether a director has the server, or a stage that may keep it in service.
+func (d drain) mayHaveServer(s *spec.Snapshot) bool {
+	service, _ := s.Service(d.key.VirtualServer)
+	return service.RealServers[d.key.Address.String()].ETag != "" || !service.Status.StagedUntil.IsZero()
 }
 
 // warnOfLastServer warns if a drain has left the service without a healthy server.

@@ -110,13 +110,17 @@ func (l *Limit) Permits(d spec.Desired, changes []spec.Change) error {
 
 func (l *Limit) permits(d spec.Desired, c spec.Change) error {
 	switch c.Kind {
-	case spec.KindRealServer:
-		if stored, exists := spec.RealServerKind.Find(d, c.Key); exists && !isPlain(stored) {
+	case spec.KindRealServer, spec.KindDrain:
+		key, _ := spec.ParseServerKey(c.Key) // an invalid key finds no server
+		if stored, _ := d.RealServers.Get(key); !isPlain(stored) || !isPlain(d.Stages[key.VirtualServer].Servers[key.Address]) {
 			return fmt.Errorf("real server %s has settings that only a token with the scope write can change", c.Key)
 		}
 		return l.PermitsWrite(c)
-	case spec.KindDrain:
-		return l.PermitsWrite(c)
+	case spec.KindStage:
+		if c.Value != nil || d.Ownerships.Get(spec.KindVirtualServer, c.Key).Released {
+			return l.PermitsWrite(c)
+		}
+		return l.permitsEndOfStage(d, c.Key)
 	case spec.KindRealServerGroup: // a group owns all servers of its service
 		for _, key := range d.ServersOf(c.Key) {
 			if err := l.PermitsWrite(spec.Change{Kind: spec.KindRealServer, Key: key.String()}); err != nil {
@@ -136,7 +140,7 @@ func (l *Limit) permits(d spec.Desired, c spec.Change) error {
 		if missed.Kind == spec.KindRealServer || missed.Kind == spec.KindRealServerGroup {
 			return l.permits(d, spec.Change{Kind: missed.Kind, Key: missed.Key})
 		}
-	case spec.KindOwnership, spec.KindCreation, spec.KindPlanNote, spec.KindStage: // these follow from the object
+	case spec.KindOwnership, spec.KindCreation, spec.KindPlanNote: // these follow from the object
 		return nil
 	}
 	return fmt.Errorf("it is limited to the real servers of %s", strings.Join(l.services, ", "))

@@ -69,7 +69,12 @@ func keepVIP(d *spec.Desired, stage spec.Stage) {
 
 // Hold returns the changes that keep a virtual server running as it did before a write. blocked is for
 // Stage.Blocked.
-func Hold(before, after spec.Desired, name, blocked string, now time.Time) (changes []spec.Change) {
+func Hold(before, after spec.Desired, name, blocked string, now time.Time) []spec.Change {
+	return HoldExcept(before, after, name, blocked, nil, now)
+}
+
+// HoldExcept is Hold, except that the weight, creation or deletion of some servers takes effect immediately.
+func HoldExcept(before, after spec.Desired, name, blocked string, immediate []netip.AddrPort, now time.Time) (changes []spec.Change) {
 	if _, exists := after.VirtualServers[name]; !exists {
 		return nil
 	}
@@ -78,14 +83,15 @@ func Hold(before, after spec.Desired, name, blocked string, now time.Time) (chan
 		service := before.VirtualServers[name]
 		stage = spec.Stage{Service: service, Servers: before.RealServers[name], VIP: Effective(before).SourceOf(service.Address), Since: now}
 	}
-	stage.Servers = maps.Clone(stage.Servers)
+	stage.Servers = withStoredWeights(stage, after.RealServers[name], immediate)
 	for address := range before.Drains[name] { // deleting a server must not end its maintenance
-		if server := stage.Servers[address]; server.Weight > 0 {
+		_, stays := after.RealServers[name][address]
+		if server := stage.Servers[address]; server.Weight > 0 && !stays {
 			server.Weight = 0
 			stage.Servers[address], stored = server, false
 		}
 	}
-	if !stored || stage.Blocked != blocked {
+	if !stored || stage.Blocked != blocked || len(immediate) > 0 {
 		stage.Blocked = blocked
 		changes = append(changes, spec.Change{Kind: spec.KindStage, Key: name, Value: stage})
 	}
@@ -95,6 +101,38 @@ func Hold(before, after spec.Desired, name, blocked string, now time.Time) (chan
 		}
 	}
 	return changes
+}
+
+// withStoredWeights returns a copy of the servers of a stage in which some follow the stored servers.
+func withStoredWeights(stage spec.Stage, stored map[netip.AddrPort]spec.RealServer, addresses []netip.AddrPort) map[netip.AddrPort]spec.RealServer {
+	servers := map[netip.AddrPort]spec.RealServer{}
+	maps.Copy(servers, stage.Servers)
+	for _, address := range addresses {
+		running, runs := servers[address]
+		switch server, exists := stored[address]; {
+		case !exists:
+			delete(servers, address)
+		case runs:
+			running.Weight = server.Weight
+			servers[address] = running
+		case len(stage.Service.Admit(address, server)) == 0:
+			servers[address] = server
+		}
+	}
+	return servers
+}
+
+// Release returns the changes that start the removal of a deleted server which only a stage keeps in service. It returns
+// nil for any other server.
+func Release(d spec.Desired, key spec.ServerKey, now time.Time) []spec.Change {
+	stage := d.Stages[key.VirtualServer]
+	server, held := stage.Servers[key.Address]
+	if _, stored := d.RealServers.Get(key); stored || !held {
+		return nil
+	}
+	stage.Servers = withStoredWeights(stage, nil, []netip.AddrPort{key.Address})
+	drain := spec.Drain{Server: &server, Since: now, Timeout: *stage.Service.Resolve(server).DrainTimeout}
+	return []spec.Change{{Kind: spec.KindStage, Key: key.VirtualServer, Value: stage}, {Kind: spec.KindDrain, Key: key.String(), Value: drain}}
 }
 
 // Finish returns the changes that put the stored form of a virtual server into effect. Servers that only its stage had

@@ -58,14 +58,30 @@ func (c change) takesOut(matches func(spec.RealServer) bool) bool {
 	return false
 }
 
-// newServer returns a server to which the change gives its first weight.
-func (c change) newServer() (_ spec.RealServer, ok bool) {
+func anyServer(spec.RealServer) bool { return true }
+
+// addsServer reports whether the change gives a server its first weight.
+func (c change) addsServer() bool {
 	for address, server := range c.to.RealServers[c.name] {
 		if server.Weight > 0 && c.from.RealServers[c.name][address].Weight == 0 {
-			return server, true
+			return true
 		}
 	}
-	return spec.RealServer{}, false
+	return false
+}
+
+// onlyTakesOut reports whether the change deletes servers or sets their weight to 0, and does nothing else that needs
+// a trial.
+func (c change) onlyTakesOut() bool {
+	if !c.takesOut(anyServer) || c.addsServer() {
+		return false
+	}
+	remaining := maps.Clone(c.from.RealServers[c.name])
+	maps.DeleteFunc(remaining, func(address netip.AddrPort, _ spec.RealServer) bool {
+		return c.to.RealServers[c.name][address].Weight == 0
+	})
+	c.from.RealServers = spec.Servers[spec.RealServer]{c.name: remaining}
+	return !c.mayHurt()
 }
 
 // strandsVIP reports whether the director would have the service but no longer its address.

@@ -27,10 +27,12 @@ func (v *Verifier) tryDirectRouting(ctx context.Context, c change) error {
 		return nil
 	}
 	slices.SortFunc(switching, netip.AddrPort.Compare)
-	v.Services.Refresh(ctx)
-	status, _ := v.Services.ServiceStatus(c.name)
+	connections, err := v.Services.Connections(ctx, c.name)
+	if err != nil {
+		return fmt.Errorf("count the connections of virtual server %q: %w", c.name, err)
+	}
 	for _, address := range switching {
-		if s := status.RealServers[address.String()]; s.ActiveConnections+s.InactiveConnections > 0 {
+		if connections[address] > 0 {
 			return &spec.Regression{Reason: fmt.Sprintf("real server %s has connections, and IPVS can stop delivering to a server "+
 				"that switches to direct routing meanwhile. Switch one server at a time: set its weight to 0, wait until it has "+
 				"no active or inactive connections, then set its own forwarding_method and restore the weight", address)}
@@ -81,7 +83,9 @@ func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPo
 		return vipIgnoredError{err}
 	}
 	regression := &spec.Regression{Reason: wouldStop(c.name, err.Error())}
-	if usesNAT(c.to, c.name, is.AddressFamily()) {
+	if len(rerouted) == 0 { // all servers are new, and may configure their VIP or route late in their boot
+		regression.RetryFor, regression.Starting = startupWait, true
+	} else if usesNAT(c.to, c.name, is.AddressFamily()) {
 		regression.RetryFor = siblingWait // the same apply may add the gateway
 	}
 	return regression

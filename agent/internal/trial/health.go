@@ -6,16 +6,10 @@ import (
 	"fmt"
 	"iter"
 	"net/netip"
-	"time"
+	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-)
-
-const (
-	// New servers get startupRounds check intervals to pass, and at most maxStartup.
-	startupRounds = 6
-	maxStartup    = time.Minute
 )
 
 // level is how well a virtual server is served. A change must not lower it.
@@ -52,10 +46,10 @@ func (v *Verifier) try(ctx context.Context, c change, keep level) error {
 	if keep <= failingOpen {
 		return nil
 	}
+	whole := c
 	c.from, c.to = eligible(c.from, c.name, keep < quorate), eligible(c.to, c.name, keep < quorate)
 	needed, neededNow := c.neededWeights(keep)
-	_, adds := c.newServer()
-	trial := count(v.Checks.TryServers(ctx, c.to, c.name), c.to.RealServers[c.name], needed, adds)
+	trial := count(v.Checks.TryServers(ctx, c.to, c.name), c.to.RealServers[c.name], needed, c.addsServer())
 	if trial.weight >= needed {
 		return v.tryPath(ctx, c, trial.passing)
 	}
@@ -66,7 +60,11 @@ func (v *Verifier) try(ctx context.Context, c change, keep level) error {
 	for range 2 {
 		now := count(v.Checks.RetryServers(ctx, c.from, c.name), c.from.RealServers[c.name], neededNow, false)
 		if ctx.Err() == nil && (now.weight >= neededNow || now.inconclusive) {
-			return &spec.Regression{Reason: wouldStop(c.name, trial.explain(needed)), RetryFor: c.startup()}
+			regression := &spec.Regression{Reason: wouldStop(c.name, trial.explain(needed))}
+			if v.mayBeStarting(whole, trial, needed) {
+				regression.RetryFor, regression.Starting = startupWait, true
+			}
+			return regression
 		}
 	}
 	return ctx.Err()
@@ -90,20 +88,36 @@ func (c change) neededWeights(keep level) (to, from int) {
 	return from, from
 }
 
-// startup returns how long the new servers of a change may take to pass.
-func (c change) startup() time.Duration {
-	_, service := c.services()
-	server, adds := c.newServer()
-	if check := service.Resolve(server).HealthCheck; adds && check != nil {
-		return min(startupRounds*check.Interval.Std(), maxStartup)
+// levelToKeep returns the level that the new form needs, given the current one. Taking servers out may cost the quorum
+// if the remaining servers keep their traffic: an operator must be able to remove a faulty server that passes its check.
+func (c change) levelToKeep(current level) level {
+	if c.onlyTakesOut() && !needsQuorum(c.to, c.name) {
+		return min(current, impaired)
 	}
-	return 0
+	return current
+}
+
+// needsQuorum reports whether the healthy servers of a virtual server can lose their traffic below the quorum.
+func needsQuorum(d spec.Desired, name string) bool {
+	for _, instance := range d.VRRPInstances {
+		if track, tracks := instance.TrackVirtualServers[name]; tracks && track.Weight == 0 && !track.Inverse {
+			return true
+		}
+	}
+	service := d.VirtualServers[name]
+	for _, anycast := range d.AnycastAddresses {
+		if tracked := anycast.TrackVirtualServers; slices.Contains(tracked, name) ||
+			len(tracked) == 0 && slices.Contains(anycast.Addresses, service.Address) {
+			return true
+		}
+	}
+	return service.SorryServer != nil
 }
 
 // tally sums up the results of a trial.
 type tally struct {
-	passing         []netip.AddrPort
-	weight, failing int
+	passing, failing []netip.AddrPort
+	weight           int
 	// withoutVIP is the weight of the servers that fail only on the VIP.
 	withoutVIP   int
 	inconclusive bool
@@ -117,7 +131,7 @@ type tally struct {
 func count(results iter.Seq2[netip.AddrPort, spec.TrialResult], servers map[netip.AddrPort]spec.RealServer, needed int, wholeRound bool) (t tally) {
 	for address, r := range results {
 		if r.Err != nil {
-			t.failing, t.inconclusive = t.failing+1, t.inconclusive || r.Inconclusive
+			t.failing, t.inconclusive = append(t.failing, address), t.inconclusive || r.Inconclusive
 			if _, ok := errors.AsType[spec.VIPError](r.Err); ok {
 				t.withoutVIP += servers[address].Weight
 			}
@@ -140,12 +154,12 @@ func count(results iter.Seq2[netip.AddrPort, spec.TrialResult], servers map[neti
 
 func (t tally) explain(needed int) string {
 	shortage := fmt.Sprintf("the healthy primary servers would have weight %d, and the quorum needs %d", t.weight, needed)
-	failures := fmt.Sprintf("%d real servers fail the health check, such as %s: %v", t.failing, t.sample, t.failure)
-	if t.failing == 1 {
+	failures := fmt.Sprintf("%d real servers fail the health check, such as %s: %v", len(t.failing), t.sample, t.failure)
+	if len(t.failing) == 1 {
 		failures = fmt.Sprintf("real server %s fails the health check: %v", t.sample, t.failure)
 	}
 	switch {
-	case t.failing == 0:
+	case len(t.failing) == 0:
 		return shortage
 	case t.weight == 0:
 		return failures

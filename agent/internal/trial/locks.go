@@ -6,8 +6,7 @@ import (
 	"sync"
 )
 
-// serviceLocks serializes the verified writes of each virtual server. Otherwise two writes could each rely on the
-// server that the other takes out.
+// serviceLocks queues the trials of each virtual server, which would otherwise keep invalidating each other.
 type serviceLocks struct {
 	mu   sync.Mutex
 	held map[string]chan struct{} // closed on unlock

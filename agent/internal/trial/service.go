@@ -5,23 +5,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// outcome is what happens to an admitted write.
-type outcome int
-
-const (
-	// commit puts the stored form of the virtual server into effect.
-	commit outcome = iota
+// verdict is what happens to an admitted write. The zero value puts the stored form of the virtual server into effect.
+type verdict struct {
 	// hold stores the write, and keeps the previous form running.
-	hold
-)
+	hold bool
+	// blocked is for spec.Stage.Blocked.
+	blocked string
+	// immediate lists the servers whose stored weight or deletion takes effect despite hold.
+	immediate []netip.AddrPort
+	// review requests a check afterward of whether the stage can end.
+	review bool
+}
 
 // serviceWrite is a write of a virtual server or of its real servers.
 type serviceWrite struct {
@@ -32,76 +35,26 @@ type serviceWrite struct {
 	whole  change
 	plan   staging.Plan
 	staged bool
-	// blocked is set by decide: see spec.Stage.Blocked.
-	blocked string
+	// level and healthy describe the running form.
+	level   level
+	healthy []netip.AddrPort
 }
 
-func (v *Verifier) admitService(ctx context.Context, w Write, name string) (Admission, error) {
-	if needed, err := v.needsDecision(w, name); !needed || err != nil {
-		return Admission{}, err
-	}
-	if w.DryRun { // it stores nothing, so it need not wait for other writes
-		_, _, err := v.judge(ctx, w, name)
-		return Admission{}, err
-	}
-	unlock, err := v.locks.lock(ctx, name)
-	if err != nil {
-		return Admission{}, err
-	}
-	s, result, err := v.judge(ctx, w, name)
-	if err != nil {
-		unlock()
-		return Admission{}, err
-	}
-	return Admission{
-		Amend: func(after spec.Desired) []spec.Change {
-			now := time.Now()
-			if result == hold {
-				return staging.Hold(s.stored.from, after, name, s.blocked, now)
-			}
-			changes := s.plan.Obsolete(after, w.By, now)
-			if s.reshapes() {
-				changes = append(changes, staging.Finish(after, name, now)...)
-			}
-			return changes
-		},
-		Done: func() {
-			defer unlock()
-			v.afterWrite(ctx, name, s.staged)
-		},
-	}, nil
-}
-
-func (v *Verifier) judge(ctx context.Context, w Write, name string) (s *serviceWrite, result outcome, err error) {
-	if s, err = v.describe(w, name); err == nil {
-		result, err = v.decide(ctx, s)
-	}
-	return s, result, s.explain(err)
-}
-
-// needsDecision filters out the writes that cannot matter. They take no lock, so they keep sharing disk commits.
-func (v *Verifier) needsDecision(w Write, name string) (bool, error) {
-	d := v.Store.Desired()
-	_, staged := d.Stages[name]
-	exists, _ := d.Has(w.Kind, w.Key)
-	switch {
-	case w.DryRun && (!w.Verify || len(d.RealServers[name]) == 0):
-		return false, nil
-	case staged, w.Verify && d.EditPlanned(name):
-		return true, nil
-	case !w.Verify, w.Deletes, len(d.RealServers[name]) == 0, w.Kind == spec.KindRealServer && !exists:
-		return false, nil
-	}
+// observe describes a write against the current state and health.
+func (v *Verifier) observe(w Write, name string) (*serviceWrite, error) {
 	before, after, err := v.preview(w)
-	return err == nil && change{name, before, after}.mayHurt(), err
+	if err != nil {
+		return nil, err
+	}
+	s := describe(w, change{name, before, after})
+	s.level = v.levelOf(s.whole.from, name)
+	s.healthy = v.withoutFailing(name, slices.Collect(maps.Keys(s.whole.from.RealServers[name])))
+	return s, nil
 }
 
-func (v *Verifier) describe(w Write, name string) (*serviceWrite, error) {
-	before, after, err := v.preview(w)
-	s := &serviceWrite{Write: w, stored: change{name, before, after}}
-	if err != nil {
-		return s, err
-	}
+func describe(w Write, stored change) *serviceWrite {
+	name, before, after := stored.name, stored.from, stored.to
+	s := &serviceWrite{Write: w, stored: stored}
 	_, s.staged = before.Stages[name]
 	s.plan = staging.PlanOf(before, after, name, w.By)
 	s.whole = change{name, staging.Effective(before), s.plan.Outcome(after, func(address netip.AddrPort) bool {
@@ -110,7 +63,7 @@ func (v *Verifier) describe(w Write, name string) (*serviceWrite, error) {
 	if s.staged { // servers that joined during the stage have yet to prove themselves
 		s.whole.from = previousForm(before, name)
 	}
-	return s, nil
+	return s
 }
 
 // reshapes reports whether the stored virtual server may differ from the running one after the write.
@@ -122,63 +75,80 @@ func (s *serviceWrite) putsServers() bool { return !s.Deletes && s.Kind != spec.
 
 // expectsUnknown reports whether servers that the plan could not name may still follow this write.
 func (s *serviceWrite) expectsUnknown() bool {
-	_, adds := s.stored.newServer()
-	return s.plan.AddsUnknown && !adds && (s.Deletes || s.Kind != spec.KindRealServerGroup)
+	return s.plan.AddsUnknown && !s.stored.addsServer() && (s.Deletes || s.Kind != spec.KindRealServerGroup)
 }
 
 // empties reports whether the write or its plan takes out every remaining server, which is an explicit request.
 func (s *serviceWrite) empties() bool {
-	name, all := s.whole.name, func(spec.RealServer) bool { return true }
+	name := s.whole.name
 	return !s.expectsUnknown() && len(eligible(s.whole.to, name, true).RealServers[name]) == 0 &&
-		(s.stored.takesOut(all) || len(s.plan.Weights) > 0 && !s.plan.WritesServers())
+		(s.stored.takesOut(anyServer) || len(s.plan.Weights) > 0 && !s.plan.WritesServers())
 }
 
-// decide applies the rules of docs/decisions/applying-changes.md in order.
-func (v *Verifier) decide(ctx context.Context, s *serviceWrite) (outcome, error) {
+func (s *serviceWrite) hasMisfits() bool {
+	return s.reshapes() && len(staging.Misfits(s.stored.to, s.stored.name)) > 0
+}
+
+func (s *serviceWrite) needsTrial() bool {
+	_, decided := s.withoutTrial()
+	return !decided
+}
+
+// withoutTrial applies the rules of docs/decisions/applying-changes.md that need no trial, in order. It does no I/O.
+func (s *serviceWrite) withoutTrial() (_ verdict, decided bool) {
 	name := s.stored.name
 	service, _ := s.stored.services()
-	keep := v.levelOf(s.whole.from, name)
-	misfits := s.reshapes() && len(staging.Misfits(s.stored.to, name)) > 0
 	switch {
-	case !s.Verify, keep == down, s.Deletes && s.Kind == spec.KindVirtualServer:
-		return commit, nil
+	case !s.Verify, s.level == down, s.Deletes && s.Kind == spec.KindVirtualServer:
+		return verdict{}, true
+	case s.shrinksStage():
+		blocked := s.stored.from.Stages[name].Blocked // such a stage is reviewed periodically
+		return verdict{hold: true, blocked: blocked, immediate: s.reweighed(), review: blocked == "" && !s.plan.Awaits(s.stored.to)}, true
 	case change{name, s.stored.from, s.whole.to}.takesOut(service.Fences):
-		return commit, nil
+		return verdict{}, true
 	case s.By.Undo:
-		return holdIf(s.staged || s.plan.Compound && !s.keepsOldServer()), nil
+		return verdict{hold: s.staged || s.plan.Compound && !s.keepsOldServer()}, true
 	case s.plan.Awaits(s.stored.to):
-		return holdIf(s.staged || misfits || s.stored.mayHurt()), nil
-	case s.empties(), s.Deletes && !s.staged && !s.plan.WritesServers():
-		return commit, nil
+		if s.staged {
+			return s.held(""), true
+		}
+		return verdict{hold: s.hasMisfits() || s.stored.mayHurt()}, true
 	}
+	return verdict{}, s.empties() || s.Deletes && !s.staged && !s.plan.WritesServers()
+}
 
+// tryWrite applies the remaining rules.
+func (v *Verifier) tryWrite(ctx context.Context, s *serviceWrite) (verdict, error) {
 	try := v.tryAhead
 	if !s.DryRun {
 		if err := cmp.Or(v.tryPlacement(s), v.tryDirectRouting(ctx, s.whole)); err != nil {
-			return hold, err
+			return verdict{}, err
 		}
 		if err := v.tryAlone(ctx, s); err != nil {
-			return hold, err
+			return verdict{}, err
 		}
 		try = v.try
 	}
+	keep := s.level
+	if !s.plan.AddsUnknown {
+		keep = s.whole.levelToKeep(keep)
+	}
 	err := try(ctx, s.whole, keep)
 	if ignored, ok := errors.AsType[vipIgnoredError](err); ok {
-		s.blocked = ignored.Error()
-		return hold, nil
+		return s.held(ignored.Error()), nil
 	}
-	if _, fails := errors.AsType[*spec.Regression](err); fails &&
-		(s.expectsUnknown() || s.Deletes && !s.plan.WritesServers()) {
-		return hold, nil // servers are still to come, or this only removes one from a form that did not serve
+	_, fails := errors.AsType[*spec.Regression](err)
+	switch {
+	case fails && s.Deletes && s.independent(): // neither form serves without the server, but this is an explicit request
+		return verdict{hold: true, immediate: s.reweighed()}, nil
+	case fails && (s.expectsUnknown() || s.Deletes && !s.plan.WritesServers()):
+		return verdict{hold: true}, nil // servers are still to come, or this only removes one from a form that did not serve
+	case err != nil, s.DryRun:
+		return verdict{}, err
+	case s.hasMisfits(), s.whole.strandsVIP():
+		return s.held(""), nil
 	}
-	return holdIf(misfits || s.whole.strandsVIP()), err
-}
-
-func holdIf(condition bool) outcome {
-	if condition {
-		return hold
-	}
-	return commit
+	return verdict{}, v.tryDirectRouting(ctx, s.whole) // clients may have connected during the trial
 }
 
 // keepsOldServer reports whether undoing a create leaves a server that the plan does not add. If not, this director has
@@ -228,6 +198,8 @@ func (s *serviceWrite) explain(err error) error {
 	case !ok:
 	case s.staged:
 		regression.Reason += ". Earlier parts of the edit are stored: " + staging.Warning(s.stored.from, s.stored.name).String()
+	case s.whole.onlyTakesOut() && was.Quorum.Weight > 1 && needsQuorum(s.whole.to, s.whole.name):
+		regression.Reason += ". To serve with fewer servers, lower the quorum in the same apply"
 	case !sameCheck(was.HealthCheck, is.HealthCheck):
 		regression.Reason += ". If the check is for servers that are not added yet, add them in an earlier apply"
 	}

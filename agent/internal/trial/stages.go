@@ -2,6 +2,7 @@ package trial
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
@@ -34,10 +35,7 @@ func (v *Verifier) ReviewStages(ctx context.Context, now time.Time) {
 		if stage.Blocked == "" && now.Sub(stage.Since).Abs() < abandonedAfter {
 			continue
 		}
-		if unlock, err := v.locks.lock(ctx, name); err == nil {
-			v.review(ctx, name, now)
-			unlock()
-		}
+		v.review(ctx, name, now)
 	}
 }
 
@@ -48,26 +46,49 @@ func previousForm(stored spec.Desired, name string) spec.Desired {
 	return d
 }
 
-// review ends a stage if the stored form can serve or the time is up. The caller holds the lock of the service.
+// review ends a stage if the stored form can serve or the time is up.
 func (v *Verifier) review(ctx context.Context, name string, now time.Time) {
+	for ctx.Err() == nil {
+		err := v.reviewOnce(ctx, name, now)
+		if errors.Is(err, ErrStale) {
+			continue
+		}
+		if err != nil {
+			v.Log.Error("staged change could not be ended; trying again", "virtual_server", name, "error", err)
+		}
+		return
+	}
+}
+
+func (v *Verifier) reviewOnce(ctx context.Context, name string, now time.Time) error {
 	stored := v.Store.Desired()
 	stage, staged := stored.Stages[name]
 	if !staged {
-		return
+		return nil
 	}
 	end := staging.Finish
 	if !v.complete(ctx, stored, name) {
 		if now.Before(stage.Deadline()) {
-			return
+			return nil
 		}
 		end = staging.Expire
 		v.Log.Warn("staged change expired", "virtual_server", name)
 	}
-	if _, err := v.Store.Update(func(d spec.Desired) ([]spec.Change, error) { return end(d, name, time.Now()), nil }); err != nil {
-		v.Log.Error("staged change could not be ended; trying again", "virtual_server", name, "error", err)
-		return
+	stale := false
+	_, err := v.Store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		if stale = (change{name, stored, d}).invalidatesTrial(); stale {
+			return nil, nil // unlike an error, this waits until the newer state is readable
+		}
+		return end(d, name, time.Now()), nil
+	})
+	switch {
+	case err != nil:
+		return err
+	case stale:
+		return ErrStale
 	}
 	v.afterWrite(ctx, name, true)
+	return nil
 }
 
 // complete reports whether the stored form of a staged virtual server can take over.
@@ -80,7 +101,7 @@ func (v *Verifier) complete(ctx context.Context, stored spec.Desired, name strin
 	c.from, c.to = eligible(c.from, name, keep < quorate), eligible(c.to, name, keep < quorate)
 	needed, _ := c.neededWeights(keep)
 	trial := count(v.Checks.TryServers(ctx, c.to, name), c.to.RealServers[name], needed, true)
-	return trial.weight >= needed && v.tryPath(ctx, c, trial.passing) == nil
+	return trial.weight >= needed && v.tryPath(ctx, c, trial.passing) == nil && v.tryDirectRouting(ctx, c) == nil
 }
 
 // afterWrite logs the start or the end of a stage, and releases what an ended one held.

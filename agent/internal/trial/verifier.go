@@ -33,8 +33,8 @@ type Checks interface {
 type Services interface {
 	ServiceStatus(name string) (spec.VirtualServerStatus, bool)
 	Service(name string) (up, known bool)
-	// Refresh updates the connection counts.
-	Refresh(ctx context.Context)
+	// Connections reads the number of connections of each real server from the kernel.
+	Connections(ctx context.Context, name string) (map[netip.AddrPort]uint64, error)
 }
 
 // Instances reports on the VRRP instances in effect.
@@ -70,7 +70,9 @@ type Verifier struct {
 	Switch func(ctx context.Context, service string)
 	Log    *slog.Logger
 
-	locks serviceLocks
+	// Writes that only take servers out queue on removalLocks, so that they do not wait for the trials of other writes.
+	locks, removalLocks serviceLocks
+	waits               startupWaits
 }
 
 // Admit decides about a write. It returns a *spec.Regression if the write would stop traffic.

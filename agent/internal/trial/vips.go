@@ -43,11 +43,14 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 		return Admission{}, err
 	}
 	return Admission{
-		Amend: func(after spec.Desired) (changes []spec.Change) {
+		Valid: func(current spec.Desired) bool {
+			return !slices.ContainsFunc(affected, func(name string) bool { return !sameForm(before, current, name) })
+		},
+		Amend: func(before, after spec.Desired) (changes []spec.Change, _ error) {
 			for _, name := range held {
 				changes = append(changes, staging.Hold(before, after, name, "", time.Now())...)
 			}
-			return changes
+			return changes, nil
 		},
 		Done: func() {
 			defer unlock()

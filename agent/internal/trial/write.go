@@ -3,6 +3,8 @@
 package trial
 
 import (
+	"errors"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -20,12 +22,24 @@ type Write struct {
 	By     ownership.Resource
 	// Preview returns the state that the write would produce, or the error that rejects it.
 	Preview func(before spec.Desired) (spec.Desired, error)
+	// Permits checks changes against the limits of the client's token. It is nil if the token has none.
+	Permits func(spec.Desired, []spec.Change) error
 }
+
+var (
+	// ErrStale means that the state has changed since a write was admitted. The caller requests a new admission.
+	ErrStale = errors.New("the configuration changed during verification")
+	// ErrSuperseded rejects a write that would undo an explicit request which arrived after it.
+	ErrSuperseded = errors.New("a later request took it out of service while this change was being verified")
+)
 
 // Admission lets a write proceed. The zero value stores it as it is.
 type Admission struct {
-	// Amend returns more changes to store in the same transaction, given the state after the write. It may be nil.
-	Amend func(after spec.Desired) []spec.Change
+	// Valid reports whether the admission applies to the state inside the write's transaction. It may be nil.
+	Valid func(before spec.Desired) bool
+	// Amend returns more changes to store, given the states before and after the write inside its transaction. It must
+	// not block, may run more than once, and may be nil.
+	Amend func(before, after spec.Desired) ([]spec.Change, error)
 	// Done is called after the write has been applied or has failed. It may be nil.
 	Done func()
 }
@@ -35,13 +49,16 @@ type Admission struct {
 func (a Admission) And(before spec.Desired, w Write, try func(before, after spec.Desired) (done func(), err error)) (Admission, error) {
 	after, err := w.Preview(before)
 	if err == nil && a.Amend != nil {
-		after, err = after.With(a.Amend(after)...)
+		var more []spec.Change
+		if more, err = a.Amend(before, after); err == nil {
+			after, err = after.With(more...)
+		}
 	}
 	var done func()
 	if err == nil {
 		done, err = try(before, after)
 	}
-	both := Admission{Amend: a.Amend, Done: func() {
+	both := Admission{Valid: a.Valid, Amend: a.Amend, Done: func() {
 		for _, f := range []func(){done, a.Done} {
 			if f != nil {
 				f()

@@ -96,11 +96,30 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 		t.Final = t.Prepared.edited(edits[:len(edits)-1]...)
 	}
 	ok = t.Final.valid() && !t.Edited.hasSecretInGroup() && !t.Edited.Equal(t.Prepared) && s.eventFits(t)
+	if t.Class == Mistake || t.Class == Slip {
+		t.Edited.limitStartup(t.Prepared)
+	}
 	if s.Revert || s.Event == Discarded {
 		t.Final = t.Prepared
 	}
 	return t, ok && !entersDirectRouting(c, t.Prepared) && !entersDirectRouting(t.Prepared, t.Final) &&
 		(t.Class != Right || !entersDirectRouting(t.Prepared, t.Edited) && !entersDirectRouting(t.Edited, t.Final))
+}
+
+// limitStartup gives short timeouts to the resources of new servers. Otherwise an apply would wait minutes for servers
+// that never pass.
+func (c Config) limitStartup(before Config) {
+	for _, path := range c.resources("real_server") {
+		address := c.serverAddress(path)
+		if slices.ContainsFunc(before.webServers(), func(s Server) bool { return s.Address.String() == address && s.Weight != "0" }) ||
+			c.get(path+".weight") == "0" {
+			continue
+		}
+		if c.grouped() {
+			path = group
+		}
+		c.assign(path, `timeouts.create="10s"; timeouts.update="10s"`)
+	}
 }
 
 func (e edit) appliesTo(c Config) bool {

@@ -9,6 +9,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 )
 
 // defaultTimeout bounds a change when the configuration does not. A director that does not answer is given up long
@@ -49,6 +51,9 @@ func (r *clusterResource[Spec, State, M]) withTimeout(ctx context.Context, diags
 	of, attribute := m.OperationTimeouts()
 	limit, problems := timeout(of, ctx, defaultTimeout)
 	diags.Append(problems...)
+	if explicit, _ := timeout(of, ctx, 0); explicit > 0 {
+		ctx = client.WithStartupWait(ctx, explicit)
+	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	return ctx, limit, func() {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) && diags.HasError() {

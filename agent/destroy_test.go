@@ -1,0 +1,26 @@
+package agent
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func TestDestroyedServiceLeavesTheTableWithItsLastDrain(t *testing.T) {
+	t.Parallel()
+	for connections := range uint32(2) {
+		a := newServingAgent(t, deleteServer("22:80"))
+		if _, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) { return d.Release(spec.KindVirtualServer, "web"), nil }); err != nil {
+			t.Fatal(err)
+		}
+		gone := func() bool { return !strings.Contains(a.table.String(), "192.0.2.100:80") }
+		a.setConnections("21:80", connections)
+		if a.request(http.MethodDelete, deleteServer("21:80"), false); gone() != (connections == 0) {
+			t.Errorf("with %d connections, the table is:\n%s", connections, a.table)
+		}
+		a.setConnections("21:80", 0)
+		a.await("the service is gone", gone)
+	}
+}

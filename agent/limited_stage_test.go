@@ -1,0 +1,88 @@
+package agent
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+)
+
+// sharedAgent serves with .21 and .22, and returns clients by token. The token "team" covers only .22 and .32.
+func sharedAgent(t *testing.T) (*servingAgent, map[string]*client.Client) {
+	t.Helper()
+	c := memoryConfig(t)
+	c.Auth = &config.Auth{TokenFile: filepath.Join(t.TempDir(), "tokens")}
+	tokens := "reader read " + tokenfile.Hash("reader") + "\nteam servers:web@192.0.2.22/32,192.0.2.32/32 " + tokenfile.Hash("team") + "\n"
+	if err := os.WriteFile(c.Auth.TokenFile, []byte(tokens), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	a := &servingAgent{t: t, backends: &backends{}, table: &watchedTable{Fake: ipvs.NewFake()}}
+	a.Agent = assembled(t, c, store.InMemory(), func(p *dataplane) { p.table, p.prober = a.table, a.backends })
+	begin(t, a.Agent)
+	<-a.Started()
+	a.accepts(putWeb(100, 80, "/v1", ""), putServer("21:80", 1), putServer("22:80", 1))
+	a.awaitServing("21:80 22:80")
+	a.accepts(putServer("22:80", 1)) // waits until the status has caught up with the table
+	clients := map[string]*client.Client{}
+	for _, token := range []string{"reader", "team"} {
+		var err error
+		if clients[token], err = client.New(client.Config{Name: "d1", Endpoint: "http://" + a.Address().String(), Token: token}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return a, clients
+}
+
+func TestLimitedTokenEndsOnlyAStageWithinItsLimits(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		plan   string
+		write  write
+		staged bool
+	}{
+		"new VIP":               {"", requiringVIP(putWeb(101, 80, "/v1", "")), true},
+		"new port":              {removesOld + `,"weights":{"@21:81":1},"updates":"TAG"`, putWeb(100, 81, "/v1", ""), true},
+		"another team's server": {replacesBoth, deleteServer("21:80"), true},
+		"its own server":        {replacesBoth, deleteServer("22:80"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			a, clients := sharedAgent(t)
+			a.plan("p", c.plan)
+			a.accepts(c.write)
+			a.wantStaged("21:80 22:80")
+			if err := clients["team"].RealServers().Delete(t.Context(), "web/192.0.2.22:80", client.DeleteOptions{}); err != nil {
+				t.Fatal(err)
+			}
+			if a.staged() != c.staged || a.table.serving() != "21:80" {
+				t.Errorf("staged: %t\n%s", a.staged(), a.table)
+			}
+		})
+	}
+}
+
+func TestPermissionToDrainIsCheckedWithoutAChange(t *testing.T) {
+	t.Parallel()
+	a, clients := sharedAgent(t)
+	a.accepts(write{deleteServer("32:80").path, `{"on_failure":"quiesce"}`})
+	a.drain(http.MethodPost, "22:80")
+	revision := a.store.Desired().Revision
+	if err := clients["team"].MayDrain(t.Context(), "web/192.0.2.22:80"); err != nil {
+		t.Error(err)
+	}
+	for key, token := range map[string]string{"web/192.0.2.21:80": "team", "web/192.0.2.32:80": "team", "web/192.0.2.22:80": "reader"} {
+		_, err := clients[token].Drain(t.Context(), key)
+		if check := clients[token].MayDrain(t.Context(), key); !client.IsStatus(check, http.StatusForbidden) || !client.IsStatus(err, http.StatusForbidden) {
+			t.Errorf("%s, %s: the check returns %v, and the drain %v", token, key, check, err)
+		}
+	}
+	if a.store.Desired().Revision != revision {
+		t.Error("the state has changed")
+	}
+}
