@@ -52,6 +52,15 @@ func TestAccessControl(t *testing.T) {
 			t.Errorf("got %.300s", got)
 		}
 	})
+	t.Run("a script runs out of memory", func(t *testing.T) {
+		shell(t, d, `mkdir -p /etc/lvs-agent/scripts
+			printf '#!/bin/sh\nexec dd if=/dev/zero of=/dev/null bs=200M count=1\n' >/etc/lvs-agent/scripts/grow
+			chmod 755 /etc/lvs-agent/scripts /etc/lvs-agent/scripts/grow
+			curl -sSf --unix-socket /var/lib/lvs-agent/api.sock -X PUT http://agent/v1/check-scripts/grow \
+				-d '{"command":["/etc/lvs-agent/scripts/grow"],"interval":"5m"}'
+			timeout 120 sh -c 'until journalctl -u lvs-agent | grep -q "OOM killer"; do sleep 1; done'
+			systemctl is-active lvs-agent`)
+	})
 	if now := shell(t, d, mainPID); now != pid {
 		t.Errorf("the agent was restarted: %s, then %s", pid, now)
 	}
