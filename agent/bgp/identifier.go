@@ -30,15 +30,26 @@ func identifier(peers map[string]spec.BGPPeer) netip.Addr {
 		}
 	}
 	host, _ := os.Hostname() // an empty name is one, too
-	sum := fnv.New32a()
-	_, _ = sum.Write([]byte(host)) // it never fails
-	for _, v := range peers {
-		if a := addressTowards(v.Router()); a.IsValid() {
-			_, _ = sum.Write(a.AsSlice())
+	var source netip.Addr
+	for _, name := range slices.Sorted(maps.Keys(peers)) {
+		if source = addressTowards(peers[name].Router()); source.IsValid() {
 			break
 		}
 	}
-	return netip.AddrFrom4([4]byte(sum.Sum(nil))).Next()
+	return hashedIdentifier(host, source)
+}
+
+// hashedIdentifier derives an identifier that is a unicast address, which routers without RFC 6286 require.
+func hashedIdentifier(host string, source netip.Addr) netip.Addr {
+	const firstMulticast = 224
+	sum := fnv.New32a()
+	for input := append([]byte(host), source.AsSlice()...); ; input = []byte{1} {
+		_, _ = sum.Write(input) // it never fails
+		id := netip.AddrFrom4([4]byte(sum.Sum(nil))).Next()
+		if id.IsValid() && !id.IsLoopback() && id.As4()[0] != 0 && id.As4()[0] < firstMulticast {
+			return id
+		}
+	}
 }
 
 // addressTowards returns the address of this machine on the way to another. Nothing is sent.

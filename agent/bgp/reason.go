@@ -49,7 +49,7 @@ func whyNotified(n *session.Notification, v spec.BGPPeer) string {
 	case code{open, bgp.BGP_ERROR_SUB_BAD_PEER_AS}:
 		return fmt.Sprintf("%s rejects this director's AS %d: fix local_as, or the neighbor's AS on the router", v.Router(), v.LocalAS)
 	case code{open, bgp.BGP_ERROR_SUB_BAD_BGP_IDENTIFIER}:
-		return fmt.Sprintf("%s rejects this director's BGP identifier, which may be a duplicate: set a unique one in router_ids", v.Router())
+		return fmt.Sprintf("%s rejects this director's BGP identifier, which may be a duplicate: set a unique unicast address in router_ids", v.Router())
 	case code{open, bgp.BGP_ERROR_SUB_UNACCEPTABLE_HOLD_TIME}:
 		return fmt.Sprintf("%s rejects a hold time of %s: raise hold_time", v.Router(), v.HoldTime)
 	case code{open, bgp.BGP_ERROR_SUB_UNSUPPORTED_CAPABILITY}:

@@ -1,4 +1,4 @@
-// Package bfd implements single-hop BFD in asynchronous mode (RFC 5880, RFC 5881), without authentication or echo.
+// Package bfd implements BFD in asynchronous mode (RFC 5880, RFC 5881, RFC 5883), without authentication or echo.
 //
 // Unlike the BGP library's BFD, a session stays up while one process hands over to the next. That matters because BIRD drops
 // a neighbor's routes whenever BFD leaves the Up state, even during a graceful restart.

@@ -1,7 +1,6 @@
 package bfd
 
 import (
-	"math"
 	"math/rand/v2"
 	"net"
 	"net/netip"
@@ -28,7 +27,8 @@ type Config struct {
 }
 
 const (
-	// resumeWait is how long a session that may resume listens before it sends Down, which would end the previous one.
+	// resumeWait is how long a session listens before it sends Down, which would reset the session of the previous
+	// process or of a routing daemon.
 	resumeWait = 3 * time.Second
 	// A session that is suspended polls this often, until the router confirms.
 	suspendPolls, suspendPollInterval = 10, 50 * time.Millisecond
@@ -40,7 +40,10 @@ type session struct {
 	socket  *net.UDPConn
 	machine machine
 	up      atomic.Bool
-	packets chan wire.BFDHeader
+	packets chan datagram
+	facts   hostFacts
+	// observing is set while the session sends nothing, because a routing daemon has or may have it.
+	observing bool
 	// stop receives how long the router should stay up without packets. 0 shuts the session down.
 	stop chan time.Duration
 	done chan struct{}
@@ -48,9 +51,9 @@ type session struct {
 
 func newSession(c Config, socket *net.UDPConn) *session {
 	return &session{
-		config: c, socket: socket, packets: make(chan wire.BFDHeader, 16), stop: make(chan time.Duration, 1), done: make(chan struct{}),
+		config: c, socket: socket, packets: make(chan datagram, 16), stop: make(chan time.Duration, 1), done: make(chan struct{}),
 		machine: machine{interval: c.Interval, multiplier: c.Multiplier, state: wire.StateDown, resumable: c.Resume,
-			own: 1 + rand.Uint32N(math.MaxUint32)},
+			own: newDiscriminator()},
 	}
 }
 
@@ -60,11 +63,12 @@ func (s *session) run() {
 	m := &s.machine
 	transmit, detect := time.NewTimer(0), time.NewTimer(0)
 	detect.Stop()
-	if s.config.Resume {
+	if s.observing = s.host().hasDaemon; s.observing || s.config.Resume {
 		transmit.Reset(max(resumeWait, 2*s.config.Interval))
 	}
 	var sent time.Time
 	var share float64
+	var yielded uint32 // the daemon's discriminator, until the router addresses the agent again
 	for {
 		before, due := m.state, false
 		select {
@@ -72,9 +76,20 @@ func (s *session) run() {
 			s.end(silence)
 			return
 		case p := <-s.packets:
-			if !m.receive(p) {
+			to := m.recipientOf(p, s.config.Hops, s.host)
+			// A router may keep addressing a daemon that has exited, but only in a session that is down.
+			if to == daemon && (p.YourDiscriminator != yielded || p.State == wire.StateInit || p.State == wire.StateUp) {
+				yielded = p.YourDiscriminator
+				detect.Stop()
+				transmit.Reset(s.observe(p.BFDHeader))
+			}
+			if s.observing && p.YourDiscriminator == 0 {
+				continue // the daemon may respond first
+			}
+			if to != agent || !m.receive(p.BFDHeader) {
 				continue
 			}
+			yielded = 0
 			detect.Reset(m.detectionTime())
 			if p.Poll {
 				s.send(m.packet(true))
@@ -88,9 +103,16 @@ func (s *session) run() {
 		case <-transmit.C:
 			due, m.resumable = true, false
 		}
+		s.observing = false
 		s.up.Store(m.state == wire.StateUp)
 		if before == wire.StateUp && m.state != wire.StateUp && (m.remote.MyDiscriminator == 0 || m.remote.State != wire.StateAdminDown) {
 			go s.config.Lost()
+		}
+		// A starting daemon resets the session, and would do so again if the agent reclaimed it immediately.
+		if before == wire.StateUp && m.state != wire.StateUp && m.remote.MyDiscriminator != 0 && s.host().hasDaemon {
+			detect.Stop()
+			transmit.Reset(s.observe(m.remote))
+			continue
 		}
 		if due || m.state != before {
 			s.send(m.packet(false))
@@ -103,9 +125,28 @@ func (s *session) run() {
 	}
 }
 
+func (s *session) host() hostFacts {
+	if time.Since(s.facts.read) > hostFactsLifetime {
+		s.facts = readHostFacts(s.config)
+	}
+	return s.facts
+}
+
+// observe leaves the session to a routing daemon, and reports the router's state as its own. If that session fails, the
+// router closes the BGP session. observe returns how long to wait for the next packet before taking the session over.
+func (s *session) observe(p wire.BFDHeader) time.Duration {
+	s.machine.expire()
+	s.observing, s.machine.resumable = true, false
+	s.up.Store(p.State == wire.StateUp)
+	return max(resumeWait, time.Duration(p.DetectTimeMultiplier)*max(s.config.Interval, fromMicroseconds(p.DesiredMinTxInterval)))
+}
+
 // end leaves the router up for a time of silence, or shuts the session down.
 func (s *session) end(silence time.Duration) {
 	m := &s.machine
+	if s.observing {
+		return
+	}
 	if silence > 0 && m.resumable {
 		return // the router still waits, as the previous process has asked
 	}
@@ -121,7 +162,9 @@ func (s *session) end(silence time.Duration) {
 		s.send(p)
 		select {
 		case p := <-s.packets:
-			m.receive(p)
+			if m.recipientOf(p, s.config.Hops, s.host) == agent {
+				m.receive(p.BFDHeader)
+			}
 		case <-time.After(suspendPollInterval):
 		}
 	}

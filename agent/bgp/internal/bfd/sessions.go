@@ -7,20 +7,13 @@ import (
 	"net/netip"
 	"sync"
 	"time"
-
-	wire "github.com/osrg/gobgp/v4/pkg/packet/bfd"
 )
 
 // Sessions has one session per router. It listens only while it has any. The zero value is ready for use.
 type Sessions struct {
 	mu        sync.Mutex
 	byRouter  map[netip.Addr]*session
-	listeners map[listenerKey]*net.UDPConn
-}
-
-type listenerKey struct {
-	network string
-	port    uint16
+	listeners map[listenerKey]*listener
 }
 
 // Start starts a session with a router that has none.
@@ -28,15 +21,15 @@ func (s *Sessions) Start(c Config) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byRouter == nil {
-		s.byRouter, s.listeners = map[netip.Addr]*session{}, map[listenerKey]*net.UDPConn{}
+		s.byRouter, s.listeners = map[netip.Addr]*session{}, map[listenerKey]*listener{}
 	}
-	if key := (listenerKey{networkOf(c.Router), Port(c.Hops)}); s.listeners[key] == nil {
-		listener, err := listen(c.Router, key.port)
+	if key := (listenerKey{c.Router.Is4(), Port(c.Hops)}); s.listeners[key] == nil {
+		listener, err := listen(key)
 		if err != nil {
 			return err
 		}
 		s.listeners[key] = listener
-		go s.receive(listener, key.port)
+		go s.receive(listener)
 	}
 	socket, err := openSender(c.Router, c.Source)
 	if err != nil {
@@ -63,7 +56,7 @@ func (s *Sessions) Stop(router netip.Addr, silence time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if delete(s.byRouter, router); len(s.byRouter) == 0 {
-		maps.DeleteFunc(s.listeners, func(_ listenerKey, l *net.UDPConn) bool { _ = l.Close(); return true })
+		maps.DeleteFunc(s.listeners, func(_ listenerKey, l *listener) bool { _ = l.Close(); return true })
 	}
 }
 
@@ -74,20 +67,15 @@ func (s *Sessions) find(router netip.Addr) *session {
 }
 
 // receive hands packets to their sessions until the listener is closed.
-func (s *Sessions) receive(listener *net.UDPConn, port uint16) {
-	data, control := make([]byte, 256), make([]byte, 64)
+func (s *Sessions) receive(l *listener) {
 	for {
-		n, controlBytes, _, from, err := listener.ReadMsgUDPAddrPort(data, control)
+		d, err := l.read()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
-		var p wire.BFDHeader
-		if err != nil || p.UnmarshalBinary(data[:n]) != nil {
-			continue
-		}
-		if one := s.find(from.Addr().Unmap()); one != nil && Port(one.config.Hops) == port && isWithin(control[:controlBytes], one.config.Hops) {
+		if one := s.find(d.from); err == nil && one != nil && Port(one.config.Hops) == l.port {
 			select {
-			case one.packets <- p:
+			case one.packets <- d:
 			default:
 			}
 		}

@@ -2,7 +2,6 @@ package bfd
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -38,15 +37,6 @@ func networkOf(a netip.Addr) string {
 	return "udp6"
 }
 
-// listen opens the socket that receives from all routers of one family on a port.
-func listen(router netip.Addr, port uint16) (*net.UDPConn, error) {
-	reportHops := socketOption{unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1}
-	if router.Is4() {
-		reportHops = socketOption{unix.IPPROTO_IP, unix.IP_RECVTTL, 1}
-	}
-	return open(networkOf(router), netip.Addr{}, int(port), reportHops, socketOption{unix.SOL_SOCKET, unix.SO_REUSEADDR, 1})
-}
-
 // openSender opens a session's socket. Its port derives from the router, so that a resumed session usually keeps it.
 func openSender(router, source netip.Addr) (socket *net.UDPConn, err error) {
 	hops := socketOption{unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, hopLimit}
@@ -77,11 +67,4 @@ func open(network string, address netip.Addr, port int, options ...socketOption)
 		return nil, fmt.Errorf("open a BFD socket: %w", err)
 	}
 	return socket.(*net.UDPConn), nil
-}
-
-// isWithin reports whether a packet's control message, which is its TTL or hop limit, shows that it came over at most
-// this many hops.
-func isWithin(control []byte, hops int) bool {
-	messages, err := unix.ParseSocketControlMessage(control)
-	return err == nil && len(messages) == 1 && len(messages[0].Data) >= 4 && int(binary.NativeEndian.Uint32(messages[0].Data)) > hopLimit-max(1, hops)
 }

@@ -73,6 +73,10 @@ func Read(r io.Reader) (*bgp.BGPMessage, error) {
 	if _, err := io.ReadFull(r, body); err != nil {
 		return nil, err
 	}
+	if header.Type == bgp.BGP_MSG_OPEN && length > openFixedLength {
+		open, err := decodeOpen(body)
+		return &bgp.BGPMessage{Header: header, Body: open}, protocolError(err)
+	}
 	message, err := bgp.ParseBGPBody(&header, body)
 	return message, protocolError(err)
 }

@@ -162,7 +162,7 @@ func TestRouterThatStopsReadingBlocksNothing(t *testing.T) {
 
 // No input may panic, because that would stop the whole agent.
 func FuzzRead(f *testing.F) {
-	for _, message := range []string{routerOpen, keepalive, announceVIP, "03 0602 02 6869", "03 0602 ff 68", "05 0001 00 01"} {
+	for _, message := range []string{routerOpen, extendedOpen, keepalive, announceVIP, "03 0602 02 6869", "03 0602 ff 68", "05 0001 00 01"} {
 		f.Add(frame(f, message))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -1,0 +1,71 @@
+package session
+
+import (
+	"slices"
+
+	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
+	"golang.org/x/crypto/cryptobyte"
+)
+
+const (
+	// openFixedLength is the size of the fields that precede the length of the optional parameters.
+	openFixedLength = 9
+	// extendedParameters, as the type of the first parameter, selects two-octet lengths (RFC 9072).
+	extendedParameters = 255
+)
+
+var errMalformedOpen error = &Notification{Code: bgp.BGP_ERROR_OPEN_MESSAGE_ERROR, Detail: "an optional parameter has an invalid length"}
+
+// decodeOpen decodes the body of an OPEN message, which must be longer than openFixedLength. The library's decoder lacks
+// RFC 9072, and rejects some encodings of capabilities that this speaker must ignore (RFC 5492 §3).
+func decodeOpen(body []byte) (*bgp.BGPOpen, error) {
+	open := new(bgp.BGPOpen)
+	if err := open.DecodeFromBytes(append(slices.Clone(body[:openFixedLength]), 0)); err != nil {
+		return nil, err
+	}
+	rest, readValue := cryptobyte.String(body[openFixedLength:]), (*cryptobyte.String).ReadUint8LengthPrefixed
+	if len(rest) > 1 && rest[0] != 0 && rest[1] == extendedParameters {
+		rest, readValue = rest[2:], (*cryptobyte.String).ReadUint16LengthPrefixed
+	}
+	var parameters cryptobyte.String
+	if !readValue(&rest, &parameters) {
+		return nil, errMalformedOpen
+	}
+	for !parameters.Empty() {
+		var kind uint8
+		var value cryptobyte.String
+		if !parameters.ReadUint8(&kind) || !readValue(&parameters, &value) {
+			return nil, errMalformedOpen
+		}
+		if kind != bgp.BGP_OPT_CAPABILITY {
+			continue
+		}
+		used, err := decodeCapabilities(value)
+		if err != nil {
+			return nil, err
+		}
+		open.OptParams = append(open.OptParams, bgp.NewOptionParameterCapability(used))
+	}
+	return open, nil
+}
+
+// decodeCapabilities returns the capabilities that Negotiate uses, and skips the others.
+func decodeCapabilities(data cryptobyte.String) (used []bgp.ParameterCapabilityInterface, err error) {
+	for !data.Empty() {
+		start := data
+		var code uint8
+		var value cryptobyte.String
+		if !data.ReadUint8(&code) || !data.ReadUint8LengthPrefixed(&value) {
+			return nil, errMalformedOpen
+		}
+		switch bgp.BGPCapabilityCode(code) {
+		case bgp.BGP_CAP_MULTIPROTOCOL, bgp.BGP_CAP_FOUR_OCTET_AS_NUMBER, bgp.BGP_CAP_EXTENDED_MESSAGE:
+			capability, err := bgp.DecodeCapability(start[:len(start)-len(data)])
+			if err != nil {
+				return nil, err
+			}
+			used = append(used, capability)
+		}
+	}
+	return used, nil
+}
