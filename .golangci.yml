@@ -186,6 +186,7 @@ linters:
           files: ["**/agent/check/*.go", "**/agent/hook/*.go", "!$test"]
           allow:
             - github.com/lvs-director/terraform-provider-lvs/agent/sandbox
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/truststore
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/agent/
               desc: parts of the agent meet through interfaces that the consumer declares

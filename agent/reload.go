@@ -9,6 +9,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/truststore"
 )
 
 // reloadTimeout bounds the wait for a part that is at work.
@@ -28,6 +29,7 @@ func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err
 	errs := []error{a.clientsRemoved(c), a.balancer.SetDriftPolicy(ctx, drift.Policy(c.DriftPolicy))}
 	a.settings.SetDriftPolicy(drift.Policy(c.DriftPolicy))
 	a.rules.SetDriftPolicy(drift.Policy(c.DriftPolicy))
+	truststore.Reload()
 	a.setPrograms(c)
 	if a.plane.files != nil {
 		a.plane.files.Allow(c.TrackedFiles)

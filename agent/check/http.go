@@ -73,7 +73,7 @@ func (p httpProbe) request(ctx context.Context, server netip.AddrPort, of spec.H
 	if !expectedStatus(of, answer.StatusCode) {
 		return fmt.Errorf("status %d, want %s", answer.StatusCode, ranges(of.ExpectedStatus))
 	}
-	return checkBody(ctx, of, answer.Body)
+	return checkBody(ctx, of, responseBody(answer))
 }
 
 var errNotHTTP2 = errors.New("the server does not speak HTTP/2")
@@ -89,18 +89,37 @@ func (p httpProbe) transport(ctx context.Context, server netip.AddrPort, of spec
 	transport := &http.Transport{
 		// Redirects are followed on the same server, because that is the one to check.
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return dial(ctx, "tcp", server.String())
+			conn, err := dial(ctx, "tcp", server.String())
+			if err != nil || !versions.HTTP1() {
+				return conn, err
+			}
+			return newRequestFirstConn(conn), nil
 		},
 		Protocols:              &versions,
 		DisableKeepAlives:      true,
 		DisableCompression:     true,
 		MaxResponseHeaderBytes: maxHeader,
 	}
-	var err error
-	if p.check.TLS != nil {
-		transport.TLSClientConfig, err = tlsConfig(ctx, *p.check.TLS, of.Host, server.Addr())
+	if p.check.TLS == nil {
+		return transport, nil
 	}
-	return transport, err
+	config, err := tlsConfig(ctx, *p.check.TLS, of.Host, server.Addr())
+	if err != nil {
+		return nil, err
+	}
+	if !versions.HTTP1() {
+		transport.TLSClientConfig = config
+		return transport, nil
+	}
+	config = allowLegacyServers(config)
+	transport.DialTLSContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+		conn, err := dialTLS(ctx, dial, server.String(), config)
+		if err != nil {
+			return nil, err
+		}
+		return newRequestFirstConn(conn), nil
+	}
+	return transport, nil
 }
 
 // send sends the request. Unless redirects are followed, a redirect is the answer.

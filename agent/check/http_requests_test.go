@@ -261,7 +261,7 @@ func TestHTTPSendsTheClientCertificate(t *testing.T) {
 		change func(*spec.TLSCheck)
 		want   string
 	}{
-		"none":            {func(*spec.TLSCheck) {}, "remote error: tls: handshake failure"},
+		"none":            {func(*spec.TLSCheck) {}, "remote error: tls: handshake failure: the server may require client_cert_pem, another server_name, or an unsupported cipher suite such as DHE"},
 		"its own":         {func(v *spec.TLSCheck) { v.ClientCertPEM, v.ClientKeyPEM = ca, keyPEM }, "passed"},
 		"one without key": {func(v *spec.TLSCheck) { v.ClientCertPEM = ca }, "the client certificate cannot be used: the key: there is no private key in it: give it in PEM, beginning with -----BEGIN PRIVATE KEY-----"},
 	} {

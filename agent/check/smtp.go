@@ -38,7 +38,7 @@ func (p smtpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		if err != nil {
 			return err
 		}
-		conn = tls.Client(conn, config)
+		conn = tls.Client(conn, allowLegacyServers(config))
 	}
 	if err := p.converse(ctx, conn, server.Addr()); err != nil {
 		return smtpReason(ctx, err)
@@ -68,7 +68,7 @@ func (p smtpProbe) converse(ctx context.Context, conn net.Conn, server netip.Add
 		if err != nil {
 			return err
 		}
-		if err := client.StartTLS(config); err != nil {
+		if err := client.StartTLS(allowLegacyServers(config)); err != nil {
 			return smtpError{"the response to STARTTLS", err}
 		}
 	}

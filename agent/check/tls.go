@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -42,6 +43,8 @@ func tlsConfig(ctx context.Context, check spec.TLSCheck, host string, server net
 			return nil, fmt.Errorf("ca_cert_pem cannot be used: %s", oneLine(err.Error()))
 		}
 		config.RootCAs = authorities
+	} else if check.Verify {
+		config.RootCAs = truststore.Pool()
 	}
 	return config, nil
 }
@@ -84,6 +87,10 @@ func tlsReason(err error) error {
 	}
 	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return fmt.Errorf("the certificate is rejected: %s", oneLine(bad.Err.Error()))
+	}
+	if isHandshakeFailure(err) {
+		return errors.New("remote error: tls: handshake failure: the server may require client_cert_pem, another server_name, " +
+			"or an unsupported cipher suite such as DHE")
 	}
 	if header, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		return fmt.Errorf("the response is not TLS: %s", oneLine(header.Msg))

@@ -2,8 +2,10 @@ package hook
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"net/http"
+	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -12,12 +14,16 @@ import (
 // Network is the Notifier that really starts programs and sends requests.
 type Network struct {
 	sandbox *sandbox.Sandbox
-	client  *http.Client
+
+	mu sync.Mutex
+	// client is shared by the webhooks that have no CA of their own. It trusts systemCAs.
+	client    *http.Client
+	systemCAs *x509.CertPool
 }
 
 // NewNetwork returns a Network that runs programs in the sandbox.
 func NewNetwork(s *sandbox.Sandbox) *Network {
-	return &Network{sandbox: s, client: newClient(nil)}
+	return &Network{sandbox: s}
 }
 
 // Notify implements Notifier.

@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/truststore"
 	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -45,11 +46,7 @@ func (w *Network) post(ctx context.Context, id spec.HookID, v spec.Hook, n spec.
 	if key := v.Webhook.Key(); len(key) > 0 {
 		request.Header.Set("Webhook-Signature", signature(key, message, now, body))
 	}
-	sender := w.client
-	if v.Webhook.CACertPEM != "" {
-		sender = newClient([]byte(v.Webhook.CACertPEM))
-	}
-	response, err := sender.Do(request)
+	response, err := w.clientFor(request.URL, v.Webhook.CACertPEM).Do(request)
 	if err != nil {
 		return Undelivered, requestReason(ctx, err)
 	}
@@ -99,22 +96,36 @@ func signature(key []byte, message string, at time.Time, body []byte) string {
 	return "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// newClient returns a client that trusts the CAs in the PEM, or those of the system. It does not follow redirects,
-// because that would turn the POST into a GET.
-func newClient(authorities []byte) *http.Client {
-	transport := &http.Transport{
-		Proxy:               http.ProxyFromEnvironment,
-		ForceAttemptHTTP2:   true,
-		IdleConnTimeout:     time.Minute,
-		MaxIdleConnsPerHost: 1,
-	}
-	if authorities != nil {
-		pool, err := pemfile.Pool(authorities)
+// clientFor returns a client that trusts the CAs in the PEM, or else the system's current ones.
+func (w *Network) clientFor(endpoint *url.URL, caPEM string) *http.Client {
+	if caPEM != "" {
+		pool, err := pemfile.Pool([]byte(caPEM))
 		if err != nil { // spec has validated it
 			pool = x509.NewCertPool()
 		}
-		transport.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
-		transport.DisableKeepAlives = true // the client is only used once
+		return newClient(pool, false)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	pool := w.systemCAs
+	if endpoint.Scheme == "https" {
+		pool = truststore.Pool()
+	}
+	if w.client == nil || pool != w.systemCAs { // the previous client's idle connections time out
+		w.client, w.systemCAs = newClient(pool, true), pool
+	}
+	return w.client
+}
+
+// newClient returns a client that does not follow redirects, because that would turn the POST into a GET.
+func newClient(trusted *x509.CertPool, keepAlive bool) *http.Client {
+	transport := &http.Transport{
+		Proxy:               http.ProxyFromEnvironment,
+		TLSClientConfig:     &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12},
+		DisableKeepAlives:   !keepAlive,
+		ForceAttemptHTTP2:   true,
+		IdleConnTimeout:     time.Minute,
+		MaxIdleConnsPerHost: 1,
 	}
 	return &http.Client{
 		Transport:     transport,
