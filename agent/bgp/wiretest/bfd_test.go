@@ -90,11 +90,21 @@ func TestRoutingDaemonStartsAfterTheAgent(t *testing.T) {
 		t.Fatalf("the BFD port is not free: %s %v", sockets, err)
 	}
 
+	startBFDDaemon(t, n.Host(t, "upstream", "192.0.2.2/24"), "192.0.2.11")
+	awaitBIRDSession(t, startBFDDaemon(t, h, "192.0.2.2"))
+	d.awaitReportedBFD()
+}
+
+func TestAgentTakesOverAnAbandonedBFDSession(t *testing.T) {
+	t.Parallel()
+	n := lab.Start(t)
+	r, err := n.Host(t, "router", "192.0.2.1/24").StartBIRD(t.Context(), birdWithBFD)
+	must(t, err)
+	h := n.Host(t, "d1", "192.0.2.11/24")
 	own := startBFDDaemon(t, h, "192.0.2.1")
 	awaitBIRDSession(t, own)
-	d.awaitReportedBFD()
-
-	// The agent takes the session back when the daemon gives it up.
+	d := startDirector(t, h, peerWithBFD, webAddress)
+	d.awaitState("web", spec.AnycastAdvertised, "")
 	_, err = own.Run(t.Context(), "disable bfd1")
 	must(t, err)
 	d.awaitReportedBFD()

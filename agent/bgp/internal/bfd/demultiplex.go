@@ -20,7 +20,7 @@ const (
 	discard recipient = iota
 	agent
 	// daemon is a routing daemon on this host. A router has only one session for each pair of addresses, so the agent's
-	// packets would reset the daemon's session.
+	// packets could reset the daemon's session.
 	daemon
 )
 

@@ -30,6 +30,9 @@ const (
 	// resumeWait is how long a session listens before it sends Down, which would reset the session of the previous
 	// process or of a routing daemon.
 	resumeWait = 3 * time.Second
+	// daemonGracePackets is how many packets of the router, about one a second, a daemon may ignore before the agent
+	// takes its session over. A link failure does not count, because no packets arrive.
+	daemonGracePackets = 8
 	// A session that is suspended polls this often, until the router confirms.
 	suspendPolls, suspendPollInterval = 10, 50 * time.Millisecond
 )
@@ -44,6 +47,8 @@ type session struct {
 	facts   hostFacts
 	// observing is set while the session sends nothing, because a routing daemon has or may have it.
 	observing bool
+	// daemonGrace counts down from daemonGracePackets.
+	daemonGrace int
 	// stop receives how long the router should stay up without packets. 0 shuts the session down.
 	stop chan time.Duration
 	done chan struct{}
@@ -68,7 +73,6 @@ func (s *session) run() {
 	}
 	var sent time.Time
 	var share float64
-	var yielded uint32 // the daemon's discriminator, until the router addresses the agent again
 	for {
 		before, due := m.state, false
 		select {
@@ -77,19 +81,22 @@ func (s *session) run() {
 			return
 		case p := <-s.packets:
 			to := m.recipientOf(p, s.config.Hops, s.host)
-			// A router may keep addressing a daemon that has exited, but only in a session that is down.
-			if to == daemon && (p.YourDiscriminator != yielded || p.State == wire.StateInit || p.State == wire.StateUp) {
-				yielded = p.YourDiscriminator
-				detect.Stop()
-				transmit.Reset(s.observe(p.BFDHeader))
-			}
-			if s.observing && p.YourDiscriminator == 0 {
-				continue // the daemon may respond first
-			}
-			if to != agent || !m.receive(p.BFDHeader) {
+			if to == daemon && (p.State == wire.StateInit || p.State == wire.StateUp) {
+				transmit.Stop()
+				detect.Reset(s.observe(p.BFDHeader))
 				continue
 			}
-			yielded = 0
+			if to != discard && s.daemonGrace > 0 {
+				s.up.Store(false)
+				if s.daemonGrace--; s.daemonGrace == 0 {
+					transmit.Reset(0)
+				}
+				continue
+			}
+			daemonMayRespond := s.observing && p.YourDiscriminator == 0
+			if to != agent || daemonMayRespond || !m.receive(p.BFDHeader) {
+				continue
+			}
 			detect.Reset(m.detectionTime())
 			if p.Poll {
 				s.send(m.packet(true))
@@ -97,6 +104,10 @@ func (s *session) run() {
 		case <-detect.C:
 			if len(s.packets) > 0 { // this process was stalled, not the router
 				detect.Reset(m.interval)
+				continue
+			}
+			if s.observing {
+				s.up.Store(false)
 				continue
 			}
 			m.expire()
@@ -107,12 +118,6 @@ func (s *session) run() {
 		s.up.Store(m.state == wire.StateUp)
 		if before == wire.StateUp && m.state != wire.StateUp && (m.remote.MyDiscriminator == 0 || m.remote.State != wire.StateAdminDown) {
 			go s.config.Lost()
-		}
-		// A starting daemon resets the session, and would do so again if the agent reclaimed it immediately.
-		if before == wire.StateUp && m.state != wire.StateUp && m.remote.MyDiscriminator != 0 && s.host().hasDaemon {
-			detect.Stop()
-			transmit.Reset(s.observe(m.remote))
-			continue
 		}
 		if due || m.state != before {
 			s.send(m.packet(false))
@@ -133,10 +138,10 @@ func (s *session) host() hostFacts {
 }
 
 // observe leaves the session to a routing daemon, and reports the router's state as its own. If that session fails, the
-// router closes the BGP session. observe returns how long to wait for the next packet before taking the session over.
+// router closes the BGP session. observe returns how long that state is valid.
 func (s *session) observe(p wire.BFDHeader) time.Duration {
 	s.machine.expire()
-	s.observing, s.machine.resumable = true, false
+	s.observing, s.machine.resumable, s.daemonGrace = true, false, daemonGracePackets
 	s.up.Store(p.State == wire.StateUp)
 	return max(resumeWait, time.Duration(p.DetectTimeMultiplier)*max(s.config.Interval, fromMicroseconds(p.DesiredMinTxInterval)))
 }
