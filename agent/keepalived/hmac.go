@@ -78,7 +78,7 @@ func (v *instance) completeHMAC(strict bool) {
 		a.TimeWindow = 0
 		v.note(at, "time_window has no effect with anti_replay monotonic")
 	}
-	v.note(at, "keepalived before 2.4 ignores it, and rejects signed adverts: next to such a version, remove auth_hmac")
+	v.note(at, "keepalived before 2.4.2 rejects the agent's signed adverts: upgrade it first, or remove auth_hmac on all directors")
 	if v.password != nil {
 		v.note(v.password, "keepalived sends no password with auth_hmac")
 		v.password, v.authAt = nil, nil

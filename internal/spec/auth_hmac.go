@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// AuthHMAC authenticates adverts with a trailer that is compatible with auth_hmac of keepalived 2.4.
+// AuthHMAC authenticates adverts with a trailer that is compatible with auth_hmac of keepalived 2.4.2 and later.
 type AuthHMAC struct {
 	Keys       map[string]*HMACKey `json:"keys" doc:"accepted keys by ID, 1 to 255; the secret of an ID cannot change"`
 	ActiveKey  int                 `json:"active_key" minimum:"1" maximum:"255" doc:"ID of the key that signs adverts"`

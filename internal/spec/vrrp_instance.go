@@ -27,7 +27,7 @@ type VRRPInstance struct {
 	ChecksumCompatibility ChecksumCompatibility           `json:"checksum_compatibility" enum:"rfc9568,rfc5798" required:"false" default:"rfc9568" doc:"checksum of outgoing version 3 IPv4 adverts: rfc9568, or with a pseudo-header as keepalived expects by default; both are accepted"`
 	AuthPass              Secret                          `json:"auth_pass,omitempty" required:"false" maxLength:"8" doc:"version 2: plaintext password in adverts (authentication type 1), at most 8 bytes; write-only"`
 	AuthPassVersion       int                             `json:"auth_pass_version,omitzero" required:"false" minimum:"0" doc:"version number that you choose for auth_pass; returned in responses"`
-	AuthHMAC              *AuthHMAC                       `json:"auth_hmac,omitzero" required:"false" doc:"authenticates adverts, compatible with auth_hmac of keepalived 2.4"`
+	AuthHMAC              *AuthHMAC                       `json:"auth_hmac,omitzero" required:"false" doc:"authenticates adverts, compatible with auth_hmac of keepalived 2.4.2 and later"`
 	UnicastSource         netip.Addr                      `json:"unicast_source,omitzero" required:"false" doc:"address of the interface that unicast adverts come from"`
 	UnicastPeers          []netip.Addr                    `json:"unicast_peers,omitempty" required:"false" doc:"addresses of the other routers: adverts go to each of them, and not to the multicast group"`
 	UnicastTTL            int                             `json:"unicast_ttl" minimum:"1" maximum:"255" required:"false" default:"255" doc:"TTL or hop limit of unicast adverts that are sent"`

@@ -21,7 +21,7 @@ func authHMACAttribute() schema.Attribute {
 	d := spec.DefaultAuthHMAC()
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "Authenticates adverts with HMAC-SHA256, compatible with `auth_hmac` of keepalived 2.4. One apply " +
+		MarkdownDescription: "Authenticates adverts with HMAC-SHA256, compatible with `auth_hmac` of keepalived 2.4.2 and later. One apply " +
 			"enables it, rotates a key or disables it, without a failover. See " +
 			"[Authentication](../guides/vrrp.md#authentication).",
 		Attributes: map[string]schema.Attribute{
