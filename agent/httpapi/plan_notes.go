@@ -66,8 +66,7 @@ func registerPlanNoteList(h huma.API, a *api) {
 			return nil, a.errorBeforeStore(err, "delete plan notes")
 		}
 		a.snapshots.applied.Add(1)
-		a.writeAudit(ctx, "deleted plan notes", slog.String("audit", "clear plan notes"), slog.String("name", filter.Name),
-			slog.String("from", filter.Caller))
+		a.writeAudit(ctx, "deleted plan notes", slog.String("audit", "clear plan notes"), slog.String("name", filter.Name))
 		return &out, nil
 	})
 }

@@ -39,10 +39,12 @@ func (c *Client) Connections(ctx context.Context, f spec.ConnectionFilter) (t sp
 	return t, err
 }
 
+var errAgentTooOld = errors.New("the running agent is too old for this: run lvs-agent upgrade on that director")
+
 func (c *Client) query(ctx context.Context, op, route string, query url.Values, out any) error {
 	err := c.call(ctx, op, request{method: http.MethodGet, path: []string{"v1", route}, query: query}, out)
 	if IsStatus(err, http.StatusNotFound) {
-		return errors.Join(err, errors.New("the running agent is too old for this: run lvs-agent upgrade on that director"))
+		return errors.Join(err, errAgentTooOld)
 	}
 	return err
 }

@@ -15,7 +15,7 @@ func (c Cluster) Missed(director string) []spec.MissedChange {
 	var remembered []spec.MissedChange
 	for _, d := range c.names() {
 		if d != director && c[d] != nil {
-			remembered = append(remembered, c[d].MissedChanges...)
+			remembered = append(remembered, c[d].RecordsFor(c[director])...)
 		}
 	}
 	return c[director].Missed(remembered)

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
-// MaxMissedChanges is how many missed changes a director remembers.
+// MaxMissedChanges is how many missed changes a director records for the real servers of one virtual server, and for all
+// other objects together. A limited token therefore cannot use up the room of other services.
 const MaxMissedChanges = 20_000
 
 // MissedChange is a Terraform write that skipped an unreachable director. The other directors remember it until that
@@ -49,6 +51,48 @@ func (m MissedChange) Pending(s *Snapshot) bool {
 		return !owned
 	}
 	return etag == m.ETag
+}
+
+// Outstanding reports whether a record of the director keeper is still needed. target is the snapshot of the director
+// that it names, or nil if that is unreachable.
+func (m MissedChange) Outstanding(keeper, target *Snapshot) bool {
+	switch {
+	case !keeper.Partners.MayInclude(m.Director):
+		return false
+	case target == nil:
+		return true
+	case !m.Pending(target):
+		return false
+	}
+	// An object may have been removed or restored without Terraform, and no apply would clear its record. Only real
+	// servers have the same spec on every director.
+	etag := target.ETagOf(m.Kind, m.Key)
+	return etag != keeper.ETagOf(m.Kind, m.Key) || etag != "" && m.service() == "" ||
+		target.OwnershipOf(m.Kind, m.Key).Owner != keeper.OwnershipOf(m.Kind, m.Key).Owner
+}
+
+// service returns the virtual server of a real server or a group, and otherwise "".
+func (m MissedChange) service() string {
+	if m.Kind != KindRealServer && m.Kind != KindRealServerGroup {
+		return ""
+	}
+	name, _, _ := strings.Cut(m.Key, "/")
+	return name
+}
+
+// MayInclude reports whether a name may be that of a partner. Any may until a director has received its partners.
+func (p Partners) MayInclude(name string) bool {
+	_, listed := p[name]
+	return listed || len(p) == 0
+}
+
+// RecordsFor returns this director's outstanding records that may be about another one.
+func (s *Snapshot) RecordsFor(other *Snapshot) []MissedChange {
+	_, named := s.Partners[other.Name] // the provider usually calls a director by its own name
+	named = named && other.mayBeNamed(other.Name) && len(other.Partners) > 0
+	return slices.DeleteFunc(slices.Clone(s.MissedChanges), func(m MissedChange) bool {
+		return named && m.Director != other.Name || !m.Outstanding(s, other)
+	})
 }
 
 // Missed selects the changes that this director still lacks from those that the others remember.
@@ -99,6 +143,51 @@ func (d Desired) MissedChanges() []MissedChange {
 		all = append(all, d.Missed[id])
 	}
 	return all
+}
+
+// MissedChangeFilter selects missed changes. The zero value selects all.
+type MissedChangeFilter struct {
+	Director string `query:"director" doc:"only the changes that this director has missed"`
+	Name     string `query:"name" doc:"only changes to this object; a virtual server includes its real servers"`
+}
+
+// MissedChangeList is the response to a request that lists or deletes missed changes.
+type MissedChangeList struct {
+	Items []MissedChange `json:"items"`
+}
+
+// Select returns the matching records, in order.
+func (f MissedChangeFilter) Select(d Desired) MissedChangeList {
+	return MissedChangeList{slices.DeleteFunc(d.MissedChanges(), func(m MissedChange) bool {
+		return f.Director != "" && m.Director != f.Director || f.Name != "" && m.Key != f.Name && m.service() != f.Name
+	})}
+}
+
+// Fits reports whether the request stays within MaxMissedChanges.
+func (r MissedChanges) Fits(d Desired) bool {
+	used := map[string]int{}
+	for _, m := range d.Missed {
+		used[m.service()]++
+	}
+	for _, m := range r.Remember {
+		if _, replaces := d.Missed[m.ID()]; !replaces {
+			if used[m.service()]++; used[m.service()] > MaxMissedChanges {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// ValidateDirectors reports the changes to remember whose director is not in the cluster. It would never catch up.
+func (r MissedChanges) ValidateDirectors(partners Partners) (errs FieldErrors) {
+	for i, m := range r.Remember {
+		if !partners.MayInclude(m.Director) {
+			errs.add(fmt.Sprintf("/remember/%d/director", i), "%q is not among this director's partners (%s): if it was "+
+				"retired, remove it from the provider block", m.Director, FirstFew(slices.Sorted(maps.Keys(partners))))
+		}
+	}
+	return errs
 }
 
 // Changes returns the changes to the store that carry out the request.

@@ -19,11 +19,26 @@ func TestFullScopeRejectsNotesAndEvictsOnlyExpiredOnes(t *testing.T) {
 		changes int
 	}{
 		"a reader":                   {PlanNote{At: start.Add(PlanNoteLasts - 1), ReadOnly: true}, 0},
+		"another reader":             {PlanNote{At: start, ReadOnly: true, Caller: "other"}, 1},
 		"a writer":                   {PlanNote{At: start.Add(2 * PlanNoteLasts)}, 1},
 		"a reader after one expired": {PlanNote{At: start.Add(PlanNoteLasts), ReadOnly: true}, 2},
 	} {
 		if changes, ok := d.AddPlanNote(KindVirtualServer, "web", test.note); len(changes) != test.changes || ok != (test.changes > 0) {
 			t.Errorf("%s: %d changes, accepted %t; want %d changes", name, len(changes), ok, test.changes)
 		}
+	}
+}
+
+func TestNoteKeepsItsCallerThroughStorageAndARename(t *testing.T) {
+	t.Parallel()
+	const caller = "uid 0 #a/b"
+	change := PlanNote{Caller: caller}.Put(OwnershipKey(KindVirtualServer, "web"))
+	change.Value = PlanNote{} // as it is decoded
+	d, err := Desired{}.With(change)
+	if err == nil {
+		d, err = d.With(d.renamePlanNotes(KindVirtualServer, "web", "www")...)
+	}
+	if got := d.PlanNotes.List(PlanNoteFilter{}).Items; err != nil || len(got) != 1 || got[0].Caller != caller || got[0].Name != "www" {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }

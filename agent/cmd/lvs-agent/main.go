@@ -81,6 +81,8 @@ func rootCommand() *cobra.Command {
 		failoverCommand(),
 		drainCommand(),
 		catchUpCommand(),
+		missedChangesCommand(),
+		planNotesCommand(),
 		releaseCommand(),
 		reloadCommand(),
 		hideKeysCommand(),

@@ -4,13 +4,19 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// Item is an entry of a list that a command prints.
+type Item interface {
+	spec.Connection | spec.HistoryEntry | spec.TokenInfo | spec.PlanNoteSummary | spec.MissedChange
+}
+
 // PrintJSONLines prints each value as one line of JSON.
-func PrintJSONLines[T spec.Connection | spec.HistoryEntry | spec.TokenInfo](w io.Writer, values []T) error {
+func PrintJSONLines[T Item](w io.Writer, values []T) error {
 	for _, v := range values {
 		data, err := spec.Encode(v)
 		if err == nil {
@@ -48,6 +54,30 @@ func PrintTokens(to Screen, all []spec.TokenInfo, now time.Time) {
 		t.add(token.Name, token.Scope, expires, token.Hash[:len("sha256:")+12])
 	}
 	to.tableOr(t, "no tokens")
+}
+
+// PrintPlanNotes prints a table of plan notes.
+func PrintPlanNotes(to Screen, all []spec.PlanNoteSummary) {
+	t := table{head: []string{"CALLER", "OBJECT", "NOTES", "INTENTS", "NEWEST"}}
+	for _, n := range all {
+		t.add(dash(n.Caller), n.String(), n.Notes, strings.Join(n.Intents, ", "), n.Newest.Local().Format(time.RFC3339))
+	}
+	to.tableOr(t, "no plan notes")
+}
+
+// PrintMissedChanges prints a table of missed changes.
+func PrintMissedChanges(to Screen, all []spec.MissedChange) {
+	t := table{head: []string{"DIRECTOR", "MISSED", "OBJECT"}}
+	for _, m := range all {
+		change := "update"
+		if m.Deleted {
+			change = "delete"
+		} else if m.ETag == "" {
+			change = "create"
+		}
+		t.add(m.Director, change, m.Object())
+	}
+	to.tableOr(t, "no missed changes")
 }
 
 func (s Screen) tableOr(t table, empty string) {
