@@ -79,9 +79,6 @@ func unconfirmedAS(established, candidate spec.BGPPeer) probeResult {
 		"fix local_as, or change the neighbor's AS on the router first", candidate.Address, established.LocalAS, candidate.LocalAS)}
 }
 
-// delayOpen is how long a probe waits for the router's OPEN message before it sends its own.
-const delayOpen = time.Second
-
 // exchangeOpen sends an OPEN message. responded is false if the router neither accepts nor rejects its contents.
 //
 // The router speaks first. Otherwise a busy FRR discards its queued OPEN when it resolves the collision, and looks like a
@@ -89,12 +86,15 @@ const delayOpen = time.Second
 func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id netip.Addr) (result probeResult, responded bool) {
 	v.GracefulRestart = 0 // the router must not take the probe for a restart
 	config := session.Config{Peer: v, ID: id}
-	open, err := config.Open()
-	if err != nil {
-		return probeResult{}, false
+	var once sync.Once
+	sendOpen := func(theirs *bgp.BGPOpen) {
+		once.Do(func() {
+			if open, err := config.EncodeOpen(theirs); err == nil {
+				_, _ = connection.Write(open) // after an error, the next read fails too
+			}
+		})
 	}
-	sendOpen := sync.OnceFunc(func() { _ = session.Write(connection, open) }) // after an error, the next read fails too
-	defer time.AfterFunc(delayOpen, sendOpen).Stop()
+	defer time.AfterFunc(session.DelayOpen, func() { sendOpen(nil) }).Stop()
 	for opened := false; ; opened = true {
 		message, err := readMessage(ctx, connection)
 		if err != nil {
@@ -105,7 +105,7 @@ func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id n
 			if _, err := config.Negotiate(body); err != nil {
 				return probeResult{rejection: whyEnded(err, v)}, true
 			}
-			sendOpen()
+			sendOpen(body)
 		case *bgp.BGPNotification:
 			if body.ErrorCode != bgp.BGP_ERROR_CEASE {
 				return probeResult{rejection: whyEnded(session.Received(body), v)}, true

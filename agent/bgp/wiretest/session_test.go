@@ -108,3 +108,18 @@ router bgp 65000
 	d.ask(`{"addresses":{}}`)
 	r.awaitPaths(vip6)
 }
+
+// With this setting, FRR sends and requires the OPEN format of RFC 9072.
+func TestExtendedOptionalParameters(t *testing.T) {
+	t.Parallel()
+	n := lab.Start(t)
+	r := startRouter(t, n, `
+router bgp 65000
+ no bgp ebgp-requires-policy
+ neighbor 192.0.2.11 remote-as 65001
+ neighbor 192.0.2.11 extended-optional-parameters
+`)
+	d := startDirector(t, n.Host(t, "d1", "192.0.2.11/24"), `{"peers":{"router":{`+workingPeer+`}}}`, webAddress)
+	awaitHops(t, r.host, "192.0.2.11")
+	d.try(workingPeer+`,"router_id":"192.0.2.111"`, "")
+}

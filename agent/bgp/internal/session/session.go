@@ -13,6 +13,8 @@ import (
 )
 
 const (
+	// DelayOpen is how long the director waits for the router's OPEN message before it sends its own (RFC 4271 §8.1.1).
+	DelayOpen = time.Second
 	// responseTimeout replaces the hold time until one is negotiated, and bounds writes if it is 0.
 	responseTimeout = 30 * time.Second
 	// closeTimeout bounds each wait for an unresponsive router while the session closes.
@@ -57,11 +59,7 @@ func (s *Session) read() {
 
 // Establish exchanges OPEN and KEEPALIVE messages. If ctx ends, it returns the cause.
 func (s *Session) Establish(ctx context.Context) (Terms, error) {
-	open, err := s.Open()
-	if err != nil {
-		return Terms{}, err
-	}
-	response, err := s.exchange(ctx, open)
+	response, err := s.exchangeOpen(ctx)
 	if err != nil {
 		return Terms{}, err
 	}
@@ -72,7 +70,10 @@ func (s *Session) Establish(ctx context.Context) (Terms, error) {
 	if s.Terms, err = s.Negotiate(theirs); err != nil {
 		return Terms{}, err
 	}
-	if response, err = s.exchange(ctx, bgp.NewBGPKeepAliveMessage()); err != nil {
+	if err = s.send(ctx, bgp.NewBGPKeepAliveMessage()); err != nil {
+		return Terms{}, err
+	}
+	if response, err = s.receive(ctx, cmp.Or(s.holdTime, responseTimeout)); err != nil {
 		return Terms{}, err
 	}
 	if response.Header.Type != bgp.BGP_MSG_KEEPALIVE {
@@ -81,15 +82,32 @@ func (s *Session) Establish(ctx context.Context) (Terms, error) {
 	return s.Terms, nil
 }
 
-// exchange sends a message, and returns the router's next one.
-func (s *Session) exchange(ctx context.Context, message *bgp.BGPMessage) (*bgp.BGPMessage, error) {
-	if err := s.send(ctx, message); err != nil {
+// exchangeOpen sends the director's OPEN message, and returns the router's first message. It lets the router start, so
+// that it can respond in the same format.
+func (s *Session) exchangeOpen(ctx context.Context) (*bgp.BGPMessage, error) {
+	var theirs *bgp.BGPOpen
+	first, err := s.receive(ctx, DelayOpen)
+	if err == nil {
+		theirs, _ = first.Body.(*bgp.BGPOpen)
+	} else if !errors.Is(err, ErrHoldTimer) {
 		return nil, err
 	}
+	open, err := s.EncodeOpen(theirs)
+	if err == nil {
+		err = s.write(ctx, open)
+	}
+	if err != nil || first != nil {
+		return first, err
+	}
+	return s.receive(ctx, responseTimeout)
+}
+
+// receive returns the router's next message, or ErrHoldTimer after the timeout.
+func (s *Session) receive(ctx context.Context, timeout time.Duration) (*bgp.BGPMessage, error) {
 	select {
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
-	case <-time.After(cmp.Or(s.holdTime, responseTimeout)):
+	case <-time.After(timeout):
 		return nil, ErrHoldTimer
 	case response, ok := <-s.received:
 		if !ok {

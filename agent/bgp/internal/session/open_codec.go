@@ -1,6 +1,7 @@
 package session
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
@@ -16,6 +17,34 @@ const (
 
 var errMalformedOpen error = &Notification{Code: bgp.BGP_ERROR_OPEN_MESSAGE_ERROR, Detail: "an optional parameter has an invalid length"}
 
+// extendedMarker is the first parameter of a decoded message that had the format of RFC 9072.
+var extendedMarker bgp.OptionParameterInterface = &bgp.OptionParameterUnknown{ParamType: extendedParameters}
+
+// EncodeOpen returns the director's OPEN message in the format of the router's, which may be nil. FRR with
+// extended-optional-parameters accepts only the extended format, and routers without RFC 9072 only the original one.
+func (c Config) EncodeOpen(theirs *bgp.BGPOpen) ([]byte, error) {
+	open, err := c.Open()
+	if err != nil {
+		return nil, err
+	}
+	data, err := open.Serialize()
+	if err != nil || theirs == nil || !slices.Contains(theirs.OptParams, extendedMarker) {
+		return data, err
+	}
+	// The message has one parameter. Its value follows the total length, its type and its length.
+	const fixed, markerLength = bgp.BGP_HEADER_LENGTH + openFixedLength, 16
+	b := cryptobyte.NewBuilder(append(slices.Clone(data[:fixed]), extendedParameters, extendedParameters))
+	b.AddUint16LengthPrefixed(func(b *cryptobyte.Builder) {
+		b.AddUint8(bgp.BGP_OPT_CAPABILITY)
+		b.AddUint16LengthPrefixed(func(b *cryptobyte.Builder) { b.AddBytes(data[fixed+3:]) })
+	})
+	extended, err := b.Bytes()
+	if err == nil {
+		binary.BigEndian.PutUint16(extended[markerLength:], uint16(len(extended)))
+	}
+	return extended, err
+}
+
 // decodeOpen decodes the body of an OPEN message, which must be longer than openFixedLength. The library's decoder lacks
 // RFC 9072, and rejects some encodings of capabilities that this speaker must ignore (RFC 5492 §3).
 func decodeOpen(body []byte) (*bgp.BGPOpen, error) {
@@ -26,6 +55,7 @@ func decodeOpen(body []byte) (*bgp.BGPOpen, error) {
 	rest, readValue := cryptobyte.String(body[openFixedLength:]), (*cryptobyte.String).ReadUint8LengthPrefixed
 	if len(rest) > 1 && rest[0] != 0 && rest[1] == extendedParameters {
 		rest, readValue = rest[2:], (*cryptobyte.String).ReadUint16LengthPrefixed
+		open.OptParams = append(open.OptParams, extendedMarker)
 	}
 	var parameters cryptobyte.String
 	if !readValue(&rest, &parameters) {
