@@ -59,13 +59,13 @@ func TestServerThatIsTakenOutDuringATrialOrAStageStaysOut(t *testing.T) {
 	} {
 		t.Run(name+" during a trial", func(t *testing.T) {
 			t.Parallel()
-			a := newServingAgent(t, putExcluded(101))
+			a := newAgentWithoutVIP(t)
 			a.duringTrial(requiringVIP(putWeb(101, 80, "/slow", "")), func() { takeOut(a) })
 			a.wantStaged("21:80")
 		})
 		t.Run(name+" during a stage", func(t *testing.T) {
 			t.Parallel()
-			a := newServingAgent(t, putExcluded(101), requiringVIP(putWeb(101, 80, "/v1", "")))
+			a := newAgentWithoutVIP(t, requiringVIP(putWeb(101, 80, "/v1", "")))
 			takeOut(a)
 			a.wantStaged("21:80")
 		})
@@ -74,7 +74,7 @@ func TestServerThatIsTakenOutDuringATrialOrAStageStaysOut(t *testing.T) {
 
 func TestServerReturnsFromMaintenanceDuringAStage(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t, putExcluded(101))
+	a := newAgentWithoutVIP(t)
 	a.drain(http.MethodPost, "22:80")
 	a.accepts(requiringVIP(putWeb(101, 80, "/v1", "")))
 	a.drain(http.MethodDelete, "22:80")
@@ -91,7 +91,7 @@ func TestDeletedServerThatAStageKeepsCanBeDrained(t *testing.T) {
 
 func TestTrialIsRepeatedIfItReliedOnADrainedServer(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t)
+	a := newAgentWithoutVIP(t)
 	response := a.duringTrial(putWeb(100, 80, "/slow", `,"quorum":{"weight":2}`), func() { a.drain(http.MethodPost, "22:80") })
 	if !strings.Contains(response.Body.String(), "the quorum needs 2") {
 		t.Errorf("status %d: %s", response.Code, response.Body)
@@ -112,7 +112,7 @@ func TestSlowWriteDoesNotUndoALaterRequest(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newServingAgent(t, putExcluded(101), deleteServer("22:80"))
+			a := newAgentWithoutVIP(t, deleteServer("22:80"))
 			if response := a.duringTrial(c.slow, func() { a.request(c.method, c.later, true) }); response.Code != http.StatusConflict {
 				t.Errorf("status %d:\n%s", response.Code, a.table)
 			}
@@ -122,7 +122,7 @@ func TestSlowWriteDoesNotUndoALaterRequest(t *testing.T) {
 
 func TestConnectionThatOpensDuringTheTrialPreventsDirectRouting(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t, putSysctls(`"ip_forward":true`), putNAT())
+	a := newAgentWithoutVIP(t, putSysctls(`"ip_forward":true`), putNAT())
 	response := a.duringTrial(putWeb(100, 80, "/slow", ""), func() { a.setConnections("21:80", 1) })
 	if !strings.Contains(response.Body.String(), "has connections") {
 		t.Errorf("status %d: %s", response.Code, response.Body)

@@ -156,11 +156,20 @@ func startAgent(t *testing.T, state *store.Store) *servingAgent {
 	return a
 }
 
-func newServingAgent(t *testing.T, setup ...write) *servingAgent {
+// newAgentWithoutVIP has no VRRP instance, which saves the wait for an election.
+func newAgentWithoutVIP(t *testing.T, setup ...write) *servingAgent {
 	t.Helper()
 	a := startAgent(t, store.InMemory())
 	a.accepts(putWeb(100, 80, "/v1", ""), putServer("21:80", 1), putServer("22:80", 1))
 	a.awaitServing("21:80 22:80")
+	a.accepts(putServer("22:80", 1)) // waits until the status has caught up with the table
+	a.accepts(setup...)
+	return a
+}
+
+func newServingAgent(t *testing.T, setup ...write) *servingAgent {
+	t.Helper()
+	a := newAgentWithoutVIP(t)
 	// The short interval speeds up the election. If it stayed, a stall of 30 ms would cost the instance its VIP.
 	for _, interval := range []string{`,"advertisement_interval":"10ms"`, ""} {
 		a.accepts(putInstance(100, "eth0", interval))

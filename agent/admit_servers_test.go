@@ -30,7 +30,7 @@ func TestOnlyNewServersAreWaitedFor(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newServingAgent(t, c.setup...)
+			a := newAgentWithoutVIP(t, c.setup...)
 			waiting := func() bool {
 				return slices.ContainsFunc(a.Status(t.Context()).VirtualServers["web"].WarningDetails,
 					func(w spec.Warning) bool { return w.Code == "servers_starting" })
@@ -53,7 +53,7 @@ func TestServerIsTakenOutBelowQuorumIfTheOthersKeepServing(t *testing.T) {
 	t.Parallel()
 	const quorum = `,"quorum":{"weight":2}`
 	for _, w := range []write{putGroup("22:80"), putServer("21:80", 0)} {
-		a := newServingAgent(t, putWeb(100, 80, "/v1", quorum))
+		a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", quorum))
 		a.accepts(w)
 		a.awaitServing("22:80")
 	}
@@ -61,7 +61,7 @@ func TestServerIsTakenOutBelowQuorumIfTheOthersKeepServing(t *testing.T) {
 		putWeb(100, 80, "/v1", quorum+`,"sorry_server":{"address":"192.0.2.39","port":80}`),
 		putInstance(100, "eth0", `,"track_virtual_servers":{"web":{}}`),
 	} {
-		a := newServingAgent(t, putWeb(100, 80, "/v1", quorum), dependent)
+		a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", quorum), dependent)
 		if reason := a.send(putGroup("22:80")); !strings.Contains(reason, "lower the quorum") {
 			t.Errorf("with %v, the reason is %q", dependent, reason)
 		}

@@ -11,7 +11,7 @@ import (
 func TestDestroyedServiceLeavesTheTableWithItsLastDrain(t *testing.T) {
 	t.Parallel()
 	for connections := range uint32(2) {
-		a := newServingAgent(t, deleteServer("22:80"))
+		a := newAgentWithoutVIP(t, deleteServer("22:80"))
 		if _, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) { return d.Release(spec.KindVirtualServer, "web"), nil }); err != nil {
 			t.Fatal(err)
 		}

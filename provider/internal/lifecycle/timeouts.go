@@ -28,15 +28,17 @@ func (p *TimeoutsModel) OperationTimeouts() (timeouts.Value, string) { return p.
 // TimeoutDefaultText ends the first sentence in the description of a timeout.
 const TimeoutDefaultText = ", such as `90s`. Defaults to `20m`."
 
+const startupText = " If set, it also replaces the two minutes for which a change waits for new real servers."
+
 // TimeoutsAttribute returns the schema of timeouts.
 func TimeoutsAttribute(ctx context.Context) schema.Attribute {
 	return timeouts.Attributes(ctx, timeouts.Opts{
 		Create: true, Update: true, Delete: true,
 		CreateDescription: "How long to wait for the directors to create the object" + TimeoutDefaultText + " On " +
-			"timeout, the creation is rolled back.",
+			"timeout, the creation is rolled back." + startupText,
 		UpdateDescription: "How long to wait for the directors to update the object" + TimeoutDefaultText + " On " +
 			"timeout, the state records the progress and the next apply continues. A change that makes directors drop " +
-			"each other's adverts is still completed on all of them.",
+			"each other's adverts is still completed on all of them." + startupText,
 		DeleteDescription: "How long a destroy waits for the directors, and for real servers to drain" + TimeoutDefaultText + " " +
 			"On timeout, the destroy fails, the directors keep draining until `drain_timeout`, and the next destroy " +
 			"checks their progress.",
