@@ -8,13 +8,27 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+func (a *servingAgent) destroyWithLastServer() {
+	a.t.Helper()
+	if _, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) { return d.Release(spec.KindVirtualServer, "web"), nil }); err != nil {
+		a.t.Fatal(err)
+	}
+}
+
+func TestDestroyedServiceLeavesTheTableWithItsEmptyGroup(t *testing.T) {
+	t.Parallel()
+	a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", `,"drain_timeout":"0s"`))
+	a.destroyWithLastServer()
+	if a.accepts(write{putGroup().path, `{"servers":{}}`}, write{path: putGroup().path}); strings.Contains(a.table.String(), "192.0.2.100:80") {
+		t.Errorf("the table is:\n%s", a.table)
+	}
+}
+
 func TestDestroyedServiceLeavesTheTableWithItsLastDrain(t *testing.T) {
 	t.Parallel()
 	for connections := range uint32(2) {
 		a := newAgentWithoutVIP(t, deleteServer("22:80"))
-		if _, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) { return d.Release(spec.KindVirtualServer, "web"), nil }); err != nil {
-			t.Fatal(err)
-		}
+		a.destroyWithLastServer()
 		gone := func() bool { return !strings.Contains(a.table.String(), "192.0.2.100:80") }
 		a.setConnections("21:80", connections)
 		if a.request(http.MethodDelete, deleteServer("21:80"), false); gone() != (connections == 0) {

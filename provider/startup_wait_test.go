@@ -1,7 +1,9 @@
 package provider
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -19,12 +21,11 @@ import (
 func TestExplicitTimeoutOutlastsTheDefaultWaitForNewServers(t *testing.T) {
 	t.Parallel()
 	_, d, _ := agents(t)
-	target, err := url.Parse(d.endpoint)
-	if err != nil {
-		t.Fatal(err)
-	}
 	var rejections atomic.Int64
-	agent := httputil.NewSingleHostReverseProxy(target)
+	agent := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "localhost"})
+	agent.Transport = &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "unix", strings.TrimPrefix(d.endpoint, "unix://"))
+	}}
 	director := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPut || !strings.HasSuffix(r.RequestURI, "/real-servers") || rejections.Add(1) > 3 {
 			agent.ServeHTTP(w, r)

@@ -162,7 +162,8 @@ func (d Desired) DeleteEmptied(others []Change) (changes []Change) {
 	var services []string
 	for _, c := range others {
 		service, _, isServer := strings.Cut(c.Key, "/")
-		if (c.Kind == KindRealServer || c.Kind == KindDrain) && isServer && c.Value == nil && !slices.Contains(services, service) {
+		ofServers := (c.Kind == KindRealServer || c.Kind == KindDrain) && isServer || c.Kind == KindRealServerGroup
+		if ofServers && c.Value == nil && !slices.Contains(services, service) {
 			services = append(services, service)
 		}
 	}
