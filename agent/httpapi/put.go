@@ -86,7 +86,9 @@ func (p *pendingPut[Spec, State]) validate(ctx context.Context, a *api, body []b
 		}
 	}
 	p.omitted = spec.SecretsLeftOut(&p.value)
-	if _, err := k.completeSecrets(k.preparedState(a.store.Desired(), p.key, p.value, r), p.key, &p.value, p.omitted, r); err != nil {
+	state := k.preparedState(a.store.Desired(), p.key, p.value, r)
+	secrets, err := k.completeSecrets(state, p.key, &p.value, p.omitted, r)
+	if err != nil {
 		return err
 	}
 	if err := spec.ValidateIdempotencyKey(r.idempotencyKey); err != nil {
@@ -97,6 +99,11 @@ func (p *pendingPut[Spec, State]) validate(ctx context.Context, a *api, body []b
 	}
 	if errs := a.director.Check(ctx, p.value); errs != nil {
 		return invalidFields(http.StatusUnprocessableEntity, errs)
+	}
+	if r.dryRun && !callerOf(ctx).writesAll() { // any comparison with a stored secret could confirm a guess
+		stored, _ := k.Find(state, p.key)
+		spec.ReplaceSecrets(&p.value, &stored)
+		p.secrets, p.omitted = secrets, nil // the replacements must not be validated
 	}
 	return nil
 }

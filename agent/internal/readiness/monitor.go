@@ -104,7 +104,7 @@ func (m *Monitor) survey(ctx context.Context) {
 		return s != nil || !known
 	})
 	if settled := slices.DeleteFunc(slices.Clone(f.own.MissedChanges), func(c spec.MissedChange) bool {
-		return f.others[c.Director] == nil || c.Pending(f.others[c.Director])
+		return c.Outstanding(f.own, f.others[c.Director])
 	}); len(settled) > 0 {
 		m.Forget(settled)
 	}

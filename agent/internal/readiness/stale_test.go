@@ -82,6 +82,7 @@ func TestMonitorReportsASilentPeerAndForgetsWhatItHasGot(t *testing.T) {
 		own.IPVSSettings = new(spec.NewObject(spec.IPVSSettings{ConnectionSync: new(spec.DefaultConnectionSync())}, spec.IPVSSettingsState{}))
 		peer.IPVSSettings, peer.MissedChanges = own.IPVSSettings, missedUpdate("d1", own)
 		own.MissedChanges = append(missedUpdate("d2", peer), spec.MissedChange{Director: "d2", Kind: spec.KindCheckScript, Key: "gone", Deleted: true})
+		own.Partners, own.MissedChanges = spec.Partners{"d2": "there"}, append(own.MissedChanges, missedUpdate("retired", peer)...)
 		forgotten := make(chan []spec.MissedChange, 100)
 		m := &Monitor{
 			Sources: Sources{
@@ -93,7 +94,7 @@ func TestMonitorReportsASilentPeerAndForgetsWhatItHasGot(t *testing.T) {
 			Forget: func(settled []spec.MissedChange) { forgotten <- settled },
 		}
 		go func() { _ = m.Run(t.Context()) }()
-		if settled := <-forgotten; len(settled) != 1 || settled[0].Key != "gone" {
+		if settled := <-forgotten; len(settled) != 2 || settled[0].Key != "gone" || settled[1].Director != "retired" {
 			t.Errorf("it forgets %v", settled)
 		}
 		if synctest.Wait(); len(m.Missed()) != 1 || m.Silent() != "" {
