@@ -20,6 +20,8 @@ type Director struct {
 	told     sync.Once
 	// introduced is set once IntroduceOthers has tried this director.
 	introduced atomic.Bool
+	// partnersErr is a failure to send Partners that has not been reported yet.
+	partnersErr atomic.Pointer[error]
 
 	mu      sync.Mutex
 	hasRead bool

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-log/tflog"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -55,8 +56,8 @@ func (c *Cluster) IntroduceOthers(ctx context.Context, placedOn []string) {
 	}
 }
 
-// TellPartners sends the director the endpoints of the others, unless it has them or is too old to accept them. Only the
-// first call has an effect.
+// TellPartners sends the director the endpoints of the others, unless it has them, is too old to accept them, or the
+// token is limited. Only the first call has an effect.
 func (d *Director) TellPartners(ctx context.Context) {
 	if d.Partners != nil {
 		d.told.Do(func() { d.sendPartners(ctx) })
@@ -65,11 +66,20 @@ func (d *Director) TellPartners(ctx context.Context) {
 
 func (d *Director) sendPartners(ctx context.Context) {
 	s, err := d.Snapshot(ctx)
-	if err == nil && s.Partners != nil && !maps.Equal(s.Partners, d.Partners) {
+	if err == nil && s.Partners != nil && !s.Limited && !maps.Equal(s.Partners, d.Partners) {
 		err = d.Client.TellPartners(ctx, d.Partners)
 	}
 	if err != nil {
-		tflog.Warn(ctx, "failed to send the list of partners to a director, so its status will not show them", map[string]any{
-			"director": d.Name, "error": err.Error()})
+		d.partnersErr.Store(&err)
+	}
+}
+
+// AddPartnerWarnings reports the directors that TellPartners has failed to update, once each.
+func (c *Cluster) AddPartnerWarnings(diags *diag.Diagnostics) {
+	for _, name := range c.DirectorNames() {
+		if err := c.Directors[name].partnersErr.Swap(nil); err != nil {
+			diags.AddWarning("Director "+name+" Did Not Receive Its Partners", (*err).Error()+"\n\nUntil another apply writes "+
+				"to it, its status may omit other directors, and it may not detect that it has missed changes.")
+		}
 	}
 }

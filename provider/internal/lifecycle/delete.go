@@ -58,6 +58,7 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 	failed := r.skipDeletes(ctx, &resp.Diagnostics, m, o, removed.Errs())
 	r.missed.Written(ctx, slices.Collect(maps.Keys(removed.Values())), r.kind.id(m.Key()))
 	r.missed.CleanUp(ctx, &resp.Diagnostics, targets)
+	r.addBookkeepingWarnings(&resp.Diagnostics)
 
 	// Wait for connections that drain.
 	leaving := slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return removed[d.Name].Err != nil })
@@ -132,8 +133,12 @@ func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *c
 	}
 	o := ownership.Owner{ID: cmp.Or(s.Ownerships.Get(r.kind.specKind(), key).Owner, rand.Text())}
 	if recreated && !s.PlanNotes {
-		// If this fails, the object is deleted and created again.
-		_ = d.Client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: plan, Kind: r.kind.specKind(), Key: key, Owner: o.ID})
+		// Without the transfer, the object would be deleted and created again. That is unavoidable only with an agent
+		// that predates owners.
+		err := d.Client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: plan, Kind: r.kind.specKind(), Key: key, Owner: o.ID})
+		if err != nil && !client.IsStatus(err, http.StatusNotFound) && !client.IsStatus(err, http.StatusConflict) {
+			return o, err
+		}
 	}
 	return o, nil
 }

@@ -43,6 +43,13 @@ func (r *clusterResource[Spec, State, M]) noteWritten(ctx context.Context, diags
 		r.missed.Written(ctx, slices.Collect(maps.Keys(written.Values())), r.kind.id(key))
 	}
 	r.missed.CleanUp(ctx, diags, targets)
+	r.addBookkeepingWarnings(diags)
+}
+
+// addBookkeepingWarnings reports failures to tell the directors about each other.
+func (r *Run) addBookkeepingWarnings(diags *diag.Diagnostics) {
+	r.missed.AddWarnings(diags)
+	r.cluster.AddPartnerWarnings(diags)
 }
 
 // skipDeletes records the deletes that on_unreachable allows to fail, warns of them, and returns the other failures.
@@ -62,6 +69,7 @@ func (r *clusterResource[Spec, State, M]) skipDeletes(ctx context.Context, diags
 		}
 		maps.Copy(remain, r.warnOfUnreachable(diags, map[string]error{name: failed[name]}, consequence))
 	}
+	r.addBookkeepingWarnings(diags)
 	return remain
 }
 

@@ -175,10 +175,12 @@ func (r *clusterResource[Spec, State, M]) sendNotes(ctx context.Context, resp *r
 ) {
 	for _, n := range notes {
 		switch err := r.transfers.SendNote(ctx, d, n); {
-		case err == nil || !n.Keeps:
+		case err == nil:
 		case client.IsStatus(err, http.StatusConflict): // another resource owns it, so the destroy leaves it alone
-		case client.IsStatus(err, http.StatusNotFound) && !n.Destroys: // it was deleted since the snapshot
+		case client.IsStatus(err, http.StatusNotFound) && (!n.Destroys || !n.Keeps): // it was deleted since the snapshot
 		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning:
+		case !n.Keeps:
+			warnOfMissingNote(resp, err)
 		default:
 			r.addErrors(&resp.Diagnostics, resp.Plan.Schema.Type(), m, "Plan Transfer of", map[string]error{d.Name: err})
 			return

@@ -148,7 +148,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	// Make sure that the resource has an owner id. An import takes ownership at its first write.
 	if resp.Private != nil { // a list result has no private state
 		o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
-		unmanaged.Claim(ctx, answering(targets, seen), r.kind.id(m.Key()), o.ID, management(imported))
+		unmanaged.Claim(ctx, &resp.Diagnostics, answering(targets, seen), r.kind.id(m.Key()), o.ID, management(imported))
 		if imported {
 			o.ImportedFrom = ownership.CurrentOwners(ctx, targets, r.kind.id(m.Key()))
 			o.Save(ctx, &resp.Diagnostics, resp.Private)

@@ -6,12 +6,16 @@ package missed
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"sync"
 
-	"github.com/hashicorp/terraform-plugin-log/tflog"
+	"github.com/hashicorp/terraform-plugin-framework/diag"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -28,6 +32,8 @@ type Log struct {
 	spared, swept map[string]bool
 	// planned is set once a resource has put the missed deletes into the plan.
 	planned bool
+	// failures has the warnings that AddWarnings has yet to report.
+	failures diag.Diagnostics
 }
 
 // NewLog returns a Log that has read nothing yet.
@@ -48,6 +54,7 @@ func (l *Log) lock(ctx context.Context, directors []*cluster.Director) (unlock f
 		}
 		l.keepers[name] = s
 		for _, m := range s.MissedChanges {
+			m.Director = l.localName(s, m.Director)
 			if _, known := l.changes[m.ID()]; !known {
 				l.changes[m.ID()] = m
 			}
@@ -56,8 +63,8 @@ func (l *Log) lock(ctx context.Context, directors []*cluster.Director) (unlock f
 	return l.mu.Unlock
 }
 
-// Record stores a change on all other directors, and reports whether any has it. result is the ETag that the write would
-// have given the object.
+// Record stores a change on all other directors, and reports whether any has it. result is the ETag
+// that the write would have given the object.
 func (l *Log) Record(ctx context.Context, m spec.MissedChange, result string) (remembered bool) {
 	others, _ := l.cluster.Find(cluster.Without(l.cluster.DirectorNames(), []string{m.Director}))
 	defer l.lock(ctx, others)()
@@ -76,7 +83,36 @@ func (l *Log) Record(ctx context.Context, m spec.MissedChange, result string) (r
 		return true
 	}
 	l.changes[m.ID()] = m
-	return l.send(ctx, m.Director, spec.MissedChanges{Remember: []spec.MissedChange{m}})
+	remembered, err := l.send(ctx, m.Director, spec.MissedChanges{Remember: []spec.MissedChange{m}})
+	if !remembered && err == nil {
+		err = errors.New("no other director is reachable and recent enough to record it")
+	}
+	if err != nil {
+		warnOfUnrecorded(&l.failures, m, remembered, err)
+	}
+	return remembered
+}
+
+// AddWarnings reports the records that could not be stored or removed since the last call.
+func (l *Log) AddWarnings(diags *diag.Diagnostics) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	diags.Append(l.failures...)
+	l.failures = nil
+}
+
+// warnOfUnrecorded adds no error, because the write has succeeded: Terraform would taint a new resource, or stop a
+// replacement halfway.
+func warnOfUnrecorded(diags *diag.Diagnostics, m spec.MissedChange, partly bool, err error) {
+	when, fix := "When it returns", "apply again"
+	if partly {
+		when = "If it returns while the directors that have the record are unreachable"
+	} else if m.Deleted {
+		fix = "delete the object through its API"
+	}
+	// Terraform merges warnings with the same summary, so the summary names the object.
+	diags.AddWarning("Missed Change to "+m.Key+" Was Not Recorded", fmt.Sprintf("Director %s missed the change to %s. %s, it "+
+		"may take traffic with its old configuration, so %s as soon as it is back.\n\n%v", m.Director, m.Object(), when, fix, err))
 }
 
 func sharesOwner(a, b spec.MissedChange) bool {
@@ -106,22 +142,27 @@ func (l *Log) forget(ctx context.Context, changes ...spec.MissedChange) {
 	}
 	const perRequest = 1000
 	for some := range slices.Chunk(known, perRequest) {
-		l.send(ctx, some[0].Director, spec.MissedChanges{Forget: some})
+		// A limited token may not remove the records of other objects. The directors do that themselves.
+		_, err := l.send(ctx, some[0].Director, spec.MissedChanges{Forget: some})
+		if err != nil && !client.IsStatus(err, http.StatusForbidden) {
+			l.failures.AddWarning("Record of a Missed Change Remains", fmt.Sprintf("Director %s has caught up on %s, but may "+
+				"still be reported as stale. If so, apply again.\n\n%v", some[0].Director, spec.DescribeMissed(some), err))
+		}
 	}
 }
 
-// send makes a request about one director to the others, and reports whether any accepted it. It needs mu.
-func (l *Log) send(ctx context.Context, about string, request spec.MissedChanges) (accepted bool) {
+// send makes a request about one director to the others, and reports whether any accepted it and why the rest did
+// not. It needs mu.
+func (l *Log) send(ctx context.Context, about string, request spec.MissedChanges) (accepted bool, err error) {
 	keepers, _ := l.cluster.Find(cluster.Without(slices.Collect(maps.Keys(l.keepers)), []string{about}))
 	sent := cluster.InParallel(ctx, keepers, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
 		d.TellPartners(ctx)
-		return struct{}{}, d.Client.UpdateMissedChanges(ctx, request)
+		return struct{}{}, d.Client.UpdateMissedChanges(ctx, withDirector(request, l.remoteName(l.keepers[d.Name], about)))
 	})
-	for name, err := range sent.Errs() {
-		tflog.Warn(ctx, "failed to record another director's missed "+
-			"changes", map[string]any{"director": name, "error": err.Error()})
+	for _, name := range slices.Sorted(maps.Keys(sent)) {
+		err = errors.Join(err, sent[name].Err)
 	}
-	return len(sent.Values()) > 0
+	return len(sent.Values()) > 0, err
 }
 
 // Pending returns the change of an object that a reachable director still lacks. keepers may remember it.

@@ -12,7 +12,6 @@ import (
 	"sync"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
-	"github.com/hashicorp/terraform-plugin-log/tflog"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -57,7 +56,7 @@ func isOwnedThere(snapshots map[string]*spec.Snapshot, subject spec.Subject, dir
 }
 
 // Claim tells the directors that a resource manages an object that it has never written to, as after an import.
-func Claim(ctx context.Context, directors []*cluster.Director, id cluster.ObjectID, resource string, how spec.Management) {
+func Claim(ctx context.Context, diags *diag.Diagnostics, directors []*cluster.Director, id cluster.ObjectID, resource string, how spec.Management) {
 	for _, d := range directors {
 		s, err := d.Snapshot(ctx)
 		if err != nil || s.Ownerships.Get(id.Kind, id.Key).Creator == "" {
@@ -69,7 +68,7 @@ func Claim(ctx context.Context, directors []*cluster.Director, id cluster.Object
 			note.Plan = resource
 		}
 		if _, err := d.Client.AddPlanNote(ctx, note); err != nil {
-			tflog.Warn(ctx, "director "+d.Name+" will report an imported object as unmanaged: "+err.Error())
+			diags.AddWarning("Import Was Not Recorded", err.Error()+"\n\nPlans may report the object as unmanaged until a refresh succeeds.")
 		}
 	}
 }
