@@ -82,8 +82,10 @@ func TestConcurrentBodiesShareOneBudget(t *testing.T) {
 		defer close(done)
 		f.handler.ServeHTTP(first, httptest.NewRequest(http.MethodPut, path, body))
 	}()
-	if _, err := io.WriteString(sender, group); err != nil {
-		t.Fatal(err)
+	for _, part := range []string{group, " "} { // the guard has counted the first part by the time it reads the second
+		if _, err := io.WriteString(sender, part); err != nil {
+			t.Fatal(err)
+		}
 	}
 	if second := f.call(t, "PUT", path, group); second.StatusCode != http.StatusServiceUnavailable || second.Header.Get("Retry-After") == "" {
 		t.Errorf("a concurrent large request got %d, want 503 with Retry-After", second.StatusCode)
