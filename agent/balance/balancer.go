@@ -148,7 +148,7 @@ func New(c Config) *Balancer {
 		c.EndsConnections = func() bool { return false }
 	}
 	b := &Balancer{
-		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, drains: c.Drains, log: c.Log,
+		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, drains: &boundedDrains{disk: c.Drains}, log: c.Log,
 		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, endsConnections: c.EndsConnections,
 		places: places{disk: c.Places}, prepareReset: c.PrepareReset,
 

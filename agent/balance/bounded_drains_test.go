@@ -1,0 +1,34 @@
+package balance
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+type stalledDrains chan struct{}
+
+func (s stalledDrains) End(map[spec.ServerKey]spec.Drain) error {
+	<-s
+	return nil
+}
+
+func TestEndOfADrainWaitsOnlyOnceForAStalledDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk, began := make(stalledDrains), time.Now()
+		drains := New(Config{Drains: disk}).drains
+		for range 3 {
+			if err := drains.End(nil); !errors.Is(err, errDiskBusy) || time.Since(began) != diskTimeout {
+				t.Errorf("after %s: %v", time.Since(began), err)
+			}
+		}
+		close(disk)
+		synctest.Wait()
+		if err := drains.End(nil); err != nil {
+			t.Errorf("with a working disk: %v", err)
+		}
+	})
+}
