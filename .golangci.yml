@@ -86,7 +86,7 @@ linters:
           deny: *upward
         provider-layer-4:
           list-mode: lax
-          files: ["**/provider/internal/{missed,ownership,rollout,unmanaged}/**", "!$test"]
+          files: ["**/provider/internal/{missed,ownership,rollout,unmanaged,vipmove}/**", "!$test"]
           allow:
             - *attribute
             - *drift
@@ -129,6 +129,7 @@ linters:
             - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
             - &missed github.com/lvs-director/terraform-provider-lvs/provider/internal/missed$
             - &unmanaged github.com/lvs-director/terraform-provider-lvs/provider/internal/unmanaged$
+            - github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove$
             - &edits github.com/lvs-director/terraform-provider-lvs/provider/internal/edits$
             - &impact github.com/lvs-director/terraform-provider-lvs/provider/internal/impact$
           deny: *upward

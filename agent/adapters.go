@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"time"
 
@@ -57,16 +58,12 @@ func (p presence) Inactive() map[netip.Addr]bool {
 	elsewhere := map[netip.Addr]bool{}
 	states := p.engine().States()
 	for name, v := range staging.Effective(p.store.Desired()).VRRPInstances {
-		if states[name] == spec.InstanceActive {
-			continue
-		}
-		for _, address := range v.VirtualAddresses {
-			elsewhere[address.Addr()] = true
-		}
-		for _, excluded := range v.ExcludedAddresses {
-			elsewhere[excluded.Address.Addr()] = true
+		for _, vip := range v.VIPs() {
+			inactive, shared := elsewhere[vip]
+			elsewhere[vip] = states[name] != spec.InstanceActive && (inactive || !shared)
 		}
 	}
+	maps.DeleteFunc(elsewhere, func(_ netip.Addr, inactive bool) bool { return !inactive })
 	return elsewhere
 }
 

@@ -27,10 +27,10 @@ func (a *Agent) newVerifier() *trial.Verifier {
 func (a *Agent) admit(ctx context.Context, w trial.Write) (trial.Admission, error) {
 	admission, err := a.verifier.Admit(ctx, w)
 	switch h := kindHandlers[w.Kind]; {
-	case err != nil, !w.Verify, w.DryRun:
+	case err != nil, !w.Verify, w.DryRun && w.Deletes:
 	case !w.Deletes && h.try != nil:
 		return admission.And(a.store.Desired(), w, func(before, after spec.Desired) (func(), error) {
-			return h.try(a, ctx, w.Key, before, after)
+			return h.try(a, ctx, w, before, after)
 		})
 	case w.Deletes && !w.Cascade && h.destroy != nil:
 		return admission.And(a.store.Desired(), w, func(_, _ spec.Desired) (func(), error) { return h.destroy(a, w.Key), nil })

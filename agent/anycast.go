@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -63,12 +64,22 @@ func (a *Agent) anycastStatus(context.Context, string) (status spec.Status) {
 
 func (a *Agent) anycastWarnings() spec.Warnings { return a.announcer.Warnings() }
 
-func (a *Agent) tryAnycast(ctx context.Context, name string, _, after spec.Desired) (done func(), err error) {
-	return nil, a.announcer.TryAddress(ctx, name, after.AnycastAddresses[name])
+func (a *Agent) tryAnycast(ctx context.Context, w trial.Write, _, after spec.Desired) (done func(), err error) {
+	candidate := after.AnycastAddresses[w.Key]
+	if w.TrackersMayFail {
+		candidate.TrackScripts = nil
+	}
+	if w.DryRun {
+		return nil, a.announcer.TryScripts(ctx, w.Key, candidate.TrackScripts)
+	}
+	return nil, a.announcer.TryAddress(ctx, w.Key, candidate)
 }
 
-func (a *Agent) tryPeer(ctx context.Context, name string, _, after spec.Desired) (done func(), err error) {
-	return a.announcer.TryPeer(ctx, name, after.BGPPeers[name])
+func (a *Agent) tryPeer(ctx context.Context, w trial.Write, _, after spec.Desired) (done func(), err error) {
+	if w.DryRun {
+		return nil, nil
+	}
+	return a.announcer.TryPeer(ctx, w.Key, after.BGPPeers[w.Key])
 }
 
 func (a *Agent) destroyPeer(name string) (done func()) { return a.announcer.ExpectReplacement(name) }

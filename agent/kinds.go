@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -14,9 +15,9 @@ type kindHandler struct {
 	apply func(a *Agent, ctx context.Context, key string) error
 	// status returns the part of the status that contains one object.
 	status func(a *Agent, ctx context.Context, key string) spec.Status
-	// try runs the trial of a verified PUT before it is stored, and returns a *spec.Regression to reject it. Without an
+	// try runs the trial of a verified PUT or its dry run, and returns a *spec.Regression to reject it. Without an
 	// error, done is called once the write has been applied or has failed. Both functions may be nil.
-	try func(a *Agent, ctx context.Context, key string, before, after spec.Desired) (done func(), err error)
+	try func(a *Agent, ctx context.Context, w trial.Write, before, after spec.Desired) (done func(), err error)
 	// destroy is called before a verified DELETE that is not limited to this director, and done after it. It may be nil.
 	destroy func(a *Agent, key string) (done func())
 }

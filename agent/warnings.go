@@ -49,6 +49,7 @@ var warningSources = []struct {
 	{audienceOperator, (*Agent).connectionSyncWarnings},
 	{audienceOperator, (*Agent).staleWarnings},
 	{audienceOperator, (*Agent).hookWarnings},
+	{audienceOperator, (*Agent).sharedVIPWarnings},
 }
 
 // warningsFor runs only the sources that an audience may see, so that unauthenticated requests stay cheap.
@@ -93,6 +94,17 @@ func (a *Agent) storeWarnings() spec.Warnings {
 		return spec.Warnings{{Code: spec.WarningStateUnwritable, Message: "no change can be stored: " + err.Error()}}
 	}
 	return nil
+}
+
+func (a *Agent) sharedVIPWarnings() (all spec.Warnings) {
+	for _, m := range a.store.Desired().SharedVIPs() {
+		all = append(all, spec.Warning{
+			Code: spec.WarningVIPShared, Object: spec.Subject{Name: m.Address.String()},
+			Message: fmt.Sprintf("%s is in both %s %q and %s %q, so two directors may hold it", m.Address, m.From.Kind, m.From.Name, m.To.Kind, m.To.Name),
+			Fix:     "unless an apply is moving it now, complete or revert the move, and apply again",
+		})
+	}
+	return all
 }
 
 func (a *Agent) listenerWarnings() (all spec.Warnings) {

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
+	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -16,12 +18,12 @@ import (
 func (b *Balancer) SetRoles(active map[string]bool) (services []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for name, instance := range b.followed {
-		is, told := active[instance]
-		if was, known := b.roles[instance]; told && (!known || was != is) {
-			services = append(services, name)
-		}
+	changed := map[string]bool{}
+	for instance, is := range active {
+		was, known := b.roles[instance]
+		changed[instance] = !known || was != is
 	}
+	services = b.followersOf(changed)
 	// Passes read the map without the lock.
 	b.roles = maps.Clone(b.roles)
 	if b.roles == nil {
@@ -29,6 +31,34 @@ func (b *Balancer) SetRoles(active map[string]bool) (services []string) {
 	}
 	maps.Copy(b.roles, active)
 	return services
+}
+
+// followersOf returns the virtual servers with follow that depend on the marked instances. The caller holds mu.
+func (b *Balancer) followersOf(instances map[string]bool) (services []string) {
+	hasVIP := vipTest(b.desired, instances)
+	for name, instance := range b.followed {
+		if instances[instance] || hasVIP(name) {
+			services = append(services, name)
+		}
+	}
+	return services
+}
+
+// vipTest returns a function that reports whether one of the marked instances has the address of a virtual server. A
+// director that holds the address needs the service even if it follows another instance, as it does while a VIP moves.
+func vipTest(d *spec.Desired, instances map[string]bool) func(service string) bool {
+	vips := sync.OnceValue(func() map[netip.Addr]bool {
+		all := map[netip.Addr]bool{}
+		for name, marked := range instances {
+			if marked {
+				for _, vip := range d.VRRPInstances[name].VIPs() {
+					all[vip] = true
+				}
+			}
+		}
+		return all
+	})
+	return func(service string) bool { return vips()[d.VirtualServers[service].Address] }
 }
 
 // SyncRoles returns when virtual servers that follow VRRP instances are in the kernel's table, or out of it, or when the
@@ -44,12 +74,13 @@ func (b *Balancer) SyncRoles(ctx context.Context, services ...string) {
 func (b *Balancer) SetInstances(d spec.Desired, instances ...string) (followers []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for name, instance := range b.followed {
-		if slices.Contains(instances, instance) {
-			followers = append(followers, name)
-		}
+	changed := map[string]bool{}
+	for _, name := range instances {
+		changed[name] = true
 	}
+	followers = b.followersOf(changed)
 	b.desired = &d
+	followers = slices.Compact(slices.Sorted(slices.Values(append(followers, b.followersOf(changed)...))))
 	b.forgetRoles(d)
 	b.pending.add(request{changed: named(followers...)})
 	return followers
@@ -63,8 +94,9 @@ func (b *Balancer) Followers() (following, waiting, all int) {
 	if b.desired == nil {
 		return 0, 0, 0
 	}
-	for _, instance := range b.followed {
-		if active, known := b.roles[instance]; known && !active || !hasInstance(b.desired, instance) {
+	holdsVIP := vipTest(b.desired, b.roles)
+	for name, instance := range b.followed {
+		if active, known := b.roles[instance]; (known && !active || !hasInstance(b.desired, instance)) && !holdsVIP(name) {
 			waiting++
 		}
 	}
@@ -158,8 +190,8 @@ type standby map[ipvs.ServiceKey]string
 // standingBy returns the services whose instance is not active here. While that is not known, after a start, a service
 // stays in the table or out of it: an active director that restarts must not lose its services for a moment.
 func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) standby {
-	s := standby{}
-	for _, v := range desired.VirtualServers {
+	s, holdsVIP := standby{}, vipTest(&desired, roles)
+	for name, v := range desired.VirtualServers {
 		if v.Follow == "" {
 			continue
 		}
@@ -168,6 +200,7 @@ func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) 
 		_, exists := desired.VRRPInstances[v.Follow]
 		active, known := roles[v.Follow]
 		switch {
+		case exists && active, holdsVIP(name):
 		case !exists:
 			s[key] = fmt.Sprintf("this director has no VRRP instance %q, which the service follows", v.Follow)
 		case known && !active:

@@ -257,3 +257,22 @@ func TestFollow_TakeoverNeedsNoDisk(t *testing.T) {
 		}
 	})
 }
+
+func TestFollow_ServiceGoesWithAVIPThatMovesToAnotherInstance(t *testing.T) {
+	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
+		d.checks.set(a, spec.Healthy)
+		d.checks.set(b, spec.Healthy)
+		want := following(web(a, 1, b, 5))
+		want.VRRPInstances["next"] = spec.VRRPInstance{VirtualAddresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24")}}
+		d.role(false)
+		d.Set(want)
+		d.wants(nothing...)
+		d.SyncRoles(t.Context(), d.SetRoles(map[string]bool{"next": true})...)
+		d.wants(served...)
+		if _, waiting, _ := d.Followers(); waiting != 0 {
+			t.Error("the service counts as waiting, so backup_only would stop it")
+		}
+		d.SyncRoles(t.Context(), d.SetInstances(following(web(a, 1, b, 5)), "next")...)
+		d.wants(nothing...)
+	})
+}

@@ -2,6 +2,7 @@ package bgp
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -15,6 +16,24 @@ import (
 func (a *Announcer) TryAddress(ctx context.Context, name string, candidate spec.AnycastAddress) error {
 	a.awaitConfirmation(ctx)
 	return await(ctx, func() (string, bool) { return a.regression(name, candidate) })
+}
+
+// TryScripts is the part of TryAddress that concerns newly tracked check scripts.
+func (a *Announcer) TryScripts(ctx context.Context, name string, scripts []string) error {
+	err := await(ctx, func() (string, bool) {
+		a.passing.Lock()
+		candidate := a.inForce.AnycastAddresses[name]
+		a.passing.Unlock()
+		if len(without(scripts, candidate.TrackScripts)) == 0 {
+			return "", false
+		}
+		candidate.TrackScripts = scripts
+		return a.regression(name, candidate)
+	})
+	if regression, ok := errors.AsType[*spec.Regression](err); ok {
+		regression.TripsTracker = true
+	}
+	return err
 }
 
 // regression returns why a candidate is worse than the address in force, or "". pending means that a first result may

@@ -30,6 +30,7 @@ type admittedWrite struct {
 func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide decision) (_ *admittedWrite, err error) {
 	decide = permitted(ctx, w.Kind, w.Key, decide)
 	w.Verify, w.DryRun, w.Cascade, w.By = r.verify, r.dryRun, r.cascade, r.resource
+	w.SharedVIPs, w.TrackersMayFail, w.MayRunScripts = r.sharedVIPs, r.trackersMayFail, callerOf(ctx).writesAll()
 	if limit := callerOf(ctx).limit; limit != nil {
 		w.Permits = limit.Permits
 	}
@@ -125,5 +126,6 @@ func (a *api) rejection(w trial.Write, err error) error {
 	a.log.Info("change rejected", "kind", string(w.Kind), "name", w.Key, "reason", regression.Reason)
 	p := newProblem(http.StatusConflict, abbreviate(regression.Reason), nil)
 	p.Type, p.RetryFor, p.Starting = spec.ProblemRegression, spec.Duration(regression.RetryFor), regression.Starting
+	p.TripsTracker = regression.TripsTracker
 	return p
 }

@@ -16,12 +16,13 @@ const maxHold = time.Hour
 type instancePut struct {
 	NamePath
 	PutOptions
+	VIPOptions
 	Hold string `query:"hold" doc:"a duration of at most 1h: the instance stays backup for that long, or until the next PUT without hold. This prevents a split brain if the change makes the backup drop the active director's adverts. 409 if the instance is active here"`
 }
 
 func (in instancePut) request() (request, []byte) {
 	r, body := in.PutOptions.request()
-	r.hold = in.Hold
+	r.hold, r.sharedVIPs = in.Hold, in.shared
 	return r, body
 }
 

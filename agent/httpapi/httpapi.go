@@ -160,6 +160,7 @@ func Routes(c Config) http.Handler {
 	registerDrain(h, a)
 	registerStage(h, a)
 	registerPlanNotes(h, a)
+	registerVIPMoves(h, a)
 	registerMissedChanges(h, a)
 	registerStatus(h, a, c)
 	registerBackup(h, a)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
@@ -40,6 +41,8 @@ type request struct {
 	drain           *spec.Duration // how long a delete may drain; nil means as the spec says
 	hold            string         // of a VRRP instance: a duration, or ""
 	elsewhere       []string       // of an anycast address: peers that this director may lack
+	sharedVIPs      []netip.Addr   // addresses that another object may have too
+	trackersMayFail bool
 	ifMatch         entityTags
 	ifNoneMatch     entityTags
 	idempotencyKey  string

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"net/netip"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -15,7 +16,7 @@ const maxGroup = 32 << 20
 // registerObjects adds the routes of every kind. It cannot loop over spec.ObjectKinds, because huma derives the
 // OpenAPI schemas from type arguments.
 func registerObjects(h huma.API, a *api) {
-	registerNamed[instancePut](h, a, plainKind(spec.VRRPInstanceKind))
+	registerNamed[instancePut](h, a, vipKind(spec.VRRPInstanceKind, spec.VRRPInstance.VIPs))
 	registerNamed[namePut](h, a, virtualServerKind())
 	registerNamed[namePut](h, a, plainKind(spec.CheckScriptKind))
 	registerNamed[anycastPut](h, a, anycastAddressKind())
@@ -44,9 +45,9 @@ func virtualServerKind() objectKind[spec.VirtualServer, spec.VirtualServerStatus
 }
 
 func anycastAddressKind() objectKind[spec.AnycastAddress, spec.AnycastAddressState] {
-	k := plainKind(spec.AnycastAddressKind)
+	k := vipKind(spec.AnycastAddressKind, func(v spec.AnycastAddress) []netip.Addr { return v.Addresses })
 	k.fit = func(d spec.Desired, name string, v spec.AnycastAddress, r request) spec.Fit {
-		return d.FitAnycastAddress(name, d.WithLocalPeers(name, v, r.elsewhere))
+		return d.Sharing(r.sharedVIPs).FitAnycastAddress(name, d.WithLocalPeers(name, v, r.elsewhere))
 	}
 	return k
 }

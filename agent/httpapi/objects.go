@@ -49,16 +49,17 @@ type ApplyOrigin struct {
 
 // PutOptions are the parameters, the headers and the body of a PUT.
 type PutOptions struct {
-	DryRun         bool   `query:"dry_run" doc:"validate the request without changing anything; unresolved references are listed separately"`
-	IfMatch        string `header:"If-Match" doc:"one or more ETags; 412 if the object has none of them"`
-	IfNoneMatch    string `header:"If-None-Match" doc:"* to create only, or ETags; 412 if the object has one of them"`
-	IdempotencyKey string `header:"Idempotency-Key" doc:"for a create: a retry with the same key succeeds"`
-	Owner          string `header:"Terraform-Owner" doc:"ID of the Terraform resource that owns the object from now on, unless it has another owner. With If-None-Match, an object that its owner is transferring is taken over"`
-	Adopt          bool   `header:"Terraform-Adopt" doc:"with an owner: take over the object even if it has another owner"`
-	Directors      string `header:"Terraform-Directors" maxLength:"4096" doc:"with an owner: comma-separated names of the directors that get the object, unless all do"`
-	KeepSecrets    bool   `header:"Keep-Secrets" doc:"keep an omitted secret if its version is unchanged, or if it has no version. 422 if a version is set and no secret is stored. Without this header, an omitted secret that has no version is removed"`
-	Creates        string `header:"Terraform-Creates" doc:"same as creates in a plan note, with all attributes"`
-	Verify         bool   `header:"Verify-Change" doc:"try the change first, and respond with 409 if it would stop traffic that the director can serve now"`
+	DryRun          bool   `query:"dry_run" doc:"validate the request without changing anything; unresolved references are listed separately"`
+	IfMatch         string `header:"If-Match" doc:"one or more ETags; 412 if the object has none of them"`
+	IfNoneMatch     string `header:"If-None-Match" doc:"* to create only, or ETags; 412 if the object has one of them"`
+	IdempotencyKey  string `header:"Idempotency-Key" doc:"for a create: a retry with the same key succeeds"`
+	Owner           string `header:"Terraform-Owner" doc:"ID of the Terraform resource that owns the object from now on, unless it has another owner. With If-None-Match, an object that its owner is transferring is taken over"`
+	Adopt           bool   `header:"Terraform-Adopt" doc:"with an owner: take over the object even if it has another owner"`
+	Directors       string `header:"Terraform-Directors" maxLength:"4096" doc:"with an owner: comma-separated names of the directors that get the object, unless all do"`
+	KeepSecrets     bool   `header:"Keep-Secrets" doc:"keep an omitted secret if its version is unchanged, or if it has no version. 422 if a version is set and no secret is stored. Without this header, an omitted secret that has no version is removed"`
+	Creates         string `header:"Terraform-Creates" doc:"same as creates in a plan note, with all attributes"`
+	Verify          bool   `header:"Verify-Change" doc:"try the change first, and respond with 409 if it would stop traffic that the director can serve now"`
+	TrackersMayFail bool   `header:"Trackers-May-Fail" doc:"with Verify-Change: accept a tracker that fails on this director, because another director can serve"`
 	ApplyOrigin
 	RawBody []byte `contentType:"application/json"`
 }
@@ -72,6 +73,7 @@ type DeleteOptions struct {
 	Owner       string `header:"Terraform-Owner" doc:"ID of the Terraform resource that owns the object. An object with another owner is kept, and the request succeeds. A virtual server that still has real servers is deleted with the last one"`
 	Plan        string `header:"Terraform-Plan" doc:"with an owner: the plan that this request belongs to. An object that the plan transfers to another resource stays in service; * if the ID is not known"`
 	Undo        bool   `header:"Terraform-Undo" doc:"with an owner: undo its PUT. An object that the PUT took over stays in service"`
+	Release     bool   `header:"Terraform-Release" doc:"with an owner: give up ownership and leave the object in service, because its VIPs are about to move"`
 	Drain       string `query:"drain" doc:"for a real server: how long to wait for its connections, overriding drain_timeout; 0s closes them immediately"`
 	Verify      bool   `header:"Verify-Change" doc:"keep a real server in service until the replacements in its Terraform plan are healthy"`
 	ApplyOrigin
@@ -89,6 +91,7 @@ type (
 	anycastPut struct {
 		NamePath
 		PutOptions
+		VIPOptions
 		Elsewhere string `header:"Peers-Elsewhere" doc:"comma-separated BGP peers that this director may lack, as long as it has another peer of the address"`
 	}
 	settingsPut struct {
@@ -112,7 +115,8 @@ type (
 
 func (o PutOptions) request() (request, []byte) {
 	return request{dryRun: o.DryRun, ifMatch: entityTags(o.IfMatch), ifNoneMatch: entityTags(o.IfNoneMatch), idempotencyKey: o.IdempotencyKey,
-		keepSecrets: o.KeepSecrets, verify: o.Verify, resource: ownership.Resource{ID: o.Owner, Adopt: o.Adopt, Creates: spec.Fingerprint(o.Creates),
+		keepSecrets: o.KeepSecrets, verify: o.Verify, trackersMayFail: o.TrackersMayFail,
+		resource: ownership.Resource{ID: o.Owner, Adopt: o.Adopt, Creates: spec.Fingerprint(o.Creates),
 			Directors: o.Directors, Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, o.RawBody
 }
 
@@ -124,6 +128,7 @@ func (in serverPut) request() (request, []byte) {
 
 func (in anycastPut) request() (request, []byte) {
 	r, body := in.PutOptions.request()
+	r.sharedVIPs = in.shared
 	r.elsewhere = strings.Split(in.Elsewhere, ",")
 	return r, body
 }
@@ -131,7 +136,7 @@ func (in anycastPut) request() (request, []byte) {
 func (o DeleteOptions) request() (request, error) {
 	drain, err := parseDrainTimeout(o.Drain)
 	return request{dryRun: o.DryRun, ifMatch: entityTags(o.IfMatch), ifNoneMatch: entityTags(o.IfNoneMatch),
-		cascade: o.Cascade, verify: o.Verify, drain: drain, resource: ownership.Resource{ID: o.Owner, Plan: o.Plan, Undo: o.Undo,
+		cascade: o.Cascade, verify: o.Verify, drain: drain, resource: ownership.Resource{ID: o.Owner, Plan: o.Plan, Undo: o.Undo, Releases: o.Release,
 			Run: o.Run, Workspace: o.Workspace, Replan: o.Replan}}, err
 }
 

@@ -41,7 +41,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		"GET /v1/anycast-addresses/{name}", "GET /v1/backup", "GET /v1/bgp-peers", "GET /v1/bgp-peers/{name}", "GET /v1/check-scripts",
 		"GET /v1/check-scripts/{name}", "GET /v1/connections", "GET /v1/events",
 		"GET /v1/ipvs-settings", "GET /v1/ipvs-table", "GET /v1/missed-changes", "GET /v1/openapi.json", "GET /v1/plan-notes",
-		"GET /v1/snapshot", "GET /v1/status",
+		"GET /v1/snapshot", "GET /v1/status", "GET /v1/vip-moves",
 		"GET /v1/virtual-servers",
 		"GET /v1/virtual-servers/{name}", "GET /v1/virtual-servers/{name}/real-servers",
 		"GET /v1/virtual-servers/{name}/real-servers/{server}",

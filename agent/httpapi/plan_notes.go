@@ -124,7 +124,7 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 		}
 		return changes, nil
 	})
-	if n.Unbound || n.Edit != nil || n.Manages != "" {
+	if n.Unbound || n.Edit != nil || n.VIP != nil || n.Manages != "" {
 		a.snapshots.applied.Add(1) // snapshots show these notes
 	}
 	return d, a.errorBeforeStore(err, fmt.Sprintf("store a plan note for %s %q", kind, key))

@@ -48,6 +48,7 @@ func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) error 
 		if there[a] {
 			continue
 		}
+		there[a] = true // a VIP that is moving is listed twice
 		route := &netlink.Route{
 			Dst:  &net.IPNet{IP: a.AsSlice(), Mask: net.CIDRMask(a.BitLen(), a.BitLen())},
 			Type: kind, Table: table, Protocol: anycastMark,

@@ -254,7 +254,7 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 	ruleErr := a.rules.RemoveRules(rules) // a failure must not keep the addresses here
 	err := a.routes.RemoveRoutes(routes)
 	if err == nil {
-		err = byInterface(gone, func(iface string, addresses []netip.Prefix) error {
+		err = byInterface(a.unshared(c, gone), func(iface string, addresses []netip.Prefix) error {
 			if iface == standby {
 				_, err := a.links.StandBy(iface)
 				return err

@@ -193,6 +193,7 @@ func (e *Engine) Set(instances map[string]spec.VRRPInstance, changed ...string) 
 		e.updateInstances()
 	} else {
 		e.updateChanged(changed, before)
+		e.announceInherited(changed, before)
 	}
 	if all || len(before) > 0 {
 		bad := e.retain()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"strings"
 	"time"
@@ -81,6 +82,10 @@ type PutOptions struct {
 	DryRun bool
 	// Verify has the director try the change first. IsRegression recognizes a rejection. Older agents ignore it.
 	Verify bool
+	// TrackersMayFail overrides a rejection that TripsTracker recognizes.
+	TrackersMayFail bool
+	// SharedVIPs are addresses that may also be in another object, from which they are moving.
+	SharedVIPs []netip.Addr
 	// CreateOnly returns an error of status 412 if the object exists.
 	CreateOnly bool
 	// IdempotencyKey lets a retry of a successful create succeed, too.
@@ -122,6 +127,8 @@ type DeleteOptions struct {
 	Plan string
 	// Undo reverts a Put of the owner. An object that the Put has taken over stays in service.
 	Undo bool
+	// Release gives up ownership, and leaves the object in service.
+	Release bool
 	// Origin identifies the plan if Plan is spec.AnyPlan.
 	Origin Origin
 }
@@ -161,6 +168,15 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	}
 	if o.Verify {
 		c.client.verify(&r)
+		if c.kind.Kind == spec.KindCheckScript { // even a dry run waits for the script
+			r.patience = trialTimeouts * c.client.timeout
+		}
+	}
+	if o.TrackersMayFail {
+		r.header.Set("Trackers-May-Fail", "true")
+	}
+	if len(o.SharedVIPs) > 0 {
+		r.header.Set("Shared-VIPs", joinAddresses(o.SharedVIPs))
 	}
 	if o.CreateOnly {
 		r.header.Set("If-None-Match", "*")
@@ -237,6 +253,9 @@ func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o Dele
 	}
 	if o.Plan != "" {
 		r.header.Set("Terraform-Plan", o.Plan)
+	}
+	if o.Release {
+		r.header.Set("Terraform-Release", "true")
 	}
 	if o.Undo {
 		r.header.Set("Terraform-Undo", "true")

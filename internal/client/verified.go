@@ -58,3 +58,9 @@ func whileStarting(ctx context.Context, call func() error) error {
 		}
 	}
 }
+
+// TripsTracker reports whether a director rejected a write because one of its trackers would fail.
+func TripsTracker(err error) bool {
+	rejected, ok := errors.AsType[*Error](err)
+	return ok && rejected.Problem.TripsTracker
+}

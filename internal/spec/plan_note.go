@@ -28,6 +28,7 @@ type PlanIntent struct {
 	Manages Management `json:"manages,omitempty" enum:"import,state" doc:"a resource is importing the object, or has it in its state, so it is not unmanaged"`
 
 	Edit *PlannedEdit `json:"edit,omitzero" doc:"what the plan changes about a virtual server, its real servers and its VIP"`
+	VIP  *PlannedVIP  `json:"vip,omitzero" doc:"what the plan does with one address of a VRRP instance or an anycast address"`
 }
 
 // PlanNoteRequest asks a director to store a PlanNote.
@@ -95,7 +96,7 @@ func (p PlanIntent) Validate() (errs FieldErrors) {
 	if p.Manages != "" {
 		errs.oneOf("/manages", string(p.Manages), []string{string(ManagedByImport), string(ManagedInState)})
 	}
-	return append(errs, p.Edit.validate().Under("/edit")...)
+	return slices.Concat(errs, p.Edit.validate().Under("/edit"), p.VIP.validate().Under("/vip"))
 }
 
 // Expired reports whether the note is older than PlanNoteLasts.

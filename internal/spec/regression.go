@@ -11,6 +11,8 @@ type Regression struct {
 	Reason string
 	// RetryFor is how long repeating the write is worthwhile, because servers may still be starting.
 	RetryFor time.Duration
+	// TripsTracker means that a tracker would fail here. That is harmless if another director can serve.
+	TripsTracker bool
 	// Starting means that only new servers fail, so that a client may use its own timeout instead of RetryFor.
 	Starting bool
 }

@@ -7,6 +7,7 @@ func NewSnapshot(d Desired, s Status) Snapshot {
 	snapshot := Snapshot{
 		Name: s.Name, Version: s.Version, Revision: d.Revision, Drift: s.UnrepairedDrift(), WarningFields: s.WarningFields,
 		Ownerships: d.OwnershipReports(), PlanNotes: true, Verifies: true, Addresses: s.Addresses, MissedChanges: d.MissedChanges(),
+		SharesVIPs: true, MovesVIPs: d.movesVIPs(),
 	}
 	for _, k := range kinds {
 		k.addToSnapshot(&snapshot, d, s)

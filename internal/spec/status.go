@@ -38,9 +38,11 @@ type Snapshot struct {
 	Drift          []Drift                                            `json:"drift"`
 	Ownerships     OwnershipReports                                   `json:"ownerships" doc:"the Terraform resources that own the objects: by kind and name, and for real servers also by address:port"`
 	WarningFields
-	Addresses []netip.Addr `json:"addresses,omitempty" doc:"this host's own addresses, excluding virtual and loopback addresses"`
-	PlanNotes bool         `json:"plan_notes,omitzero" doc:"the agent has the route /v1/plan-notes"`
-	Verifies  bool         `json:"verifies,omitzero" doc:"the agent supports the header Verify-Change"`
+	Addresses  []netip.Addr `json:"addresses,omitempty" doc:"this host's own addresses, excluding virtual and loopback addresses"`
+	PlanNotes  bool         `json:"plan_notes,omitzero" doc:"the agent has the route /v1/plan-notes"`
+	Verifies   bool         `json:"verifies,omitzero" doc:"the agent supports the header Verify-Change"`
+	SharesVIPs bool         `json:"shares_vips,omitzero" doc:"the agent supports the header Shared-VIPs and the route /v1/vip-moves"`
+	MovesVIPs  bool         `json:"moves_vips,omitzero" doc:"a move of a VIP between objects is planned or incomplete"`
 	// Partners is nil from an agent that cannot be told.
 	Partners Partners `json:"partners,omitzero" doc:"endpoints of the other directors by name, as set by Terraform"`
 	// MissedChanges is nil from an agent that predates readiness.
@@ -335,11 +337,12 @@ type Drift struct {
 
 // Problem is an error answer (RFC 9457).
 type Problem struct {
-	Type     string      `json:"type" doc:"urn:lvs:regression for a write that failed verification, otherwise about:blank"`
-	Title    string      `json:"title"`
-	Status   int         `json:"status"`
-	Detail   string      `json:"detail,omitempty"`
-	Errors   FieldErrors `json:"errors,omitempty"`
-	RetryFor Duration    `json:"retry_for,omitzero" doc:"for a regression: how long to keep repeating the write, because new servers may still be starting"`
-	Starting bool        `json:"starting,omitzero" doc:"for a regression: only new servers fail, so a client may use its own timeout instead of retry_for"`
+	Type         string      `json:"type" doc:"urn:lvs:regression for a write that failed verification, otherwise about:blank"`
+	Title        string      `json:"title"`
+	Status       int         `json:"status"`
+	Detail       string      `json:"detail,omitempty"`
+	Errors       FieldErrors `json:"errors,omitempty"`
+	TripsTracker bool        `json:"trips_tracker,omitzero" doc:"for a regression: a tracker would fail on this director, which the header Trackers-May-Fail permits"`
+	RetryFor     Duration    `json:"retry_for,omitzero" doc:"for a regression: how long to keep repeating the write, because new servers may still be starting"`
+	Starting     bool        `json:"starting,omitzero" doc:"for a regression: only new servers fail, so a client may use its own timeout instead of retry_for"`
 }

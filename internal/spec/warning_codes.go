@@ -23,6 +23,7 @@ const (
 	WarningSyncBlocked         WarningCode = "sync_blocked"
 	WarningSyncIncomplete      WarningCode = "sync_incomplete"
 	WarningStale               WarningCode = "stale"
+	WarningVIPShared           WarningCode = "vip_shared"
 	WarningPeerStale           WarningCode = "peer_stale"
 	WarningBFDDown             WarningCode = "bfd_down"
 	WarningHookFails           WarningCode = "hook_fails"

@@ -43,6 +43,8 @@ func (r Resource) Destroy(d spec.Desired, kind spec.Kind, key string, now time.T
 		return Outcome{Kept: spec.KeptTransferred} // the create came first
 	case foreign:
 		return Outcome{Kept: spec.KeptOtherOwner}
+	case len(heirs) == 0 && r.Releases:
+		return Outcome{spec.KeptTransferred, d.Release(kind, key)}
 	case len(heirs) == 0:
 		return Outcome{}
 	case kind == spec.KindRealServerGroup &&

@@ -28,6 +28,8 @@ type Resource struct {
 	Adopt bool
 	// Undo marks the delete that rolls back a failed create.
 	Undo bool
+	// Releases marks a delete that leaves the object in service until its VIPs have moved.
+	Releases bool
 }
 
 // unbound reports whether the request comes from a provider that leaves unbound notes.

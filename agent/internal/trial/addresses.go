@@ -14,7 +14,9 @@ import (
 // tryAddresses rejects a write that takes an address from another host, or the gateway from NAT servers.
 func (v *Verifier) tryAddresses(ctx context.Context, w Write, before, after spec.Desired) error {
 	running := staging.Effective(before)
-	isOld := func(a netip.Addr) bool { return running.SourceOf(a) != nil || before.SourceOf(a) != nil }
+	isOld := func(a netip.Addr) bool {
+		return running.SourceOf(a) != nil || before.SourceOf(a) != nil || slices.Contains(w.SharedVIPs, a)
+	}
 	if err := v.tryServerAddresses(running, after.Only(w.Kind, w.Key), isOld); err != nil || w.Kind != spec.KindVRRPInstance {
 		return err
 	}

@@ -39,7 +39,8 @@ func (v *Verifier) takesPart(instance string) bool {
 }
 
 // tryInstance rejects a change that would put a working VRRP instance into fault, directly or through a sync group.
-func (v *Verifier) tryInstance(ctx context.Context, name string, before, after spec.Desired) error {
+func (v *Verifier) tryInstance(ctx context.Context, w Write, before, after spec.Desired) error {
+	name := w.Key
 	was, is := before.VRRPInstances[name], after.VRRPInstances[name]
 	var joined []string
 	if is.SyncGroup != "" && is.SyncGroup != was.SyncGroup {
@@ -61,8 +62,10 @@ func (v *Verifier) tryInstance(ctx context.Context, name string, before, after s
 	}
 
 	fault := v.interfaceFault(was, is)
-	if fault == nil {
-		fault = v.trackerFault(ctx, was, is, before)
+	if fault == nil && !w.TrackersMayFail {
+		if fault = v.trackerFault(ctx, was, is, before); fault != nil {
+			fault.TripsTracker = victim == name
+		}
 	}
 	if i := slices.IndexFunc(joined, func(other string) bool { return !v.takesPart(other) }); fault == nil && i >= 0 {
 		fault = &spec.Regression{Reason: fmt.Sprintf("%q in sync group %q is in fault", joined[i], is.SyncGroup)}
@@ -94,17 +97,16 @@ func (v *Verifier) interfaceFault(was, is spec.VRRPInstance) *spec.Regression {
 			return &spec.Regression{Reason: fmt.Sprintf("the subnet of %s is on %s, not on %s", vip, from, to)}
 		}
 	}
+	return nil
+}
+
+// trackerFault waits for the first result of everything that an instance starts to track, and checks it.
+func (v *Verifier) trackerFault(ctx context.Context, was, is spec.VRRPInstance, d spec.Desired) *spec.Regression {
 	for _, iface := range newTrackers(was.TrackInterfaces, is.TrackInterfaces) {
 		if _, err := v.Links.Carrier(iface); faults(is.TrackInterfaces[iface], err == nil) {
 			return &spec.Regression{Reason: fmt.Sprintf("it tracks interface %s, which is %s", iface, upOrDown(err == nil))}
 		}
 	}
-	return nil
-}
-
-// trackerFault waits for the first result of each script and virtual server that an instance starts to track, and
-// checks it.
-func (v *Verifier) trackerFault(ctx context.Context, was, is spec.VRRPInstance, d spec.Desired) *spec.Regression {
 	for _, name := range newTrackers(was.TrackScripts, is.TrackScripts) {
 		if _, exists := d.CheckScripts[name]; exists && faults(is.TrackScripts[name], await(ctx, name, v.Checks.Script)) {
 			result := "passes, with inverse = true"

@@ -10,9 +10,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// admitScript tries a changed check script for everything that uses it.
+// admitScript tries a changed check script for everything that uses it. A dry run tries it for its trackers, so that
+// the client learns on which directors it passes before it changes any.
 func (v *Verifier) admitScript(ctx context.Context, w Write) (Admission, error) {
-	if !w.Verify || w.Deletes || w.DryRun {
+	if !w.Verify || w.Deletes || w.DryRun && !w.MayRunScripts {
 		return Admission{}, nil
 	}
 	before, after, err := v.preview(w)
@@ -20,7 +21,10 @@ func (v *Verifier) admitScript(ctx context.Context, w Write) (Admission, error) 
 		return Admission{}, err
 	}
 	before, after = staging.Effective(before), staging.Effective(after)
-	if err := v.tryTracked(ctx, w.Key, before, after); err != nil {
+	if !w.TrackersMayFail {
+		err = v.tryTracked(ctx, w.Key, before, after)
+	}
+	if err != nil || w.DryRun {
 		return Admission{}, err
 	}
 	for _, name := range servicesCheckedBy(before, w.Key) {
@@ -46,9 +50,9 @@ func (v *Verifier) tryTracked(ctx context.Context, name string, before, after sp
 		return ctx.Err() // the stored script has just changed its result, too
 	}
 	if result == nil {
-		return &spec.Regression{Reason: fmt.Sprintf("check script %q would start to pass, and %s tracks it with inverse = true", name, tracker)}
+		return &spec.Regression{TripsTracker: true, Reason: fmt.Sprintf("check script %q would start to pass, and %s tracks it with inverse = true", name, tracker)}
 	}
-	return &spec.Regression{Reason: fmt.Sprintf("check script %q, which %s tracks, would start to fail: %v", name, tracker, result)}
+	return &spec.Regression{TripsTracker: true, Reason: fmt.Sprintf("check script %q, which %s tracks, would start to fail: %v", name, tracker, result)}
 }
 
 // trackerNeeding names an object that is better off with this result of a script, or returns "".

@@ -183,7 +183,7 @@ func (v *Verifier) tryPlacement(s *serviceWrite) error {
 		return &spec.Regression{Reason: wouldStop(s.Key, fmt.Sprintf("no VRRP instance or anycast address has %s. If "+
 			"the address is right, add it to one in this apply or an earlier one", is.Address))}
 	case is.Follow != was.Follow && is.Follow != "" && source != nil && source.Kind == spec.KindVRRPInstance &&
-		v.isActive(is.Follow) != v.isActive(source.Name):
+		v.isActive(is.Follow) != v.isActive(source.Name) && !slices.Contains(s.whole.to.VRRPInstances[is.Follow].VIPs(), is.Address):
 		return &spec.Regression{Reason: wouldStop(s.Key, fmt.Sprintf("it would follow VRRP instance %q, but %s is on "+
 			"the director where %q is active", is.Follow, is.Address, source.Name))}
 	}

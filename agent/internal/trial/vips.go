@@ -18,7 +18,7 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 	}
 	before, after, err := v.preview(w)
 	if err == nil && w.Kind == spec.KindVRRPInstance {
-		err = v.tryInstance(ctx, w.Key, before, after)
+		err = v.tryInstance(ctx, w, before, after)
 	}
 	if err == nil {
 		err = v.tryAddresses(ctx, w, before, after)

@@ -4,6 +4,7 @@ package trial
 
 import (
 	"errors"
+	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -20,6 +21,12 @@ type Write struct {
 	// Verify is set if the client requests verification.
 	Verify bool
 	By     ownership.Resource
+	// TrackersMayFail is set if the client has found another director that can serve.
+	TrackersMayFail bool
+	// MayRunScripts is set if the client may store a check script, and so may have one run by a dry run.
+	MayRunScripts bool
+	// SharedVIPs are moving here from another object, so another director may still hold them.
+	SharedVIPs []netip.Addr
 	// Preview returns the state that the write would produce, or the error that rejects it.
 	Preview func(before spec.Desired) (spec.Desired, error)
 	// Permits checks changes against the limits of the client's token. It is nil if the token has none.

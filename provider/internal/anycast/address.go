@@ -4,6 +4,7 @@ package anycast
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -33,6 +34,11 @@ func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddres
 	k.Impact = addressImpact
 	k.Rules = conflicts.AnycastAddress
 	k.Edits = edits.AnycastAddress
+	k.VIPs = &lifecycle.VIPs[spec.AnycastAddress]{
+		Of:   func(v spec.AnycastAddress) []netip.Addr { return v.Addresses },
+		Keep: spec.AnycastAddress.Keeping, Drop: spec.AnycastAddress.WithoutVIPs,
+	}
+	k.AtStake = func(s *spec.Snapshot, name string) []netip.Addr { return s.AnycastAddresses[name].Spec.Addresses }
 	return k
 }
 

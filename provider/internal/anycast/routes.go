@@ -82,10 +82,7 @@ func sharedView(ctx context.Context, c *cluster.Cluster) view {
 
 // currentView reads the reachable directors again, since another resource may just have changed them.
 func currentView(ctx context.Context, c *cluster.Cluster) view {
-	reachable, _ := c.Find(slices.Collect(maps.Keys(sharedView(ctx, c))))
-	return cluster.InParallel(ctx, reachable, func(ctx context.Context, d *cluster.Director) (*spec.Snapshot, error) {
-		return d.Client.Snapshot(ctx)
-	}).Values()
+	return c.CurrentSnapshots(ctx)
 }
 
 // verifies reports whether all of these directors are reachable and can verify a change.

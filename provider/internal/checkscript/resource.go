@@ -4,6 +4,7 @@ package checkscript
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -25,7 +26,23 @@ func checkScriptKind() lifecycle.Kind[spec.CheckScript, spec.CheckScriptStatus] 
 	k.Failure = checkScriptFailure
 	k.Rollout = rollout.BackupsFirst[spec.CheckScript](rollout.CarriesAnything)
 	k.Rules = conflicts.CheckScript
+	k.AtStake = trackingVIPs
 	return k
+}
+
+// trackingVIPs returns the addresses of the objects that track a script.
+func trackingVIPs(s *spec.Snapshot, script string) (vips []netip.Addr) {
+	for _, v := range s.VRRPInstances {
+		if _, tracks := v.Spec.TrackScripts[script]; tracks {
+			vips = append(vips, v.Spec.VIPs()...)
+		}
+	}
+	for _, v := range s.AnycastAddresses {
+		if slices.Contains(v.Spec.TrackScripts, script) {
+			vips = append(vips, v.Spec.Addresses...)
+		}
+	}
+	return vips
 }
 
 // checkScriptFailure says why a check script fails, and which VRRP instances cannot be active because of it.

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/attr"
@@ -18,7 +19,7 @@ import (
 // preflight asks all directors by a dry run whether they accept the change, before any is written to. It returns those
 // that do, and the names of unreachable ones that the plan allows to skip. prior is empty for a create.
 func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *diag.Diagnostics, schemaType attr.Type,
-	m M, prior *placement.Model,
+	w *write[Spec], m M, prior *placement.Model,
 	verb string,
 	targets []*cluster.Director, options func(*cluster.Director) client.PutOptions,
 ) (ready []*cluster.Director, skipped []string) {
@@ -26,21 +27,26 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 	r.missed.Spare(targets, r.kind.id(key))
 	r.missed.CleanUp(ctx, diags, targets)
 	down := r.unreachableDirectors(ctx, targets)
-	asked := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (unresolved bool, _ error) {
+	dryRun := func(ctx context.Context, d *cluster.Director) (unresolved bool, _ error) {
 		if err := down[d.Name]; err != nil {
 			return false, err
 		}
-		o := r.withElsewhere(ctx, d, m, options(d))
+		o := r.withElsewhere(ctx, d, m, w.options(d, options(d)))
 		o.DryRun = true
 		if err := r.kind.checkRename(ctx, d, key, o); err != nil {
 			return false, err
 		}
-		object, err := r.kind.collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), m.ToSpec(d.Name), o)
+		object, err := r.kind.collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), w.want(d.Name), o)
 		if err == nil && len(object.Unresolved) > 0 {
 			return true, refusal(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
 		}
 		return false, err
-	})
+	}
+	asked := cluster.InParallel(ctx, targets, dryRun)
+	if w.tripping = r.permitTrips(ctx, diags, key, asked); w.tripping != nil {
+		tripping, _ := r.cluster.Find(w.tripping)
+		maps.Copy(asked, cluster.InParallel(ctx, tripping, dryRun))
+	}
 	failed := map[string]error{}
 	accepted := len(asked.Values()) > 0
 	var taken []*cluster.Director
@@ -93,14 +99,14 @@ func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spe
 	return statuses
 }
 
-func (r *clusterResource[Spec, State, M]) putTo(m M, want func(director string) Spec, o ownership.Owner,
+func (r *clusterResource[Spec, State, M]) putTo(w *write[Spec], m M, want func(director string) Spec, o ownership.Owner,
 	options client.PutOptions,
 ) func(context.Context, *cluster.Director) (Spec, error) {
 	if names := m.Placement().DirectorNames(); len(names) < len(r.cluster.Directors) {
 		options.Directors = names
 	}
 	return func(ctx context.Context, d *cluster.Director) (Spec, error) {
-		v, err := r.kind.put(ctx, d, m.Key(), want(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, options)))
+		v, err := r.kind.put(ctx, d, m.Key(), want(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, w.options(d, options))))
 		if err != nil {
 			return v, err
 		}

@@ -38,20 +38,25 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	schemaType := req.Plan.Schema.Type()
 	targets, _ := r.cluster.Find(m.Placement().DirectorNames())
 	key := m.Key()
+	w := r.beginWrite(ctx, &resp.Diagnostics, "Create", m, targets)
+	defer w.move.End()
+	if resp.Diagnostics.HasError() {
+		return
+	}
 
 	// Ask all directors before any is written to.
 	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
 	options := client.PutOptions{CreateOnly: !r.cluster.AdoptExisting, IdempotencyKey: rand.Text(),
 		Creates: ownership.FingerprintOf(ctx, req.Config)}
-	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, r.model().Placement(), "Create", targets,
+	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, w, m, r.model().Placement(), "Create", targets,
 		func(d *cluster.Director) client.PutOptions { return r.putOptions(ctx, d, key, o, options) })
 	if resp.Diagnostics.HasError() {
 		return
 	}
 
 	// Write to all of them, and undo it if one fails.
-	written := r.createOn(ctx, ready, m, r.putTo(m, m.ToSpec, o, options))
-	if failed := written.Errs(); len(failed) > 0 || len(ready) == 0 {
+	written := r.createOn(ctx, ready, m, r.putTo(w, m, w.want, o, options))
+	if failed := written.Errs(); len(failed) > 0 || len(ready) == 0 || !r.awaitMove(ctx, &resp.Diagnostics, "Create", w.move) {
 		r.addErrors(&resp.Diagnostics, schemaType, m, "Create", failed)
 		if !r.cluster.AdoptExisting {
 			r.rollBack(ctx, &resp.Diagnostics, m, o, ready, failed)
@@ -60,6 +65,7 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	}
 
 	// Store what the directors have answered.
+	r.deferRelease(w, m, o, written)
 	r.recordMissedWrite(ctx, m, m, o, skipped, nil)
 	r.noteWritten(ctx, &resp.Diagnostics, targets, written, key)
 	r.cluster.IntroduceOthers(ctx, m.Placement().DirectorNames())

@@ -20,6 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/private"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
 )
 
 // Delete deletes the object on every director that answers. A repeated destroy finishes the rest.
@@ -44,6 +45,11 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 	// Delete it on all that answer.
 	down := r.unreachableDirectors(ctx, targets)
 	r.followNames(ctx, targets, m, m.Key(), o)
+	move := r.beginMove(ctx, &resp.Diagnostics, "Delete", m, vipmove.Object{Directors: targets, Deletes: true, Plan: plan})
+	defer move.End()
+	if resp.Diagnostics.HasError() {
+		return
+	}
 	removed := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
 		o, err := o, down[d.Name]
 		if err == nil && o.ID == "" && plan != "" {
@@ -52,7 +58,7 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 		if err != nil {
 			return "", err
 		}
-		return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Plan: plan})
+		return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Plan: plan, Release: len(move.Keeps) > 0})
 	})
 	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
 	failed := r.skipDeletes(ctx, &resp.Diagnostics, m, o, removed.Errs())

@@ -61,11 +61,17 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 	r.addErrors(&resp.Diagnostics, schemaType, plan, "Plan", r.warnOfUnreachable(&resp.Diagnostics, other, "the change was not checked there"))
 	if !decided {
 		diagnostic.FromErrors(schemaType, plan.ConfigPointer, conflict).AddWarnings(&resp.Diagnostics, r.kind.Title+
-			" Conflicts With Another Object", conflictHint)
+			" Conflicts With Another Object", r.conflictHint())
 	}
 }
 
-const conflictHint = " The apply fails here unless it changes that object first."
+func (r *clusterResource[Spec, State, M]) conflictHint() string {
+	const hint = " The apply fails here unless it changes that object first."
+	if r.kind.VIPs != nil {
+		return hint + " An address that this plan removes from that object is no conflict: it moves in either order."
+	}
+	return hint
+}
 
 // dryRunWarnings returns the warnings of a dry run, at the attributes that the directors named.
 func (r *clusterResource[Spec, State, M]) dryRunWarnings(schemaType attr.Type, m M,

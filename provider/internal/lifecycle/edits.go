@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -26,7 +27,7 @@ func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *re
 		if !deletes {
 			change.Spec = new(m.ToSpec(d.Name))
 		}
-		switch err := r.kind.Edits.Record(ctx, &r.edits, r.cluster, d, change); {
+		switch err := cmp.Or(r.kind.Edits.Record(ctx, &r.edits, r.cluster, d, change), r.planMoves(ctx, d, change)); {
 		case err == nil, client.IsStatus(err, http.StatusNotFound), !r.cluster.Verify:
 		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning:
 		case errors.As(err, new(edits.OptionalNoteError)):

@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"net/netip"
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -51,6 +52,11 @@ type Kind[Spec, State any] struct {
 	Drains func(key string, v Spec) []string
 	// Edits records a planned change that may be one half of an edit of a service. It may be nil.
 	Edits edits.Recorder[Spec]
+	// VIPs is set for kinds that have VIPs.
+	VIPs *VIPs[Spec]
+	// AtStake returns the VIPs that a director may lose if a change of the object trips a tracker. It may be nil, and
+	// requires Failure.
+	AtStake func(s *spec.Snapshot, key string) []netip.Addr
 	// Naming is set for kinds that can be renamed in place.
 	Naming Naming[Spec]
 	// Rules check the object against the other objects of the same plan.

@@ -45,9 +45,14 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	r.followNames(ctx, targets, m, prior.Key(), o)
 	planned := m.Ignorable().get()
 	ignores := r.keepIgnored(ctx, m, targets)
+	w := r.beginWrite(ctx, &resp.Diagnostics, "Update", m, targets)
+	defer w.move.End()
+	if resp.Diagnostics.HasError() {
+		return
+	}
 
 	// Ask all directors before any is written to.
-	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, m, prior.Placement(), "Update", targets,
+	ready, skipped := r.preflight(ctx, &resp.Diagnostics, schemaType, w, m, prior.Placement(), "Update", targets,
 		func(d *cluster.Director) client.PutOptions {
 			// The object is new to this director, so one of that name belongs to somebody else.
 			if !slices.Contains(before, d.Name) && !r.cluster.AdoptExisting {
@@ -64,7 +69,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	r.followNames(ctx, former, m, prior.Key(), o)
 	down := r.unreachableDirectors(ctx, former) // a delete that fails there would stop the rollout halfway
 	drop := slices.DeleteFunc(slices.Clone(former), func(d *cluster.Director) bool { return down[d.Name] != nil })
-	result := r.rollOut(ctx, m, prior, o, ready, drop, skipped)
+	result := r.rollOut(ctx, w, m, prior, o, ready, drop, skipped)
 	for name, err := range down {
 		result.Removed[name] = cluster.Outcome[spec.KeptReason]{Err: err}
 	}
@@ -75,6 +80,10 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	if len(failed) > 0 && len(written.Values()) == 0 {
 		return // the state stays as it was
 	}
+	if len(failed) == 0 {
+		r.awaitMove(ctx, &resp.Diagnostics, "Update", w.move)
+	}
+	r.deferRelease(w, m, o, written)
 	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
 	r.recordMissedWrite(ctx, m, prior, o, skipped, before)
 	r.noteWritten(ctx, &resp.Diagnostics, targets, written, m.Key(), prior.Key(), o.FormerKey)
@@ -113,16 +122,16 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 
 // rollOut writes a change to the directors that keep the object and deletes it from the former ones, as the strategy of
 // its kind says. skipped are the unreachable directors that keep the prior spec.
-func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, m, prior M, o ownership.Owner, keep, former []*cluster.Director,
+func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, w *write[Spec], m, prior M, o ownership.Owner, keep, former []*cluster.Director,
 	skipped []string,
 ) rollout.Result[Spec] {
 	change := rollout.Change[Spec]{
-		Cluster: r.cluster, ID: r.kind.id(m.Key()), Keep: keep, Drop: former, Want: m.ToSpec, Skipped: map[string]Spec{},
+		Cluster: r.cluster, ID: r.kind.id(m.Key()), Keep: keep, Drop: former, Want: w.want, Skipped: map[string]Spec{},
 		Current: func(ctx context.Context) map[string]Spec {
 			return r.kind.readAll(ctx, slices.Concat(keep, former), m.Key())
 		},
 	}
-	stages := []func(director string) Spec{m.ToSpec}
+	stages := []func(director string) Spec{w.want}
 	change.Interim = func(specs map[string]Spec) rollout.Stage {
 		stages = append(stages, func(director string) Spec { return specs[director] })
 		return rollout.Stage(len(stages) - 1)
@@ -134,7 +143,7 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, m, prior 
 		Put: func(ctx context.Context, d *cluster.Director, step rollout.Step) (Spec, error) {
 			options := r.kind.UpdateOptions
 			options.Hold = step.Hold
-			return r.putTo(m, stages[step.Stage], o, options)(ctx, d)
+			return r.putTo(w, m, stages[step.Stage], o, options)(ctx, d)
 		},
 		Delete: func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
 			return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Cascade: true, Plan: spec.AnyPlan})

@@ -1,0 +1,62 @@
+package vrrp
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Two instances have the same address while it moves from one to the other.
+
+// reannounceDelay is long enough for the other directors to receive the same change.
+const reannounceDelay = time.Second
+
+// unshared returns the addresses that no other active client wants.
+func (a *addressReconciler) unshared(c client, addresses []placedVIP) []placedVIP {
+	for other := range a.clients {
+		w := other.desiredState()
+		wanted := func(p placedVIP) bool { return slices.Contains(w.addresses, p) }
+		if other != c && w.active && slices.ContainsFunc(addresses, wanted) {
+			addresses = slices.DeleteFunc(slices.Clone(addresses), wanted)
+		}
+	}
+	return addresses
+}
+
+// announceInherited announces the instances that share an address with the previous form of a changed one. Neighbors may
+// have learned the address from the director that was active for that instance. The caller holds mu.
+func (e *Engine) announceInherited(changed []string, before []spec.VRRPInstance) {
+	released := map[netip.Addr]bool{}
+	for _, v := range before {
+		for _, vip := range v.VIPs() {
+			released[vip] = !vip.IsLinkLocalUnicast()
+		}
+	}
+	if len(released) == 0 {
+		return
+	}
+	for name, inst := range e.instances {
+		if slices.ContainsFunc(inst.vips, func(p placedVIP) bool { return released[p.prefix.Addr()] }) && !slices.Contains(changed, name) {
+			go e.announce(name)
+			time.AfterFunc(reannounceDelay, func() { e.announce(name) })
+		}
+	}
+}
+
+// announce announces the addresses of an instance if it is active.
+func (e *Engine) announce(name string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	inst, exists := e.instances[name]
+	if !exists || inst.router == nil || e.loop == nil || e.suspended {
+		return
+	}
+	l, r := e.loop, inst.router
+	l.Post(func() {
+		if r.machine.State() == spec.InstanceActive {
+			r.announce(l)
+		}
+	})
+}

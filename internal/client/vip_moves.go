@@ -1,0 +1,29 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// VIPMoves returns the VIPs that an apply moves between objects. plan may be "".
+func (c *Client) VIPMoves(ctx context.Context, origin Origin, plan string) ([]spec.VIPMove, error) {
+	r := request{method: http.MethodGet, path: []string{"v1", "vip-moves"}, header: origin.header()}
+	if plan != "" {
+		r.header.Set("Terraform-Plan", plan)
+	}
+	var response spec.VIPMoves
+	err := c.call(ctx, "read the planned VIP moves", r, &response)
+	return response.Moves, err
+}
+
+func joinAddresses(addresses []netip.Addr) string {
+	texts := make([]string, len(addresses))
+	for i, a := range addresses {
+		texts[i] = a.String()
+	}
+	return strings.Join(texts, ",")
+}

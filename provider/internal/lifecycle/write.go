@@ -1,0 +1,39 @@
+package lifecycle
+
+import (
+	"context"
+	"slices"
+
+	"github.com/hashicorp/terraform-plugin-framework/diag"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
+)
+
+// write has what the requests of one create or update share.
+type write[Spec any] struct {
+	// want returns the spec that a director gets.
+	want func(director string) Spec
+	move *vipmove.Write
+	// tripping names the directors on which a tracker may fail.
+	tripping []string
+}
+
+// beginWrite prepares a create or an update. The caller calls move.End.
+func (r *clusterResource[Spec, State, M]) beginWrite(ctx context.Context, diags *diag.Diagnostics, verb string, m M, targets []*cluster.Director) *write[Spec] {
+	w := &write[Spec]{want: m.ToSpec, move: r.beginMove(ctx, diags, verb, m, vipmove.Object{Directors: targets})}
+	if len(w.move.Keeps) > 0 {
+		previous := r.kind.readAll(ctx, targets, m.Key())
+		w.want = func(director string) Spec {
+			return r.kind.VIPs.Keep(m.ToSpec(director), previous[director], w.move.Keeps)
+		}
+	}
+	return w
+}
+
+// options completes the options of a request to one director.
+func (w *write[Spec]) options(d *cluster.Director, o client.PutOptions) client.PutOptions {
+	o.SharedVIPs, o.TrackersMayFail = w.move.Takes, slices.Contains(w.tripping, d.Name)
+	return o
+}

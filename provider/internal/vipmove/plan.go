@@ -1,0 +1,114 @@
+// Package vipmove moves a VIP from one VRRP instance or anycast address to another without a gap, whichever of the two
+// Terraform writes first. docs/decisions/applying-changes.md has the design.
+package vipmove
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+)
+
+// Plan announces both halves of each move to the directors, because Terraform passes nothing from the plan of one
+// resource to the apply of another. The zero value is empty.
+type Plan struct {
+	mu        sync.Mutex
+	directors map[*cluster.Director]*directorPlan
+}
+
+type directorPlan struct {
+	present spec.Desired
+	sources map[netip.Addr][]spec.Subject
+	// destroyed has the objects that the plan destroys, and taken the addresses that it gives to another object.
+	destroyed map[spec.Subject]bool
+	taken     map[netip.Addr]bool
+}
+
+type note struct {
+	about spec.Subject
+	half  spec.PlannedVIP
+}
+
+// Change is what a plan does to one object on one director.
+type Change struct {
+	// Present is the object's name on the director, and Planned its name after the plan. Planned is zero for a destroy.
+	Present, Planned spec.Subject
+	// After has the planned object.
+	After spec.Desired
+}
+
+// Record records a change, and sends the notes that have become necessary. Older agents get none.
+func (p *Plan) Record(ctx context.Context, c *cluster.Cluster, d *cluster.Director, change Change) error {
+	snapshot, err := d.Snapshot(ctx)
+	if err != nil || !snapshot.SharesVIPs {
+		return nil //nolint:nilerr // another step reports the director, or it may be skipped
+	}
+	for _, n := range p.notes(d, snapshot, change) {
+		intent := spec.PlanIntent{Plan: c.PlanID(), Run: c.Origin.Run, Workspace: c.Origin.Workspace, VIP: &n.half}
+		if _, err := d.Client.AddPlanNote(ctx, spec.PlanNoteRequest{Kind: n.about.Kind, Key: n.about.Name, PlanIntent: intent}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Plan) notes(d *cluster.Director, s *spec.Snapshot, c Change) (notes []note) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.directors == nil {
+		p.directors = map[*cluster.Director]*directorPlan{}
+	}
+	if p.directors[d] == nil {
+		p.directors[d] = newDirectorPlan(s)
+	}
+	on, planned, destroys := p.directors[d], c.After.VIPsOf(c.Planned), c.Planned == spec.Subject{}
+	on.destroyed[c.Present] = destroys
+	for _, vip := range on.present.VIPsOf(c.Present) {
+		// An update does not learn the ID of its plan, so even a plain removal needs a note to tell it from a move.
+		if !slices.Contains(planned, vip) && (!destroys || on.taken[vip]) {
+			notes = append(notes, note{c.Present, spec.PlannedVIP{Address: vip}})
+		}
+	}
+	for _, vip := range planned {
+		for _, from := range on.sources[vip] {
+			if from == c.Present || !on.canPass(vip, from, c) {
+				continue
+			}
+			on.taken[vip] = true
+			notes = append(notes, note{from, spec.PlannedVIP{Address: vip, To: c.Planned}})
+			if on.destroyed[from] {
+				notes = append(notes, note{from, spec.PlannedVIP{Address: vip}})
+			}
+		}
+	}
+	return notes
+}
+
+// canPass reports whether an address of a planned object comes from another one that can run alongside it.
+func (p *directorPlan) canPass(vip netip.Addr, from spec.Subject, c Change) bool {
+	if from.Kind != spec.KindVRRPInstance || c.Planned.Kind != spec.KindVRRPInstance {
+		return true
+	}
+	a, b := p.present.VRRPInstances[from.Name], c.After.VRRPInstances[c.Planned.Name]
+	return a.Collides(b, vip) && (a.Interface != b.Interface || a.VirtualRouterID != b.VirtualRouterID || a.Family() != b.Family())
+}
+
+func newDirectorPlan(s *spec.Snapshot) *directorPlan {
+	p := &directorPlan{sources: map[netip.Addr][]spec.Subject{}, destroyed: map[spec.Subject]bool{}, taken: map[netip.Addr]bool{}}
+	p.present = spec.Desired{}.Clone()
+	for name, v := range s.VRRPInstances {
+		p.present.VRRPInstances[name] = v.Spec
+	}
+	for name, v := range s.AnycastAddresses {
+		p.present.AnycastAddresses[name] = v.Spec
+	}
+	for _, object := range p.present.VIPObjects() {
+		for _, vip := range p.present.VIPsOf(object) {
+			p.sources[vip] = append(p.sources[vip], object)
+		}
+	}
+	return p
+}
