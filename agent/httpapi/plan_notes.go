@@ -117,10 +117,10 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 		n.Owner = cmp.Or(is.Owner, n.Owner)
 		changes, ok := d.AddPlanNote(kind, key, n)
 		if !ok {
-			a.log.Warn("a credential has used up its quota of plan notes", "caller", who.name, "limit", spec.MaxPlanNotes)
-			return nil, newProblem(http.StatusInsufficientStorage, fmt.Sprintf("this director holds %d plan notes of %q from "+
-				"the last 7 days, which is the limit for one credential: plan with another credential, or delete the notes "+
-				"with lvs-agent plan-notes clear", spec.MaxPlanNotes, who.name), nil)
+			a.log.Warn("a credential has used up its quota of plan notes", "caller", who.name)
+			return nil, newProblem(http.StatusInsufficientStorage, fmt.Sprintf("%q has reached its limit of %d plan notes, or %d "+
+				"plans of one object, in 7 days: plan with another credential, or delete its notes with lvs-agent plan-notes "+
+				"clear", who.name, spec.MaxPlanNotes, spec.MaxPlansPerObject), nil)
 		}
 		return changes, nil
 	})

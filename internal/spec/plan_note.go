@@ -61,6 +61,8 @@ const (
 	PlanNoteLasts = 7 * 24 * time.Hour
 	// MaxPlanNotes limits the notes of each credential.
 	MaxPlanNotes = 20_000
+	// MaxPlansPerObject limits the plans of each credential with notes about one object, since writes search them.
+	MaxPlansPerObject = 2500
 	// AnyPlan replaces a plan ID that Terraform does not pass on to the apply.
 	AnyPlan = "*"
 )
@@ -160,6 +162,9 @@ func (d Desired) AddPlanNote(kind Kind, key string, n PlanNote) (changes []Chang
 	if _, repeated := d.PlanNotes[OwnershipKey(kind, key)][n.id()]; repeated {
 		return []Change{n.Put(OwnershipKey(kind, key))}, true
 	}
+	if d.PlanNotes.otherPlans(OwnershipKey(kind, key), n) >= MaxPlansPerObject {
+		return nil, false
+	}
 	var expired []Change
 	live := 0
 	for object := range d.PlanNotes {
@@ -184,6 +189,17 @@ func (d Desired) AddPlanNote(kind Kind, key string, n PlanNote) (changes []Chang
 		changes = append(changes, expired...)
 	}
 	return append(changes, n.Put(OwnershipKey(kind, key))), true
+}
+
+// otherPlans counts the other plans of a note's caller that have live notes for an OwnershipKey.
+func (p PlanNotes) otherPlans(object string, n PlanNote) int {
+	plans := map[string]bool{}
+	for _, other := range p.about(object) {
+		if other.Caller == n.Caller && other.Plan != n.Plan && !other.Expired(n.At) {
+			plans[other.Plan] = true
+		}
+	}
+	return len(plans)
 }
 
 // forgetPlanNotes returns the changes that delete all notes about an object.

@@ -78,7 +78,7 @@ func (p PlanNotes) Clear(f PlanNoteFilter) (changes []Change) {
 
 func (p PlanIntent) verb() string {
 	switch {
-	case p.Edit != nil:
+	case p.Edit != nil, p.VIP != nil:
 		return "edit"
 	case p.Destroys && p.Keeps:
 		return "move"

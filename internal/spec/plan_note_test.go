@@ -42,3 +42,20 @@ func TestNoteKeepsItsCallerThroughStorageAndARename(t *testing.T) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
+
+func TestPlansOfOneObjectAreLimitedPerCredential(t *testing.T) {
+	t.Parallel()
+	note := func(caller string, plan int) PlanNote {
+		return PlanNote{Caller: caller, PlanIntent: PlanIntent{Plan: strconv.Itoa(plan)}}
+	}
+	notes := map[string]PlanNote{}
+	for i := range MaxPlansPerObject {
+		notes[note("ci", i).id()] = note("ci", i)
+	}
+	d := Desired{PlanNotes: PlanNotes{OwnershipKey(KindVirtualServer, "web"): notes}}
+	for request, want := range map[[2]string]bool{{"ci", "web"}: false, {"ci", "mail"}: true, {"team", "web"}: true} {
+		if _, ok := d.AddPlanNote(KindVirtualServer, request[1], note(request[0], -1)); ok != want {
+			t.Errorf("%v: accepted %t", request, ok)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package staging
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
@@ -25,12 +26,16 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 	}
 
 	_, staged := before.Stages[name]
-	chosen := mostCareful(candidates, staged || onlyTakesOut(before.RealServers[name], after.RealServers[name]))
+	latest, takesOut := latestOfEachCaller(candidates), onlyTakesOut(before.RealServers[name], after.RealServers[name])
+	chosen := mostCareful(latest, staged || takesOut)
 	p := *chosen
 	if !p.Compound {
 		p = Plan{service: name, caller: p.caller, at: p.at}
 	}
-	p.Presumed, p.candidates = presumed, candidates
+	p.Presumed, p.candidates, p.rivals = presumed, candidates, candidates
+	if takesOut { // an explicit request, which neither a revised plan nor another directory may delay
+		p.Presumed, p.rivals = false, latest
+	}
 	for _, other := range candidates {
 		p.Disputed = p.Disputed || other.Compound != chosen.Compound || other.Destroys != chosen.Destroys
 		p.Destroys = p.Destroys && other.Destroys
@@ -55,11 +60,19 @@ func plansIn(notes []spec.PlanNote, service string) (plans []*Plan) {
 	return plans
 }
 
-// mostCareful chooses among the newest plans of each caller: a caller who plans the same write again has revised the
-// earlier plan. A simple plan has the write verified immediately, which is the careful choice unless the write would
-// take effect without the rest of its edit. needsRest is set in that case.
+// latestOfEachCaller drops the plans that their caller has revised by planning the same write again.
+func latestOfEachCaller(newestFirst []*Plan) (latest []*Plan) {
+	for _, p := range newestFirst {
+		if !slices.ContainsFunc(latest, func(newer *Plan) bool { return newer.caller == p.caller }) {
+			latest = append(latest, p)
+		}
+	}
+	return latest
+}
+
+// mostCareful chooses a plan. A simple one has the write verified immediately, which is the careful choice unless the
+// write would take effect without the rest of its edit. needsRest is set in that case.
 func mostCareful(newestFirst []*Plan, needsRest bool) *Plan {
-	best, seen := newestFirst[0], map[string]bool{}
 	care := func(p *Plan) int {
 		switch {
 		case p.Compound && (needsRest || p.Rechecks && p.Updates == ""): // each recheck gets a trial of its own
@@ -69,13 +82,7 @@ func mostCareful(newestFirst []*Plan, needsRest bool) *Plan {
 		}
 		return 0
 	}
-	for _, p := range newestFirst {
-		if !seen[p.caller] && care(p) > care(best) {
-			best = p
-		}
-		seen[p.caller] = true
-	}
-	return best
+	return slices.MaxFunc(newestFirst, func(a, b *Plan) int { return cmp.Compare(care(a), care(b)) })
 }
 
 // onlyTakesOut reports whether a write takes all weight from a server, and adds weight to none.
@@ -95,7 +102,7 @@ func onlyTakesOut(before, after map[netip.AddrPort]spec.RealServer) bool {
 
 // certainlyTakesOut reports whether the apply takes a server out, whichever plan it belongs to.
 func (p *Plan) certainlyTakesOut(address netip.AddrPort) bool {
-	return !p.Presumed && !slices.ContainsFunc(p.candidates, func(c *Plan) bool {
+	return !p.Presumed && !slices.ContainsFunc(p.rivals, func(c *Plan) bool {
 		weight, listed := c.Weights[address]
 		return !listed || weight > 0
 	})
@@ -106,6 +113,6 @@ func (p *Plan) Doubt() string {
 	if !p.Disputed {
 		return ""
 	}
-	return ". Several plans contain this change, and Terraform does not report which saved plan it applies, so the director " +
-		"assumed the strictest. If this plan is complete, run terraform apply without a saved plan"
+	return ". Several plans contain this change, and Terraform does not report which saved plan it applies. " +
+		"If this plan is complete, run terraform apply without a saved plan"
 }

@@ -27,8 +27,8 @@ type Plan struct {
 	// result is the EditTag of the virtual server after the update, or "" if the plan did not know it.
 	result string
 	at     time.Time // of its last note
-	// candidates are all plans that the write may belong to.
-	candidates []*Plan
+	// candidates are all plans that the write may belong to, and rivals those that must agree on taking a server out.
+	candidates, rivals []*Plan
 }
 
 func isEdit(n spec.PlanNote) bool { return n.Edit != nil }

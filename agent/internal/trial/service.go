@@ -196,6 +196,8 @@ func (s *serviceWrite) explain(err error) error {
 	was, is := s.stored.services()
 	switch {
 	case !ok:
+	case s.plan.Disputed && !s.plan.Compound && !s.staged:
+		regression.Reason += s.plan.Doubt()
 	case s.staged:
 		regression.Reason += ". Earlier parts of the edit are stored: " + staging.Warning(s.stored.from, s.stored.name).String()
 	case s.whole.onlyTakesOut() && was.Quorum.Weight > 1 && needsQuorum(s.whole.to, s.whole.name):

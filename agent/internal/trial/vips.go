@@ -91,10 +91,16 @@ func (v *Verifier) servicesToHold(w Write, before, after spec.Desired, affected 
 		switch plan := staging.PlanOf(before, after, name, w.By); {
 		case plan.Moves && plan.UpdatePending(before):
 			held = append(held, name)
+		case (plan.Destroys || plan.AddsVIP) && (plan.Presumed || plan.Disputed): // the other write may never come
+			held = append(held, name)
 		case plan.Destroys, plan.AddsVIP: // the VIP is no longer needed, or moves to another instance
 		default:
-			return nil, &spec.Regression{Reason: wouldStop(name, fmt.Sprintf("the change removes its address %s. Move or "+
-				"destroy the virtual server in this apply or an earlier one", before.VirtualServers[name].Address))}
+			regression := &spec.Regression{Reason: wouldStop(name, fmt.Sprintf("the change removes its address %s. Move or "+
+				"destroy the virtual server in this apply or an earlier one", before.VirtualServers[name].Address)) + plan.Doubt()}
+			if plan.Disputed { // the apply may be destroying the service right now
+				regression.RetryFor = siblingWait
+			}
+			return nil, regression
 		}
 	}
 	return held, nil
