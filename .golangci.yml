@@ -129,7 +129,7 @@ linters:
             - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
             - &missed github.com/lvs-director/terraform-provider-lvs/provider/internal/missed$
             - &unmanaged github.com/lvs-director/terraform-provider-lvs/provider/internal/unmanaged$
-            - github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove$
+            - &vipmove github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove$
             - &edits github.com/lvs-director/terraform-provider-lvs/provider/internal/edits$
             - &impact github.com/lvs-director/terraform-provider-lvs/provider/internal/impact$
           deny: *upward
@@ -152,6 +152,7 @@ linters:
             - *unmanaged
             - *edits
             - *impact
+            - *vipmove
             - &lifecycle github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle$
           deny: *upward
         agent:
