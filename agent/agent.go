@@ -350,6 +350,10 @@ func (a *Agent) releaseKernel(ctx context.Context) error {
 	if a.reloaded.Load().OnStop == config.OnStopRelease {
 		return errors.Join(a.plane.links.SetLocal(nil), a.balancer.Release(last), a.settings.Release(last), a.rules.Release())
 	}
+	if a.followers() != ipvssettings.NoFollowers {
+		// The last role change may have exceeded followTimeout, and no later pass would remove its services.
+		_ = a.balancer.SyncServices(last) // it has logged what failed
+	}
 	return a.settings.BecomeBackup(last)
 }
 
