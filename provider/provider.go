@@ -43,7 +43,10 @@ import (
 const defaultAnnouncePatience = time.Minute
 
 type lvsProvider struct {
-	version string
+	version   string
+	lookupEnv func(string) (string, bool)
+	origin    func() client.Origin
+	dial      client.DialFunc // nil for the real network
 	// callTimeout bounds one call to a director; 0 means the client's default.
 	callTimeout time.Duration
 	// AnnouncePatience is that of a cluster; 0 means the default.
@@ -52,7 +55,7 @@ type lvsProvider struct {
 
 // New returns a factory of providers with that version. Each provider has snapshots of its own.
 func New(version string) func() provider.Provider {
-	return func() provider.Provider { return &lvsProvider{version: version} }
+	return func() provider.Provider { return newStandalone(version) }
 }
 
 func (p *lvsProvider) Metadata(_ context.Context, _ provider.MetadataRequest, resp *provider.MetadataResponse) {
@@ -198,12 +201,13 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 	if resp.Diagnostics.HasError() || m.Directors.IsUnknown() || m.OnUnreachable.IsUnknown() || m.AdoptExisting.IsUnknown() {
 		return // resources plan unknown values then
 	}
-	c, err := m.cluster(os.LookupEnv, os.ReadFile, client.Config{Timeout: p.callTimeout, Observe: logExchange,
+	c, err := m.cluster(p.lookupEnv, os.ReadFile, client.Config{Timeout: p.callTimeout, Observe: logExchange, Dial: p.dial,
 		UserAgent: "terraform-provider-lvs/" + p.version})
 	if err != nil {
 		resp.Diagnostics.AddError("Unable to Configure Provider", err.Error())
 		return
 	}
+	c.Origin = p.origin()
 	c.AnnouncePatience = cmp.Or(p.announcePatience, defaultAnnouncePatience)
 	run := lifecycle.NewRun(c)
 	resp.ResourceData, resp.ListResourceData = run, run

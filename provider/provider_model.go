@@ -9,7 +9,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
 // defaultDirector is the name of the only director of a provider with an endpoint.
@@ -106,8 +105,7 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 		return nil, err
 	}
 	c := &cluster.Cluster{Directors: map[string]*cluster.Director{}, OnUnreachable: cluster.UnreachableIsError,
-		AdoptExisting: m.AdoptExisting.ValueBool(), Origin: ownership.NewOrigin(),
-		Verify: !m.VerifyChanges.Equal(types.BoolValue(false))}
+		AdoptExisting: m.AdoptExisting.ValueBool(), Verify: !m.VerifyChanges.Equal(types.BoolValue(false))}
 	if !m.OnUnreachable.IsNull() {
 		c.OnUnreachable = cluster.UnreachablePolicy(m.OnUnreachable.ValueString())
 	}
@@ -134,7 +132,7 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 			return nil, fmt.Errorf("director %s: %w", name, err)
 		}
 		config.Timeout, config.UserAgent, config.Observe = settings.Timeout, settings.UserAgent, settings.Observe
-		config.UseProxy = true
+		config.UseProxy, config.Dial = true, settings.Dial
 		one, err := client.New(config)
 		if err != nil {
 			return nil, err

@@ -13,7 +13,7 @@ import (
 
 // proxyFor returns the proxy for a director's base URL, or nil. Loopback endpoints never have one.
 func proxyFor(c Config, base *url.URL) (*url.URL, error) {
-	if !c.UseProxy || base.Scheme != "https" {
+	if !c.UseProxy || c.Dial != nil || base.Scheme != "https" {
 		return nil, nil
 	}
 	return httpproxy.FromEnvironment().ProxyFunc()(base)

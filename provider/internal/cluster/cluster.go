@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 )
 
 // UnreachablePolicy says what a plan or an apply does when a director does not answer.
@@ -42,9 +43,9 @@ type Cluster struct {
 	// AnnouncePatience is how long a director may take to announce an address again.
 	AnnouncePatience time.Duration
 	// DrainLock is held while an action or a rollout decides to take a server out.
-	DrainLock sync.Mutex
+	DrainLock longlock.Mutex
 	// FailoverLock is held while directors leave an anycast address or restart BGP sessions, since each counts on the others.
-	FailoverLock sync.Mutex
+	FailoverLock longlock.Mutex
 
 	warned struct {
 		mu    sync.Mutex

@@ -3,11 +3,11 @@ package cluster
 import (
 	"context"
 	"errors"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -17,13 +17,13 @@ type Director struct {
 	Client *client.Client // nil while its endpoint or credentials are unknown
 	// Partners are the others of the cluster; nil where Terraform knows no cluster. told is done once it knows them.
 	Partners spec.Partners
-	told     sync.Once
+	told     longlock.Once
 	// introduced is set once IntroduceOthers has tried this director.
 	introduced atomic.Bool
 	// partnersErr is a failure to send Partners that has not been reported yet.
 	partnersErr atomic.Pointer[error]
 
-	mu      sync.Mutex
+	mu      longlock.Mutex
 	hasRead bool
 	read    *spec.Snapshot
 	readErr error

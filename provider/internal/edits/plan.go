@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"sync"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -20,7 +21,7 @@ type Plan struct {
 
 // Director has the edits that the plan makes on one director.
 type Director struct {
-	mu       sync.Mutex
+	mu       longlock.Mutex
 	snapshot *spec.Snapshot
 	// services are those that exist before the plan, by their present name.
 	services map[string]*service

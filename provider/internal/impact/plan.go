@@ -2,11 +2,11 @@ package impact
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -18,7 +18,7 @@ import (
 type Plan struct {
 	cluster *cluster.Cluster
 
-	mu    sync.Mutex
+	mu    longlock.Mutex
 	pools map[poolID]*pool
 	// names has the name that each planned service has on a director now.
 	names    map[poolID]string

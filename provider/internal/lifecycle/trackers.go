@@ -6,11 +6,11 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"sync"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -18,7 +18,7 @@ import (
 // trippedDirectors has the directors on which this apply makes a tracker fail. They cover for no other director, even
 // before their status shows the failure.
 type trippedDirectors struct {
-	mu    sync.Mutex
+	mu    longlock.Mutex
 	names []string
 }
 

@@ -11,11 +11,11 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"sync"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -24,7 +24,7 @@ import (
 type Log struct {
 	cluster *cluster.Cluster
 
-	mu sync.Mutex
+	mu longlock.Mutex
 	// keepers are the snapshots that the changes were read from, by director.
 	keepers map[string]*spec.Snapshot
 	changes map[string]spec.MissedChange

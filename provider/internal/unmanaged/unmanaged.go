@@ -9,10 +9,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -75,7 +75,7 @@ func Claim(ctx context.Context, diags *diag.Diagnostics, directors []*cluster.Di
 
 // Reporter reports once for a plan. The zero value is ready for use.
 type Reporter struct {
-	mu       sync.Mutex
+	mu       longlock.Mutex
 	reported map[string]bool // by director
 }
 

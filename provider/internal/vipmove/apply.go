@@ -7,9 +7,9 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -17,7 +17,7 @@ import (
 // Apply coordinates the moves of one apply. The zero value is ready to use.
 type Apply struct {
 	// mu is held from Begin to End by a write that takes part in a move.
-	mu sync.Mutex
+	mu longlock.Mutex
 	// waiting has the writes that kept addresses for an object which Terraform writes later.
 	waiting []*Write
 }
