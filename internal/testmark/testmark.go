@@ -2,11 +2,16 @@
 // test as a failure.
 package testmark
 
-import "testing"
+import (
+	"os"
+	"strings"
+	"testing"
+)
 
 // Keys of the attributes that record in `go test -json` output why a test was skipped.
 const (
 	LongKey        = "long"
+	FullKey        = "full"
 	UnavailableKey = "unavailable"
 )
 
@@ -19,6 +24,19 @@ func Long(t testing.TB) {
 		t.Skip("long test: run `make test-long`, or omit -short")
 	}
 }
+
+// Full marks a test or subtest that repeats others, such as one more row of a matrix. It runs only with LVS_ALL_CASES=1,
+// as in `make test-all`. Call it before any setup, and name the tests that cover the same behavior in CI.
+func Full(t testing.TB, repeats ...string) {
+	t.Helper()
+	if !AllCases() {
+		t.Attr(FullKey, strings.Join(repeats, ", "))
+		t.Skip("repeats another test: run `make test-all`, or set LVS_ALL_CASES=1")
+	}
+}
+
+// AllCases reports whether the tests marked Full run. A test can use it to choose its number of repetitions.
+func AllCases() bool { return os.Getenv("LVS_ALL_CASES") != "" }
 
 // Unavailable skips a test whose requirement, such as "Terraform 1.14", is missing from a supported development setup.
 // The summary of the run names the test and the requirement.

@@ -17,20 +17,26 @@ type event struct {
 }
 
 // readEvents returns the result of each test in a file of events, and one for each test binary that failed as a whole.
-func readEvents(file string) ([]result, error) {
+func readEvents(file string) (report, error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
-		return nil, err
+		return report{}, err
 	}
 	var results []result
 	index := map[testID]int{}
+	output := map[testID][]string{}
+	var racing []testID
 	completed := map[string]bool{} // packages that ran all their tests before they failed
 	for line := range bytes.Lines(data) {
 		var e event
 		if err := json.Unmarshal(line, &e); err != nil {
-			return nil, fmt.Errorf("read %s: %w", file, err)
+			return report{}, fmt.Errorf("read %s: %w", file, err)
 		}
 		id := testID{e.Package, e.Test}
+		output[id] = append(output[id], e.Output)
+		if strings.Contains(e.Output, raceHeading) {
+			racing = append(racing, id)
+		}
 		switch {
 		case e.Test != "":
 			if _, ok := index[id]; !ok {
@@ -47,7 +53,16 @@ func readEvents(file string) ([]result, error) {
 			}
 		}
 	}
-	return results, nil
+	for i, test := range results {
+		if test.Status == failed {
+			results[i].FirstFailure = failureExcerpt(strings.Join(output[test.ID], ""))
+		}
+	}
+	r := report{Results: results}
+	if len(racing) > 0 {
+		r.FirstRace = fmt.Sprintf("%s\n%s", racing[0], raceExcerpt(strings.Join(output[racing[0]], "")))
+	}
+	return r, nil
 }
 
 func (r *result) record(e event) {
@@ -62,9 +77,11 @@ func (r *result) record(e event) {
 		r.Reason = "skipped without testmark"
 	case e.Key == testmark.LongKey:
 		r.Status = omitted
+	case e.Key == testmark.FullKey:
+		r.Status = repeat
 	case e.Key == testmark.UnavailableKey:
 		r.Status, r.Reason = unavailable, "requires "+e.Value
-	case strings.Contains(e.Output, "WARNING: DATA RACE"), strings.Contains(e.Output, "race detected during"):
+	case strings.Contains(e.Output, raceHeading), strings.Contains(e.Output, "race detected during"):
 		r.Reason = "data race"
 	}
 }

@@ -2,7 +2,7 @@
 // which long tests a suite omitted, runs exactly those later, and reruns a failed lab test while nothing else runs.
 //
 //	testrun run -name SUITE -packages 'IMPORT PATHS' [flags] -- [go test flags]
-//	testrun summary [-complete] SUITE...
+//	testrun summary [-complete | -full] SUITE...
 package main
 
 import (
@@ -29,10 +29,18 @@ func run(args []string, output io.Writer) error {
 	dir := flags.String("dir", "bin/test", "directory of the reports")
 	if args[0] == "summary" {
 		complete := flags.Bool("complete", false, "fail if a long test has not run")
+		full := flags.Bool("full", false, "like -complete, and fail if a test marked Full has not run")
 		if err := flags.Parse(args[1:]); err != nil {
 			return err
 		}
-		return summarize(output, *dir, flags.Args(), *complete)
+		var required []status
+		if *complete || *full {
+			required = append(required, omitted)
+		}
+		if *full {
+			required = append(required, repeat)
+		}
+		return summarize(output, *dir, flags.Args(), required)
 	}
 	s := suite{output: output}
 	flags.StringVar(&s.name, "name", "tests", "name of the suite")

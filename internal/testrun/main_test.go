@@ -28,6 +28,7 @@ func newSample(t *testing.T, fault string) sample {
 		testmark.Unavailable(t, "`make gotestsum`")
 	}
 	s := sample{t, t.TempDir(), gotestsum}
+	t.Setenv("LVS_ALL_CASES", "")
 	t.Setenv("SAMPLE_DIR", s.dir)
 	t.Setenv("SAMPLE_FAULT", fault)
 	return s
@@ -143,4 +144,30 @@ func TestSuiteThatCannotStartFailsAndLeavesNoOldReport(t *testing.T) {
 	s.run(true, "", "-name=unit", "--")
 	s.run(false, "", "-name=unit", "--", "-timeout=never")
 	s.command(false, "", "summary", "unit")
+}
+
+func TestOnlyTheFullRunRequiresRepeats(t *testing.T) {
+	s := newSample(t, "full")
+	s.run(true, "", "-name=ci", "--")
+	s.command(true, "1 to `make test-all`", "summary", "-complete", "ci")
+	s.command(false, "TestFault never ran", "summary", "-full", "ci")
+	t.Setenv("SAMPLE_DIR", t.TempDir())
+	if err := os.WriteFile(filepath.Join(os.Getenv("SAMPLE_DIR"), "lock"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("LVS_ALL_CASES", "1")
+	s.run(true, "", "-name=all", "--")
+	s.command(true, "0 to `make test-all`", "summary", "-full", "ci", "all")
+}
+
+func TestSummaryShowsTheFirstFailureOfAFlakyTest(t *testing.T) {
+	s := newSample(t, "once")
+	s.run(true, "", "-name=lab", "-rerun="+samplePackage, "--")
+	s.command(true, ": broken\n", "summary", "lab")
+}
+
+func TestSummaryEndsWithTheFirstDataRace(t *testing.T) {
+	s := newSample(t, "race")
+	s.run(false, "", "-name=race", "--")
+	s.command(false, "TestFault\n  | Write at 0x1\n  | Previous read at 0x1\n7 tests", "summary", "race")
 }

@@ -32,6 +32,7 @@ const (
 	failed      status = "failed"
 	flaky       status = "flaky"       // failed, then passed alone
 	omitted     status = "omitted"     // by testmark.Long
+	repeat      status = "repeat"      // by testmark.Full
 	unavailable status = "unavailable" // by testmark.Unavailable
 )
 
@@ -40,6 +41,8 @@ type result struct {
 	Status status
 	// Reason explains an unavailable test, or a failure that a rerun must not excuse.
 	Reason string `json:",omitempty"`
+	// FirstFailure is an excerpt of the output of the first attempt that failed.
+	FirstFailure string `json:",omitempty"`
 	// Parallel is set for a test that called t.Parallel.
 	Parallel bool `json:",omitempty"`
 }
@@ -48,6 +51,8 @@ type result struct {
 type report struct {
 	Elapsed time.Duration
 	Results []result
+	// FirstRace is the first report of the race detector.
+	FirstRace string `json:",omitempty"`
 }
 
 func (r report) with(s status) (ids []testID) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -142,6 +143,7 @@ func (r report) independentPasses(root testID) (ids []testID) {
 // merge adds the results of a rerun.
 func (r *report) merge(again report) {
 	r.Elapsed += again.Elapsed
+	r.FirstRace = cmp.Or(r.FirstRace, again.FirstRace)
 	for _, test := range again.Results {
 		i := slices.IndexFunc(r.Results, func(first result) bool { return first.ID == test.ID })
 		switch {
@@ -150,6 +152,7 @@ func (r *report) merge(again report) {
 		case r.Results[i].Status == failed && test.Status == passed:
 			r.Results[i].Status = flaky
 		case test.Status == failed:
+			test.FirstFailure = cmp.Or(r.Results[i].FirstFailure, test.FirstFailure)
 			r.Results[i] = test
 		}
 	}
@@ -175,13 +178,13 @@ func (s suite) goTest(packages []string, tests []testID) (r report, err error) {
 	cmd.Stdout, cmd.Stderr = s.output, s.output
 	start := time.Now()
 	exit := cmd.Run()
-	r.Elapsed = time.Since(start)
 	if exit != nil && cmd.ProcessState.ExitCode() != 1 {
 		return r, fmt.Errorf("%s: %w", s.name, exit)
 	}
-	if r.Results, err = readEvents(events); err != nil {
+	if r, err = readEvents(events); err != nil {
 		return r, err
 	}
+	r.Elapsed = time.Since(start)
 	if exit != nil && len(r.with(failed)) == 0 {
 		return r, fmt.Errorf("%s: %w", s.name, exit)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -10,36 +11,40 @@ import (
 	"time"
 )
 
-// summarize prints the counts of the suites. It returns an error if a suite failed or did not run and, if complete is
-// set, for each test that one suite omitted and no other ran.
-func summarize(w io.Writer, dir string, suites []string, complete bool) error {
+// summarize prints the counts of the suites. It returns an error if a suite failed or did not run, and for each test
+// that one suite skipped with a required status and no other ran.
+func summarize(w io.Writer, dir string, suites []string, required []status) error {
 	var errs []error
 	var all report
 	var exceptions strings.Builder
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nsuite\tpassed\tflaky\tfailed\tunavailable\tomitted as long\ttime")
+	fmt.Fprintln(table, "\nsuite\tpassed\tflaky\tfailed\tunavailable\tomitted as long\tas repeats\ttime")
 	for _, name := range suites {
 		r, err := loadReport(reportFile(dir, name))
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s did not run: %w", name, err))
 			continue
 		}
-		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%d\t%s\n", name, len(r.with(passed)), len(r.with(flaky)),
-			len(r.with(failed)), len(r.with(unavailable)), len(r.with(omitted)), r.Elapsed.Round(time.Second))
+		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%s\n", name, len(r.with(passed)), len(r.with(flaky)),
+			len(r.with(failed)), len(r.with(unavailable)), len(r.with(omitted)), len(r.with(repeat)), r.Elapsed.Round(time.Second))
 		printExceptions(&exceptions, name, r)
+		all.FirstRace = cmp.Or(all.FirstRace, r.FirstRace)
 		all.Results = append(all.Results, r.Results...)
 	}
 	errs = append(errs, table.Flush())
 
+	if all.FirstRace != "" {
+		fmt.Fprintf(&exceptions, "First data race, in %s", all.FirstRace)
+	}
 	total := distinct(all)
-	fmt.Fprintf(w, "%s%d tests and subtests: %d passed, %d flaky, %d failed, %d unavailable, %d left to `make test-long`\n",
+	fmt.Fprintf(w, "%s%d tests and subtests: %d passed, %d flaky, %d failed, %d unavailable, %d left to `make test-long`, %d to `make test-all`\n",
 		&exceptions, len(total.Results), len(total.with(passed)), len(total.with(flaky)), len(total.with(failed)),
-		len(total.with(unavailable)), len(total.with(omitted)))
+		len(total.with(unavailable)), len(total.with(omitted)), len(total.with(repeat)))
 	if n := len(total.with(failed)); n > 0 {
 		errs = append(errs, fmt.Errorf("%d failed", n))
 	}
-	if complete {
-		for _, id := range total.with(omitted) {
+	for _, skipped := range required {
+		for _, id := range total.with(skipped) {
 			errs = append(errs, fmt.Errorf("%s never ran", id))
 		}
 	}
@@ -49,7 +54,7 @@ func summarize(w io.Writer, dir string, suites []string, complete bool) error {
 // distinct keeps one result for a test that is part of several suites: the worst, among those in which it ran.
 func distinct(all report) (total report) {
 	rank := func(r result) int {
-		return slices.Index([]status{omitted, unavailable, passed, flaky, failed}, r.Status)
+		return slices.Index([]status{omitted, repeat, unavailable, passed, flaky, failed}, r.Status)
 	}
 	index := map[testID]int{}
 	for _, test := range all.Results {
@@ -63,12 +68,23 @@ func distinct(all report) (total report) {
 	return total
 }
 
-// printExceptions names the tests that need attention.
+// maxExcerpts is how many failed tests of a suite are listed with their output.
+const maxExcerpts = 3
+
+// printExceptions names the tests that need attention. Each flaky one is listed with its first failure.
 func printExceptions(w io.Writer, suite string, r report) {
+	excerpts := 0
 	for _, test := range r.Results {
-		if test.Status != passed && test.Status != omitted {
+		if test.Status != passed && test.Status != omitted && test.Status != repeat {
 			line := fmt.Sprintf("%s in %s: %s: %s", strings.ToUpper(string(test.Status)), suite, test.ID, test.Reason)
 			fmt.Fprintln(w, strings.TrimSuffix(line, ": "))
+		}
+		switch {
+		case test.Status == flaky:
+			fmt.Fprint(w, test.FirstFailure)
+		case test.FirstFailure != "" && excerpts < maxExcerpts:
+			excerpts++
+			fmt.Fprint(w, test.FirstFailure)
 		}
 	}
 }

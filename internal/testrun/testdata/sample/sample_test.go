@@ -48,7 +48,10 @@ func TestFault(t *testing.T) {
 		t.Error("broken")
 	case "panic":
 		panic("broken")
+	case "full":
+		testmark.Full(t, "TestLong")
 	case "race":
+		fmt.Print("==================\nWARNING: DATA RACE\nWrite at 0x1\n\nPrevious read at 0x1\n==================\n")
 		t.Error("race detected during execution of test")
 	case "skip":
 		t.Skip()
