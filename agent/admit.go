@@ -13,13 +13,17 @@ import (
 )
 
 func (a *Agent) newVerifier() *trial.Verifier {
-	return &trial.Verifier{
+	v := &trial.Verifier{
 		Store: a.store, Checks: a.checker, Services: a.balancer, Instances: a.engine, Links: a.plane.links,
 		Unforwardable: a.networkProbe(doctor.Unforwardable), AddressConflict: a.networkProbe(doctor.AddressConflict),
 		Forwarding: a.forwarding, Dropped: a.dropped, Log: a.log,
 		IsLocal: func(address netip.Addr) bool { return a.plane.isLocal == nil || a.plane.isLocal(address) },
 		Switch:  a.switchService,
 	}
+	if p := a.plane.packets; p != nil {
+		v.Unforwardable, v.AddressConflict = p.Unforwardable, p.AddressConflict
+	}
+	return v
 }
 
 // admit decides about a write before it is stored: first for the services that it affects, then by the trial of its

@@ -42,6 +42,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/web"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -106,7 +107,7 @@ type Agent struct {
 	handedOver atomic.Bool
 
 	started  chan struct{} // closed when it is at work
-	applying sync.Mutex
+	applying longlock.Mutex
 	// following is what followers was when the desired state was last applied. applying guards it.
 	following ipvssettings.Followers
 	applied   atomic.Bool

@@ -17,17 +17,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// newAnnouncer makes the part that announces anycast addresses. Without a speaker of the data plane it speaks BGP.
+// newAnnouncer makes the part that announces anycast addresses.
 func (a *Agent) newAnnouncer() *bgp.Announcer {
 	var announcer *bgp.Announcer
-	speaker := a.plane.speaker
-	if speaker == nil {
-		speaker = bgp.NewServer(a.log, func() { announcer.Trigger() })
+	var speaker bgp.Speaker = bgp.NewMemory()
+	if a.plane.newSpeaker != nil {
+		speaker = a.plane.newSpeaker(func() { announcer.Trigger() })
 	}
 	announcer = bgp.NewAnnouncer(bgp.Config{
 		Speaker: speaker, Routes: a.plane.links, Services: a.balancer, LastResort: a.balancer.LastResort, Scripts: a.checker,
 		Prepared: a.preparedForOthers, OnJoining: a.judgeJoining, StartupHold: a.config.StartupHold, Publish: a.publish, Log: a.log,
-		Recovered: a.balancer.Recovered, Unheard: a.plane.speaker != nil,
+		Recovered: a.balancer.Recovered, Unheard: a.plane.newSpeaker == nil,
 	})
 	return announcer
 }

@@ -1,10 +1,12 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
+	"net"
 	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
@@ -14,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connreset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/simhost"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -30,7 +33,7 @@ type dataplane struct {
 	network vrrp.Network
 	// timestamps outlive the process; nil where nothing does.
 	timestamps *vrrp.Timestamps
-	links      links
+	links      simhost.Links
 	table      balance.Kernel
 	settings   settingsOf
 	prober     check.Prober
@@ -58,8 +61,14 @@ type dataplane struct {
 	connections func() iter.Seq[conntable.Entry]
 	// prepareReset resets the connections of fenced servers; nil without a connection table.
 	prepareReset func([]ipvs.Op) (reset func())
-	// speaker announces anycast addresses; nil is one that speaks BGP.
-	speaker bgp.Speaker
+	// netfilter reports that the host has nftables and a firewall.
+	netfilter bool
+	// newSpeaker returns what announces anycast addresses; nil without routers.
+	newSpeaker func(changed func()) bgp.Speaker
+	// packets, listen and dial replace the host's sockets unless they are nil.
+	packets simhost.PacketProber
+	listen  func(address string) (net.Listener, error)
+	dial    func(ctx context.Context, network, address string) (net.Conn, error)
 	// wakeupLatency says how late the machine wakes threads; nil where it is not touched.
 	wakeupLatency *vrrp.WakeupLatency
 	close         func() error
@@ -71,22 +80,6 @@ type ipvsOfMachine struct {
 	settings ipvssettings.IPVS
 	modules  func() (ipvs.Modules, error) // nil where there are none
 	close    func() error
-}
-
-// links are the machine's network interfaces.
-type links interface {
-	vrrp.Interfaces
-	vrrp.Addresses
-	vrrp.Routes
-	vrrp.Rules
-	vrrp.VirtualLinks
-	vrrp.PacketFilter
-	bgp.Routes
-	// SourceWhileDown is Source for an interface that may be down or without carrier.
-	SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error)
-	// Check reports why this machine cannot have the instance. Interfaces and addresses that stored instances use may
-	// be missing for the moment.
-	Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstance) spec.FieldErrors
 }
 
 // The names of the ledgers in the store.
@@ -120,7 +113,6 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 			settings:     settingsOf{ipvs: ipvs.NewFakeSettings(), machine: ipvssettings.NewFakeMachine()},
 			prober:       check.AlwaysHealthy{},
 			notifier:     hook.Discard{},
-			speaker:      bgp.NewMemory(),
 			checkCommand: programs.CheckPolicy,
 			checkProcess: func() spec.FieldErrors { return nil },
 			close:        func() error { return nil },
@@ -164,6 +156,8 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		isLocal:       link.IsLocal,
 		routeProblem:  routes.Problem,
 		connections:   conntable.All,
+		netfilter:     true,
+		newSpeaker:    func(changed func()) bgp.Speaker { return bgp.NewServer(log, changed) },
 		prepareReset:  resetter.Prepare,
 		wakeupLatency: wakeupLatency,
 		modules:       balancing.modules,

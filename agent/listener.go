@@ -50,6 +50,7 @@ type listener struct {
 
 // makeListeners makes the listeners of the API and the metrics, as the agent's file says, and the local one.
 func (a *Agent) makeListeners() {
+	a.sockets.listen = a.plane.listen
 	add := func(l *listener) {
 		l.sockets, l.log = &a.sockets, a.log
 		l.connections = func() int { return a.reloaded.Load().Limits.Connections }

@@ -14,6 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -28,7 +29,7 @@ type partners struct {
 	cluster *cluster.Cluster
 	// last is the content of told, so that no reader waits behind a write to a stalled disk.
 	last    atomic.Pointer[[]toldPartner]
-	telling sync.Mutex
+	telling longlock.Mutex
 }
 
 // toldPartner is another director as Terraform has named it.
@@ -106,7 +107,12 @@ func (p *partners) snapshots(ctx context.Context) serving.Cluster {
 func (p *partners) known() spec.Partners { return partner.Known(p.agent.reloaded.Load(), p.Told()) }
 
 func (p *partners) open(name, endpoint string) (*client.Client, error) {
-	return partner.Reader(p.agent.reloaded.Load(), name, endpoint)
+	access, err := partner.ReadAccess(p.agent.reloaded.Load(), name, endpoint)
+	if err != nil {
+		return nil, err
+	}
+	access.Dial = p.agent.plane.dial
+	return client.New(access)
 }
 
 // self answers for this director as a client does for another one.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -58,7 +59,7 @@ type Reconciler struct {
 	wake chan struct{}
 
 	// pass is held for a pass. It guards what follows it.
-	pass sync.Mutex
+	pass longlock.Mutex
 	// lastApplied is what was last wanted and written, nil before that and when the kernel has lost it all.
 	lastApplied *settings
 	// suspended: nothing is written.

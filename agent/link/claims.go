@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+
 	"github.com/vishvananda/netlink"
 )
 
@@ -37,7 +39,7 @@ type claims struct {
 	ledger Ledger
 
 	// ledgerMu protects the ledger. Lock it before mu.
-	ledgerMu sync.Mutex
+	ledgerMu longlock.Mutex
 	// mu protects the device. It is never held while writing to disk, because a takeover must not wait for that.
 	mu sync.Mutex
 	// claimed is a copy of the ledger.

@@ -161,7 +161,7 @@ func (s *Store) write(updates []update) error {
 // change runs f in one transaction.
 func (s *Store) change(f func(*writer) error) error {
 	defer s.stall.begin()()
-	err := inTransaction(s.db, f)
+	err := s.wrap(func() error { return inTransaction(s.db, f) })
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		err = &DiskFullError{Path: s.db.Path(), Err: err}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,6 +21,8 @@ type Store struct {
 	db *bbolt.DB // nil: nothing is kept
 	// stored is called with changes, in their order. It may be nil.
 	stored func(spec.Desired, []spec.Change)
+	// wrap runs each write transaction.
+	wrap func(transaction func() error) error
 	// degraded is why nothing may be changed; nil where it may.
 	degraded error
 
@@ -30,9 +33,9 @@ type Store struct {
 	// history is used only without a file.
 	history []spec.HistoryEntry
 
-	writing sync.Mutex // held by whoever writes a batch
+	writing longlock.Mutex // held by whoever writes a batch
 
-	ledgerMu     sync.Mutex
+	ledgerMu     longlock.Mutex
 	ledgers      map[string][]byte
 	ledgerWriter ledgerWriter
 
@@ -46,7 +49,7 @@ type Store struct {
 // InMemory returns an empty store that keeps nothing.
 func InMemory() *Store {
 	empty := spec.Desired{}.Clone()
-	return &Store{desired: empty, pending: empty, ledgers: map[string][]byte{}}
+	return &Store{desired: empty, pending: empty, ledgers: map[string][]byte{}, wrap: func(f func() error) error { return f() }}
 }
 
 // NewDegraded returns an empty store that refuses every change, for that reason. It takes the place of a file that
@@ -96,6 +99,10 @@ func (s *Store) Close() error {
 // OnStored has f called with changes once they are stored, in their order, with the state after them. Call OnStored
 // before anything is stored. f must not block or call the store.
 func (s *Store) OnStored(f func(spec.Desired, []spec.Change)) { s.stored = f }
+
+// WrapWrites has wrap run each write transaction, so that a simulated disk can delay it or fail. Call it before anything
+// is stored.
+func (s *Store) WrapWrites(wrap func(transaction func() error) error) { s.wrap = wrap }
 
 // Desired returns the state as last stored. It is shared: do not write to its maps.
 func (s *Store) Desired() spec.Desired {
