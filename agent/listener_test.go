@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -62,13 +63,14 @@ func TestListener_OpensAsSoonAsItCan(t *testing.T) {
 			return other.Close
 		}, "ss -tlnp shows"},
 		"an address that no interface has": {func(_ *testing.T, l *listener) func() error {
-			l.address = "192.0.2.254:0"
-			return func() error {
-				l.mu.Lock()
-				defer l.mu.Unlock()
-				l.address = "127.0.0.1:0"
-				return nil
+			var added atomic.Bool
+			l.sockets.listen = func(address string) (net.Listener, error) {
+				if !added.Load() {
+					address = "192.0.2.254:0"
+				}
+				return httpapi.Open(address)
 			}
+			return func() error { added.Store(true); return nil }
 		}, "no network interface has that address yet"},
 	} {
 		t.Run(name, func(t *testing.T) {
