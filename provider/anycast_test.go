@@ -105,7 +105,9 @@ func TestDirectorJoinsBesideAnAnycastAddress(t *testing.T) {
 func TestChangeTakesNoAnycastAddressOffTheNetwork(t *testing.T) {
 	t.Parallel()
 	impatient := func() (tfprotov6.ProviderServer, error) {
-		return newServer(&lvsProvider{version: "test", announcePatience: time.Nanosecond})
+		p := newStandalone("test")
+		p.announcePatience = time.Nanosecond
+		return newServer(p)
 	}
 	for name, tt := range map[string]struct {
 		before  func(directors map[string]*testDirector)

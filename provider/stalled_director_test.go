@@ -46,7 +46,9 @@ resource "lvs_check_script" "all" {
 				}
 			}
 			soon := func() (tfprotov6.ProviderServer, error) {
-				return newServer(&lvsProvider{version: "test", callTimeout: 2 * time.Second})
+				p := newStandalone("test")
+				p.callTimeout = 2 * time.Second
+				return newServer(p)
 			}
 			runCase(t, providerFactories{"lvs": soon}, []resource.TestStep{
 				{

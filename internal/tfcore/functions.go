@@ -1,0 +1,43 @@
+package tfcore
+
+import (
+	"crypto/sha1"
+	"fmt"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/ext/tryfunc"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/function"
+	"github.com/zclconf/go-cty/cty/function/stdlib"
+)
+
+var functions = map[string]function.Function{
+	"concat": stdlib.ConcatFunc,
+	"format": stdlib.FormatFunc,
+	"keys":   stdlib.KeysFunc,
+	"merge":  stdlib.MergeFunc,
+	"range":  stdlib.RangeFunc,
+	"toset":  stdlib.MakeToFunc(cty.Set(cty.DynamicPseudoType)),
+	"try":    tryfunc.TryFunc,
+	"sha1": function.New(&function.Spec{
+		Params: []function.Parameter{{Type: cty.String}},
+		Type:   function.StaticReturnType(cty.String),
+		Impl: func(arguments []cty.Value, _ cty.Type) (cty.Value, error) {
+			return cty.StringVal(fmt.Sprintf("%x", sha1.Sum([]byte(arguments[0].AsString())))), nil
+		},
+	}),
+}
+
+// checkFunctions rejects calls of other functions up front, because try would hide their errors.
+func checkFunctions(body *hclsyntax.Body) (err error) {
+	_ = hclsyntax.VisitAll(body, func(node hclsyntax.Node) hcl.Diagnostics {
+		if call, ok := node.(*hclsyntax.FunctionCallExpr); ok {
+			if _, known := functions[call.Name]; !known {
+				err = unsupported("the function "+call.Name, call.NameRange)
+			}
+		}
+		return nil
+	})
+	return err
+}
