@@ -5,10 +5,10 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -30,7 +30,7 @@ type addressReconciler struct {
 	verifyAll atomic.Bool
 
 	// mu is never taken by the machine loop.
-	mu      sync.Mutex
+	mu      longlock.Mutex
 	clients map[client]*applied
 	// paused: nothing is done.
 	paused bool

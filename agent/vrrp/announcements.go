@@ -16,6 +16,7 @@ import (
 // keeps its addresses until then, because neighbours still send packets to it.
 type announcementListener struct {
 	source Announcements
+	clock  realtime.Clock
 	done   chan struct{} // closed when the listener has ended
 
 	mu        sync.Mutex
@@ -33,9 +34,10 @@ const (
 	maxRememberedAddresses = 1024
 )
 
-func newAnnouncementListener(source Announcements) *announcementListener {
+func newAnnouncementListener(source Announcements, clock realtime.Clock) *announcementListener {
 	w := &announcementListener{
 		source:    source,
+		clock:     clock,
 		done:      make(chan struct{}),
 		lastHeard: map[netip.Addr]time.Duration{},
 		changed:   make(chan struct{}),
@@ -59,7 +61,7 @@ func (l *announcementListener) listen() {
 		if len(l.lastHeard) >= maxRememberedAddresses {
 			clear(l.lastHeard)
 		}
-		l.lastHeard[address] = realtime.Now()
+		l.lastHeard[address] = l.clock.Now()
 		close(l.changed)
 		l.changed = make(chan struct{})
 		l.mu.Unlock()

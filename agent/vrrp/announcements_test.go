@@ -29,11 +29,11 @@ func TestAnnouncementListener_WaitsForAllAddressesUpToALimit(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		source := make(told)
-		w, idle := newAnnouncementListener(source), newAnnouncementListener(make(told))
+		w, idle := newAnnouncementListener(source, kernelScheduler), newAnnouncementListener(make(told), kernelScheduler)
 		one, two := addr("192.0.2.1"), addr("192.0.2.2")
 		source <- one
 		synctest.Wait()
-		since, returned := realtime.Now(), false
+		since, returned := kernelScheduler.Now(), false
 		go func() {
 			awaitAnnouncements(map[*announcementListener][]netip.Addr{w: {one, two}}, since)
 			returned = true
@@ -51,7 +51,7 @@ func TestAnnouncementListener_WaitsForAllAddressesUpToALimit(t *testing.T) {
 			t.Error("all were announced, and it waits")
 		}
 		begun := time.Now()
-		awaitAnnouncements(map[*announcementListener][]netip.Addr{w: {one}, idle: {two}}, realtime.Now()+time.Hour)
+		awaitAnnouncements(map[*announcementListener][]netip.Addr{w: {one}, idle: {two}}, kernelScheduler.Now()+time.Hour)
 		if got := time.Since(begun); got != maxReleaseDelay {
 			t.Errorf("it waited for %s, want %s", got, maxReleaseDelay)
 		}
@@ -65,7 +65,7 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 	t.Parallel()
 	r := newLoopFixture()
 	var err error
-	if r.loop.Thread, err = realtime.NewThread(); err != nil {
+	if r.loop.Thread, err = realtime.NewThread(kernelScheduler); err != nil {
 		t.Fatal(err)
 	}
 	r.router.desired.Store(&desired{addresses: []placedVIP{
@@ -76,10 +76,10 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 	here, elsewhere := make(told), make(told)
 	r.port.conn = &outbox{}
 	r.router.interfaces = map[interfaceFamily]monitoredInterface{
-		{"eth0", spec.IPv4}: {announcements: newAnnouncementListener(here)},
-		{"eth2", spec.IPv4}: {announcements: newAnnouncementListener(elsewhere)},
+		{"eth0", spec.IPv4}: {announcements: newAnnouncementListener(here, kernelScheduler)},
+		{"eth2", spec.IPv4}: {announcements: newAnnouncementListener(elsewhere, kernelScheduler)},
 	}
-	now := realtime.Now()
+	now := kernelScheduler.Now()
 	r.router.step(r.loop, now, election.Startup{})
 	due, _ := r.router.machine.Deadline()
 	r.router.step(r.loop, due, election.Timer{})

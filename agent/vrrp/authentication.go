@@ -9,7 +9,6 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -119,7 +118,7 @@ func (to *listener) verify(now time.Duration, advert, trailer []byte, source net
 func (e *Engine) Unauthenticated() (names []string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	now := realtime.Now()
+	now := e.scheduler.Now()
 	for name, inst := range e.instances {
 		if !inst.spec.AuthHMAC.Enforces() || inst.state().State != spec.InstanceBackup {
 			continue

@@ -13,7 +13,6 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -71,12 +70,12 @@ func TestAuthentication_ReportsABackupThatOnlyRejectsAdverts(t *testing.T) {
 		inst.spec = *v
 	})
 	e.instances["web"], inst.router, f.router.authentication.hints = inst, f.router, e.unauthenticated
-	f.receive(realtime.Now(), signedAdvert("a", time.Hour))
+	f.receive(kernelScheduler.Now(), signedAdvert("a", time.Hour))
 	if got := e.Unauthenticated(); !slices.Equal(got, []string{"web"}) || len(e.UnauthenticatedHints()) != 1 {
 		t.Errorf("after a rejected advert: %v", got)
 	}
-	f.receive(realtime.Now(), signedAdvert("a", 0))
-	f.receive(realtime.Now(), signedAdvert("b", 0))
+	f.receive(kernelScheduler.Now(), signedAdvert("a", 0))
+	f.receive(kernelScheduler.Now(), signedAdvert("b", 0))
 	if got := e.Unauthenticated(); got != nil {
 		t.Errorf("with a good advert, too: %v", got)
 	}

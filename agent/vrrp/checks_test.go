@@ -12,6 +12,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -29,6 +30,7 @@ func newLoopFixture() *loopFixture {
 	notes := make(chan logEntry, 1000)
 	log := slog.New(slog.DiscardHandler)
 	l := &machineLoop{
+		Thread:     &realtime.Thread{Clock: kernelScheduler},
 		reconciler: newAddressReconciler(newKernel(), newKernel(), newKernel()),
 		logQueue:   newLogQueue(notes),
 	}
@@ -71,7 +73,7 @@ type seen struct {
 
 func (r *loopFixture) seen() seen {
 	deadline, _ := r.router.machine.Deadline()
-	status := r.router.status()
+	status := r.router.status(kernelScheduler.Now())
 	return seen{status.AdvertsReceived, status.Drops, r.port.drops.counts(), status.Oddities, deadline}
 }
 
@@ -142,7 +144,7 @@ func TestPort_11_SameIDOnAnotherInterfaceIsAnotherRouter(t *testing.T) {
 	r := newLoopFixture()
 	elsewhere := newPort(interfaceFamily{"eth1", spec.IPv4}, 3, nil, slog.New(slog.DiscardHandler))
 	elsewhere.handleDatagram(r.loop.logQueue, second, datagramFrom(addr("192.0.2.12"), samplePacket()))
-	if got := r.router.status(); got.AdvertsReceived > 0 {
+	if got := r.router.status(kernelScheduler.Now()); got.AdvertsReceived > 0 {
 		t.Errorf("%+v", got)
 	}
 	if diff := cmp.Diff(map[string]uint64{"unknown_vrid": 1}, elsewhere.drops.counts()); diff != "" {
@@ -175,7 +177,7 @@ func TestPort_13_AcceptsAndReportsAnotherOwner(t *testing.T) {
 	p := samplePacket()
 	p.Priority = 255
 	r.receive(second, datagramFrom(addr("192.0.2.200"), p))
-	if got := r.router.status(); got.AdvertsReceived != 1 || got.Oddities["two_owners"] != 1 {
+	if got := r.router.status(kernelScheduler.Now()); got.AdvertsReceived != 1 || got.Oddities["two_owners"] != 1 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -189,7 +191,7 @@ func TestPort_24_CountsAllDropsAndLogsFew(t *testing.T) {
 	for i := range datagrams {
 		r.receive(time.Duration(i)*10*time.Minute/datagrams, bad)
 	}
-	if diff := cmp.Diff(map[string]uint64{"ttl": datagrams}, r.router.status().Drops); diff != "" {
+	if diff := cmp.Diff(map[string]uint64{"ttl": datagrams}, r.router.status(kernelScheduler.Now()).Drops); diff != "" {
 		t.Error(diff)
 	}
 	if got := len(r.notes); got != 10 {
@@ -228,6 +230,7 @@ func wired(source string, change func(*spec.VRRPInstance)) *loopFixture {
 	change(&v)
 	notes, log := make(chan logEntry, 1000), slog.New(slog.DiscardHandler)
 	l := &machineLoop{
+		Thread:     &realtime.Thread{Clock: kernelScheduler},
 		reconciler: newAddressReconciler(newKernel(), newKernel(), newKernel()),
 		logQueue:   newLogQueue(notes),
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -74,6 +75,7 @@ type Config struct {
 // Engine runs all VRRP instances of a director.
 type Engine struct {
 	Config
+	scheduler realtime.Scheduler
 	// trigger has room for one. It is sent to when tracked objects may have changed.
 	trigger  chan struct{}
 	lateness realtime.Histogram
@@ -84,7 +86,7 @@ type Engine struct {
 	// unwatched is set while the kernel does not report changes of interfaces.
 	unwatched atomic.Bool
 
-	mu        sync.Mutex
+	mu        longlock.Mutex
 	instances map[string]*instance
 	holds     holds
 	ports     map[interfaceFamily]*port
@@ -149,6 +151,7 @@ func NewEngine(c Config) *Engine {
 	}
 	e := &Engine{
 		Config:              c,
+		scheduler:           schedulerOf(c.Network),
 		trigger:             make(chan struct{}, 1),
 		unauthenticated:     make(chan struct{}, 1),
 		instances:           map[string]*instance{},
@@ -292,7 +295,7 @@ func (e *Engine) stopInstance(inst *instance) {
 	l, r := e.loop, inst.router
 	l.Post(func() {
 		r.fault = ""
-		r.step(l, realtime.Now(), election.Shutdown{})
+		r.step(l, l.Now(), election.Shutdown{})
 		l.removeRouter(r)
 	})
 	l.Flush()
@@ -313,14 +316,14 @@ func (e *Engine) Run(ctx context.Context) error {
 	entries := make(chan logEntry, logQueueSize)
 	reconciler := newAddressReconciler(e.Addresses, e.VirtualLinks, e.Routes)
 	reconciler.roles, reconciler.rules = e.Roles, e.Rules
-	loop, err := newMachineLoop(reconciler, newLogQueue(entries), &e.lateness)
+	loop, err := newMachineLoop(e.scheduler, reconciler, newLogQueue(entries), &e.lateness)
 	if err != nil {
 		return fmt.Errorf("start VRRP: %w", err)
 	}
 	if e.WakeupLatency != nil {
 		loop.standing.measure(&e.WakeupLatency.WakeupLatency)
 	}
-	receiver, err := newReceiver(loop)
+	receiver, err := newReceiver(e.scheduler, loop)
 	if err != nil {
 		return errors.Join(fmt.Errorf("start VRRP: %w", err), loop.Close())
 	}
@@ -480,7 +483,7 @@ func (e *Engine) Status() map[string]spec.VRRPInstanceStatus {
 	defer e.mu.Unlock()
 	all := make(map[string]spec.VRRPInstanceStatus, len(e.instances))
 	for name, inst := range e.instances {
-		all[name] = inst.status(name)
+		all[name] = inst.status(name, e.scheduler.Now())
 	}
 	return all
 }
@@ -491,7 +494,7 @@ func (e *Engine) InstanceStatus(name string) (status spec.VRRPInstanceStatus, ok
 	defer e.mu.Unlock()
 	inst, ok := e.instances[name]
 	if ok {
-		status = inst.status(name)
+		status = inst.status(name, e.scheduler.Now())
 	}
 	return status, ok
 }
@@ -508,10 +511,10 @@ func (e *Engine) States() map[string]spec.InstanceState {
 }
 
 // status returns the status of an instance. The caller holds mu.
-func (i *instance) status(name string) spec.VRRPInstanceStatus {
+func (i *instance) status(name string, now time.Duration) spec.VRRPInstanceStatus {
 	status := spec.VRRPInstanceStatus{VRRPInstanceState: i.state()}
 	if i.router != nil {
-		status = i.router.status()
+		status = i.router.status(now)
 	}
 	if i.linkDown != nil {
 		status.WarningFields = append(status.WarningDetails, spec.Warning{

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
@@ -37,24 +38,26 @@ func (d *director) hasTold(want ...string) func() bool {
 // Services that follow an instance have to be in place while clients are sent here.
 func TestEngine_RolesAreToldBeforeTheAddressesComeAndAfterTheyWent(t *testing.T) {
 	t.Parallel()
-	const backup, active = "web active=false address=false", "web active=true address=false"
-	network := vrrp.NewMemoryNetwork()
-	d1 := start(t, network, "192.0.2.11/24", &link.MemoryLedger{})
-	d1.set(web(steady(150)))
-	eventually(t, "d1 is active", d1.is(spec.InstanceActive))
-	eventually(t, "d1 has told of it", d1.hasTold(backup, active))
-	d2 := start(t, network, "192.0.2.12/24", &link.MemoryLedger{})
-	d2.set(web(steady(100)))
-	eventually(t, "d2 has told that it is a backup", d2.hasTold(backup))
-	eventually(t, "d2 knows the active router", func() bool { return d2.status().ActiveRouter == "192.0.2.11" })
+	synctest.Test(t, func(t *testing.T) {
+		const backup, active = "web active=false address=false", "web active=true address=false"
+		network := vrrp.NewMemoryNetwork()
+		d1 := start(t, network, "192.0.2.11/24", &link.MemoryLedger{})
+		d1.set(web(steady(150)))
+		eventually(t, "d1 is active", d1.is(spec.InstanceActive))
+		eventually(t, "d1 has told of it", d1.hasTold(backup, active))
+		d2 := start(t, network, "192.0.2.12/24", &link.MemoryLedger{})
+		d2.set(web(steady(100)))
+		eventually(t, "d2 has told that it is a backup", d2.hasTold(backup))
+		eventually(t, "d2 knows the active router", func() bool { return d2.status().ActiveRouter == "192.0.2.11" })
 
-	if err := d1.engine.Failover(t.Context(), "web"); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "d1 has told that it is a backup again", d1.hasTold(backup, active, backup))
-	eventually(t, "d2 has told that it is active", d2.hasTold(backup, active))
-	d2.stop()
-	if !d2.hasTold(backup, active, backup)() {
-		t.Errorf("d2 told %q, and ended", d2.roles.told)
-	}
+		if err := d1.engine.Failover(t.Context(), "web"); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "d1 has told that it is a backup again", d1.hasTold(backup, active, backup))
+		eventually(t, "d2 has told that it is active", d2.hasTold(backup, active))
+		d2.stop()
+		if !d2.hasTold(backup, active, backup)() {
+			t.Errorf("d2 told %q, and ended", d2.roles.told)
+		}
+	})
 }

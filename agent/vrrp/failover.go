@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -58,7 +57,7 @@ func (e *Engine) EndFailover(name string) error {
 	}
 	l.Post(func() {
 		for _, r := range routers {
-			r.step(l, realtime.Now(), election.EndFailover{})
+			r.step(l, l.Now(), election.EndFailover{})
 		}
 	})
 	l.Flush()
@@ -80,7 +79,7 @@ func (e *Engine) running(name string) (*machineLoop, []*virtualRouter, *addressR
 func (r *virtualRouter) failover(l *machineLoop, outcome chan<- spec.InstanceState) {
 	r.outcomes = append(r.outcomes, outcome)
 	r.handingOver = r.handingOver || r.machine.State() == spec.InstanceActive
-	r.step(l, realtime.Now(), election.Failover{})
+	r.step(l, l.Now(), election.Failover{})
 }
 
 // reportFailoverOutcome tells callers of Engine.Failover when the failover has ended.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -52,3 +53,6 @@ func samplePacket6() packet.Packet {
 func datagramFrom(source netip.Addr, p packet.Packet) []byte {
 	return packet.AppendDatagram(nil, source, packet.MulticastGroup(spec.FamilyOf(source)), 255, p, packet.ChecksumMessage)
 }
+
+// kernelScheduler runs the tests of single parts on the real clock, eventfd and ppoll.
+var kernelScheduler realtime.Kernel

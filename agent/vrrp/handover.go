@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -51,7 +50,7 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 	if e.loop == nil || !e.preparing {
 		return nil, ErrNotRunning
 	}
-	l, now := e.loop, realtime.Now()
+	l, now := e.loop, e.loop.Now()
 	e.preparing = false
 	for owner, expiries := range (holds{heldOnRequest: h.Holds, heldAgainstSplitBrain: h.SplitBrainHolds}) {
 		for name, until := range expiries {
@@ -77,7 +76,7 @@ func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 		taken = append(taken, r)
 		l.Post(func() {
 			l.routers = append(l.routers, r)
-			r.apply(l, realtime.Now(), *in)
+			r.apply(l, l.Now(), *in)
 		})
 	}
 	e.prepared = nil
@@ -137,7 +136,7 @@ func (e *Engine) Suspend() (Handover, error) {
 	announced := e.reconciler.pause()
 	l := e.loop
 	l.Post(func() {
-		l.now = realtime.Now()
+		l.now = l.Now()
 		l.handleAdverts()
 		l.suspended = true
 		h.At = spec.Duration(l.now)
@@ -174,7 +173,7 @@ func (e *Engine) Continue() {
 	l := e.loop
 	l.Post(func() {
 		l.suspended = false
-		now := realtime.Now()
+		now := l.Now()
 		for _, r := range l.routers {
 			r.machine = election.RestoreMachine(r.machine.Snapshot().AfterPause(r.repeater.suspendedAt, now))
 		}

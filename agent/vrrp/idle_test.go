@@ -3,6 +3,7 @@ package vrrp_test
 import (
 	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -12,7 +13,7 @@ import (
 
 func TestEngine_MeasuresWakeupLatencyWithoutInstances(t *testing.T) {
 	t.Parallel()
-	d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
+	d := start(t, onKernelThreads(), "192.0.2.11/24", &link.MemoryLedger{})
 	// The first question ends the sleep before its first wakeup. After that, only a question can publish a result.
 	eventually(t, "there is a measurement", func() bool {
 		time.Sleep(1200 * time.Millisecond)
@@ -40,19 +41,21 @@ func TestEngine_PollsOnlyForWhatTheKernelDoesNotReport(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
-			d.scripts.set("ok", true)
-			d.machine.SetFailure("missing", "no such interface")
-			v := steady(100)
-			tt.change(&v)
-			d.set(web(v))
-			eventually(t, "it has started", func() bool { return d.status().State != spec.InstanceInitialize })
-			if fault := d.status().State == spec.InstanceFault; fault != (name == "fault") {
-				t.Fatalf("status: %+v", d.status())
-			}
-			if got := d.engine.NeedsPolling(); got != tt.polls {
-				t.Errorf("polls: %t, want %t", got, tt.polls)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
+				d.scripts.set("ok", true)
+				d.machine.SetFailure("missing", "no such interface")
+				v := steady(100)
+				tt.change(&v)
+				d.set(web(v))
+				eventually(t, "it has started", func() bool { return d.status().State != spec.InstanceInitialize })
+				if fault := d.status().State == spec.InstanceFault; fault != (name == "fault") {
+					t.Fatalf("status: %+v", d.status())
+				}
+				if got := d.engine.NeedsPolling(); got != tt.polls {
+					t.Errorf("polls: %t, want %t", got, tt.polls)
+				}
+			})
 		})
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -301,7 +300,7 @@ func (e *Engine) configureRouter(name string, in *instanceInput) {
 	l, inst := e.loop, e.instances[name]
 	if inst.router == nil {
 		inst.router = e.newRouter(name, inst)
-		inst.router.resumeAfterKill(realtime.Now())
+		inst.router.resumeAfterKill(l.Now())
 		e.reconciler.add(inst.router)
 		r := inst.router
 		l.Post(func() { l.routers = append(l.routers, r) })
@@ -309,7 +308,7 @@ func (e *Engine) configureRouter(name string, in *instanceInput) {
 	if !in.equal(inst.current) {
 		inst.current = in
 		r := inst.router
-		l.Post(func() { r.apply(l, realtime.Now(), *in) })
+		l.Post(func() { r.apply(l, l.Now(), *in) })
 	}
 }
 

@@ -72,7 +72,7 @@ func (e *Engine) listenForAnnouncements(on interfaceFamily, index int) *announce
 	if err != nil || source == nil {
 		return nil
 	}
-	return newAnnouncementListener(source)
+	return newAnnouncementListener(source, e.scheduler)
 }
 
 func (e *Engine) stopListening(on interfaceFamily, l *announcementListener) {

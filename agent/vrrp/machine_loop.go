@@ -45,8 +45,8 @@ type machineLoop struct {
 	out          []byte
 }
 
-func newMachineLoop(reconciler *addressReconciler, logs logQueue, late *realtime.Histogram) (*machineLoop, error) {
-	c, err := realtime.NewThread()
+func newMachineLoop(s realtime.Scheduler, reconciler *addressReconciler, logs logQueue, late *realtime.Histogram) (*machineLoop, error) {
+	c, err := realtime.NewThread(s)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (l *machineLoop) serve() error {
 // runOnce handles received adverts first and timers second. A thread that was delayed may find the advert that moves a
 // deadline that has passed.
 func (l *machineLoop) runOnce() {
-	l.now = realtime.Now()
+	l.now = l.Now()
 	if l.suspended {
 		for _, r := range l.routers {
 			r.repeatAdvert(l)
@@ -125,7 +125,7 @@ func (l *machineLoop) fireTimers(share time.Duration) (sent bool) {
 		before := r.sent.Load()
 		r.step(l, now, election.Timer{})
 		if r.sent.Load() != before {
-			l.lateness.Observe(max(realtime.Now()-deadline, 0))
+			l.lateness.Observe(max(l.Now()-deadline, 0))
 			sent = true
 		}
 	}
@@ -135,11 +135,8 @@ func (l *machineLoop) fireTimers(share time.Duration) (sent bool) {
 // wait blocks until there is a deadline, an advert or a command. Meanwhile it sends the adverts of active instances that
 // nothing happens to.
 func (l *machineLoop) wait() error {
-	woken, err := l.standing.Sleep(l.FD(), l.prepareSleep())
+	err := l.Sleep(&l.standing.Repeater, l.prepareSleep())
 	l.standing.finish(l.lateness)
-	if woken {
-		l.ClearWakeup()
-	}
 	if err != nil {
 		return fmt.Errorf("wait for adverts: %w", err)
 	}
@@ -188,7 +185,7 @@ func (l *machineLoop) stop() {
 	l.stopping = true
 	for _, r := range l.routers {
 		r.fault = ""
-		r.step(l, realtime.Now(), election.GracefulShutdown{})
+		r.step(l, l.Now(), election.GracefulShutdown{})
 	}
 }
 

@@ -35,6 +35,7 @@ func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *machi
 		conns[i] = c
 	}
 	l, err := newMachineLoop(
+		kernelScheduler,
 		newAddressReconciler(newKernel(), newKernel(), newKernel()),
 		newLogQueue(make(chan logEntry, 1000)),
 		&realtime.Histogram{},
@@ -50,7 +51,7 @@ func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *machi
 	log := slog.New(slog.DiscardHandler)
 	p := newPort(interfaceFamily{"eth0", spec.IPv4}, 2, conns[0], log)
 	l.ports = []*port{p}
-	l.now = realtime.Now()
+	l.now = kernelScheduler.Now()
 	for i, d := range due {
 		v := spec.VRRPInstance{
 			VirtualRouterID:       i + 1,

@@ -10,7 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -98,14 +97,14 @@ func TestMismatch_WarningEndsWhenTheConfigurationIsCorrected(t *testing.T) {
 	warns := func(want string) {
 		t.Helper()
 		if got := strings.Join(
-			r.router.status().Warnings,
+			r.router.status(kernelScheduler.Now()).Warnings,
 			"\n",
 		); want == "" && got != "" ||
 			!strings.Contains(got, want) {
 			t.Errorf("warns of %q, want %q", got, want)
 		}
 	}
-	now := realtime.Now()
+	now := kernelScheduler.Now()
 	r.receive(now, wrong)
 	warns("address_list (192.0.2.12): another router")
 	r.receive(now+1, datagramFrom(addr("192.0.2.13"), samplePacket()))

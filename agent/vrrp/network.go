@@ -3,6 +3,7 @@ package vrrp
 import (
 	"context"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -31,36 +32,14 @@ func (RawNetwork) AwaitStation(ctx context.Context, iface string, index int) err
 	return socket.AwaitStation(ctx, iface, index)
 }
 
-// MemoryNetwork is a Network inside the process. It needs no privileges.
-type MemoryNetwork struct{ memory *socket.Memory }
-
-// NewMemoryNetwork returns an empty network.
-func NewMemoryNetwork() *MemoryNetwork { return &MemoryNetwork{socket.NewMemory()} }
-
-// Open implements Network. Connections with the same interface name and family receive one another's adverts.
-func (n *MemoryNetwork) Open(iface string, _ int, family spec.Family) (Conn, error) {
-	return n.memory.Open(iface, family)
+// scheduledNetwork is a Network that supplies the engine's clock and threads.
+type scheduledNetwork interface {
+	scheduler() realtime.Scheduler
 }
 
-// OpenVirtual implements Network.
-func (n *MemoryNetwork) OpenVirtual(l spec.VirtualLink, _, _ int, family spec.Family, beside Conn) (Conn, error) {
-	c, err := n.Open(l.Name, 0, family)
-	if err != nil {
-		return nil, err
+func schedulerOf(n Network) realtime.Scheduler {
+	if s, ok := n.(scheduledNetwork); ok {
+		return s.scheduler()
 	}
-	return virtualMemoryConn{c, beside}, nil
+	return realtime.Kernel{}
 }
-
-// Announcements implements Network. There are none in memory.
-func (*MemoryNetwork) Announcements(string, int, spec.Family) (Announcements, error) { return nil, nil }
-
-// AwaitStation implements Network. Memory forwards at once.
-func (*MemoryNetwork) AwaitStation(context.Context, string, int) error { return nil }
-
-// virtualMemoryConn sends through its parent.
-type virtualMemoryConn struct {
-	Conn
-	parent Conn
-}
-
-func (c virtualMemoryConn) Send(datagram []byte) error { return c.parent.Send(datagram) }

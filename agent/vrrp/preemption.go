@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 )
 
 // Preempting returns the instances that need SetReadiness to preempt, and for how long they have wanted to.
@@ -18,7 +17,7 @@ func (e *Engine) Preempting() map[string]time.Duration {
 			continue
 		}
 		if since := inst.router.preemptingSince.Load(); since != 0 {
-			all[name] = realtime.Now() - time.Duration(since)
+			all[name] = e.scheduler.Now() - time.Duration(since)
 		}
 	}
 	return all
@@ -41,7 +40,7 @@ func (e *Engine) SetReadiness(name, reason string) {
 		if r.unready = ""; reason != "" {
 			r.unready = "not ready to preempt: " + reason
 		}
-		r.step(l, realtime.Now(), election.Permit{Granted: reason == ""})
+		r.step(l, l.Now(), election.Permit{Granted: reason == ""})
 	})
 }
 

@@ -7,11 +7,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
-	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -23,7 +21,7 @@ func hearingLoop(
 ) (l *machineLoop, e *receiver, listener Conn) {
 	t.Helper()
 	l, listener = crowd(t, interval, due...)
-	e, err := newReceiver(l)
+	e, err := newReceiver(kernelScheduler, l)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +34,7 @@ func hearingLoop(
 	return l, e, listener
 }
 
-func everybody(*port) bool { return true }
+func everybody(int) bool { return true }
 
 func TestReceiver_ReadsFrequentAdvertsInBatches(t *testing.T) {
 	t.Parallel()
@@ -59,7 +57,7 @@ func TestReceiver_ReadsFrequentAdvertsInBatches(t *testing.T) {
 		{"far between", time.Second, false},
 	} {
 		_, e, listener := hearingLoop(t, 100*ms, time.Second)
-		e.lastHeard = realtime.Now() - c.gap
+		e.lastHeard = kernelScheduler.Now() - c.gap
 		if err := listener.Send([]byte("not even an advert")); err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +76,7 @@ func waiting(t *testing.T, garbage int) (l *machineLoop, e *receiver, r *virtual
 	l, e, other := hearingLoop(t, interval, time.Hour)
 	r = l.routers[0]
 	r.machine = election.NewMachine(r.machine.Parameters())
-	r.machine.Step(realtime.Now()-election.ActiveDownInterval(100, interval)-ms, election.Startup{})
+	r.machine.Step(kernelScheduler.Now()-election.ActiveDownInterval(100, interval)-ms, election.Startup{})
 	for range garbage {
 		if err := other.Send([]byte("not even an advert")); err != nil {
 			t.Fatal(err)
@@ -115,7 +113,7 @@ func TestMachineLoop_74_DoesNotTakeOverWhileTheReceiverReads(t *testing.T) {
 	if got := r.machine.State(); got != spec.InstanceBackup {
 		t.Errorf("in state %s while somebody reads", got)
 	}
-	if until := l.prepareSleep(); until <= realtime.Now() {
+	if until := l.prepareSleep(); until <= kernelScheduler.Now() {
 		t.Errorf("sleeps until %s, but the receiver is to wake it", until)
 	}
 	p.mu.Unlock()
@@ -264,12 +262,11 @@ func TestReceiver_RepeatedAdvertsDoNotWakeTheMachineLoop(t *testing.T) {
 // woken reports whether the machine loop was woken.
 func woken(t *testing.T, l *machineLoop) bool {
 	t.Helper()
-	polls := []unix.PollFd{{Fd: int32(l.FD()), Events: unix.POLLIN}}
-	if err := ppoll(polls, 0); err != nil {
+	woken, err := l.Poll(nil, 0)
+	if err != nil {
 		t.Fatal(err)
 	}
-	l.ClearWakeup()
-	return polls[0].Revents != 0
+	return woken
 }
 
 func TestLatestAdverts_KeepsTheLastAdvertOfEachSender(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -155,7 +154,7 @@ func (e *Engine) lastTrackResult(of trackedObject, passing, known bool) (bool, b
 		kept = e.Timestamps.slot(of.kind + " " + of.name)
 		e.savedTrackResults[of] = kept
 	}
-	now := realtime.Now()
+	now := e.scheduler.Now()
 	if known {
 		kept.Store(encodeTrackResult(now, passing))
 		return passing, known

@@ -10,7 +10,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -490,7 +489,7 @@ func (r *virtualRouter) activeRouterName(a netip.Addr) string {
 }
 
 // status may be called from any goroutine.
-func (r *virtualRouter) status() spec.VRRPInstanceStatus {
+func (r *virtualRouter) status(now time.Duration) spec.VRRPInstanceStatus {
 	return spec.VRRPInstanceStatus{
 		VRRPInstanceState: *r.state.Load(),
 		AdvertsSent:       r.sent.Load(),
@@ -499,7 +498,7 @@ func (r *virtualRouter) status() spec.VRRPInstanceStatus {
 		Drops:             r.drops.counts(),
 		AdvertsUnsent:     r.unsent.Load(),
 		Oddities:          r.mismatches.counts(),
-		WarningFields:     r.mismatches.warnings(realtime.Now()).About(spec.KindVRRPInstance.Named(r.name())).Fields(),
+		WarningFields:     r.mismatches.warnings(now).About(spec.KindVRRPInstance.Named(r.name())).Fields(),
 		AddressesRestored: r.restoredAddresses.Load(),
 		AddressesEvicted:  r.evictedAddresses.Load(),
 	}

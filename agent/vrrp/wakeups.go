@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 )
 
 // urgency says when the machine loop must see an advert. Each wakeup exposes its thread to the Go scheduler, which can
@@ -63,6 +64,6 @@ func (w *wakeups) timeout(now time.Duration) time.Duration {
 	case soon:
 		return max(w.next-now, 0)
 	default:
-		return forever
+		return realtime.Forever
 	}
 }

@@ -42,7 +42,7 @@ func TestWakeups_DuplicatesDoNotDelayOtherAdverts(t *testing.T) {
 	if !w.take(0) {
 		t.Error("the wakeup was delayed")
 	}
-	if got := w.timeout(0); got != forever {
+	if got := w.timeout(0); got != realtime.Forever {
 		t.Errorf("another wakeup is due in %s", got)
 	}
 }
@@ -67,7 +67,7 @@ func TestReceiver_LimitsWakeupsForDuplicates(t *testing.T) {
 	t.Parallel()
 	const copies = 1000
 	l, _, deliver := floodedActive(t)
-	start, count := realtime.Now(), 0
+	start, count := kernelScheduler.Now(), 0
 	for range copies {
 		if deliver(); woken(t, l) {
 			count++
@@ -75,7 +75,7 @@ func TestReceiver_LimitsWakeupsForDuplicates(t *testing.T) {
 		}
 	}
 	// The original and its first duplicate do not wait.
-	if limit := 2 + int((realtime.Now()-start)/duplicateGap); count > limit {
+	if limit := 2 + int((kernelScheduler.Now()-start)/duplicateGap); count > limit {
 		t.Errorf("%d wakeups, want at most %d", count, limit)
 	}
 	if got := l.routers[0].received.Load(); got != copies {
@@ -94,11 +94,11 @@ func TestReceiver_DeliversTheLastDuplicate(t *testing.T) {
 	}
 	watchdog := time.AfterFunc(30*time.Second, r.Wake)
 	for r.wakeups.pending == soon {
-		readable, err := r.wait()
+		err := r.wait()
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.readPorts(readable)
+		r.readPorts(r.Readable)
 	}
 	if !watchdog.Stop() || !woken(t, l) {
 		t.Fatal("the receiver did not wake the machine loop by itself")

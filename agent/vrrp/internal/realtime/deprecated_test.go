@@ -10,7 +10,7 @@ import (
 func TestDeprecatedNames(t *testing.T) {
 	t.Parallel()
 	var p WakeupLatency
-	p.recent.observe(Now(), time.Minute)
+	p.recent.observe(Kernel{}.Now(), time.Minute)
 	if doubts := p.Doubts(spec.DefaultVRRPInstance()); p.Jitter() != time.Minute || len(doubts) != 1 {
 		t.Errorf("Jitter returned %s and Doubts %v, want 1m and one warning", p.Jitter(), doubts)
 	}

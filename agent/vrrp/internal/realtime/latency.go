@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -28,7 +29,7 @@ type WakeupLatency struct {
 }
 
 // Observe records a measurement without blocking. Only one thread may call it.
-func (p *WakeupLatency) Observe(late time.Duration) { p.recent.observe(Now(), late) }
+func (p *WakeupLatency) Observe(late time.Duration) { p.recent.observe(rawsys.BootTime(), late) }
 
 // Run measures on a thread of its own until ctx ends. It is for use without a machine loop.
 func (p *WakeupLatency) Run(ctx context.Context) error {
@@ -41,12 +42,12 @@ func (p *WakeupLatency) Run(ctx context.Context) error {
 
 func (p *WakeupLatency) measure(ctx context.Context) {
 	for ctx.Err() == nil {
-		due := Now() + WakeupInterval
-		for now := Now(); now < due; now = Now() {
+		due := rawsys.BootTime() + WakeupInterval
+		for now := rawsys.BootTime(); now < due; now = rawsys.BootTime() {
 			wait := unix.NsecToTimespec(int64(due - now))
 			_ = unix.ClockNanosleep(unix.CLOCK_BOOTTIME, 0, &wait, nil) // a signal may interrupt it
 		}
-		p.Observe(Now() - due)
+		p.Observe(rawsys.BootTime() - due)
 	}
 }
 
@@ -55,7 +56,7 @@ func (p *WakeupLatency) Worst() time.Duration {
 	if p.Collect != nil {
 		p.Collect()
 	}
-	return p.recent.worst(Now())
+	return p.recent.worst(rawsys.BootTime())
 }
 
 // IntervalWarnings reports an advertisement interval that is too short for this machine. Other routers take over when an advert

@@ -12,7 +12,7 @@ import (
 
 func TestCommandQueue_RunPostedDoesNotWaitForCallers(t *testing.T) {
 	t.Parallel()
-	c, err := NewThread()
+	c, err := NewThread(Kernel{})
 	if err != nil {
 		t.Fatal(err)
 	}
