@@ -16,7 +16,7 @@ const (
 	drainTimeout = 10 * time.Second
 )
 
-// Feed implements network. The daemon does not acknowledge anything, but /proc shows the queue and the drops of its socket.
+// Feed implements Network. The daemon does not acknowledge anything, but /proc shows the queue and the drops of its socket.
 func (s *sockets) Feed(ctx context.Context, messages [][]byte) error {
 	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()

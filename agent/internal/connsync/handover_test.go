@@ -14,7 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-func (h *host) WatchOpenings(ctx context.Context, _ Servers, report func(opening)) error {
+func (h *host) WatchOpenings(ctx context.Context, _ Servers, report func(Opening)) error {
 	h.lan.locked(func() { h.watcher = report })
 	<-ctx.Done()
 	h.lan.locked(func() { h.watcher = nil })
@@ -44,10 +44,10 @@ func TestEveryDirectorAssistsAHandoverUntilItsLeaseEnds(t *testing.T) {
 		if left := successor.expectHandover(); left != 0 {
 			t.Errorf("%s are left after the lead", left)
 		}
-		var report func(opening)
+		var report func(Opening)
 		active.lan.locked(func() { report = active.watcher })
 		e := entry(1, "")
-		report(opening{e.Client, e.Virtual, Destination{Server: e.Server}})
+		report(Opening{e.Client, e.Virtual, Destination{Server: e.Server}})
 		successor.wantOpen(t, 1)
 		for _, h := range []*host{active, successor} {
 			if watches, silent := h.assists(); !watches || !silent {
@@ -117,7 +117,7 @@ func TestForwardedSYNShowsItsServer(t *testing.T) {
 					return map[nextHop][]netip.Addr{{2, "second"}: {client.Addr(), same.Addr()}, {2, "first!"}: {other.Addr()}}
 				},
 			}
-			see := func(packet []byte, direction uint8) (opening, bool) {
+			see := func(packet []byte, direction uint8) (Opening, bool) {
 				return m.see(append([]byte("second--------"), packet...), &unix.SockaddrLinklayer{Ifindex: 2, Hatype: unix.ARPHRD_ETHER, Pkttype: direction})
 			}
 			for cut := range original {
@@ -128,7 +128,7 @@ func TestForwardedSYNShowsItsServer(t *testing.T) {
 			}
 			see(original, unix.PACKET_HOST)
 			got, found := see(c.leaves, unix.PACKET_OUTGOING)
-			if found != c.want.Server.IsValid() || found && got != (opening{client, virtual, c.want}) {
+			if found != c.want.Server.IsValid() || found && got != (Opening{client, virtual, c.want}) {
 				t.Errorf("%s to %s: %+v, %t", name, virtual, got, found)
 			}
 		}

@@ -27,8 +27,10 @@ const (
 	errorMemory = time.Minute
 )
 
-// Config is what a Learner needs. All fields are required.
+// Config is what a Learner needs. All fields but Open are required.
 type Config struct {
+	// Open joins a sync group. If it is nil, the Learner opens sockets on this host.
+	Open func(iface string, group netip.AddrPort) (Network, error)
 	// Table has the kernel's connections.
 	Table iter.Seq[conntable.Entry]
 	// Servers and Remote return ServersOf and RemoteServices for the present configuration.
@@ -155,7 +157,7 @@ func (l *Learner) start(ctx context.Context) (ended <-chan struct{}, stop func()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		n, err := openSockets(g)
+		n, err := l.open(g)
 		if err == nil {
 			s := newSession(l.Config, n, g.syncID)
 			l.setSession(g, s)
@@ -169,6 +171,13 @@ func (l *Learner) start(ctx context.Context) (ended <-chan struct{}, stop func()
 		cancel()
 		<-done
 	}
+}
+
+func (l *Learner) open(g group) (Network, error) {
+	if l.Open != nil {
+		return l.Open(g.iface, netip.AddrPortFrom(g.address, uint16(g.port)))
+	}
+	return openSockets(g)
 }
 
 // setSession records the session of a group, or nil for a failure. It reports whether that is a change.

@@ -20,18 +20,18 @@ import (
 // idle is lost if its director stops.
 const openingLasts = 15 * time.Minute
 
-// opening is a TCP connection whose SYN IPVS has just forwarded.
-type opening struct {
-	client, virtual netip.AddrPort
+// Opening is a TCP connection whose SYN IPVS has just forwarded.
+type Opening struct {
+	Client, Virtual netip.AddrPort
 	Destination
 }
 
 // records returns the sync records of an opening. The first is active, which makes a kernel replace a closed connection
 // with the same ports and another server. The second is inactive: it keeps an unfinished handshake from counting, and is
 // safe to repeat because it never moves a connection to another server.
-func (o opening) records() (replacing, adding record) {
+func (o Opening) records() (replacing, adding record) {
 	adding = recordOf(conntable.Entry{
-		Protocol: "TCP", State: "SYN_RECV", Client: o.client, Virtual: o.virtual, Expires: openingLasts,
+		Protocol: "TCP", State: "SYN_RECV", Client: o.Client, Virtual: o.Virtual, Expires: openingLasts,
 	}, o.Destination)
 	return adding.withFlags(adding.uint32At(flagsAt) &^ flagInactive), adding
 }
@@ -63,8 +63,8 @@ func synFilter() (filter []bpf.Instruction) {
 	return append(filter, bpf.RetConstant{Val: 0})
 }
 
-// WatchOpenings implements network. It pairs each SYN that arrives with the one that leaves, which shows the server.
-func (s *sockets) WatchOpenings(ctx context.Context, servers Servers, report func(opening)) error {
+// WatchOpenings implements Network. It pairs each SYN that arrives with the one that leaves, which shows the server.
+func (s *sockets) WatchOpenings(ctx context.Context, servers Servers, report func(Opening)) error {
 	f, err := openSocket(unix.AF_PACKET, unix.SOCK_RAW, func(fd int) error {
 		if err := sockfilter.Attach(fd, synFilter()...); err != nil {
 			return err
@@ -110,7 +110,7 @@ type synMatcher struct {
 	read      time.Time
 }
 
-func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ opening, found bool) {
+func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ Opening, found bool) {
 	hop := nextHop{index: link.Ifindex}
 	if link.Hatype == unix.ARPHRD_ETHER && len(packet) >= ethernetHeader {
 		hop.mac, packet = string(packet[:6]), packet[ethernetHeader:]
@@ -123,7 +123,7 @@ func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ opening
 			}
 			m.pending[id], m.clients[id.sequence] = virtual, id.client
 		}
-		return opening{}, false
+		return Opening{}, false
 	}
 	for _, offset := range synOffsets {
 		id, to, ok := parseSYN(packet[min(offset, len(packet)):])
@@ -137,7 +137,7 @@ func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ opening
 		}
 		delete(m.pending, id)
 		delete(m.clients, id.sequence)
-		o := opening{client: id.client, virtual: virtual}
+		o := Opening{Client: id.client, Virtual: virtual}
 		switch {
 		case offset > 0:
 			_, outer, _ := parseIP(packet)
@@ -149,7 +149,7 @@ func (m *synMatcher) see(packet []byte, link *unix.SockaddrLinklayer) (_ opening
 		}
 		return o, found && (sameSource || o.Translated) && o.Server.Addr().Is4() == virtual.Addr().Is4()
 	}
-	return opening{}, false
+	return Opening{}, false
 }
 
 // directlyRouted finds a real server by its MAC address. Servers that share one get the same packets.

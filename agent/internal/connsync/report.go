@@ -49,7 +49,7 @@ func (s *session) reportOpenings(ctx context.Context) {
 	}
 }
 
-func (r *reporter) report(o opening) {
+func (r *reporter) report(o Opening) {
 	replacing, adding := o.records()
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -18,11 +18,11 @@ func handingOver(t *testing.T) (active, successor *host, forward func(n int)) {
 	successor = active.lan.start(t)
 	time.Sleep(Discovery)
 	time.Sleep(active.expectHandover())
-	var report func(opening)
+	var report func(Opening)
 	active.lan.locked(func() { report = active.watcher })
 	return active, successor, func(n int) {
 		e := entry(n, "")
-		report(opening{e.Client, e.Virtual, Destination{Server: e.Server}})
+		report(Opening{e.Client, e.Virtual, Destination{Server: e.Server}})
 	}
 }
 

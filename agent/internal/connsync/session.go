@@ -25,28 +25,28 @@ const (
 	window = 32
 )
 
-// arrival is how a message was seen.
-type arrival int
+// Arrival is how a message was seen.
+type Arrival int
 
 const (
-	// received came from another host, and has passed the firewall.
-	received arrival = iota
-	// onWire came from another host, and may yet be dropped.
-	onWire
-	// sent left this host.
-	sent
+	// Received came from another host, and has passed the firewall.
+	Received Arrival = iota
+	// OnWire came from another host, and may yet be dropped.
+	OnWire
+	// Sent left this host.
+	Sent
 )
 
-// network is the sync group on one interface.
-type network interface {
+// Network is the sync group on one interface.
+type Network interface {
 	// Listen calls handle for each message, from several goroutines, until the context ends.
-	Listen(ctx context.Context, handle func([]byte, arrival)) error
+	Listen(ctx context.Context, handle func([]byte, Arrival)) error
 	// Send sends a message to the other hosts. It returns errInterfaceGone if the network has to be opened again.
 	Send(message []byte) error
 	// Feed gives up to window messages to this host's backup daemon, and returns when that has read them.
 	Feed(ctx context.Context, messages [][]byte) error
 	// WatchOpenings reports each TCP connection that this host begins to forward before the context ends.
-	WatchOpenings(ctx context.Context, servers Servers, report func(opening)) error
+	WatchOpenings(ctx context.Context, servers Servers, report func(Opening)) error
 	// DropStrays makes this host drop, for some time, the packets to these services that IPVS does not know.
 	DropStrays(services []netip.AddrPort, lasts time.Duration) error
 	Close() error
@@ -57,7 +57,7 @@ var errInterfaceGone = errors.New("the interface is gone")
 // session is the exchange with the other agents on one network.
 type session struct {
 	Config
-	network network
+	network Network
 	syncID  uint8
 	id      peerID
 	began   time.Time
@@ -105,7 +105,7 @@ type peer struct {
 	retry time.Time
 }
 
-func newSession(c Config, n network, syncID uint8) *session {
+func newSession(c Config, n Network, syncID uint8) *session {
 	s := &session{
 		Config: c, network: n, syncID: syncID, id: peerID(rand.Uint64()), began: time.Now(), // #nosec G404 -- no secret
 		due: make(chan struct{}, 1), chunks: make(chan control, 2*window), cache: newCache(MaxRecords), peers: map[peerID]*peer{},
@@ -128,7 +128,7 @@ func (s *session) run(ctx context.Context) error {
 	copying, stopCopying := context.WithCancel(context.WithoutCancel(ctx))
 	tasks.Go(func() {
 		defer stopCopying()
-		fail(s.network.Listen(listening, func(message []byte, how arrival) { s.handle(listening, message, how) }))
+		fail(s.network.Listen(listening, func(message []byte, how Arrival) { s.handle(listening, message, how) }))
 	})
 	tasks.Go(func() { s.copyTranslations(copying) })
 	s.seed(ctx)
@@ -178,25 +178,25 @@ func (s *session) sendHello() error {
 	return s.network.Send(c.encode(s.syncID))
 }
 
-func (s *session) handle(ctx context.Context, message []byte, how arrival) {
+func (s *session) handle(ctx context.Context, message []byte, how Arrival) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c, isControl := parseControl(message, s.syncID)
 	switch {
-	case !isControl && how != onWire:
+	case !isControl && how != OnWire:
 		now, sources := s.now(), s.Sources()
 		for r := range kernelRecords(message, s.syncID) {
-			if how == sent {
+			if how == Sent {
 				s.noteSent(r, sources)
 			}
-			if s.cache.observe(r, now); s.early != nil && how == received && len(s.early) < MaxRecords {
+			if s.cache.observe(r, now); s.early != nil && how == Received && len(s.early) < MaxRecords {
 				s.early[r.key()] = struct{}{}
 			}
 		}
 	case !isControl, c.from == s.id:
-	case c.isHello() && how == onWire:
+	case c.isHello() && how == OnWire:
 		s.incoming.add() // until it is received
-	case how != received:
+	case how != Received:
 	case c.isHello():
 		s.incoming = drops{}
 		s.hear(c)

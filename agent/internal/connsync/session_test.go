@@ -52,19 +52,19 @@ type lan struct {
 type host struct {
 	*session
 	lan       *lan
-	inbox     chan func(handle func([]byte, arrival))
+	inbox     chan func(handle func([]byte, Arrival))
 	stop      func()
 	conntrack fakeConntrack
 	// The lan's mutex guards the rest.
 	kernel                       map[key]record
 	unplugged, dropsIn, dropsOut bool
 	beforeFeed                   func()
-	watcher                      func(opening)
+	watcher                      func(Opening)
 	silentUntil                  time.Time
 }
 
 func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {
-	h := &host{lan: l, inbox: make(chan func(func([]byte, arrival)), 4096), kernel: map[key]record{}}
+	h := &host{lan: l, inbox: make(chan func(func([]byte, Arrival)), 4096), kernel: map[key]record{}}
 	h.conntrack.sources = map[netip.AddrPort]netip.AddrPort{}
 	h.session = newSession(Config{
 		Sources: func() Sources { return translating }, Conntrack: &h.conntrack,
@@ -94,7 +94,7 @@ func (l *lan) locked(f func()) {
 	f()
 }
 
-func (h *host) Listen(ctx context.Context, handle func([]byte, arrival)) error {
+func (h *host) Listen(ctx context.Context, handle func([]byte, Arrival)) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -112,10 +112,10 @@ func (h *host) Send(message []byte) error {
 		return syscall.EPERM
 	}
 	for _, to := range h.lan.hosts {
-		how := []arrival{onWire, received}
+		how := []Arrival{OnWire, Received}
 		switch {
 		case to == h:
-			how = []arrival{sent}
+			how = []Arrival{Sent}
 		case h.unplugged || to.unplugged || h.lan.loss > 0 && h.lan.dice.Float64() < h.lan.loss:
 			continue
 		case to.dropsIn:
@@ -123,7 +123,7 @@ func (h *host) Send(message []byte) error {
 		case !h.lan.booting:
 			to.program(message)
 		}
-		to.inbox <- func(handle func([]byte, arrival)) {
+		to.inbox <- func(handle func([]byte, Arrival)) {
 			for _, one := range how {
 				handle(message, one)
 			}
@@ -244,7 +244,7 @@ func TestReplayNeverReopensAConnection(t *testing.T) {
 			d1.beforeFeed = func() {
 				for _, m := range kernelMessages([]record{closed(0), closed(1999)}, testSyncID) {
 					d1.lan.locked(func() { d1.program(m) })
-					d1.handle(t.Context(), m, received)
+					d1.handle(t.Context(), m, Received)
 				}
 			}
 		})

@@ -123,13 +123,13 @@ func (s *sockets) prepareFeeder(fd int) error {
 	return err
 }
 
-// Listen implements network.
-func (s *sockets) Listen(ctx context.Context, handle func([]byte, arrival)) error {
+// Listen implements Network.
+func (s *sockets) Listen(ctx context.Context, handle func([]byte, Arrival)) error {
 	readers, ctx := errgroup.WithContext(ctx)
 	readers.Go(func() error {
 		return receive(ctx, s.member, func(message []byte, from unix.Sockaddr) {
 			if portOf(from) != s.feederPort || !s.feeding.Load() {
-				handle(message, received)
+				handle(message, Received)
 			}
 		})
 	})
@@ -193,7 +193,7 @@ func drain(f *os.File, handle func([]byte, unix.Sockaddr)) (failure error) {
 // isTransient reports whether a socket works again after an error, at the latest when its link is up.
 func isTransient(err error) bool { return errors.Is(err, unix.EINTR) || errors.Is(err, unix.ENETDOWN) }
 
-// Send implements network.
+// Send implements Network.
 func (s *sockets) Send(message []byte) error {
 	err := s.sendFrom(s.member, message)
 	if err == nil {

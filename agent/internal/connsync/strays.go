@@ -18,7 +18,7 @@ func loadXFRM() {
 	}
 }
 
-// DropStrays implements network with inbound XFRM policies. The kernel checks those after IPVS has taken the packets that
+// DropStrays implements Network with inbound XFRM policies. The kernel checks those after IPVS has taken the packets that
 // it knows, and before TCP resets the rest. Unlike firewall rules they expire, so a crash leaves nothing behind.
 func (s *sockets) DropStrays(services []netip.AddrPort, lasts time.Duration) error {
 	for _, at := range services {

@@ -40,12 +40,12 @@ func allProtocols() uint16 {
 
 func dropEverything(fd int) error { return sockfilter.Attach(fd, bpf.RetConstant{Val: 0}) }
 
-func (s *sockets) listenOnTap(ctx context.Context, handle func([]byte, arrival)) error {
+func (s *sockets) listenOnTap(ctx context.Context, handle func([]byte, Arrival)) error {
 	var outgoing reassembly
 	return receive(ctx, s.tap, func(packet []byte, from unix.Sockaddr) {
-		how, datagrams := onWire, &reassembly{}
+		how, datagrams := OnWire, &reassembly{}
 		if link, ok := from.(*unix.SockaddrLinklayer); ok && link.Pkttype == unix.PACKET_OUTGOING {
-			how, datagrams = sent, &outgoing
+			how, datagrams = Sent, &outgoing
 		}
 		if d := datagrams.add(packet); len(d) >= udpHeader && int(binary.BigEndian.Uint16(d[2:])) == s.port {
 			handle(d[udpHeader:], how)
