@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -65,10 +66,10 @@ type Announcer struct {
 	// trialSlot is held during the trial of a peer.
 	trialSlot chan struct{}
 	// deciding is held while a failover checks its condition.
-	deciding sync.Mutex
+	deciding longlock.Mutex
 
 	// passing is held for a pass. It guards what follows it.
-	passing sync.Mutex
+	passing longlock.Mutex
 	// begun: Begin was called, and Suspend was not.
 	begun bool
 	// leaving: all is withdrawn.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/bfd"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
 )
 
@@ -24,17 +23,12 @@ func (n *neighbor) startBFD() {
 	if v.BFD == nil {
 		return
 	}
-	err := n.bfd.Start(bfd.Config{
-		Router: v.Router(), Source: v.Source(), Hops: v.Multihop,
-		Interval: v.BFD.Interval.Std(), Multiplier: uint8(v.BFD.Multiplier), // #nosec G115 -- validated
-		Resume: n.config.Restarting && v.GracefulRestart > 0,
-		Lost: func() {
-			n.mu.Lock()
-			defer n.mu.Unlock()
-			if n.state.Established {
-				n.reset(errBFDDown)
-			}
-		},
+	err := n.network.StartBFD(v, n.config.Restarting && v.GracefulRestart > 0, func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if n.state.Established {
+			n.reset(errBFDDown)
+		}
 	})
 	if err != nil { // BGP works without it, and the status reports that BFD is down
 		n.config.Log.Warn("cannot start BFD", "address", v.Router(), "error", err)
@@ -49,7 +43,7 @@ func (n *neighbor) watchBFD(ctx context.Context) {
 	}
 	for wait(ctx, bfdPoll); ctx.Err() == nil; wait(ctx, bfdPoll) {
 		state := Session{Established: true}
-		if !n.bfd.Up(v.Router()) {
+		if !n.network.BFDUp(v.Router()) {
 			state.Reason = whyNoBFD(v)
 		}
 		n.report(state)

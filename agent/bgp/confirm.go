@@ -3,7 +3,6 @@ package bgp
 import (
 	"context"
 	"maps"
-	"net"
 	"slices"
 	"time"
 )
@@ -17,12 +16,12 @@ const (
 // confirm counts a session as established once the router's TCP has acknowledged all that was sent. BGP has no such
 // acknowledgment: the speaker needs only the router's KEEPALIVE, which also comes if the router drops the speaker's. FRR
 // does that with TTL security, which it applies to a connection after accepting it.
-func (n *neighbor) confirm(ctx context.Context, conn *net.TCPConn) (confirmed bool) {
+func (n *neighbor) confirm(ctx context.Context, conn Conn) (confirmed bool) {
 	for since, pause := time.Now(), minConfirmPoll; ; pause = min(2*pause, maxConfirmPoll) {
 		switch wait(ctx, pause); {
 		case ctx.Err() != nil:
 			return false
-		case acknowledged(conn):
+		case conn.Acknowledged():
 			n.report(Session{Established: true})
 			return true
 		case time.Since(since) > confirmTimeout:

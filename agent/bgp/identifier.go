@@ -3,18 +3,16 @@ package bgp
 import (
 	"hash/fnv"
 	"maps"
-	"net"
 	"net/netip"
 	"os"
 	"slices"
-	"strconv"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // identifier returns the BGP identifier: the one that is asked for, the address that sessions come from, or any number
 // that no other director has.
-func identifier(peers map[string]spec.BGPPeer) netip.Addr {
+func (s *Server) identifier(peers map[string]spec.BGPPeer) netip.Addr {
 	if id := spec.RouterID(peers); id.IsValid() {
 		return id
 	}
@@ -24,7 +22,7 @@ func identifier(peers map[string]spec.BGPPeer) netip.Addr {
 			return v.SourceAddress
 		}
 		if v.Address.Is4() {
-			if a := addressTowards(v.Address); a.Is4() {
+			if a := s.network.SourceFor(v.Address); a.Is4() {
 				return a
 			}
 		}
@@ -32,7 +30,7 @@ func identifier(peers map[string]spec.BGPPeer) netip.Addr {
 	host, _ := os.Hostname() // an empty name is one, too
 	var source netip.Addr
 	for _, name := range slices.Sorted(maps.Keys(peers)) {
-		if source = addressTowards(peers[name].Router()); source.IsValid() {
+		if source = s.network.SourceFor(peers[name].Router()); source.IsValid() {
 			break
 		}
 	}
@@ -50,17 +48,4 @@ func hashedIdentifier(host string, source netip.Addr) netip.Addr {
 			return id
 		}
 	}
-}
-
-// addressTowards returns the address of this machine on the way to another. Nothing is sent.
-func addressTowards(a netip.Addr) netip.Addr {
-	connection, err := net.Dial("udp", net.JoinHostPort(a.String(), strconv.Itoa(portBGP)))
-	if err != nil {
-		return netip.Addr{}
-	}
-	defer func() { _ = connection.Close() }()
-	if local, ok := connection.LocalAddr().(*net.UDPAddr); ok {
-		return local.AddrPort().Addr().Unmap()
-	}
-	return netip.Addr{}
 }

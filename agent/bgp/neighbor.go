@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"net"
 	"sync"
 	"time"
 
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/bfd"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
 )
 
@@ -27,7 +25,7 @@ var errDeconfigured error = &session.Notification{Code: bgp.BGP_ERROR_CEASE, Sub
 // neighbor maintains the BGP and BFD sessions with one router.
 type neighbor struct {
 	config  session.Config
-	bfd     *bfd.Sessions
+	network Network
 	changed func()
 	started time.Time
 	cancel  context.CancelCauseFunc
@@ -46,9 +44,9 @@ type neighbor struct {
 	reset context.CancelCauseFunc
 }
 
-func startNeighbor(c session.Config, routes session.Routes, sessions *bfd.Sessions, changed func()) *neighbor {
+func startNeighbor(c session.Config, routes session.Routes, network Network, changed func()) *neighbor {
 	ctx, cancel := context.WithCancelCause(context.Background())
-	n := &neighbor{config: c, bfd: sessions, changed: changed, started: time.Now(), cancel: cancel,
+	n := &neighbor{config: c, network: network, changed: changed, started: time.Now(), cancel: cancel,
 		newRoutes: make(chan struct{}, 1), routes: routes, state: Session{Begins: true}}
 	n.startBFD()
 	n.running.Go(func() { n.run(ctx) })
@@ -63,7 +61,7 @@ func (n *neighbor) stop(graceful bool) {
 	}
 	n.cancel(cause)
 	n.running.Wait()
-	n.bfd.Stop(n.config.Peer.Router(), silence)
+	n.network.StopBFD(n.config.Peer.Router(), silence)
 }
 
 func (n *neighbor) run(ctx context.Context) {
@@ -72,7 +70,7 @@ func (n *neighbor) run(ctx context.Context) {
 			pause = maxRetry
 		}
 		wait(ctx, pause-rand.N(pause/4)) // jitter: RFC 4271 §10
-		conn, err := dial(ctx, n.config.Peer)
+		conn, err := dial(ctx, n.network, n.config.Peer)
 		switch {
 		case err == nil:
 			n.serve(ctx, conn)
@@ -86,7 +84,7 @@ func (n *neighbor) run(ctx context.Context) {
 }
 
 // serve runs a session until it fails or ctx ends, and closes the connection.
-func (n *neighbor) serve(ctx context.Context, conn *net.TCPConn) {
+func (n *neighbor) serve(ctx context.Context, conn Conn) {
 	n.config.NextHop = localAddress(conn)
 	s, v := session.New(conn, n.config), n.config.Peer
 	terms, err := n.establish(ctx, s, conn)
@@ -123,11 +121,11 @@ func (n *neighbor) serve(ctx context.Context, conn *net.TCPConn) {
 }
 
 // establish opens a session, and reports why that fails or stalls.
-func (n *neighbor) establish(ctx context.Context, s *session.Session, conn *net.TCPConn) (session.Terms, error) {
+func (n *neighbor) establish(ctx context.Context, s *session.Session, conn Conn) (session.Terms, error) {
 	v := n.config.Peer
 	stopWatching := inBackground(ctx, func(ctx context.Context) {
 		if wait(ctx, callTimeout); ctx.Err() == nil {
-			n.attemptFailed(whyStalled(acknowledged(conn), v), false)
+			n.attemptFailed(whyStalled(conn.Acknowledged(), v), false)
 		}
 	})
 	terms, err := s.Establish(ctx)
@@ -135,7 +133,7 @@ func (n *neighbor) establish(ctx context.Context, s *session.Session, conn *net.
 	switch notification, notified := errors.AsType[*session.Notification](err); {
 	case err == nil:
 	case notified && notification.Code == bgp.BGP_ERROR_HOLD_TIMER_EXPIRED:
-		n.explained = n.attemptFailed(whyStalled(acknowledged(conn), v), false)
+		n.explained = n.attemptFailed(whyStalled(conn.Acknowledged(), v), false)
 	case notified:
 		n.explained = n.attemptFailed(whyEnded(err, v), rejectsOpen(err))
 	case !n.explained:

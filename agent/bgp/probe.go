@@ -31,7 +31,7 @@ type probeResult struct {
 // probe exchanges OPEN messages on a second connection. It sends no KEEPALIVE, so that connection never becomes a
 // session, and a router resolves a collision in favor of the established one (RFC 4271 §6.8).
 func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer) probeResult {
-	sameEndpoints := candidate.Router() == established.Router() && sourceOf(candidate) == sourceOf(established)
+	sameEndpoints := candidate.Router() == established.Router() && s.sourceOf(candidate) == s.sourceOf(established)
 	switch {
 	case !sameEndpoints:
 	case candidate.RemoteAS != established.RemoteAS:
@@ -44,7 +44,7 @@ func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer)
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	connection, err := dial(ctx, candidate)
+	connection, err := dial(ctx, s.network, candidate)
 	if err != nil {
 		return probeResult{rejection: whyUnreached(err, candidate)}
 	}
@@ -60,7 +60,7 @@ func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer)
 	case candidate.TTLSecurity && hasExpired(ctx):
 		return probeResult{rejection: whySilent(candidate)}
 	case !sameEndpoints:
-		return probeResult{rejection: whyHungUp(sourceOf(candidate), candidate)}
+		return probeResult{rejection: whyHungUp(s.sourceOf(candidate), candidate)}
 	case candidate.LocalAS != established.LocalAS:
 		return unconfirmedAS(established, candidate) // some routers close a second connection unread
 	}
@@ -129,9 +129,9 @@ func readMessage(ctx context.Context, connection net.Conn) (*bgp.BGPMessage, err
 }
 
 // sourceOf returns the local address of a session with a peer.
-func sourceOf(v spec.BGPPeer) netip.Addr {
+func (s *Server) sourceOf(v spec.BGPPeer) netip.Addr {
 	if v.SourceAddress.IsValid() {
 		return v.SourceAddress
 	}
-	return addressTowards(v.Router())
+	return s.network.SourceFor(v.Router())
 }

@@ -7,8 +7,8 @@ import (
 	"os"
 	"sync"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/bfd"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -16,10 +16,10 @@ import (
 type Server struct {
 	log     *slog.Logger
 	changed func()
-	bfd     bfd.Sessions
+	network Network
 
 	// setting serializes changes, and guards the fields below it.
-	setting  sync.Mutex
+	setting  longlock.Mutex
 	routerID netip.Addr
 	// peers are those of the last Set, by address.
 	peers map[string]spec.BGPPeer
@@ -34,7 +34,12 @@ type Server struct {
 
 // NewServer returns a speaker without peers. It calls changed when the state of a session changes.
 func NewServer(log *slog.Logger, changed func()) *Server {
-	return &Server{log: log, changed: changed, succeeds: true, neighbors: map[netip.Addr]*neighbor{}}
+	return NewServerOn(&hostNetwork{}, log, changed)
+}
+
+// NewServerOn is NewServer for another network than this host's.
+func NewServerOn(network Network, log *slog.Logger, changed func()) *Server {
+	return &Server{network: network, log: log, changed: changed, succeeds: true, neighbors: map[netip.Addr]*neighbor{}}
 }
 
 // Set starts, restarts and closes sessions, and updates their routes. Peers reports the outcome.
@@ -47,7 +52,7 @@ func (s *Server) Set(w Wanted) error {
 	w = w.byAddress()
 	if len(w.Peers) > 0 && (len(s.neighbors) == 0 || s.changesRouterID(w.Peers)) {
 		s.remove(s.neighbors, false)
-		s.routerID = identifier(w.Peers)
+		s.routerID = s.identifier(w.Peers)
 	}
 	obsolete := maps.Clone(s.neighbors)
 	for _, v := range w.Peers {
@@ -95,7 +100,7 @@ func (s *Server) Stop(graceful bool) {
 func (s *Server) changesRouterID(peers map[string]spec.BGPPeer) bool {
 	for name, v := range peers {
 		if v.RouterID.IsValid() || s.peers[name].RouterID.IsValid() {
-			return identifier(peers) != s.routerID
+			return s.identifier(peers) != s.routerID
 		}
 	}
 	return false
@@ -104,7 +109,7 @@ func (s *Server) changesRouterID(peers map[string]spec.BGPPeer) bool {
 func (s *Server) add(v spec.BGPPeer, routes session.Routes) {
 	hostname, _ := os.Hostname() // it is optional
 	config := session.Config{Peer: v, ID: s.routerID, Hostname: hostname, Restarting: s.succeeds, Log: s.log}
-	n := startNeighbor(config, routes, &s.bfd, s.changed)
+	n := startNeighbor(config, routes, s.network, s.changed)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.neighbors[v.Router()] = n

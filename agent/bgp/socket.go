@@ -5,11 +5,13 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"strconv"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/bfd"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -21,20 +23,44 @@ const (
 	callTimeout = 5 * time.Second
 )
 
-// dial connects to a router with the source address, password and TTL of the session.
-func dial(ctx context.Context, v spec.BGPPeer) (*net.TCPConn, error) {
-	dialer := net.Dialer{Timeout: callTimeout, KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error { return prepare(c, v) }}
-	return dialer.DialTCP(ctx, "tcp", netip.AddrPortFrom(v.Source(), 0), netip.AddrPortFrom(v.Router(), portBGP))
+// hostNetwork is the Network of this host's sockets.
+type hostNetwork struct{ bfd bfd.Sessions }
+
+func (*hostNetwork) Dial(ctx context.Context, v spec.BGPPeer) (Conn, error) {
+	dialer := net.Dialer{KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error { return prepare(c, v) }}
+	conn, err := dialer.DialTCP(ctx, "tcp", netip.AddrPortFrom(v.Source(), 0), netip.AddrPortFrom(v.Router(), portBGP))
+	if err != nil {
+		return nil, err
+	}
+	return tcpConn{conn}, nil
 }
 
-// localAddress returns the director's address in a connection, without a zone.
-func localAddress(conn *net.TCPConn) netip.Addr {
-	local, _ := conn.LocalAddr().(*net.TCPAddr)
-	return local.AddrPort().Addr().Unmap().WithZone("")
+func (*hostNetwork) SourceFor(a netip.Addr) netip.Addr {
+	connection, err := net.Dial("udp", net.JoinHostPort(a.String(), strconv.Itoa(portBGP)))
+	if err != nil {
+		return netip.Addr{}
+	}
+	defer func() { _ = connection.Close() }()
+	if local, ok := connection.LocalAddr().(*net.UDPAddr); ok {
+		return local.AddrPort().Addr().Unmap()
+	}
+	return netip.Addr{}
 }
 
-// acknowledged reports whether the router's TCP has acknowledged everything that was written.
-func acknowledged(conn *net.TCPConn) (all bool) {
+func (h *hostNetwork) StartBFD(v spec.BGPPeer, resume bool, lost func()) error {
+	return h.bfd.Start(bfd.Config{
+		Router: v.Router(), Source: v.Source(), Hops: v.Multihop, Resume: resume, Lost: lost,
+		Interval: v.BFD.Interval.Std(), Multiplier: uint8(v.BFD.Multiplier), // #nosec G115 -- validated
+	})
+}
+
+func (h *hostNetwork) BFDUp(router netip.Addr) bool { return h.bfd.Up(router) }
+
+func (h *hostNetwork) StopBFD(router netip.Addr, silence time.Duration) { h.bfd.Stop(router, silence) }
+
+type tcpConn struct{ *net.TCPConn }
+
+func (conn tcpConn) Acknowledged() (all bool) {
 	if socket, err := conn.SyscallConn(); err == nil {
 		_ = socket.Control(func(fd uintptr) { // it fails only if the connection is closed
 			pending, err := unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) // #nosec G115 -- a descriptor
