@@ -195,7 +195,7 @@ func (a *Agent) assemble() {
 }
 
 // listen makes the routes, and opens the listeners unless NewSuccessor has done so.
-func (a *Agent) listen() error {
+func (a *Agent) listen(interceptors ...func(*httpapi.Config)) error {
 	counters := newCounters(a.checker, a.engine, a.store.Desired, a.balancer.Metrics, a.settings.Metrics, a.rules.Metrics)
 	verdicts := servingMetrics{a.partners.cluster.Probe}
 	live := web.NewLive(a.partners.cluster, httpapi.UntilShutdown)
@@ -205,6 +205,9 @@ func (a *Agent) listen() error {
 		Admit: a.admit, Partners: a.partners, MaxObjects: func() int { return a.reloaded.Load().Limits.Objects },
 		Collectors: []prometheus.Collector{counters, verdicts}, Serving: a.partners.cluster, Connections: a.plane.connections,
 		History: a.store, Version: a.version, Log: a.log,
+	}
+	for _, intercept := range interceptors {
+		intercept(&api)
 	}
 	a.routes = sync.OnceValue(func() http.Handler { return live.Handler(httpapi.Routes(api)) })
 	a.metrics = httpapi.MetricsHandler(a, counters, verdicts)

@@ -133,7 +133,7 @@ func (a *applier) write(ctx context.Context, c Change, old address) error {
 	if c.Action != Update {
 		prior, expected = c.prior.schema.absent(), Create
 	}
-	action, planned, err := a.provider.decide(ctx, prior, config)
+	action, planned, err := a.provider.decide(ctx, prior, config, false)
 	if err != nil {
 		return err
 	}

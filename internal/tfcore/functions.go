@@ -16,6 +16,8 @@ var functions = map[string]function.Function{
 	"concat": stdlib.ConcatFunc,
 	"format": stdlib.FormatFunc,
 	"keys":   stdlib.KeysFunc,
+	"length": lengthFunc,
+	"values": stdlib.ValuesFunc,
 	"merge":  stdlib.MergeFunc,
 	"range":  stdlib.RangeFunc,
 	"toset":  stdlib.MakeToFunc(cty.Set(cty.DynamicPseudoType)),
@@ -28,6 +30,18 @@ var functions = map[string]function.Function{
 		},
 	}),
 }
+
+// lengthFunc also accepts objects, unlike stdlib.LengthFunc.
+var lengthFunc = function.New(&function.Spec{
+	Params: []function.Parameter{{Type: cty.DynamicPseudoType}},
+	Type:   function.StaticReturnType(cty.Number),
+	Impl: func(arguments []cty.Value, _ cty.Type) (cty.Value, error) {
+		if v := arguments[0]; v.Type().IsObjectType() {
+			return cty.NumberIntVal(int64(v.LengthInt())), nil
+		}
+		return stdlib.Length(arguments[0])
+	},
+})
 
 // checkFunctions rejects calls of other functions up front, because try would hide their errors.
 func checkFunctions(body *hclsyntax.Body) (err error) {

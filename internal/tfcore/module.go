@@ -17,6 +17,7 @@ type module struct {
 	provider  hclsyntax.Attributes
 	locals    map[string]hclsyntax.Expression // by local.NAME
 	resources map[string]*resource            // by TYPE.LABEL
+	imports   map[address]string              // import IDs
 }
 
 type resource struct {
@@ -46,7 +47,7 @@ func parseModule(text string) (*module, error) {
 	if len(body.Attributes) > 0 {
 		return nil, errors.New("main.tf has an argument outside any block")
 	}
-	m := &module{locals: map[string]hclsyntax.Expression{}, resources: map[string]*resource{}}
+	m := &module{locals: map[string]hclsyntax.Expression{}, resources: map[string]*resource{}, imports: map[address]string{}}
 	for _, block := range body.Blocks {
 		if err := m.add(block); err != nil {
 			return nil, err
@@ -59,6 +60,9 @@ func (m *module) add(b *hclsyntax.Block) error {
 	switch {
 	case b.Type == "provider" && m.provider == nil && b.Body.Attributes["alias"] == nil && len(b.Body.Blocks) == 0:
 		m.provider = b.Body.Attributes
+	case b.Type == "terraform": // it only selects the provider and the backend
+	case b.Type == "import":
+		return m.addImport(b)
 	case b.Type == "locals":
 		for name, a := range b.Body.Attributes {
 			if m.locals["local."+name] != nil {
@@ -72,6 +76,20 @@ func (m *module) add(b *hclsyntax.Block) error {
 		return unsupported("this "+b.Type+" block", b.TypeRange)
 	}
 	return nil
+}
+
+func (m *module) addImport(b *hclsyntax.Block) error {
+	var block struct {
+		To hcl.Expression `hcl:"to"`
+		ID string         `hcl:"id"`
+	}
+	if diags := gohcl.DecodeBody(b.Body, nil, &block); !diags.HasErrors() {
+		if to, ok := block.To.(*hclsyntax.ScopeTraversalExpr); ok && len(to.Traversal) == 2 && len(references(to)) == 1 {
+			m.imports[address{resource: references(to)[0]}] = block.ID
+			return nil
+		}
+	}
+	return unsupported("an import other than a literal ID to a single resource", b.TypeRange)
 }
 
 func (m *module) addResource(b *hclsyntax.Block) error {

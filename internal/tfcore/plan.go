@@ -25,7 +25,8 @@ const (
 
 // Change is the plan for one object.
 type Change struct {
-	Action Action
+	Action    Action
+	Importing bool
 
 	at             address
 	prior, planned object
@@ -53,14 +54,17 @@ type Plan struct {
 	refreshed   state
 }
 
-// Empty reports whether the plan changes no object.
+// Empty reports whether the plan changes and imports no object.
 func (p *Plan) Empty() bool {
-	return !slices.ContainsFunc(p.Changes, func(c Change) bool { return c.Action != NoOp })
+	return !slices.ContainsFunc(p.Changes, func(c Change) bool { return c.Action != NoOp || c.Importing })
 }
 
-// Plan is terraform plan. It leaves the state as it is, and never returns a nil plan.
-func (w *Workspace) Plan(ctx context.Context, text string) (*Plan, error) {
-	return w.plan(ctx, text, (*planner).converge)
+// Plan is terraform plan, with -replace for each of replace. It leaves the state as it is, and never returns a nil plan.
+func (w *Workspace) Plan(ctx context.Context, text string, replace ...string) (*Plan, error) {
+	return w.plan(ctx, text, func(p *planner, ctx context.Context) graph {
+		p.replace = replace
+		return p.converge(ctx)
+	})
 }
 
 // PlanRefresh is terraform plan -refresh-only.
@@ -93,6 +97,7 @@ func (w *Workspace) plan(ctx context.Context, text string, build func(*planner, 
 type planner struct {
 	provider *process
 	stored   state
+	replace  []string
 
 	mu   sync.Mutex
 	plan *Plan
@@ -130,7 +135,10 @@ func (p *planner) refreshAll(ctx context.Context) (g graph) {
 	for _, at := range p.stored.addresses() {
 		p.provider.schedule(ctx, &g, at.String(), func() error {
 			o, err := p.provider.read(ctx, p.stored[at])
-			p.record(Change{NoOp, at, o, o})
+			if r := p.plan.scope.module.resources[at.resource]; r != nil && at.deposed == 0 {
+				o.ordering = r.ordering
+			}
+			p.record(Change{Action: NoOp, at: at, prior: o, planned: o})
 			return err
 		})
 	}
@@ -177,7 +185,7 @@ func (p *planner) addOrphan(ctx context.Context, g *graph, at address) {
 }
 
 func (p *planner) planDelete(ctx context.Context, at address, prior object) (err error) {
-	c := Change{Delete, at, prior, prior.schema.absent()}
+	c := Change{Action: Delete, at: at, prior: prior, planned: prior.schema.absent()}
 	if prior.exists() {
 		if c.planned, _, err = p.provider.plan(ctx, prior, prior.schema.null); err != nil {
 			return err
@@ -194,9 +202,13 @@ func (p *planner) planInstance(ctx context.Context, r *resource, i instance) err
 	}
 	c := Change{at: r.address(i), prior: of.absent()}
 	if stored, ok := p.stored[c.at]; ok {
-		if c.prior, err = p.provider.read(ctx, stored); err != nil {
-			return err
-		}
+		c.prior, err = p.provider.read(ctx, stored)
+	} else if id, ok := p.plan.scope.module.imports[c.at]; ok {
+		c.prior, err = p.provider.importObject(ctx, r.name, id)
+		c.Importing = true
+	}
+	if err != nil {
+		return err
 	}
 	config, err := p.provider.validConfig(ctx, p.plan.scope, r, i)
 	if err != nil {
@@ -204,7 +216,7 @@ func (p *planner) planInstance(ctx context.Context, r *resource, i instance) err
 	}
 	// Former dependencies count until the change is applied.
 	c.prior.ordering = ordering{union(c.prior.dependencies, r.dependencies), r.createBeforeDestroy}
-	if c.Action, c.planned, err = p.provider.decide(ctx, c.prior, config); err != nil {
+	if c.Action, c.planned, err = p.provider.decide(ctx, c.prior, config, slices.Contains(p.replace, c.Address())); err != nil {
 		return err
 	}
 	if c.Action == NoOp {
@@ -216,7 +228,7 @@ func (p *planner) planInstance(ctx context.Context, r *resource, i instance) err
 }
 
 // decide plans a configured object. A replacement is planned a second time, as a new object.
-func (p *process) decide(ctx context.Context, prior object, config value) (Action, object, error) {
+func (p *process) decide(ctx context.Context, prior object, config value, forceReplace bool) (Action, object, error) {
 	successor := prior.schema.absent()
 	if !prior.tainted {
 		planned, replace, err := p.plan(ctx, prior, config)
@@ -225,6 +237,7 @@ func (p *process) decide(ctx context.Context, prior object, config value) (Actio
 			return "", planned, err
 		case !prior.exists():
 			return Create, planned, nil
+		case forceReplace:
 		case planned.value.equals(prior.value):
 			return NoOp, planned, nil
 		case !replace:

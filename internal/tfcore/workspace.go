@@ -2,8 +2,8 @@
 // process, in Terraform's order and with Terraform's consistency checks. It uses no files, sockets or processes, so it
 // runs on the clock of testing/synctest.
 //
-// It supports one provider block, locals, and resources with count, for_each, depends_on and create_before_destroy.
-// Anything else is an error: see Check.
+// It supports one provider block, locals, simple import blocks, and resources with count, for_each, depends_on and
+// create_before_destroy. Anything else is an error: see Check.
 //
 // Canceling a command's context acts like kill -9. The provider exits, and the results of unfinished operations never
 // reach the state. The command returns once the abandoned calls have ended.
@@ -62,6 +62,18 @@ func (w *Workspace) State() map[string]cty.Value {
 		values[at.String()] = o.value.Value
 	}
 	return values
+}
+
+// SetParallelism changes Config.Parallelism for later commands.
+func (w *Workspace) SetParallelism(n int) { w.config.Parallelism = n }
+
+// DropPrivate removes the provider's private data from the state, and reports whether there was any.
+func (w *Workspace) DropPrivate() (dropped bool) {
+	for at, o := range w.state {
+		dropped, o.private = dropped || len(o.private) > 0, nil
+		w.state[at] = o
+	}
+	return dropped
 }
 
 // Taint marks an object for replacement.
