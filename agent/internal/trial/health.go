@@ -19,8 +19,10 @@ const (
 	down level = iota
 	// failingOpen means that no server passes, but clients may be served anyway. Health cannot get worse.
 	failingOpen
-	// impaired means that a healthy server takes connections, but the primary servers are below quorum.
+	// impaired means that a healthy server takes connections, but the service is below quorum.
 	impaired
+	// onBackups means that the service reaches its quorum only with its backup servers.
+	onBackups
 	quorate
 )
 
@@ -33,6 +35,8 @@ func (v *Verifier) levelOf(running spec.Desired, name string) level {
 		return down
 	case answer.Reason == serving.OK, answer.Verdict == serving.Unknown:
 		return quorate
+	case answer.Reason == serving.BackupServers && status.State == spec.ServiceUp:
+		return onBackups
 	case answer.Verdict == serving.Yes, answer.Reason == serving.BackupServers, answer.Reason == serving.FailOpen && status.LiveWeight > 0:
 		return impaired
 	case answer.Reason == serving.FailOpen:
@@ -80,7 +84,7 @@ func (c change) neededWeights(keep level) (to, from int) {
 	was, is := c.services()
 	from = max(1, was.Quorum.Weight-was.Quorum.Hysteresis)
 	switch {
-	case keep < quorate:
+	case keep < onBackups:
 		return 1, 1
 	case was.Quorum != is.Quorum:
 		return max(1, is.Quorum.Weight+is.Quorum.Hysteresis), from
@@ -91,10 +95,13 @@ func (c change) neededWeights(keep level) (to, from int) {
 // levelToKeep returns the level that the new form needs, given the current one. Taking servers out may cost the quorum
 // if the remaining servers keep their traffic: an operator must be able to remove a faulty server that passes its check.
 func (c change) levelToKeep(current level) level {
-	if c.onlyTakesOut() && !needsQuorum(c.to, c.name) {
-		return min(current, impaired)
+	switch {
+	case !c.onlyTakesOut():
+		return current
+	case needsQuorum(c.to, c.name):
+		return min(current, onBackups)
 	}
-	return current
+	return min(current, impaired)
 }
 
 // needsQuorum reports whether the healthy servers of a virtual server can lose their traffic below the quorum.
@@ -121,6 +128,8 @@ type tally struct {
 	// withoutVIP is the weight of the servers that fail only on the VIP.
 	withoutVIP   int
 	inconclusive bool
+	// backups is set if weight includes a backup server.
+	backups bool
 	// sample is the failing server that sorts first.
 	sample  netip.AddrPort
 	failure error
@@ -145,6 +154,7 @@ func count(results iter.Seq2[netip.AddrPort, spec.TrialResult], servers map[neti
 			weight = *r.Weight
 		}
 		t.passing, t.weight = append(t.passing, address), t.weight+weight
+		t.backups = t.backups || servers[address].Backup
 		if t.weight >= needed && (!wholeRound || !r.Probed) {
 			break
 		}
@@ -153,7 +163,11 @@ func count(results iter.Seq2[netip.AddrPort, spec.TrialResult], servers map[neti
 }
 
 func (t tally) explain(needed int) string {
-	shortage := fmt.Sprintf("the healthy primary servers would have weight %d, and the quorum needs %d", t.weight, needed)
+	counted := "primary"
+	if t.backups {
+		counted = "primary and backup"
+	}
+	shortage := fmt.Sprintf("the healthy %s servers would have weight %d, and the quorum needs %d", counted, t.weight, needed)
 	failures := fmt.Sprintf("%d real servers fail the health check, such as %s: %v", len(t.failing), t.sample, t.failure)
 	if len(t.failing) == 1 {
 		failures = fmt.Sprintf("real server %s fails the health check: %v", t.sample, t.failure)
