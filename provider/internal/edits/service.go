@@ -109,7 +109,9 @@ func (s *service) announce(addedVIPs map[netip.Addr]bool, send func(spec.Planned
 	if !e.Compound && !s.present.EditPlanned && s.sent == "" && !s.mayBeRejected() {
 		return nil
 	}
-	for _, part := range s.parts() {
+	flags := s.edit
+	flags.Weights, flags.Removes = nil, nil
+	for _, part := range s.parts(flags) {
 		switch err := send(part); {
 		case err == nil:
 		case e.Compound:
@@ -118,13 +120,13 @@ func (s *service) announce(addedVIPs map[netip.Addr]bool, send func(spec.Planned
 			return OptionalNoteError{err}
 		}
 	}
+	// After a failure these are sent again, because a later resource may make the edit compound.
+	s.sent, e.Removes, e.Weights = spec.ETag(flags), nil, map[netip.AddrPort]int{}
 	return nil
 }
 
 // parts returns what has not been announced, in notes of the permitted size.
-func (s *service) parts() (parts []spec.PlannedEdit) {
-	flags := s.edit
-	flags.Weights, flags.Removes = nil, nil
+func (s *service) parts(flags spec.PlannedEdit) (parts []spec.PlannedEdit) {
 	for removes := range slices.Chunk(s.edit.Removes, spec.MaxServersPerEdit) {
 		part := flags
 		part.Removes = removes
@@ -141,6 +143,5 @@ func (s *service) parts() (parts []spec.PlannedEdit) {
 	if parts == nil && spec.ETag(flags) != s.sent {
 		parts = append(parts, flags)
 	}
-	s.sent, s.edit.Removes, s.edit.Weights = spec.ETag(flags), nil, map[netip.AddrPort]int{}
 	return parts
 }

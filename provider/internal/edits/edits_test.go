@@ -1,0 +1,167 @@
+package edits
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clustertest"
+)
+
+// resource plans one resource on director d1.
+type resource func(context.Context, *Plan, *cluster.Cluster) error
+
+func planned[Spec any](record Recorder[Spec], change Change[Spec]) resource {
+	return func(ctx context.Context, p *Plan, c *cluster.Cluster) error {
+		return record.Record(ctx, p, c, c.Directors["d1"], change)
+	}
+}
+
+func web(options ...string) resource {
+	return planned(VirtualServer, Change[spec.VirtualServer]{Key: "web", PlannedKey: "web", Spec: new(st.Service(options...))})
+}
+
+func put(n byte, options ...string) resource {
+	return planned(RealServer, Change[spec.RealServer]{Key: st.Key(n), Spec: new(st.Decode[spec.RealServer](options...))})
+}
+
+func destroy(n byte) resource { return planned(RealServer, Change[spec.RealServer]{Key: st.Key(n)}) }
+
+func unknown(key string) resource {
+	return planned(RealServer, Change[spec.RealServer]{Key: key, Spec: &spec.RealServer{}, Unknown: true})
+}
+
+func group(servers string) resource {
+	return planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: new(st.Decode[spec.RealServerGroup](`"servers":` + servers))})
+}
+
+func instance(name string, vip byte, unknown bool) resource {
+	return planned(VRRPInstance, Change[spec.VRRPInstance]{Key: name, Spec: new(st.State(st.Instance(name, vip)).VRRPInstances[name]), Unknown: unknown})
+}
+
+// announced merges the notes that a director has received: "-1" is a removed server, and "3=1" a weight.
+func announced(t *testing.T, d *clustertest.Director) string {
+	all := map[string]bool{}
+	for _, n := range clustertest.Bodies[spec.PlanNoteRequest](t, d) {
+		if errs := n.Validate(); errs != nil || n.Key != "web" {
+			t.Errorf("note about %s: %v", n.Key, errs)
+		}
+		e := n.Edit
+		for flag, set := range map[string]bool{"compound": e.Compound, "unknown": e.AddsUnknown, "rechecks": e.Rechecks,
+			"updates": e.Updates != "", "moves": e.Moves, "destroys": e.Destroys, "vip-": e.RemovesVIP, "vip+": e.AddsVIP} {
+			all[flag] = all[flag] || set
+		}
+		for _, address := range e.Removes {
+			all[fmt.Sprintf("-%d", address.Addr().As4()[3])] = true
+		}
+		for address, weight := range e.Weights {
+			all[fmt.Sprintf("%d=%d", address.Addr().As4()[3], weight)] = true
+		}
+	}
+	return st.Flags(all)
+}
+
+const check = `"health_check":{"tcp":{}}`
+
+func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
+	const quorum2, newVIP = `"quorum":{"weight":2}`, `"address":"192.0.2.101"`
+	type given = []spec.Change
+	type plan = []resource
+	type test struct {
+		given given
+		plan  plan
+		want  string
+	}
+	otherPlan := st.Decode[spec.PlanNote](`"edit":{"compound":true}`).Put(spec.OwnershipKey(spec.KindVirtualServer, "web"))
+	groupMovesTo := func(name string) resource {
+		return planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", PlannedKey: name})
+	}
+	clustertest.Run(t, map[string]test{
+		"within the quorum":               {nil, plan{destroy(1), put(3), put(2, `"weight":5`)}, ""},
+		"while another edit is planned":   {given{otherPlan}, plan{destroy(1)}, "-1"},
+		"during a stage":                  {given{st.Stage(st.State()), st.Delete(1), st.Delete(2)}, plan{put(3)}, "3=1 compound"},
+		"nothing to lose":                 {given{st.Delete(1), st.Delete(2)}, plan{web(check), put(3), group(`{}`)}, ""},
+		"all destroyed":                   {nil, plan{destroy(1), destroy(2)}, ""},
+		"all replaced":                    {nil, plan{destroy(1), destroy(2), put(3)}, "-1 -2 3=1 compound"},
+		"dead and drained servers stay":   {given{st.Server(90), st.Drain(2)}, plan{destroy(1), put(3)}, "-1 3=1 compound"},
+		"backup is promoted":              {given{st.Server(2, `"backup":true`)}, plan{put(1, `"backup":true`), put(2)}, "1=0 2=1 compound"},
+		"hysteresis":                      {given{st.Web(`"quorum":{"weight":2,"hysteresis":1}`), st.Server(3)}, plan{destroy(1), put(4)}, "-1 4=1 compound"},
+		"additions below quorum":          {given{st.Web(`"quorum":{"weight":4}`)}, plan{put(1), put(3), put(4)}, ""},
+		"unknown address":                 {nil, plan{destroy(1), destroy(2), unknown("web/")}, "-1 -2 compound unknown"},
+		"unknown weights":                 {nil, plan{unknown(st.Key(1)), unknown(st.Key(2))}, "compound unknown"},
+		"check and a new server":          {nil, plan{web(check), put(3)}, "3=1 updates"},
+		"check of one server":             {nil, plan{put(1, check)}, "1=1 rechecks"},
+		"checks of all servers":           {nil, plan{put(1, check), put(2, check)}, "1=1 2=1 compound rechecks"},
+		"higher quorum":                   {nil, plan{web(`"quorum":{"weight":2,"hysteresis":1}`), put(3)}, "3=1 compound updates"},
+		"lower quorum":                    {given{st.Web(quorum2)}, plan{web(), destroy(1)}, "-1 compound updates"},
+		"port":                            {nil, plan{web(`"port":81`), destroy(1)}, "-1 compound updates"},
+		"group is one write":              {given{st.Grouped(), st.Server(90)}, plan{group(`{"@3":{},"@90":{}}`)}, "-1 -2 3=1"},
+		"group replaces single servers":   {nil, plan{destroy(1), destroy(2), group(`{"@1":{},"@3":{}}`)}, "-1 -2 1=1 3=1 compound"},
+		"group is destroyed":              {given{st.Grouped()}, plan{groupMovesTo("")}, ""},
+		"typo in the service's name":      {given{st.Grouped()}, plan{groupMovesTo("wbe")}, "-1 -2 compound unknown"},
+		"unrelated VIP":                   {nil, plan{web(check), instance("new", 101, false), instance("vi", 100, false)}, "updates"},
+		"VIP is removed":                  {nil, plan{instance("vi", 101, false)}, "vip-"},
+		"service moves with its VIP":      {nil, plan{instance("vi", 101, false), web(newVIP)}, "compound moves updates vip+ vip-"},
+		"service moves to the wrong VIP":  {nil, plan{instance("new", 102, false), web(newVIP)}, "moves updates"},
+		"service moves to an unknown VIP": {nil, plan{instance("vi", 100, true), web(newVIP)}, "compound moves updates vip+"},
+		"service and VIP are destroyed":   {nil, plan{instance("vi", 101, false), planned(VirtualServer, Change[spec.VirtualServer]{Key: "web"})}, "compound destroys vip-"},
+		"VIP moves to anycast": {nil, plan{instance("vi", 101, false),
+			planned(AnycastAddress, Change[spec.AnycastAddress]{Key: "a", Spec: &spec.AnycastAddress{Addresses: []netip.Addr{st.VIP(100)}}})}, "compound vip+ vip-"},
+	}, func(t *testing.T, c test) {
+		for first := range c.plan {
+			var p Plan
+			cluster, directors := clustertest.New(t, st.Snapshot(st.State(c.given...)))
+			for _, plan := range slices.Concat(c.plan[first:], c.plan[:first]) {
+				if err := plan(t.Context(), &p, cluster); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if got := announced(t, directors[0]); got != c.want {
+				t.Errorf("starting with resource %d: %q, want %q", first, got, c.want)
+			}
+		}
+	})
+}
+
+func TestCompoundEditIncludesWhatAFailedNoteHad(t *testing.T) {
+	var p Plan
+	c, directors := clustertest.New(t, st.Snapshot(st.State()))
+	directors[0].RejectWrites(true)
+	for _, simple := range []resource{web(check), destroy(1), put(3)} {
+		if err := simple(t.Context(), &p, c); !errors.As(err, &OptionalNoteError{}) {
+			t.Fatalf("a simple edit returns %v, want an optional error", err)
+		}
+	}
+	directors[0].RejectWrites(false)
+	err := destroy(2)(t.Context(), &p, c)
+	if got, want := announced(t, directors[0]), "-1 -2 3=1 compound updates"; got != want || err != nil {
+		t.Errorf("%q, %v; want %q", got, err, want)
+	}
+	directors[0].RejectWrites(true)
+	if err := put(4)(t.Context(), &p, c); err == nil || errors.As(err, &OptionalNoteError{}) {
+		t.Errorf("a compound edit returns %v, want the plan to fail", err)
+	}
+}
+
+func TestLargeEditIsSplitAndOlderAgentsGetNone(t *testing.T) {
+	large := spec.RealServerGroup{Servers: map[string]spec.RealServer{}}
+	for n := range byte(200) {
+		large.Servers[st.Address(n+3).String()] = spec.DefaultRealServer()
+	}
+	for current, want := range map[bool]int{true: 202, false: 0} {
+		s := st.Snapshot(st.State())
+		s.PlanNotes = current
+		c, directors := clustertest.New(t, s)
+		err := planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: &large})(t.Context(), &Plan{}, c)
+		if got := len(strings.Fields(announced(t, directors[0]))); got != want || err != nil {
+			t.Errorf("%d servers announced, want %d: %v", got, want, err)
+		}
+	}
+}
