@@ -51,11 +51,16 @@ func admittedAfter(t *testing.T, sources Sources) (waited time.Duration) {
 		if sources.Self(t.Context()).VRRPInstances == nil {
 			c.Instances, c.Addresses = c.Addresses, c.Instances
 		}
-		for g := New(c); waited < never; waited += time.Second {
+		for g := New(c); waited < never; {
 			if g.judge(t.Context()); admitted {
 				return
 			}
-			time.Sleep(time.Second)
+			step := time.Second
+			if waited >= maxUncertain {
+				step = time.Minute
+			}
+			time.Sleep(step)
+			waited += step
 		}
 	})
 	return waited

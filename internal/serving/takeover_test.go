@@ -1,0 +1,118 @@
+package serving_test
+
+import (
+	"net/netip"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+)
+
+type changes = []spec.Change
+
+func TestTakeoverLosesOrRescuesAService(t *testing.T) {
+	const fenced = `"on_failure":"remove","drain_timeout":"0s"`
+	for name, c := range map[string]struct {
+		holder, candidate changes
+		holderFails       bool
+		want              string
+	}{
+		"equal":                     {nil, nil, false, ""},
+		"candidate cannot serve":    {nil, changes{st.Drain(1), st.Weight(2, 0)}, false, "lost"},
+		"holder cannot serve":       {changes{st.Delete(1)}, nil, true, "rescued"},
+		"neither can serve":         {nil, changes{st.Delete(1), st.Delete(2)}, true, ""},
+		"taken out on purpose":      {changes{st.Drain(1), st.Weight(2, 0)}, nil, false, ""},
+		"same fenced servers":       {changes{st.Web(fenced)}, changes{st.Web(fenced)}, true, "rescued"},
+		"fenced server was removed": {changes{st.Delete(1)}, changes{st.Server(1, fenced)}, true, "lost"},
+		"fenced server was drained": {changes{st.Web(fenced), st.Drain(1)}, changes{st.Web(fenced)}, false, "lost"},
+		"fenced server was demoted": {changes{st.Web(fenced), st.Server(1, `"backup":true`)}, changes{st.Web(fenced)}, false, "lost"},
+		"service became fenced":     {changes{st.Web(fenced)}, nil, false, "lost"},
+		"fenced servers are unused": {changes{st.Web(fenced)}, changes{st.Web(fenced), st.Server(90), st.Weight(3, 0), st.Server(4), st.Drain(4)}, false, ""},
+	} {
+		holder, candidate, vips := st.Snapshot(st.State(c.holder...), "vi"), st.Snapshot(st.State(c.candidate...)), []netip.Addr{vip}
+		if c.holderFails {
+			with(holder, func(s *service) { s.Status.NoRoute = "no route" })
+		}
+		got := st.Flags(map[string]bool{"lost": serving.Lost(holder, candidate, vips) != "", "rescued": serving.Rescued(holder, candidate, vips) != ""})
+		if got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestWithdrawalAbandonsWhatNoOtherDirectorServes(t *testing.T) {
+	for other, want := range map[*spec.Snapshot]string{
+		director(spec.AnycastAdvertised, passing): "",
+		director(spec.AnycastAdvertised, failing): "virtual server web",
+		director(spec.AnycastWithdrawn, passing):  vip.String(),
+		nil:                                       vip.String(),
+	} {
+		if got := (serving.Cluster{"d2": other}).Abandoned(director(spec.AnycastAdvertised, passing), "any"); got != want {
+			t.Errorf("abandons %q, want %q", got, want)
+		}
+	}
+}
+
+func TestGapIsWhatOnlyTheHolderHas(t *testing.T) {
+	settings := spec.Change{Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey, Value: spec.IPVSSettings{}}
+	for name, c := range map[string]struct {
+		holder, own changes
+		want        string
+	}{
+		"equal":                   {changes{settings, st.Drain(1)}, changes{settings, st.Drain(1)}, ""},
+		"settings":                {changes{settings}, nil, "gap"},
+		"drain":                   {changes{st.Drain(1)}, nil, "gap intended"},
+		"drain and server":        {changes{st.Drain(1), st.Server(3)}, nil, "gap"},
+		"server for one director": {changes{st.Server(3), st.Owned(spec.KindRealServer, st.Key(3), spec.Ownership{Directors: "d1"})}, nil, "gap intended"},
+	} {
+		own := st.Snapshot(st.State(c.own...))
+		own.Partners = spec.Partners{"d1": "https://d1"}
+		gap := serving.Cluster{"d1": st.Snapshot(st.State(c.holder...), "vi"), "d2": own, "d3": st.Snapshot(st.State(st.Server(9)))}.Gap("d2", vip)
+		if got := st.Flags(map[string]bool{"gap": gap.What != "", "intended": gap.Intended}); got != c.want {
+			t.Errorf("%s: %+v, want %q", name, gap, c.want)
+		}
+	}
+}
+
+func TestWorstHolderAndBestStandbyDecide(t *testing.T) {
+	const active, backup, advertised = spec.InstanceActive, spec.InstanceBackup, spec.AnycastAdvertised
+	blocked := director(backup, passing)
+	blocked.WarningDetails = spec.Warnings{{Code: spec.WarningSyncBlocked}}
+	impaired, starting := with(director(advertised, passing), noQuorum), director(advertised, unchecked)
+	for name, c := range map[string]struct {
+		d1, d2, d3        *spec.Snapshot
+		served, redundant string
+	}{
+		"one holder is impaired":            {director(advertised, passing), impaired, director(advertised, passing), "yes below_quorum", "yes ok"},
+		"one holder is starting":            {impaired, starting, impaired, "unknown checks_pending", "unknown checks_pending"},
+		"one holder fails":                  {starting, director(advertised, failing), starting, "no checks_fail", "no checks_fail"},
+		"second standby is ready":           {director(active, passing), blocked, director(backup, passing), "yes ok", "yes ok"},
+		"second standby is unknown":         {director(active, passing), blocked, nil, "yes ok", "unknown unreachable"},
+		"no standby is ready":               {director(active, passing), blocked, director(backup, failing), "yes ok", "no sync_blocked"},
+		"standby of an unmanaged VIP fails": {director("", passing), with(director("", failing), func(s *service) { s.Status.AddressMissing = true }), &spec.Snapshot{}, "yes ok", "no checks_fail"},
+	} {
+		cluster := serving.Cluster{"d1": c.d1, "d2": c.d2, "d3": c.d3}
+		expect(t, name+": Served", cluster.Served("web"), c.served)
+		expect(t, name+": Redundant", cluster.Redundant("web"), c.redundant)
+	}
+}
+
+func TestRoleOfADirector(t *testing.T) {
+	excluded := st.Instance("vi", 101, `"excluded_addresses":[{"address":"192.0.2.100/24"}]`)
+	for name, c := range map[string]struct {
+		s    *spec.Snapshot
+		want string
+	}{
+		"starting backup":          {director(spec.InstanceBackup, unchecked), "manages starting"},
+		"excluded address":         {st.Snapshot(st.State(excluded), "vi"), "carries manages"},
+		"VIP is moving to anycast": {st.Snapshot(st.State(st.Anycast("a", 100)), "vi"), "carries manages"},
+		"another VIP":              {st.Snapshot(st.State(st.Instance("vi", 101)), "vi"), ""},
+		"follows another VIP":      {st.Snapshot(st.State(st.Instance("vi", 101), st.Web(`"follow":"vi"`)), "vi"), "carries"},
+	} {
+		got := st.Flags(map[string]bool{"carries": serving.Carries(c.s, "web"), "manages": serving.Manages(c.s, vip), "starting": serving.Starting(c.s)})
+		if got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,165 @@
+package vipmove
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clustertest"
+)
+
+var (
+	source, target = spec.KindVRRPInstance.Named("vi"), spec.KindVRRPInstance.Named("new")
+	// arrived gives VIP 100 to the target.
+	arrived = st.Instance("new", 100, `"virtual_router_id":2`)
+)
+
+func TestPlanAnnouncesBothHalvesInEitherOrder(t *testing.T) {
+	type test struct {
+		plan []Change
+		want string
+	}
+	put := func(c spec.Change) Change { return Change{c.Kind.Named(c.Key), c.Kind.Named(c.Key), st.State(c)} }
+	destroy, renumber := Change{Present: source}, put(st.Instance("vi", 101))
+	clustertest.Run(t, map[string]test{
+		"VIP stays":           {[]Change{put(st.Instance("vi", 100, `"virtual_router_id":2`))}, ""},
+		"destroy":             {[]Change{destroy}, ""},
+		"removal":             {[]Change{renumber}, "vi>"},
+		"conflict":            {[]Change{put(arrived)}, "vi>new"},
+		"move":                {[]Change{renumber, put(arrived)}, "vi> vi>new"},
+		"move to anycast":     {[]Change{destroy, put(st.Anycast("a", 100))}, "vi> vi>a"},
+		"same virtual router": {[]Change{destroy, put(st.Instance("new", 100))}, ""},
+	}, func(t *testing.T, c test) {
+		for range 2 {
+			var p Plan
+			cluster, directors := clustertest.New(t, st.Snapshot(st.State()), nil)
+			slices.Reverse(c.plan)
+			for _, change := range c.plan {
+				for _, d := range cluster.Directors {
+					if err := p.Record(t.Context(), cluster, d, change); err != nil {
+						t.Fatal(err)
+					}
+				}
+			}
+			notes := map[string]bool{}
+			for _, n := range clustertest.Bodies[spec.PlanNoteRequest](t, directors[0]) {
+				notes[n.Key+">"+n.VIP.To.Name] = true
+			}
+			if got := st.Flags(notes); got != c.want {
+				t.Errorf("%q, want %q", got, c.want)
+			}
+		}
+	})
+}
+
+// moveOf returns the move of a VIP from the source to the target, with these JSON members.
+func moveOf(vip byte, flags ...string) spec.VIPMove {
+	m := st.Decode[spec.VIPMove](flags...)
+	m.Address, m.From, m.To = st.VIP(vip), source, target
+	return m
+}
+
+const planned, shared = `"planned":true`, `"shared":true`
+
+// begin starts the write of an object. Without VIPs, it is a delete.
+func begin(t *testing.T, a *Apply, c *cluster.Cluster, object spec.Subject, vips ...byte) (*Write, error) {
+	o := Object{ID: cluster.ObjectID{Kind: object.Kind, Key: object.Name}, Deletes: vips == nil}
+	o.Directors, _ = c.Find(c.DirectorNames())
+	for _, n := range vips {
+		o.VIPs = append(o.VIPs, st.VIP(n))
+	}
+	return a.Begin(t.Context(), c, o)
+}
+
+func TestOldObjectKeepsAVIPUntilTheNewOneServesIt(t *testing.T) {
+	type test struct {
+		move   spec.VIPMove
+		object spec.Subject
+		vips   []byte
+		want   string
+	}
+	clustertest.Run(t, map[string]test{
+		"new object":                    {moveOf(100, planned), target, []byte{100}, "takes"},
+		"contested":                     {moveOf(100, planned, `"contested":true`), target, []byte{100}, ""},
+		"new object omits the VIP":      {moveOf(100, planned), target, []byte{101}, ""},
+		"namesake of another kind":      {moveOf(100, planned), spec.KindAnycastAddress.Named("new"), []byte{100}, ""},
+		"old object first":              {moveOf(100, planned), source, []byte{101}, "keeps"},
+		"old object is destroyed first": {moveOf(100, planned, `"ambiguous":true`), source, nil, "ambiguous keeps"},
+		"old object retains the VIP":    {moveOf(100, planned), source, []byte{100}, ""},
+		"new object never serves":       {moveOf(100, shared), source, []byte{101}, "fails"},
+		"unplanned destroy":             {moveOf(100, shared), source, nil, ""},
+	}, func(t *testing.T, c test) {
+		cluster, directors := clustertest.New(t, st.Snapshot(st.State(arrived), "vi"), nil)
+		clustertest.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{c.move}})
+		w, err := begin(t, &Apply{}, cluster, c.object, c.vips...)
+		w.End()
+		if got := st.Flags(map[string]bool{"takes": w.Takes != nil, "keeps": w.Keeps != nil, "ambiguous": w.Ambiguous, "fails": err != nil}); got != c.want {
+			t.Errorf("%q, want %q: %v", got, c.want, err)
+		}
+	})
+}
+
+func TestSecondWriteCompletesTheMove(t *testing.T) {
+	type test struct {
+		flags string
+		takes []byte
+		want  string
+	}
+	clustertest.Run(t, map[string]test{
+		"all VIPs":                 {"", []byte{100, 101}, "released"},
+		"one VIP is outstanding":   {`"orphaned":true`, []byte{100}, ""},
+		"old object was destroyed": {`"orphaned":true`, []byte{100, 101}, "DELETE vrrp-instances/vi released"},
+	}, func(t *testing.T, c test) {
+		cluster, directors := clustertest.New(t, st.Snapshot(st.State(arrived), "vi", "new"))
+		clustertest.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned, c.flags), moveOf(101, planned, c.flags)}})
+		a, effects := &Apply{}, map[string]bool{}
+		first, err1 := begin(t, a, cluster, source)
+		first.Defer(func(context.Context) error { effects["released"] = true; return nil })
+		first.End()
+		second, err2 := begin(t, a, cluster, target, c.takes...)
+		defer second.End()
+		err := errors.Join(err1, err2, second.Await(t.Context()), second.Finish(t.Context()))
+		for _, w := range directors[0].Writes() {
+			effects[w.Method+" "+w.Path] = true
+		}
+		if got := st.Flags(effects); got != c.want || err != nil {
+			t.Errorf("%q, want %q: %v", got, c.want, err)
+		}
+	})
+}
+
+func TestArrival(t *testing.T) {
+	type test struct {
+		// d2 changes to later after a minute.
+		d1, d2, later *spec.Snapshot
+		to            spec.Subject
+		want          string
+	}
+	old, both := st.Snapshot(st.State(), "vi"), st.State(arrived, st.Anycast("a", 100))
+	slow := st.State(st.Instance("new", 100, `"advertisement_interval":"10s"`))
+	clustertest.Run(t, map[string]test{
+		"active elsewhere":        {d1: old, d2: st.Snapshot(both, "new")},
+		"announced":               {d1: old, d2: st.Snapshot(both, "a"), to: spec.KindAnycastAddress.Named("a")},
+		"nothing to lose":         {d1: st.Snapshot(both)},
+		"slow election":           {d1: old, d2: st.Snapshot(slow), later: st.Snapshot(slow, "new")},
+		"too late":                {d1: old, d2: st.Snapshot(both), later: st.Snapshot(both, "new"), want: "on d2, it is backup"},
+		"new holder cannot serve": {d1: old, d2: st.Snapshot(st.With(both, st.Delete(1), st.Delete(2)), "new"), want: "d2 cannot serve"},
+		"unreachable":             {want: "no director responds"},
+	}, func(t *testing.T, c test) {
+		cluster, directors := clustertest.New(t, c.d1, c.d2)
+		defer time.AfterFunc(time.Minute, func() { clustertest.Respond(t, directors[1], "snapshot", c.later) }).Stop()
+		m := moveOf(100)
+		m.To = cmp.Or(c.to, m.To)
+		if err := awaitArrival(t.Context(), cluster, []move{{VIPMove: m}}); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%v, want %q", err, c.want)
+		}
+	})
+}
