@@ -17,6 +17,7 @@ func InGuest(ctx context.Context, more ...string) (status int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	argv := append([]string{self}, os.Args[1:]...)
+	// The lab's timer slack would favor Go programs, so restore the kernel's default.
+	argv := append([]string{"sh", "-c", `echo 50000 >/proc/self/timerslack_ns && exec "$0" "$@"`, self}, os.Args[1:]...)
 	return lab.Guest{}.Run(ctx, os.Stdout, append(argv, more...)...)
 }

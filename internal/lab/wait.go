@@ -10,10 +10,19 @@ import (
 // may keep the machine busy.
 const Patience = 2 * time.Minute
 
+// PollInterval is the usual pause between attempts. It is longer in a guest, where polling takes the only CPU from the
+// programs under test.
+func PollInterval() time.Duration {
+	if IsGuest() {
+		return 100 * time.Millisecond
+	}
+	return 20 * time.Millisecond
+}
+
 // Eventually waits until a condition holds, or fails the test.
 func Eventually(t TB, what string, condition func() bool) {
 	t.Helper()
-	Poll(t, 20*time.Millisecond, what, condition)
+	Poll(t, PollInterval(), what, condition)
 }
 
 // Poll is Eventually with a given pause between attempts. Use it for a long wait on an expensive condition, which would

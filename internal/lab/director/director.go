@@ -134,7 +134,7 @@ func (d *Director) Start(ctx context.Context) error {
 		case <-ctx.Done():
 			return errors.Join(fmt.Errorf("the agent of %s is not ready: %w\n%s", d.Host.Name(), context.Cause(ctx),
 				d.Log()), d.Kill())
-		case <-time.After(20 * time.Millisecond):
+		case <-time.After(lab.PollInterval()):
 		}
 	}
 }
@@ -273,11 +273,16 @@ func (d *Director) Metric(ctx context.Context, name string) (string, error) {
 
 // Table returns the kernel's IPVS table, as the ipvsadm commands that would make it, in order.
 func (d *Director) Table(ctx context.Context) (string, error) {
-	text, err := d.Host.Output(ctx, "ipvsadm", "-Sn")
+	var text []byte
+	// Tests poll this, and in a guest the `ip netns exec` of Host.Output costs more than ipvsadm.
+	err := d.Host.Do(func() (err error) {
+		text, err = exec.CommandContext(ctx, "ipvsadm", "-Sn").Output()
+		return err
+	})
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("%s: ipvsadm -Sn: %w", d.Host.Name(), err)
 	}
-	lines := strings.SplitAfter(text, "\n")
+	lines := strings.SplitAfter(string(text), "\n")
 	slices.Sort(lines) // the kernel lists by hash
 	return strings.Join(lines, ""), nil
 }

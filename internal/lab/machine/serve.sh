@@ -2,8 +2,11 @@
 # Runs on a machine of the lab, and there runs what the lab asks for: a line with the name of a folder, beside this file,
 # that holds a command and its input. Its output and exit status go to the same folder, and then its name back.
 cd /run/lab
-export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8
+export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LC_CTYPE=C.UTF-8
+unset LANG # or every program would load a dozen locale files
 unset INVOCATION_ID JOURNAL_STREAM SYSTEMD_EXEC_PID # the service's, not the command's
+# Timer slack for commands and for the services that systemd starts: see uml.InitPrologue.
+for pid in 1 self; do echo 1000000 >/proc/$pid/timerslack_ns; done
 exec 3<>/dev/ttyS0
 stty raw -echo <&3
 echo up >&3

@@ -10,16 +10,22 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 )
 
 //go:embed boot/ptrace.c
 var ptraceSource []byte
 
-// PtraceLibrary returns the path of the library that the guest is started with; ptrace.c says what
+//go:embed boot/clock.c
+var clockSource []byte
+
+func librarySource() []byte { return slices.Concat(ptraceSource, clockSource) }
+
+// PtraceLibrary returns the path of the library that the guest is started with; ptrace.c and clock.c say what
 // for. It is compiled once a user, and again when its source changes. Where there is no folder for
 // such things it is compiled into fallback.
 func PtraceLibrary(ctx context.Context, fallback string) (string, error) {
-	sum := sha256.Sum256(ptraceSource)
+	sum := sha256.Sum256(librarySource())
 	name := "ptrace-" + hex.EncodeToString(sum[:8]) + ".so"
 	dir, err := CacheDir()
 	if err != nil {
@@ -61,10 +67,10 @@ func compile(ctx context.Context, library string) error {
 	}
 	defer func() { _ = os.RemoveAll(work) }()
 	source, object := filepath.Join(work, "ptrace.c"), filepath.Join(work, "ptrace.so")
-	if err := os.WriteFile(source, ptraceSource, 0o600); err != nil {
+	if err := os.WriteFile(source, librarySource(), 0o600); err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, "gcc", "-O2", "-Wall", "-shared", "-fPIC", "-o", object, source)
+	cmd := exec.CommandContext(ctx, "gcc", "-O2", "-Wall", "-fno-stack-protector", "-shared", "-fPIC", "-o", object, source)
 	if says, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", cmd, err, says)
 	}

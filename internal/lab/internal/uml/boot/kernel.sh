@@ -15,6 +15,9 @@ busybox ln -s fd/0 /dev/stdin
 busybox ln -s fd/1 /dev/stdout
 busybox ln -s fd/2 /dev/stderr
 ulimit -n 65536
+# The Go runtime's monitor thread sleeps for 20 us at a time, which is less than a context switch takes here. With 1 ms of
+# timer slack, which all processes inherit, it leaves the CPU to the program. Real-time threads have no slack.
+echo 1000000 >/proc/self/timerslack_ns
 
 # Modules are looked for under /lib/modules, where the host has its own kernel's, if any. An ordinary
 # user cannot make that folder where it is missing; modprobe can be told of another one.

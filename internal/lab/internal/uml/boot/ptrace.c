@@ -15,11 +15,14 @@
  * given bytes over the beginning, write all. The guest keeps nothing in the rest, for it does not know
  * of it.
  *
+ * It also keeps the kernel and its processes on one host CPU: see share_cpu.
+ *
  * One thread of the guest's kernel traces all processes, so nothing here is locked.
  */
 #define _GNU_SOURCE
 #include <elf.h>
 #include <errno.h>
+#include <sched.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <string.h>
@@ -37,6 +40,7 @@
 /* The extended registers of a stopped process. */
 struct registers {
 	pid_t pid;
+	int cpu; /* the host CPU that it is pinned to, or -1 */
 	size_t held_size, wanted_size; /* 0 if not known, or if nothing waits to be written */
 	_Alignas(64) unsigned char held[GIVEN_STATE]; /* what the host has */
 	_Alignas(64) unsigned char wanted[GIVEN_STATE]; /* what the process has to go on with */
@@ -85,6 +89,7 @@ static struct registers *registers_of(pid_t pid)
 		if (r->wanted_size != 0)
 			flush(r); /* or it has ended */
 		r->pid = pid;
+		r->cpu = -1;
 		r->held_size = r->wanted_size = 0;
 	}
 	return r;
@@ -122,6 +127,47 @@ static long set_registers(pid_t pid, struct iovec *given)
 	return 0;
 }
 
+/* pin ignores errors, which only cost speed. */
+static void pin(pid_t pid, int cpu)
+{
+	static cpu_set_t one;
+
+	CPU_SET(cpu, &one);
+	syscall(SYS_sched_setaffinity, pid, sizeof one, &one);
+	CPU_CLR(cpu, &one);
+}
+
+/* A busy guest resumes its processes this many times in about 10 ms. */
+#define PINNED_RESUMES 512
+
+/*
+ * share_cpu makes a process run on the kernel's host CPU. The two take turns at every system call and
+ * page fault, and the host would otherwise wake another CPU each time, which costs more than the call.
+ * The kernel is regularly unpinned for one turn, so that the host can move the guest to an idle CPU.
+ */
+static void share_cpu(struct registers *r)
+{
+	static cpu_set_t allowed;
+	static unsigned resumes;
+	static int cpu = -1;
+
+	switch (++resumes % PINNED_RESUMES) {
+	case PINNED_RESUMES - 1:
+		/* Ask the parent, because a kernel that reboots inherits its own pinning. */
+		if (syscall(SYS_sched_getaffinity, syscall(SYS_getppid), sizeof allowed, &allowed) > 0)
+			syscall(SYS_sched_setaffinity, 0, sizeof allowed, &allowed);
+		break;
+	case 0:
+		if (syscall(SYS_getcpu, &cpu, NULL, NULL) == 0)
+			pin(0, cpu);
+		break;
+	}
+	if (r->cpu != cpu) {
+		r->cpu = cpu;
+		pin(r->pid, cpu);
+	}
+}
+
 /*
  * resume lets a process run. With PTRACE_CONT and no signal it runs a system call of the guest's kernel
  * (to map memory), and no code of its own, so what waits to be written can go on waiting.
@@ -133,6 +179,7 @@ static long resume(int request, pid_t pid, void *address, void *data)
 	if ((request != PTRACE_CONT || data != NULL) && flush(r) == -1)
 		return -1;
 	r->held_size = 0;
+	share_cpu(r);
 	return syscall(SYS_ptrace, request, pid, address, data);
 }
 
