@@ -14,16 +14,23 @@ import (
 
 // Parts are the parts of a command, and which of them are wanted.
 type Parts struct {
-	command, list, reports string
-	known                  []string
+	command, list, reports, published string
+	known                             []string
 }
 
 // PartsFlag adds the flags of all commands: -parts, and -reports for the directory that gets a file of each part. Those
 // of usual are measured without the flag.
 func PartsFlag(command string, known, usual []string) *Parts {
-	p := &Parts{command: command, known: known}
+	p := &Parts{command: command, known: known, published: PublishedDir}
 	flag.StringVar(&p.list, "parts", strings.Join(usual, ","), "what to measure: "+strings.Join(known, ", "))
 	flag.StringVar(&p.reports, "reports", "bin/bench", "the directory that gets the figures of each part, as JSON")
+	flag.BoolFunc("list", "print the names of the default parts' reports, and exit", func(string) error {
+		for _, part := range usual {
+			fmt.Println(command + "-" + part)
+		}
+		os.Exit(0)
+		return nil
+	})
 	return p
 }
 
@@ -52,7 +59,7 @@ func (p *Parts) Measure(ctx context.Context, parts []string,
 	return status, err
 }
 
-// save adds the environment to a report, prints it and writes its file.
+// save adds the environment and the regression bounds to a report, prints it and writes its file.
 func (p *Parts) save(ctx context.Context, r *Report) error {
 	r.Machine = ThisMachine()
 	if agent := flag.Lookup("agent"); agent != nil {
@@ -61,7 +68,9 @@ func (p *Parts) save(ctx context.Context, r *Report) error {
 			r.Machine.Versions[Agent] = words[len(words)-1]
 		}
 	}
-	return errors.Join(r.Print(os.Stdout), p.record(*r))
+	published, err := ReadReports(p.published)
+	r.boundRegressions(published[r.Part])
+	return errors.Join(err, r.Print(os.Stdout), p.record(*r))
 }
 
 // record adds a run to the part's file.

@@ -80,6 +80,8 @@ type Bound struct {
 	AtLeast float64 `json:",omitempty"`
 	// Times is how many times the first peer's median it may be.
 	Times float64 `json:",omitempty"`
+	// Regression is how many times the worst published median it may be. It replaces Below, and needs a line with a unique name.
+	Regression float64 `json:",omitempty"`
 }
 
 func (b Bound) text(u Unit) string {
@@ -89,6 +91,9 @@ func (b Bound) text(u Unit) string {
 	}
 	if b.Below > 0 {
 		all = append(all, "< "+u.Format(b.Below))
+	}
+	if b.Regression > 0 && b.Below == 0 {
+		all = append(all, "no published run")
 	}
 	if b.Times > 0 {
 		all = append(all, fmt.Sprintf("≤ %.2f ×", b.Times))

@@ -20,10 +20,13 @@ func Merge(a, b Report) Report {
 	runs = slices.CompactFunc(runs, func(x, y Report) bool { return x.At.Equal(y.At) })
 	newest := runs[0]
 	for _, run := range runs[1:] {
-		same := slices.Equal(run.Flags, newest.Flags) && run.Machine.Guest == newest.Machine.Guest
-		if same && len(Programs(run.Lines)) > 1 && len(newest.Earlier) < Runs-1 {
+		if run.sameWorkload(newest) && len(Programs(run.Lines)) > 1 && len(newest.Earlier) < Runs-1 {
 			newest.Earlier = append(newest.Earlier, run)
 		}
 	}
 	return newest
+}
+
+func (r Report) sameWorkload(other Report) bool {
+	return slices.Equal(r.Flags, other.Flags) && r.Machine.Guest == other.Machine.Guest
 }

@@ -1,16 +1,26 @@
 # Benchmarks. Included by the GNUmakefile.
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
-# The page publishes a comparison only if three runs agree (bench.Runs), so the targets that compare programs run three times.
-COMPARING := bench-vrrp bench-reboot bench-ipvs bench-check
-.PHONY: bench
-bench: ## run all benchmarks, as root (about three hours), then bench-page
-	@status=0; for b in $(COMPARING) $(COMPARING) $(COMPARING) bench-nftables bench-api bench-provider bench-growth; do $(MAKE) $$b || status=1; done; \
-	  $(MAKE) bench-page && exit $$status
+# The page publishes a comparison only if three runs agree (bench.Runs): the new one and the two latest published ones.
+BENCHMARKS := vrrp reboot ipvs check nftables api provider growth
+
+# A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
+# changes the work tree.
+.PHONY: bench bench-list
+bench: ## measure and publish one part at a time, as root; PARTS='vrrp-cpu ipvs-table' (default: all of bench-list)
+	@parts="$(or $(PARTS),$$($(MAKE) -s bench-list))" failed=; for part in $$parts; do \
+	  reports="bin/bench/$$part" start=$$SECONDS; rm -f "$$reports/$$part.json"; \
+	  $(MAKE) "bench-$${part%%-*}" BENCH="$(BENCH) -parts $${part#*-} -reports $$reports" VERSION='$(VERSION)' && \
+	    $(MAKE) bench-page REPORTS="$$reports" VERSION='$(VERSION)' || failed+=" $$part"; \
+	  echo "$$part took $$((SECONDS - start)) s"; done; \
+	  [ -z "$$failed" ] || { echo "failed and not published:$$failed" >&2; exit 1; }
+
+bench-list: ## list the parts of `make bench`
+	@for name in $(BENCHMARKS); do $(GO) run ./internal/bench/cmd/bench-$$name -list; done
 
 .PHONY: bench-page
-bench-page: ## regenerate the benchmark guide and the README's figures from the newest reports
-	@$(GO) run ./internal/bench/cmd/bench-page && $(MAKE) generate
+bench-page: ## regenerate the benchmark guide and the README's figures from the newest reports; REPORTS=bin/bench
+	@$(GO) run ./internal/bench/cmd/bench-page $(if $(REPORTS),-reports '$(REPORTS)') && $(MAKE) generate
 
 .PHONY: bench-compare
 bench-compare: NEEDED += stress-ng:stress-ng

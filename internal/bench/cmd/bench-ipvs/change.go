@@ -49,8 +49,8 @@ func measureCreate(ctx context.Context, s settings, dir string, r *bench.Report)
 	if err != nil {
 		return err
 	}
-	r.Add(fmt.Sprintf("%d services, through the API: create a service", s.services), bench.Seconds, bench.Bound{Below: 0.015}, bench.Ours(bench.In(alone...)...))
-	r.Add(fmt.Sprintf("  add its %d servers as a group", s.servers), bench.Seconds, bench.Bound{Below: 0.015}, bench.Ours(bench.In(groups...)...))
+	r.Add(fmt.Sprintf("%d services, through the API: create a service", s.services), bench.Seconds, bench.Bound{Regression: bench.TimeRegression}, bench.Ours(bench.In(alone...)...))
+	r.Add(fmt.Sprintf("  add its %d servers as a group", s.servers), bench.Seconds, bench.Bound{Regression: bench.TimeRegression}, bench.Ours(bench.In(groups...)...))
 	return nil
 }
 

@@ -36,7 +36,7 @@ func measureStart(ctx context.Context, s settings, dir string, r *bench.Report) 
 		}
 		ours.Values = append(ours.Values, took.Seconds())
 	}
-	r.Add(size+", cold start: table programmed", bench.Seconds, bench.Bound{Times: 0.15}, ours, restored)
+	r.Add(size+", cold start: table programmed", bench.Seconds, bench.Bound{Regression: bench.TimeRegression}, ours, restored)
 	r.Add("  process startup only", bench.Seconds, bench.Bound{}, program)
 	first, all := bench.Ours(), bench.Ours()
 	for range s.runs {
@@ -46,7 +46,7 @@ func measureStart(ctx context.Context, s settings, dir string, r *bench.Report) 
 		}
 		first.Values, all.Values = append(first.Values, one.Seconds()), append(all.Values, every.Seconds())
 	}
-	r.Add("  with TCP checks, every service has a backend", bench.Seconds, bench.Bound{Below: 5}, first)
+	r.Add("  with TCP checks, every service has a backend", bench.Seconds, bench.Bound{Regression: bench.TimeRegression}, first)
 	r.Add("  with TCP checks, all backends in service", bench.Seconds, bench.Bound{}, all)
 	return nil
 }

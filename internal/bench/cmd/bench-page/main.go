@@ -10,15 +10,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 )
 
-// resultsDir holds the reports behind the published figures, relative to the repository's root.
-const resultsDir = "internal/bench/cmd/bench-page/results"
-
 func main() { bench.Main("bench-page", run) }
 
 func run(context.Context) (status int, err error) {
 	out := publishedPaths(".")
 	fresh := flag.String("reports", "bin/bench", "the directory with new reports")
-	committed := flag.String("results", resultsDir, "the directory with the published reports, which is updated")
+	committed := flag.String("results", bench.PublishedDir, "the directory with the published reports, which is updated")
 	flag.StringVar(&out.page, "page", out.page, "the page to write; make generate writes docs/ from it")
 	flag.StringVar(&out.images, "images", out.images, "the directory for the charts")
 	flag.StringVar(&out.readme, "readme", out.readme, "the README whose figures are replaced")

@@ -3,11 +3,13 @@ package main
 import (
 	"path/filepath"
 	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 )
 
 func TestPublishedFiguresMatchTheResults(t *testing.T) {
 	t.Parallel()
-	r, err := readResults(filepath.Join(root, resultsDir))
+	r, err := readResults(filepath.Join(root, bench.PublishedDir))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,8 +24,6 @@ const (
 	// Virtual routers, each with as many addresses as it may have.
 	addressRouters = 10
 	addressesEach  = 1000
-	// addressBound is how soon all of them must answer after the first advert of a takeover.
-	addressBound = 100 * time.Millisecond
 )
 
 // addressOf returns the i-th address of a virtual router, of which the first is in adverts.
@@ -46,7 +44,7 @@ func measureAddresses(ctx context.Context, s settings, dir string, r *bench.Repo
 		}
 		what, bound := "without virtual_mac", bench.Bound{}
 		if virtualMAC {
-			what, bound.Below = "with virtual_mac", addressBound.Seconds()
+			what, bound.Regression = "with virtual_mac", bench.TimeRegression
 		}
 		r.Add(fmt.Sprintf("%d instances of %d VIPs, %s: all VIPs respond", addressRouters, addressesEach, what), bench.Seconds, bound,
 			bench.Ours(bench.In(took...)...))

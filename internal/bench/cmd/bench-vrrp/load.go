@@ -15,10 +15,6 @@ import (
 )
 
 const (
-	// costBound is how many times as much processor time as keepalived the agent may use.
-	costBound = 1.5
-	// memoryBound is how much resident memory an agent may have, in bytes.
-	memoryBound = 40e6
 	// quiet is how long no virtual router may have changed its active director before an election is over.
 	quiet = 3 * time.Second
 	// electionPatience bounds the wait for the end of an election. With keepalived an election may go on forever on a
@@ -97,8 +93,8 @@ func measureCostOf(ctx context.Context, s settings, dir string, c costCase, r *b
 		}
 		for role, name := range []string{"active", "backup"} {
 			what := fmt.Sprintf("%s, %s", v, name)
-			r.Add(what+": CPU", bench.Core, bench.Bound{Times: costBound}, processor[role][:]...)
-			r.Add(what+": memory", bench.Bytes, bench.Bound{Below: memoryBound}, memory[role][:]...)
+			r.Add(what+": CPU", bench.Core, bench.Bound{Regression: bench.TimeRegression}, processor[role][:]...)
+			r.Add(what+": memory", bench.Bytes, bench.Bound{Regression: bench.MemoryRegression}, memory[role][:]...)
 			r.Add("  file-backed memory", bench.Bytes, bench.Bound{}, files[role][:]...)
 			if s.peers {
 				r.AddControl("  unwanted transitions", bench.Number, 1, transitions...)
