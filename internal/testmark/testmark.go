@@ -36,7 +36,10 @@ func Full(t testing.TB, repeats ...string) {
 }
 
 // AllCases reports whether the tests marked Full run. A test can use it to choose its number of repetitions.
-func AllCases() bool { return os.Getenv("LVS_ALL_CASES") != "" }
+func AllCases() bool { return allCases }
+
+// allCases is read before a TestMain can clear the environment.
+var allCases = os.Getenv("LVS_ALL_CASES") != ""
 
 // Unavailable skips a test whose requirement, such as "Terraform 1.14", is missing from a supported development setup.
 // The summary of the run names the test and the requirement.
