@@ -20,6 +20,10 @@ const round = 2500 * time.Millisecond
 // quick is the sample that says most in little time. The others are in a group of their own.
 const quick = "balancing"
 
+// failoverRepeats maps each sample whose failovers CI omits to one that moves its VIPs in the same way. CI still compares
+// their tables, addresses, adverts and health checks.
+var failoverRepeats = map[string]string{"hosts": "cloud", "unicast": "both-roles", "process": "cloud"}
+
 func TestAgentsDoWhatKeepalivedDoes(t *testing.T) {
 	testmark.Long(t)
 	for _, s := range samples(t) {
@@ -84,12 +88,44 @@ func (c *comparison) run(t *testing.T) {
 		})
 		c.wantSame(t, fmt.Sprintf("after %s have come back", dying), asFirst)
 	}
+	if len(c.processes) > 0 {
+		c.restartProcesses(t, first)
+		c.wantSame(t, "after d2 is connected again", asFirst)
+	}
+	t.Run("failovers", func(t *testing.T) {
+		if original, ok := failoverRepeats[c.sample.name]; ok {
+			testmark.Full(t, original)
+		}
+		c.failOver(t, first, asFirst)
+	})
+}
+
+// restartProcesses ends and restarts each tracked process while d2 is isolated, so that both directors advertise their
+// priority. They track the same process: if they heard each other, a failover would depend on which notices first.
+func (c *comparison) restartProcesses(t *testing.T, first string) {
+	onD2 := func(change func(*lab.Host) error) {
+		c.each(func(w *side) {
+			if err := change(w.directors[1].host); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+	onD2((*lab.Host).Isolate)
+	split := c.wantSame(t, "with d2 isolated", func(now string) bool { return addresses(now) > addresses(first) })
+	adverts := regexp.MustCompile(`\tadvert .*`).FindAllString(split, -1)
 	for _, p := range c.processes {
 		p.stop()
-		c.wantSame(t, fmt.Sprintf("after %s has ended", p.name), func(now string) bool { return now != first })
+		c.wantSame(t, fmt.Sprintf("after %s has ended", p.name), func(now string) bool {
+			return !slices.ContainsFunc(adverts, func(advert string) bool { return strings.Contains(now, advert) })
+		})
 		p.start(t)
-		c.wantSame(t, fmt.Sprintf("after %s has started again", p.name), asFirst)
+		c.wantSame(t, fmt.Sprintf("after %s has started again", p.name), func(now string) bool { return now == split })
 	}
+	onD2((*lab.Host).Restore)
+}
+
+// failOver stops, restarts and kills d1. first is the picture at the start.
+func (c *comparison) failOver(t *testing.T, first string, asFirst func(string) bool) {
 	preempts := len(c.sample.find(`(nopreempt)`)) == 0
 	restart := func() {
 		c.each(func(w *side) { w.directors[0].start(t) })

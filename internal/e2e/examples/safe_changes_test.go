@@ -18,7 +18,7 @@ func TestServersThatIgnoreTheVIPGetNoTraffic(t *testing.T) {
 }
 
 func TestServersThatFailRequireVIPGetNoTraffic(t *testing.T) {
-	testmark.Long(t)
+	testmark.Full(t, "TestServersThatIgnoreTheVIPGetNoTraffic", "pairtest.TestServerThatLosesTheVIPFailsOnBothDirectors")
 	t.Parallel()
 	changeToServersWithoutVIP(t, "true", "through the ipip tunnel", "no response on the VIP 192.0.2.100:80")
 }

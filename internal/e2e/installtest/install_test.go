@@ -80,6 +80,9 @@ func TestInstallationAsDocumented(t *testing.T) {
 				upgrade(t, u)
 			})
 			t.Run("source archive", func(t *testing.T) {
+				if name == "tofu" {
+					testmark.Full(t, "terraform/source archive", "tofu/git URL")
+				}
 				u := newcomer(t)
 				u.run(t, `mkdir src; git -C "$ORIGIN" archive HEAD | tar -xC src; make -C src install; rm -r src`)
 				u.run(t, applyModule, commitVersion, "192.0.2.21")

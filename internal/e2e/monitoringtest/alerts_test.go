@@ -61,6 +61,7 @@ func TestMonitoring(t *testing.T) {
 	fires := func(alert string) bool { return slices.Contains(p.firing(t), alert) }
 	for _, c := range causes() {
 		t.Run(c.name, func(t *testing.T) {
+			skipRepeat(t, c.name)
 			testmark.Long(t)
 			undo := c.make(t, p)
 			defer func() {
@@ -82,14 +83,18 @@ func TestEveryAlertHasACause(t *testing.T) {
 	caused = append(caused, "LVSServiceFailsOpen", "LVSServiceUsesBackups", "LVSChangeStaged", "LVSChecksCannotRun")
 	caused = append(caused, "LVSAnycastIsNotAdvertised", "LVSBGPPeerIsDown")
 	for _, s := range situations() {
-		caused = append(caused, s.alert)
+		if repeats[s.name] == "" {
+			caused = append(caused, s.alert)
+		}
 	}
 	for _, c := range causes() {
-		caused = append(caused, c.alerts...)
+		if repeats[c.name] == "" {
+			caused = append(caused, c.alerts...)
+		}
 	}
 	for _, alert := range regexp.MustCompile(`alert: (\w+)`).FindAllStringSubmatch(read(t, rules), -1) {
 		if !slices.Contains(caused, alert[1]) {
-			t.Errorf("nothing here makes %s fire", alert[1])
+			t.Errorf("nothing in CI makes %s fire", alert[1])
 		}
 	}
 }

@@ -37,6 +37,7 @@ func TestEveryObserverTellsWhatClientsGet(t *testing.T) {
 	table := "| situation | client | /servedz | status and page | doctor | plan | alerts |\n|---|---|---|---|---|---|---|\n"
 	for _, s := range situations() {
 		t.Run(s.name, func(t *testing.T) {
+			skipRepeat(t, s.name)
 			undo, needsApply := s.make(t, p), true
 			defer func() {
 				if undo != nil {
@@ -169,6 +170,9 @@ func (p *managedPair) observe(t *testing.T, s situation) (row string, changes bo
 		t.Errorf("the client is served: %t (%v)", served, clientErr)
 	}
 	slow.Wait()
+	// A probe waits only 0.5 s for the partner, which a busy guest can miss, and then returns the last survey. This request
+	// waits longer, so that the last survey does not date from before the situation, or from while doctor had the CPU.
+	p.D1.MustCall(t, get, "/v1/serving", "")
 	code, probe, err := p.D1.CallAs(t.Context(), "", get, "/servedz", "")
 	if err != nil || (code == http.StatusOK) != s.served {
 		t.Errorf("/servedz: %d %q, %v", code, probe, err)

@@ -249,7 +249,7 @@ func TestFeaturesThatTheMachineLacksAreRefused(t *testing.T) {
 }
 
 func TestWrongTokenIsRefused(t *testing.T) {
-	testmark.Long(t)
+	testmark.Full(t, "httpapi.TestTokens")
 	p := newPair(t)
 	status, answer, err := p.D1.CallAs(t.Context(), "wrong", http.MethodGet, "/v1/status", "")
 	if err != nil || status != http.StatusUnauthorized {

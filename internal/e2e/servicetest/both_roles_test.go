@@ -75,7 +75,8 @@ END`
 
 // The test runs the commands of the example's page on two machines, and moves the role in all ways there are.
 func TestDirectorsThatAreRealServersKeepTheirClients(t *testing.T) {
-	testmark.Long(t)
+	testmark.Full(t, "examples.TestExamples/directors-are-servers", "pairtest.TestTakeoverBetweenDirectorsThatAreRealServers",
+		"TestClientsAreServedThroughMaintenanceAndAPowerCut", "TestScriptsInTheService")
 	b := newBothRoles(t)
 	defer b.logJournals(t)
 	for _, event := range []struct {

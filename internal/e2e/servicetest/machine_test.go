@@ -11,7 +11,7 @@ import (
 )
 
 func TestMachine(t *testing.T) {
-	testmark.Long(t)
+	testmark.Full(t, "TestClientsAreServedThroughMaintenanceAndAPowerCut")
 	t.Parallel()
 	n := lab.Start(t)
 	n.Host(t, "h", "192.0.2.1/24")

@@ -81,7 +81,7 @@ func (m *migration) install(t *testing.T) (folder string) {
 	t.Helper()
 	for _, d := range m.running {
 		installFile(t, d, packageWith(t, "1.0.0", "", ""), "/root/lvs-agent.deb", 0o644)
-		shell(t, d, "apt-get install --yes /root/lvs-agent.deb")
+		shell(t, d, "dpkg --install /root/lvs-agent.deb")
 	}
 	shell(t, m.d1, "lvs-agent init")
 	admitted := make(chan error, 1)
@@ -118,7 +118,7 @@ func (m *migration) startClients(t *testing.T, network *lab.Network) {
 		lab.Background(t, echo.Run)
 	}
 	client := network.Host(t, "client", "192.0.2.1/24")
-	m.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 20*time.Millisecond)
+	m.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 40*time.Millisecond)
 	lab.Background(t, m.client.Run)
 	m.waitForHolder(t, "d1")
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)

@@ -133,7 +133,7 @@ func (p *pair) startClient(t *testing.T, network *lab.Network) {
 		traffic.ServeWeb(t, host, 80)
 	}
 	client := network.Host(t, "client", "192.0.2.1/24")
-	p.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 10*time.Millisecond)
+	p.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 40*time.Millisecond)
 	p.stopClient = lab.Background(t, p.client.Run)
 	stop, err := traffic.Capture(client, unix.ETH_P_IP, p.adverts.see)
 	if err != nil {

@@ -14,6 +14,14 @@ import (
 // releasedCommit is the released version, from which users upgrade.
 const releasedCommit = "6bde822"
 
+// `make lab-build` runs this first, so that no compiler runs alongside the VMs.
+func TestPackageAndReleasedAgentBuild(t *testing.T) {
+	releasedTree(t)
+	if _, err := builtPackage(); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // releasedTree returns the program of the released version, and a folder with its source. They are made once in each
 // clone, from the history. In a clone without that commit it returns the current version instead.
 func releasedTree(t *testing.T) (program, tree string) {

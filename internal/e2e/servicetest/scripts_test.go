@@ -172,4 +172,8 @@ func TestScriptsInTheService(t *testing.T) {
 			return all["file"].Passing == (step.reason == "") && strings.HasPrefix(all["file"].Reason, step.reason)
 		})
 	}
+	shell(t, m, "timeout 120 sh -e <<'END'"+crash+"END")
+	eventually("scripts run again after systemd has restarted a crashed agent", func(all map[string]spec.CheckScriptStatus) bool {
+		return all["file"].Runs > 0 && all["file"].Passing
+	})
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // startNginx serves the host's name. It knows nothing of the directors.
@@ -82,7 +83,7 @@ func ask(connections []net.Conn) map[string]int {
 	return servers
 }
 
-func TestExampleKeeps2000ConnectionsToNginx(t *testing.T) {
+func TestExampleKeepsConnectionsToNginx(t *testing.T) {
 	s := newSite(t, "")
 	w := s.example(t)
 	if changes, plan, err := w.HasChanges(t.Context()); err != nil || changes {
@@ -94,7 +95,10 @@ func TestExampleKeeps2000ConnectionsToNginx(t *testing.T) {
 		}
 	}
 
-	const total = 2000
+	total := 200
+	if testmark.AllCases() {
+		total = 2000
+	}
 	var connections []net.Conn
 	for _, client := range s.moreClients(t)[vip] { // both use the same ports
 		for port := range uint16(total / 2) {
