@@ -9,8 +9,9 @@ GO        ?= go
 TOOLS     := $(CURDIR)/bin/tools
 REPORT    := $(CURDIR)/bin/test
 
-# The lab's Debian or Ubuntu dependencies, as program:package.
-NEEDED := linux.uml:user-mode-linux modprobe:kmod ipvsadm:ipvsadm ip:iproute2 busybox:busybox-static killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light gcc:gcc curl:curl mmdebstrap:mmdebstrap mke2fs:e2fsprogs chromium:chromium git:git qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils nft:nftables xz:xz-utils
+# Debian or Ubuntu dependencies, as program:package: those of a guest with IPVS, and those of all tests.
+GUEST_NEEDS := linux.uml:user-mode-linux modprobe:kmod ipvsadm:ipvsadm ip:iproute2 busybox:busybox-static gcc:gcc /usr/include/stdio.h:libc6-dev
+NEEDED      := $(GUEST_NEEDS) killall:psmisc keepalived:keepalived tcpdump:tcpdump iptables-legacy:iptables nginx:nginx-light curl:curl mmdebstrap:mmdebstrap mke2fs:e2fsprogs chromium:chromium git:git qemu-system-x86_64:qemu-system-x86 qemu-img:qemu-utils nft:nftables xz:xz-utils
 
 # Binaries, tests and linters use the same flags so that they share the build cache, which halves the work on a new host.
 # The race detector needs a separate build with CGO. Debug information is omitted to speed up compiling and linking.
@@ -18,7 +19,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false -ldflags=-w
 
 # Compilers, linters and Terraform use a fifth less CPU with less frequent garbage collection.
-build lint generate unit generate-check lab testacc testacc-long race-build $(TOOLS)/%: export GOGC := 400
+build lint generate unit generate-check lab testacc testacc-long quick test-build lab-build race-build $(TOOLS)/%: export GOGC := 400
 
 .DEFAULT_GOAL := help
 .PHONY: help
@@ -26,17 +27,32 @@ help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
 
 .PHONY: demo
-demo: needed terraform build ## demonstrate setup, failover and drift detection on a real kernel (under 2 minutes)
+demo: demo-needed terraform build ## demonstrate setup, failover and drift detection on a real kernel (under 2 minutes)
 	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/demo/cmd/demo
 
 .PHONY: demo-cluster
-demo-cluster: needed terraform build $(TOOLS)/frr ## demonstrate BGP anycast on three directors alongside a VRRP pair (as root, 3 minutes)
+demo-cluster: demo-cluster-needed terraform build $(TOOLS)/frr ## demonstrate BGP anycast on three directors alongside a VRRP pair (as root, 3 minutes)
 	@TERRAFORM='$(TERRAFORM)' $(GO) run ./internal/demo/cmd/demo-cluster $(if $(UPGRADES),-upgrades $(UPGRADES))
 
+# in-turn TARGETS makes one target at a time, so that no timing test competes with a compiler or linter. It continues after
+# a failure, and sets $$status.
+define in-turn
+status=0; for target in $(1); do start=$$SECONDS outcome=passed; $(MAKE) -j1 -k $$target || { outcome=FAILED status=1; }; \
+  times+=("  make $$target: $$outcome in $$((SECONDS - start)) s"); done; \
+mkdir -p '$(REPORT)'; printf '%s\n' "$${times[@]}" | tee '$(REPORT)/$@.times'
+endef
+
+.PHONY: quick
+quick: testrun ## run the unit tests of uncommitted changes (or of the last commit) and of their importers; SINCE=origin/main
+	@changes() { git diff -z --name-only --no-renames "$$1" -- && git ls-files -z --others --exclude-standard; }; \
+	  since='$(or $(SINCE),$(if $(shell git status --porcelain),HEAD,HEAD~))'; \
+	  affected="$$(changes "$$since" | xargs -0 bin/testrun affected | xargs)"; \
+	  if [ -n "$$affected" ]; then $(MAKE) quick-suite ONLY="$$affected"; else echo "no package has changed since $$since"; fi
+
 .PHONY: test
-test: setup ## run the linters, the docs check, a short soak and all tests except the long ones (about 12 minutes)
-	@rm -f '$(REPORT)'/*.{json,report}
-	@status=0; $(MAKE) -k side-by-side slowest || status=$$?; $(SUMMARY) $(SHORT_SUITES); exit $$status
+test: setup ## run the short unit and acceptance tests, the linters, a minute of simulation, and a pair on a real kernel
+	@rm -f '$(REPORT)'/*.{json,report,times}
+	@$(call in-turn,test-build unit checks testacc lab-main); $(SUMMARY) $(SHORT_SUITES); exit $$status
 	@echo 'make test: passed. CI also runs `make test-long` and `make test-race`.'
 
 # On a new host, compile while the packages and tools download.
@@ -46,38 +62,52 @@ setup:
 	  $(MAKE) -s needed terraform tofu golangci-lint $(addprefix $(TOOLS)/,frr bird prometheus kernel) || status=$$?; \
 	  wait $$! && exit $$status
 
-# The lab and the soak mostly wait for networks. CPU-bound jobs get the time that is left.
-.PHONY: side-by-side waiting computing
-side-by-side: lab-tools acc-tools
-	@$(MAKE) -j2 --output-sync=target waiting computing
+.PHONY: checks
+checks: ## run what does not depend on timing: the linters, the alert rules, the docs check and sim-fixed
+	@$(MAKE) -k -j2 --output-sync=target sim-fixed lint alerts generate-check
 
-waiting:
-	@$(MAKE) lab soak
-
-computing:
-	@status=0; $(SHARING) nice -n 10 $(MAKE) lint build-variants alerts generate-check || status=$$?; \
-	  nice -n 10 $(MAKE) testacc || status=$$?; $(MAKE) unit; exit $$status
-
-.PHONY: test-long computing-long
-test-long: lab-tools acc-tools ## run the long tests that the last `make test` omitted
+.PHONY: test-long
+test-long: lab-tools acc-tools ## run the long tests that the last `make test` omitted, and each real-kernel and systemd scenario
 	@rm -f $(foreach suite,$(LONG_SUITES),'$(REPORT)/$(suite).report')
-	@status=0; $(MAKE) -k -j2 lab-long computing-long || status=$$?; \
-	  $(MAKE) -k unit-long lab-cluster || status=$$?; \
+	@$(call in-turn,lab-build build-variants unit-long testacc-long test-tools lab-scenarios lab-cluster soak-fixed); \
 	  $(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES); exit $$status
 
-computing-long:
-	@nice -n 10 $(MAKE) testacc-long
+.PHONY: soak-fixed
+soak-fixed:
+	@$(MAKE) soak SOAK='-seed 1 -duration 2m'
 
-.PHONY: test-all test-extras
-test-all: ## run the CI targets (test, test-long, test-race), then test-extras
-	@.ci/run
-	@$(MAKE) test-extras
+.PHONY: test-race
+test-race: needed unit-tools acc-tools ## run the short unit tests, the wire tests and the provider with the race detector
+	@$(call in-turn,race-build race-unit race-provider race-wire); exit $$status
 
-test-extras: ## run the targets that CI omits: testacc-tofu with its long tests, release-sample, lint-packages, lab-stock, model-nftables, crash and moves
-	@$(MAKE) -k testacc-tofu release-sample lint-packages lab-stock model-nftables crash moves LVS_ALL_CASES=1
+.PHONY: test-all all-unit all-acc all-lab all-random all-stock all-release test-extras
+test-all: setup ## run checks, test-race, mutants and the all-* targets, each of which also runs alone
+	@rm -f '$(REPORT)'/*.{json,report,times}
+	@$(call in-turn,all-unit checks all-acc all-lab test-race all-random mutants all-stock all-release); \
+	  $(SUMMARY) -full unit wire tools acc scenarios cluster $(RACE_SUITES) stock; exit $$status
 
-# `make test` runs a two-minute soak with a fixed seed. A plain `make soak` uses a new seed each time.
-test: export SOAK := -seed 1 -duration 2m
+all-unit all-acc all-lab: export LVS_ALL_CASES := 1
+all-unit: needed ## run the unit, wire and tool tests with all cases
+	@$(call in-turn,test-build unit wire build-variants test-tools); exit $$status
+
+all-acc: ## run the acceptance tests with all cases, and the short ones with OpenTofu
+	@$(call in-turn,testacc 'testacc-tofu LVS_ALL_CASES='); exit $$status
+
+all-lab: ## run the real-kernel and systemd tests with all cases
+	@$(call in-turn,lab-build lab-scenarios lab-cluster soak-fixed); exit $$status
+
+all-random: export SIM ?= -duration 10m
+all-random: ## run sim with new seeds, fuzz for 10 s per target, differential, crash and moves
+	@$(call in-turn,sim 'fuzz FUZZTIME=10s' differential crash moves); exit $$status
+
+all-stock: ## run lab-stock and model-nftables
+	@$(call in-turn,lab-stock model-nftables); exit $$status
+
+all-release: ## run release-sample and lint-packages
+	@$(call in-turn,release-sample lint-packages); exit $$status
+
+test-extras: ## run testacc-tofu with all cases, all-release, all-stock, crash and moves
+	@$(MAKE) -k testacc-tofu all-release all-stock crash moves LVS_ALL_CASES=1
 
 .PHONY: build
 build: ## build bin/terraform-provider-lvs and bin/lvs-agent

@@ -3,6 +3,7 @@
 //
 //	testrun run -name SUITE -packages 'IMPORT PATHS' [flags] -- [go test flags]
 //	testrun summary [-complete | -full] SUITE...
+//	testrun affected FILE...
 package main
 
 import (
@@ -22,8 +23,11 @@ func main() {
 }
 
 func run(args []string, output io.Writer) error {
+	if len(args) > 0 && args[0] == "affected" {
+		return printAffected(output, args[1:])
+	}
 	if len(args) == 0 || args[0] != "run" && args[0] != "summary" {
-		return errors.New("usage: testrun run|summary [flags]")
+		return errors.New("usage: testrun run|summary|affected [flags]")
 	}
 	flags := flag.NewFlagSet(args[0], flag.ContinueOnError)
 	dir := flags.String("dir", "bin/test", "directory of the reports")

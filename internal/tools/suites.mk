@@ -1,30 +1,39 @@
 # The Go test suites: their packages, and how each runs. Included by the GNUmakefile.
 
-# The lab suite: packages whose tests need a kernel with IPVS (the host's or a guest's), and the development tools. The
-# slowest come first, so that none runs alone at the end. monitoringtest needs its check scripts to run on time, so it
-# starts after the compilers have finished.
-GUEST := $(addprefix ./internal/e2e/,servicetest convertedtest monitoringtest doctortest pairtest examples ...) \
-  ./agent/.../kerneltest $(addprefix ./internal/,lab/... bench/... soak/... demo/... release/... testrun)
+# Packages whose tests need a kernel with IPVS (the host's or a guest's). The slowest come first, so that none runs alone at
+# the end.
+GUEST := $(addprefix ./internal/e2e/,servicetest convertedtest monitoringtest stocktest pairtest doctortest examples ...) \
+  ./agent/.../kerneltest $(addprefix ./internal/,lab/... soak/cmd/... demo/...)
+
+# Their short tests are the main job: Terraform sets up a pair that serves clients through a failover, and IPVS is programmed.
+MAIN := ./internal/e2e/examples ./agent/ipvs/kerneltest
+
+# Packages whose tests run compilers.
+TOOLING := $(addprefix ./internal/,e2e/installtest release/... testrun $(notdir $(wildcard internal/mutants)))
 
 # Packages whose tests need root to create network namespaces. For other users they run in a guest.
-WIRE := ./agent/.../wiretest
+WIRE := ./agent/vrrp/wiretest ./agent/.../wiretest
 ifneq ($(shell id -u),0)
 GUEST += $(WIRE)
 endif
 
-# Their long tests run alone: the first at real-time priority, the second with five guests, the third on an emulated CPU.
-CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model ./internal/e2e/stocktest
+# These run alone: the first at real-time priority, the second with several guests.
+CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model
+
+# How many lab packages run at a time. Each keeps a little over half a CPU busy.
+LAB_JOBS ?= $(shell echo $$(($$(nproc) * 3 / 2)))
 
 # Restricts every suite to some packages: make lab ONLY=./internal/e2e/pairtest
 ONLY ?= ./...
 
-# Omits the tests that call testmark.Long.
+# Omits the tests that call testmark.Long. LVS_ALL_CASES=1 includes them, and those that call testmark.Full.
 SHORT = $(if $(LVS_ALL_CASES),,-short)
 
 COMMA := ,
 
-SHORT_SUITES := unit acc lab
-LONG_SUITES  := unit-long acc-long lab-long cluster
+SHORT_SUITES := unit acc main
+LONG_SUITES  := unit-long acc-long tools scenarios cluster
+RACE_SUITES  := race race-provider race-wire
 
 export LVS_LAB_REQUIRED := 1
 
@@ -46,9 +55,9 @@ SUMMARY = bin/testrun summary -dir '$(REPORT)'
 # Prefix for jobs other than suites: a test that has to run alone waits for them.
 SHARING = mkdir -p '$(REPORT)' && flock --shared --close '$(REPORT)/lock'
 
-# The slowest package mostly waits for timers, so it starts first.
-UNIT     = ./agent/vrrp/wiretest ./...
-NOT_UNIT = $(GUEST) ./provider/...
+UNIT     = ./...
+NOT_UNIT = $(GUEST) $(TOOLING) ./provider $(if $(filter ./...,$(ONLY)),$(WIRE))
+ACC      = $(if $(filter ./...,$(ONLY)),./provider,./provider/...)
 CGO_ENV  = export CGO_ENABLED=$(if $(RACE),1,0)
 ACC_ENV  = $(CGO_ENV) TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'
 LAB_ENV  = export TERRAFORM='$(TERRAFORM)' TOFU='$(TOFU)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"
@@ -60,12 +69,40 @@ unit-tools: testrun $(TOOLS)/frr $(TOOLS)/bird
 acc-tools: testrun terraform tofu build
 lab-tools: needed unit-tools terraform $(TOOLS)/prometheus $(TOOLS)/kernel build
 
-.PHONY: unit unit-long
-unit: unit-tools ## run the tests that need no guest kernel; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
+# compile PATTERNS,EXCLUDED,FLAGS fills the build cache, so that a suite only has to link.
+define compile
+packages="$$($(call select-packages,$(1),$(2)))"; $(GO) list $(3) -export -test -deps $$packages >/dev/null
+endef
+
+.PHONY: test-build lab-build race-build
+test-build:
+	@$(call compile,./...)
+
+# Also builds what the tests would build on first use: the agent with failpoints, the VM image and the packages.
+lab-build: lab-tools test-build
+	@$(GO) list -export -deps -tags grpcnotrace,failpoints . ./agent/cmd/lvs-agent >/dev/null
+	@[ "$$(id -u)" = 0 ] || exit 0; $(LAB_ENV); $(GO) run ./internal/lab/cmd/lab machine true & status=0; \
+	  $(GO) test -vet=off -count=1 -run '^TestPackageAndReleasedAgentBuild$$' ./internal/e2e/servicetest || status=$$?; \
+	  wait $$! && exit $$status
+
+race-build:
+	@export CGO_ENABLED=1; $(call compile,./...,$(GUEST) $(TOOLING),-race)
+
+.PHONY: quick-suite unit unit-long wire test-tools
+quick-suite:
+	@$(call run-suite,quick,./...,$(GUEST) $(WIRE) ./provider,-- -p 4 -parallel 4 -short)
+
+unit: unit-tools ## run the unit tests; ONLY=./agent/store, RACE=-race, LVS_ALL_CASES=1 includes the long ones
 	@$(CGO_ENV); $(call run-suite,unit,$(UNIT),$(NOT_UNIT),-- -p 4 -parallel 4 $(RACE) $(SHORT))
 
 unit-long: unit-tools
-	@$(CGO_ENV); $(call run-suite,unit-long,$(UNIT),$(NOT_UNIT),-omitted-by unit -- $(RACE))
+	@$(CGO_ENV); $(call run-suite,unit-long,$(UNIT),$(NOT_UNIT),-omitted-by unit -- -parallel 4 $(RACE))
+
+wire: needed unit-tools ## run the tests that use network namespaces; CI runs them in test-race
+	@$(CGO_ENV); $(call run-suite,wire,$(WIRE),,-- -p 3 -parallel 4 $(RACE))
+
+test-tools: testrun terraform tofu
+	@$(LAB_ENV); $(call run-suite,tools,$(TOOLING),,--)
 
 # Only rawsys has nosplit functions and build tags, so it stands in for an unoptimized build of the whole agent.
 .PHONY: build-variants
@@ -76,25 +113,31 @@ build-variants: ## test agent/internal/rawsys as a debugger builds it, and its p
 
 .PHONY: testacc testacc-long
 testacc: acc-tools ## run the provider's acceptance tests with the real terraform binary; RACE=-race, LVS_ALL_CASES=1
-	@$(ACC_ENV); $(call run-suite,acc,./provider/...,,-- -parallel 4 $(RACE) $(SHORT))
+	@$(ACC_ENV); $(call run-suite,acc,$(ACC),,-- -parallel 8 $(RACE) $(SHORT))
 
 testacc-long: acc-tools
-	@$(ACC_ENV); $(call run-suite,acc-long,./provider/...,,-omitted-by acc -rerun "$$($(GO) list ./provider)" -- -parallel 4 $(RACE))
+	@$(ACC_ENV); $(call run-suite,acc-long,$(ACC),,-omitted-by acc -rerun "$$($(GO) list ./provider)" -- -parallel 8 $(RACE))
 
 .PHONY: testacc-tofu
 testacc-tofu: terraform tofu ## run testacc with OpenTofu
 	@[ -n '$(TOFU)' ] || { echo 'testacc-tofu: skipped: OpenTofu is not installed'; exit 0; }; \
 	  $(MAKE) testacc TERRAFORM='$(TOFU)' REPORT='$(REPORT)/tofu'
 
-.PHONY: lab lab-long lab-cluster
+.PHONY: lab lab-long lab-main lab-scenarios lab-cluster
 lab: lab-tools ## run the tests that need real networks and a kernel with IPVS; ONLY=./internal/e2e/pairtest, LVS_ALL_CASES=1
-	@$(LAB_ENV); $(call run-suite,lab,$(GUEST),,-- -exec 'env -u GOGC' $(SHORT))
+	@$(LAB_ENV); $(call run-suite,lab,$(GUEST) $(TOOLING),,-- -exec 'env -u GOGC' $(SHORT))
 
 lab-long: lab-tools
-	@$(LAB_ENV); $(call run-suite,lab-long,$(GUEST),$(CLUSTER),-omitted-by lab --)
+	@$(LAB_ENV); $(call run-suite,lab-long,$(GUEST) $(TOOLING),$(CLUSTER),-omitted-by lab --)
+
+lab-main: lab-tools
+	@$(LAB_ENV); $(call run-suite,main,$(MAIN),,-- -short)
+
+lab-scenarios: lab-tools ## run each real-kernel and systemd scenario, as CI does; ONLY=./internal/e2e/pairtest, LAB_JOBS=2
+	@$(LAB_ENV); $(call run-suite,scenarios,$(GUEST),$(CLUSTER) $(TOOLING),-- -p $(LAB_JOBS))
 
 lab-cluster: lab-tools
-	@$(LAB_ENV); $(call run-suite,cluster,$(CLUSTER),,-omitted-by lab -alone -- -p 1)
+	@$(LAB_ENV); $(call run-suite,cluster,$(CLUSTER),,-alone -- -p 1)
 
 # The build tag keeps these tests out of the other suites.
 .PHONY: lab-stock
@@ -102,19 +145,20 @@ lab-stock: lab-tools ## test getting started and host firewalls on stock Debian 
 	@$(LAB_ENV); $(call run-suite,stock,./internal/e2e/servicetest,,-- -tags=grpcnotrace$(COMMA)stock -run '^TestStock')
 
 # A binary built with the race detector does not start in a guest.
-.PHONY: test-race race-build
-test-race: RACE := -race
-test-race: needed unit-tools ## run the tests of `make unit` with the race detector
-	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_UNIT),-- -p 3 -parallel 4 -race $(SHORT))
+.PHONY: race-unit race-provider race-wire
+race-unit race-provider race-wire: RACE := -race
+race-unit: unit-tools
+	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_UNIT) $(WIRE),-- -p 3 -parallel 4 -race $(SHORT))
 
-# Fills the build cache for test-race.
-race-build:
-	@packages="$$($(call select-packages,$(UNIT),$(NOT_UNIT)))"; \
-	  $(SHARING) env CGO_ENABLED=1 $(GO) list -race -export -test -deps $$packages >/dev/null
+race-provider: acc-tools
+	@$(ACC_ENV); $(call run-suite,race-provider,./provider,,-- -parallel 4 -race -run '^TestConcurrent')
+
+race-wire: unit-tools
+	@$(CGO_ENV); $(call run-suite,race-wire,$(WIRE),$(GUEST),-- -p 3 -parallel 4 -race)
 
 .PHONY: test-summary
 test-summary: testrun ## summarize the results of the last test, test-long and test-race; fails if a test failed or never ran
-	@$(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES) race
+	@$(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES) $(RACE_SUITES)
 
 .PHONY: testacc-list
 testacc-list: ## list the cases that the last `make testacc` ran for each resource

@@ -1,8 +1,10 @@
 # Prerequisites that the other targets install on demand. Included by the GNUmakefile.
 
-.PHONY: needed
-needed:
-	@missing=(); for p in $(NEEDED); do PATH="$$PATH:/usr/sbin:/sbin" command -v "$${p%%:*}" >/dev/null || missing+=("$${p##*:}"); done; \
+.PHONY: needed demo-needed demo-cluster-needed
+demo-needed: NEEDED := $(GUEST_NEEDS)
+demo-cluster-needed: NEEDED := $(GUEST_NEEDS) killall:psmisc
+needed demo-needed demo-cluster-needed:
+	@missing=(); for p in $(NEEDED); do PATH="$$PATH:/usr/sbin:/sbin" command -v "$${p%%:*}" >/dev/null || [[ $$p = /* && -e $${p%%:*} ]] || missing+=("$${p##*:}"); done; \
 	if [ $${#missing[@]} -gt 0 ]; then \
 	  if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \
 	    echo "installing $${missing[*]}"; \
