@@ -22,7 +22,7 @@ const quick = "balancing"
 
 // failoverRepeats maps each sample whose failovers CI omits to one that moves its VIPs in the same way. CI still compares
 // their tables, addresses, adverts and health checks.
-var failoverRepeats = map[string]string{"hosts": "cloud", "unicast": "both-roles", "process": "cloud"}
+var failoverRepeats = map[string]string{"unicast": "both-roles"}
 
 func TestAgentsDoWhatKeepalivedDoes(t *testing.T) {
 	testmark.Long(t)
