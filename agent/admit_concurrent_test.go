@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -59,43 +60,53 @@ func TestServerThatIsTakenOutDuringATrialOrAStageStaysOut(t *testing.T) {
 	} {
 		t.Run(name+" during a trial", func(t *testing.T) {
 			t.Parallel()
-			a := newAgentWithoutVIP(t)
-			a.duringTrial(requiringVIP(putWeb(101, 80, "/slow", "")), func() { takeOut(a) })
-			a.wantStaged("21:80")
+			synctest.Test(t, func(t *testing.T) {
+				a := newAgentWithoutVIP(t)
+				a.duringTrial(requiringVIP(putWeb(101, 80, "/slow", "")), func() { takeOut(a) })
+				a.wantStaged("21:80")
+			})
 		})
 		t.Run(name+" during a stage", func(t *testing.T) {
 			t.Parallel()
-			a := newAgentWithoutVIP(t, requiringVIP(putWeb(101, 80, "/v1", "")))
-			takeOut(a)
-			a.wantStaged("21:80")
+			synctest.Test(t, func(t *testing.T) {
+				a := newAgentWithoutVIP(t, requiringVIP(putWeb(101, 80, "/v1", "")))
+				takeOut(a)
+				a.wantStaged("21:80")
+			})
 		})
 	}
 }
 
 func TestServerReturnsFromMaintenanceDuringAStage(t *testing.T) {
 	t.Parallel()
-	a := newAgentWithoutVIP(t)
-	a.drain(http.MethodPost, "22:80")
-	a.accepts(requiringVIP(putWeb(101, 80, "/v1", "")))
-	a.drain(http.MethodDelete, "22:80")
-	a.accepts(putServer("21:80", 0), putServer("21:80", 1))
-	a.wantStaged("21:80 22:80")
+	synctest.Test(t, func(t *testing.T) {
+		a := newAgentWithoutVIP(t)
+		a.drain(http.MethodPost, "22:80")
+		a.accepts(requiringVIP(putWeb(101, 80, "/v1", "")))
+		a.drain(http.MethodDelete, "22:80")
+		a.accepts(putServer("21:80", 0), putServer("21:80", 1))
+		a.wantStaged("21:80 22:80")
+	})
 }
 
 func TestDeletedServerThatAStageKeepsCanBeDrained(t *testing.T) {
 	t.Parallel()
-	a := stagedAgent(t)
-	a.drain(http.MethodPost, "22:80")
-	a.wantStaged("21:80")
+	synctest.Test(t, func(t *testing.T) {
+		a := stagedAgent(t)
+		a.drain(http.MethodPost, "22:80")
+		a.wantStaged("21:80")
+	})
 }
 
 func TestTrialIsRepeatedIfItReliedOnADrainedServer(t *testing.T) {
 	t.Parallel()
-	a := newAgentWithoutVIP(t)
-	response := a.duringTrial(putWeb(100, 80, "/slow", `,"quorum":{"weight":2}`), func() { a.drain(http.MethodPost, "22:80") })
-	if !strings.Contains(response.Body.String(), "the quorum needs 2") {
-		t.Errorf("status %d: %s", response.Code, response.Body)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a := newAgentWithoutVIP(t)
+		response := a.duringTrial(putWeb(100, 80, "/slow", `,"quorum":{"weight":2}`), func() { a.drain(http.MethodPost, "22:80") })
+		if !strings.Contains(response.Body.String(), "the quorum needs 2") {
+			t.Errorf("status %d: %s", response.Code, response.Body)
+		}
+	})
 }
 
 func TestSlowWriteDoesNotUndoALaterRequest(t *testing.T) {
@@ -112,19 +123,23 @@ func TestSlowWriteDoesNotUndoALaterRequest(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newAgentWithoutVIP(t, deleteServer("22:80"))
-			if response := a.duringTrial(c.slow, func() { a.request(c.method, c.later, true) }); response.Code != http.StatusConflict {
-				t.Errorf("status %d:\n%s", response.Code, a.table)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				a := newAgentWithoutVIP(t, deleteServer("22:80"))
+				if response := a.duringTrial(c.slow, func() { a.request(c.method, c.later, true) }); response.Code != http.StatusConflict {
+					t.Errorf("status %d:\n%s", response.Code, a.table)
+				}
+			})
 		})
 	}
 }
 
 func TestConnectionThatOpensDuringTheTrialPreventsDirectRouting(t *testing.T) {
 	t.Parallel()
-	a := newAgentWithoutVIP(t, putSysctls(`"ip_forward":true`), putNAT())
-	response := a.duringTrial(putWeb(100, 80, "/slow", ""), func() { a.setConnections("21:80", 1) })
-	if !strings.Contains(response.Body.String(), "has connections") {
-		t.Errorf("status %d: %s", response.Code, response.Body)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a := newAgentWithoutVIP(t, putSysctls(`"ip_forward":true`), putNAT())
+		response := a.duringTrial(putWeb(100, 80, "/slow", ""), func() { a.setConnections("21:80", 1) })
+		if !strings.Contains(response.Body.String(), "has connections") {
+			t.Errorf("status %d: %s", response.Code, response.Body)
+		}
+	})
 }

@@ -34,7 +34,7 @@ func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
 	b.probes.Add(1)
 	if c.HTTP != nil && c.HTTP.Path == "/slow" {
 		for b.slowProbes.Add(1); !b.slowPasses.Load() && ctx.Err() == nil; {
-			time.Sleep(time.Millisecond)
+			sleep(ctx, time.Millisecond)
 		}
 		c.HTTP = new(*c.HTTP)
 		c.HTTP.Path = "/v1"
@@ -52,8 +52,8 @@ func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
 	return errors.New("status 404")
 }
 
-func (*backends) Script(_ context.Context, s spec.CheckScript) error {
-	time.Sleep(20 * time.Millisecond) // so that a write can arrive before the first result
+func (*backends) Script(ctx context.Context, s spec.CheckScript) error {
+	sleep(ctx, 20*time.Millisecond) // so that a write can arrive before the first result
 	if s.Command[len(s.Command)-1] != "pass" {
 		return errors.New("exit status 1")
 	}
@@ -156,7 +156,7 @@ func startAgent(t *testing.T, state *store.Store) *servingAgent {
 	return a
 }
 
-// newAgentWithoutVIP has no VRRP instance, which saves the wait for an election.
+// newAgentWithoutVIP has no VRRP instance.
 func newAgentWithoutVIP(t *testing.T, setup ...write) *servingAgent {
 	t.Helper()
 	a := startAgent(t, store.InMemory())
@@ -170,14 +170,8 @@ func newAgentWithoutVIP(t *testing.T, setup ...write) *servingAgent {
 func newServingAgent(t *testing.T, setup ...write) *servingAgent {
 	t.Helper()
 	a := newAgentWithoutVIP(t)
-	// The short interval speeds up the election. If it stayed, a stall of 30 ms would cost the instance its VIP.
-	for _, interval := range []string{`,"advertisement_interval":"10ms"`, ""} {
-		a.accepts(putInstance(100, "eth0", interval))
-		a.await("the instance is active", func() bool {
-			status, _ := a.engine.InstanceStatus("web") // after a stall, the VIP is removed later than the state changes
-			return status.State == spec.InstanceActive && a.holds(100)
-		})
-	}
+	a.accepts(putInstance(100, "eth0", ""))
+	a.await("the instance is active", func() bool { return a.engine.States()["web"] == spec.InstanceActive && a.holds(100) })
 	a.accepts(setup...)
 	a.table.outages.Store(0)
 	return a
@@ -189,7 +183,7 @@ func (a *servingAgent) holds(vip int) bool {
 
 func (a *servingAgent) await(what string, condition func() bool) {
 	a.t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !condition(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(20 * time.Second); !condition(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			a.t.Fatalf("timed out until %s:\n%s\n%s", what, a.table, a.links)
 		}
@@ -201,10 +195,14 @@ func (a *servingAgent) awaitServing(want string) {
 	a.await(fmt.Sprintf("%q serve", want), func() bool { return a.table.serving() == want })
 }
 
+// requestLatency gives consecutive requests different times, by which the agent orders plans.
+const requestLatency = time.Microsecond
+
 func (a *servingAgent) request(method string, w write, verify bool) *httptest.ResponseRecorder {
 	r := httptest.NewRequestWithContext(a.t.Context(), method, "/v1/"+w.path, strings.NewReader(w.body))
 	r.Header.Set("Verify-Change", fmt.Sprint(verify))
 	r.Header.Set("Terraform-Workspace", "here")
+	time.Sleep(requestLatency)
 	response := httptest.NewRecorder()
 	a.routes().ServeHTTP(response, r)
 	return response

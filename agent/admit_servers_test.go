@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -30,40 +31,44 @@ func TestOnlyNewServersAreWaitedFor(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newAgentWithoutVIP(t, c.setup...)
-			waiting := func() bool {
-				return slices.ContainsFunc(a.Status(t.Context()).VirtualServers["web"].WarningDetails,
-					func(w spec.Warning) bool { return w.Code == "servers_starting" })
-			}
-			var problem spec.Problem
-			if err := spec.DecodeAnswer(a.request(http.MethodPut, c.edit, true).Body, &problem); err != nil {
-				t.Fatal(err)
-			}
-			if problem.RetryFor.Std() != c.wait || waiting() != (c.wait > 0) {
-				t.Errorf("%+v; the status reports a wait: %t", problem, waiting())
-			}
-			if a.accepts(putGroup("31:80", "32:80")); waiting() {
-				t.Error("the status still reports a wait")
-			}
+			synctest.Test(t, func(t *testing.T) {
+				a := newAgentWithoutVIP(t, c.setup...)
+				waiting := func() bool {
+					return slices.ContainsFunc(a.Status(t.Context()).VirtualServers["web"].WarningDetails,
+						func(w spec.Warning) bool { return w.Code == "servers_starting" })
+				}
+				var problem spec.Problem
+				if err := spec.DecodeAnswer(a.request(http.MethodPut, c.edit, true).Body, &problem); err != nil {
+					t.Fatal(err)
+				}
+				if problem.RetryFor.Std() != c.wait || waiting() != (c.wait > 0) {
+					t.Errorf("%+v; the status reports a wait: %t", problem, waiting())
+				}
+				if a.accepts(putGroup("31:80", "32:80")); waiting() {
+					t.Error("the status still reports a wait")
+				}
+			})
 		})
 	}
 }
 
 func TestServerIsTakenOutBelowQuorumIfTheOthersKeepServing(t *testing.T) {
 	t.Parallel()
-	const quorum = `,"quorum":{"weight":2}`
-	for _, w := range []write{putGroup("22:80"), putServer("21:80", 0)} {
-		a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", quorum))
-		a.accepts(w)
-		a.awaitServing("22:80")
-	}
-	for _, dependent := range []write{
-		putWeb(100, 80, "/v1", quorum+`,"sorry_server":{"address":"192.0.2.39","port":80}`),
-		putInstance(100, "eth0", `,"track_virtual_servers":{"web":{}}`),
-	} {
-		a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", quorum), dependent)
-		if reason := a.send(putGroup("22:80")); !strings.Contains(reason, "lower the quorum") {
-			t.Errorf("with %v, the reason is %q", dependent, reason)
+	synctest.Test(t, func(t *testing.T) {
+		const quorum = `,"quorum":{"weight":2}`
+		for _, w := range []write{putGroup("22:80"), putServer("21:80", 0)} {
+			a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", quorum))
+			a.accepts(w)
+			a.awaitServing("22:80")
 		}
-	}
+		for _, dependent := range []write{
+			putWeb(100, 80, "/v1", quorum+`,"sorry_server":{"address":"192.0.2.39","port":80}`),
+			putInstance(100, "eth0", `,"track_virtual_servers":{"web":{}}`),
+		} {
+			a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", quorum), dependent)
+			if reason := a.send(putGroup("22:80")); !strings.Contains(reason, "lower the quorum") {
+				t.Errorf("with %v, the reason is %q", dependent, reason)
+			}
+		}
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -57,55 +58,63 @@ func TestMistakeIsRejectedAndNothingIsStored(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newServingAgent(t, c.setup...)
-			a.links.SetFailure("down0", "down0 is down")
-			revision := a.store.Desired().Revision
-			if reason := a.send(c.mistake); !strings.Contains(reason, c.reason) {
-				t.Errorf("the reason is %q, want %q", reason, c.reason)
-			}
-			if a.store.Desired().Revision != revision || !a.holds(100) {
-				t.Error("the rejected write had an effect")
-			}
-			a.wantNoOutage()
-			if response := a.request(http.MethodPut, c.mistake, false); response.Code >= 300 {
-				t.Errorf("without verification: %s", response.Body)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				a := newServingAgent(t, c.setup...)
+				a.links.SetFailure("down0", "down0 is down")
+				revision := a.store.Desired().Revision
+				if reason := a.send(c.mistake); !strings.Contains(reason, c.reason) {
+					t.Errorf("the reason is %q, want %q", reason, c.reason)
+				}
+				if a.store.Desired().Revision != revision || !a.holds(100) {
+					t.Error("the rejected write had an effect")
+				}
+				a.wantNoOutage()
+				if response := a.request(http.MethodPut, c.mistake, false); response.Code >= 300 {
+					t.Errorf("without verification: %s", response.Body)
+				}
+			})
 		})
 	}
 }
 
 func TestForwardingMayBeTurnedOffOnceNoServiceNeedsIt(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t, putSysctls(`"ip_forward":true,"ipv6_forward":true`), putNAT())
-	a.accepts(putSysctls(`"ip_forward":true`), putWeb(100, 80, "/v1", ""), putSysctls(`"ip_forward":false`))
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t, putSysctls(`"ip_forward":true,"ipv6_forward":true`), putNAT())
+		a.accepts(putSysctls(`"ip_forward":true`), putWeb(100, 80, "/v1", ""), putSysctls(`"ip_forward":false`))
+	})
 }
 
 func TestGatewayMovesInTwoSteps(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t, putSysctls(`"ip_forward":true`), putNAT(), putExcluded(99))
-	a.accepts(putExcluded(98, 99), putExcluded(98), putWeb(100, 80, "/v1", ""), putExcluded(97))
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t, putSysctls(`"ip_forward":true`), putNAT(), putExcluded(99))
+		a.accepts(putExcluded(98, 99), putExcluded(98), putWeb(100, 80, "/v1", ""), putExcluded(97))
+	})
 }
 
 // The provider writes the backups first, and they can detect neither mistake.
 func TestDryRunRejectsWhatOnlyTheActiveDirectorCanDetect(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t, putSysctls(`"ip_forward":true`), putServer("91:80", 1))
-	a.verifier.Unforwardable = func(_ context.Context, d spec.Desired) error {
-		if _, dead := d.RealServers["web"][netip.MustParseAddrPort("192.0.2.91:80")]; dead || d.VirtualServers["web"].ForwardingMethod != spec.NAT {
-			return nil
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t, putSysctls(`"ip_forward":true`), putServer("91:80", 1))
+		a.verifier.Unforwardable = func(_ context.Context, d spec.Desired) error {
+			if _, dead := d.RealServers["web"][netip.MustParseAddrPort("192.0.2.91:80")]; dead || d.VirtualServers["web"].ForwardingMethod != spec.NAT {
+				return nil
+			}
+			return errors.New("no route back")
 		}
-		return errors.New("no route back")
-	}
-	a.verifier.AddressConflict = func(_ context.Context, d spec.Desired) error {
-		v := d.VRRPInstances["web"]
-		return fmt.Errorf("taken: %v", v.AddressesOn())
-	}
-	for w, want := range map[write]string{putNAT(): "no route back", putExcluded(1): "taken: map[eth0:[192.0.2.1/24]]"} {
-		if reason := a.send(write{w.path + "?dry_run=true", w.body}); !strings.Contains(reason, want) {
-			t.Errorf("the reason is %q, want %q", reason, want)
+		a.verifier.AddressConflict = func(_ context.Context, d spec.Desired) error {
+			v := d.VRRPInstances["web"]
+			return fmt.Errorf("taken: %v", v.AddressesOn())
 		}
-	}
-	a.accepts(putInstance(100, "eth0", `,"priority":120`))
+		for w, want := range map[write]string{putNAT(): "no route back", putExcluded(1): "taken: map[eth0:[192.0.2.1/24]]"} {
+			if reason := a.send(write{w.path + "?dry_run=true", w.body}); !strings.Contains(reason, want) {
+				t.Errorf("the reason is %q, want %q", reason, want)
+			}
+		}
+		a.accepts(putInstance(100, "eth0", `,"priority":120`))
+	})
 }
 
 func TestExplicitRequestsTakeEffect(t *testing.T) {
@@ -125,55 +134,65 @@ func TestExplicitRequestsTakeEffect(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newServingAgent(t)
-			a.plan("p", c.plan)
-			if a.accepts(c.writes...); a.table.serving() != "" {
-				t.Errorf("%s still serve", a.table.serving())
-			}
+			synctest.Test(t, func(t *testing.T) {
+				a := newServingAgent(t)
+				a.plan("p", c.plan)
+				if a.accepts(c.writes...); a.table.serving() != "" {
+					t.Errorf("%s still serve", a.table.serving())
+				}
+			})
 		})
 	}
 }
 
 func TestFailureThatTheOldCheckSeesTooIsNoRegression(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t)
-	a.backends.outage.Store(true)
-	a.accepts(putWeb(100, 80, "/v2", ""))
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		a.backends.outage.Store(true)
+		a.accepts(putWeb(100, 80, "/v2", ""))
+	})
 }
 
 func TestChangeThatCannotAffectHealthProbesNothing(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t)
-	before := a.backends.probes.Load()
-	a.accepts(putWeb(100, 80, "/v1", `,"scheduler":"rr"`), putServer("21:80", 5), putServer("22:80", 0), putGroup("21:80"))
-	if n := a.backends.probes.Load() - before; n > 0 {
-		t.Errorf("%d probes", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		before := a.backends.probes.Load()
+		a.accepts(putWeb(100, 80, "/v1", `,"scheduler":"rr"`), putServer("21:80", 5), putServer("22:80", 0), putGroup("21:80"))
+		if n := a.backends.probes.Load() - before; n > 0 {
+			t.Errorf("%d probes", n)
+		}
+	})
 }
 
 func TestNewTrackerCausesNoFaultBeforeItsFirstResult(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t)
-	before, _ := a.engine.InstanceStatus("web")
-	a.accepts(putScript("pass"), putInstance(100, "eth0", tracksGate))
-	if after, _ := a.engine.InstanceStatus("web"); after.State != spec.InstanceActive || !after.Since.Equal(before.Since) {
-		t.Errorf("the instance is %s since %s, and was active since %s", after.State, after.Since, before.Since)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		before, _ := a.engine.InstanceStatus("web")
+		a.accepts(putScript("pass"), putInstance(100, "eth0", tracksGate))
+		if after, _ := a.engine.InstanceStatus("web"); after.State != spec.InstanceActive || !after.Since.Equal(before.Since) {
+			t.Errorf("the instance is %s since %s, and was active since %s", after.State, after.Since, before.Since)
+		}
+	})
 }
 
 func TestConcurrentWritesDoNotRelyOnEachOthersServer(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t)
-	var reasons [2]string
-	var writes sync.WaitGroup
-	for i, server := range []string{"21:80", "22:80"} {
-		writes.Go(func() {
-			reasons[i] = a.send(write{deleteServer(server).path, `{"health_check":{"interval":"1h","http":{"path":"/typo"}}}`})
-		})
-	}
-	if writes.Wait(); (reasons[0] == "") == (reasons[1] == "") {
-		t.Errorf("want exactly one rejection: %q", reasons)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		var reasons [2]string
+		var writes sync.WaitGroup
+		for i, server := range []string{"21:80", "22:80"} {
+			writes.Go(func() {
+				reasons[i] = a.send(write{deleteServer(server).path, `{"health_check":{"interval":"1h","http":{"path":"/typo"}}}`})
+			})
+		}
+		if writes.Wait(); (reasons[0] == "") == (reasons[1] == "") {
+			t.Errorf("want exactly one rejection: %q", reasons)
+		}
+	})
 }
 
 func TestEditOfSeveralResourcesServesInEveryOrder(t *testing.T) {
@@ -200,13 +219,15 @@ func TestEditOfSeveralResourcesServesInEveryOrder(t *testing.T) {
 		for i, order := range c.orders {
 			t.Run(fmt.Sprint(name, i), func(t *testing.T) {
 				t.Parallel()
-				a := newServingAgent(t)
-				a.plan("p", c.plan)
-				if a.accepts(order...); a.staged() {
-					t.Errorf("still staged after %v", order)
-				}
-				a.awaitServing(c.want)
-				a.wantNoOutage()
+				synctest.Test(t, func(t *testing.T) {
+					a := newServingAgent(t)
+					a.plan("p", c.plan)
+					if a.accepts(order...); a.staged() {
+						t.Errorf("still staged after %v", order)
+					}
+					a.awaitServing(c.want)
+					a.wantNoOutage()
+				})
 			})
 		}
 	}
@@ -217,57 +238,65 @@ func TestDeadReplacementsFailInEveryOrderAndTheOldServersStay(t *testing.T) {
 	for i, order := range orders(deleteServer("21:80"), deleteServer("22:80"), putServer("91:80", 1), putServer("92:80", 1)) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()
-			a := newServingAgent(t)
-			a.plan("p", removesOld+`,"weights":{"@91:80":1,"@92:80":1}`)
-			var reasons string
-			for _, w := range order {
-				reasons += a.send(w)
-			}
-			if !strings.Contains(reasons, "connection refused") || a.table.serving() != "21:80 22:80" {
-				t.Errorf("after %v, %q serve: %s", order, a.table.serving(), reasons)
-			}
-			a.plan("fix", `"compound":true,"removes":["@91:80","@92:80"],"weights":{"@31:80":1}`)
-			a.accepts(deleteServer("91:80"), deleteServer("92:80"), putServer("31:80", 1))
-			a.awaitServing("31:80")
-			a.wantNoOutage()
+			synctest.Test(t, func(t *testing.T) {
+				a := newServingAgent(t)
+				a.plan("p", removesOld+`,"weights":{"@91:80":1,"@92:80":1}`)
+				var reasons string
+				for _, w := range order {
+					reasons += a.send(w)
+				}
+				if !strings.Contains(reasons, "connection refused") || a.table.serving() != "21:80 22:80" {
+					t.Errorf("after %v, %q serve: %s", order, a.table.serving(), reasons)
+				}
+				a.plan("fix", `"compound":true,"removes":["@91:80","@92:80"],"weights":{"@31:80":1}`)
+				a.accepts(deleteServer("91:80"), deleteServer("92:80"), putServer("31:80", 1))
+				a.awaitServing("31:80")
+				a.wantNoOutage()
+			})
 		})
 	}
 }
 
 func TestOldVIPServesUntilTheServiceHasTheNewOne(t *testing.T) {
 	t.Parallel()
-	for _, order := range orders(putInstance(101, "eth0", ""), putWeb(101, 80, "/v1", "")) {
-		a := newServingAgent(t)
-		a.plan("p", `"compound":true,"updates":"TAG","moves":true,"removes_vip":true,"adds_vip":true`)
-		if a.accepts(order[0]); !a.holds(100) || !strings.Contains(a.table.String(), "192.0.2.100:80") {
-			t.Errorf("after %v:\n%s\n%s", order[0], a.table, a.links)
+	synctest.Test(t, func(t *testing.T) {
+		for _, order := range orders(putInstance(101, "eth0", ""), putWeb(101, 80, "/v1", "")) {
+			a := newServingAgent(t)
+			a.plan("p", `"compound":true,"updates":"TAG","moves":true,"removes_vip":true,"adds_vip":true`)
+			if a.accepts(order[0]); !a.holds(100) || !strings.Contains(a.table.String(), "192.0.2.100:80") {
+				t.Errorf("after %v:\n%s\n%s", order[0], a.table, a.links)
+			}
+			a.accepts(order[1])
+			a.await("the service has moved", func() bool {
+				return a.holds(101) && !a.holds(100) && strings.Contains(a.table.String(), "192.0.2.101:80")
+			})
+			a.wantNoOutage()
 		}
-		a.accepts(order[1])
-		a.await("the service has moved", func() bool {
-			return a.holds(101) && !a.holds(100) && strings.Contains(a.table.String(), "192.0.2.101:80")
-		})
-		a.wantNoOutage()
-	}
+	})
 }
 
 func TestDiscardedPlanDoesNotStageALaterMistake(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t)
-	a.plan("discarded", replacesBoth+`,"updates":"TAG"`)
-	a.plan("applied", `"updates":"TAG"`)
-	if a.send(putWeb(100, 80, "/v2", "")) == "" {
-		t.Error("the check was accepted without its servers")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		a.plan("discarded", replacesBoth+`,"updates":"TAG"`)
+		a.plan("applied", `"updates":"TAG"`)
+		if a.send(putWeb(100, 80, "/v2", "")) == "" {
+			t.Error("the check was accepted without its servers")
+		}
+	})
 }
 
 func TestSavedPlanIsStagedAfterALaterPlan(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t)
-	a.plan("saved", replacesBoth)
-	a.plan("discarded", `"weights":{"@21:80":5}`)
-	if a.accepts(deleteServer("21:80"), deleteServer("22:80")); a.table.serving() != "21:80 22:80" {
-		t.Errorf("%q serve", a.table.serving())
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		a.plan("saved", replacesBoth)
+		a.plan("discarded", `"weights":{"@21:80":5}`)
+		if a.accepts(deleteServer("21:80"), deleteServer("22:80")); a.table.serving() != "21:80 22:80" {
+			t.Errorf("%q serve", a.table.serving())
+		}
+	})
 }
 
 func stagedAgent(t *testing.T) *servingAgent {
@@ -280,33 +309,37 @@ func stagedAgent(t *testing.T) *servingAgent {
 
 func TestStageIsReportedAndSurvivesARenameAndAReboot(t *testing.T) {
 	t.Parallel()
-	a := stagedAgent(t)
-	a.request(http.MethodPost, write{path: "virtual-servers/web/rename?to=shop"}, false)
-	if w := a.Status(t.Context()).VirtualServers["shop"].WarningDetails; len(w) != 1 || w[0].Code != spec.WarningChangeStaged {
-		t.Errorf("the warnings are %v", w)
-	}
-	a.wantNoOutage()
+	synctest.Test(t, func(t *testing.T) {
+		a := stagedAgent(t)
+		a.request(http.MethodPost, write{path: "virtual-servers/web/rename?to=shop"}, false)
+		if w := a.Status(t.Context()).VirtualServers["shop"].WarningDetails; len(w) != 1 || w[0].Code != spec.WarningChangeStaged {
+			t.Errorf("the warnings are %v", w)
+		}
+		a.wantNoOutage()
 
-	stored, state := a.store.Desired(), store.InMemory()
-	if _, err := state.Update(func(spec.Desired) ([]spec.Change, error) {
-		data, _ := spec.EncodeWithSecrets(stored.Stages["shop"])
-		stage, err := spec.DecodeChange(spec.KindStage, "shop", data)
-		return []spec.Change{stage, {Kind: spec.KindVirtualServer, Key: "shop", Value: stored.VirtualServers["shop"]}}, err
-	}); err != nil {
-		t.Fatal(err)
-	}
-	startAgent(t, state).awaitServing("21:80 22:80")
+		stored, state := a.store.Desired(), store.InMemory()
+		if _, err := state.Update(func(spec.Desired) ([]spec.Change, error) {
+			data, _ := spec.EncodeWithSecrets(stored.Stages["shop"])
+			stage, err := spec.DecodeChange(spec.KindStage, "shop", data)
+			return []spec.Change{stage, {Kind: spec.KindVirtualServer, Key: "shop", Value: stored.VirtualServers["shop"]}}, err
+		}); err != nil {
+			t.Fatal(err)
+		}
+		startAgent(t, state).awaitServing("21:80 22:80")
+	})
 }
 
 func TestStageEndsOnRequest(t *testing.T) {
 	t.Parallel()
-	for _, path := range []string{"virtual-servers/web/stage", "virtual-servers/web", deleteServer("21:80").path} {
-		a := stagedAgent(t)
-		a.request(http.MethodDelete, write{path: path}, false)
-		if a.table.serving() != "" || len(a.store.Desired().Stages) > 0 {
-			t.Errorf("after DELETE %s, %q serve", path, a.table.serving())
+	synctest.Test(t, func(t *testing.T) {
+		for _, path := range []string{"virtual-servers/web/stage", "virtual-servers/web", deleteServer("21:80").path} {
+			a := stagedAgent(t)
+			a.request(http.MethodDelete, write{path: path}, false)
+			if a.table.serving() != "" || len(a.store.Desired().Stages) > 0 {
+				t.Errorf("after DELETE %s, %q serve", path, a.table.serving())
+			}
 		}
-	}
+	})
 }
 
 func TestAbandonedStageEnds(t *testing.T) {
@@ -326,53 +359,61 @@ func TestAbandonedStageEnds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newServingAgent(t)
-			a.plan("p", replacesBoth+`,"updates":"TAG"`)
-			a.accepts(c.writes...)
-			a.verifier.ReviewStages(t.Context(), time.Now().Add(c.after))
-			a.awaitServing(c.want)
-			if path := a.store.Desired().VirtualServers["web"].HealthCheck.HTTP.Path; a.staged() != c.staged || path != "/v1" {
-				t.Errorf("staged: %t, path %s", a.staged(), path)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				a := newServingAgent(t)
+				a.plan("p", replacesBoth+`,"updates":"TAG"`)
+				a.accepts(c.writes...)
+				a.verifier.ReviewStages(t.Context(), time.Now().Add(c.after))
+				a.awaitServing(c.want)
+				if path := a.store.Desired().VirtualServers["web"].HealthCheck.HTTP.Path; a.staged() != c.staged || path != "/v1" {
+					t.Errorf("staged: %t, path %s", a.staged(), path)
+				}
+			})
 		})
 	}
 }
 
 func TestServiceThatFailsOpenKeepsItsVIPAndAcceptsAnyCheck(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t)
-	broken := putWeb(100, 80, "/typo", `,"fail_open":{}`)
-	broken.body = strings.Replace(broken.body, `"interval"`, `"fall":1,"interval"`, 1)
-	a.request(http.MethodPut, broken, false)
-	a.await("it fails open", func() bool { return a.Status(t.Context()).VirtualServers["web"].FailingOpen })
-	if a.send(putInstance(101, "eth0", "")) == "" {
-		t.Error("its VIP was removed")
-	}
-	a.accepts(putWeb(100, 80, "/another-typo", `,"fail_open":{}`))
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		broken := putWeb(100, 80, "/typo", `,"fail_open":{}`)
+		broken.body = strings.Replace(broken.body, `"interval"`, `"fall":1,"interval"`, 1)
+		a.request(http.MethodPut, broken, false)
+		a.await("it fails open", func() bool { return a.Status(t.Context()).VirtualServers["web"].FailingOpen })
+		if a.send(putInstance(101, "eth0", "")) == "" {
+			t.Error("its VIP was removed")
+		}
+		a.accepts(putWeb(100, 80, "/another-typo", `,"fail_open":{}`))
+	})
 }
 
 func TestTypoInTheChecksOfAllSingleServersTakesOutNone(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t)
-	a.plan("p", `"compound":true,"rechecks":true,"weights":{"@21:80":1,"@22:80":1}`)
-	if a.send(write{deleteServer("21:80").path, `{"health_check":{"http":{"path":"/typo"}}}`}) == "" {
-		t.Error("the first server was taken out")
-	}
-	a.accepts(write{deleteServer("21:80").path, `{"health_check":{"http":{"path":"/v1"}}}`})
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t)
+		a.plan("p", `"compound":true,"rechecks":true,"weights":{"@21:80":1,"@22:80":1}`)
+		if a.send(write{deleteServer("21:80").path, `{"health_check":{"http":{"path":"/typo"}}}`}) == "" {
+			t.Error("the first server was taken out")
+		}
+		a.accepts(write{deleteServer("21:80").path, `{"health_check":{"http":{"path":"/v1"}}}`})
+	})
 }
 
 func TestServerSwitchesToDirectRoutingOnlyWithoutConnections(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t, putSysctls(`"ip_forward":true`), write{deleteServer("21:80").path, `{"forwarding_method":"nat"}`})
-	withConnections := func(c ipvs.Connections) {
-		a.table.SetConnections(ipvs.DestinationKey{Service: ipvs.AddressKey(ipvs.TCP, netip.MustParseAddrPort("192.0.2.100:80")),
-			Address: netip.MustParseAddrPort("192.0.2.21:80")}, c)
-	}
-	a.Refresh(t.Context()) // the status now has a recent count of 0
-	withConnections(ipvs.Connections{Inactive: 1})
-	if reason := a.send(putServer("21:80", 1)); !strings.Contains(reason, "192.0.2.21:80 has connections") {
-		t.Errorf("the reason is %q", reason)
-	}
-	withConnections(ipvs.Connections{})
-	a.accepts(putServer("21:80", 1))
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t, putSysctls(`"ip_forward":true`), write{deleteServer("21:80").path, `{"forwarding_method":"nat"}`})
+		withConnections := func(c ipvs.Connections) {
+			a.table.SetConnections(ipvs.DestinationKey{Service: ipvs.AddressKey(ipvs.TCP, netip.MustParseAddrPort("192.0.2.100:80")),
+				Address: netip.MustParseAddrPort("192.0.2.21:80")}, c)
+		}
+		a.Refresh(t.Context()) // the status now has a recent count of 0
+		withConnections(ipvs.Connections{Inactive: 1})
+		if reason := a.send(putServer("21:80", 1)); !strings.Contains(reason, "192.0.2.21:80 has connections") {
+			t.Errorf("the reason is %q", reason)
+		}
+		withConnections(ipvs.Connections{})
+		a.accepts(putServer("21:80", 1))
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -27,33 +28,37 @@ func TestFailingTrackerShowsInADryRunAndCanBePermitted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newServingAgent(t, c.setup...)
-			dryRun := a.request(http.MethodPut, write{c.write.path + "?dry_run=true", c.write.body}, true)
-			if !strings.Contains(dryRun.Body.String(), `"trips_tracker":true`) {
-				t.Errorf("dry run: %s", dryRun.Body)
-			}
-			r := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "/v1/"+c.write.path, strings.NewReader(c.write.body))
-			r.Header.Set("Verify-Change", "true")
-			r.Header.Set("Trackers-May-Fail", "true")
-			response := httptest.NewRecorder()
-			if a.routes().ServeHTTP(response, r); response.Code != http.StatusOK {
-				t.Errorf("permitted write: %s", response.Body)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				a := newServingAgent(t, c.setup...)
+				dryRun := a.request(http.MethodPut, write{c.write.path + "?dry_run=true", c.write.body}, true)
+				if !strings.Contains(dryRun.Body.String(), `"trips_tracker":true`) {
+					t.Errorf("dry run: %s", dryRun.Body)
+				}
+				r := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "/v1/"+c.write.path, strings.NewReader(c.write.body))
+				r.Header.Set("Verify-Change", "true")
+				r.Header.Set("Trackers-May-Fail", "true")
+				response := httptest.NewRecorder()
+				if a.routes().ServeHTTP(response, r); response.Code != http.StatusOK {
+					t.Errorf("permitted write: %s", response.Body)
+				}
+			})
 		})
 	}
 }
 
 func TestDryRunOfAReaderRunsNoScript(t *testing.T) {
 	t.Parallel()
-	a := newServingAgent(t, putScript("pass"), putInstance(100, "eth0", tracksGate))
-	w := trial.Write{Kind: spec.KindCheckScript, Key: "gate", DryRun: true, Verify: true, Preview: func(d spec.Desired) (spec.Desired, error) {
-		script := d.CheckScripts["gate"]
-		script.Command = []string{"fail"}
-		return d.With(spec.Change{Kind: spec.KindCheckScript, Key: "gate", Value: script})
-	}}
-	for _, w.MayRunScripts = range []bool{false, true} {
-		if _, err := a.admit(t.Context(), w); (err != nil) != w.MayRunScripts {
-			t.Errorf("may run scripts: %t; error: %v", w.MayRunScripts, err)
+	synctest.Test(t, func(t *testing.T) {
+		a := newServingAgent(t, putScript("pass"), putInstance(100, "eth0", tracksGate))
+		w := trial.Write{Kind: spec.KindCheckScript, Key: "gate", DryRun: true, Verify: true, Preview: func(d spec.Desired) (spec.Desired, error) {
+			script := d.CheckScripts["gate"]
+			script.Command = []string{"fail"}
+			return d.With(spec.Change{Kind: spec.KindCheckScript, Key: "gate", Value: script})
+		}}
+		for _, w.MayRunScripts = range []bool{false, true} {
+			if _, err := a.admit(t.Context(), w); (err != nil) != w.MayRunScripts {
+				t.Errorf("may run scripts: %t; error: %v", w.MayRunScripts, err)
+			}
 		}
-	}
+	})
 }

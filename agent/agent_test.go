@@ -7,21 +7,23 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi/apitest"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/simnet"
 )
 
-// An instance gives up its role when its process stalls for three advertisement intervals. The interval here is long
-// enough for a busy machine.
 const (
 	service  = `{"address":"192.0.2.100","port":80,"forwarding_method":"nat","health_check":{"tcp":{}}}`
 	instance = `{"virtual_router_id":51,"interface":"eth0","advertisement_interval":"500ms","virtual_addresses":["192.0.2.100/24"],"track_scripts":{"gateway":{"weight":20}}}`
@@ -44,13 +46,25 @@ func withTable(t testing.TB, table *ipvs.Fake) *Agent {
 	return withDataplane(t, store.InMemory(), func(p *dataplane) { p.table = table })
 }
 
-// withDataplane returns an agent with that store, on the memory data plane with parts of the test's own.
+// withDataplane returns an agent with that store, on the memory data plane with parts of the test's own. Its API is in
+// memory too, so it can run under testing/synctest.
 func withDataplane(t testing.TB, s *store.Store, change func(*dataplane)) *Agent {
 	t.Helper()
-	return assembled(t, memoryConfig(t), s, change)
+	return assembled(t, memoryConfig(t), s, func(p *dataplane) {
+		listenInMemory(t, p)
+		change(p)
+	})
 }
 
-// assembled is withDataplane with a file of the test's own.
+// listenInMemory puts the API on a network that only p.dial reaches.
+func listenInMemory(t testing.TB, p *dataplane) {
+	network, address := &simnet.Network{}, netip.MustParseAddrPort("127.0.0.1:8443")
+	t.Cleanup(network.Close)
+	p.listen = func(string) (net.Listener, error) { return network.Listen(address) }
+	p.dial = network.Dialer(address.Addr())
+}
+
+// assembled is withDataplane with the test's own configuration and real sockets.
 func assembled(t testing.TB, c config.Config, s *store.Store, change func(*dataplane)) *Agent {
 	t.Helper()
 	a := &Agent{config: c, version: "test", log: slog.New(slog.DiscardHandler), store: s}
@@ -72,9 +86,10 @@ type running struct {
 	*Agent
 	base string
 	http *http.Client
-	// described is what answers are compared with; nil before it was read.
-	described *apitest.Document
 }
+
+// apiDocument is what responses are compared with. Tests share it, because it takes longer to compile than they run.
+var apiDocument atomic.Pointer[apitest.Document]
 
 func run(t testing.TB, a *Agent) *running {
 	t.Helper()
@@ -83,15 +98,15 @@ func run(t testing.TB, a *Agent) *running {
 	r := &running{Agent: a, base: "http://localhost", http: &http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			if a.plane.dial != nil {
+				return a.plane.dial(ctx, network, address)
+			}
 			return (&net.Dialer{}).DialContext(ctx, network, address)
 		},
 	}}}
-	_, document := r.call(t, http.MethodGet, "/v1/openapi.json", "")
-	described, err := apitest.Parse([]byte(document))
-	if err != nil {
-		t.Fatal(err)
+	if apiDocument.Load() == nil {
+		apiDocument.Store(apitest.Read(t, a.routes()))
 	}
-	r.described = described
 	return r
 }
 
@@ -124,10 +139,8 @@ func (r *running) call(t testing.TB, method, path, body string) (int, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.described != nil {
-		if wrong := r.described.Judge(request, answer.StatusCode, answer.Header, data); wrong != "" {
-			t.Error(wrong)
-		}
+	if wrong := apiDocument.Load().Judge(request, answer.StatusCode, answer.Header, data); wrong != "" {
+		t.Error(wrong)
 	}
 	return answer.StatusCode, string(data)
 }
@@ -143,7 +156,7 @@ func (r *running) put(t testing.TB, path, body string) {
 func (r *running) eventually(t *testing.T, words ...string) {
 	t.Helper()
 	var status string
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		_, status = r.call(t, http.MethodGet, "/v1/status", "")
 		found := 0
 		for _, w := range words {
@@ -161,11 +174,7 @@ func (r *running) eventually(t *testing.T, words ...string) {
 // runServing returns an agent that is active, with a service and a check script.
 func runServing(t *testing.T) *running {
 	t.Helper()
-	a, err := New(memoryConfig(t), "test", slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := run(t, a)
+	r := run(t, withTable(t, ipvs.NewFake()))
 	r.put(t, "/v1/check-scripts/gateway", script)
 	r.put(t, "/v1/vrrp-instances/web", instance)
 	r.put(t, "/v1/virtual-servers/web", service)
@@ -176,76 +185,76 @@ func runServing(t *testing.T) *running {
 
 func TestMemoryDataPlane_DoesTheWholeJob(t *testing.T) {
 	t.Parallel()
-	r := runServing(t)
-	if status, answer := r.call(t, http.MethodDelete, "/v1/virtual-servers/web?cascade=true", ""); status != http.StatusNoContent {
-		t.Errorf("DELETE answered %d: %s", status, answer)
-	}
-	_, metrics := r.call(t, http.MethodGet, "/metrics", "")
-	if !strings.Contains(metrics, metricWrites+" 3") {
-		t.Errorf("want 3 writes (a service, a server, and the service gone) in\n%s", metrics)
-	}
-	if !strings.Contains(metrics, metricLateness+"_count ") || strings.Contains(metrics, metricLateness+"_count 0\n") {
-		t.Errorf("want the lateness of adverts in\n%s", metrics)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r := runServing(t)
+		if status, answer := r.call(t, http.MethodDelete, "/v1/virtual-servers/web?cascade=true", ""); status != http.StatusNoContent {
+			t.Errorf("DELETE answered %d: %s", status, answer)
+		}
+		_, metrics := r.call(t, http.MethodGet, "/metrics", "")
+		if !strings.Contains(metrics, metricWrites+" 3") {
+			t.Errorf("want 3 writes (a service, a server, and the service gone) in\n%s", metrics)
+		}
+		if !strings.Contains(metrics, metricLateness+"_count ") || strings.Contains(metrics, metricLateness+"_count 0\n") {
+			t.Errorf("want the lateness of adverts in\n%s", metrics)
+		}
+	})
 }
 
 // A director whose instance may not become active has its servers in the table all the same.
 // Every answer that a test here gets is compared with the document (see run).
 func TestDryRun_OfANewObjectIsAnsweredAsDocumented(t *testing.T) {
 	t.Parallel()
-	r := run(t, withTable(t, ipvs.NewFake()))
-	for path, body := range map[string]string{
-		"/v1/vrrp-instances/web":                             instance,
-		"/v1/virtual-servers/web":                            service,
-		"/v1/virtual-servers/web/real-servers":               `{"servers":{"192.0.2.21:80":{}}}`,
-		"/v1/virtual-servers/web/real-servers/192.0.2.21:80": `{}`,
-		"/v1/check-scripts/gateway":                          script,
-		"/v1/ipvs-settings":                                  `{"timeouts":{"tcp":"1h"}}`,
-	} {
-		if status, answer := r.call(t, http.MethodPut, path+"?dry_run=true", body); status != http.StatusOK {
-			t.Errorf("%s answered %d: %s", path, status, answer)
+	synctest.Test(t, func(t *testing.T) {
+		r := run(t, withTable(t, ipvs.NewFake()))
+		for path, body := range map[string]string{
+			"/v1/vrrp-instances/web":                             instance,
+			"/v1/virtual-servers/web":                            service,
+			"/v1/virtual-servers/web/real-servers":               `{"servers":{"192.0.2.21:80":{}}}`,
+			"/v1/virtual-servers/web/real-servers/192.0.2.21:80": `{}`,
+			"/v1/check-scripts/gateway":                          script,
+			"/v1/ipvs-settings":                                  `{"timeouts":{"tcp":"1h"}}`,
+		} {
+			if status, answer := r.call(t, http.MethodPut, path+"?dry_run=true", body); status != http.StatusOK {
+				t.Errorf("%s answered %d: %s", path, status, answer)
+			}
 		}
-	}
+	})
 }
 
 func TestOnlyWhenActive_ChecksPauseWhileTheAddressIsElsewhere(t *testing.T) {
 	t.Parallel()
-	a, err := New(memoryConfig(t), "test", slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := run(t, a)
-	r.put(t, "/v1/vrrp-instances/web?hold=1h", strings.Replace(instance, `,"track_scripts":{"gateway":{"weight":20}}`, "", 1))
-	r.put(t, "/v1/virtual-servers/web", strings.Replace(service, `"health_check":{`, `"health_check":{"only_when_active":true,"flap_damping":true,`, 1))
-	r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`)
-	r.eventually(t, `"192.0.2.21:8080":{"healthy":true,"weight":7,"reason":"not checked while its service's address is not active here`)
-	if status, answer := r.call(t, http.MethodDelete, "/v1/vrrp-instances/web", ""); status != http.StatusNoContent {
-		t.Fatalf("DELETE answered %d: %s", status, answer)
-	}
-	r.eventually(t, `"192.0.2.21:8080":{"healthy":true,"weight":7,"check":{"passed":true`)
+	synctest.Test(t, func(t *testing.T) {
+		r := run(t, withTable(t, ipvs.NewFake()))
+		r.put(t, "/v1/vrrp-instances/web?hold=1h", strings.Replace(instance, `,"track_scripts":{"gateway":{"weight":20}}`, "", 1))
+		r.put(t, "/v1/virtual-servers/web", strings.Replace(service, `"health_check":{`, `"health_check":{"only_when_active":true,"flap_damping":true,`, 1))
+		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`)
+		r.eventually(t, `"192.0.2.21:8080":{"healthy":true,"weight":7,"reason":"not checked while its service's address is not active here`)
+		if status, answer := r.call(t, http.MethodDelete, "/v1/vrrp-instances/web", ""); status != http.StatusNoContent {
+			t.Fatalf("DELETE answered %d: %s", status, answer)
+		}
+		r.eventually(t, `"192.0.2.21:8080":{"healthy":true,"weight":7,"check":{"passed":true`)
+	})
 }
 
 // The master of connection sync follows the instance, other settings are there at once, and all of it is
 // undone.
 func TestIPVSSettings_AreAppliedFollowTheRoleAndAreUndone(t *testing.T) {
 	t.Parallel()
-	a, err := New(memoryConfig(t), "test", slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := run(t, a)
-	r.put(t, "/v1/check-scripts/gateway", script)
-	r.put(t, "/v1/vrrp-instances/web", instance)
-	r.put(t, "/v1/ipvs-settings", `{"connection_sync":{"interface":"eth0","follow":"web"},"timeouts":{"tcp":"1h"},"sysctls":{"conntrack":true}}`)
-	r.eventually(t, `"state":"active"`, `"ipvs_settings":{"master":{"interface":"eth0"`, `"tcp":"1h0m0s"`, `"net.ipv4.vs.conntrack":1`)
-	_, metrics := r.call(t, http.MethodGet, "/metrics", "")
-	if !strings.Contains(metrics, `lvs_ipvs_sync_daemon_running{state="master"} 1`) || !strings.Contains(metrics, `lvs_ipvs_sync_daemon_running{state="backup"} 0`) {
-		t.Errorf("want a master and no backup in\n%s", metrics)
-	}
-	if status, answer := r.call(t, http.MethodDelete, "/v1/ipvs-settings", ""); status != http.StatusNoContent {
-		t.Errorf("DELETE answered %d: %s", status, answer)
-	}
-	r.eventually(t, `"ipvs_settings":{"timeouts":{"tcp":"15m0s"`, `"net.ipv4.vs.conntrack":0`)
+	synctest.Test(t, func(t *testing.T) {
+		r := run(t, withTable(t, ipvs.NewFake()))
+		r.put(t, "/v1/check-scripts/gateway", script)
+		r.put(t, "/v1/vrrp-instances/web", instance)
+		r.put(t, "/v1/ipvs-settings", `{"connection_sync":{"interface":"eth0","follow":"web"},"timeouts":{"tcp":"1h"},"sysctls":{"conntrack":true}}`)
+		r.eventually(t, `"state":"active"`, `"ipvs_settings":{"master":{"interface":"eth0"`, `"tcp":"1h0m0s"`, `"net.ipv4.vs.conntrack":1`)
+		_, metrics := r.call(t, http.MethodGet, "/metrics", "")
+		if !strings.Contains(metrics, `lvs_ipvs_sync_daemon_running{state="master"} 1`) || !strings.Contains(metrics, `lvs_ipvs_sync_daemon_running{state="backup"} 0`) {
+			t.Errorf("want a master and no backup in\n%s", metrics)
+		}
+		if status, answer := r.call(t, http.MethodDelete, "/v1/ipvs-settings", ""); status != http.StatusNoContent {
+			t.Errorf("DELETE answered %d: %s", status, answer)
+		}
+		r.eventually(t, `"ipvs_settings":{"timeouts":{"tcp":"15m0s"`, `"net.ipv4.vs.conntrack":0`)
+	})
 }
 
 func TestInlineScript_IsRefusedUnlessTheConfigurationAllowsIt(t *testing.T) {
@@ -276,58 +285,60 @@ func TestInlineScript_IsRefusedUnlessTheConfigurationAllowsIt(t *testing.T) {
 
 func TestFailover_WithoutAnotherRouterIsAConflict(t *testing.T) {
 	t.Parallel()
-	a, err := New(memoryConfig(t), "test", slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := run(t, a)
-	const path = "/v1/vrrp-instances/web/failover"
-	if status, answer := r.call(t, http.MethodPost, path, ""); status != http.StatusNotFound {
-		t.Errorf("of no instance: %d %s", status, answer)
-	}
-	r.put(t, "/v1/check-scripts/gateway", script)
-	r.put(t, "/v1/vrrp-instances/web", instance)
-	r.eventually(t, `"state":"active"`)
-	status, answer := r.call(t, http.MethodPost, path, "")
-	if status != http.StatusConflict || !strings.Contains(answer, `no director took over VRRP instance \"web\"`) {
-		t.Errorf("answered %d %s, want 409 and that nobody took over", status, answer)
-	}
-	r.eventually(t, `"state":"active"`)
-	if status, answer := r.call(t, http.MethodDelete, path, ""); status != http.StatusNoContent {
-		t.Errorf("DELETE answered %d %s", status, answer)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r := run(t, withTable(t, ipvs.NewFake()))
+		const path = "/v1/vrrp-instances/web/failover"
+		if status, answer := r.call(t, http.MethodPost, path, ""); status != http.StatusNotFound {
+			t.Errorf("of no instance: %d %s", status, answer)
+		}
+		r.put(t, "/v1/check-scripts/gateway", script)
+		r.put(t, "/v1/vrrp-instances/web", instance)
+		r.eventually(t, `"state":"active"`)
+		status, answer := r.call(t, http.MethodPost, path, "")
+		if status != http.StatusConflict || !strings.Contains(answer, `no director took over VRRP instance \"web\"`) {
+			t.Errorf("answered %d %s, want 409 and that nobody took over", status, answer)
+		}
+		r.eventually(t, `"state":"active"`)
+		if status, answer := r.call(t, http.MethodDelete, path, ""); status != http.StatusNoContent {
+			t.Errorf("DELETE answered %d %s", status, answer)
+		}
+	})
 }
 
 func TestWithoutIPVS_VRRPRunsAndVirtualServersAreRefused(t *testing.T) {
 	t.Parallel()
-	table := ipvs.NewFake()
-	table.FailWith(ipvs.ErrUnavailable)
-	r := run(t, withTable(t, table))
-	r.put(t, "/v1/check-scripts/gateway", script)
-	r.put(t, "/v1/vrrp-instances/web", instance)
-	r.eventually(t, `"state":"active"`, `"ipvs":{"available":false`)
-	status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web", service)
-	if status != http.StatusUnprocessableEntity || !strings.Contains(answer, "modprobe ip_vs") {
-		t.Errorf("answered %d %s, want 422 and the module to load", status, answer)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		table := ipvs.NewFake()
+		table.FailWith(ipvs.ErrUnavailable)
+		r := run(t, withTable(t, table))
+		r.put(t, "/v1/check-scripts/gateway", script)
+		r.put(t, "/v1/vrrp-instances/web", instance)
+		r.eventually(t, `"state":"active"`, `"ipvs":{"available":false`)
+		status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web", service)
+		if status != http.StatusUnprocessableEntity || !strings.Contains(answer, "modprobe ip_vs") {
+			t.Errorf("answered %d %s, want 422 and the module to load", status, answer)
+		}
+	})
 }
 
 func TestApply_OneRefusedServiceDoesNotFailTheOthers(t *testing.T) {
 	t.Parallel()
-	table := ipvs.NewFake()
-	table.Refuse(func(op ipvs.Op) error {
-		if op.Options.Scheduler == "twos" {
-			return syscall.ENOENT
+	synctest.Test(t, func(t *testing.T) {
+		table := ipvs.NewFake()
+		table.Refuse(func(op ipvs.Op) error {
+			if op.Options.Scheduler == "twos" {
+				return syscall.ENOENT
+			}
+			return nil
+		})
+		r := run(t, withTable(t, table))
+		refused := strings.Replace(service, `"port":80`, `"port":81,"scheduler":"twos"`, 1)
+		if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/bad", refused); status != http.StatusInternalServerError || !strings.Contains(answer, "modprobe ip_vs_twos") {
+			t.Errorf("answered %d %s, want 500 and the module to load", status, answer)
 		}
-		return nil
+		r.put(t, "/v1/virtual-servers/web", service)
+		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{}`)
 	})
-	r := run(t, withTable(t, table))
-	refused := strings.Replace(service, `"port":80`, `"port":81,"scheduler":"twos"`, 1)
-	if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/bad", refused); status != http.StatusInternalServerError || !strings.Contains(answer, "modprobe ip_vs_twos") {
-		t.Errorf("answered %d %s, want 500 and the module to load", status, answer)
-	}
-	r.put(t, "/v1/virtual-servers/web", service)
-	r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{}`)
 }
 
 func TestUnixSocket_NeedsNoTokenAndIsClosedToOtherUsers(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
@@ -13,17 +14,19 @@ import (
 // Terraform waits for the state that is read of a single address.
 func TestAnycastAddress_IsReadWithItsState(t *testing.T) {
 	t.Parallel()
-	r := run(t, withDataplane(t, store.InMemory(), func(p *dataplane) { p.table = ipvs.NewFake() }))
-	r.put(t, "/v1/bgp-peers/router", `{"address":"192.0.2.1","remote_as":65000,"local_as":65001}`)
-	r.put(t, "/v1/anycast-addresses/web", `{"addresses":["203.0.113.100"],"peers":["router"]}`)
-	r.put(t, "/v1/virtual-servers/web", `{"address":"203.0.113.100","port":80,"scheduler":"mh","scheduler_flags":["mh-fallback"],"forwarding_method":"dr"}`)
-	r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{}`)
-	r.eventually(t, `"state":"advertised"`)
-	for path, want := range map[string]string{"/v1/anycast-addresses/web": `"state":"advertised"`, "/v1/bgp-peers/router": `"state":"established"`} {
-		if _, answer := r.call(t, http.MethodGet, path, ""); !strings.Contains(answer, want) {
-			t.Errorf("%s answers %s, want %s", path, answer, want)
+	synctest.Test(t, func(t *testing.T) {
+		r := run(t, withDataplane(t, store.InMemory(), func(p *dataplane) { p.table = ipvs.NewFake() }))
+		r.put(t, "/v1/bgp-peers/router", `{"address":"192.0.2.1","remote_as":65000,"local_as":65001}`)
+		r.put(t, "/v1/anycast-addresses/web", `{"addresses":["203.0.113.100"],"peers":["router"]}`)
+		r.put(t, "/v1/virtual-servers/web", `{"address":"203.0.113.100","port":80,"scheduler":"mh","scheduler_flags":["mh-fallback"],"forwarding_method":"dr"}`)
+		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{}`)
+		r.eventually(t, `"state":"advertised"`)
+		for path, want := range map[string]string{"/v1/anycast-addresses/web": `"state":"advertised"`, "/v1/bgp-peers/router": `"state":"established"`} {
+			if _, answer := r.call(t, http.MethodGet, path, ""); !strings.Contains(answer, want) {
+				t.Errorf("%s answers %s, want %s", path, answer, want)
+			}
 		}
-	}
+	})
 }
 
 // A director leaves an address to others if one of them serves it as well.

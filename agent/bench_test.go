@@ -44,7 +44,7 @@ func BenchmarkOneWeightAmongManyServers(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	r := run(b, filled(b, withDataplane(b, s, func(p *dataplane) { p.table = table }), manyServices()))
+	r := run(b, filled(b, assembled(b, memoryConfig(b), s, func(p *dataplane) { p.table = table }), manyServices()))
 	awaitServers(b, table, 10_000)
 	weight, before := 1, processorTime(b)
 	var took []time.Duration
@@ -93,7 +93,7 @@ func BenchmarkJoin(b *testing.B) {
 	var spent time.Duration
 	for b.Loop() {
 		table, before := ipvs.NewFake(), processorTime(b)
-		a := filled(b, withDataplane(b, store.InMemory(), func(p *dataplane) { p.table, p.prober = table, check.Network{} }), changes)
+		a := filled(b, assembled(b, memoryConfig(b), store.InMemory(), func(p *dataplane) { p.table, p.prober = table, check.Network{} }), changes)
 		ctx, stop := context.WithCancel(b.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- a.Run(ctx) }()

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -17,24 +18,28 @@ func (a *servingAgent) destroyWithLastServer() {
 
 func TestDestroyedServiceLeavesTheTableWithItsEmptyGroup(t *testing.T) {
 	t.Parallel()
-	a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", `,"drain_timeout":"0s"`))
-	a.destroyWithLastServer()
-	if a.accepts(write{putGroup().path, `{"servers":{}}`}, write{path: putGroup().path}); strings.Contains(a.table.String(), "192.0.2.100:80") {
-		t.Errorf("the table is:\n%s", a.table)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a := newAgentWithoutVIP(t, putWeb(100, 80, "/v1", `,"drain_timeout":"0s"`))
+		a.destroyWithLastServer()
+		if a.accepts(write{putGroup().path, `{"servers":{}}`}, write{path: putGroup().path}); strings.Contains(a.table.String(), "192.0.2.100:80") {
+			t.Errorf("the table is:\n%s", a.table)
+		}
+	})
 }
 
 func TestDestroyedServiceLeavesTheTableWithItsLastDrain(t *testing.T) {
 	t.Parallel()
-	for connections := range uint32(2) {
-		a := newAgentWithoutVIP(t, deleteServer("22:80"))
-		a.destroyWithLastServer()
-		gone := func() bool { return !strings.Contains(a.table.String(), "192.0.2.100:80") }
-		a.setConnections("21:80", connections)
-		if a.request(http.MethodDelete, deleteServer("21:80"), false); gone() != (connections == 0) {
-			t.Errorf("with %d connections, the table is:\n%s", connections, a.table)
+	synctest.Test(t, func(t *testing.T) {
+		for connections := range uint32(2) {
+			a := newAgentWithoutVIP(t, deleteServer("22:80"))
+			a.destroyWithLastServer()
+			gone := func() bool { return !strings.Contains(a.table.String(), "192.0.2.100:80") }
+			a.setConnections("21:80", connections)
+			if a.request(http.MethodDelete, deleteServer("21:80"), false); gone() != (connections == 0) {
+				t.Errorf("with %d connections, the table is:\n%s", connections, a.table)
+			}
+			a.setConnections("21:80", 0)
+			a.await("the service is gone", gone)
 		}
-		a.setConnections("21:80", 0)
-		a.await("the service is gone", gone)
-	}
+	})
 }

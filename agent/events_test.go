@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -24,7 +25,7 @@ func (r *running) follow(t *testing.T, since uint64, last string) (lines []strin
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	c, err := client.New(client.Config{Name: "d1", Endpoint: "http://" + r.Address().String()})
+	c, err := client.New(client.Config{Name: "d1", Endpoint: "http://" + r.Address().String(), Dial: r.plane.dial})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,64 +61,66 @@ func line(e spec.Event) string {
 
 func TestEvents_TellEveryChange(t *testing.T) {
 	t.Parallel()
-	table := ipvs.NewFake()
-	r := run(t, withTable(t, table))
-	r.put(t, "/v1/check-scripts/gateway", script)
-	r.eventually(t, `"passing":true`)
-	r.put(t, "/v1/vrrp-instances/web", instance)
-	r.follow(t, 0, "state_changed vrrp_instance web backup>active") // which is told a little later than the status shows it
-	r.put(t, "/v1/virtual-servers/web", service)
-	r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`)
-	r.eventually(t, `"healthy":true,"weight":7`)
-	if status, answer := r.call(t, http.MethodPost, "/v1/vrrp-instances/web/failover", ""); status != http.StatusConflict {
-		t.Errorf("failover answered %d %s", status, answer)
-	}
-	r.eventually(t, `"state":"active"`)
-	table.Edit(func(all ipvs.Table) {
-		for _, s := range all {
-			for at, d := range s.Destinations {
-				d.Weight = 9
-				s.Destinations[at] = d
+	synctest.Test(t, func(t *testing.T) {
+		table := ipvs.NewFake()
+		r := run(t, withTable(t, table))
+		r.put(t, "/v1/check-scripts/gateway", script)
+		r.eventually(t, `"passing":true`)
+		r.put(t, "/v1/vrrp-instances/web", instance)
+		r.follow(t, 0, "state_changed vrrp_instance web backup>active") // which is told a little later than the status shows it
+		r.put(t, "/v1/virtual-servers/web", service)
+		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`)
+		r.eventually(t, `"healthy":true,"weight":7`)
+		if status, answer := r.call(t, http.MethodPost, "/v1/vrrp-instances/web/failover", ""); status != http.StatusConflict {
+			t.Errorf("failover answered %d %s", status, answer)
+		}
+		r.eventually(t, `"state":"active"`)
+		table.Edit(func(all ipvs.Table) {
+			for _, s := range all {
+				for at, d := range s.Destinations {
+					d.Weight = 9
+					s.Destinations[at] = d
+				}
 			}
+		})
+		if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`); status != http.StatusOK {
+			t.Errorf("PUT answered %d: %s", status, answer)
+		}
+		r.follow(t, 0, "drift_repaired real_server web 192.0.2.21:8080 weight")
+		if status, answer := r.call(t, http.MethodDelete, "/v1/virtual-servers/web?cascade=true", ""); status != http.StatusNoContent {
+			t.Errorf("DELETE answered %d: %s", status, answer)
+		}
+		got, revision := r.follow(t, 0, "spec_changed real_server web 192.0.2.21:8080 deleted")
+		want := []string{
+			"agent_started d1",
+			"spec_changed check_script gateway",
+			"state_changed check_script gateway >passing",
+			"spec_changed vrrp_instance web",
+			"state_changed vrrp_instance web initialize>backup",
+			"state_changed vrrp_instance web backup>active",
+			"spec_changed virtual_server web",
+			"spec_changed real_server web 192.0.2.21:8080",
+			"state_changed real_server web 192.0.2.21:8080 >healthy",
+			"state_changed virtual_server web down>up",
+			"failover_begun vrrp_instance web",
+			"state_changed vrrp_instance web active>initialize",
+			"state_changed vrrp_instance web initialize>active",
+			"failover_ended vrrp_instance web",
+			"drift_noticed real_server web 192.0.2.21:8080 weight",
+			"drift_repaired real_server web 192.0.2.21:8080 weight",
+			"spec_changed virtual_server web deleted",
+			"spec_changed real_server web 192.0.2.21:8080 deleted",
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("events (-want +got):\n%s", diff)
+		}
+		if _, again := r.follow(t, revision-2, "spec_changed real_server web 192.0.2.21:8080 deleted"); again != revision {
+			t.Errorf("a reader that comes back ends at %d, want %d", again, revision)
+		}
+		if _, status := r.call(t, http.MethodGet, "/v1/status", ""); !strings.Contains(status, fmt.Sprintf(`"events":{"revision":%d,"compacted":0}`, revision)) {
+			t.Errorf("the last event is not %d in %s", revision, status)
 		}
 	})
-	if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:8080", `{"weight":7}`); status != http.StatusOK {
-		t.Errorf("PUT answered %d: %s", status, answer)
-	}
-	r.follow(t, 0, "drift_repaired real_server web 192.0.2.21:8080 weight")
-	if status, answer := r.call(t, http.MethodDelete, "/v1/virtual-servers/web?cascade=true", ""); status != http.StatusNoContent {
-		t.Errorf("DELETE answered %d: %s", status, answer)
-	}
-	got, revision := r.follow(t, 0, "spec_changed real_server web 192.0.2.21:8080 deleted")
-	want := []string{
-		"agent_started d1",
-		"spec_changed check_script gateway",
-		"state_changed check_script gateway >passing",
-		"spec_changed vrrp_instance web",
-		"state_changed vrrp_instance web initialize>backup",
-		"state_changed vrrp_instance web backup>active",
-		"spec_changed virtual_server web",
-		"spec_changed real_server web 192.0.2.21:8080",
-		"state_changed real_server web 192.0.2.21:8080 >healthy",
-		"state_changed virtual_server web down>up",
-		"failover_begun vrrp_instance web",
-		"state_changed vrrp_instance web active>initialize",
-		"state_changed vrrp_instance web initialize>active",
-		"failover_ended vrrp_instance web",
-		"drift_noticed real_server web 192.0.2.21:8080 weight",
-		"drift_repaired real_server web 192.0.2.21:8080 weight",
-		"spec_changed virtual_server web deleted",
-		"spec_changed real_server web 192.0.2.21:8080 deleted",
-	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("events (-want +got):\n%s", diff)
-	}
-	if _, again := r.follow(t, revision-2, "spec_changed real_server web 192.0.2.21:8080 deleted"); again != revision {
-		t.Errorf("a reader that comes back ends at %d, want %d", again, revision)
-	}
-	if _, status := r.call(t, http.MethodGet, "/v1/status", ""); !strings.Contains(status, fmt.Sprintf(`"events":{"revision":%d,"compacted":0}`, revision)) {
-		t.Errorf("the last event is not %d in %s", revision, status)
-	}
 }
 
 // A restart is seen by whoever follows: its cursor is gone, unless nothing happened since; then the next
@@ -151,7 +154,7 @@ func TestEvents_ContinueTheirRevisionsAfterARestart(t *testing.T) {
 	if got, _ := r.follow(t, 3, "agent_started d1"); len(got) != 1 {
 		t.Errorf("after the last event came %q", got)
 	}
-	c, err := client.New(client.Config{Name: "d1", Endpoint: "http://" + r.Address().String()})
+	c, err := client.New(client.Config{Name: "d1", Endpoint: "http://" + r.Address().String(), Dial: r.plane.dial})
 	if err != nil {
 		t.Fatal(err)
 	}

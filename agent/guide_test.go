@@ -17,10 +17,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // The commands of the guide to the API are run as they stand there, one after another, and print what it says.
 func TestAPIGuide_ExamplesWork(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	ca, err := lab.NewCA(dir)

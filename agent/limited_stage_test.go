@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
@@ -23,7 +24,10 @@ func sharedAgent(t *testing.T) (*servingAgent, map[string]*client.Client) {
 		t.Fatal(err)
 	}
 	a := &servingAgent{t: t, backends: &backends{}, table: &watchedTable{Fake: ipvs.NewFake()}}
-	a.Agent = assembled(t, c, store.InMemory(), func(p *dataplane) { p.table, p.prober = a.table, a.backends })
+	a.Agent = assembled(t, c, store.InMemory(), func(p *dataplane) {
+		listenInMemory(t, p)
+		p.table, p.prober = a.table, a.backends
+	})
 	begin(t, a.Agent)
 	<-a.Started()
 	a.accepts(putWeb(100, 80, "/v1", ""), putServer("21:80", 1), putServer("22:80", 1))
@@ -32,7 +36,7 @@ func sharedAgent(t *testing.T) (*servingAgent, map[string]*client.Client) {
 	clients := map[string]*client.Client{}
 	for _, token := range []string{"reader", "team"} {
 		var err error
-		if clients[token], err = client.New(client.Config{Name: "d1", Endpoint: "http://" + a.Address().String(), Token: token}); err != nil {
+		if clients[token], err = client.New(client.Config{Name: "d1", Endpoint: "http://" + a.Address().String(), Token: token, Dial: a.plane.dial}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -53,36 +57,40 @@ func TestLimitedTokenEndsOnlyAStageWithinItsLimits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a, clients := sharedAgent(t)
-			a.plan("p", c.plan)
-			a.accepts(c.write)
-			a.wantStaged("21:80 22:80")
-			if err := clients["team"].RealServers().Delete(t.Context(), "web/192.0.2.22:80", client.DeleteOptions{}); err != nil {
-				t.Fatal(err)
-			}
-			if a.staged() != c.staged || a.table.serving() != "21:80" {
-				t.Errorf("staged: %t\n%s", a.staged(), a.table)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				a, clients := sharedAgent(t)
+				a.plan("p", c.plan)
+				a.accepts(c.write)
+				a.wantStaged("21:80 22:80")
+				if err := clients["team"].RealServers().Delete(t.Context(), "web/192.0.2.22:80", client.DeleteOptions{}); err != nil {
+					t.Fatal(err)
+				}
+				if a.staged() != c.staged || a.table.serving() != "21:80" {
+					t.Errorf("staged: %t\n%s", a.staged(), a.table)
+				}
+			})
 		})
 	}
 }
 
 func TestPermissionToDrainIsCheckedWithoutAChange(t *testing.T) {
 	t.Parallel()
-	a, clients := sharedAgent(t)
-	a.accepts(write{deleteServer("32:80").path, `{"on_failure":"quiesce"}`})
-	a.drain(http.MethodPost, "22:80")
-	revision := a.store.Desired().Revision
-	if err := clients["team"].MayDrain(t.Context(), "web/192.0.2.22:80"); err != nil {
-		t.Error(err)
-	}
-	for key, token := range map[string]string{"web/192.0.2.21:80": "team", "web/192.0.2.32:80": "team", "web/192.0.2.22:80": "reader"} {
-		_, err := clients[token].Drain(t.Context(), key)
-		if check := clients[token].MayDrain(t.Context(), key); !client.IsStatus(check, http.StatusForbidden) || !client.IsStatus(err, http.StatusForbidden) {
-			t.Errorf("%s, %s: the check returns %v, and the drain %v", token, key, check, err)
+	synctest.Test(t, func(t *testing.T) {
+		a, clients := sharedAgent(t)
+		a.accepts(write{deleteServer("32:80").path, `{"on_failure":"quiesce"}`})
+		a.drain(http.MethodPost, "22:80")
+		revision := a.store.Desired().Revision
+		if err := clients["team"].MayDrain(t.Context(), "web/192.0.2.22:80"); err != nil {
+			t.Error(err)
 		}
-	}
-	if a.store.Desired().Revision != revision {
-		t.Error("the state has changed")
-	}
+		for key, token := range map[string]string{"web/192.0.2.21:80": "team", "web/192.0.2.32:80": "team", "web/192.0.2.22:80": "reader"} {
+			_, err := clients[token].Drain(t.Context(), key)
+			if check := clients[token].MayDrain(t.Context(), key); !client.IsStatus(check, http.StatusForbidden) || !client.IsStatus(err, http.StatusForbidden) {
+				t.Errorf("%s, %s: the check returns %v, and the drain %v", token, key, check, err)
+			}
+		}
+		if a.store.Desired().Revision != revision {
+			t.Error("the state has changed")
+		}
+	})
 }

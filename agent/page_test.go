@@ -32,6 +32,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // patients are real servers that health checks find as the test says.
@@ -405,6 +406,7 @@ func TestPageShowsWhatHappens(t *testing.T) {
 }
 
 func TestPageSaysWhenItDoesNotKnow(t *testing.T) {
+	testmark.Long(t)
 	directors, _ := pair(t, "lb1", "lb2")
 	serveWeb(t, directors)
 	// A dead host closes no connection, so the page has to notice the silence.
@@ -447,6 +449,7 @@ func (b blackhole) Write(data []byte) (int, error) {
 
 // The page asks for a token, keeps it to itself, and can be used without a mouse.
 func TestPageLetsInWhoHasAToken(t *testing.T) {
+	testmark.Long(t)
 	const name = "<b>x</b>-\u202emoc.live\u202c-abcdefghijklmnopqrstuvwxyz-0123456789-abcdefghijklm"
 	c := memoryConfig(t)
 	c.Name = name

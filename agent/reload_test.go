@@ -15,7 +15,7 @@ import (
 
 func TestReload_AppliesReloadableSettingsAndNamesTheRest(t *testing.T) {
 	t.Parallel()
-	a := withDataplane(t, store.InMemory(), func(p *dataplane) { p.programs = newSandbox(config.Config{}) })
+	a := assembled(t, memoryConfig(t), store.InMemory(), func(p *dataplane) { p.programs = newSandbox(config.Config{}) })
 	begin(t, a)
 	put := func(name string) int {
 		t.Helper()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
@@ -15,52 +16,54 @@ import (
 // Another name changes nothing for clients, nor for what depends on the object.
 func TestRename_LeavesTheKernelAndTheRoleAlone(t *testing.T) {
 	t.Parallel()
-	table := &slowTable{Fake: ipvs.NewFake(), begun: make(chan struct{}), goOn: make(chan struct{})}
-	s := store.InMemory()
-	r := run(t, withDataplane(t, s, func(p *dataplane) { p.table = table }))
-	r.put(t, "/v1/virtual-servers/web", service)
-	r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{"weight":7}`)
-	r.put(t, "/v1/check-scripts/gateway", script)
-	r.put(t, "/v1/vrrp-instances/web", strings.Replace(instance, "{", `{"track_virtual_servers":{"web":{}},`, 1))
-	r.eventually(t, `"state":"active"`, `"192.0.2.21:80":{"healthy":true,"weight":7`)
-	if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web", strings.Replace(service, "{", `{"follow":"web",`, 1)); status != http.StatusOK {
-		t.Fatal(status, answer)
-	}
-	awaitEvent(t, r, func(e spec.Event) bool {
-		return e.Kind == spec.KindVRRPInstance && e.State != nil && e.State.To == string(spec.InstanceActive)
-	})
-	before, writes, since := table.String(), table.written.Load(), r.events.Status().Revision
-	for _, path := range []string{"/v1/virtual-servers/web/rename?to=www", "/v1/vrrp-instances/web/rename?to=outside"} {
-		if status, answer := r.call(t, http.MethodPost, path, ""); status != http.StatusOK || !strings.Contains(answer, `"state":"`) {
-			t.Fatal(path, status, answer)
+	synctest.Test(t, func(t *testing.T) {
+		table := &slowTable{Fake: ipvs.NewFake(), begun: make(chan struct{}), goOn: make(chan struct{})}
+		s := store.InMemory()
+		r := run(t, withDataplane(t, s, func(p *dataplane) { p.table = table }))
+		r.put(t, "/v1/virtual-servers/web", service)
+		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{"weight":7}`)
+		r.put(t, "/v1/check-scripts/gateway", script)
+		r.put(t, "/v1/vrrp-instances/web", strings.Replace(instance, "{", `{"track_virtual_servers":{"web":{}},`, 1))
+		r.eventually(t, `"state":"active"`, `"192.0.2.21:80":{"healthy":true,"weight":7`)
+		if status, answer := r.call(t, http.MethodPut, "/v1/virtual-servers/web", strings.Replace(service, "{", `{"follow":"web",`, 1)); status != http.StatusOK {
+			t.Fatal(status, answer)
 		}
-	}
-	if err := r.balancer.Resync(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if after := table.String(); after != before || table.written.Load() != writes {
-		t.Errorf("%d writes made of the table\n%s\nthis:\n%s", table.written.Load()-writes, before, after)
-	}
-	if is := r.engine.Status()["outside"]; is.State != spec.InstanceActive || is.BecameActive != 1 {
-		t.Errorf("the instance left its role: %+v", is)
-	}
-	if active, known, followed := r.balancer.Role("outside"); !active || !known || !followed {
-		t.Errorf("the virtual server does not know the role: %t, %t, %t", active, known, followed)
-	}
-	if up, known := r.balancer.Service("www"); !up || !known {
-		t.Errorf("the virtual server is up: %t, known: %t", up, known)
-	}
-	events, _, _ := r.events.Read(since)
-	if i := slices.IndexFunc(events, func(e spec.Event) bool { return e.Type != spec.EventSpecChanged }); i >= 0 {
-		t.Errorf("an event says that something happened: %+v %+v", events[i], events[i].State)
-	}
-	_, metrics := r.call(t, http.MethodGet, "/metrics", "")
-	if !strings.Contains(metrics, `"www"`) || !strings.Contains(metrics, `"outside"`) || strings.Contains(metrics, `"web"`) {
-		t.Errorf("the metrics have the former names:\n%s", metrics)
-	}
-	r.put(t, "/v1/virtual-servers/web", strings.Replace(service, "80", "81", 1)) // the names are free
-	r.put(t, "/v1/vrrp-instances/web", strings.NewReplacer("51", "52", "192.0.2.100", "192.0.2.101").Replace(instance))
-	r.eventually(t, `"outside":{"state":"active"`, `"web":{"state":"active"`)
+		awaitEvent(t, r, func(e spec.Event) bool {
+			return e.Kind == spec.KindVRRPInstance && e.State != nil && e.State.To == string(spec.InstanceActive)
+		})
+		before, writes, since := table.String(), table.written.Load(), r.events.Status().Revision
+		for _, path := range []string{"/v1/virtual-servers/web/rename?to=www", "/v1/vrrp-instances/web/rename?to=outside"} {
+			if status, answer := r.call(t, http.MethodPost, path, ""); status != http.StatusOK || !strings.Contains(answer, `"state":"`) {
+				t.Fatal(path, status, answer)
+			}
+		}
+		if err := r.balancer.Resync(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if after := table.String(); after != before || table.written.Load() != writes {
+			t.Errorf("%d writes made of the table\n%s\nthis:\n%s", table.written.Load()-writes, before, after)
+		}
+		if is := r.engine.Status()["outside"]; is.State != spec.InstanceActive || is.BecameActive != 1 {
+			t.Errorf("the instance left its role: %+v", is)
+		}
+		if active, known, followed := r.balancer.Role("outside"); !active || !known || !followed {
+			t.Errorf("the virtual server does not know the role: %t, %t, %t", active, known, followed)
+		}
+		if up, known := r.balancer.Service("www"); !up || !known {
+			t.Errorf("the virtual server is up: %t, known: %t", up, known)
+		}
+		events, _, _ := r.events.Read(since)
+		if i := slices.IndexFunc(events, func(e spec.Event) bool { return e.Type != spec.EventSpecChanged }); i >= 0 {
+			t.Errorf("an event says that something happened: %+v %+v", events[i], events[i].State)
+		}
+		_, metrics := r.call(t, http.MethodGet, "/metrics", "")
+		if !strings.Contains(metrics, `"www"`) || !strings.Contains(metrics, `"outside"`) || strings.Contains(metrics, `"web"`) {
+			t.Errorf("the metrics have the former names:\n%s", metrics)
+		}
+		r.put(t, "/v1/virtual-servers/web", strings.Replace(service, "80", "81", 1)) // the names are free
+		r.put(t, "/v1/vrrp-instances/web", strings.NewReplacer("51", "52", "192.0.2.100", "192.0.2.101").Replace(instance))
+		r.eventually(t, `"outside":{"state":"active"`, `"web":{"state":"active"`)
+	})
 }
 
 // awaitEvent waits until an event is there. Those of VRRP instances are published a moment after the status has the change.
