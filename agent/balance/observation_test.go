@@ -18,6 +18,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // twin is one of two balancers that are told the same: one where something changed, the other nothing.
@@ -108,7 +109,7 @@ func (s *story) change() string {
 // Whoever is told where something changed ends where those end who look at everything.
 func TestSyncServices_EndsInTheSameStateAsSync(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(60) {
+	testmark.Seeds(t, 60, func(t *testing.T, seed uint64) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
@@ -132,7 +133,7 @@ func TestSyncServices_EndsInTheSameStateAsSync(t *testing.T) {
 				}
 			})
 		})
-	}
+	})
 }
 
 // tellBoth lets something happen, and both balancers know.

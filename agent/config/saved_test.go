@@ -10,6 +10,8 @@ import (
 	"unicode/utf16"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestLoadReadsTheSameHoweverTheFileWasSaved(t *testing.T) {
@@ -52,6 +54,7 @@ func TestLoadReadsTheSameHoweverTheFileWasSaved(t *testing.T) {
 }
 
 func TestParseRefusesDeepNesting(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for name, part := range map[string]string{
 		"brackets":   "[",

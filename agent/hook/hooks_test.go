@@ -615,55 +615,57 @@ func TestStopWaitsForHooksUpToALimit(t *testing.T) {
 // delivered.
 func TestNextAgentDeliversWhatAKilledOneLeft(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	file := filepath.Join(dir, "state.db")
-	s, err := store.Open(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = s.Close() })
-	d := newDirector(t, s, map[string]spec.Hook{"pager": script(nil)})
-	reached := make(chan struct{})
-	h := d.hooks(&recorder{answer: func(ctx context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
-		if n.Event.State.To == "active" {
-			close(reached)
-			<-ctx.Done()
-			return Undelivered, ctx.Err()
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		file := filepath.Join(dir, "state.db")
+		s, err := store.Open(file)
+		if err != nil {
+			t.Fatal(err)
 		}
-		return Delivered, nil
-	}})
-	running(t, h)
-	d.log.Publish(instanceBecame("backup"), instanceBecame("active"), instanceBecame("fault"))
-	select {
-	case <-reached:
-	case <-time.After(patience):
-		t.Fatal("the second notification was not tried")
-	}
+		t.Cleanup(func() { _ = s.Close() })
+		d := newDirector(t, s, map[string]spec.Hook{"pager": script(nil)})
+		reached := make(chan struct{})
+		h := d.hooks(&recorder{answer: func(ctx context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
+			if n.Event.State.To == "active" {
+				close(reached)
+				<-ctx.Done()
+				return Undelivered, ctx.Err()
+			}
+			return Delivered, nil
+		}})
+		running(t, h)
+		d.log.Publish(instanceBecame("backup"), instanceBecame("active"), instanceBecame("fault"))
+		select {
+		case <-reached:
+		case <-time.After(patience):
+			t.Fatal("the second notification was not tried")
+		}
 
-	content, err := os.ReadFile(file) // nobody writes to the database at this moment
-	if err != nil {
-		t.Fatal(err)
-	}
-	after := filepath.Join(dir, "after.db")
-	if err := os.WriteFile(after, content, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	next, err := store.Open(after)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = next.Close() })
-	teller := &recorder{}
-	stop := running(t, (&director{log: event.New(event.Capacity, 1<<32), store: next}).hooks(teller))
-	stop()
-	if diff := cmp.Diff(
-		[]string{"vrrp_instance/web/pager told active", "vrrp_instance/web/pager told fault"},
-		teller.lines(),
-	); diff != "" {
-		t.Errorf("told by the next (-want +got):\n%s", diff)
-	}
-	left, err := store.NotificationsOf(next).Notifications()
-	if err != nil || len(left) != 0 {
-		t.Errorf("still kept: %v, %v", left, err)
-	}
+		content, err := os.ReadFile(file) // nobody writes to the database at this moment
+		if err != nil {
+			t.Fatal(err)
+		}
+		after := filepath.Join(dir, "after.db")
+		if err := os.WriteFile(after, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		next, err := store.Open(after)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = next.Close() })
+		teller := &recorder{}
+		stop := running(t, (&director{log: event.New(event.Capacity, 1<<32), store: next}).hooks(teller))
+		stop()
+		if diff := cmp.Diff(
+			[]string{"vrrp_instance/web/pager told active", "vrrp_instance/web/pager told fault"},
+			teller.lines(),
+		); diff != "" {
+			t.Errorf("told by the next (-want +got):\n%s", diff)
+		}
+		left, err := store.NotificationsOf(next).Notifications()
+		if err != nil || len(left) != 0 {
+			t.Errorf("still kept: %v, %v", left, err)
+		}
+	})
 }

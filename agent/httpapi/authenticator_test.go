@@ -150,11 +150,11 @@ func TestClientCertificatesHaveTheScopesOfTheirNames(t *testing.T) {
 
 func TestLoopbackRefusesOtherHostNames(t *testing.T) {
 	t.Parallel()
+	f := newFixture(t)
 	for host, want := range map[string]int{
 		"127.0.0.1:8443": 200, "localhost:8443": 200, "LOCALHOST": 200, "[::1]:8443": 200, "127.0.0.53": 200,
 		"evil.example:8443": 421, "192.0.2.1:8443": 421, "localhost.evil.example": 421, "": 421, "[": 421,
 	} {
-		f := newFixture(t)
 		r := httptest.NewRequest(http.MethodGet, "/v1/status", nil)
 		r.Host = host
 		r = r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey,

@@ -100,18 +100,17 @@ func TestInvalidNameIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			f := newFixture(t)
+			f.want(t, http.StatusNotFound, "GET", "/v1/virtual-servers/"+tt.path, "")
 			for kind, body := range map[string]string{"virtual-servers": service, "vrrp-instances": instance,
 				"check-scripts": script} {
-				f := newFixture(t)
+				before := f.store.Desired().Revision
 				answer := f.want(t, tt.status, "PUT", "/v1/"+kind+"/"+tt.path, body)
-				if stored := f.store.Desired().Revision == 1; stored != (tt.status == http.StatusCreated) ||
+				if stored := f.store.Desired().Revision == before+1; stored != (tt.status == http.StatusCreated) ||
 					!strings.HasPrefix(answer, "{") {
 					t.Errorf("stored: %t, answered %s", stored, answer)
 				}
 			}
-			f := newFixture(t)
-			want := map[int]int{422: 404, 201: 404, 404: 404}[tt.status]
-			f.want(t, want, "GET", "/v1/virtual-servers/"+tt.path, "")
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -114,9 +115,25 @@ func (f *fixture) config() Config {
 // newTestHandler returns a handler that compares every answer with the OpenAPI document.
 func newTestHandler(t testing.TB, c Config) http.Handler {
 	t.Helper()
-	open := c
-	open.Tokens = nil
-	return apitest.Held(t, apitest.Read(t, Handler(open)), Handler(c))
+	return apitest.Held(t, documentOf(t, c), Handler(c))
+}
+
+// documents has the API document for each set of optional routes. One takes longer to compile than most tests run.
+var documents = struct {
+	sync.Mutex
+	byRoutes map[[7]bool]*apitest.Document
+}{byRoutes: map[[7]bool]*apitest.Document{}}
+
+func documentOf(t testing.TB, c Config) *apitest.Document {
+	t.Helper()
+	c.Tokens = nil
+	routes := [...]bool{c.Table != nil, c.Routers != nil, c.Anycast != nil, c.Events != nil, c.Partners != nil, c.Serving != nil, c.History != nil}
+	documents.Lock()
+	defer documents.Unlock()
+	if documents.byRoutes[routes] == nil {
+		documents.byRoutes[routes] = apitest.Read(t, Handler(c))
+	}
+	return documents.byRoutes[routes]
 }
 
 // call sends a request. header has names and values in turn.

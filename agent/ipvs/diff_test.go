@@ -11,6 +11,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs/ipvstest"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestDiff_IsWhatAnOperatorWouldType(t *testing.T) {
@@ -89,9 +90,7 @@ func TestDiff_IsWhatAnOperatorWouldType(t *testing.T) {
 
 func TestDiff_TurnsAnyTableIntoAnyOther(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(5000) {
-		checkDiff(t, seed)
-	}
+	testmark.Seeds(t, 5000, checkDiff)
 }
 
 func FuzzDiff(f *testing.F) {

@@ -14,6 +14,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/hashicorp/hcl/v2/hclwrite"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 var update = flag.Bool("update", false, "write the expected configurations anew")
@@ -118,6 +120,7 @@ func lost(lines []string, n int, says func(text string) string) bool {
 }
 
 func TestNoLineIsLostInSilence(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for name, inputs := range samples(t) {
 		texts := make([][]byte, len(inputs))

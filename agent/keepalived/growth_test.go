@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // ~SEQ puts any number of remarks on one line. Comparing these pairwise would outlast the test run.
 func TestManyRemarksOnOneLineAreDeduplicated(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	const n = 500_000
 	all := make(remarks, n+1)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // writeTree writes files into a new directory, whose name looks like a pattern. A name that ends in .sh is executable.
@@ -141,6 +143,7 @@ func TestFileNamesStayText(t *testing.T) {
 }
 
 func TestFilesThatIncludeThemselvesAreRejected(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	dir := writeTree(t, map[string]string{"a": "include *", "b": "include *", "c": "include *"})
 	if _, err := Convert([]Input{{File: dir + "/a"}}); err == nil || !strings.Contains(err.Error(), "includes itself") {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // linesOf returns what keepalived would make of a text on a host, with the details of remarks.
@@ -51,6 +53,7 @@ func TestLinesAreThoseThatKeepalivedReads(t *testing.T) {
 
 // Text that repeats itself must neither hang nor fill the memory.
 func TestEndlessTextEnds(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for _, text := range []string{
 		"$A=$A\n$A",

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // filled returns the bytes of a file with all kinds of objects and a ledger in it, its state, and the state before the
@@ -168,6 +169,7 @@ func TestSetAside_FileIsKeptAndNotReplacedByAnEmptyOne(t *testing.T) {
 // Whatever byte is another one, the state is the whole one, or the file is refused. In a meta page it may be the one
 // before the last change, which is said.
 func TestOpen_NoChangedByteAltersTheStateUnnoticed(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	data, want, before := filled(t, 300)
 	random := rand.New(rand.NewPCG(1, 2))

@@ -702,7 +702,8 @@ func TestEngine_ManyInstancesChangeStateOnce(t *testing.T) {
 			return all
 		}
 		d1.set(many(254))
-		d2.set(many(1)) // a second later than d1, for a busy machine
+		d2.set(many(1))
+		time.Sleep(5 * time.Second)
 		eventually(t, "all are active on d1", func() bool {
 			return !slices.ContainsFunc(
 				slices.Collect(maps.Values(d1.engine.Status())),

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestAlignSyncGroups_MembersGetTheSameFaultAndPriority(t *testing.T) {
@@ -107,13 +108,13 @@ const groupElections = 2_000
 // all segments but one stay disconnected.
 func TestElection_75_SyncGroupIsActiveOnOneDirector(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(groupElections) {
+	testmark.Seeds(t, groupElections, func(t *testing.T, seed uint64) {
 		if err := playGroup(seed, nil); err != nil {
 			trace := &strings.Builder{}
 			_ = playGroup(seed, trace)
 			t.Fatalf("seed %d: %v\n%s", seed, err, trace)
 		}
-	}
+	})
 }
 
 // cluster is a set of directors with one machine on each segment, all in one sync group.

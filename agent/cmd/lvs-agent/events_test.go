@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/simnet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -68,55 +71,63 @@ func with(e spec.Event, change func(*spec.Event)) spec.Event {
 
 func TestFollowerReconnectsAndReportsLostEvents(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithCancel(t.Context())
-	var asked []string
-	director := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/v1/status" {
-			fmt.Fprint(w, `{"version":"1.0.0","events":{"revision":9,"compacted":7}}`)
-			return
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		var asked []string
+		director := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/v1/status" {
+				fmt.Fprint(w, `{"version":"1.0.0","events":{"revision":9,"compacted":7}}`)
+				return
+			}
+			since := r.URL.Query().Get("since")
+			if asked = append(asked, since); len(asked) > 4 {
+				cancel()
+				return
+			}
+			switch since {
+			case "1": // one event, then the connection breaks
+				w.Header().Set("Content-Type", "text/event-stream")
+				fmt.Fprint(w, "data: {\"revision\":2,\"type\":\"agent_started\",\"name\":\"d1\"}\n\n")
+				_ = http.NewResponseController(w).Flush()
+				panic(http.ErrAbortHandler)
+			case "2": // the next events are gone already
+				w.Header().Set("Content-Type", "application/problem+json")
+				w.WriteHeader(http.StatusGone)
+			case "7": // without a gap
+				w.Header().Set("Content-Type", "text/event-stream")
+				fmt.Fprint(w, "data: {\"revision\":8,\"type\":\"agent_started\",\"name\":\"d1\"}\n\n")
+			case "8":
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		})}
+		network, address := &simnet.Network{}, netip.MustParseAddrPort("127.0.0.1:8443")
+		defer network.Close()
+		listener, err := network.Listen(address)
+		if err != nil {
+			t.Fatal(err)
 		}
-		since := r.URL.Query().Get("since")
-		if asked = append(asked, since); len(asked) > 4 {
-			cancel()
-			return
+		go func() { _ = director.Serve(listener) }()
+		c, err := client.New(client.Config{Name: "d1", Endpoint: "http://" + address.String(), Dial: network.Dialer(address.Addr())})
+		if err != nil {
+			t.Fatal(err)
 		}
-		switch since {
-		case "1": // one event, then the connection breaks
-			w.Header().Set("Content-Type", "text/event-stream")
-			fmt.Fprint(w, "data: {\"revision\":2,\"type\":\"agent_started\",\"name\":\"d1\"}\n\n")
-			_ = http.NewResponseController(w).Flush()
-			panic(http.ErrAbortHandler)
-		case "2": // the next events are gone already
-			w.Header().Set("Content-Type", "application/problem+json")
-			w.WriteHeader(http.StatusGone)
-		case "7": // without a gap
-			w.Header().Set("Content-Type", "text/event-stream")
-			fmt.Fprint(w, "data: {\"revision\":8,\"type\":\"agent_started\",\"name\":\"d1\"}\n\n")
-		case "8":
-			w.WriteHeader(http.StatusServiceUnavailable)
+		var out, complaints bytes.Buffer
+		f := follower{director: c, after: 1, out: &out, errOut: &complaints, print: printJSON}
+		if err := f.run(ctx); err != nil {
+			t.Fatal(err)
 		}
-	}))
-	defer director.Close()
-	c, err := client.New(client.Config{Name: "d1", Endpoint: director.URL})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out, complaints bytes.Buffer
-	f := follower{director: c, after: 1, out: &out, errOut: &complaints, print: printJSON}
-	if err := f.run(ctx); err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff([]string{"1", "2", "7", "8", "8"}, asked); diff != "" {
-		t.Errorf("asked for events since (-want +got):\n%s", diff)
-	}
-	if got := strings.Count(out.String(), "agent_started"); got != 2 {
-		t.Errorf("printed %d events, want 2:\n%s", got, out.String())
-	}
-	for _, want := range []string{"retrying", "events were lost: revisions 3 to 7 are no longer available"} {
-		if strings.Count(complaints.String(), want) == 0 {
-			t.Errorf("%q is not said in\n%s", want, complaints.String())
+		if diff := cmp.Diff([]string{"1", "2", "7", "8", "8"}, asked); diff != "" {
+			t.Errorf("asked for events since (-want +got):\n%s", diff)
 		}
-	}
+		if got := strings.Count(out.String(), "agent_started"); got != 2 {
+			t.Errorf("printed %d events, want 2:\n%s", got, out.String())
+		}
+		for _, want := range []string{"retrying", "events were lost: revisions 3 to 7 are no longer available"} {
+			if strings.Count(complaints.String(), want) == 0 {
+				t.Errorf("%q is not said in\n%s", want, complaints.String())
+			}
+		}
+	})
 }
 
 func TestFollowerFailsIfTheDirectorNeverAnswered(t *testing.T) {

@@ -6,15 +6,14 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // elections is the number of random histories.
@@ -35,20 +34,13 @@ const longestPreemptDelay = 300 * ms
 // No router that preempts has a higher priority. An active router never yields to one of lower rank.
 func TestElection_19_75_OneActiveRouterInEachPartOfTheNetwork(t *testing.T) {
 	t.Parallel()
-	var players sync.WaitGroup
-	workers := uint64(runtime.GOMAXPROCS(0))
-	for first := range workers {
-		players.Go(func() {
-			for seed := first; seed < elections && !t.Failed(); seed += workers {
-				if err := play(seed, nil); err != nil {
-					trace := &strings.Builder{}
-					_ = play(seed, trace)
-					t.Errorf("seed %d: %v\n%s", seed, err, trace)
-				}
-			}
-		})
-	}
-	players.Wait()
+	testmark.Seeds(t, elections, func(t *testing.T, seed uint64) {
+		if err := play(seed, nil); err != nil {
+			trace := &strings.Builder{}
+			_ = play(seed, trace)
+			t.Errorf("seed %d: %v\n%s", seed, err, trace)
+		}
+	})
 }
 
 // segment is an unreliable network of routers. The seed determines everything that happens.
