@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/shrink"
 )
 
 func TestScheduleIsReadAsItIsPrinted(t *testing.T) {
@@ -47,7 +49,7 @@ func TestShrinkFindsTheShortestThatFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	runs := 0
-	got := Shrink(s, func(s Schedule) (failed, stop bool) {
+	got := shrink.Rounds(s, func(s Schedule) (failed, stop bool) {
 		runs++
 		text := s.String()
 		return strings.Contains(text, "d2 killed") && strings.Contains(text, "d1 cut"), false
@@ -62,7 +64,7 @@ func TestShrinkFindsTheShortestThatFails(t *testing.T) {
 
 func TestShrinkStopsWhenTheTimeIsOver(t *testing.T) {
 	s := Schedule{randomRound(rand.New(rand.NewPCG(1, 1)), mostFaults)}
-	if got := Shrink(s, func(Schedule) (bool, bool) { return false, true }); !slices.Equal(got[0], s[0]) {
+	if got := shrink.Rounds(s, func(Schedule) (bool, bool) { return false, true }); !slices.Equal(got[0], s[0]) {
 		t.Errorf("got %s, want %s", got, s)
 	}
 }

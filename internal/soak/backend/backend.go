@@ -14,23 +14,26 @@ import (
 
 	"github.com/emersion/go-smtp"
 	"github.com/miekg/dns"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
 // Domain is the only name that the server knows, in HTTP and DNS.
 const Domain = "web.test"
 
-// Start serves on the host until ctx is canceled:
+// Host is where a server listens.
+type Host interface {
+	Name() string
+	Listen(ctx context.Context, network, address string) (net.Listener, error)
+}
+
+// Start serves TCP on the host until ctx is canceled:
 //
 //	80, 8080, 8081  HTTP and gRPC
 //	443             both over TLS
 //	25, 465         SMTP with STARTTLS, and over TLS
-//	53              DNS over UDP and TCP
-//	7               UDP echo
+//	53              DNS
 //
 // Only servers of the same role respond to the HTTP path "/"+role.
-func Start(ctx context.Context, h *lab.Host, role string, certificate tls.Certificate) error {
+func Start(ctx context.Context, h Host, role string, certificate tls.Certificate) error {
 	secure := &tls.Config{Certificates: []tls.Certificate{certificate}, ClientAuth: tls.RequestClientCert}
 	quiet := log.New(io.Discard, "", 0)
 	web := &http.Server{Handler: webHandler(h.Name(), role), TLSConfig: secure.Clone(), ErrorLog: quiet, Protocols: &http.Protocols{}}
@@ -54,34 +57,25 @@ func Start(ctx context.Context, h *lab.Host, role string, certificate tls.Certif
 		context.AfterFunc(ctx, func() { _ = listener.Close() })
 		go func() { _ = serve(listener) }()
 	}
-	return h.Do(func() error {
-		for port, serve := range map[int]func(net.PacketConn) error{
-			7:  echo,
-			53: func(c net.PacketConn) error { return dns.ActivateAndServe(nil, c, dns.HandlerFunc(resolve)) },
-		} {
-			conn, err := net.ListenUDP("udp4", &net.UDPAddr{Port: port})
-			if err != nil {
-				return err
-			}
-			context.AfterFunc(ctx, func() { _ = conn.Close() })
-			go func() { _ = serve(conn) }()
-		}
-		return nil
-	})
+	return nil
 }
 
-func echo(conn net.PacketConn) error {
-	buffer := make([]byte, 1500)
-	for {
-		n, from, err := conn.ReadFrom(buffer)
-		if err != nil {
-			return err
+// UDP has the function that responds to a datagram, by port.
+var UDP = map[uint16]func([]byte) []byte{
+	7: func(request []byte) []byte { return request },
+	53: func(request []byte) (response []byte) {
+		if query := new(dns.Msg); query.Unpack(request) == nil && len(query.Question) > 0 {
+			response, _ = answer(query).Pack() // an empty response fails the check
 		}
-		_, _ = conn.WriteTo(buffer[:n], from) // the sender may be unreachable
-	}
+		return response
+	},
 }
 
 func resolve(w dns.ResponseWriter, query *dns.Msg) {
+	_ = w.WriteMsg(answer(query)) // the sender may be unreachable
+}
+
+func answer(query *dns.Msg) *dns.Msg {
 	response := new(dns.Msg).SetReply(query)
 	if q := query.Question[0]; !strings.HasSuffix(q.Name, Domain+".") {
 		response.Rcode = dns.RcodeNameError
@@ -89,7 +83,7 @@ func resolve(w dns.ResponseWriter, query *dns.Msg) {
 		header := dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET}
 		response.Answer = []dns.RR{&dns.A{Hdr: header, A: net.IPv4(192, 0, 2, 100)}}
 	}
-	_ = w.WriteMsg(response) // the sender may be unreachable
+	return response
 }
 
 // mailSession accepts a greeting and no mail.

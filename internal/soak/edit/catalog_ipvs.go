@@ -1,7 +1,5 @@
 package edit
 
-import "slices"
-
 func serviceEdits(all scope) {
 	s := all.in(service, family("service"))
 	forwardingEdits(s)
@@ -43,7 +41,7 @@ func serviceEdits(all scope) {
 	}))
 	udp.right(`protocol="udp"; one_packet=true`, tagged("udp"))
 	udp.right(`persistence.engine="sip"`, onVRRP)
-	udp.right(`directors=["d1"]`, onPairs)
+	udp.right(`directors=["d1"]`, on(Pair, MasterMaster, Anycast))
 }
 
 func serverEdits(all scope) {
@@ -77,6 +75,8 @@ func serverEdits(all scope) {
 	pool.add(Right, "add-server", generates(group+".servers"), does(func(c Config) { c.addServer("extra", 23) }))
 	pool.add(Right, "add-backup", generates(servers+".backup"), does(Config.addBackup))
 	pool.add(Right, "remove-server", does(func(c Config) { c.set(c.resources("real_server")[0], "") }))
+	pool.add(Right, "remove-server,below-quorum", onVRRP, given("/real_server.*.weight=1; /"+service+".quorum.weight=2"),
+		does(func(c Config) { c.set(c.resources("real_server")[0], "") }))
 	pool.add(Request, "remove-all-servers", with(`/real_server=`))
 }
 
@@ -106,7 +106,7 @@ func settingsEdits(all scope) {
 
 // addBackup adds the standby host as a backup server, unless there is one.
 func (c Config) addBackup() {
-	if !slices.ContainsFunc(c.webServers(), func(s Server) bool { return s.Backup }) {
+	if !c.hasBackup() {
 		c.addServer("standby", 25)
 		c.set("real_server.standby.backup", "true")
 	}

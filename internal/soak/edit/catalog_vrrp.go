@@ -1,10 +1,12 @@
 package edit
 
 // preferD1 restricts an edit to configurations in which d1 is sure to be active.
-var preferD1 = when(func(c Config) bool {
+var preferD1 = when(Config.prefersD1)
+
+func (c Config) prefersD1() bool {
 	return c.get(instance+".members.d1.priority") == "150" && c.get(instance+".members.d2.priority") == "100" &&
 		!c.has(instance+".preempt")
-})
+}
 
 // vipOptions is the path of the VIP's options in the VRRP instance.
 const vipOptions = `address_options.("${local.vip}/24")`

@@ -1,6 +1,6 @@
 // Package edit generates the input of the model-based test: Terraform configurations, right and mistaken edits of every
 // attribute, and seeded sequences of edits and events. It does no I/O and imports nothing of the product, so what it
-// expects is independent of the code under test. Package model builds the network that the values refer to.
+// expects is independent of the code under test. model.Site describes the network that the values refer to.
 package edit
 
 import (

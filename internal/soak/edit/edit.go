@@ -82,8 +82,8 @@ func assigner(prefix, assignments string) func(Config) {
 
 // Common conditions.
 var (
-	onVRRP    = on(Single, Pair, MasterMaster)
-	onPairs   = on(Pair, MasterMaster)
+	onVRRP    = on(Single, Pair, MasterMaster, Trio, Proxy)
+	onPairs   = on(Pair, MasterMaster, Proxy)
 	ungrouped = when(func(c Config) bool { return !c.grouped() })
 )
 
@@ -138,7 +138,7 @@ func (s scope) add(class Class, name string, options ...option) {
 var catalog = func() (all []edit) {
 	for _, declare := range []func(scope){
 		serviceEdits, serverEdits, checkEdits, scriptEdits, vrrpEdits, settingsEdits, anycastEdits, peerEdits, migrationEdits,
-		nftablesEdits,
+		nftablesEdits, resourceEdits,
 	} {
 		declare(scope{catalog: &all})
 	}

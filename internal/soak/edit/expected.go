@@ -59,6 +59,20 @@ func (c Config) Services() (services []Service) {
 	return services
 }
 
+// Targets returns what clients connect to, by label: the TCP services, or the directors' own web server.
+func (c Config) Targets() map[string]Service {
+	targets := map[string]Service{}
+	if c.layout.Topology == Proxy {
+		targets[EditedService] = Service{Label: EditedService, Endpoint: netip.MustParseAddrPort(c.get("local.vip") + ":80")}
+	}
+	for _, s := range c.Services() {
+		if s.Protocol == "tcp" {
+			targets[s.Label] = s
+		}
+	}
+	return targets
+}
+
 func (c Config) webServers() (all []Server) {
 	for _, path := range c.resources("real_server") {
 		owner := path
@@ -113,12 +127,47 @@ func (c Config) Carriers() []string {
 
 // DetectionTime returns how long the health checks take to notice that every probe is rejected.
 func (c Config) DetectionTime() (longest time.Duration) {
-	for _, owner := range append(c.resources("real_server"), service) {
-		if interval, err := time.ParseDuration(c.get(owner + ".health_check.interval")); err == nil {
-			longest = max(longest, interval*time.Duration(number(c.get(owner+".health_check.fall"))))
+	for _, owner := range append(c.resources("real_server"), service, proxyScript) {
+		if owner != proxyScript {
+			owner += ".health_check"
+		}
+		if interval, err := time.ParseDuration(c.get(owner + ".interval")); err == nil {
+			longest = max(longest, interval*time.Duration(number(c.get(owner+".fall"))))
 		}
 	}
 	return longest
+}
+
+// TakeoverTime returns how long the protocol takes to move traffic away from a director that has fallen silent.
+func (c Config) TakeoverTime() time.Duration {
+	if c.has(anycast) {
+		return c.duration("bgp_peer.r1.hold_time", "9s") + c.duration("bgp_peer.r1.graceful_restart", "0s") + time.Second
+	}
+	return 4 * c.duration(instance+".advertisement_interval", "1s")
+}
+
+func (c Config) duration(path, otherwise string) time.Duration {
+	d, _ := time.ParseDuration(cmp.Or(c.get(path), otherwise)) // only mistakes are invalid
+	return d
+}
+
+// Carrier returns the API path of the VRRP instance or anycast address of the web service.
+func (c Config) Carrier() string {
+	if c.has(anycast) {
+		return "/v1/anycast-addresses/" + c.get(anycast+".name")
+	}
+	return "/v1/vrrp-instances/" + c.get(instance+".name")
+}
+
+// HMACKey returns the secret of the VRRP instance's first key, or "".
+func (c Config) HMACKey() string { return c.get(instance + `.auth_hmac.keys.("1").secret_wo`) }
+
+// Sets reports whether the configuration sets an attribute, such as "virtual_server.web.follow".
+func (c Config) Sets(path string) bool { return c.has(path) }
+
+// SyncsConnections reports whether every director learns the connections of the others.
+func (c Config) SyncsConnections() bool {
+	return c.has(settings+".connection_sync") && len(c.directorsOf(settings)) == len(c.layout.Topology.Directors())
 }
 
 // RouterID returns the BGP identifier that is configured for a director's session with router r1, or "".

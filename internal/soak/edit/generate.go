@@ -20,11 +20,7 @@ const (
 // Generate returns sequences with a total of count steps, spread evenly over the topologies. The same arguments return
 // the same sequences as long as the catalog is the same.
 func Generate(seed uint64, topologies []Topology, count int) []Sequence {
-	g := generator{random: rand.New(rand.NewPCG(seed, 0)), uses: map[string]int{}, families: map[string][]string{}}
-	for _, e := range catalog {
-		g.families[e.family] = append(g.families[e.family], e.name)
-	}
-	delete(g.families, nftablesFamily)
+	g := newGenerator(seed)
 	perTopology := (count-1)/(sequenceLength*len(topologies)) + 1
 	sequences := make([]Sequence, min(count, perTopology*len(topologies)))
 	offset := g.random.IntN(len(Single.layouts()))
@@ -46,6 +42,15 @@ type generator struct {
 	random   *rand.Rand
 	families map[string][]string // names of edits
 	uses     map[string]int      // by edit or event
+}
+
+func newGenerator(seed uint64) generator {
+	g := generator{random: rand.New(rand.NewPCG(seed, 0)), uses: map[string]int{}, families: map[string][]string{}}
+	for _, e := range catalog {
+		g.families[e.family] = append(g.families[e.family], e.name)
+	}
+	delete(g.families, nftablesFamily)
+	return g
 }
 
 // step draws a step that applies to c.

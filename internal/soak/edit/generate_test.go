@@ -22,7 +22,7 @@ func TestSeedDeterminesTheSequences(t *testing.T) {
 func TestLongRunIsVariedAndReplayable(t *testing.T) {
 	layouts, happened, classes := map[Layout]bool{}, map[Event]bool{}, map[Class]bool{}
 	var steps, pairs int
-	for _, s := range Generate(1, Topologies, 500) {
+	for _, s := range Generate(2, Topologies, 500) {
 		if parsed, err := Parse(s.String()); err != nil || !cmp.Equal(parsed, s) {
 			t.Errorf("Parse(%q) = %q, %v", s, parsed, err)
 		}
@@ -39,8 +39,29 @@ func TestLongRunIsVariedAndReplayable(t *testing.T) {
 			c, steps, pairs = transition.Final, steps+1, pairs+len(step.Edits)-1
 		}
 	}
-	if steps != 500 || pairs < 50 || len(layouts) != 16 || len(happened) != len(events)+1 || len(classes) != 4 {
+	if steps != 500 || pairs < 50 || len(layouts) != 4*len(Topologies) || len(happened) != len(events)+1 || len(classes) != 4 {
 		t.Errorf("%d steps, %d pairs, layouts %v, events %v, classes %v", steps, pairs, layouts, happened, classes)
+	}
+}
+
+func TestOverlapsHaveEveryFaultAndAreReplayable(t *testing.T) {
+	var text strings.Builder
+	for seed := range uint64(60) {
+		s := Draw(seed, []Scenario{Overlaps}, Topologies)
+		if parsed, err := Parse(s.String()); err != nil || !cmp.Equal(parsed, s) {
+			t.Errorf("Parse(%q) = %q, %v", s, parsed, err)
+		}
+		text.WriteString(s.String())
+	}
+	for _, f := range faultTypes {
+		if !strings.Contains(text.String(), "+"+string(f.kind)+":") {
+			t.Errorf("no sequence has the fault %s", f.kind)
+		}
+	}
+	for _, name := range modes {
+		if _, ok := find(name); !ok {
+			t.Errorf("the mode %s is not in the catalog", name)
+		}
 	}
 }
 
@@ -69,6 +90,9 @@ func TestParseRejectsBadSequences(t *testing.T) {
 		"pair: new-port":                 "not a layout",
 		"pair/group/1: new-prot":         `unknown edit or event "new-prot"`,
 		"pair/group/1: new-port @down:3": "from 1 to 2",
+		"pair/group/1: +crash:3,0s,1s":   "from 1 to 2",
+		"pair/group/1: +crush:1,0s,1s":   "unknown fault",
+		"pair/group/1: +crash":           "such as +crash:1",
 		"pair/group/1: @saved":           "0 edits",
 	} {
 		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) {

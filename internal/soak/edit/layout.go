@@ -11,17 +11,19 @@ const (
 	Pair         Topology = "pair"          // d1 is active, d2 is its backup
 	MasterMaster Topology = "master-master" // each of two directors is active for one VIP
 	Anycast      Topology = "anycast"       // three directors behind two routers
+	Trio         Topology = "trio"          // d1 is active, d2 and d3 are its backups
+	Proxy        Topology = "proxy"         // a pair without virtual servers, whose VIP follows a web server on the directors
 )
 
 // Topologies lists all topologies, the slowest first.
-var Topologies = []Topology{Anycast, MasterMaster, Pair, Single}
+var Topologies = []Topology{Anycast, Trio, MasterMaster, Pair, Proxy, Single}
 
 // Directors returns the names of the topology's directors.
 func (t Topology) Directors() []string {
 	switch t {
 	case Single:
 		return []string{"d1"}
-	case Anycast:
+	case Anycast, Trio:
 		return []string{"d1", "d2", "d3"}
 	}
 	return []string{"d1", "d2"}
@@ -51,13 +53,14 @@ func (t Topology) layouts() []Layout {
 
 // Paths of the resources that most edits change.
 const (
-	service  = "virtual_server.web"
-	servers  = "real_server.*"
-	group    = "real_server_group.web"
-	instance = "vrrp_instance.web"
-	anycast  = "anycast_address.web"
-	script   = "check_script.probe"
-	settings = "ipvs_settings.all"
+	service     = "virtual_server.web"
+	servers     = "real_server.*"
+	group       = "real_server_group.web"
+	instance    = "vrrp_instance.web"
+	anycast     = "anycast_address.web"
+	script      = "check_script.probe"
+	proxyScript = "check_script.proxy"
+	settings    = "ipvs_settings.all"
 )
 
 // Timings of health checks. The more CPU a probe costs in a guest, the less often it runs and the longer it may take, so
@@ -93,12 +96,33 @@ func (l Layout) Initial() Config {
 		c.assign(instance, `members.d1.priority=150; members.d2.priority=100`)
 		c.assign(settings, `connection_sync.interface="eth0"`)
 	}
-	if l.Topology == MasterMaster {
-		c.assign("vrrp_instance.api", `name="api"; virtual_router_id=71; interface="eth0"; virtual_addresses.0="192.0.2.102/24";
-			members.d1.priority=100; members.d2.priority=150`)
-		c.addService("api", `address="192.0.2.102"; port=80`)
+	switch l.Topology {
+	case Trio:
+		c.set(instance+".members.d3.priority", "70")
+	case Proxy:
+		c.assign(proxyScript, `name="proxy"; interval="2s"; fall=2; /virtual_server=; /real_server=; /real_server_group=; /ipvs_settings=`)
+		c.set(proxyScript+".command", fetch("/"))
+		c.set(instance+".track_scripts.(lvs_check_script.proxy.name).weight", "-60")
+	case MasterMaster:
+		c.addSecondInstance()
+		c.addSecondService()
 	}
 	return c
+}
+
+// secondVIP is the address of the service api.
+const secondVIP = "192.0.2.102"
+
+func (c Config) addSecondInstance() {
+	c.assign("vrrp_instance.api", `name="api"; virtual_router_id=71; interface="eth0"; virtual_addresses.0="`+secondVIP+`/24";
+		members.d1.priority=100; members.d2.priority=150`)
+}
+
+func (c Config) addSecondService() { c.addService("api", `address="`+secondVIP+`"; port=80`) }
+
+// fetch returns a command that requests a path from the director's own web server.
+func fetch(path string) string {
+	return `["/run/scripts/wget", "-qO-", "http://127.0.0.1` + path + `"]`
 }
 
 // addServer adds a real server to the web service. Its address ends in host.

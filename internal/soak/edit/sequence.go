@@ -34,7 +34,10 @@ func (s Step) String() string {
 	if s.Revert {
 		text += " revert"
 	}
-	return text
+	for _, f := range s.Faults {
+		text += " " + f.String()
+	}
+	return strings.TrimSpace(text)
 }
 
 // Parse reads a sequence in the form that its String method returns.
@@ -67,6 +70,12 @@ func parseStep(text string, topology Topology) (s Step, err error) {
 		switch {
 		case isEdit:
 			s.Edits = append(s.Edits, word)
+		case strings.HasPrefix(word, "+"):
+			f, err := parseFault(word, topology)
+			if err != nil {
+				return s, err
+			}
+			s.Faults = append(s.Faults, f)
 		case word == "revert":
 			s.Revert = true
 		case slices.Contains(events, Event(event)):
@@ -78,7 +87,7 @@ func parseStep(text string, topology Topology) (s Step, err error) {
 	if n := len(topology.Directors()); s.Event.hasDirector() && (s.Argument < 1 || s.Argument > n) {
 		return s, fmt.Errorf("@%s needs a director from 1 to %d", s.Event, n)
 	}
-	if n := len(s.Edits); n < 1 || n > 2 {
+	if n := len(s.Edits); n+len(s.Faults) < 1 || n > 2 {
 		return s, fmt.Errorf("%d edits, want 1 or 2", n)
 	}
 	return s, nil
@@ -86,4 +95,15 @@ func parseStep(text string, topology Topology) (s Step, err error) {
 
 func (e Event) hasDirector() bool {
 	return slices.Contains([]Event{Reboot, Reinstall, Down, Dies, Alone}, e)
+}
+
+// ParseList reads a comma-separated list of topologies or scenarios.
+func ParseList[T Topology | Scenario](what, list string, known []T) (all []T, err error) {
+	for name := range strings.SplitSeq(list, ",") {
+		if !slices.Contains(known, T(name)) {
+			return nil, fmt.Errorf("unknown %s %q, want one of %q", what, name, known)
+		}
+		all = append(all, T(name))
+	}
+	return all, nil
 }

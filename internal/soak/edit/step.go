@@ -30,6 +30,8 @@ type Step struct {
 	Event  Event
 	// Argument is the number of the event's director, from 1. For Killed it is the milliseconds from the first change.
 	Argument int
+	// Faults overlap with the apply and with each other. A step with faults needs no edit.
+	Faults []Fault
 }
 
 // Transition is the configurations that a step goes through.
@@ -79,15 +81,16 @@ func find(name string) (edit, bool) {
 // sequence can be run by skipping such steps.
 func (s Step) From(c Config) (t Transition, ok bool) {
 	var edits []edit
+	t.Class = Right
 	for _, name := range s.Edits {
 		e, found := find(name)
-		if !found || !e.appliesTo(c) || len(edits) > 0 && t.Class != Right {
+		if !found || !e.appliesTo(c) || t.Class != Right {
 			return t, false
 		}
 		edits = append(edits, e)
 		t.Class, t.Forced = e.class, t.Forced || e.forced
 	}
-	if t.Prepared = c.preparedFor(edits...); !t.Prepared.valid() || len(edits) == 2 && !independent(t.Prepared, edits[0], edits[1]) {
+	if t.Prepared = c.preparedFor(edits...); !t.Prepared.valid() || t.Prepared.BelowQuorum() || len(edits) == 2 && !independent(t.Prepared, edits[0], edits[1]) {
 		return t, false
 	}
 	t.Edited = t.Prepared.edited(edits...)
@@ -95,11 +98,13 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 	if t.Class != Right {
 		t.Final = t.Prepared.edited(edits[:len(edits)-1]...)
 	}
-	ok = t.Final.valid() && !t.Edited.hasSecretInGroup() && !t.Edited.Equal(t.Prepared) && s.eventFits(t)
+	ok = t.Final.valid() && !t.Edited.hasSecretInGroup() && (edits == nil || !t.Edited.Equal(t.Prepared)) && s.eventFits(t) &&
+		s.faultsFit(t) && implies(c.layout.Topology == Proxy, !t.Edited.usesIPVS()) &&
+		implies(t.Edited.BelowQuorum() && t.Class == Right, !t.changes(service+".quorum"))
 	if t.Class == Mistake || t.Class == Slip {
 		t.Edited.limitStartup(t.Prepared)
 	}
-	if s.Revert || s.Event == Discarded {
+	if s.Revert || s.Event == Discarded || t.Final.BelowQuorum() {
 		t.Final = t.Prepared
 	}
 	return t, ok && !entersDirectRouting(c, t.Prepared) && !entersDirectRouting(t.Prepared, t.Final) &&
@@ -123,6 +128,9 @@ func (c Config) limitStartup(before Config) {
 }
 
 func (e edit) appliesTo(c Config) bool {
+	if c.layout.Topology == Proxy && !within(e.prefix, instance) && !within(e.prefix, "check_script") {
+		return false
+	}
 	return !slices.ContainsFunc(e.conditions, func(holds func(Config) bool) bool { return !holds(c) })
 }
 
@@ -154,35 +162,42 @@ func independent(c Config, first, second edit) bool {
 		return false
 	}
 	half := c.edited(first)
-	return half.valid() && !half.Equal(c) && c.preparedFor(first).Equal(c) &&
+	return half.valid() && !half.BelowQuorum() && !half.Equal(c) && c.preparedFor(first).Equal(c) &&
 		second.appliesTo(c) && second.appliesTo(half) && half.preparedFor(second).Equal(half) &&
-		c.edited(second).has("real_server") && c.edited(first, second).Equal(c.edited(second, first))
+		c.edited(second).has("real_server") && !c.edited(first, second).BelowQuorum() && c.edited(first, second).Equal(c.edited(second, first))
 }
 
 // SurvivesReboot reports whether any director can reboot without the loss of a connection.
 func (c Config) SurvivesReboot() bool {
 	topology := c.layout.Topology
 	return topology != Single && len(c.Carriers()) == len(topology.Directors()) &&
-		(topology == Anycast || c.has(settings+".connection_sync") && c.get(settings+".directors") == "")
+		(topology == Anycast || c.SyncsConnections())
 }
 
 func (s Step) eventFits(t Transition) bool {
 	topology := t.Prepared.layout.Topology
-	directors := topology.Directors()
-	redundant := topology != Single && len(t.Prepared.Carriers()) == len(directors) && len(t.Edited.Carriers()) == len(directors)
 	switch s.Event {
 	case Down, Dies:
-		// With one director left, following the wrong instance is no mistake yet.
-		return redundant && t.Edited.get(service+".follow") != "api" &&
-			t.Edited.get("virtual_server.udp.directors") == "" && t.Edited.get("bgp_peer.r3.directors") == "" &&
-			!t.Edited.has("bgp_peer.r1.for_each") && !t.changes(instance+".auth_hmac") // which requires every member
+		return t.redundant() && t.toleratesAbsence()
 	case Alone:
-		initialChecks := t.Prepared.clone()
-		initialChecks.resetChecks()
-		return redundant && topology == Anycast && t.Class == Mistake && len(s.Edits) == 1 && initialChecks.Equal(t.Prepared) &&
+		return t.redundant() && topology == Anycast && t.Class == Mistake && len(s.Edits) == 1 && t.Prepared.hasInitialChecks() &&
 			len(t.Prepared.Services()) == 1 && !t.Prepared.has(service+".fail_open")
 	case Killed:
 		return t.Class != Request
 	}
 	return true
+}
+
+// redundant reports whether there are several directors, and each can take the VIP.
+func (t Transition) redundant() bool {
+	n := len(t.Prepared.layout.Topology.Directors())
+	return n > 1 && len(t.Prepared.Carriers()) == n && len(t.Edited.Carriers()) == n
+}
+
+// toleratesAbsence reports whether the edit keeps its class while a director is down.
+func (t Transition) toleratesAbsence() bool {
+	// With one director left, following the wrong instance is no mistake yet.
+	return t.Edited.get(service+".follow") != "api" &&
+		t.Edited.get("virtual_server.udp.directors") == "" && t.Edited.get("bgp_peer.r3.directors") == "" &&
+		!t.Edited.has("bgp_peer.r1.for_each") && !t.changes(instance+".auth_hmac") // which requires every member
 }

@@ -35,7 +35,29 @@ func (c Config) validPool() bool {
 			weight += number(server.Weight)
 		}
 	}
-	return weight >= max(1, number(c.get(service+".quorum.weight"))+number(c.get(service+".quorum.hysteresis")))
+	quorumMatters := c.has(service+".sorry_server") || c.has(anycast) || c.has(instance+".track_virtual_servers") || c.hasBackup()
+	return implies(c.has(service), weight > 0) && implies(quorumMatters, !c.BelowQuorum()) &&
+		implies(c.has("virtual_server.extra"), c.has(service+".port"))
+}
+
+// BelowQuorum reports whether the web service lacks its quorum even if all servers are healthy.
+func (c Config) BelowQuorum() bool {
+	missing := number(c.get(service+".quorum.weight")) + number(c.get(service+".quorum.hysteresis"))
+	for _, server := range c.webServers() {
+		if !server.Backup {
+			missing -= number(server.Weight)
+		}
+	}
+	return missing > 0
+}
+
+func (c Config) hasBackup() bool {
+	return slices.ContainsFunc(c.webServers(), func(s Server) bool { return s.Backup })
+}
+
+// usesIPVS reports whether the configuration has a resource of IPVS, or refers to one.
+func (c Config) usesIPVS() bool {
+	return c.has("virtual_server") || c.has("real_server") || c.has(settings) || c.has(instance+".track_virtual_servers")
 }
 
 func (c Config) usesNAT() bool {
@@ -92,7 +114,7 @@ func (c Config) validInstance() bool {
 		implies(has("preempt"), !has("preempt_delay")) &&
 		implies(has("unicast"), everywhere && c.advertInterface() == "eth0" && !has("virtual_mac")) &&
 		implies(has("virtual_mac"), !has("address_options") && !has("excluded_addresses.1.label")) &&
-		implies(c.advertInterface() == "eth1", !has("virtual_addresses.1") && !has("excluded_addresses.0")) &&
+		implies(c.advertInterface() == "eth1", !has("virtual_addresses.1") && !has("virtual_addresses.2") && !has("excluded_addresses.0")) &&
 		implies(c.has(service+".follow"), everywhere && !has("track_virtual_servers")) &&
 		implies(c.has(settings+".connection_sync.follow"), everywhere)
 }

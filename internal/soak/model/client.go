@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -15,17 +16,25 @@ const (
 	connectInterval  = 200 * time.Millisecond
 	requestInterval  = 600 * time.Millisecond
 	planningInterval = time.Second // added to both intervals until the first change begins, to save CPU
+	reuseInterval    = 5 * time.Second
 	busyConnections  = 2
 	idleConnections  = 4
+)
+
+// How long a site retransmits a SYN and a request.
+const (
+	connectTimeout = 3 * time.Second
+	requestTimeout = 7 * time.Second
 )
 
 // usage is how the client uses a connection.
 type usage string
 
 const (
-	fresh usage = "new"  // opened during an apply, for one request
-	busy  usage = "busy" // opened before an apply, with requests throughout
-	idle  usage = "idle" // opened before an apply, and silent until it has finished
+	fresh  usage = "new"    // opened during an apply, for one request
+	reused usage = "reused" // like fresh, from the port of a connection that IPVS still remembers
+	busy   usage = "busy"   // opened before an apply, with requests throughout
+	idle   usage = "idle"   // opened before an apply, and silent until it has finished
 )
 
 // loss is a failed request.
@@ -34,104 +43,164 @@ type loss struct {
 	usage   usage
 	at      time.Duration // when the request was sent, from the start of the watch
 	err     error
+	server  string // of an open connection
+}
+
+// traffic is the result of a watch.
+type traffic struct {
+	losses []loss
+	// splits has the times at which several directors had held a VIP for longer than a handover takes.
+	splits []time.Duration
 }
 
 // watch is the client's traffic during one change.
 type watch struct {
-	dialer      dialer
+	runner      *runner
 	start       time.Time
 	changing    chan struct{}
 	beginChange func() // closes changing
 	done        chan struct{}
 	running     sync.WaitGroup
 
-	mu       sync.Mutex
+	mu sync.Mutex
+	traffic
 	requests int
-	losses   []loss
+	// lastServed and lastLost are about new connections to the edited service.
+	lastServed, lastLost time.Duration
 }
 
-// startWatch starts traffic to the TCP services. During the change, a service may respond at its address and port in either
+// newPort returns a source port that IPVS has forgotten.
+func (r *runner) newPort() uint16 { return uint16(2000 + r.ports.Add(1)%60000) }
+
+// request sends one request on a new connection.
+func (r *runner) request(to netip.AddrPort) error {
+	c, err := r.site.Connect(r.newPort(), to)
+	if err == nil {
+		c.Close()
+	}
+	return err
+}
+
+// startWatch starts the traffic. During the change, a service may respond at its address and port in either
 // configuration. Open connections have to survive if lasting still has their endpoint and server.
-func startWatch(d dialer, before, after, lasting edit.Config) *watch {
-	w := &watch{dialer: d, start: time.Now(), changing: make(chan struct{}), done: make(chan struct{})}
+func (r *runner) startWatch(before, after, lasting edit.Config) *watch {
+	w := &watch{runner: r, start: time.Now(), changing: make(chan struct{}), done: make(chan struct{}), lastLost: -1}
 	w.beginChange = sync.OnceFunc(func() { close(w.changing) })
-	for _, s := range tcpServices(before) {
-		endpoints := []netip.AddrPort{s.Endpoint}
-		if moved := tcpServices(after)[s.Label].Endpoint; moved != s.Endpoint {
-			endpoints = append(endpoints, moved)
-		}
-		kept := tcpServices(lasting)[s.Label]
+	targets := map[string][]netip.AddrPort{}
+	for label, s := range before.Targets() {
+		next, stays := after.Targets()[label]
+		kept := lasting.Targets()[label]
 		kept.Servers = slices.DeleteFunc(kept.Servers, func(server edit.Server) bool {
 			return !slices.ContainsFunc(s.Servers, func(old edit.Server) bool { return old.Address == server.Address })
 		})
+		endpoints := slices.Compact([]netip.AddrPort{s.Endpoint, cmp.Or(next.Endpoint, s.Endpoint)})
 		for _, u := range slices.Concat(slices.Repeat([]usage{busy}, busyConnections), slices.Repeat([]usage{idle}, idleConnections)) {
-			c := w.open(s.Label, endpoints)
+			c := w.open(label, fresh, r.newPort(), endpoints)
 			if c == nil {
 				break
 			}
 			w.running.Go(func() { w.hold(c, u, kept) })
 		}
-		w.running.Go(func() { w.keepConnecting(s.Label, endpoints) })
+		if stays {
+			targets[label] = endpoints
+			w.running.Go(func() { w.keepReusing(label, endpoints) })
+			w.running.Go(func() { w.countHolders(s.Endpoint.Addr()) })
+		}
 	}
+	w.running.Go(func() { w.keepConnecting(targets) })
 	return w
 }
 
-func tcpServices(c edit.Config) map[string]edit.Service {
-	services := map[string]edit.Service{}
-	for _, s := range c.Services() {
-		if s.Protocol == "tcp" {
-			services[s.Label] = s
-		}
-	}
-	return services
-}
+func (w *watch) now() time.Duration { return time.Since(w.start) }
 
 // stop sends a last request on each open connection and waits for all responses.
-func (w *watch) stop() (requests int, losses []loss) {
+func (w *watch) stop() traffic {
 	close(w.done)
 	w.running.Wait()
-	slices.SortFunc(w.losses, func(a, b loss) int { return int(a.at - b.at) })
-	return w.requests, w.losses
+	w.runner.report.Requests += w.requests
+	slices.SortFunc(w.losses, func(a, b loss) int { return cmp.Compare(a.at, b.at) })
+	return w.traffic
 }
 
 // pause waits, and reports whether the watch continues.
-func (w *watch) pause(d time.Duration) bool {
+func (w *watch) pause(d time.Duration) bool { return w.pauseUnless(nil, d) }
+
+func (w *watch) pauseUnless(wake <-chan struct{}, d time.Duration) bool {
 	select {
-	case <-w.done:
 	case <-w.changing:
-	case <-time.After(planningInterval):
+	default:
+		select {
+		case <-w.done:
+		case <-w.changing:
+		case <-time.After(planningInterval):
+		}
 	}
 	select {
 	case <-w.done:
 		return false
+	case <-wake:
+		time.Sleep(time.Microsecond) // past the other changes of this instant
 	case <-time.After(d):
-		return true
+	}
+	return true
+}
+
+func (w *watch) keepConnecting(targets map[string][]netip.AddrPort) {
+	for w.pauseUnless(w.runner.site.Changes(), connectInterval) {
+		port := w.runner.newPort()
+		for service, endpoints := range targets {
+			w.running.Go(func() {
+				if c := w.open(service, fresh, port, endpoints); c != nil {
+					c.Close()
+				}
+			})
+		}
 	}
 }
 
-func (w *watch) keepConnecting(service string, endpoints []netip.AddrPort) {
-	for w.pause(connectInterval) {
-		w.running.Go(func() {
-			if c := w.open(service, endpoints); c != nil {
-				c.close()
-			}
-		})
+// keepReusing connects from each source port twice, as the clients behind a busy NAT gateway do.
+func (w *watch) keepReusing(service string, endpoints []netip.AddrPort) {
+	for {
+		port := w.runner.newPort()
+		if c := w.open(service, fresh, port, endpoints); c != nil {
+			c.Close()
+		}
+		if !w.pause(reuseInterval) {
+			return
+		}
+		if c := w.open(service, reused, port, endpoints); c != nil {
+			c.Close()
+		}
+	}
+}
+
+func (w *watch) countHolders(vip netip.Addr) {
+	for single := w.now(); w.pause(requestInterval); {
+		// A read that fails here also fails the next comparison.
+		if holders, _ := w.runner.holders(vip); len(holders) < 2 {
+			single = w.now()
+		} else if w.now()-single > time.Second+w.runner.site.Slack() {
+			w.mu.Lock()
+			w.splits = append(w.splits, w.now())
+			w.mu.Unlock()
+		}
 	}
 }
 
 // open returns a connection that has had a response, or records the loss and returns nil.
-func (w *watch) open(service string, endpoints []netip.AddrPort) (c *connection) {
-	w.record(service, fresh, func() (err error) {
-		c, err = w.dialer.open(endpoints...)
+func (w *watch) open(service string, u usage, port uint16, endpoints []netip.AddrPort) (c Connection) {
+	w.record(loss{service: service, usage: u}, func() (err error) {
+		c, err = w.runner.site.Connect(port, endpoints...)
 		return err
 	})
 	return c
 }
 
-func (w *watch) hold(c *connection, u usage, s edit.Service) {
-	defer c.close()
-	stays := func(server edit.Server) bool { return serverName(server.Address.Addr()) == c.server }
-	if c.endpoint != s.Endpoint || !slices.ContainsFunc(s.Servers, stays) {
+func (w *watch) hold(c Connection, u usage, s edit.Service) {
+	defer c.Close()
+	endpoint, server := c.Peers()
+	stays := func(s edit.Server) bool { return ServerName(s.Address.Addr()) == server }
+	if endpoint != s.Endpoint || w.runner.topology != edit.Proxy && !slices.ContainsFunc(s.Servers, stays) {
 		<-w.done // the drain has a connection to wait for, and may cut it
 		return
 	}
@@ -140,9 +209,9 @@ func (w *watch) hold(c *connection, u usage, s edit.Service) {
 	}
 	for more := true; more; {
 		more = w.pause(requestInterval)
-		more = w.record(s.Label, u, func() error {
-			if err := c.request(); err != nil {
-				return fmt.Errorf("to %s: %w", c.server, err)
+		more = w.record(loss{service: s.Label, usage: u, server: server}, func() error {
+			if err := c.Request(); err != nil {
+				return fmt.Errorf("to %s: %w", server, err)
 			}
 			return nil
 		}) && more
@@ -150,14 +219,25 @@ func (w *watch) hold(c *connection, u usage, s edit.Service) {
 }
 
 // record runs a request and reports whether it succeeded.
-func (w *watch) record(service string, u usage, request func() error) bool {
-	at := time.Since(w.start)
-	err := request()
+func (w *watch) record(l loss, request func() error) bool {
+	l.at = w.now()
+	l.err = request()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.requests++
-	if err != nil {
-		w.losses = append(w.losses, loss{service, u, at, err})
+	last := &w.lastServed
+	if l.err != nil {
+		w.losses, last = append(w.losses, l), &w.lastLost
 	}
-	return err == nil
+	if l.usage == fresh && l.service == edit.EditedService {
+		*last = w.now()
+	}
+	return l.err == nil
+}
+
+// outcomesSince reports whether any new connection to the edited service has been served since then, and any lost.
+func (w *watch) outcomesSince(then time.Duration) (served, lost bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.lastServed >= then, w.lastLost >= then
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
@@ -15,10 +14,10 @@ import (
 // convergenceTimeout covers an anycast director that learns connections for 45 s before it announces.
 const convergenceTimeout = 70 * time.Second
 
-// eventually repeats a check, ever less often, until it passes or convergenceTimeout is over.
-func eventually(ctx context.Context, check func() error) error {
+// eventually repeats a check, ever less often, until it passes or the time is over.
+func eventually(ctx context.Context, limit time.Duration, check func() error) error {
 	for start := time.Now(); ; time.Sleep(250*time.Millisecond + time.Since(start)/8) {
-		late := time.Since(start) > convergenceTimeout
+		late := time.Since(start) > limit
 		if err := check(); err == nil || late || ctx.Err() != nil {
 			return err
 		}
@@ -26,13 +25,13 @@ func eventually(ctx context.Context, check func() error) error {
 }
 
 // compare returns the first difference between a configuration and the running directors, their kernels and the routers.
-func (s *site) compare(ctx context.Context, c edit.Config) error {
-	if err := s.compareVIPs(c); err != nil {
+func (r *runner) compare(ctx context.Context, c edit.Config) error {
+	if err := r.compareVIPs(c); err != nil {
 		return err
 	}
 	var snapshots []spec.Snapshot
-	for _, d := range s.directors {
-		if d.down || d.isolated {
+	for _, d := range r.directors {
+		if !d.serves() {
 			continue
 		}
 		if err := d.compareTable(c); err != nil {
@@ -47,7 +46,7 @@ func (s *site) compare(ctx context.Context, c edit.Config) error {
 		}
 		snapshots = append(snapshots, snapshot)
 		if id := c.RouterID(d.name); id != "" {
-			if sessions, err := s.routers[0].bird.Run(ctx, "show protocols all"); !strings.Contains(sessions, " "+id+"\n") {
+			if ok, err := r.site.Routers()[0].HasSession(ctx, id); !ok {
 				return errors.Join(fmt.Errorf("r1 has no session with router ID %s", id), err)
 			}
 		}
@@ -65,26 +64,21 @@ func differ(what string, got, want []string) error {
 }
 
 // compareVIPs checks that one director holds each VIP, or that the routers forward it to all that can serve it.
-func (s *site) compareVIPs(c edit.Config) error {
-	for _, service := range tcpServices(c) {
+func (r *runner) compareVIPs(c edit.Config) error {
+	var carriers []string
+	for _, d := range r.directors {
+		if d.serves() && slices.Contains(c.Carriers(), d.name) {
+			carriers = append(carriers, d.name)
+		}
+	}
+	for _, service := range c.Targets() {
 		vip := service.Endpoint.Addr()
-		var holders, carriers []string
-		for _, d := range s.directors {
-			if holds, err := d.holds(vip); err != nil {
-				return err
-			} else if holds {
-				holders = append(holders, d.name)
-			}
-			if !d.down && !d.isolated && slices.Contains(c.Carriers(), d.name) {
-				carriers = append(carriers, d.name)
-			}
+		if holders, err := r.holders(vip); err != nil || r.topology != edit.Anycast && len(holders) != 1 {
+			return errors.Join(err, fmt.Errorf("%s is on %q, want one director", vip, holders))
 		}
-		if s.topology != edit.Anycast && len(holders) != 1 {
-			return fmt.Errorf("%s is on %q, want one director", vip, holders)
-		}
-		for _, r := range s.routers {
-			hops, err := r.nextHops(vip)
-			if err := errors.Join(err, differ("next hops on "+r.host.Name(), hops, carriers)); err != nil {
+		for i, router := range r.site.Routers() {
+			hops, err := router.NextHops(vip)
+			if err := errors.Join(err, differ(fmt.Sprintf("next hops on r%d", i+1), hops, carriers)); err != nil {
 				return err
 			}
 		}
@@ -112,8 +106,14 @@ func prefixed[V any](prefix string, m map[string]V) (keys []string) {
 	return keys
 }
 
-// pending returns an error while a director has an instance that takes no part in elections or a session that is not up.
+// pending returns an error while a director has an instance that takes no part in elections, a session that is not up,
+// or a staged change.
 func pending(s spec.Snapshot) error {
+	for name, service := range s.VirtualServers {
+		if !service.Status.StagedUntil.IsZero() {
+			return fmt.Errorf("virtual server %s on %s is staged", name, s.Name)
+		}
+	}
 	for name, instance := range s.VRRPInstances {
 		if state := instance.Status.State; state != spec.InstanceActive && state != spec.InstanceBackup {
 			return fmt.Errorf("VRRP instance %s on %s is in state %s: %s", name, s.Name, state, instance.Status.Reason)

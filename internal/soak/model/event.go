@@ -11,7 +11,7 @@ import (
 // preemptionTime is enough for a director that has booted to take traffic, unless something keeps it from that.
 const preemptionTime = 9 * time.Second
 
-func (r *runner) directorOf(step edit.Step) *node { return r.site.directors[step.Argument-1] }
+func (r *runner) directorOf(step edit.Step) *node { return r.directors[step.Argument-1] }
 
 // beginEvent does the part of a step's event that precedes the plan.
 func (r *runner) beginEvent(ctx context.Context, step edit.Step, c edit.Config) error {
@@ -27,7 +27,7 @@ func (r *runner) beginEvent(ctx context.Context, step edit.Step, c edit.Config) 
 	case edit.Reinstall:
 		return r.underTraffic("reinstall", c, func() error {
 			d := r.directorOf(step)
-			if err := errors.Join(d.shutDown(), d.eraseDisk(), d.boot(ctx)); err != nil {
+			if err := errors.Join(d.shutDown(), d.EraseDisk(), d.boot(ctx)); err != nil {
 				return err
 			}
 			return r.restore(ctx, "reinstall", c)
@@ -38,7 +38,7 @@ func (r *runner) beginEvent(ctx context.Context, step edit.Step, c edit.Config) 
 	case edit.Dies:
 		r.terraform.Setenv("LVS_ON_UNREACHABLE", "warn")
 	case edit.Alone:
-		if err := r.site.isolateFromServers(ctx, r.directorOf(step)); err != nil {
+		if err := r.isolateFromServers(ctx, r.directorOf(step)); err != nil {
 			return err
 		}
 		return r.await(ctx, "isolation", c)
@@ -59,7 +59,7 @@ func (r *runner) endEvent(ctx context.Context, step edit.Step, c edit.Config) er
 			return r.restore(ctx, "catch-up", c)
 		})
 	case edit.Alone:
-		if err := r.site.isolateFromServers(ctx, nil); err != nil {
+		if err := r.isolateFromServers(ctx, nil); err != nil {
 			return err
 		}
 		return r.await(ctx, "end of the isolation", c)
@@ -74,14 +74,14 @@ func (r *runner) underTraffic(phase string, c edit.Config, event func() error) e
 	if !c.SurvivesReboot() {
 		return event()
 	}
-	w := startWatch(r.dialer, c, c, c)
+	w := r.startWatch(c, c, c)
 	w.beginChange()
 	err := event()
-	requests, losses := w.stop()
-	if r.report.Requests += requests; err != nil {
+	seen := w.stop()
+	if err != nil {
 		return err
 	}
-	return r.judge(phase, observation{class: edit.Right, losses: losses})
+	return r.judge(phase, observation{class: edit.Right, traffic: seen})
 }
 
 // await judges whether the site settles without an apply.
@@ -99,27 +99,32 @@ func (r *runner) takeDown(ctx context.Context, step edit.Step, c edit.Config) er
 
 // killAndRepeat kills an apply, leaves the directors to themselves for a while, and applies again. That apply adopts the
 // objects that Terraform created but could not record.
-func (r *runner) killAndRepeat(ctx context.Context, c change) result {
-	first := r.terraform.applyAndKill(ctx, time.Duration(c.step.Argument)*time.Millisecond)
-	if !errors.Is(first.err, context.Canceled) {
+func (r *runner) killAndRepeat(ctx context.Context, c change, onChange func()) Result {
+	doomed, kill := context.WithCancel(ctx)
+	defer kill()
+	first := r.terraform.Apply(doomed, false, func() {
+		onChange()
+		time.AfterFunc(time.Duration(c.step.Argument)*time.Millisecond, kill)
+	})
+	if !errors.Is(first.Err, context.Canceled) {
 		return first
 	}
-	r.logf("killed\n%s", first.output)
+	r.logf("killed\n%s", first.Output)
 	awaitAftermath(c.to)
 	r.terraform.Setenv("LVS_ADOPT_EXISTING", "true")
-	return r.terraform.apply(ctx)
+	return r.terraform.Apply(ctx, false, onChange)
 }
 
 // discardPlan saves a plan and judges that it changed nothing. Later steps show whether it left anything harmful behind.
 func (r *runner) discardPlan(ctx context.Context, t edit.Transition) error {
-	if err := r.terraform.write(t.Edited); err != nil {
+	if err := r.terraform.Write(t.Edited.HCL()); err != nil {
 		return err
 	}
-	w := startWatch(r.dialer, t.Prepared, t.Prepared, t.Prepared)
-	o := observation{class: edit.Slip, apply: r.terraform.savePlan(ctx), difference: r.settle(ctx, t.Prepared)}
+	w := r.startWatch(t.Prepared, t.Prepared, t.Prepared)
+	o := observation{class: edit.Slip, apply: r.terraform.SavePlan(ctx), difference: r.settle(ctx, t.Prepared)}
 	if t.Class == edit.Right {
 		o.class = edit.Right
 	}
-	_, o.losses = w.stop()
+	o.traffic = w.stop()
 	return r.judge("discarded plan", o)
 }

@@ -1,8 +1,5 @@
-// Package model runs a sequence of edits with real Terraform against real directors, while a client sends traffic through
-// IPVS, and checks that no apply stops a working service.
-//
-// It judges traffic around applies. It does not judge the traffic that is lost while a director stops, starts or catches
-// up, or what the directors' status reports about it.
+// Package model is the oracle of the randomized tests. It runs a sequence of edits and faults on a Site while a client
+// sends traffic, and checks the rules in rules.go. Real kernels and the simulation are two such sites.
 package model
 
 import (
@@ -10,21 +7,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
+	"slices"
+	"sync/atomic"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 )
-
-// Programs holds the absolute paths of the binaries under test.
-type Programs struct{ Agent, Provider, Terraform string }
 
 // Violation is a broken rule.
 type Violation struct {
 	// Step is the index of the step in its sequence.
 	Step         int
 	Rule, Detail string
+	// Missing names the mechanism that the product lacks, if this is a known failure.
+	Missing string
 }
 
 // Report is the result of a sequence.
@@ -35,14 +31,22 @@ type Report struct {
 	Next int
 	// Changes counts the judged changes, and Requests the client's requests during them.
 	Changes, Requests int
-	Violations        []Violation
-	// Log has every configuration, Terraform's output and the agents' logs.
-	Log string
+	// Known has the violations that known.go lists, and Violations all others.
+	Violations, Known []Violation
+}
+
+// outages counts the violations after which the service may be down.
+func (r Report) outages() (n int) {
+	for _, v := range slices.Concat(r.Violations, r.Known) {
+		if v.Rule != rulePortReuse {
+			n++
+		}
+	}
+	return n
 }
 
 // Job is a sequence and how to run it.
 type Job struct {
-	Programs Programs
 	Sequence edit.Sequence
 	// KeepGoing continues after a violation as long as the directors hold a known configuration.
 	KeepGoing bool
@@ -55,31 +59,31 @@ var errDiverged = errors.New("the site does not hold the configuration")
 
 // runner holds the state of a running job.
 type runner struct {
-	site      *site
-	terraform *terraform
-	dialer    dialer
-	report    Report
-	log       strings.Builder
+	site      Site
+	topology  edit.Topology
+	directors []*node
+	terraform Terraform
+	ports     atomic.Uint32
+	// step and transition are the running ones.
+	step       edit.Step
+	transition edit.Transition
+	report     Report
+	log        io.Writer
 }
 
-// Run runs the job and prints a line for each step. It needs a new guest, which it does not clean up. An error means that
-// the test itself failed.
-func (j Job) Run(ctx context.Context, progress io.Writer) (_ Report, err error) {
-	if !lab.IsGuest() {
-		return Report{}, errors.New("the model-based test runs only in a guest")
+// Run runs the job on a new site. It prints a line for each step to progress, and every configuration and output to log,
+// which must be safe for concurrent use. An error means that the test itself failed.
+func (j Job) Run(ctx context.Context, site Site, progress, log io.Writer) (_ Report, err error) {
+	layout := j.Sequence.Layout
+	r := &runner{site: site, topology: layout.Topology, log: log}
+	for i, d := range site.Directors() {
+		r.directors = append(r.directors, &node{Director: d, name: layout.Topology.Directors()[i]})
 	}
-	r, layout := &runner{}, j.Sequence.Layout
-	if r.site, err = newSite(ctx, j.Programs.Agent, layout.Topology); err != nil {
-		return Report{}, err
-	}
-	if r.terraform, err = newTerraform(r.site, j.Programs, layout.Parallelism); err != nil {
+	if r.terraform, err = site.Terraform(Admin); err != nil {
 		return Report{}, err
 	}
 	if j.Unverified {
 		r.terraform.Setenv("LVS_VERIFY_CHANGES", "false")
-	}
-	if r.dialer, err = newDialer(ctx, r.site.Client); err != nil {
-		return Report{}, err
 	}
 	if err := r.restore(ctx, "first apply", layout.Initial()); err != nil {
 		return Report{}, fmt.Errorf("first apply: %w: %v", err, r.report.Violations)
@@ -87,10 +91,6 @@ func (j Job) Run(ctx context.Context, progress io.Writer) (_ Report, err error) 
 	if err := r.runSteps(ctx, j, progress); err != nil && !errors.Is(err, errDiverged) {
 		return Report{}, err
 	}
-	for _, d := range r.site.directors {
-		r.logf("log of %s\n%s", d.name, d.Log())
-	}
-	r.report.Log = r.log.String()
 	return r.report, nil
 }
 
@@ -103,6 +103,7 @@ func (r *runner) runSteps(ctx context.Context, j Job, progress io.Writer) error 
 			continue
 		}
 		r.logf("step %s", step)
+		r.step, r.transition = step, t
 		start, known := time.Now(), len(r.report.Violations)
 		err := r.runStep(ctx, step, current, t)
 		current, r.report.Ran = t.Final, append(r.report.Ran, step)
@@ -130,11 +131,11 @@ func printOutcome(w io.Writer, subject string, violations []Violation) {
 
 // expectEmptyPlan has the provider compare every attribute on every director with the configuration.
 func (r *runner) expectEmptyPlan(ctx context.Context, c edit.Config) error {
-	if err := r.terraform.write(c); err != nil {
+	if err := r.terraform.Write(c.HCL()); err != nil {
 		return err
 	}
-	changes, plan, err := r.terraform.HasChanges(ctx)
-	o := observation{class: edit.Right, apply: result{plan, err}}
+	changes, plan := r.terraform.HasChanges(ctx)
+	o := observation{class: edit.Right, apply: plan}
 	if changes {
 		o.difference = errors.New("the plan is not empty")
 	}
@@ -143,11 +144,16 @@ func (r *runner) expectEmptyPlan(ctx context.Context, c edit.Config) error {
 
 // judge records the rules that an observation violates.
 func (r *runner) judge(phase string, o observation) error {
-	r.logf("output of the %s\n%s%s", phase, o.plan, o.apply.output)
+	r.logf("output of the %s\n%s%s", phase, o.plan, o.apply.Output)
 	for _, rule := range rules {
 		if err := rule.check(o); err != nil {
 			r.logf("violation of %q: %v", rule.name, err)
-			r.report.Violations = append(r.report.Violations, Violation{r.report.Next - 1, rule.name, phase + ": " + err.Error()})
+			v := Violation{Step: r.report.Next - 1, Rule: rule.name, Detail: phase + ": " + err.Error()}
+			if v.Missing = r.missingMechanism(v); v.Missing != "" {
+				r.report.Known = append(r.report.Known, v)
+			} else {
+				r.report.Violations = append(r.report.Violations, v)
+			}
 		}
 	}
 	if o.difference != nil || rightEditsSucceed(o) != nil {
@@ -157,5 +163,5 @@ func (r *runner) judge(phase string, o observation) error {
 }
 
 func (r *runner) logf(format string, arguments ...any) {
-	fmt.Fprintf(&r.log, "=== %s %s\n", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, arguments...))
+	fmt.Fprintf(r.log, "=== %s %s\n", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, arguments...))
 }

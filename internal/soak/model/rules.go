@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
@@ -20,26 +21,51 @@ type observation struct {
 	// plan is the output of the saved plan, if there was one.
 	plan string
 	// apply is the result of the apply, or of the plan if that failed.
-	apply  result
-	losses []loss
+	apply Result
+	traffic
+	// synced reports that the directors share their connections, so that no failover resets one.
+	synced bool
+	// excuses is what the step's faults may cost.
+	excuses excuses
+	// ignored is an explicit request without effect, and overreach what a token did beyond its limits.
+	ignored, overreach error
 	// difference is how the site still differs from the configuration.
 	difference error
 	// untruth is how a director's verdict contradicts the client afterward.
 	untruth error
 }
 
+// The names of the rules.
+const (
+	ruleRightEdits  = "right edits succeed"
+	ruleMistakes    = "mistakes fail"
+	ruleAnnounced   = "requested outages are announced"
+	ruleServed      = "new connections are served"
+	rulePortReuse   = "reused source ports are served"
+	ruleSurvival    = "open connections survive"
+	ruleOneHolder   = "one director holds a VIP"
+	ruleConvergence = "directors hold the configuration"
+	ruleStatus      = "status tells the truth"
+	ruleRequests    = "operators get what they request"
+	ruleGrants      = "tokens stay within their limits"
+)
+
 // rules is the oracle. Each rule returns an error if an observation violates it.
 var rules = []struct {
 	name  string
 	check func(observation) error
 }{
-	{"right edits succeed", rightEditsSucceed},
-	{"mistakes fail", mistakesFail},
-	{"requested outages are announced", requestsAreAnnounced},
-	{"new connections are served", newConnectionsAreServed},
-	{"open connections survive", openConnectionsSurvive},
-	{"directors hold the configuration", func(o observation) error { return o.difference }},
-	{"status tells the truth", func(o observation) error { return o.untruth }},
+	{ruleRightEdits, rightEditsSucceed},
+	{ruleMistakes, mistakesFail},
+	{ruleAnnounced, requestsAreAnnounced},
+	{ruleServed, func(o observation) error { return o.unserved(fresh) }},
+	{rulePortReuse, func(o observation) error { return o.unserved(reused) }},
+	{ruleSurvival, openConnectionsSurvive},
+	{ruleOneHolder, oneDirectorHolds},
+	{ruleConvergence, func(o observation) error { return o.difference }},
+	{ruleStatus, func(o observation) error { return o.untruth }},
+	{ruleRequests, func(o observation) error { return o.ignored }},
+	{ruleGrants, func(o observation) error { return o.overreach }},
 }
 
 // The warnings by which a plan announces an interruption.
@@ -54,7 +80,7 @@ var (
 const interruptionMargin = 3 * time.Second
 
 func rightEditsSucceed(o observation) error {
-	if o.apply.err != nil && (o.class == edit.Right || o.class == edit.Request) {
+	if o.apply.Err != nil && (o.class == edit.Right || o.class == edit.Request) {
 		return errors.New(o.apply.firstError())
 	}
 	return nil
@@ -68,11 +94,11 @@ func mistakesFail(o observation) error {
 	switch {
 	case o.class != edit.Mistake && o.class != edit.Slip:
 		return nil
-	case errors.Is(o.apply.err, context.DeadlineExceeded):
+	case errors.Is(o.apply.Err, context.DeadlineExceeded):
 		return errors.New("the apply did not finish")
-	case malfunction.MatchString(o.apply.output):
-		return errors.New(malfunction.FindString(o.apply.output))
-	case o.class == edit.Mistake && o.apply.err == nil:
+	case malfunction.MatchString(o.apply.Output):
+		return errors.New(malfunction.FindString(o.apply.Output))
+	case o.class == edit.Mistake && o.apply.Err == nil:
 		return errors.New("the apply succeeded")
 	}
 	return nil
@@ -85,20 +111,30 @@ func requestsAreAnnounced(o observation) error {
 	return nil
 }
 
-func newConnectionsAreServed(o observation) error {
-	losses := o.lossesOf(fresh)
+func (o observation) unserved(u usage) error {
+	losses := o.lossesOf(u)
 	if len(losses) > 0 && losses[len(losses)-1].at-losses[0].at < o.announced() || o.class == edit.Request {
 		losses = bystanders(losses)
 	}
 	return describe(losses)
 }
 
+// openConnectionsSurvive accepts a reset after an announced failover only without connection sync, and a timeout only if
+// the announced interruption is longer than the client's patience.
 func openConnectionsSurvive(o observation) error {
-	losses := o.lossesOf(busy, idle)
-	if o.announced() > 0 {
-		losses = bystanders(losses)
+	return describe(slices.DeleteFunc(o.lossesOf(busy, idle), func(l loss) bool {
+		return l.service == edit.EditedService && o.announced() > 0 &&
+			(!o.synced || announcesRisk.MatchString(o.plan) || !l.isReset() && o.announced() > requestTimeout/2)
+	}))
+}
+
+func (l loss) isReset() bool { return errors.Is(l.err, syscall.ECONNRESET) }
+
+func oneDirectorHolds(o observation) error {
+	if splits := slices.DeleteFunc(slices.Clone(o.splits), o.excuses.split.contain); len(splits) > 0 {
+		return fmt.Errorf("several did from %.1fs to %.1fs", splits[0].Seconds(), splits[len(splits)-1].Seconds())
 	}
-	return describe(losses)
+	return nil
 }
 
 // announced returns how long the edited service may be interrupted.
@@ -121,7 +157,7 @@ func (o observation) announced() time.Duration {
 }
 
 func (o observation) lossesOf(usages ...usage) []loss {
-	return slices.DeleteFunc(slices.Clone(o.losses), func(l loss) bool { return !slices.Contains(usages, l.usage) })
+	return slices.DeleteFunc(slices.Clone(o.losses), func(l loss) bool { return !slices.Contains(usages, l.usage) || o.excuses.cover(l) })
 }
 
 // bystanders returns the losses of services other than the edited one, which nothing excuses.

@@ -16,9 +16,9 @@ func TestRules(t *testing.T) {
 		away     = "Warning: VRRP Instance web Is Down for About 3.4s\n"
 		unserved = "new connections are served"
 	)
-	failed := func(title string) result { return result{"\nError: " + title, errors.New("exit status 1")} }
-	outage := func(service string, u usage, length time.Duration) []loss {
-		return []loss{{service, u, 0, syscall.ECONNRESET}, {service, u, length, syscall.ECONNRESET}}
+	failed := func(title string) Result { return Result{"\nError: " + title, errors.New("exit status 1")} }
+	outage := func(service string, u usage, length time.Duration) traffic {
+		return traffic{losses: []loss{{service, u, 0, syscall.ECONNRESET, ""}, {service, u, length, syscall.ECONNRESET, ""}}}
 	}
 	brief := outage("web", fresh, time.Second)
 	for name, c := range map[string]struct {
@@ -29,16 +29,20 @@ func TestRules(t *testing.T) {
 		"rejected edit":         {observation{class: edit.Right, apply: failed("Unable")}, "right edits succeed"},
 		"rejected mistake":      {observation{class: edit.Mistake, apply: failed("Unable")}, ""},
 		"accepted mistake":      {observation{class: edit.Mistake}, "mistakes fail"},
-		"hanging mistake":       {observation{class: edit.Mistake, apply: result{err: context.DeadlineExceeded}}, "mistakes fail"},
+		"hanging mistake":       {observation{class: edit.Mistake, apply: Result{Err: context.DeadlineExceeded}}, "mistakes fail"},
 		"provider crash":        {observation{class: edit.Slip, apply: failed("Plugin did not respond")}, "mistakes fail"},
-		"rejected too late":     {observation{class: edit.Mistake, apply: failed("Unable"), losses: brief}, unserved},
-		"idle connection reset": {observation{losses: outage("web", idle, 0)}, "open connections survive"},
-		"announced":             {observation{forced: true, plan: away, losses: brief}, ""},
-		"unannounced":           {observation{forced: true, losses: brief}, unserved},
-		"announced, not forced": {observation{plan: away, losses: brief}, unserved},
-		"longer than announced": {observation{forced: true, plan: away, losses: outage("web", fresh, time.Minute)}, unserved},
-		"another service":       {observation{forced: true, plan: away, losses: outage("api", fresh, 0)}, unserved},
-		"silent request":        {observation{class: edit.Request, losses: brief}, "requested outages are announced"},
+		"rejected too late":     {observation{class: edit.Mistake, apply: failed("Unable"), traffic: brief}, unserved},
+		"idle connection reset": {observation{traffic: outage("web", idle, 0)}, "open connections survive"},
+		"announced":             {observation{forced: true, plan: away, traffic: brief}, ""},
+		"unannounced":           {observation{forced: true, traffic: brief}, unserved},
+		"announced, not forced": {observation{plan: away, traffic: brief}, unserved},
+		"longer than announced": {observation{forced: true, plan: away, traffic: outage("web", fresh, time.Minute)}, unserved},
+		"another service":       {observation{forced: true, plan: away, traffic: outage("api", fresh, 0)}, unserved},
+		"silent request":        {observation{class: edit.Request, traffic: brief}, "requested outages are announced"},
+		"reset despite sync":    {observation{forced: true, synced: true, plan: away, traffic: outage("web", idle, 0)}, ruleSurvival},
+		"reset without sync":    {observation{forced: true, plan: away, traffic: outage("web", idle, 0)}, ""},
+		"reused port":           {observation{traffic: outage("web", reused, 0)}, rulePortReuse},
+		"split brain":           {observation{traffic: traffic{splits: []time.Duration{time.Second}}}, ruleOneHolder},
 		"leftover":              {observation{difference: errors.New("an old server")}, "directors hold the configuration"},
 	} {
 		var violated []string

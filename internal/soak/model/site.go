@@ -2,125 +2,129 @@ package model
 
 import (
 	"context"
-	"crypto/tls"
-	"errors"
 	"fmt"
 	"net/netip"
-	"os"
-	"os/exec"
-	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
-	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/backend"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 )
 
-// scriptDir holds the programs of check scripts and hooks.
-const scriptDir = "/run/scripts"
-
-// standbyHost is the sorry or backup server. A client that reaches it is not served.
-const standbyHost = "rs25"
-
-// site is the network that the values in package edit refer to. In 192.0.2.0/24:
+// Site is the network that the values in package edit refer to, on real kernels or simulated. In 192.0.2.0/24:
 //
 //	1         the client
+//	2         the operator
 //	11-13     directors, which also have 111-113
 //	21-25     real servers: two blue, two green and the standby
+//	40, 41    the real servers of the team
 //	50s, 60s  routers r1 and r2, which lead to the anycast VIPs in 203.0.113.0/24
 //	99        the gateway for responses through NAT
 //	100-103   VIPs
 //
-// It lasts as long as its guest, and is never taken down.
-type site struct {
-	*fixture.Site
-	topology  edit.Topology
-	directors []*node
-	servers   []*lab.Host
-	routers   []*router
+// A site returns errors.ErrUnsupported for a fault or credential that it does not have.
+type Site interface {
+	Directors() []Director
+	Routers() []Router
+	// Terraform returns the working directory of the admin, a copy of it for the reader, or a new one for the team.
+	Terraform(Credential) (Terraform, error)
+	// Connect connects from a source port to all endpoints, and returns the first connection that gets a response. An
+	// attempt fails after two dropped SYNs, a second apart.
+	Connect(port uint16, endpoints ...netip.AddrPort) (Connection, error)
+	// Changes receives when the path of a new connection may have changed. It may be nil.
+	Changes() <-chan struct{}
+	// IsolateFromServers drops the servers' responses to these directors, and to no others.
+	IsolateFromServers(ctx context.Context, directors ...string) error
+	// SetServer connects a real server to the network, or disconnects it.
+	SetServer(address netip.Addr, connected bool) error
+	// Slack is how much a busy host may add to any time limit.
+	Slack() time.Duration
 }
 
-func hostAddress(number byte) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, number}) }
-
-func serverName(address netip.Addr) string { return fmt.Sprintf("rs%d", address.As4()[3]) }
-
-func newSite(ctx context.Context, agent string, topology edit.Topology) (s *site, err error) {
-	if err := prepareGuest(ctx); err != nil {
-		return nil, err
-	}
-	s = &site{topology: topology}
-	options := fmt.Sprintf("scripts {\n directory = %q\n allow_inline = true\n}\ntracked_files = [%q]", scriptDir, scriptDir+"/maintenance")
-	if s.Site, err = fixture.NewSite(ctx, fixture.Config{Binary: agent, Dir: os.TempDir(), Options: options, Readers: true}); err != nil {
-		return nil, err
-	}
-	for i, role := range []string{"blue", "blue", "green", "green", "standby"} {
-		if err := s.addServer(ctx, byte(21+i), role); err != nil {
-			return nil, err
-		}
-	}
-	if topology == edit.Anycast {
-		if err := s.addRouters(ctx); err != nil {
-			return nil, err
-		}
-	}
-	return s, s.addDirectors(ctx)
+// Director is a host with an agent.
+type Director interface {
+	Boot(context.Context) error
+	// ShutDown stops the agent, and Crash cuts the power. Both discard everything that is not on disk.
+	ShutDown() error
+	Crash() error
+	EraseDisk() error
+	// SetFault begins or ends a failure of the network, the disk or a process.
+	SetFault(kind edit.FaultKind, active bool) error
+	// Holds reports whether a VIP is on an interface that is up.
+	Holds(vip netip.Addr) (bool, error)
+	// Table returns the kernel's IPVS table as rows such as "TCP 192.0.2.100:80 wrr" and
+	// "FWM 00000007 -> 192.0.2.21:0 Route 1".
+	Table() ([]string, error)
+	Call(ctx context.Context, as Credential, method, path, body string) (status int, response string, err error)
 }
 
-// prepareGuest loads the tunnel modules and installs the scripts, as copies of BusyBox, which starts quickly.
-func prepareGuest(ctx context.Context) error {
-	if output, err := exec.CommandContext(ctx, "modprobe", "-a", "ipv6", "ipip", "ip_gre", "fou").CombinedOutput(); err != nil {
-		return fmt.Errorf("modprobe: %w: %s", err, output)
-	}
-	path, err := exec.LookPath("busybox")
-	if err != nil {
-		return err
-	}
-	busybox, err := os.ReadFile(path)
-	err = errors.Join(err, os.Chmod(filepath.Dir(scriptDir), 0o755), os.Mkdir(scriptDir, 0o755))
-	for _, name := range []string{"true", "false", "sleep"} {
-		err = errors.Join(err, os.WriteFile(filepath.Join(scriptDir, name), busybox, 0o755))
-	}
-	return err
+// Router is a BGP router between the client and the directors.
+type Router interface {
+	// NextHops returns the names of the directors to which it forwards a VIP.
+	NextHops(vip netip.Addr) ([]string, error)
+	HasSession(ctx context.Context, routerID string) (bool, error)
 }
 
-// addServer adds a real server that accepts every VIP by every forwarding method.
-func (s *site) addServer(ctx context.Context, number byte, role string) error {
-	address := hostAddress(number)
-	host, err := s.AddHost(serverName(address), number)
-	if err != nil {
-		return err
-	}
-	s.servers = append(s.servers, host)
-	certFile, keyFile, err := s.Agent.CA.Issue(backend.Domain, address)
-	if err != nil {
-		return err
-	}
-	certificate, err := tls.LoadX509KeyPair(certFile, keyFile)
-	if err != nil {
-		return err
-	}
-	return errors.Join(host.RealServerDR(hostAddress(100)), backend.Start(ctx, host, role, certificate), host.IP(ctx, `
-		address add 192.0.2.101/32 dev lo
-		address add 192.0.2.102/32 dev lo
-		address add 203.0.113.100/32 dev lo
-		address add 203.0.113.101/32 dev lo
-		link set tunl0 up
-		link set gre0 up
-		fou add port 6080 gue
-		route add 192.0.2.1 via 192.0.2.99 table 99
-		rule add table 99 from `+address.String()))
+// Connection is a client's HTTP connection.
+type Connection interface {
+	// Request fails with syscall.ECONNRESET after a reset, and with another error after five dropped segments.
+	Request() error
+	// Peers returns where the connection leads, and the name of the host that responded.
+	Peers() (endpoint netip.AddrPort, server string)
+	Close()
 }
 
-// isolateFromServers drops the servers' responses to all directors but one. Without one, it lets them through again.
-func (s *site) isolateFromServers(ctx context.Context, except *node) (err error) {
-	commands := "route flush type blackhole"
-	for _, d := range s.directors {
-		if d.isolated = except != nil && d != except; d.isolated {
-			commands += "\nroute add blackhole " + hostAddress(d.number).String()
-		}
+// Terraform is a working directory. A canceled context kills Terraform and the provider.
+type Terraform interface {
+	// Directors returns the initial value of LVS_DIRECTORS.
+	Directors() string
+	Setenv(name, value string)
+	Write(hcl string) error
+	SavePlan(context.Context) Result
+	HasChanges(context.Context) (bool, Result)
+	// Apply applies the saved plan, or a new one. It calls onChange when it begins to change resources.
+	Apply(ctx context.Context, saved bool, onChange func()) Result
+}
+
+// Credential names a token.
+type Credential string
+
+// The credentials.
+const (
+	Admin  Credential = "admin"
+	Reader Credential = "reader"
+	Team   Credential = "team"
+)
+
+// Scopes has the scope of each token.
+var Scopes = map[Credential]string{Admin: "write", Reader: "read", Team: "servers:web,shop@192.0.2.40/31"}
+
+// ServerRoles has the role of each real server, by the last byte of its address.
+var ServerRoles = map[byte]string{21: "blue", 22: "blue", 23: "green", 24: "green", 25: "standby"}
+
+// StandbyServer is the sorry or backup server. A client that reaches it is not served.
+const StandbyServer = "rs25"
+
+// HostAddress returns an address in the site's network.
+func HostAddress(number byte) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, number}) }
+
+// ServerName returns the name by which a real server responds.
+func ServerName(address netip.Addr) string { return fmt.Sprintf("rs%d", address.As4()[3]) }
+
+// Result is the outcome of a Terraform command.
+type Result struct {
+	Output string
+	Err    error
+}
+
+var sourceExcerpt = regexp.MustCompile(`(?m)^ +(on main.tf|\d+:).*$`)
+
+// firstError returns the beginning of Terraform's first error, on one line.
+func (r Result) firstError() string {
+	_, text, found := strings.Cut("\n"+r.Output, "\nError: ")
+	if !found {
+		return fmt.Sprint(r.Err)
 	}
-	for _, server := range s.servers {
-		err = errors.Join(err, server.IP(ctx, commands))
-	}
-	return err
+	text, _, _ = strings.Cut(text, "\nError: ")
+	return fmt.Sprintf("%.500s", strings.Join(strings.Fields(sourceExcerpt.ReplaceAllString(text, "")), " "))
 }

@@ -32,6 +32,9 @@ func (r *runner) runStep(ctx context.Context, step edit.Step, current edit.Confi
 			return err
 		}
 	}
+	if len(step.Faults) > 0 {
+		return r.runFaults(ctx, step, t)
+	}
 	if step.Event == edit.Discarded {
 		return r.discardPlan(ctx, t)
 	}
@@ -42,14 +45,14 @@ func (r *runner) runStep(ctx context.Context, step edit.Step, current edit.Confi
 	if t.Class == edit.Mistake {
 		c.lasting = t.Final
 	}
-	known := len(r.report.Violations)
+	known := r.report.outages()
 	wrote, err := r.apply(ctx, c)
 	if err != nil {
 		return err
 	}
 	switch next := rightChange("correction", t.Prepared, t.Final); {
 	case t.Edited.Equal(t.Final):
-	case t.Class == edit.Request, len(r.report.Violations) > known:
+	case t.Class == edit.Request, r.report.outages() > known:
 		err = r.restore(ctx, "recovery", t.Final) // the service may be down
 	case t.Class == edit.Right:
 		next.phase, next.from, next.forced = "revert", t.Edited, t.Forced
@@ -66,60 +69,56 @@ func (r *runner) runStep(ctx context.Context, step edit.Step, current edit.Confi
 
 // apply makes a change and judges it. It reports whether any director stored something.
 func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
-	if err := r.terraform.write(c.to); err != nil {
+	if err := r.terraform.Write(c.to.HCL()); err != nil {
 		return false, err
 	}
 	o := observation{class: c.class, forced: c.forced || edit.LeavesDirectRouting(c.from, c.lasting)}
+	o.synced = c.from.SyncsConnections() && c.to.SyncsConnections()
 	// An apply prints the warnings of its plan only at the end, so an announcement has to come from a separate plan.
 	saved := o.forced || c.class == edit.Request || c.step.Event == edit.Saved || c.step.Event == edit.Dies
 	if saved {
-		o.apply = r.terraform.savePlan(ctx)
-		o.plan = o.apply.output
+		o.apply = r.terraform.SavePlan(ctx)
+		o.plan = o.apply.Output
 	}
 	if c.step.Event == edit.Dies {
 		if err := r.takeDown(ctx, c.step, c.from); err != nil {
 			return false, err
 		}
 	}
-	before, err := r.site.revisions(ctx)
+	before, err := r.revisions(ctx)
 	if err != nil {
 		return false, err
 	}
 
 	r.logf("start of the %s\n%s", c.phase, c.to.HCL())
-	w := startWatch(r.dialer, c.from, c.to, c.lasting)
-	r.terraform.onChange = w.beginChange
+	w := r.startWatch(c.from, c.to, c.lasting)
 	switch {
-	case o.apply.err != nil: // the plan has rejected the change
+	case o.apply.Err != nil: // the plan has rejected the change
 	case c.step.Event == edit.Killed:
-		o.apply = r.killAndRepeat(ctx, c)
-	case saved:
-		o.apply = r.terraform.applySaved(ctx)
+		o.apply = r.killAndRepeat(ctx, c, w.beginChange)
 	default:
-		o.apply = r.terraform.apply(ctx)
+		o.apply = r.terraform.Apply(ctx, saved, w.beginChange)
 	}
-	after, err := r.site.revisions(ctx)
+	after, err := r.revisions(ctx)
 	switch wrote = after != before; {
-	case c.class == edit.Right && o.apply.err == nil:
+	case c.class == edit.Right && o.apply.Err == nil:
 		o.difference = r.settle(ctx, c.to)
-	case !wrote && o.apply.err != nil && c.class != edit.Right:
+	case !wrote && o.apply.Err != nil && c.class != edit.Right:
 		o.difference = r.settle(ctx, c.from)
 	case c.class != edit.Request:
 		awaitAftermath(c.to)
 	}
-	requests, losses := w.stop()
-	if o.losses = losses; len(losses) > 0 && o.forced {
+	if o.traffic = w.stop(); len(o.losses) > 0 && o.forced {
 		time.Sleep(interruptionMargin) // keep the end of the interruption out of the next change
 	}
-	if o.difference == nil && (o.apply.err == nil || !wrote) {
+	if o.difference == nil && (o.apply.Err == nil || !wrote) {
 		inForce := c.to
-		if o.apply.err != nil {
+		if o.apply.Err != nil {
 			inForce = c.from
 		}
-		o.untruth = eventually(ctx, func() error { return r.compareVerdicts(ctx, inForce, c.class == edit.Right && o.apply.err == nil) })
+		o.untruth = r.awaitTruth(ctx, inForce, c.class == edit.Right && o.apply.Err == nil)
 	}
 	r.report.Changes++
-	r.report.Requests += requests
 	if err != nil {
 		return false, err
 	}
@@ -128,11 +127,11 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 
 // restore applies a configuration to a site that may not be serving, and judges everything but traffic.
 func (r *runner) restore(ctx context.Context, phase string, c edit.Config) error {
-	if err := r.terraform.write(c); err != nil {
+	if err := r.terraform.Write(c.HCL()); err != nil {
 		return err
 	}
-	o := observation{class: edit.Right, apply: r.terraform.apply(ctx)}
-	if o.apply.err == nil {
+	o := observation{class: edit.Right, apply: r.terraform.Apply(ctx, false, func() {})}
+	if o.apply.Err == nil {
 		o.difference = r.settle(ctx, c)
 	}
 	return r.judge(phase, o)
@@ -140,16 +139,14 @@ func (r *runner) restore(ctx context.Context, phase string, c edit.Config) error
 
 // settle waits until the site matches a configuration and every service responds at its configured endpoint.
 func (r *runner) settle(ctx context.Context, c edit.Config) error {
-	return eventually(ctx, func() error {
-		if err := r.site.compare(ctx, c); err != nil {
+	return eventually(ctx, convergenceTimeout, func() error {
+		if err := r.compare(ctx, c); err != nil {
 			return err
 		}
-		for _, s := range tcpServices(c) {
-			conn, err := r.dialer.open(s.Endpoint)
-			if err != nil {
+		for _, s := range c.Targets() {
+			if err := r.request(s.Endpoint); err != nil {
 				return err
 			}
-			conn.close()
 		}
 		return nil
 	})

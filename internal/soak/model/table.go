@@ -2,8 +2,6 @@ package model
 
 import (
 	"fmt"
-	"net/netip"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,7 +17,7 @@ var kernelMethods = map[string]string{"dr": "Route", "nat": "Masq", "tunnel": "T
 func (d *node) compareTable(c edit.Config) error {
 	var want, optional []string
 	for _, s := range c.Services() {
-		active, err := d.holds(s.Endpoint.Addr())
+		active, err := d.Holds(s.Endpoint.Addr())
 		if err != nil {
 			return err
 		}
@@ -28,14 +26,11 @@ func (d *node) compareTable(c edit.Config) error {
 			want, optional = append(want, rows...), append(optional, idle...)
 		}
 	}
-	return d.Host.Do(func() error {
-		text, err := os.ReadFile("/proc/thread-self/net/ip_vs")
-		if err != nil {
-			return err
-		}
-		got := slices.DeleteFunc(parseTable(string(text)), func(row string) bool { return slices.Contains(optional, row) })
-		return differ("IPVS table on "+d.name, got, want)
-	})
+	got, err := d.Table()
+	if err != nil {
+		return err
+	}
+	return differ("IPVS table on "+d.name, slices.DeleteFunc(got, func(row string) bool { return slices.Contains(optional, row) }), want)
 }
 
 // tableRows returns the rows of a service. An idle backup server has weight 0 or is absent, depending on on_failure.
@@ -57,25 +52,4 @@ func tableRows(s edit.Service) (rows, idle []string) {
 		}
 	}
 	return rows, idle
-}
-
-// parseTable converts /proc/net/ip_vs to the form of tableRows.
-func parseTable(text string) (rows []string) {
-	const headerLines = 3
-	var key string
-	for _, line := range slices.Collect(strings.Lines(text))[headerLines:] {
-		fields := strings.Fields(line)
-		var address []byte
-		var port uint16
-		if _, err := fmt.Sscanf(fields[1], "%X:%X", &address, &port); err == nil {
-			fields[1] = netip.AddrPortFrom(netip.AddrFrom4([4]byte(address)), port).String()
-		}
-		if fields[0] == "->" {
-			rows = append(rows, key+" "+strings.Join(fields[:4], " "))
-		} else {
-			key = fields[0] + " " + fields[1]
-			rows = append(rows, key+" "+fields[2])
-		}
-	}
-	return rows
 }

@@ -2,12 +2,9 @@ package model
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"net/netip"
-
-	"github.com/go-json-experiment/json"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -16,27 +13,27 @@ import (
 // compareVerdicts checks what each running director says of each service against a client, in both directions. A settled site
 // with all its directors must also be free of alarms.
 func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled bool) error {
-	for _, d := range r.site.directors {
-		settled = settled && !d.down && !d.isolated
+	for _, d := range r.directors {
+		settled = settled && d.serves()
 	}
-	for _, d := range r.site.directors {
-		if d.down {
+	for _, d := range r.directors {
+		if d.down.Load() {
 			continue
 		}
 		report, err := get[spec.Serving](ctx, d, "/v1/serving")
-		status, errStatus := get[spec.Status](ctx, d, "/v1/status")
-		if err := errors.Join(err, errStatus); err != nil {
+		var status spec.Status
+		if err == nil && !settled {
+			status, err = get[spec.Status](ctx, d, "/v1/status")
+		}
+		if err != nil {
 			return err
 		}
-		for _, s := range tcpServices(c) {
+		for _, s := range c.Targets() {
 			verdict, known := report.Services[s.Name]
-			if staged, err := spec.ParseService(status.VirtualServers[s.Name].StagedEndpoint); err == nil && !settled {
+			if staged, err := spec.ParseService(status.VirtualServers[s.Name].StagedEndpoint); err == nil {
 				s.Endpoint = netip.AddrPortFrom(staged.Address, uint16(staged.Port)) // the director says that it still serves there
 			}
-			conn, clientErr := r.dialer.open(s.Endpoint)
-			if clientErr == nil {
-				conn.close()
-			}
+			clientErr := r.request(s.Endpoint)
 			switch served := verdict.Served; {
 			case !known:
 			case served.Verdict == spec.VerdictYes && served.Reason == "ok" && clientErr != nil:
@@ -51,11 +48,38 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 	return nil
 }
 
-func get[T spec.Serving | spec.Status](ctx context.Context, d *node, path string) (s T, err error) {
-	status, body, err := d.Call(ctx, http.MethodGet, path, "")
-	if err != nil || status != http.StatusOK {
-		return s, errors.Join(err, fmt.Errorf("%s of %s: status %d: %s", path, d.name, status, body))
+// statusDelay is how long a verdict may lag behind what the health checks know.
+const statusDelay = 2 * time.Second
+
+// awaitTruth returns how a verdict contradicts the client for longer than the directors need to find out.
+func (r *runner) awaitTruth(ctx context.Context, c edit.Config, settled bool) error {
+	return eventually(ctx, c.DetectionTime()+statusDelay+r.site.Slack(), func() error {
+		return r.compareVerdicts(ctx, c, settled && !c.BelowQuorum())
+	})
+}
+
+// pollInterval is how often some director is asked for its verdict during faults.
+const pollInterval = 5 * time.Second
+
+// pollVerdicts compares the verdicts on the web service with the client's experience during the preceding lag, until the
+// watch ends.
+func (r *runner) pollVerdicts(ctx context.Context, w *watch, name string, lag time.Duration) (untruth error) {
+	for i := 0; w.pause(pollInterval); i++ {
+		d := r.directors[i%len(r.directors)]
+		since := w.now() - lag
+		report, err := get[spec.Serving](ctx, d, "/v1/serving")
+		if err != nil || since < 0 {
+			continue // an operator notices that, too
+		}
+		served, lost := w.outcomesSince(since)
+		switch v := report.Services[name].Served; {
+		case v.Verdict == spec.VerdictYes && v.Reason == "ok" && !served:
+			return fmt.Errorf("at %.1fs %s says that %s is served, but no request has been for %s", w.now().Seconds(), d.name, name, lag)
+		case v.Verdict == spec.VerdictNo && !lost && w.pause(connectTimeout):
+			if _, lost = w.outcomesSince(since); !lost {
+				return fmt.Errorf("at %.1fs %s says that %s is not served (%s), but no request is lost", (since + lag).Seconds(), d.name, name, v.Detail)
+			}
+		}
 	}
-	err = json.Unmarshal([]byte(body), &s)
-	return s, err
+	return nil
 }

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/shrink"
 )
 
 // campaign runs sequences side by side and adds up their reports.
@@ -82,7 +82,7 @@ func (c *campaign) runSequence(ctx context.Context, slot int, s edit.Sequence) e
 	return nil
 }
 
-func (c *campaign) record(s edit.Sequence, report model.Report) error {
+func (c *campaign) record(s edit.Sequence, report guestReport) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.reports++
@@ -92,6 +92,9 @@ func (c *campaign) record(s edit.Sequence, report model.Report) error {
 	log := filepath.Join(c.logs, fmt.Sprintf("%d.log", c.reports))
 	for _, v := range report.Violations {
 		c.failures = append(c.failures, failure{edit.Sequence{Layout: s.Layout, Steps: s.Steps[:v.Step+1]}, v.Rule})
+	}
+	for _, v := range report.Known {
+		fmt.Fprintf(c.output, "known failure of %q, for lack of %s: %s\n", v.Rule, v.Missing, v.Detail)
 	}
 	if len(report.Violations) > 0 {
 		fmt.Fprintf(c.output, "the failed sequence of %s and its logs are in %s\n", s.Layout, log)
@@ -118,7 +121,7 @@ func (c *campaign) summarize(start time.Time) {
 func (c *campaign) shortest(ctx context.Context, f failure) edit.Sequence {
 	ctx, cancel := context.WithTimeout(ctx, c.shrink)
 	defer cancel()
-	return shrink(f.sequence, func(s edit.Sequence) (failed, stop bool) {
+	return shrink.Sequence(f.sequence, func(s edit.Sequence) (failed, stop bool) {
 		if ctx.Err() != nil {
 			return false, true
 		}
@@ -129,33 +132,6 @@ func (c *campaign) shortest(ctx context.Context, f failure) edit.Sequence {
 		}
 		return slices.ContainsFunc(report.Violations, func(v model.Violation) bool { return v.Rule == f.rule }), false
 	})
-}
-
-// shrink omits steps, and then the events, reverts and second edits of those that remain.
-func shrink(s edit.Sequence, fails func(edit.Sequence) (failed, stop bool)) edit.Sequence {
-	rounds := soak.Shrink(slices.Collect(slices.Chunk(s.Steps, 1)), func(rounds [][]edit.Step) (failed, stop bool) {
-		return fails(edit.Sequence{Layout: s.Layout, Steps: slices.Concat(rounds...)})
-	})
-	s.Steps = slices.Concat(rounds...)
-	for i := range s.Steps {
-		for _, simplify := range []func(*edit.Step){
-			func(step *edit.Step) { step.Event, step.Argument = "", 0 },
-			func(step *edit.Step) { step.Revert = false },
-			func(step *edit.Step) { step.Edits = step.Edits[len(step.Edits)-1:] },
-			func(step *edit.Step) { step.Edits = step.Edits[:1] },
-		} {
-			simpler := edit.Sequence{Layout: s.Layout, Steps: slices.Clone(s.Steps)}
-			if simplify(&simpler.Steps[i]); simpler.String() == s.String() {
-				continue
-			}
-			if failed, stop := fails(simpler); failed {
-				s = simpler
-			} else if stop {
-				return s
-			}
-		}
-	}
-	return s
 }
 
 func replayCommand(s edit.Sequence) string { return fmt.Sprintf(`make model MODEL="-replay '%s'"`, s) }

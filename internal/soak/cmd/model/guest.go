@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/kernelsite"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
 )
 
@@ -20,8 +21,20 @@ const (
 	reportFile  = "report.json"
 )
 
+// guestJob is what a guest runs, and guestReport its result.
+type (
+	guestJob struct {
+		model.Job
+		Programs kernelsite.Programs
+	}
+	guestReport struct {
+		model.Report
+		Log string
+	}
+)
+
 // runInGuest boots a guest in which this binary runs the job. Concurrent guests have different slots, from 1.
-func runInGuest(ctx context.Context, slot int, progress io.Writer, job model.Job) (report model.Report, err error) {
+func runInGuest(ctx context.Context, slot int, progress io.Writer, job guestJob) (report guestReport, err error) {
 	dir, err := os.MkdirTemp("", "lvs-model-")
 	if err != nil {
 		return report, err
@@ -41,23 +54,24 @@ func runInGuest(ctx context.Context, slot int, progress io.Writer, job model.Job
 	if status != 0 {
 		return report, fmt.Errorf("the guest for %s exited with status %d", job.Sequence.Layout, status)
 	}
-	return readJSON[model.Report](filepath.Join(dir, reportFile))
+	return readJSON[guestReport](filepath.Join(dir, reportFile))
 }
 
 // runJob is the guest's side of runInGuest.
 func runJob(ctx context.Context, dir string) error {
-	job, err := readJSON[model.Job](filepath.Join(dir, jobFile))
+	job, err := readJSON[guestJob](filepath.Join(dir, jobFile))
 	if err != nil {
 		return err
 	}
-	report, err := job.Run(ctx, os.Stdout)
+	var log lab.LogBuffer
+	report, err := kernelsite.Run(ctx, job.Programs, job.Job, os.Stdout, &log)
 	if err != nil {
 		return err
 	}
-	return writeJSON(filepath.Join(dir, reportFile), report)
+	return writeJSON(filepath.Join(dir, reportFile), guestReport{report, log.String()})
 }
 
-type message interface{ model.Job | model.Report }
+type message interface{ guestJob | guestReport }
 
 func writeJSON[M message](path string, m M) error {
 	text, err := json.Marshal(m)

@@ -16,13 +16,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/kernelsite"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
 )
 
@@ -37,7 +36,7 @@ func main() {
 
 // settings are the parsed flags.
 type settings struct {
-	programs   model.Programs
+	programs   kernelsite.Programs
 	sequences  []edit.Sequence
 	seed       uint64 // 0 if the sequences are not random
 	guests     int
@@ -47,8 +46,8 @@ type settings struct {
 	logs       string
 }
 
-func (s settings) job(sequence edit.Sequence) model.Job {
-	return model.Job{Programs: s.programs, Sequence: sequence, KeepGoing: s.keepGoing, Unverified: s.unverified}
+func (s settings) job(sequence edit.Sequence) guestJob {
+	return guestJob{model.Job{Sequence: sequence, KeepGoing: s.keepGoing, Unverified: s.unverified}, s.programs}
 }
 
 func run(ctx context.Context, output io.Writer, arguments []string) (status int, err error) {
@@ -97,7 +96,7 @@ func parseFlags(arguments []string) (s settings, err error) {
 	if *count < 1 || s.guests < 1 {
 		return s, errors.New("-edits and -guests must be at least 1")
 	}
-	topologies, err := parseTopologies(*names)
+	topologies, err := edit.ParseList("topology", *names, edit.Topologies)
 	if err != nil {
 		return s, err
 	}
@@ -117,18 +116,8 @@ func parseFlags(arguments []string) (s settings, err error) {
 	return s, err
 }
 
-func parseTopologies(list string) (topologies []edit.Topology, err error) {
-	for name := range strings.SplitSeq(list, ",") {
-		if !slices.Contains(edit.Topologies, edit.Topology(name)) {
-			return nil, fmt.Errorf("unknown topology %q, want one of %q", name, edit.Topologies)
-		}
-		topologies = append(topologies, edit.Topology(name))
-	}
-	return topologies, nil
-}
-
-func findPrograms(bin, terraform string) (model.Programs, error) {
-	p := model.Programs{Agent: bin + "/lvs-agent", Provider: bin + "/terraform-provider-lvs", Terraform: terraform}
+func findPrograms(bin, terraform string) (kernelsite.Programs, error) {
+	p := kernelsite.Programs{Agent: bin + "/lvs-agent", Provider: bin + "/terraform-provider-lvs", Terraform: terraform}
 	for _, program := range []*string{&p.Agent, &p.Provider, &p.Terraform} {
 		path, err := exec.LookPath(*program)
 		if err != nil {

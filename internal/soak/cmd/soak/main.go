@@ -22,6 +22,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/shrink"
 )
 
 func main() { bench.Main("soak", run) }
@@ -162,7 +163,7 @@ func (s settings) shortest(ctx context.Context, report soak.Report) soak.Schedul
 	broken := report.New()[0].Rule
 	ctx, cancel := context.WithTimeout(ctx, s.shrink)
 	defer cancel()
-	return soak.Shrink(report.Schedule, func(shorter soak.Schedule) (failed, stop bool) {
+	return shrink.Rounds(report.Schedule, func(shorter soak.Schedule) (failed, stop bool) {
 		var output bytes.Buffer
 		again, err := s.soakInGuest(ctx, &output, shorter)
 		for _, f := range again.New() {

@@ -1,4 +1,4 @@
-package model
+package kernelsite
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
 )
 
 // A hardware router forwards by its old routes for a moment after an update. So BIRD writes to learnedTable, and each
@@ -67,7 +68,7 @@ func (r *router) start(ctx context.Context, number byte) error {
 	err := errors.Join(hashByConnection(r.host), r.host.SetSysctl("net.ipv4.ip_forward", "1"),
 		r.host.SetSysctl("net.ipv4.conf.all.send_redirects", "0"), r.host.SetSysctl("net.ipv4.conf.eth0.send_redirects", "0"))
 	for i := 1; i < len(peerings); i++ {
-		err = errors.Join(err, r.host.AddAddress(netip.PrefixFrom(hostAddress(number+byte(i)), 24)))
+		err = errors.Join(err, r.host.AddAddress(netip.PrefixFrom(model.HostAddress(number+byte(i)), 24)))
 	}
 	err = errors.Join(err, r.host.AddAddress(netip.PrefixFrom(linkLocal(number), 64)))
 	updates := make(chan netlink.RouteUpdate)
@@ -99,7 +100,7 @@ func (r *router) installLate(updates <-chan netlink.RouteUpdate) {
 		due, route := time.Now().Add(routerLag), &netlink.Route{Dst: u.Dst, Gw: u.Gw, MultiPath: u.MultiPath}
 		queue <- func() {
 			time.Sleep(time.Until(due))
-			// A failure shows up as a wrong result of nextHops.
+			// A failure shows up as a wrong result of NextHops.
 			if u.Type == unix.RTM_NEWROUTE {
 				_ = r.routes.RouteReplace(route)
 			} else {
@@ -119,19 +120,23 @@ func birdConfig(number byte) string {
 		protocol bfd { interface "*" { interval 1 s; multiplier 5; }; }
 		template bgp director { passive on; strict bind on; error wait time 1, 1; ipv4 { import all; export none; }; }
 		protocol bgp { local %s as 65000; neighbor range fe80::/64 as 65001; interface "eth0"; error wait time 1, 1; ipv6 { import all; export none; }; }
-		`, hostAddress(number), learnedTable, linkLocal(number))
+		`, model.HostAddress(number), learnedTable, linkLocal(number))
 	for i, p := range peerings {
 		for _, neighbor := range []byte{11, 12, 13, 111} {
 			// BIRD allows one session per neighbor address and port. It never connects, so the port is otherwise unused.
 			fmt.Fprintf(&text, "protocol bgp from director { local %s as %d; neighbor %s port %d as %d; %s }\n",
-				hostAddress(number+byte(i)), p.routerAS, hostAddress(neighbor), 179+i, p.directorAS, p.options)
+				model.HostAddress(number+byte(i)), p.routerAS, model.HostAddress(neighbor), 179+i, p.directorAS, p.options)
 		}
 	}
 	return text.String()
 }
 
-// nextHops returns the sorted names of the directors to which the router forwards a VIP.
-func (r *router) nextHops(vip netip.Addr) (names []string, err error) {
+func (r *router) HasSession(ctx context.Context, routerID string) (bool, error) {
+	sessions, err := r.bird.Run(ctx, "show protocols all")
+	return strings.Contains(sessions, " "+routerID+"\n"), err
+}
+
+func (r *router) NextHops(vip netip.Addr) (names []string, err error) {
 	routes, err := r.routes.RouteList(nil, netlink.FAMILY_V4)
 	for _, route := range routes {
 		for _, hop := range append(route.MultiPath, &netlink.NexthopInfo{Gw: route.Gw}) {

@@ -1,10 +1,11 @@
-package soak
+// Package shrink reduces the input of a failed randomized test to what the failure needs.
+package shrink
 
 import "slices"
 
-// Shrink returns the shortest part of s, a list of rounds of steps, that it finds to fail. It tries ever shorter ones until
+// Rounds returns the shortest part of s, a list of rounds of steps, that it finds to fail. It tries ever shorter ones until
 // no step can be omitted or fails returns stop.
-func Shrink[S ~[][]T, T any](s S, fails func(S) (failed, stop bool)) S {
+func Rounds[S ~[][]T, T any](s S, fails func(S) (failed, stop bool)) S {
 	if len(s) > 1 { // the round that failed is the last one
 		failed, stop := fails(s[len(s)-1:])
 		if failed {

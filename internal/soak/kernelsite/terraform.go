@@ -1,4 +1,4 @@
-package model
+package kernelsite
 
 import (
 	"context"
@@ -8,11 +8,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
-	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
 )
 
 const requirements = `terraform {
@@ -35,8 +34,7 @@ const planFile = "saved.tfplan"
 type terraform struct {
 	*director.Terraform
 	parallelism int
-	// onChange is called whenever Terraform begins to change a resource.
-	onChange func()
+	directors   string
 }
 
 func newTerraform(s *site, p Programs, parallelism int) (*terraform, error) {
@@ -64,49 +62,37 @@ func newTerraform(s *site, p Programs, parallelism int) (*terraform, error) {
 	t.Setenv("LVS_DIRECTORS", strings.Join(endpoints, ","))
 	t.Setenv("LVS_TOKEN", s.Agent.Token)
 	t.Setenv("LVS_CA_CERT_FILE", "ca.pem")
-	return &terraform{t, parallelism, func() {}}, nil
+	return &terraform{t, parallelism, strings.Join(endpoints, ",")}, nil
 }
 
-func (t *terraform) write(c edit.Config) error {
-	return os.WriteFile(filepath.Join(t.Dir(), "main.tf"), []byte(requirements+c.HCL()), 0o600)
+func (t *terraform) Directors() string { return t.directors }
+
+func (t *terraform) Write(hcl string) error {
+	return os.WriteFile(filepath.Join(t.Dir(), "main.tf"), []byte(requirements+hcl), 0o600)
 }
 
-// result is the outcome of a Terraform command.
-type result struct {
-	output string
-	err    error
-}
-
-func (t *terraform) run(ctx context.Context, command string, arguments ...string) result {
+func (t *terraform) run(ctx context.Context, onChange func(), command, argument string) model.Result {
 	ctx, cancel := context.WithTimeout(ctx, lab.Patience)
 	defer cancel()
-	output := &transcript{onChange: t.onChange}
-	err := t.Stream(ctx, output, append([]string{command, fmt.Sprintf("-parallelism=%d", t.parallelism)}, arguments...)...)
-	return result{output.String(), err}
+	output := &transcript{onChange: onChange}
+	err := t.Stream(ctx, output, command, fmt.Sprintf("-parallelism=%d", t.parallelism), argument)
+	return model.Result{Output: output.String(), Err: err}
 }
 
-func (t *terraform) apply(ctx context.Context) result {
-	return t.run(ctx, "apply", "-auto-approve")
+func (t *terraform) SavePlan(ctx context.Context) model.Result {
+	return t.run(ctx, func() {}, "plan", "-out="+planFile)
 }
 
-func (t *terraform) savePlan(ctx context.Context) result {
-	return t.run(ctx, "plan", "-out="+planFile)
+func (t *terraform) HasChanges(ctx context.Context) (bool, model.Result) {
+	changes, plan, err := t.Terraform.HasChanges(ctx)
+	return changes, model.Result{Output: plan, Err: err}
 }
 
-func (t *terraform) applySaved(ctx context.Context) result {
-	return t.run(ctx, "apply", planFile)
-}
-
-// applyAndKill sends SIGKILL to Terraform and the provider some time after they begin their first change.
-func (t *terraform) applyAndKill(ctx context.Context, after time.Duration) result {
-	ctx, kill := context.WithCancel(ctx)
-	defer kill()
-	doomed := *t
-	doomed.onChange = func() {
-		t.onChange()
-		time.AfterFunc(after, kill)
+func (t *terraform) Apply(ctx context.Context, saved bool, onChange func()) model.Result {
+	if saved {
+		return t.run(ctx, onChange, "apply", planFile)
 	}
-	return doomed.apply(ctx)
+	return t.run(ctx, onChange, "apply", "-auto-approve")
 }
 
 var changeBegins = regexp.MustCompile(`: (Creating|Modifying|Destroying)\.\.\.`)
@@ -122,16 +108,4 @@ func (t *transcript) Write(p []byte) (int, error) {
 		t.onChange()
 	}
 	return t.LogBuffer.Write(p)
-}
-
-var sourceExcerpt = regexp.MustCompile(`(?m)^ +(on main.tf|\d+:).*$`)
-
-// firstError returns the beginning of Terraform's first error, on one line.
-func (r result) firstError() string {
-	_, text, found := strings.Cut(r.output, "\nError: ")
-	if !found {
-		return fmt.Sprint(r.err)
-	}
-	text, _, _ = strings.Cut(text, "\nError: ")
-	return fmt.Sprintf("%.500s", strings.Join(strings.Fields(sourceExcerpt.ReplaceAllString(text, "")), " "))
 }

@@ -1,4 +1,4 @@
-package model
+package kernelsite
 
 import (
 	"bufio"
@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
 )
 
 // dialer opens TCP connections from the client.
@@ -20,13 +21,6 @@ import (
 // The guest's kernel forwards and acknowledges a segment without waiting for any process. So a connection fails when the
 // kernel has retransmitted in vain, which a lack of CPU cannot cause, and not when a response is slow.
 type dialer struct{ sockets <-chan socket }
-
-// Source ports are consecutive. For two minutes, IPVS would take a reused port for the old connection, whatever has become
-// of its server.
-const (
-	firstPort = 2000
-	portCount = 60000
-)
 
 type socket struct {
 	fd  int
@@ -40,10 +34,10 @@ func newDialer(ctx context.Context, h *lab.Host) (dialer, error) {
 	go func() {
 		defer close(sockets)
 		_ = h.Do(func() error { // if this fails, so does SetSysctl below
-			for n := 0; ; n++ {
+			for {
 				fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 				if err == nil {
-					err = unix.Bind(fd, &unix.SockaddrInet4{Port: firstPort + n%portCount})
+					err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
 				}
 				select {
 				case sockets <- socket{fd, err}:
@@ -65,14 +59,17 @@ type connection struct {
 }
 
 // connect starts a connection. It has sent the SYN when it returns.
-func (d dialer) connect(to netip.AddrPort) (*connection, error) {
+func (d dialer) connect(port uint16, to netip.AddrPort) (*connection, error) {
 	s, ok := <-d.sockets
 	if !ok {
 		return nil, context.Canceled
 	} else if s.err != nil {
 		return nil, s.err
 	}
-	err := unix.Connect(s.fd, &unix.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())})
+	err := unix.Bind(s.fd, &unix.SockaddrInet4{Port: int(port)})
+	if err == nil {
+		err = unix.Connect(s.fd, &unix.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())})
+	}
 	if err != nil && !errors.Is(err, unix.EINPROGRESS) {
 		return nil, errors.Join(fmt.Errorf("connect %s: %w", to, err), unix.Close(s.fd))
 	}
@@ -80,25 +77,24 @@ func (d dialer) connect(to netip.AddrPort) (*connection, error) {
 	return &connection{file: file, reader: bufio.NewReaderSize(file, 256), endpoint: to}, nil
 }
 
-// open connects to all endpoints in order, and returns the first connection that gets a response.
-func (d dialer) open(endpoints ...netip.AddrPort) (winner *connection, err error) {
+func (d dialer) Connect(port uint16, endpoints ...netip.AddrPort) (winner model.Connection, err error) {
 	type result struct {
 		conn *connection
 		err  error
 	}
 	results := make(chan result, len(endpoints))
 	for _, endpoint := range endpoints {
-		c, err := d.connect(endpoint)
+		c, err := d.connect(port, endpoint)
 		if err != nil {
 			results <- result{nil, err}
 			continue
 		}
 		defer func() {
 			if c != winner {
-				c.close()
+				c.Close()
 			}
 		}()
-		go func() { results <- result{c, c.request()} }()
+		go func() { results <- result{c, c.Request()} }()
 	}
 	for range endpoints {
 		r := <-results
@@ -110,8 +106,7 @@ func (d dialer) open(endpoints ...netip.AddrPort) (winner *connection, err error
 	return nil, err
 }
 
-// request sends a request and waits for the response.
-func (c *connection) request() error {
+func (c *connection) Request() error {
 	if err := c.file.SetDeadline(time.Now().Add(lab.Patience)); err != nil {
 		return err
 	}
@@ -122,10 +117,12 @@ func (c *connection) request() error {
 	if err != nil {
 		return err
 	}
-	if c.server = response.Header.Get("Server"); c.server == standbyHost {
+	if c.server = response.Header.Get("Server"); c.server == model.StandbyServer {
 		err = fmt.Errorf("%s: the standby server responded", c.endpoint)
 	}
 	return errors.Join(err, response.Body.Close())
 }
 
-func (c *connection) close() { _ = c.file.Close() }
+func (c *connection) Close() { _ = c.file.Close() }
+
+func (c *connection) Peers() (netip.AddrPort, string) { return c.endpoint, c.server }

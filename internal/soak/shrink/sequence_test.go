@@ -1,4 +1,4 @@
-package main
+package shrink
 
 import (
 	"strings"
@@ -12,7 +12,7 @@ func TestShrinkKeepsOnlyWhatTheFailureNeeds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := shrink(s, func(s edit.Sequence) (failed, stop bool) {
+	got := Sequence(s, func(s edit.Sequence) (failed, stop bool) {
 		return strings.Contains(s.String(), "new-port") && strings.Contains(s.String(), "new-servers @reboot"), false
 	})
 	if want := "pair/group/1: new-port; new-servers @reboot:2"; got.String() != want {

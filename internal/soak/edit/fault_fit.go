@@ -1,0 +1,87 @@
+package edit
+
+import "slices"
+
+// faultsFit reports whether the oracle knows what to expect of the step's faults.
+func (s Step) faultsFit(t Transition) bool {
+	if len(s.Faults) == 0 {
+		return true
+	}
+	taken := map[string][]int{}
+	for _, f := range s.Faults {
+		kind, _ := typeOf(f.Kind)
+		if slices.Contains(taken[kind.part], f.Target) || !kind.fits(t) || f.Kind == ServersLate && f.At >= ApplyAt {
+			return false
+		}
+		taken[kind.part] = append(taken[kind.part], f.Target)
+	}
+	return !s.Revert && (s.Event == "" || s.Event == Saved) && t.Class != Request && len(taken["team"]) < 2 &&
+		implies(t.Class != Right, len(taken["server"]) < 2) && implies(s.Has(WrongKey), len(s.Faults) == 1)
+}
+
+// isRight is the condition of most failures: during an outage, directors accept a mistake as they would a fix.
+func (t Transition) isRight() bool { return t.Class == Right }
+
+func (t Transition) balances() bool { return t.Prepared.has(service) }
+
+func (t Transition) elects() bool { return t.isRight() && t.redundant() && t.Prepared.has(instance) }
+
+func (t Transition) always(holds func(Config) bool) bool { return holds(t.Prepared) && holds(t.Edited) }
+
+// followsProxy reports whether the weight of the proxy's tracker decides the election.
+func (t Transition) followsProxy() bool {
+	return t.isRight() && t.Prepared.has(proxyScript) && t.always(Config.prefersD1) &&
+		!t.changes(instance+".track_scripts") && !t.changes(instance+".track_interfaces")
+}
+
+func (t Transition) noticesSickProxy() bool {
+	return t.followsProxy() && t.Edited.values[proxyScript+".command"] == fetch("/healthz")
+}
+
+// followsServers reports whether the health checks notice a dead server, and the others then get its clients.
+func (t Transition) followsServers() bool {
+	return t.isRight() && t.sparesServer() && t.always(Config.hasInitialChecks)
+}
+
+func (c Config) hasInitialChecks() bool {
+	initial := c.clone()
+	initial.resetChecks()
+	return initial.Equal(c)
+}
+
+// sparesServer reports whether the web service can lose any one server.
+func (t Transition) sparesServer() bool {
+	return t.balances() && implies(!t.isRight(), !t.changes("real_server")) && t.always(func(c Config) bool {
+		pool, scheduler := c.webServers(), c.get(service+".scheduler")
+		return len(pool) >= 2 && !slices.ContainsFunc(pool, func(s Server) bool { return s.Backup || s.Weight == "0" }) &&
+			!c.has(service+".quorum") && !c.has(service+".persistence") && !c.has(service+".fail_open") &&
+			implies(scheduler == "sh" || scheduler == "mh", c.has(service+".scheduler_flags"))
+	})
+}
+
+func (t Transition) addsServers() bool {
+	return t.followsServers() && len(t.NewServers()) > 0 && t.Edited.inherited(t.Edited.resources("real_server")[0], "initial_state") != "up"
+}
+
+// NewServers returns the servers of the web service on hosts that no service uses before the edit.
+func (t Transition) NewServers() []Server {
+	added := t.Edited.webServers()
+	for _, s := range t.Prepared.Services() {
+		for _, old := range s.Servers {
+			added = slices.DeleteFunc(added, func(a Server) bool { return a.Address.Addr() == old.Address.Addr() })
+		}
+	}
+	return added
+}
+
+// authenticates reports whether the instance has and keeps the plainest form of auth_hmac.
+func (t Transition) authenticates() bool {
+	return t.elects() && t.Edited.Equal(t.Prepared) && t.Prepared.HMACKey() != "" && !t.Prepared.has(instance+".version") &&
+		len(t.Prepared.children(instance+".auth_hmac")) == 2
+}
+
+// sharesPool reports whether another state can add a server to the web service throughout the edit.
+func (t Transition) sharesPool() bool {
+	return t.followsServers() && !t.changes("local") &&
+		t.always(func(c Config) bool { return !c.grouped() && c.has(service+".port") })
+}

@@ -1,0 +1,141 @@
+package model
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+)
+
+// period is a span of a watch.
+type period struct{ from, to time.Duration }
+
+type periods []period
+
+func (all periods) contain(t time.Duration) bool { return all.overlap(period{t, t}) }
+
+func (all periods) overlap(other period) bool {
+	return slices.ContainsFunc(all, func(p period) bool { return p.from <= other.to && other.from <= p.to })
+}
+
+// whileAll returns the periods that all of the named hosts have in common.
+func whileAll(of map[string]periods, names []string) (common periods) {
+	for i, name := range names {
+		if i == 0 {
+			common = of[name]
+			continue
+		}
+		var both periods
+		for _, a := range common {
+			for _, b := range of[name] {
+				if p := (period{max(a.from, b.from), min(a.to, b.to)}); p.from <= p.to {
+					both = append(both, p)
+				}
+			}
+		}
+		common = both
+	}
+	return common
+}
+
+// episode is a fault as it happened.
+type episode struct {
+	edit.Fault
+	period
+}
+
+// excuses is the traffic that any load balancer would lose to some faults: while the protocol detects a failure, and while
+// no director or no server could serve. The end of a fault excuses nothing.
+type excuses struct {
+	// unserved applies to every service, and withoutServers to the one of a label.
+	unserved       periods
+	withoutServers map[string]periods
+	// lostServers lose their open connections. If forgotten is set, all servers may.
+	lostServers []string
+	forgotten   bool
+	// split is when directors cannot hear each other.
+	split periods
+}
+
+func (e excuses) cover(l loss) bool {
+	open, attempt := l.usage == busy || l.usage == idle, period{l.at, l.at + time.Second}
+	switch {
+	case open && (e.forgotten || slices.Contains(e.lostServers, l.server)):
+		return true
+	case open:
+		return !l.isReset() && (e.unserved.overlap(attempt) || e.withoutServers[l.service].overlap(attempt))
+	}
+	return e.unserved.overlap(attempt) || e.withoutServers[l.service].overlap(attempt)
+}
+
+// excusesFor derives the excuses of a step. The times are those at which its first apply and its repair ended.
+func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, applied, repaired, slack time.Duration) excuses {
+	takeover := max(t.Prepared.TakeoverTime(), t.Edited.TakeoverTime()) + slack
+	detection := max(t.Prepared.DetectionTime(), t.Edited.DetectionTime())*3/2 + slack // the last probe has to time out
+	recovery := takeover + detection
+	e, absent := excuses{withoutServers: map[string]periods{}}, map[string]periods{}
+	moved, rehashed := false, !t.Edited.Equal(t.Prepared)
+	for _, f := range episodes {
+		director := "d" + string(rune('0'+f.Target))
+		leaves := func(noticed, back time.Duration) {
+			moved, absent[director] = true, append(absent[director], period{f.from, back + recovery})
+			if noticed > f.from {
+				e.unserved = append(e.unserved, period{f.from, noticed})
+			}
+		}
+		switch f.Kind {
+		case edit.Shutdown:
+			leaves(0, f.to)
+		case edit.Wipe:
+			leaves(0, repaired)
+		case edit.Crash, edit.Unplug, edit.Partition:
+			leaves(f.from+takeover, f.to)
+		case edit.ProxyDies:
+			leaves(f.from+recovery, f.to)
+		case edit.ProxySick: // the apply may bring the check that notices it
+			leaves(max(f.from, applied)+recovery, f.to)
+		case edit.Freeze:
+			leaves(0, f.to)
+		case edit.Deaf, edit.Mute, edit.Failover:
+			moved = true
+		case edit.ServerDies, edit.ServerFlaps, edit.DeleteServer, edit.Drain:
+			name, back := ServerName(serverOf(f.Fault, t).Addr()), f.to
+			switch f.Kind {
+			case edit.ServerDies:
+				e.withoutServers[edit.EditedService] = append(e.withoutServers[edit.EditedService], period{f.from, min(f.to, f.from+detection)})
+			case edit.ServerFlaps:
+				e.withoutServers[edit.EditedService] = append(e.withoutServers[edit.EditedService], f.period)
+			case edit.DeleteServer:
+				back = repaired
+			}
+			if f.Kind != edit.Drain {
+				e.lostServers = append(e.lostServers, name)
+			}
+			rehashed, absent[name] = true, append(absent[name], period{f.from, back + recovery})
+		case edit.TeamApplies, edit.TeamRequests:
+			rehashed = true
+		}
+		if slices.Contains([]edit.FaultKind{edit.Partition, edit.Deaf, edit.Mute, edit.Freeze}, f.Kind) {
+			e.split = append(e.split, period{f.from, f.to + takeover})
+		}
+	}
+	for _, c := range []edit.Config{t.Prepared, t.Edited} {
+		nobody := whileAll(absent, c.Carriers())
+		e.unserved = append(e.unserved, nobody...)
+		e.forgotten = e.forgotten || len(nobody) > 0 || moved && !c.SyncsConnections() && (topology != edit.Anycast || rehashed)
+		for label, s := range c.Targets() {
+			var names []string
+			for _, server := range s.Servers {
+				names = append(names, ServerName(server.Address.Addr()))
+			}
+			e.withoutServers[label] = append(e.withoutServers[label], whileAll(absent, names)...)
+		}
+	}
+	return e
+}
+
+// serverOf returns the real server that a fault targets.
+func serverOf(f edit.Fault, t edit.Transition) netip.AddrPort {
+	return t.Prepared.Targets()[edit.EditedService].Servers[f.Target-1].Address
+}

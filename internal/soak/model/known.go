@@ -1,0 +1,40 @@
+package model
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+)
+
+// knownFailure is a violation that the product cannot avoid yet. It is counted, and fails no run.
+type knownFailure struct {
+	// missing names the mechanism that would prevent it.
+	missing string
+	rules   []string
+	// detail matches the violation's text.
+	detail  *regexp.Regexp
+	applies func(edit.Step, edit.Transition) bool
+	// example is a sequence that shows it. A test fails when it no longer does.
+	example string
+}
+
+var knownFailures = []knownFailure{}
+
+// KnownFailures returns the missing mechanism for an example sequence of each known failure.
+func KnownFailures() map[string]string {
+	all := map[string]string{}
+	for _, k := range knownFailures {
+		all[k.example] = k.missing
+	}
+	return all
+}
+
+func (r *runner) missingMechanism(v Violation) string {
+	for _, k := range knownFailures {
+		if slices.Contains(k.rules, v.Rule) && k.detail.MatchString(v.Detail) && k.applies(r.step, r.transition) {
+			return k.missing
+		}
+	}
+	return ""
+}
