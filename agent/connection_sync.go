@@ -14,7 +14,8 @@ import (
 
 func (a *Agent) newLearner() *connsync.Learner {
 	return connsync.New(connsync.Config{
-		Table: conntable.All(), Remote: a.remoteServices, Prepared: a.preparedToLearn, Log: a.log,
+		Open: a.plane.openSync, Table: func(yield func(conntable.Entry) bool) { a.plane.connections()(yield) },
+		Remote: a.remoteServices, Prepared: a.preparedToLearn, Log: a.log,
 		Servers: func() connsync.Servers { return connsync.ServersOf(a.running()) },
 		Sources: func() connsync.Sources {
 			if sources := a.sources.Load(); sources != nil {
@@ -56,7 +57,7 @@ func (a *Agent) setSources(d spec.Desired, changed ...string) {
 	}
 }
 
-// setLearner gives the learner its settings. A simulated director has no connections.
+// setLearner gives the learner its settings. The memory data plane has no connections.
 func (a *Agent) setLearner(v *spec.IPVSSettings) {
 	if v == nil || a.plane.interfaces == nil {
 		a.learner.Set(nil)

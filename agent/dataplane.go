@@ -15,6 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connreset"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/simhost"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
@@ -65,10 +66,11 @@ type dataplane struct {
 	netfilter bool
 	// newSpeaker returns what announces anycast addresses; nil without routers.
 	newSpeaker func(changed func()) bgp.Speaker
-	// packets, listen and dial replace the host's sockets unless they are nil.
-	packets simhost.PacketProber
-	listen  func(address string) (net.Listener, error)
-	dial    func(ctx context.Context, network, address string) (net.Conn, error)
+	// packets, listen, dial and openSync replace the host's sockets unless they are nil.
+	packets  simhost.PacketProber
+	listen   func(address string) (net.Listener, error)
+	dial     func(ctx context.Context, network, address string) (net.Conn, error)
+	openSync func(iface string, group netip.AddrPort) (connsync.Network, error)
 	// wakeupLatency says how late the machine wakes threads; nil where it is not touched.
 	wakeupLatency *vrrp.WakeupLatency
 	close         func() error

@@ -212,6 +212,19 @@ func (m *Memory) Announced() []string {
 	return slices.Clone(m.machine.announced)
 }
 
+// InService returns the virtual addresses by interface, without those of virtual interfaces that stand by.
+func (m *Memory) InService() map[string][]netip.Prefix {
+	m.machine.mu.Lock()
+	defer m.machine.mu.Unlock()
+	all := map[string][]netip.Prefix{}
+	for name, i := range m.machine.interfaces {
+		if !i.down && len(i.virtual) > 0 {
+			all[name] = slices.Clone(i.virtual)
+		}
+	}
+	return all
+}
+
 // Writes returns the number of changes.
 func (m *Memory) Writes() int {
 	m.machine.mu.Lock()

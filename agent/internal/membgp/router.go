@@ -51,6 +51,8 @@ type forwardingTable struct {
 // neighbor is the router's state for one director on one peering. A failure replaces it.
 type neighbor struct {
 	host string
+	// id is the BGP identifier of its last established session.
+	id string
 	// conn is nil during a graceful restart.
 	conn net.Conn
 	// restartTime is 0 unless the established session has graceful restart.
@@ -74,6 +76,16 @@ func (r *Router) NextHops(vip netip.Addr) []string {
 		r.installed, r.pending = r.pending[0], r.pending[1:]
 	}
 	return slices.Compact(slices.Sorted(slices.Values(r.installed.nextHops[vip])))
+}
+
+// RouterIDs returns the BGP identifiers of the neighbors.
+func (r *Router) RouterIDs() (ids []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, n := range r.neighbors {
+		ids = append(ids, n.id)
+	}
+	return ids
 }
 
 // Restart closes all sessions and forgets their routes.

@@ -95,7 +95,7 @@ func (s *session) establish() error {
 		return err
 	}
 	s.change(func(n *neighbor) {
-		n.restartTime = restartTimeOf(theirs)
+		n.id, n.restartTime = theirs.ID.String(), restartTimeOf(theirs)
 		if s.unprotected = n.restartTime == 0; s.unprotected {
 			n.endRestart()
 		}

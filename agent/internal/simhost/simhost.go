@@ -10,6 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
@@ -40,6 +41,8 @@ type Host interface {
 	Modules() (ipvs.Modules, error)
 	Settings() (_ ipvssettings.IPVS, _ ipvssettings.Machine, bootID string)
 	Connections() iter.Seq[conntable.Entry]
+	// OpenSync joins a connection sync group.
+	OpenSync(iface string, group netip.AddrPort) (connsync.Network, error)
 }
 
 // PacketProber asks the network about a configuration. Package doctor describes both probes.

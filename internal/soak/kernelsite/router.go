@@ -16,25 +16,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
 )
 
-// A hardware router forwards by its old routes for a moment after an update. So BIRD writes to learnedTable, and each
-// change reaches the main table routerLag later.
-const (
-	learnedTable = 100
-	routerLag    = 400 * time.Millisecond
-)
-
-// peerings are the session parameters that a router expects on each of its consecutive addresses.
-var peerings = []struct {
-	routerAS, directorAS int
-	options              string
-}{
-	{65000, 65001, "bfd on;"},
-	{65000, 65001, ""},
-	{65000, 65001, `password "secret";`},
-	{65010, 65001, ""},
-	{65000, 65011, ""},
-	{65000, 65001, "ttl security on;"},
-}
+// BIRD writes to learnedTable, and each change reaches the main table model.RouterLag later.
+const learnedTable = 100
 
 type router struct {
 	host   *lab.Host
@@ -67,7 +50,7 @@ func hashByConnection(h *lab.Host) error {
 func (r *router) start(ctx context.Context, number byte) error {
 	err := errors.Join(hashByConnection(r.host), r.host.SetSysctl("net.ipv4.ip_forward", "1"),
 		r.host.SetSysctl("net.ipv4.conf.all.send_redirects", "0"), r.host.SetSysctl("net.ipv4.conf.eth0.send_redirects", "0"))
-	for i := 1; i < len(peerings); i++ {
+	for i := 1; i < len(model.Peerings); i++ {
 		err = errors.Join(err, r.host.AddAddress(netip.PrefixFrom(model.HostAddress(number+byte(i)), 24)))
 	}
 	err = errors.Join(err, r.host.AddAddress(netip.PrefixFrom(linkLocal(number), 64)))
@@ -84,7 +67,7 @@ func (r *router) start(ctx context.Context, number byte) error {
 	return err
 }
 
-// installLate copies each change of learnedTable to the main table after routerLag, in order.
+// installLate copies each change of learnedTable to the main table after the lag, in order.
 func (r *router) installLate(updates <-chan netlink.RouteUpdate) {
 	queue := make(chan func(), 1024)
 	defer close(queue)
@@ -97,7 +80,7 @@ func (r *router) installLate(updates <-chan netlink.RouteUpdate) {
 		if u.Table != learnedTable {
 			continue
 		}
-		due, route := time.Now().Add(routerLag), &netlink.Route{Dst: u.Dst, Gw: u.Gw, MultiPath: u.MultiPath}
+		due, route := time.Now().Add(model.RouterLag), &netlink.Route{Dst: u.Dst, Gw: u.Gw, MultiPath: u.MultiPath}
 		queue <- func() {
 			time.Sleep(time.Until(due))
 			// A failure shows up as a wrong result of NextHops.
@@ -112,6 +95,8 @@ func (r *router) installLate(updates <-chan netlink.RouteUpdate) {
 
 func linkLocal(number byte) netip.Addr { return netip.MustParseAddr(fmt.Sprintf("fe80::%d", number)) }
 
+var onOff = map[bool]string{true: "on", false: "off"}
+
 func birdConfig(number byte) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, `router id %s;
@@ -121,11 +106,15 @@ func birdConfig(number byte) string {
 		template bgp director { passive on; strict bind on; error wait time 1, 1; ipv4 { import all; export none; }; }
 		protocol bgp { local %s as 65000; neighbor range fe80::/64 as 65001; interface "eth0"; error wait time 1, 1; ipv6 { import all; export none; }; }
 		`, model.HostAddress(number), learnedTable, linkLocal(number))
-	for i, p := range peerings {
+	for i, p := range model.Peerings {
+		options := fmt.Sprintf("bfd %s; ttl security %s;", onOff[p.BFD], onOff[p.TTLSecurity])
+		if p.Password != "" {
+			options += fmt.Sprintf(" password %q;", p.Password)
+		}
 		for _, neighbor := range []byte{11, 12, 13, 111} {
 			// BIRD allows one session per neighbor address and port. It never connects, so the port is otherwise unused.
 			fmt.Fprintf(&text, "protocol bgp from director { local %s as %d; neighbor %s port %d as %d; %s }\n",
-				model.HostAddress(number+byte(i)), p.routerAS, model.HostAddress(neighbor), 179+i, p.directorAS, p.options)
+				model.HostAddress(number+byte(i)), p.RouterAS, model.HostAddress(neighbor), 179+i, p.DirectorAS, options)
 		}
 	}
 	return text.String()

@@ -102,6 +102,23 @@ var Scopes = map[Credential]string{Admin: "write", Reader: "read", Team: "server
 // ServerRoles has the role of each real server, by the last byte of its address.
 var ServerRoles = map[byte]string{21: "blue", 22: "blue", 23: "green", 24: "green", 25: "standby"}
 
+// Peerings are the session parameters that a router expects on each of its consecutive addresses.
+var Peerings = []struct {
+	RouterAS, DirectorAS uint32
+	Password             string
+	BFD, TTLSecurity     bool
+}{
+	{RouterAS: 65000, DirectorAS: 65001, BFD: true},
+	{RouterAS: 65000, DirectorAS: 65001},
+	{RouterAS: 65000, DirectorAS: 65001, Password: "secret"},
+	{RouterAS: 65010, DirectorAS: 65001},
+	{RouterAS: 65000, DirectorAS: 65011},
+	{RouterAS: 65000, DirectorAS: 65001, TTLSecurity: true},
+}
+
+// RouterLag is how long a router forwards by its old routes after an update, as hardware does.
+const RouterLag = 400 * time.Millisecond
+
 // StandbyServer is the sorry or backup server. A client that reaches it is not served.
 const StandbyServer = "rs25"
 

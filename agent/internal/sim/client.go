@@ -1,0 +1,133 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"syscall"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/memsync"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// dropped is why a packet gets no response, which makes the client retransmit it.
+type dropped string
+
+func (d dropped) Error() string { return "timeout: " + string(d) }
+
+func isDropped(err error) bool {
+	_, is := errors.AsType[dropped](err)
+	return is
+}
+
+// connection implements model.Connection. Its packets follow ARP or the routers, and the tables of the director that
+// they reach.
+type connection struct {
+	world  *world
+	key    memsync.Key
+	server string
+}
+
+func (w *world) Connect(port uint16, endpoints ...netip.AddrPort) (_ model.Connection, err error) {
+	for wait := time.Second; wait <= 2*time.Second; wait *= 2 {
+		var silent []netip.AddrPort
+		for _, endpoint := range endpoints {
+			c := &connection{world: w, key: memsync.Key{Protocol: spec.TCP, Client: netip.AddrPortFrom(model.HostAddress(1), port), Virtual: endpoint}}
+			var failure error
+			if c.server, failure = c.send(syn); failure == nil {
+				return c, nil
+			}
+			if err = errors.Join(err, failure); isDropped(failure) {
+				silent = append(silent, endpoint)
+			}
+		}
+		if endpoints = silent; silent == nil {
+			break
+		}
+		time.Sleep(wait)
+	}
+	return nil, err
+}
+
+func (c *connection) Request() (err error) {
+	for attempt := range 5 {
+		var server string
+		if server, err = c.send(data); err == nil && server != c.server {
+			err = fmt.Errorf("%s does not know the connection: %w", server, syscall.ECONNRESET)
+		}
+		if !isDropped(err) {
+			break
+		}
+		time.Sleep(200 * time.Millisecond << attempt)
+	}
+	return err
+}
+
+func (c *connection) Peers() (netip.AddrPort, string) { return c.key.Virtual, c.server }
+func (c *connection) Close()                          { _, _ = c.send(fin) }
+
+// send returns the name of the host that responds to a packet.
+func (c *connection) send(kind segment) (string, error) {
+	w, vip := c.world, c.key.Virtual.Addr()
+	w.forwarding.Lock()
+	defer w.forwarding.Unlock()
+	h := w.nextHop(c.key).reach()
+	switch {
+	case h == nil:
+		return "", dropped(vip.String() + " leads to no running director")
+	case !h.IsLocal(vip) && anycastVIPs.Contains(vip) && kind == syn:
+		return "", fmt.Errorf("%s lacks %s: %w", h.director.name, vip, syscall.ENETUNREACH)
+	case !h.IsLocal(vip), h.links.drops(vip):
+		return "", dropped(h.director.name + " does not accept " + vip.String())
+	}
+	p, err := h.kernel.balance(c.key, kind)
+	switch {
+	case err != nil && kind != syn: // an established connection ignores ICMP errors
+		return "", dropped(err.Error())
+	case err != nil:
+		return "", err
+	case !p.Server.IsValid():
+		return h.director.name, h.receive(c.key.Virtual, kind)
+	}
+	server := model.ServerName(p.Server.Addr())
+	switch err = h.deliver(p); {
+	case kind == fin:
+		p.State = memsync.Closed
+	case kind == syn && err != nil:
+		p.State = memsync.Handshake
+	default:
+		p.State = memsync.Established
+	}
+	if h.kernel.connections.Forward(p.Conn); err == nil && server == model.StandbyServer {
+		err = errors.New("the standby server responded")
+	}
+	return server, err
+}
+
+// receive is the director's own TCP.
+func (h *host) receive(to netip.AddrPort, kind segment) error {
+	switch d := h.director; {
+	case kind != syn && h.kernel.connections.DropsStrays(to):
+		return dropped(d.name + " drops unknown connections")
+	case h.world.layout.Topology == edit.Proxy:
+		return d.askProxy("/healthz")
+	case kind == syn:
+		return fmt.Errorf("%s has no service %s: %w", d.name, to, syscall.ECONNREFUSED)
+	default:
+		return fmt.Errorf("%s does not know the connection: %w", d.name, syscall.ECONNRESET)
+	}
+}
+
+// askProxy requests a path from the director's own web server.
+func (d *director) askProxy(path string) error {
+	switch {
+	case d.has(edit.ProxyDies):
+		return fmt.Errorf("the proxy on %s is down: %w", d.name, syscall.ECONNREFUSED)
+	case d.has(edit.ProxySick) && path != "/":
+		return fmt.Errorf("the proxy on %s responds with status 502", d.name)
+	}
+	return nil
+}

@@ -1,0 +1,189 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent"
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+)
+
+// The API has loopback addresses, because the provider allows plain HTTP only there. Without TLS, directors have no
+// credential for each other, so they reach the local listener, which needs none.
+const (
+	apiPort   = 8443
+	localPort = 8444
+)
+
+var operator = netip.AddrFrom4([4]byte{127, 0, 0, 2})
+
+// stopTimeout is when the service manager gives up on a stopping agent.
+const stopTimeout = 90 * time.Second
+
+const agentConfig = `
+name      = %q
+listen    = %q
+state_dir = %q
+auth { token_file = %q }
+scripts {
+  directory    = "/run/scripts"
+  allow_inline = true
+}`
+
+// director implements model.Director. It has what outlasts a reboot.
+type director struct {
+	world  *world
+	name   string
+	number byte
+	// running is nil while the power is off.
+	running  atomic.Pointer[host]
+	exited   sync.WaitGroup
+	faults   sync.Map // the keys are the active kinds
+	isolated atomic.Bool
+}
+
+func (d *director) api() netip.AddrPort {
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, d.number}), apiPort)
+}
+
+// caller is the source of its requests to other directors.
+func (d *director) caller() netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 1, d.number}) }
+
+func (d *director) stateDir() string { return filepath.Join(d.world.dir, d.name) }
+
+func (d *director) has(kind edit.FaultKind) bool {
+	_, active := d.faults.Load(kind)
+	return active
+}
+
+func (d *director) online() bool { return d.reach() != nil }
+
+// reach returns the running host if packets get there, or nil.
+func (d *director) reach() *host {
+	if d == nil || d.has(edit.Partition) || d.has(edit.Unplug) {
+		return nil
+	}
+	return d.running.Load()
+}
+
+func (w *world) tokenFile() string { return filepath.Join(w.dir, "tokens") }
+
+// writeTokens makes the name of each credential its secret.
+func (w *world) writeTokens() error {
+	var lines []byte
+	for name, scope := range model.Scopes {
+		lines = fmt.Appendln(lines, name, scope, tokenfile.Hash(string(name)))
+	}
+	return os.WriteFile(w.tokenFile(), lines, 0o600)
+}
+
+func (d *director) Boot(ctx context.Context) error {
+	d.exited.Wait()
+	d.world.note(d.name + " boots")
+	for _, address := range []netip.Addr{d.api().Addr(), d.caller(), model.HostAddress(d.number)} {
+		d.world.streams.Reset(address)
+	}
+	c, err := config.Parse("agent.hcl", fmt.Appendf(nil, agentConfig, d.name, d.api(), d.stateDir(), d.world.tokenFile()))
+	if err := errors.Join(err, os.MkdirAll(d.stateDir(), 0o700)); err != nil {
+		return err
+	}
+	h := newHost(d, slog.New(slog.NewTextHandler(d.world.log, nil)).With("name", d.name))
+	a, err := agent.NewSimulated(c, h.log, h)
+	if err != nil {
+		return err
+	}
+	ctx, h.stop = context.WithCancel(ctx)
+	d.running.Store(h)
+	h.links.updateCarrier()
+	d.exited.Go(func() { h.exit <- a.Run(ctx) })
+	select {
+	case <-a.Started():
+		return nil
+	case err := <-h.exit:
+		return fmt.Errorf("the agent of %s did not start: %w", d.name, err)
+	}
+}
+
+func (d *director) ShutDown() error {
+	h := d.running.Load()
+	d.world.note(d.name + " shuts down")
+	h.stop()
+	select {
+	case err := <-h.exit:
+		d.world.note(fmt.Sprint(d.name, " has exited: ", err))
+	case <-time.After(stopTimeout):
+		return fmt.Errorf("the agent of %s did not stop", d.name)
+	}
+	return d.Crash()
+}
+
+// Crash disconnects the agent from its network and disk, so that its shutdown has no effect.
+func (d *director) Crash() error {
+	if h := d.running.Swap(nil); h != nil {
+		d.world.note(d.name + " is off")
+		h.powerOff()
+	}
+	return nil
+}
+
+func (d *director) EraseDisk() error {
+	d.exited.Wait()
+	return os.RemoveAll(d.stateDir())
+}
+
+func (d *director) SetFault(kind edit.FaultKind, active bool) error {
+	if d.faults.Delete(kind); active {
+		d.faults.Store(kind, true)
+	}
+	switch h := d.running.Load(); {
+	case h == nil:
+	case kind == edit.Unplug:
+		h.links.updateCarrier()
+	case kind == edit.Freeze && active:
+		go h.freeze()
+	}
+	return nil
+}
+
+func (d *director) Holds(vip netip.Addr) (bool, error) {
+	h := d.running.Load()
+	return h != nil && h.links.holds(vip), nil
+}
+
+func (d *director) Table() ([]string, error) {
+	if h := d.running.Load(); h != nil {
+		return h.kernel.rows(), nil
+	}
+	return nil, nil
+}
+
+func (d *director) Call(ctx context.Context, as model.Credential, method, path, body string) (int, string, error) {
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+d.api().String()+path, strings.NewReader(body))
+	if err != nil {
+		return 0, "", err
+	}
+	request.Header.Set("Authorization", "Bearer "+string(as))
+	client := http.Client{Timeout: 2 * time.Minute, Transport: &http.Transport{
+		DialContext: d.world.streams.Dialer(operator), DisableKeepAlives: true, DisableCompression: true,
+	}}
+	response, err := client.Do(request)
+	if err != nil {
+		return 0, "", err
+	}
+	text, err := io.ReadAll(response.Body)
+	return response.StatusCode, string(text), errors.Join(err, response.Body.Close())
+}

@@ -1,0 +1,157 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/memsync"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/backend"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// unroutedMark is the firewall mark whose packets the directors reject.
+const unroutedMark = 13
+
+// packetTimeout is how long a packet probe waits for a reply.
+const packetTimeout = time.Second
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// Server runs the real probes over the simulated network. Only scripts and ping are stand-ins.
+func (h *host) Server(ctx context.Context, c check.ServerCheck) error {
+	if c.FirewallMark == unroutedMark || c.Source != "" && c.Source != "eth0" {
+		return syscall.ENETUNREACH
+	}
+	if s := c.Script; s != nil {
+		if err := h.Script(ctx, spec.CheckScript{Command: s.Command, Content: s.Content, Processes: s.Processes, File: s.File}); err != nil {
+			return err
+		}
+	}
+	if c.Ping != nil && !h.reaches(cmp.Or(c.Ping.Address, c.Server.Address.Addr())) {
+		return pause(ctx, time.Hour)
+	}
+	if c.Script, c.Ping = nil, nil; c.TCP == nil && c.HTTP == nil && c.DNS == nil && c.GRPC == nil && c.SMTP == nil && c.UDP == nil {
+		return nil
+	}
+	return check.Network{Dial: h.dialServer, VIPs: h}.Server(ctx, c)
+}
+
+func (h *host) reaches(server netip.Addr) bool {
+	return h.world.answers(h.address()) && h.world.answers(server)
+}
+
+// Script knows the programs, processes and files of the site.
+func (h *host) Script(ctx context.Context, s spec.CheckScript) error {
+	line := strings.TrimPrefix(strings.Join(s.Command, " "), "/run/scripts/")
+	if path, fetches := strings.CutPrefix(line, "wget -qO- http://127.0.0.1"); fetches {
+		return cmp.Or(pause(ctx, 10*time.Millisecond), h.director.askProxy(path))
+	}
+	switch {
+	case line == "sleep 0.3":
+		return pause(ctx, 300*time.Millisecond)
+	case line == "true", strings.HasSuffix(s.Content, "exit 0"), s.File == "/run/scripts/maintenance",
+		s.Process == "lvs-agent" && s.Needed() == 1 && (len(s.Arguments) == 0 || slices.Equal(s.Arguments, []string{"run"})):
+		return pause(ctx, 10*time.Millisecond)
+	}
+	return errors.New("exit status 1")
+}
+
+func (h *host) dialServer(_ *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) { //nolint:revive // the signature of check.Network.Dial
+	to, err := netip.ParseAddrPort(address)
+	switch respond := backend.UDP[to.Port()]; {
+	case err != nil:
+		return nil, err
+	case !strings.HasPrefix(network, "udp"):
+		return h.world.streams.Dial(ctx, h.address(), to)
+	case !h.reaches(to.Addr()):
+		return nil, pause(ctx, time.Hour)
+	case respond == nil:
+		return nil, syscall.ECONNREFUSED
+	default:
+		near, far := net.Pipe()
+		go func() {
+			request := make([]byte, 1500)
+			if n, err := far.Read(request); err == nil {
+				_, _ = far.Write(respond(request[:n])) // the probe may have ended
+			}
+		}()
+		return datagramConn{near}, nil
+	}
+}
+
+// datagramConn is a pipe that passes for a connected UDP socket.
+type datagramConn struct{ net.Conn }
+
+func (c datagramConn) WriteTo(p []byte, _ net.Addr) (int, error) { return c.Write(p) }
+
+func (c datagramConn) ReadFrom(p []byte) (int, net.Addr, error) {
+	n, err := c.Read(p)
+	return n, c.RemoteAddr(), err
+}
+
+func pathTo(server, virtual netip.AddrPort, method spec.ForwardingMethod, tunnel spec.TunnelOptions) path {
+	return path{memsync.Conn{Key: memsync.Key{Virtual: virtual}, Server: server, Method: method}, uint16(tunnel.Port)}
+}
+
+// Probe implements check.VIPProber.
+func (h *host) Probe(ctx context.Context, server netip.Addr, v spec.VIPPath) error {
+	err := h.reachServer(pathTo(netip.AddrPortFrom(server, v.Port), netip.AddrPortFrom(v.VIP, v.Port), spec.DirectRouting, v.Tunnel))
+	switch {
+	case isDropped(err) || !h.reaches(server):
+		<-ctx.Done()
+		return spec.VIPError{Path: v}
+	case err != nil:
+		return spec.VIPError{Path: v, Refused: true}
+	}
+	return nil
+}
+
+// Unforwardable fails if every server could be probed, and none responded.
+func (h *host) Unforwardable(ctx context.Context, d spec.Desired) (err error) {
+	for key, server := range d.RealServers.All() {
+		service := d.VirtualServers[key.VirtualServer]
+		method := server.Method(&service)
+		if service.FirewallMark != 0 || !h.reaches(key.Address.Addr()) || method == spec.NAT && !h.IsLocal(service.Address) {
+			return nil
+		}
+		err = h.reachServer(pathTo(key.Address, netip.AddrPortFrom(service.Address, uint16(service.Port)), method, server.TunnelOptions(&service)))
+		if !isDropped(err) {
+			return pause(ctx, time.Millisecond)
+		}
+	}
+	return cmp.Or(pause(ctx, packetTimeout), err)
+}
+
+// AddressConflict fails if another host responds to ARP for a VIP.
+func (h *host) AddressConflict(ctx context.Context, d spec.Desired) error {
+	if pause(ctx, packetTimeout) == nil && h.director.online() {
+		for _, v := range d.VRRPInstances {
+			for _, vip := range v.VIPs() {
+				if vip == model.HostAddress(1) || h.world.answers(vip) || slices.ContainsFunc(h.world.directors, func(d *director) bool {
+					other := d.reach()
+					return other != nil && other != h && other.links.holds(vip)
+				}) {
+					return fmt.Errorf("another host already has %s", vip)
+				}
+			}
+		}
+	}
+	return nil
+}

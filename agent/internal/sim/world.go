@@ -1,0 +1,174 @@
+// Package sim is the model's site in one process: real agents and the real provider on simulated hosts, with the clock
+// of testing/synctest. Its test binary is the command behind make sim.
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io"
+	"net/netip"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/membgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/memsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/simnet"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+)
+
+// lanDelay is the time that a datagram takes.
+const lanDelay = 200 * time.Microsecond
+
+// world implements model.Site.
+type world struct {
+	seed      uint64
+	layout    edit.Layout
+	dir       string
+	log       io.Writer
+	directors []*director
+	servers   map[netip.Addr]*server
+	admin     *terraform
+	changes   chan struct{}
+
+	streams simnet.Network
+	adverts *vrrp.MemoryNetwork
+	syncs   memsync.Network
+	bgp     membgp.Network
+	arp     arpCache
+	// forwarding makes the handling of each client packet atomic.
+	forwarding sync.Mutex
+}
+
+// Run runs a job in a new world, and has to be called in a synctest bubble. The seed selects latencies and Terraform's
+// order. The directors' disks are in dir, and log must be safe for concurrent use.
+func Run(ctx context.Context, seed uint64, job model.Job, dir string, log io.Writer) (_ model.Report, err error) {
+	w := &world{seed: seed, layout: job.Sequence.Layout, log: log, changes: make(chan struct{}, 1), adverts: vrrp.NewMemoryNetwork()}
+	if w.dir, err = os.MkdirTemp(dir, "lvs-sim-"); err != nil {
+		return model.Report{}, err
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer func() { err = errors.Join(err, w.close(stop)) }()
+	for i, name := range w.layout.Topology.Directors() {
+		w.directors = append(w.directors, &director{world: w, name: name, number: byte(11 + i)})
+	}
+	w.connect()
+	w.addRouters()
+	w.admin = w.newTerraform(model.Admin, nil)
+	err = errors.Join(w.addServers(ctx), w.writeTokens())
+	for _, d := range w.directors {
+		err = errors.Join(err, d.Boot(ctx))
+	}
+	if err != nil {
+		return model.Report{}, err
+	}
+	return job.Run(ctx, w, io.Discard, log)
+}
+
+func (w *world) close(stop func()) (err error) {
+	for _, d := range w.directors {
+		err = errors.Join(err, d.Crash())
+	}
+	stop()
+	for _, d := range w.directors {
+		d.exited.Wait()
+	}
+	w.bgp.Close()
+	w.streams.Close()
+	time.Sleep(time.Hour) // lets every remaining timer fire
+	return errors.Join(err, os.RemoveAll(w.dir))
+}
+
+func (w *world) Directors() (all []model.Director) {
+	for _, d := range w.directors {
+		all = append(all, d)
+	}
+	return all
+}
+
+func (w *world) Changes() <-chan struct{} { return w.changes }
+func (*world) Slack() time.Duration       { return 0 }
+
+func (w *world) IsolateFromServers(_ context.Context, directors ...string) error {
+	for _, d := range w.directors {
+		d.isolated.Store(slices.Contains(directors, d.name))
+	}
+	return nil
+}
+
+// changed makes the client connect now.
+func (w *world) changed() {
+	select {
+	case w.changes <- struct{}{}:
+	default:
+	}
+}
+
+func (w *world) note(text string) {
+	fmt.Fprintf(w.log, "--- %s %s\n", time.Now().Format("15:04:05.000"), text)
+}
+
+// hash mixes some numbers with the seed.
+func (w *world) hash(values ...uint64) uint64 {
+	h := w.seed
+	for _, v := range values {
+		h = (h ^ v) * 0x9e3779b97f4a7c15
+		h = (h ^ h>>29) * 0xbf58476d1ce4e5b9
+		h ^= h >> 32
+	}
+	return h
+}
+
+// jitter depends on the seed, the time and the subject, and not on the order in which goroutines call it.
+func (w *world) jitter(subject []byte, limit time.Duration) time.Duration {
+	h := fnv.New64a()
+	h.Write(subject)
+	return time.Duration(w.hash(h.Sum64(), uint64(time.Now().UnixNano())) % uint64(limit))
+}
+
+func lastByte(a netip.Addr) byte { return a.As16()[15] }
+
+// director returns the director of a name, or nil.
+func (w *world) director(name string) *director {
+	for _, d := range w.directors {
+		if d.name == name {
+			return d
+		}
+	}
+	return nil
+}
+
+// connect makes all networks subject to the directors' faults.
+func (w *world) connect() {
+	online := func(name string) bool { d := w.director(name); return d == nil || d.online() }
+	w.bgp.Reachable = func(from, to string) bool { return online(from) && online(to) }
+	w.syncs.Reachable = func(from, to, _ string) bool { return online(from) && online(to) }
+	w.adverts.SetDelivery(func(from, to, _ string, destination netip.Addr) (time.Duration, bool) {
+		sender, receiver := w.director(from), w.director(to)
+		return lanDelay, sender.online() && receiver.online() && !sender.has(edit.Mute) && !receiver.has(edit.Deaf) &&
+			(destination.IsMulticast() || lastByte(destination)%100 == receiver.number)
+	})
+	w.streams.Route = func(from, to netip.Addr) (time.Duration, bool) {
+		return lanDelay + w.jitter([]byte{lastByte(from), lastByte(to)}, 3*time.Millisecond), w.answers(from) && w.answers(to)
+	}
+}
+
+// answers reports whether a host has an address and is on the network.
+func (w *world) answers(a netip.Addr) bool {
+	for _, d := range w.directors {
+		switch a {
+		case d.api().Addr():
+			return d.online() && !d.has(edit.APIDown)
+		case d.caller():
+			return d.online()
+		case model.HostAddress(d.number):
+			return d.online() && !d.isolated.Load()
+		}
+	}
+	return a == operator || w.servers[a] != nil && !w.servers[a].disconnected.Load()
+}
