@@ -62,8 +62,8 @@ type dataplane struct {
 	connections func() iter.Seq[conntable.Entry]
 	// prepareReset resets the connections of fenced servers; nil without a connection table.
 	prepareReset func([]ipvs.Op) (reset func())
-	// netfilter reports that the host has nftables and a firewall.
-	netfilter bool
+	// realKernel reports that the host has nftables, a firewall and /proc.
+	realKernel bool
 	// newSpeaker returns what announces anycast addresses; nil without routers.
 	newSpeaker func(changed func()) bgp.Speaker
 	// packets, listen, dial and openSync replace the host's sockets unless they are nil.
@@ -158,7 +158,7 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		isLocal:       link.IsLocal,
 		routeProblem:  routes.Problem,
 		connections:   conntable.All,
-		netfilter:     true,
+		realKernel:    true,
 		newSpeaker:    func(changed func()) bgp.Speaker { return bgp.NewServer(log, changed) },
 		prepareReset:  resetter.Prepare,
 		wakeupLatency: wakeupLatency,

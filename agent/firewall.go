@@ -16,7 +16,7 @@ import (
 const fixFirewall = "run lvs-agent doctor on this director, which prints the commands that allow it"
 
 func (a *Agent) newFirewallWatch() *flows.Watch {
-	if !a.plane.netfilter {
+	if !a.plane.realKernel {
 		return &flows.Watch{Rules: func() *firewall.Host { return nil }}
 	}
 	cache := &firewall.Cache{Run: sandbox.SystemOutput, Log: a.log}

@@ -14,7 +14,7 @@ import (
 
 func (a *Agent) newRules() *ruleset.Reconciler {
 	return ruleset.New(ruleset.Config{
-		Simulated: !a.plane.netfilter, Publish: a.publish, Log: a.log,
+		Simulated: !a.plane.realKernel, Publish: a.publish, Log: a.log,
 		DriftPolicy: drift.Policy(a.config.DriftPolicy), ResyncInterval: a.config.ResyncInterval,
 		Tracking: func() bool {
 			_, err := sysctl.Named("net.netfilter.nf_conntrack_max").Int() // it comes with the module
@@ -39,7 +39,7 @@ func (a *Agent) setRules(d spec.Desired, changed ...string) error {
 // addForwardingProblems reports the virtual servers whose connections fail although their real servers are healthy.
 func (a *Agent) addForwardingProblems(services map[string]spec.VirtualServerStatus) {
 	a.addRouteProblems(services)
-	if !a.plane.netfilter {
+	if !a.plane.realKernel {
 		return
 	}
 	d := a.running()

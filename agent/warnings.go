@@ -74,7 +74,9 @@ func (a *Agent) addWarnings(s *spec.Status) {
 		a.markMissingAddresses(s, interfaces)
 		host := doctor.Director{Desired: a.store.Desired(), Status: *s, StateDir: a.config.StateDir}
 		host.Status.Facts.Interfaces = interfaces
-		all = append(all, doctor.HostWarnings(&host)...)
+		if a.plane.realKernel {
+			all = append(all, doctor.HostWarnings(&host)...)
+		}
 	}
 	s.WarningFields = all.Fields()
 }

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -160,7 +160,7 @@ type snapshotCache struct {
 	// applied counts applied requests, so that the next snapshot shows what a client has just changed.
 	applied atomic.Uint64
 
-	mu   sync.Mutex
+	mu   longlock.Mutex
 	last snapshot
 }
 

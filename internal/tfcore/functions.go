@@ -22,7 +22,6 @@ var functions = map[string]function.Function{
 	"range":  stdlib.RangeFunc,
 	"toset":  stdlib.MakeToFunc(cty.Set(cty.DynamicPseudoType)),
 	"try":    tryfunc.TryFunc,
-	"values": stdlib.ValuesFunc,
 	"sha1": function.New(&function.Spec{
 		Params: []function.Parameter{{Type: cty.String}},
 		Type:   function.StaticReturnType(cty.String),

@@ -102,7 +102,7 @@ func mutexWaiters() (waiters []byte) {
 	stacks := make([]byte, 4<<20)
 	for stack := range bytes.SplitAfterSeq(stacks[:runtime.Stack(stacks, true)], []byte("\n\n")) {
 		if header, _, _ := bytes.Cut(stack, []byte("\n")); bytes.Contains(header, []byte("Mutex")) {
-			waiters = append(waiters, stack...)
+			waiters = fmt.Appendf(waiters, "%.900s\n\n", stack)
 		}
 	}
 	return waiters

@@ -47,5 +47,7 @@ var inheritedForwarding = given(`/real_server.*.forwarding_method=; /real_server
 // natReady makes the active director the gateway of the real servers.
 func natReady(e *edit) {
 	onVRRP(e)
-	given(`/ipvs_settings.all.sysctls.ip_forward=true; /vrrp_instance.web.excluded_addresses.0.address="192.0.2.99/24"`)(e)
+	given(natNetwork)(e)
 }
+
+const natNetwork = `/ipvs_settings.all.sysctls.ip_forward=true; /vrrp_instance.web.excluded_addresses.0.address="192.0.2.99/24"`

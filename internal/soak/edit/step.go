@@ -44,6 +44,15 @@ type Transition struct {
 	Forced bool
 }
 
+// Preparations returns the applies that lead from c to Prepared. NAT needs its sysctl and gateway in an earlier one.
+func (t Transition) Preparations(c Config) []Config {
+	first := c.clone()
+	if t.Prepared.usesNAT() && !c.usesNAT() {
+		first.assign("", natNetwork)
+	}
+	return slices.CompactFunc([]Config{c, first, t.Prepared}, Config.Equal)[1:]
+}
+
 // changes reports whether the edits change anything at or below a path.
 func (t Transition) changes(path string) bool {
 	for _, c := range []Config{t.Prepared, t.Edited} {

@@ -162,11 +162,15 @@ func (w *watch) keepConnecting(targets map[string][]netip.AddrPort) {
 func (w *watch) keepReusing(service string, endpoints []netip.AddrPort) {
 	for {
 		port := w.runner.newPort()
-		if c := w.open(service, fresh, port, endpoints); c != nil {
-			c.Close()
+		first := w.open(service, fresh, port, endpoints)
+		if first != nil {
+			first.Close()
 		}
 		if !w.pause(reuseInterval) {
 			return
+		}
+		if first == nil {
+			continue
 		}
 		if c := w.open(service, reused, port, endpoints); c != nil {
 			c.Close()

@@ -19,7 +19,19 @@ type knownFailure struct {
 	example string
 }
 
-var knownFailures = []knownFailure{}
+var knownFailures = []knownFailure{
+	{
+		// With dr and tunnel, IPVS sends a reused port to its previous server for two minutes, even to a dead or deleted one.
+		missing: "a default of conn_reuse_mode = 2",
+		rules:   []string{rulePortReuse},
+		detail:  regexp.MustCompile(``),
+		applies: func(_ edit.Step, t edit.Transition) bool {
+			const mode = "ipvs_settings.all.sysctls.conn_reuse_mode"
+			return !t.Prepared.Sets(mode) || !t.Edited.Sets(mode)
+		},
+		example: "pair/group/10: +server-dies:1,0s,20s +server-dies:2,40s,20s",
+	},
+}
 
 // KnownFailures returns the missing mechanism for an example sequence of each known failure.
 func KnownFailures() map[string]string {

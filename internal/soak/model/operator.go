@@ -98,7 +98,7 @@ type object struct {
 	Spec map[string]jsontext.Value `json:"spec"`
 }
 
-// writeWrongKey gives a backup two wrong keys in turn, and then the right one.
+// writeWrongKey gives a backup two wrong key IDs in turn, and then the right one.
 func (r *runner) writeWrongKey(ctx context.Context, d *node, f edit.Fault, c edit.Config) error {
 	if active, err := d.Holds(c.Targets()[edit.EditedService].Endpoint.Addr()); active || err != nil {
 		return err
@@ -107,8 +107,8 @@ func (r *runner) writeWrongKey(ctx context.Context, d *node, f edit.Fault, c edi
 	if err != nil {
 		return err
 	}
-	for _, typo := range []string{"1", "2", ""} {
-		instance.Spec["auth_hmac"] = fmt.Appendf(nil, `{"active_key":1,"keys":{"1":{"secret_wo":%q}}}`, c.HMACKey()+typo)
+	for _, id := range []int{7, 8, 1} {
+		instance.Spec["auth_hmac"] = fmt.Appendf(nil, `{"active_key":%d,"keys":{"%[1]d":{"secret_wo":%q}}}`, id, c.HMACKey())
 		body, err := json.Marshal(instance.Spec)
 		if err != nil {
 			return err

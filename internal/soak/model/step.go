@@ -27,10 +27,11 @@ func rightChange(phase string, from, to edit.Config) change {
 
 // runStep takes the site from the current configuration to t.Final.
 func (r *runner) runStep(ctx context.Context, step edit.Step, current edit.Config, t edit.Transition) error {
-	if !t.Prepared.Equal(current) {
-		if _, err := r.apply(ctx, rightChange("preparation", current, t.Prepared)); err != nil {
+	for _, next := range t.Preparations(current) {
+		if _, err := r.apply(ctx, rightChange("preparation", current, next)); err != nil {
 			return err
 		}
+		current = next
 	}
 	if len(step.Faults) > 0 {
 		return r.runFaults(ctx, step, t)
