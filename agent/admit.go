@@ -29,6 +29,7 @@ func (a *Agent) newVerifier() *trial.Verifier {
 // admit decides about a write before it is stored: first for the services that it affects, then by the trial of its
 // own kind.
 func (a *Agent) admit(ctx context.Context, w trial.Write) (trial.Admission, error) {
+	a.prepareVIPMove(ctx, w)
 	admission, err := a.verifier.Admit(ctx, w)
 	switch h := kindHandlers[w.Kind]; {
 	case err != nil, !w.Verify, w.DryRun && w.Deletes:

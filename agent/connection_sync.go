@@ -6,9 +6,11 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -91,6 +93,22 @@ func (a *Agent) prepareHandover(ctx context.Context, moves func(instance string)
 	}
 	return func() {}
 }
+
+// prepareVIPMove delays a write by which a VRRP instance takes a VIP from another instance, until this director has the
+// newest connections of the VIP's holder. The handover lasts until a new instance can have won its election.
+func (a *Agent) prepareVIPMove(ctx context.Context, w trial.Write) {
+	if w.DryRun || w.Deletes || w.Kind != spec.KindVRRPInstance || a.plane.isLocal == nil {
+		return
+	}
+	before := a.store.Desired().VRRPInstances[w.Key]
+	if !slices.ContainsFunc(w.SharedVIPs, func(vip netip.Addr) bool { return !slices.Contains(before.VIPs(), vip) && !a.plane.isLocal(vip) }) {
+		return
+	}
+	time.AfterFunc(vipMoveHandover, a.learner.AwaitHandover(ctx))
+}
+
+// vipMoveHandover covers an election with adverts that are up to 4 s apart, together with the handover's lease.
+const vipMoveHandover = 15 * time.Second
 
 func (a *Agent) connectionSyncWarnings() (all spec.Warnings) {
 	settings, state := a.store.Desired().IPVSSettings, a.learner.State()

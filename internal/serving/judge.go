@@ -83,7 +83,11 @@ func (j *judge) served(name string) Answer {
 // servedUnmanaged judges a service whose VIP the agents do not manage, by the directors whose hosts have it.
 func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []string) Answer {
 	if local := j.withAddress(having, name); len(local) > 0 {
-		return j.unanimous(local, name)
+		answer := j.unanimous(local, name)
+		if v.FirewallMark != 0 && answer.Verdict == Yes && !slices.ContainsFunc(local, func(d string) bool { return !isDeserted(j.Cluster[d]) }) {
+			return unknown(HolderUnknown, "no router is active for any VRRP instance").on(local[0])
+		}
+		return answer
 	}
 	answer := j.unanimous(having, name)
 	switch {
@@ -93,6 +97,16 @@ func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []stri
 		return unknown(HeldElsewhere, v.Address.String()+" is not on this host, and no other director is known").on(having[0])
 	}
 	return no(NoHolder, "no director with this virtual server has its VIP "+v.Address.String())
+}
+
+// isDeserted reports whether a director has VRRP instances, and knows of no router that holds any of its VIPs.
+func isDeserted(s *spec.Snapshot) bool {
+	for _, v := range s.VRRPInstances {
+		if v.Status.State == spec.InstanceBackup && v.Status.ActiveRouter != "" {
+			return false
+		}
+	}
+	return len(s.VRRPInstances) > 0 && !HoldsAny(s)
 }
 
 // withAddress returns the directors that do not report the VIP of a service as missing.

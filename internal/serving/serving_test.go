@@ -139,6 +139,7 @@ func TestCluster(t *testing.T) {
 		"unmanaged, one fails":   {director("", passing), director("", failing), "unknown holder_unknown", ""},
 		"unmanaged, both fail":   {director("", failing), director("", failing), "no checks_fail", ""},
 		"mark":                   {with(director(active, passing), marked), with(director(backup, failing), marked), "yes ok", "no checks_fail"},
+		"mark without a holder":  {with(director(fault, passing), marked), with(director(fault, passing), marked), "unknown holder_unknown", ""},
 		"mark, two active":       {with(director(active, passing), marked), with(director(active, failing), marked), "unknown holder_unknown", ""},
 		"mark that follows":      {with(director(active, passing), marked, following), with(director(backup, idle), marked, following, standby), "yes ok", "yes ok"},
 		"mark follows no holder": {with(director(fault, idle), marked, following, standby), &spec.Snapshot{}, "no no_holder", ""},

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -139,14 +140,14 @@ func (h *host) Unforwardable(ctx context.Context, d spec.Desired) (err error) {
 	return cmp.Or(pause(ctx, packetTimeout), err)
 }
 
-// AddressConflict fails if another host responds to ARP for a VIP.
+// AddressConflict fails if another host responds to ARP for a VIP, and sends no adverts for its instance.
 func (h *host) AddressConflict(ctx context.Context, d spec.Desired) error {
 	if pause(ctx, packetTimeout) == nil && h.director.online() {
 		for _, v := range d.VRRPInstances {
 			for _, vip := range v.VIPs() {
 				if vip == model.HostAddress(1) || h.world.answers(vip) || slices.ContainsFunc(h.world.directors, func(d *director) bool {
 					other := d.reach()
-					return other != nil && other != h && other.links.holds(vip)
+					return other != nil && other != h && other.links.holds(vip) && !d.advertises(ctx, v)
 				}) {
 					return fmt.Errorf("another host already has %s", vip)
 				}
@@ -154,4 +155,19 @@ func (h *host) AddressConflict(ctx context.Context, d spec.Desired) error {
 		}
 	}
 	return nil
+}
+
+// advertises reports whether the director is active with the ID and interface of an instance.
+func (d *director) advertises(ctx context.Context, v spec.VRRPInstance) bool {
+	var s spec.Snapshot
+	_, body, err := d.Call(ctx, model.Admin, http.MethodGet, "/v1/snapshot", "")
+	if err != nil || spec.DecodeAnswer(strings.NewReader(body), &s) != nil {
+		return true // as if the probe had failed
+	}
+	for _, own := range s.VRRPInstances {
+		if own.Status.State == spec.InstanceActive && own.Spec.VirtualRouterID == v.VirtualRouterID && own.Spec.Interface == v.Interface {
+			return true
+		}
+	}
+	return false
 }

@@ -42,6 +42,7 @@ func serviceEdits(all scope) {
 	udp.right(`protocol="udp"; one_packet=true`, tagged("udp"))
 	udp.right(`persistence.engine="sip"`, onVRRP)
 	udp.right(`directors=["d1"]`, on(Pair, MasterMaster, Anycast))
+	all.add(Right, "remove-udp", family("service"), with(`/virtual_server.udp=; /real_server_group.udp=`))
 }
 
 func serverEdits(all scope) {

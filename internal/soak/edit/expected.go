@@ -117,6 +117,13 @@ func (c Config) Objects(director string) (objects []string) {
 	return objects
 }
 
+// Companions returns the labels of the other services that move with the web service.
+func (c Config) Companions() []string {
+	return slices.DeleteFunc(c.children("virtual_server"), func(label string) bool {
+		return label == EditedService || c.has("vrrp_instance."+label)
+	})
+}
+
 // Carriers returns the directors that may hold or announce the VIP of the web service.
 func (c Config) Carriers() []string {
 	if c.has(anycast) {

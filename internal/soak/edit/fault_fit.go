@@ -19,6 +19,17 @@ func (s Step) faultsFit(t Transition) bool {
 		implies(t.Class != Right, len(taken["server"]) < 2) && implies(s.Has(WrongKey), len(s.Faults) == 1)
 }
 
+// fitsPartialAnycast reports whether the step keeps every announcement while only d1 has a service. The others would
+// rightly refuse to announce again.
+func (s Step) fitsPartialAnycast(t Transition) bool {
+	const placement = "virtual_server.udp.directors"
+	if !t.Prepared.has(anycast) || t.always(func(c Config) bool { return !c.has(placement) }) {
+		return true
+	}
+	return s.Event == "" && (len(s.Edits) == 0 || len(s.Edits) == 1 && t.changes(placement)) &&
+		!slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.Kind != Failover || f.Target != 1 })
+}
+
 // isRight is the condition of most failures: during an outage, directors accept a mistake as they would a fix.
 func (t Transition) isRight() bool { return t.Class == Right }
 
@@ -51,7 +62,7 @@ func (c Config) hasInitialChecks() bool {
 
 // sparesServer reports whether the web service can lose any one server.
 func (t Transition) sparesServer() bool {
-	return t.balances() && implies(!t.isRight(), !t.changes("real_server")) && t.always(func(c Config) bool {
+	return t.balances() && implies(!t.isRight(), !t.changes("real_server") && !t.changes(group)) && t.always(func(c Config) bool {
 		pool, scheduler := c.webServers(), c.get(service+".scheduler")
 		return len(pool) >= 2 && !slices.ContainsFunc(pool, func(s Server) bool { return s.Backup || s.Weight == "0" }) &&
 			!c.has(service+".quorum") && !c.has(service+".persistence") && !c.has(service+".fail_open") &&

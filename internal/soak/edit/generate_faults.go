@@ -33,7 +33,7 @@ func Draw(seed uint64, scenarios []Scenario, topologies []Topology) Sequence {
 	scenario, s := pick(g, scenarios), Sequence{Layout: pick(g, pick(g, topologies).layouts())}
 	c := s.Layout.Initial()
 	add := func(step Step) {
-		if t, ok := step.From(c); ok {
+		if t, ok := step.From(c); ok && len(step.Edits)+len(step.Faults) > 0 {
 			s.Steps, c = append(s.Steps, step), t.Final
 		}
 	}
@@ -68,9 +68,9 @@ func (g generator) upTo(limit time.Duration) time.Duration {
 	return time.Duration(g.random.Int64N(limit.Milliseconds())) * time.Millisecond
 }
 
-// overlap draws up to three faults, and usually an edit. Kinds that seldom fit are preferred where they do.
+// overlap draws up to three faults, and every other time an edit. Kinds that seldom fit are preferred where they do.
 func (g generator) overlap(c Config) (step Step) {
-	for ok := g.random.IntN(4) == 0; !ok; {
+	for ok := g.random.IntN(2) == 0; !ok; {
 		if step, ok = g.extend(Step{}, c); g.random.IntN(2) == 0 {
 			step.Event = Saved
 		}
@@ -84,7 +84,7 @@ func (g generator) overlap(c Config) (step Step) {
 	}
 	for range min(len(kinds), 1+g.random.IntN(3)) {
 		longer := step
-		if longer.Faults = append(slices.Clip(step.Faults), g.fault(pick(g, kinds), c)); longer.faultsFit(t) {
+		if longer.Faults = append(slices.Clip(step.Faults), g.fault(pick(g, kinds), c)); longer.faultsFit(t) && longer.fitsPartialAnycast(t) {
 			step = longer
 		}
 	}

@@ -53,6 +53,11 @@ func (t Transition) Preparations(c Config) []Config {
 	return slices.CompactFunc([]Config{c, first, t.Prepared}, Config.Equal)[1:]
 }
 
+// ChangesPool reports whether the edits write the resources of real servers.
+func (t Transition) ChangesPool() bool {
+	return t.changes("real_server") || t.changes(group) || t.changes("local")
+}
+
 // changes reports whether the edits change anything at or below a path.
 func (t Transition) changes(path string) bool {
 	for _, c := range []Config{t.Prepared, t.Edited} {
@@ -108,7 +113,7 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 		t.Final = t.Prepared.edited(edits[:len(edits)-1]...)
 	}
 	ok = t.Final.valid() && !t.Edited.hasSecretInGroup() && (edits == nil || !t.Edited.Equal(t.Prepared)) && s.eventFits(t) &&
-		s.faultsFit(t) && implies(c.layout.Topology == Proxy, !t.Edited.usesIPVS()) &&
+		s.faultsFit(t) && s.fitsPartialAnycast(t) && implies(c.layout.Topology == Proxy, !t.Edited.usesIPVS()) &&
 		implies(t.Edited.BelowQuorum() && t.Class == Right, !t.changes(service+".quorum"))
 	if t.Class == Mistake || t.Class == Slip {
 		t.Edited.limitStartup(t.Prepared)

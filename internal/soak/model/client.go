@@ -17,6 +17,7 @@ const (
 	requestInterval  = 600 * time.Millisecond
 	planningInterval = time.Second // added to both intervals until the first change begins, to save CPU
 	reuseInterval    = 5 * time.Second
+	youngAge         = time.Second
 	busyConnections  = 2
 	idleConnections  = 4
 )
@@ -34,6 +35,7 @@ const (
 	fresh  usage = "new"    // opened during an apply, for one request
 	reused usage = "reused" // like fresh, from the port of a connection that IPVS still remembers
 	busy   usage = "busy"   // opened before an apply, with requests throughout
+	young  usage = "young"  // opened during an apply, with a second request before the kernel has synced it
 	idle   usage = "idle"   // opened before an apply, and silent until it has finished
 )
 
@@ -95,7 +97,12 @@ func (r *runner) startWatch(before, after, lasting edit.Config) *watch {
 		})
 		endpoints := slices.Compact([]netip.AddrPort{s.Endpoint, cmp.Or(next.Endpoint, s.Endpoint)})
 		for _, u := range slices.Concat(slices.Repeat([]usage{busy}, busyConnections), slices.Repeat([]usage{idle}, idleConnections)) {
-			c := w.open(label, fresh, r.newPort(), endpoints)
+			var c Connection
+			if stays {
+				c = w.open(label, fresh, r.newPort(), endpoints)
+			} else {
+				c, _ = r.site.Connect(r.newPort(), s.Endpoint) // an earlier attempt may have removed the service
+			}
 			if c == nil {
 				break
 			}
@@ -104,6 +111,7 @@ func (r *runner) startWatch(before, after, lasting edit.Config) *watch {
 		if stays {
 			targets[label] = endpoints
 			w.running.Go(func() { w.keepReusing(label, endpoints) })
+			w.running.Go(func() { w.keepOneYoung(endpoints, kept) })
 			w.running.Go(func() { w.countHolders(s.Endpoint.Addr()) })
 		}
 	}
@@ -200,11 +208,40 @@ func (w *watch) open(service string, u usage, port uint16, endpoints []netip.Add
 	return c
 }
 
+// lasts reports whether a service still has the endpoint and the server of a connection.
+func (w *watch) lasts(c Connection, s edit.Service) bool {
+	endpoint, server := c.Peers()
+	return endpoint == s.Endpoint && (w.runner.topology == edit.Proxy ||
+		slices.ContainsFunc(s.Servers, func(s edit.Server) bool { return ServerName(s.Address.Addr()) == server }))
+}
+
+// use sends a request on an open connection, and reports whether it succeeded.
+func (w *watch) use(c Connection, u usage, service string) bool {
+	_, server := c.Peers()
+	return w.record(loss{service: service, usage: u, server: server}, func() error {
+		if err := c.Request(); err != nil {
+			return fmt.Errorf("to %s: %w", server, err)
+		}
+		return nil
+	})
+}
+
+func (w *watch) keepOneYoung(endpoints []netip.AddrPort, s edit.Service) {
+	for more := true; more; {
+		c := w.open(s.Label, fresh, w.runner.newPort(), endpoints)
+		if more = w.pause(youngAge); c == nil {
+			continue
+		}
+		if w.lasts(c, s) {
+			w.use(c, young, s.Label)
+		}
+		c.Close()
+	}
+}
+
 func (w *watch) hold(c Connection, u usage, s edit.Service) {
 	defer c.Close()
-	endpoint, server := c.Peers()
-	stays := func(s edit.Server) bool { return ServerName(s.Address.Addr()) == server }
-	if endpoint != s.Endpoint || w.runner.topology != edit.Proxy && !slices.ContainsFunc(s.Servers, stays) {
+	if !w.lasts(c, s) {
 		<-w.done // the drain has a connection to wait for, and may cut it
 		return
 	}
@@ -213,12 +250,7 @@ func (w *watch) hold(c Connection, u usage, s edit.Service) {
 	}
 	for more := true; more; {
 		more = w.pause(requestInterval)
-		more = w.record(loss{service: s.Label, usage: u, server: server}, func() error {
-			if err := c.Request(); err != nil {
-				return fmt.Errorf("to %s: %w", server, err)
-			}
-			return nil
-		}) && more
+		more = w.use(c, u, s.Label) && more
 	}
 }
 

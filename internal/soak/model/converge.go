@@ -14,6 +14,9 @@ import (
 // convergenceTimeout covers an anycast director that learns connections for 45 s before it announces.
 const convergenceTimeout = 70 * time.Second
 
+// abandonedStage is how long a director waits for the rest of a staged change.
+const abandonedStage = 10 * time.Minute
+
 // eventually repeats a check, ever less often, until it passes or the time is over.
 func eventually(ctx context.Context, limit time.Duration, check func() error) error {
 	for start := time.Now(); ; time.Sleep(250*time.Millisecond + time.Since(start)/8) {

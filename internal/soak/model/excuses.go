@@ -59,15 +59,20 @@ type excuses struct {
 }
 
 func (e excuses) cover(l loss) bool {
-	open, attempt := l.usage == busy || l.usage == idle, period{l.at, l.at + time.Second}
+	open, attempt := l.usage != fresh && l.usage != reused, period{l.at, l.at + time.Second}
 	switch {
 	case open && (e.forgotten || slices.Contains(e.lostServers, l.server)):
 		return true
+	case l.usage == young && slices.Concat(e.unserved, e.split).overlap(period{l.at - youngAge, l.at + time.Second}):
+		return true // only a planned handover has the newest connections
 	case open:
 		return !l.isReset() && (e.unserved.overlap(attempt) || e.withoutServers[l.service].overlap(attempt))
 	}
 	return e.unserved.overlap(attempt) || e.withoutServers[l.service].overlap(attempt)
 }
+
+// contested stands for the times at which two reachable directors claim a VIP, so that both have to be able to serve.
+const contested = "contested"
 
 // excusesFor derives the excuses of a step. The times are those at which its first apply and its repair ended.
 func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, applied, repaired, slack time.Duration) excuses {
@@ -97,7 +102,9 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 			leaves(max(f.from, applied)+recovery, f.to)
 		case edit.Freeze:
 			leaves(0, f.to)
-		case edit.Deaf, edit.Mute, edit.Failover:
+		case edit.Deaf, edit.Mute:
+			moved, absent[contested] = true, append(absent[contested], period{f.from, f.to + takeover})
+		case edit.Failover:
 			moved = true
 		case edit.ServerDies, edit.ServerFlaps, edit.DeleteServer, edit.Drain:
 			name, back := ServerName(serverOf(f.Fault, t).Addr()), f.to
@@ -109,7 +116,7 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 			case edit.DeleteServer:
 				back = repaired
 			}
-			if f.Kind != edit.Drain {
+			if f.Kind != edit.Drain || t.ChangesPool() { // draining a destroyed server removes it
 				e.lostServers = append(e.lostServers, name)
 			}
 			rehashed, absent[name] = true, append(absent[name], period{f.from, back + recovery})
@@ -119,6 +126,9 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 		if slices.Contains([]edit.FaultKind{edit.Partition, edit.Deaf, edit.Mute, edit.Freeze}, f.Kind) {
 			e.split = append(e.split, period{f.from, f.to + takeover})
 		}
+	}
+	for _, director := range topology.Directors() {
+		e.unserved = append(e.unserved, whileAll(absent, []string{contested, director})...)
 	}
 	for _, c := range []edit.Config{t.Prepared, t.Edited} {
 		nobody := whileAll(absent, c.Carriers())

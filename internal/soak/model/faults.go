@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -31,12 +32,11 @@ type (
 // runFaults runs a step's faults and its edit concurrently. Then it applies t.Final, as an operator would, and judges the
 // traffic of all of that.
 func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transition) error {
-	o := observation{class: t.Class, forced: t.Forced || edit.LeavesDirectRouting(t.Prepared, t.Edited)}
-	o.synced = t.Prepared.SyncsConnections() && t.Edited.SyncsConnections()
 	edits, saved, lasting := len(step.Edits) > 0, step.Event == edit.Saved, t.Edited
 	if t.Class == edit.Mistake {
 		lasting = t.Final
 	}
+	o := observe(t.Class, t.Forced, t.Prepared, lasting)
 	if err := r.terraform.Write(t.Edited.HCL()); err != nil {
 		return err
 	}
@@ -79,15 +79,18 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 
 	r.terraform.Setenv("LVS_ON_UNREACHABLE", "error")
 	repair := observation{class: edit.Right}
-	if edits || step.Has(edit.Wipe, edit.DeleteServer) {
+	// This warning leaves objects to the operator, so the sequence ends.
+	abandoned := strings.Contains(o.apply.Output, "Was Not Recorded")
+	incomplete := edits && (o.apply.Err != nil || !t.Edited.Equal(t.Final) || strings.Contains(o.apply.Output, "Warning: Director Unreachable"))
+	if !abandoned && (incomplete || step.Has(edit.Wipe, edit.DeleteServer)) {
 		repair.apply = r.repair(ctx, t.Final)
 	}
 	repaired := w.now()
-	if repair.apply.Err == nil {
+	if !abandoned && repair.apply.Err == nil {
 		repair.difference = r.settle(ctx, t.Final)
 	}
 	o.traffic = w.stop()
-	if repair.apply.Err == nil && repair.difference == nil {
+	if !abandoned && repair.apply.Err == nil && repair.difference == nil {
 		repair.untruth = r.awaitTruth(ctx, t.Final, true)
 	}
 	r.report.Changes++
@@ -104,6 +107,9 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 		} else if err != nil {
 			return err
 		}
+	}
+	if abandoned {
+		return errors.Join(r.judge("faults", o), errDiverged)
 	}
 	return errors.Join(r.judge("faults", o), r.judge("repair", repair))
 }

@@ -3,33 +3,59 @@ package model
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 )
+
+// situation is the running step, with everything that Terraform has printed in it.
+type situation struct {
+	step       edit.Step
+	transition edit.Transition
+	output     string
+}
 
 // knownFailure is a violation that the product cannot avoid yet. It is counted, and fails no run.
 type knownFailure struct {
 	// missing names the mechanism that would prevent it.
 	missing string
 	rules   []string
-	// detail matches the violation's text.
-	detail  *regexp.Regexp
-	applies func(edit.Step, edit.Transition) bool
+	applies func(s situation, detail string) bool
 	// example is a sequence that shows it. A test fails when it no longer does.
 	example string
 }
+
+// unready matches the simulation's words for a director that lacks servers or connections.
+var unready = regexp.MustCompile(`has no server|has removed|standby server|does not know the connection`)
 
 var knownFailures = []knownFailure{
 	{
 		// With dr and tunnel, IPVS sends a reused port to its previous server for two minutes, even to a dead or deleted one.
 		missing: "a default of conn_reuse_mode = 2",
 		rules:   []string{rulePortReuse},
-		detail:  regexp.MustCompile(``),
-		applies: func(_ edit.Step, t edit.Transition) bool {
+		applies: func(s situation, _ string) bool {
 			const mode = "ipvs_settings.all.sysctls.conn_reuse_mode"
-			return !t.Prepared.Sets(mode) || !t.Edited.Sets(mode)
+			return !s.transition.Prepared.Sets(mode) || !s.transition.Edited.Sets(mode)
 		},
 		example: "pair/group/10: +server-dies:1,0s,20s +server-dies:2,40s,20s",
+	},
+	{
+		// A director that keeps running while it misses a change of the protocol becomes active, too. The apply warns.
+		missing: "a rollback of changes that separate VRRP peers",
+		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
+		applies: func(s situation, _ string) bool {
+			return strings.Contains(s.output, "Two Directors May Be Active") && s.step.Has(edit.APIDown, edit.Partition, edit.Unplug)
+		},
+		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
+	},
+	{
+		// After a partition the higher priority wins at once, although that director's health checks have not recovered.
+		missing: "a ranking by which an active director that cannot serve yields",
+		rules:   []string{ruleServed, rulePortReuse, ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			return s.step.Has(edit.Partition) && unready.MatchString(detail)
+		},
+		example: "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
 	},
 }
 
@@ -44,7 +70,7 @@ func KnownFailures() map[string]string {
 
 func (r *runner) missingMechanism(v Violation) string {
 	for _, k := range knownFailures {
-		if slices.Contains(k.rules, v.Rule) && k.detail.MatchString(v.Detail) && k.applies(r.step, r.transition) {
+		if slices.Contains(k.rules, v.Rule) && k.applies(r.situation, v.Detail) {
 			return k.missing
 		}
 	}

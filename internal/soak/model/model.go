@@ -64,11 +64,9 @@ type runner struct {
 	directors []*node
 	terraform Terraform
 	ports     atomic.Uint32
-	// step and transition are the running ones.
-	step       edit.Step
-	transition edit.Transition
-	report     Report
-	log        io.Writer
+	situation
+	report Report
+	log    io.Writer
 }
 
 // Run runs the job on a new site. It prints a line for each step to progress, and every configuration and output to log,
@@ -103,7 +101,7 @@ func (r *runner) runSteps(ctx context.Context, j Job, progress io.Writer) error 
 			continue
 		}
 		r.logf("step %s", step)
-		r.step, r.transition = step, t
+		r.situation = situation{step: step, transition: t}
 		start, known := time.Now(), len(r.report.Violations)
 		err := r.runStep(ctx, step, current, t)
 		current, r.report.Ran = t.Final, append(r.report.Ran, step)
@@ -145,6 +143,7 @@ func (r *runner) expectEmptyPlan(ctx context.Context, c edit.Config) error {
 // judge records the rules that an observation violates.
 func (r *runner) judge(phase string, o observation) error {
 	r.logf("output of the %s\n%s%s", phase, o.plan, o.apply.Output)
+	r.output += o.plan + o.apply.Output
 	for _, rule := range rules {
 		if err := rule.check(o); err != nil {
 			r.logf("violation of %q: %v", rule.name, err)

@@ -49,7 +49,7 @@ func (r *runner) failOver(ctx context.Context, d *node, f edit.Fault, t edit.Tra
 		return err
 	}
 	for _, s := range t.Prepared.Services() {
-		if accepted && (held || r.topology == edit.Anycast) && slices.Equal(s.Directors, []string{d.name}) && !r.step.Has(obstacles...) && !t.Forced {
+		if accepted && (held || r.topology == edit.Anycast) && slices.Equal(s.Directors, []string{d.name}) && !r.step.Has(obstacles...) && len(r.step.Edits) == 0 {
 			return ignoredError{fmt.Errorf("the failover of %s abandoned the service %s", d.name, s.Name)}
 		}
 	}

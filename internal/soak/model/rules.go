@@ -25,6 +25,8 @@ type observation struct {
 	traffic
 	// synced reports that the directors share their connections, so that no failover resets one.
 	synced bool
+	// companions share the VRRP instance of the edited service.
+	companions []string
 	// excuses is what the step's faults may cost.
 	excuses excuses
 	// ignored is an explicit request without effect, and overreach what a token did beyond its limits.
@@ -33,6 +35,14 @@ type observation struct {
 	difference error
 	// untruth is how a director's verdict contradicts the client afterward.
 	untruth error
+}
+
+// observe begins the observation of a change.
+func observe(class edit.Class, forced bool, from, lasting edit.Config) observation {
+	return observation{
+		class: class, forced: forced || edit.LeavesDirectRouting(from, lasting),
+		synced: from.SyncsConnections() && lasting.SyncsConnections(), companions: from.Companions(),
+	}
 }
 
 // The names of the rules.
@@ -114,7 +124,7 @@ func requestsAreAnnounced(o observation) error {
 func (o observation) unserved(u usage) error {
 	losses := o.lossesOf(u)
 	if len(losses) > 0 && losses[len(losses)-1].at-losses[0].at < o.announced() || o.class == edit.Request {
-		losses = bystanders(losses)
+		losses = slices.DeleteFunc(losses, o.affects)
 	}
 	return describe(losses)
 }
@@ -122,8 +132,8 @@ func (o observation) unserved(u usage) error {
 // openConnectionsSurvive accepts a reset after an announced failover only without connection sync, and a timeout only if
 // the announced interruption is longer than the client's patience.
 func openConnectionsSurvive(o observation) error {
-	return describe(slices.DeleteFunc(o.lossesOf(busy, idle), func(l loss) bool {
-		return l.service == edit.EditedService && o.announced() > 0 &&
+	return describe(slices.DeleteFunc(o.lossesOf(busy, young, idle), func(l loss) bool {
+		return o.affects(l) && o.announced() > 0 &&
 			(!o.synced || announcesRisk.MatchString(o.plan) || !l.isReset() && o.announced() > requestTimeout/2)
 	}))
 }
@@ -160,9 +170,10 @@ func (o observation) lossesOf(usages ...usage) []loss {
 	return slices.DeleteFunc(slices.Clone(o.losses), func(l loss) bool { return !slices.Contains(usages, l.usage) || o.excuses.cover(l) })
 }
 
-// bystanders returns the losses of services other than the edited one, which nothing excuses.
-func bystanders(losses []loss) []loss {
-	return slices.DeleteFunc(losses, func(l loss) bool { return l.service == edit.EditedService })
+// affects reports whether the plan's announcement is about the service of a loss.
+func (o observation) affects(l loss) bool {
+	return l.service == edit.EditedService ||
+		slices.Contains(o.companions, l.service) && (announcesElection.MatchString(o.plan) || announcesFailover.MatchString(o.plan) || o.class == edit.Request)
 }
 
 func describe(losses []loss) error {

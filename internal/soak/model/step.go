@@ -2,6 +2,7 @@ package model
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
@@ -73,8 +74,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 	if err := r.terraform.Write(c.to.HCL()); err != nil {
 		return false, err
 	}
-	o := observation{class: c.class, forced: c.forced || edit.LeavesDirectRouting(c.from, c.lasting)}
-	o.synced = c.from.SyncsConnections() && c.to.SyncsConnections()
+	o := observe(c.class, c.forced, c.from, c.lasting)
 	// An apply prints the warnings of its plan only at the end, so an announcement has to come from a separate plan.
 	saved := o.forced || c.class == edit.Request || c.step.Event == edit.Saved || c.step.Event == edit.Dies
 	if saved {
@@ -140,7 +140,11 @@ func (r *runner) restore(ctx context.Context, phase string, c edit.Config) error
 
 // settle waits until the site matches a configuration and every service responds at its configured endpoint.
 func (r *runner) settle(ctx context.Context, c edit.Config) error {
-	return eventually(ctx, convergenceTimeout, func() error {
+	limit := convergenceTimeout
+	if t := r.transition; strings.Contains(r.output, "Earlier parts of the edit are stored") && !t.Final.Equal(t.Prepared) {
+		limit += abandonedStage // the correction may have nothing left to write
+	}
+	return eventually(ctx, limit, func() error {
 		if err := r.compare(ctx, c); err != nil {
 			return err
 		}

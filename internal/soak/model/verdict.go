@@ -58,8 +58,8 @@ func (r *runner) awaitTruth(ctx context.Context, c edit.Config, settled bool) er
 	})
 }
 
-// pollInterval is how often some director is asked for its verdict during faults.
-const pollInterval = 5 * time.Second
+// pollInterval is the pause between two comparisons during faults.
+const pollInterval = 3 * time.Second
 
 // pollVerdicts compares the verdicts on the web service with the client's experience during the preceding lag, until the
 // watch ends.
@@ -71,14 +71,15 @@ func (r *runner) pollVerdicts(ctx context.Context, w *watch, name string, lag ti
 		if err != nil || since < 0 {
 			continue // an operator notices that, too
 		}
+		if !w.pause(connectTimeout) { // for the outcomes of the requests that are under way
+			break
+		}
 		served, lost := w.outcomesSince(since)
-		switch v := report.Services[name].Served; {
+		switch v, at := report.Services[name].Served, (since + lag).Seconds(); {
 		case v.Verdict == spec.VerdictYes && v.Reason == "ok" && !served:
-			return fmt.Errorf("at %.1fs %s says that %s is served, but no request has been for %s", w.now().Seconds(), d.name, name, lag)
-		case v.Verdict == spec.VerdictNo && !lost && w.pause(connectTimeout):
-			if _, lost = w.outcomesSince(since); !lost {
-				return fmt.Errorf("at %.1fs %s says that %s is not served (%s), but no request is lost", (since + lag).Seconds(), d.name, name, v.Detail)
-			}
+			return fmt.Errorf("at %.1fs %s says that %s is served, but no request has been for %s", at, d.name, name, lag)
+		case v.Verdict == spec.VerdictNo && !lost:
+			return fmt.Errorf("at %.1fs %s says that %s is not served (%s), but no request is lost", at, d.name, name, v.Detail)
 		}
 	}
 	return nil

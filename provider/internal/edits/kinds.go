@@ -87,6 +87,24 @@ func RealServerGroup(d *Director, c Change[spec.RealServerGroup]) {
 	}
 }
 
+// After returns a Recorder that first records the deletes that the director has missed. The apply makes them, although no
+// resource stands for them anymore.
+func (record Recorder[Spec]) After(deletes []spec.MissedChange) Recorder[Spec] {
+	return func(d *Director, c Change[Spec]) {
+		for _, m := range deletes {
+			switch m.Kind {
+			case spec.KindRealServer:
+				RealServer(d, Change[spec.RealServer]{Key: m.Key})
+			case spec.KindRealServerGroup:
+				RealServerGroup(d, Change[spec.RealServerGroup]{Key: m.Key})
+			case spec.KindVirtualServer:
+				VirtualServer(d, Change[spec.VirtualServer]{Key: m.Key})
+			}
+		}
+		record(d, c)
+	}
+}
+
 // guardMove treats servers that move to a virtual server which does not exist as awaiting replacements. The name is
 // probably a typo, and Terraform destroys them before their create fails.
 func (d *Director) guardMove(from *service, plannedKey string) {

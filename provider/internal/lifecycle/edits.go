@@ -27,7 +27,8 @@ func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *re
 		if !deletes {
 			change.Spec = new(m.ToSpec(d.Name))
 		}
-		switch err := cmp.Or(r.kind.Edits.Record(ctx, &r.edits, r.cluster, d, change), r.planMoves(ctx, d, change)); {
+		recorder := r.kind.Edits.After(r.missed.Leftovers(ctx, d))
+		switch err := cmp.Or(recorder.Record(ctx, &r.edits, r.cluster, d, change), r.planMoves(ctx, d, change)); {
 		case err == nil, client.IsStatus(err, http.StatusNotFound), !r.cluster.Verify:
 		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning:
 		case errors.As(err, new(edits.OptionalNoteError)):

@@ -46,6 +46,18 @@ func (l *Log) PlanCleanup(ctx context.Context, diags *diag.Diagnostics, keepers 
 	return leftovers
 }
 
+// Leftovers returns the deletes that an apply would make up for on a director. It returns them only once.
+func (l *Log) Leftovers(ctx context.Context, d *cluster.Director) []spec.MissedChange {
+	defer l.lock(ctx, nil)()
+	deletes := catchup.Deletes(l.of(d.Name))
+	if len(deletes) == 0 || l.listed[d.Name] {
+		return nil
+	}
+	l.listed[d.Name] = true
+	s, err := d.Snapshot(ctx)
+	return slices.DeleteFunc(deletes, func(m spec.MissedChange) bool { return err != nil || !m.Pending(s) })
+}
+
 // Spare keeps CleanUp from deleting an object that a resource is about to write.
 func (l *Log) Spare(directors []*cluster.Director, id cluster.ObjectID) {
 	l.mu.Lock()

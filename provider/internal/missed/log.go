@@ -30,6 +30,8 @@ type Log struct {
 	changes map[string]spec.MissedChange
 	// spared has the missed deletes that this apply does not make, and swept the directors whose old changes are forgotten.
 	spared, swept map[string]bool
+	// listed has the directors whose Leftovers were returned.
+	listed map[string]bool
 	// planned is set once a resource has put the missed deletes into the plan.
 	planned bool
 	// failures has the warnings that AddWarnings has yet to report.
@@ -40,7 +42,7 @@ type Log struct {
 func NewLog(c *cluster.Cluster) *Log {
 	return &Log{
 		cluster: c, keepers: map[string]*spec.Snapshot{}, changes: map[string]spec.MissedChange{},
-		spared: map[string]bool{}, swept: map[string]bool{},
+		spared: map[string]bool{}, swept: map[string]bool{}, listed: map[string]bool{},
 	}
 }
 
