@@ -156,7 +156,7 @@ linters:
             - &lifecycle github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle$
           deny: *upward
         agent:
-          files: ["**/agent/**", "!$test"]
+          files: ["**/agent/**", "!**/agent/internal/sim/*.go", "!$test"]
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/provider
               desc: nothing imports provider
@@ -224,7 +224,7 @@ linters:
             - pkg: unsafe
               desc: unsafe code belongs in agent/internal/rawsys
         test-support:
-          files: ["$all", "!**/internal/{lab,e2e,bench,soak,demo,release,testrun}/**", "!$test"]
+          files: ["$all", "!**/internal/{lab,e2e,bench,sim,soak,demo,release,testrun}/**", "!$test"]
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/internal/lab
               desc: the product does not import test support
@@ -250,7 +250,7 @@ linters:
           allow: [cmp, fmt, maps, math/rand/v2, net/netip, regexp, slices, strconv, strings, time]
         model-oracle:
           list-mode: lax
-          files: ["**/internal/soak/{model,backend}/*.go"]
+          files: ["**/internal/soak/{model,kernelsite,backend}/*.go"]
           allow:
             - github.com/lvs-director/terraform-provider-lvs/internal/lab
             - github.com/lvs-director/terraform-provider-lvs/internal/soak/

@@ -94,17 +94,18 @@ func (a *Agent) prepareHandover(ctx context.Context, moves func(instance string)
 	return func() {}
 }
 
-// prepareVIPMove delays a write by which a VRRP instance takes a VIP from another instance, until this director has the
-// newest connections of the VIP's holder. The handover lasts until a new instance can have won its election.
+// prepareVIPMove delays a write that moves a VIP without a preemption, until the directors share their newest connections.
+// The handover lasts until a new instance can have won its election.
 func (a *Agent) prepareVIPMove(ctx context.Context, w trial.Write) {
-	if w.DryRun || w.Deletes || w.Kind != spec.KindVRRPInstance || a.plane.isLocal == nil {
+	if w.DryRun || w.Kind != spec.KindVRRPInstance || a.plane.isLocal == nil {
 		return
 	}
 	before := a.store.Desired().VRRPInstances[w.Key]
-	if !slices.ContainsFunc(w.SharedVIPs, func(vip netip.Addr) bool { return !slices.Contains(before.VIPs(), vip) && !a.plane.isLocal(vip) }) {
-		return
+	leaves := w.Deletes && w.Cascade && a.engine.States()[w.Key] == spec.InstanceActive // the other members stay
+	takes := slices.ContainsFunc(w.SharedVIPs, func(vip netip.Addr) bool { return !slices.Contains(before.VIPs(), vip) && !a.plane.isLocal(vip) })
+	if leaves || takes {
+		time.AfterFunc(vipMoveHandover, a.learner.AwaitHandover(ctx))
 	}
-	time.AfterFunc(vipMoveHandover, a.learner.AwaitHandover(ctx))
 }
 
 // vipMoveHandover covers an election with adverts that are up to 4 s apart, together with the handover's lease.

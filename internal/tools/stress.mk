@@ -17,6 +17,15 @@ crash: needed ## kill the agent 200 times during writes on a real kernel, and ch
 soak: needed terraform build ## inject random faults into a pair of directors and check invariants; SOAK='-seed 7', '-duration 1h', '-h' lists the faults
 	@$(GO) build -o bin/soak ./internal/soak/cmd/soak && $(SHARING) bin/soak -terraform '$(TERRAFORM)' $(SOAK)
 
+SIM ?= -duration 5m
+
+.PHONY: sim sim-fixed
+sim: ## simulate clusters under edits and faults, 5 CPU-minutes of new seeds; SIM='-seed 7', '-duration 30m', "-replay '…'", '-h'
+	@$(GO) test -vet=off -c -o bin/sim ./agent/internal/sim && bin/sim -test.run Campaign -logs bin/sim-logs $(SIM)
+
+sim-fixed: ## simulate the same seeds as always, for about a minute
+	@$(MAKE) sim SIM='-seed 2 -seeds 15'
+
 .PHONY: model
 model: needed terraform build $(TOOLS)/bird $(TOOLS)/kernel ## apply 500 random Terraform edits under client traffic, in all topologies; MODEL='-seed 7', '-h' lists the edits
 	@$(GO) build -o bin/model ./internal/soak/cmd/model && $(SHARING) bin/model -terraform '$(TERRAFORM)' $(MODEL)

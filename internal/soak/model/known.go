@@ -57,6 +57,16 @@ var knownFailures = []knownFailure{
 		},
 		example: "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
 	},
+	{
+		// Directors hash a connection that is not synced yet to another server if the pool has just changed.
+		missing: "a planned handover for anycast addresses",
+		rules:   []string{ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			return s.transition.Prepared.Sets("anycast_address") && len(s.step.Faults) > 0 && strings.Contains(detail, ": 1 failed") &&
+				strings.Contains(detail, "the first was young")
+		},
+		example: "anycast/group/10: ipvs_settings.connection_sync.port=8849; +drain:1,1.1s,5s +shutdown:1,1.2s,1s +shutdown:2,1.2s,1s",
+	},
 }
 
 // KnownFailures returns the missing mechanism for an example sequence of each known failure.

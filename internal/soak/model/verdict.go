@@ -79,6 +79,9 @@ func (r *runner) pollVerdicts(ctx context.Context, w *watch, name string, lag ti
 		case v.Verdict == spec.VerdictYes && v.Reason == "ok" && !served:
 			return fmt.Errorf("at %.1fs %s says that %s is served, but no request has been for %s", at, d.name, name, lag)
 		case v.Verdict == spec.VerdictNo && !lost:
+			if again, _ := get[spec.Serving](ctx, d, "/v1/serving"); again.Services[name].Served.Verdict != spec.VerdictNo {
+				continue // the outage may have been shorter than the time between two requests
+			}
 			return fmt.Errorf("at %.1fs %s says that %s is not served (%s), but no request is lost", at, d.name, name, v.Detail)
 		}
 	}

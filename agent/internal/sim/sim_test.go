@@ -1,0 +1,58 @@
+package sim
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+)
+
+func parse(t *testing.T, text string) edit.Sequence {
+	t.Helper()
+	s, err := edit.Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestSequencesBreakNoRule(t *testing.T) {
+	testmark.Long(t)
+	for name, text := range map[string]string{
+		"a VIP move keeps new connections":             "pair/group/10: merge-instances; split-instance",
+		"removing the active member keeps connections": "pair/group/10: vrrp_instance.members.d1=",
+		"an active director catches up on a new port":  "pair/servers/1: new-port +api-down:1,0s,50s",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := parse(t, text)
+			if report, _ := simulate(t, 1, model.Job{Sequence: s}); len(report.Violations) > 0 || len(report.Ran) < len(s.Steps) {
+				t.Errorf("%d steps of %q ran, with the violations %v", len(report.Ran), s, report.Violations)
+			}
+		})
+	}
+}
+
+func TestKnownFailuresStillOccur(t *testing.T) {
+	testmark.Long(t)
+	for text, missing := range model.KnownFailures() {
+		occurs := false
+		for seed := uint64(1); seed <= 60 && !occurs; seed++ {
+			report, _ := simulate(t, seed, model.Job{Sequence: parse(t, text)})
+			occurs = slices.ContainsFunc(report.Known, func(v model.Violation) bool { return v.Missing == missing })
+		}
+		if !occurs {
+			t.Errorf("%q no longer fails for lack of %s: remove it from the known failures", text, missing)
+		}
+	}
+}
+
+func TestOracleNoticesAnUnverifiedMistake(t *testing.T) {
+	report, _ := simulate(t, 1, model.Job{Unverified: true, Sequence: parse(t, "single/group/1: virtual_server.health_check.http.path=/health")})
+	for _, rule := range []string{"mistakes fail", "new connections are served"} {
+		if !slices.ContainsFunc(report.Violations, func(v model.Violation) bool { return v.Rule == rule }) {
+			t.Errorf("the violations %v lack %q", report.Violations, rule)
+		}
+	}
+}
