@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clustertest"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
 )
 
 // resource plans one resource on director d1.
@@ -47,9 +47,9 @@ func instance(name string, vip byte, unknown bool) resource {
 }
 
 // announced merges the notes that a director has received: "-1" is a removed server, and "3=1" a weight.
-func announced(t *testing.T, d *clustertest.Director) string {
+func announced(t *testing.T, d *clusterstub.Director) string {
 	all := map[string]bool{}
-	for _, n := range clustertest.Bodies[spec.PlanNoteRequest](t, d) {
+	for _, n := range clusterstub.Bodies[spec.PlanNoteRequest](t, d) {
 		if errs := n.Validate(); errs != nil || n.Key != "web" {
 			t.Errorf("note about %s: %v", n.Key, errs)
 		}
@@ -83,7 +83,7 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 	groupMovesTo := func(name string) resource {
 		return planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", PlannedKey: name})
 	}
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"within the quorum":               {nil, plan{destroy(1), put(3), put(2, `"weight":5`)}, ""},
 		"while another edit is planned":   {given{otherPlan}, plan{destroy(1)}, "-1"},
 		"during a stage":                  {given{st.Stage(st.State()), st.Delete(1), st.Delete(2)}, plan{put(3)}, "3=1 compound"},
@@ -117,7 +117,7 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 	}, func(t *testing.T, c test) {
 		for first := range c.plan {
 			var p Plan
-			cluster, directors := clustertest.New(t, st.Snapshot(st.State(c.given...)))
+			cluster, directors := clusterstub.New(t, st.Snapshot(st.State(c.given...)))
 			for _, plan := range slices.Concat(c.plan[first:], c.plan[:first]) {
 				if err := plan(t.Context(), &p, cluster); err != nil {
 					t.Fatal(err)
@@ -132,7 +132,7 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 
 func TestCompoundEditIncludesWhatAFailedNoteHad(t *testing.T) {
 	var p Plan
-	c, directors := clustertest.New(t, st.Snapshot(st.State()))
+	c, directors := clusterstub.New(t, st.Snapshot(st.State()))
 	directors[0].RejectWrites(true)
 	for _, simple := range []resource{web(check), destroy(1), put(3)} {
 		if err := simple(t.Context(), &p, c); !errors.As(err, &OptionalNoteError{}) {
@@ -158,7 +158,7 @@ func TestLargeEditIsSplitAndOlderAgentsGetNone(t *testing.T) {
 	for current, want := range map[bool]int{true: 202, false: 0} {
 		s := st.Snapshot(st.State())
 		s.PlanNotes = current
-		c, directors := clustertest.New(t, s)
+		c, directors := clusterstub.New(t, s)
 		err := planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: &large})(t.Context(), &Plan{}, c)
 		if got := len(strings.Fields(announced(t, directors[0]))); got != want || err != nil {
 			t.Errorf("%d servers announced, want %d: %v", got, want, err)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clustertest"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
 )
 
 // resource plans one resource on all directors.
@@ -91,7 +91,7 @@ func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 		plan  plan
 		want  string
 	}
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"one stays":                         {nil, plan{destroy(one)}, ""},
 		"all destroyed":                     {nil, plan{service("web", "web"), destroy(one), destroy(two)}, warns},
 		"weight 0":                          {nil, plan{servers("web", both, `{"@1":{"weight":0},"@2":{"weight":0}}`, true)}, warns},
@@ -108,7 +108,7 @@ func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 		"drains":                            {nil, plan{drain(1, true), drain(2, true), drain(2, true)}, warns},
 		"drain moves on":                    {given{st.Drain(1)}, plan{drain(1, false), drain(2, true)}, ""},
 	}, func(t *testing.T, c test) {
-		cluster, _ := clustertest.New(t, st.Snapshot(st.State(c.given...), "vi"))
+		cluster, _ := clusterstub.New(t, st.Snapshot(st.State(c.given...), "vi"))
 		p := NewPlan(cluster)
 		p.Refreshed()
 		if got := warnings(t, p, soon, c.plan...); got != c.want {
@@ -125,7 +125,7 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 		plan               plan
 		want               string
 	}
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"pair":                 {plan: plan{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
 		"two active":           {bothActive: true, plan: plan{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections"},
 		"two active with sync": {bothActive: true, synced: true, plan: plan{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
@@ -138,7 +138,7 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 			want: "Server web/10.0.0.1:80 With 1 Connection; 2 More Servers (3 in Total) With 1 Connection"},
 	}, func(t *testing.T, c test) {
 		d := st.State(st.Web(c.service), st.Server(3))
-		cluster, directors := clustertest.New(t, st.Snapshot(d, "vi"), st.Snapshot(d, st.Flags(map[string]bool{"vi": c.bothActive})))
+		cluster, directors := clusterstub.New(t, st.Snapshot(d, "vi"), st.Snapshot(d, st.Flags(map[string]bool{"vi": c.bothActive})))
 		web, busy := st.Status(d, st.Alive), spec.RealServerStatus{ActiveConnections: 1, InactiveConnections: 10}
 		web.RealServers["10.0.0.1:80"], web.RealServers["10.0.0.2:80"] = busy, busy
 		status := spec.Status{Version: "test", VirtualServers: map[string]spec.VirtualServerStatus{"web": web}}
@@ -146,7 +146,7 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 			status.IPVSSettings.Backup = &spec.SyncDaemon{}
 		}
 		for _, director := range directors {
-			clustertest.Respond(t, director, "status", status)
+			clusterstub.Respond(t, director, "status", status)
 		}
 		if got := warnings(t, NewPlan(cluster), cmp.Or(c.gap, soon), c.plan...); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)

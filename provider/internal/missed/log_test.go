@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clustertest"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
 )
 
 var server1 = cluster.ObjectID{Kind: spec.KindRealServer, Key: st.Key(1)}
@@ -29,8 +29,8 @@ func record(m spec.MissedChange) spec.Change {
 }
 
 // recordsAfter returns the records of a keeper after the requests that it has received.
-func recordsAfter(t *testing.T, d spec.Desired, keeper *clustertest.Director) []spec.MissedChange {
-	for _, request := range clustertest.Bodies[spec.MissedChanges](t, keeper) {
+func recordsAfter(t *testing.T, d spec.Desired, keeper *clusterstub.Director) []spec.MissedChange {
+	for _, request := range clusterstub.Bodies[spec.MissedChanges](t, keeper) {
 		d = st.With(d, request.Changes(d)...)
 	}
 	return d.MissedChanges()
@@ -48,7 +48,7 @@ func TestRecordNamesTheRevisionThatTheDirectorKept(t *testing.T) {
 		result string
 		want   records
 	}
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"update":                {nil, update("v1", "a"), "v2", records{update("v1", "a")}},
 		"second update":         {given{record(update("v1", "a"))}, update("v2", "a"), "v3", records{update("v1", "a")}},
 		"reverted":              {given{record(update("v1", "a"))}, update("v2", "a"), "v1", nil},
@@ -58,7 +58,7 @@ func TestRecordNamesTheRevisionThatTheDirectorKept(t *testing.T) {
 		"move, create first":    {given{record(update("", "b"))}, deleted(update("v1", "a")), "", records{update("v1", "a", "b")}},
 	}, func(t *testing.T, c test) {
 		d := st.State(c.given...)
-		cluster, directors := clustertest.New(t, st.Snapshot(d), nil)
+		cluster, directors := clusterstub.New(t, st.Snapshot(d), nil)
 		var diags diag.Diagnostics
 		l := NewLog(cluster)
 		remembered := l.Record(t.Context(), c.write, c.result)
@@ -80,12 +80,12 @@ func TestUnstoredRecordIsAWarning(t *testing.T) {
 		want       string
 	}
 	up := st.Snapshot(st.State())
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"no keeper":         {nil, nil, false, "no other director is reachable"},
 		"rejected":          {up, nil, false, "409"},
 		"one keeper of two": {up, up, true, "If it returns while"},
 	}, func(t *testing.T, c test) {
-		cluster, directors := clustertest.New(t, c.d1, nil, c.d3)
+		cluster, directors := clusterstub.New(t, c.d1, nil, c.d3)
 		directors[0].RejectWrites(true)
 		var diags diag.Diagnostics
 		l := NewLog(cluster)
@@ -104,7 +104,7 @@ func TestMissedDeleteIsMadeOnlyIfItCostsNoTraffic(t *testing.T) {
 	}
 	create := record(spec.MissedChange{Director: "d2", Kind: spec.KindRealServer, Key: st.Key(3), Owners: []string{"b"}})
 	ownedBy := func(id string) spec.Change { return st.Owned(server1.Kind, server1.Key, spec.Ownership{Owner: id}) }
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"no traffic":                    {keeper: given{create}, starting: true, want: "deleted forgotten planned"},
 		"traffic":                       {active: true, want: "deleted forgotten planned"},
 		"replacement is missing":        {keeper: given{create}, active: true, want: "planned"},
@@ -119,7 +119,7 @@ func TestMissedDeleteIsMadeOnlyIfItCostsNoTraffic(t *testing.T) {
 		if c.starting {
 			returned.VirtualServers["web"].RealServers["10.0.0.4:80"] = spec.NewObject(spec.DefaultRealServer(), spec.RealServerState{Reason: spec.NotCheckedYet})
 		}
-		cluster, directors := clustertest.New(t, st.Snapshot(kept), returned)
+		cluster, directors := clusterstub.New(t, st.Snapshot(kept), returned)
 		directors[1].RejectWrites(c.rejects)
 		all, _ := cluster.Find(cluster.DirectorNames())
 		var ofPlan, ofApply diag.Diagnostics

@@ -10,7 +10,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clustertest"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
 )
 
 func ownedBy(id string) *spec.Snapshot {
@@ -23,13 +23,13 @@ func TestResourceInheritsTheOwnerOnADirectorThatMissedItsMove(t *testing.T) {
 		want            []string
 		owns            bool
 	}
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"missed move":      {"me", "old", []string{"old"}, false},
 		"no move":          {"me", "me", nil, true},
 		"already imported": {"me", "imported", nil, true},
 		"lost the object":  {"other", "old", nil, false},
 	}, func(t *testing.T, c test) {
-		cluster, _ := clustertest.New(t, ownedBy(c.current), ownedBy(c.behind), ownedBy(""), nil)
+		cluster, _ := clusterstub.New(t, ownedBy(c.current), ownedBy(c.behind), ownedBy(""), nil)
 		all, _ := cluster.Find(cluster.DirectorNames())
 		o := Owner{ID: "me", ImportedFrom: []string{"imported"}}
 		got, owns := o.Inherited(t.Context(), all, all[1:], service("web")), o.Owns(ownedBy(c.behind).OwnershipOf(spec.KindVirtualServer, "web"))

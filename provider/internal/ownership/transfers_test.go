@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clustertest"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
 )
 
 func server(key string) cluster.ObjectID {
@@ -87,7 +87,7 @@ func TestCreateOfAnExistingObjectNeedsATransfer(t *testing.T) {
 	released := func(id cluster.ObjectID) spec.Change {
 		return st.Owned(id.Kind, id.Key, spec.Ownership{Released: true})
 	}
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"collision":                   {created: one, destroyed: server(st.Key(2))},
 		"destroyed later in the plan": {created: one, destroyed: one, want: true},
 		"released":                    {given: given{released(one)}, created: one, want: true},
@@ -133,7 +133,7 @@ func TestOlderAgentGetsOnlyTransfers(t *testing.T) {
 		current             bool
 		owner, intent, want string
 	}
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"current agent":        {true, "old", `"keeps":true`, "plan-notes"},
 		"collision":            {false, "old", `"keeps":true`, ""},
 		"move":                 {false, "old", `"keeps":true,"destroys":true`, "transfers"},
@@ -142,7 +142,7 @@ func TestOlderAgentGetsOnlyTransfers(t *testing.T) {
 	}, func(t *testing.T, c test) {
 		s := ownedBy(c.owner)
 		s.PlanNotes = c.current
-		cluster, directors := clustertest.New(t, s)
+		cluster, directors := clusterstub.New(t, s)
 		p, got := NewTransfers(cluster), ""
 		err := p.SendNote(t.Context(), cluster.Directors["d1"], NewNote(service("web"), st.Decode[spec.PlanIntent](c.intent)))
 		for _, w := range directors[0].Writes() {

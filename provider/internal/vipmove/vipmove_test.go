@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clustertest"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
 )
 
 var (
@@ -29,7 +29,7 @@ func TestPlanAnnouncesBothHalvesInEitherOrder(t *testing.T) {
 	}
 	put := func(c spec.Change) Change { return Change{c.Kind.Named(c.Key), c.Kind.Named(c.Key), st.State(c)} }
 	destroy, renumber := Change{Present: source}, put(st.Instance("vi", 101))
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"VIP stays":           {[]Change{put(st.Instance("vi", 100, `"virtual_router_id":2`))}, ""},
 		"destroy":             {[]Change{destroy}, ""},
 		"removal":             {[]Change{renumber}, "vi>"},
@@ -40,7 +40,7 @@ func TestPlanAnnouncesBothHalvesInEitherOrder(t *testing.T) {
 	}, func(t *testing.T, c test) {
 		for range 2 {
 			var p Plan
-			cluster, directors := clustertest.New(t, st.Snapshot(st.State()), nil)
+			cluster, directors := clusterstub.New(t, st.Snapshot(st.State()), nil)
 			slices.Reverse(c.plan)
 			for _, change := range c.plan {
 				for _, d := range cluster.Directors {
@@ -50,7 +50,7 @@ func TestPlanAnnouncesBothHalvesInEitherOrder(t *testing.T) {
 				}
 			}
 			notes := map[string]bool{}
-			for _, n := range clustertest.Bodies[spec.PlanNoteRequest](t, directors[0]) {
+			for _, n := range clusterstub.Bodies[spec.PlanNoteRequest](t, directors[0]) {
 				notes[n.Key+">"+n.VIP.To.Name] = true
 			}
 			if got := st.Flags(notes); got != c.want {
@@ -86,7 +86,7 @@ func TestOldObjectKeepsAVIPUntilTheNewOneServesIt(t *testing.T) {
 		vips   []byte
 		want   string
 	}
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"new object":                    {moveOf(100, planned), target, []byte{100}, "takes"},
 		"contested":                     {moveOf(100, planned, `"contested":true`), target, []byte{100}, ""},
 		"new object omits the VIP":      {moveOf(100, planned), target, []byte{101}, ""},
@@ -97,8 +97,8 @@ func TestOldObjectKeepsAVIPUntilTheNewOneServesIt(t *testing.T) {
 		"new object never serves":       {moveOf(100, shared), source, []byte{101}, "fails"},
 		"unplanned destroy":             {moveOf(100, shared), source, nil, ""},
 	}, func(t *testing.T, c test) {
-		cluster, directors := clustertest.New(t, st.Snapshot(st.State(arrived), "vi"), nil)
-		clustertest.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{c.move}})
+		cluster, directors := clusterstub.New(t, st.Snapshot(st.State(arrived), "vi"), nil)
+		clusterstub.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{c.move}})
 		w, err := begin(t, &Apply{}, cluster, c.object, c.vips...)
 		w.End()
 		if got := st.Flags(map[string]bool{"takes": w.Takes != nil, "keeps": w.Keeps != nil, "ambiguous": w.Ambiguous, "fails": err != nil}); got != c.want {
@@ -113,13 +113,13 @@ func TestSecondWriteCompletesTheMove(t *testing.T) {
 		takes []byte
 		want  string
 	}
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"all VIPs":                 {"", []byte{100, 101}, "released"},
 		"one VIP is outstanding":   {`"orphaned":true`, []byte{100}, ""},
 		"old object was destroyed": {`"orphaned":true`, []byte{100, 101}, "DELETE vrrp-instances/vi released"},
 	}, func(t *testing.T, c test) {
-		cluster, directors := clustertest.New(t, st.Snapshot(st.State(arrived), "vi", "new"))
-		clustertest.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned, c.flags), moveOf(101, planned, c.flags)}})
+		cluster, directors := clusterstub.New(t, st.Snapshot(st.State(arrived), "vi", "new"))
+		clusterstub.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned, c.flags), moveOf(101, planned, c.flags)}})
 		a, effects := &Apply{}, map[string]bool{}
 		first, err1 := begin(t, a, cluster, source)
 		first.Defer(func(context.Context) error { effects["released"] = true; return nil })
@@ -145,7 +145,7 @@ func TestArrival(t *testing.T) {
 	}
 	old, both := st.Snapshot(st.State(), "vi"), st.State(arrived, st.Anycast("a", 100))
 	slow := st.State(st.Instance("new", 100, `"advertisement_interval":"10s"`))
-	clustertest.Run(t, map[string]test{
+	clusterstub.Run(t, map[string]test{
 		"active elsewhere":        {d1: old, d2: st.Snapshot(both, "new")},
 		"announced":               {d1: old, d2: st.Snapshot(both, "a"), to: spec.KindAnycastAddress.Named("a")},
 		"nothing to lose":         {d1: st.Snapshot(both)},
@@ -154,8 +154,8 @@ func TestArrival(t *testing.T) {
 		"new holder cannot serve": {d1: old, d2: st.Snapshot(st.With(both, st.Delete(1), st.Delete(2)), "new"), want: "d2 cannot serve"},
 		"unreachable":             {want: "no director responds"},
 	}, func(t *testing.T, c test) {
-		cluster, directors := clustertest.New(t, c.d1, c.d2)
-		defer time.AfterFunc(time.Minute, func() { clustertest.Respond(t, directors[1], "snapshot", c.later) }).Stop()
+		cluster, directors := clusterstub.New(t, c.d1, c.d2)
+		defer time.AfterFunc(time.Minute, func() { clusterstub.Respond(t, directors[1], "snapshot", c.later) }).Stop()
 		m := moveOf(100)
 		m.To = cmp.Or(c.to, m.To)
 		if err := awaitArrival(t.Context(), cluster, []move{{VIPMove: m}}); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {

@@ -1,5 +1,5 @@
-// Package clustertest connects a cluster to directors that return fixed responses, on an in-memory network.
-package clustertest
+// Package clusterstub connects a cluster to directors that return fixed responses, on an in-memory network.
+package clusterstub
 
 import (
 	"cmp"
