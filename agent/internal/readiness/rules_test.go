@@ -135,7 +135,8 @@ func TestPlannedFailoverNeedsASuccessorThatServes(t *testing.T) {
 		"none has the instance":  {own: healthy, others: serving.Cluster{"d2": {}}},
 		"checks fail everywhere": {own: failing, others: serving.Cluster{"d2": backup(failing)}},
 		"checks fail there":      {own: healthy, others: serving.Cluster{"d2": backup(failing)}, reason: "director d2: virtual server shop"},
-		"checks stay pending":    {own: healthy, others: serving.Cluster{"d2": backup(pending)}, reason: "first health checks", took: successorWait},
+		"checks stay pending":    {own: healthy, others: serving.Cluster{"d2": backup(pending)}, reason: "first health checks", took: 15 * time.Second},
+		"one fails, one starts":  {own: healthy, others: serving.Cluster{"d2": backup(failing), "d3": backup(pending)}, reason: "director d3", took: successorWait},
 		"connections are behind": {own: healthy, others: serving.Cluster{}, behind: true, reason: "open connections", took: successorWait},
 	} {
 		synctest.Test(t, func(t *testing.T) {

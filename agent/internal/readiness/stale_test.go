@@ -171,3 +171,39 @@ func TestMonitorHoldsAnInstanceThatRejectsTheActiveDirector(t *testing.T) {
 		})
 	}
 }
+
+func TestMonitorQueriesUntilItIsKnownToBeCurrent(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		own, keeper := director(spec.InstanceBackup, 150, 0, healthy), director(spec.InstanceActive, 100, 0, healthy)
+		editInstance(keeper, func(v *instanceObject) { v.Spec.Interface = "ens3" })
+		keeper.MissedChanges = []spec.MissedChange{{Director: "d1", Kind: spec.KindVRRPInstance, Key: "web", ETag: own.ETagOf(spec.KindVRRPInstance, "web")}}
+		var peer atomic.Pointer[spec.Snapshot]
+		var queries, holds atomic.Bool
+		m := &Monitor{
+			Sources: sourcesOf(own, nil, connsync.State{}), Hold: func(string, time.Duration) { holds.Store(true) },
+			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
+		}
+		m.Others = func(context.Context) serving.Cluster { queries.Store(true); return serving.Cluster{"d2": peer.Load()} }
+		go func() { _ = m.Run(t.Context()) }()
+		for _, step := range []struct {
+			name                  string
+			peer                  *spec.Snapshot
+			queries, stale, holds bool
+		}{
+			{"partner has not responded", nil, true, false, false},
+			{"partner has a record", keeper, true, true, true},
+			{"partner has failed", nil, true, true, false},
+			{"record is settled", director(spec.InstanceActive, 100, 0, healthy), false, false, false},
+		} {
+			peer.Store(step.peer)
+			time.Sleep(20 * time.Second)
+			queries.Store(false)
+			holds.Store(false)
+			time.Sleep(20 * time.Second)
+			if stale := m.Missed() != nil; queries.Load() != step.queries || stale != step.stale || holds.Load() != step.holds {
+				t.Errorf("%s: queries: %t, stale: %t, holds: %t", step.name, queries.Load(), stale, holds.Load())
+			}
+		}
+	})
+}

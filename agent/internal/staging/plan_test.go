@@ -76,6 +76,7 @@ func TestWriteFollowsTheMostCarefulPlanThatAccountsForIt(t *testing.T) {
 		"another caller cannot skip a trial":     {notes{note("b", simple, updates), byReader(exact)}, st.Web(check), "disputed"},
 		"another caller cannot skip a stage":     {notes{note("a", removes1, adds3), byReader(note("b", simple, removes1))}, st.Delete(1), "a awaits disputed"},
 		"another caller cannot skip a recheck":   {notes{note("a", rechecks), byReader(note("b", simple, rechecks))}, st.Server(1, check), "a disputed"},
+		"another caller cannot defer a check":    {notes{note("b", simple, `"weights":{"@1":1}`), byReader(note("a", `"weights":{"@1":1,"@3":1}`))}, st.Server(1, check), "disputed"},
 		"own workspace first":                    {notes{note("b", simple, updates), elsewhere(exact)}, st.Web(check), ""},
 		"moved plan":                             {notes{elsewhere(exact)}, st.Web(check), "a awaits presumed"},
 	} {

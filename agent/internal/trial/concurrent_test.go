@@ -84,6 +84,7 @@ func TestTrialIsCheckedAgainWhenItIsStored(t *testing.T) {
 		"other server is drained":      {meanwhile(st.Drain(2)), write(st.Server(1, typo), "rejected")},
 		"other server gets weight 0":   {meanwhile(st.Weight(2, 0)), write(st.Server(1, typo), "rejected")},
 		"sorry server is added":        {with(st.Web(quorum2)), meanwhile(st.Web(quorum2, sorry)), write(st.Weight(1, 0), "rejected")},
+		"stage begins":                 {duringNextTrial(staged()), write(st.Web(newCheck), "runs 1 2"), probed(2)},
 		"new VIP is removed":           {with(st.Instance("new", 101)), meanwhile(st.Instance("new", 102)), write(st.Web(newVIP), "rejected")},
 		"added server repeats nothing": {with(st.Drain(2)), meanwhile(st.Server(3)), write(st.Web(newCheck), "runs 1 2 3"), probed(1)},
 		"same server is deleted":       {meanwhile(st.Delete(1)), write(st.Server(1, newCheck), superseded)},

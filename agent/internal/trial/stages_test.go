@@ -45,6 +45,9 @@ func TestStageEndsWhenTheNewFormServesOrItExpires(t *testing.T) {
 		"server is drained during the review": {staged(st.Delete(1)), duringNextTrial(with(st.Drain(2))), reviewAfter(time.Hour, "staged 1 2")},
 		"disk fails":                          {staged(st.Delete(1)), func(_ *testing.T, d *director) { d.diskErr = io.ErrShortWrite }, reviewAfter(time.Hour, "staged 1 2"), switched(0)},
 		"servers accept the VIP":              {blockedMove, reviewAfter(0, "blocked 1 2"), dropsIf(func(path, netip.AddrPort) bool { return false }), reviewAfter(0, "runs 1 2")},
+		"update after all servers left":       {staged(st.Delete(1), st.Delete(2)), write(st.Web(newCheck), "rejected")},
+		"half of a replacement":               {staged(st.Web(typo)), plan(`"weights":{"@1":0,"@3":1}`), write(st.Weight(1, 0), "staged 1 2")},
+		"rest of the plan is pending":         {staged(st.Web(newCheck)), plan(`"weights":{"@1":0,"@2":5}`), write(st.Weight(1, 0), "staged 2")},
 		"corrected":                           {staged(st.Web(typo)), write(st.Web(newCheck), "runs 1 2")},
 		"unverified write":                    {staged(st.Web(typo)), write(st.Web(typo), "runs 1 2", unverified)},
 	}.run(t)

@@ -42,6 +42,8 @@ func TestNewVIPTakesNoAddressThatIsInUse(t *testing.T) {
 	gateway, plain := also("10.0.0.254/24"), st.Instance("vi", 100)
 	scenarios{
 		"another host":              {inUse, write(plain, "runs 1 2"), write(also("192.0.2.7/24"), "retry: address conflict")},
+		"both kinds of address":     {inUse, write(st.Instance("vi", 8, `"excluded_addresses":[{"address":"192.0.2.7/24"}]`), "retry: address conflict")},
+		"VIP of a stage":            {inUse, staged(st.Instance("vi", 101)), write(plain, "runs 1 2")},
 		"backup cannot tell":        {inUse, with(st.Instance("backup", 101)), write(st.Instance("backup", 102), "runs 1 2")},
 		"moving VIP":                {inUse, write(also("192.0.2.7/24"), "runs 1 2", func(w *Write) { w.SharedVIPs = []netip.Addr{st.VIP(7)} })},
 		"real server":               {with(st.Server(90)), write(also("10.0.0.1/24"), "rejected: cannot become a VIP"), write(also("10.0.0.90/24"), "runs 1 2 90")},

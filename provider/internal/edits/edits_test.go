@@ -84,34 +84,35 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 		return planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", PlannedKey: name})
 	}
 	clusterstub.Run(t, map[string]test{
-		"within the quorum":               {nil, plan{destroy(1), put(3), put(2, `"weight":5`)}, ""},
-		"while another edit is planned":   {given{otherPlan}, plan{destroy(1)}, "-1"},
-		"during a stage":                  {given{st.Stage(st.State()), st.Delete(1), st.Delete(2)}, plan{put(3)}, "3=1 compound"},
-		"nothing to lose":                 {given{st.Delete(1), st.Delete(2)}, plan{web(check), put(3), group(`{}`)}, ""},
-		"all destroyed":                   {nil, plan{destroy(1), destroy(2)}, ""},
-		"all replaced":                    {nil, plan{destroy(1), destroy(2), put(3)}, "-1 -2 3=1 compound"},
-		"dead and drained servers stay":   {given{st.Server(90), st.Drain(2)}, plan{destroy(1), put(3)}, "-1 3=1 compound"},
-		"backup is promoted":              {given{st.Server(2, `"backup":true`)}, plan{put(1, `"backup":true`), put(2)}, "1=0 2=1 compound"},
-		"hysteresis":                      {given{st.Web(`"quorum":{"weight":2,"hysteresis":1}`), st.Server(3)}, plan{destroy(1), put(4)}, "-1 4=1 compound"},
-		"additions below quorum":          {given{st.Web(`"quorum":{"weight":4}`)}, plan{put(1), put(3), put(4)}, ""},
-		"unknown address":                 {nil, plan{destroy(1), destroy(2), unknown("web/")}, "-1 -2 compound unknown"},
-		"unknown weights":                 {nil, plan{unknown(st.Key(1)), unknown(st.Key(2))}, "compound unknown"},
-		"check and a new server":          {nil, plan{web(check), put(3)}, "3=1 updates"},
-		"check of one server":             {nil, plan{put(1, check)}, "1=1 rechecks"},
-		"checks of all servers":           {nil, plan{put(1, check), put(2, check)}, "1=1 2=1 compound rechecks"},
-		"higher quorum":                   {nil, plan{web(`"quorum":{"weight":2,"hysteresis":1}`), put(3)}, "3=1 compound updates"},
-		"lower quorum":                    {given{st.Web(quorum2)}, plan{web(), destroy(1)}, "-1 compound updates"},
-		"port":                            {nil, plan{web(`"port":81`), destroy(1)}, "-1 compound updates"},
-		"group is one write":              {given{st.Grouped(), st.Server(90)}, plan{group(`{"@3":{},"@90":{}}`)}, "-1 -2 3=1"},
-		"group replaces single servers":   {nil, plan{destroy(1), destroy(2), group(`{"@1":{},"@3":{}}`)}, "-1 -2 1=1 3=1 compound"},
-		"group is destroyed":              {given{st.Grouped()}, plan{groupMovesTo("")}, ""},
-		"typo in the service's name":      {given{st.Grouped()}, plan{groupMovesTo("wbe")}, "-1 -2 compound unknown"},
-		"unrelated VIP":                   {nil, plan{web(check), instance("new", 101, false), instance("vi", 100, false)}, "updates"},
-		"VIP is removed":                  {nil, plan{instance("vi", 101, false)}, "vip-"},
-		"service moves with its VIP":      {nil, plan{instance("vi", 101, false), web(newVIP)}, "compound moves updates vip+ vip-"},
-		"service moves to the wrong VIP":  {nil, plan{instance("new", 102, false), web(newVIP)}, "moves updates"},
-		"service moves to an unknown VIP": {nil, plan{instance("vi", 100, true), web(newVIP)}, "compound moves updates vip+"},
-		"service and VIP are destroyed":   {nil, plan{instance("vi", 101, false), planned(VirtualServer, Change[spec.VirtualServer]{Key: "web"})}, "compound destroys vip-"},
+		"within the quorum":                   {nil, plan{destroy(1), put(3), put(2, `"weight":5`)}, ""},
+		"while another edit is planned":       {given{otherPlan}, plan{destroy(1)}, "-1"},
+		"during a stage":                      {given{st.Stage(st.State()), st.Delete(1), st.Delete(2)}, plan{put(3)}, "3=1 compound"},
+		"nothing to lose":                     {given{st.Delete(1), st.Delete(2)}, plan{web(check), put(3), group(`{}`)}, ""},
+		"all destroyed":                       {nil, plan{destroy(1), destroy(2)}, ""},
+		"all replaced":                        {nil, plan{destroy(1), destroy(2), put(3)}, "-1 -2 3=1 compound"},
+		"dead and drained servers stay":       {given{st.Server(90), st.Drain(2)}, plan{destroy(1), put(3)}, "-1 3=1 compound"},
+		"backup is promoted":                  {given{st.Server(2, `"backup":true`)}, plan{put(1, `"backup":true`), put(2)}, "1=0 2=1 compound"},
+		"hysteresis":                          {given{st.Web(`"quorum":{"weight":2,"hysteresis":1}`), st.Server(3)}, plan{destroy(1), put(4)}, "-1 4=1 compound"},
+		"additions below quorum":              {given{st.Web(`"quorum":{"weight":4}`)}, plan{put(1), put(3), put(4)}, ""},
+		"unknown address":                     {nil, plan{destroy(1), destroy(2), unknown("web/")}, "-1 -2 compound unknown"},
+		"unknown weights":                     {nil, plan{unknown(st.Key(1)), unknown(st.Key(2))}, "compound unknown"},
+		"check and a new server":              {nil, plan{web(check), put(3)}, "3=1 updates"},
+		"check of one server":                 {nil, plan{put(1, check)}, "1=1 rechecks"},
+		"checks of all servers":               {nil, plan{put(1, check), put(2, check)}, "1=1 2=1 compound rechecks"},
+		"higher quorum":                       {nil, plan{web(`"quorum":{"weight":2,"hysteresis":1}`), put(3)}, "3=1 compound updates"},
+		"lower quorum":                        {given{st.Web(quorum2)}, plan{web(), destroy(1)}, "-1 compound updates"},
+		"port":                                {nil, plan{web(`"port":81`), destroy(1)}, "-1 compound updates"},
+		"group is one write":                  {given{st.Grouped(), st.Server(90)}, plan{group(`{"@3":{},"@90":{}}`)}, "-1 -2 3=1"},
+		"group replaces single servers":       {nil, plan{destroy(1), destroy(2), group(`{"@1":{},"@3":{}}`)}, "-1 -2 1=1 3=1 compound"},
+		"group is destroyed":                  {given{st.Grouped()}, plan{groupMovesTo("")}, ""},
+		"typo in the service's name":          {given{st.Grouped()}, plan{groupMovesTo("wbe")}, "-1 -2 compound unknown"},
+		"unrelated VIP":                       {nil, plan{web(check), instance("new", 101, false), instance("vi", 100, false)}, "updates"},
+		"VIP is removed":                      {nil, plan{instance("vi", 101, false)}, "vip-"},
+		"service moves with its VIP":          {nil, plan{instance("vi", 101, false), web(newVIP)}, "compound moves updates vip+ vip-"},
+		"service moves to the wrong VIP":      {nil, plan{instance("new", 102, false), web(newVIP)}, "moves updates"},
+		"service moves to an unknown VIP":     {nil, plan{instance("vi", 100, true), web(newVIP)}, "compound moves updates vip+"},
+		"service moves to an unknown address": {nil, plan{instance("new", 101, false), web(`"address":""`)}, "compound moves updates vip+"},
+		"service and VIP are destroyed":       {nil, plan{instance("vi", 101, false), planned(VirtualServer, Change[spec.VirtualServer]{Key: "web"})}, "compound destroys vip-"},
 		"VIP moves to anycast": {nil, plan{instance("vi", 101, false),
 			planned(AnycastAddress, Change[spec.AnycastAddress]{Key: "a", Spec: &spec.AnycastAddress{Addresses: []netip.Addr{st.VIP(100)}}})}, "compound vip+ vip-"},
 	}, func(t *testing.T, c test) {
@@ -128,6 +129,16 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestServersOfARenamedServiceBelongToItsEdit(t *testing.T) {
+	var p Plan
+	c, directors := clusterstub.New(t, st.Snapshot(st.State(st.Delete(2))))
+	rename := planned(VirtualServer, Change[spec.VirtualServer]{Key: "web", PlannedKey: "shop", Spec: new(st.Service())})
+	err := errors.Join(rename(t.Context(), &p, c), destroy(1)(t.Context(), &p, c), unknown("shop/")(t.Context(), &p, c))
+	if got, want := announced(t, directors[0]), "-1 compound unknown"; got != want || err != nil {
+		t.Errorf("%q, %v; want %q", got, err, want)
+	}
 }
 
 func TestCompoundEditIncludesWhatAFailedNoteHad(t *testing.T) {

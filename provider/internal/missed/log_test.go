@@ -49,13 +49,14 @@ func TestRecordNamesTheRevisionThatTheDirectorKept(t *testing.T) {
 		want   records
 	}
 	clusterstub.Run(t, map[string]test{
-		"update":                {nil, update("v1", "a"), "v2", records{update("v1", "a")}},
-		"second update":         {given{record(update("v1", "a"))}, update("v2", "a"), "v3", records{update("v1", "a")}},
-		"reverted":              {given{record(update("v1", "a"))}, update("v2", "a"), "v1", nil},
-		"updated and destroyed": {given{record(update("v1", "a"))}, deleted(update("v2", "a")), "", records{deleted(update("v1", "a"))}},
-		"created and destroyed": {given{record(update("", "a", "b"))}, deleted(update("v1", "a")), "", nil},
-		"move, destroy first":   {given{record(deleted(update("v1", "a")))}, update("", "b"), "v1", records{update("v1", "a", "b")}},
-		"move, create first":    {given{record(update("", "b"))}, deleted(update("v1", "a")), "", records{update("v1", "a", "b")}},
+		"update":                     {nil, update("v1", "a"), "v2", records{update("v1", "a")}},
+		"second update":              {given{record(update("v1", "a"))}, update("v2", "a"), "v3", records{update("v1", "a")}},
+		"reverted":                   {given{record(update("v1", "a"))}, update("v2", "a"), "v1", nil},
+		"updated and destroyed":      {given{record(update("v1", "a"))}, deleted(update("v2", "a")), "", records{deleted(update("v1", "a"))}},
+		"created and destroyed":      {given{record(update("", "a", "b"))}, deleted(update("v1", "a")), "", nil},
+		"move, destroy first":        {given{record(deleted(update("v1", "a")))}, update("", "b"), "v1", records{update("v1", "a", "b")}},
+		"destroyed by two resources": {given{record(deleted(update("v1", "a")))}, deleted(update("v1", "b")), "", records{deleted(update("v1", "a", "b"))}},
+		"move, create first":         {given{record(update("", "b"))}, deleted(update("v1", "a")), "", records{update("v1", "a", "b")}},
 	}, func(t *testing.T, c test) {
 		d := st.State(c.given...)
 		cluster, directors := clusterstub.New(t, st.Snapshot(d), nil)
@@ -82,6 +83,7 @@ func TestUnstoredRecordIsAWarning(t *testing.T) {
 	up := st.Snapshot(st.State())
 	clusterstub.Run(t, map[string]test{
 		"no keeper":         {nil, nil, false, "no other director is reachable"},
+		"older agent":       {&spec.Snapshot{Version: "old"}, nil, false, "recent enough"},
 		"rejected":          {up, nil, false, "409"},
 		"one keeper of two": {up, up, true, "If it returns while"},
 	}, func(t *testing.T, c test) {

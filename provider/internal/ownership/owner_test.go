@@ -1,9 +1,11 @@
 package ownership
 
 import (
+	"context"
 	"slices"
 	"testing"
 
+	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
@@ -37,6 +39,24 @@ func TestResourceInheritsTheOwnerOnADirectorThatMissedItsMove(t *testing.T) {
 			t.Errorf("inherits %q, owns: %t", got, owns)
 		}
 	})
+}
+
+type privateState map[string][]byte
+
+func (p privateState) GetKey(_ context.Context, key string) ([]byte, diag.Diagnostics) {
+	return p[key], nil
+}
+
+func (p privateState) SetKey(_ context.Context, key string, value []byte) diag.Diagnostics {
+	p[key] = value
+	return nil
+}
+
+func TestResourceKeepsItsID(t *testing.T) {
+	state, diags := privateState{}, new(diag.Diagnostics)
+	if first, second := Ensure(t.Context(), diags, state), Ensure(t.Context(), diags, state); first.ID == "" || first.ID != second.ID {
+		t.Errorf("the IDs are %q and %q", first.ID, second.ID)
+	}
 }
 
 func TestFingerprintOfAPlanMatchesOnlyItsApply(t *testing.T) {
