@@ -234,7 +234,7 @@ func servingDirectors(t *testing.T, connections map[string]uint64) map[string]*t
 }
 
 // Terraform drains all servers of a for_each at the same time.
-func TestDrainActionLeavesEnoughServersHoweverManyAreAskedFor(t *testing.T) {
+func TestConcurrentDrainActionsLeaveEnoughServers(t *testing.T) {
 	t.Parallel()
 	connections := map[string]uint64{}
 	for n := range 5 {
@@ -285,11 +285,8 @@ func TestUndoWaitsForANewPassingCheck(t *testing.T) {
 	directors := servingDirectors(t, map[string]uint64{address: 0})
 	d, r := directors["d1"], newRPC(t, directors)
 	pass := func(http.ResponseWriter, *http.Request) bool {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		server := d.servers[address]
-		server.Check = &spec.CheckFacts{Passed: true, At: time.Now()}
-		d.servers[address] = server
+		check := &spec.CheckFacts{Passed: true, At: time.Now()}
+		d.reportServers(func(_ string, v *spec.RealServerStatus) { v.Check = check })
 		return false
 	}
 	undo := map[string]any{"virtual_server": "web", "address": "192.0.2.21", "port": 80, "undo": true, "wait": "300ms"}

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
 
@@ -39,6 +38,13 @@ resource "lvs_virtual_server" "web" {
   scheduler         = "mh"
   scheduler_flags   = ["mh-fallback"]
   forwarding_method = "dr"
+}
+
+resource "lvs_real_server" "web" {
+  virtual_server = lvs_virtual_server.web.name
+  directors      = lvs_virtual_server.web.directors
+  address        = "192.0.2.21"
+  port           = 80
 }
 `
 
@@ -104,11 +110,7 @@ func TestDirectorJoinsBesideAnAnycastAddress(t *testing.T) {
 // Sessions are not changed on the last director that routers send to, nor on the next one before the first is back.
 func TestChangeTakesNoAnycastAddressOffTheNetwork(t *testing.T) {
 	t.Parallel()
-	impatient := func() (tfprotov6.ProviderServer, error) {
-		p := newStandalone("test")
-		p.announcePatience = time.Nanosecond
-		return newServer(p)
-	}
+	impatient := func(p *lvsProvider) { p.announcePatience = time.Nanosecond }
 	for name, tt := range map[string]struct {
 		before  func(directors map[string]*testDirector)
 		want    string
@@ -130,7 +132,7 @@ func TestChangeTakesNoAnycastAddressOffTheNetwork(t *testing.T) {
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			config := providerBlock(directors) + anycastConfig
-			runCase(t, providerFactories{"lvs": impatient}, []resource.TestStep{
+			runCase(t, impatient, []resource.TestStep{
 				{Config: config},
 				{PreConfig: func() { tt.before(directors); directors["d1"].log.take() }, Config: strings.Replace(config, `"30s"`, `"40s"`, 1), ExpectError: errorWith(tt.want)},
 			})

@@ -20,7 +20,7 @@ func TestConvertedConfigurationsArePlanned(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no converted configurations: %v", err)
 	}
-	w := newWorkspace(t, buildProvider(t), "", "")
+	w := terraformWorkspace(t, "", "")
 	variables := regexp.MustCompile(`(?m)^variable "(\w+)"`)
 	names := regexp.MustCompile(`(\w+) = \\"https://`)
 	var calls strings.Builder

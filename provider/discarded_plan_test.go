@@ -3,15 +3,12 @@ package provider
 import (
 	"crypto/sha256"
 	"fmt"
-	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -48,7 +45,7 @@ func oneServer() layout { return layout{service: "web", form: "for_each", server
 // otherWorkspace returns a workspace with its own directory and state.
 func otherWorkspace(t *testing.T, directors map[string]*testDirector, config string) workspace {
 	t.Helper()
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", providerBlock(directors))
+	w := quickWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))
 	w.write(t, "resource.tf", config)
 	return w
 }
@@ -197,9 +194,10 @@ func TestSavedMoveSurvivesOtherPlansAndAnotherDirectory(t *testing.T) {
 			for range map[bool]int{false: 17, true: 1}[early] {
 				w.must(t, "plan")
 			}
-			runner := otherWorkspace(t, directors, is.hcl())
-			for _, name := range []string{"saved", "terraform.tfstate"} {
-				runner.write(t, name, w.content(t, name))
+			runner := w
+			runner.dir = t.TempDir()
+			if err := os.CopyFS(runner.dir, os.DirFS(w.dir)); err != nil {
+				t.Fatal(err)
 			}
 			runner.must(t, "apply", "saved")
 			runner.must(t, "plan", "-detailed-exitcode")
@@ -209,7 +207,7 @@ func TestSavedMoveSurvivesOtherPlansAndAnotherDirectory(t *testing.T) {
 
 func TestDestroyReportsWhatItKeeps(t *testing.T) {
 	t.Parallel()
-	directors, w := startServing(t, twoServers())
+	directors, w := startServingIn(t, terraformWorkspace, twoServers())
 	keepServing(t, directors, 22)
 	older := w.content(t, "terraform.tfstate")
 	wantNoWarning(t, w.must(t, "apply", "-auto-approve", `-replace=lvs_real_server.web["k22-0"]`))
@@ -270,19 +268,18 @@ func TestTaintedServerStaysOnlyIfItIsCreatedAgain(t *testing.T) {
 
 func TestPlanWithAReadOnlyTokenIsAppliedWithAWriteToken(t *testing.T) {
 	t.Parallel()
-	directors, w := startServing(t, twoServers())
-	keepServing(t, directors, 21, 22)
-	tokens, err := httpapi.ParseTokens(fmt.Appendf(nil, "ci read sha256:%x\ncd write sha256:%x\n",
-		sha256.Sum256([]byte("reader")), sha256.Sum256([]byte("writer"))))
-	if err != nil {
+	tokens := filepath.Join(t.TempDir(), "tokens")
+	if err := os.WriteFile(tokens, fmt.Appendf(nil, "ci read sha256:%x\ncd write sha256:%x\n",
+		sha256.Sum256([]byte("reader")), sha256.Sum256([]byte("writer"))), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, d := range directors {
-		api := httpapi.Handler(httpapi.Config{Store: d.store, Director: d, Tokens: tokens, Log: slog.New(slog.DiscardHandler)})
-		d.setFault(func(w http.ResponseWriter, r *http.Request) bool { api.ServeHTTP(w, r); return true })
-	}
-	reader := workspace{w.dir, append(slices.Clone(w.env), "LVS_TOKEN=reader")}
-	writer := workspace{w.dir, append(slices.Clone(w.env), "LVS_TOKEN=writer")}
+	directors := newDirectorsWith(t, fmt.Sprintf("auth { token_file = %q }", tokens), "d1", "d2")
+	writer := otherWorkspace(t, directors, twoServers().hcl())
+	reader := writer
+	reader.env = append(slices.Clone(writer.env), "LVS_TOKEN=reader")
+	writer.env = append(writer.env, "LVS_TOKEN=writer")
+	writer.must(t, "apply", "-auto-approve")
+	keepServing(t, directors, 21, 22)
 	for _, next := range []layout{
 		{service: "www", form: "group", servers: []int{21, 22, 23}},
 		{service: "web", form: "for_each", suffix: 1, servers: []int{21, 22, 24}},

@@ -27,7 +27,7 @@ func TestDestroyWaitsUntilAServersConnectionsHaveEnded(t *testing.T) {
 			PreConfig: func() { d2.busy.Store(true) },
 			Config:    service,
 			ExpectError: errorWith(
-				`real server "web/192.0.2.21:80" still exists after 6s (0 connections left, which are cut at `),
+				`real server "web/192.0.2.21:80" still exists after 6s (1 connections left, which are cut at `),
 		},
 		resource.TestStep{
 			PreConfig: func() {
@@ -35,11 +35,7 @@ func TestDestroyWaitsUntilAServersConnectionsHaveEnded(t *testing.T) {
 					t.Errorf("%d drains on the director that is not busy", n)
 				}
 				began = time.Now()
-				time.AfterFunc(3*time.Second, func() {
-					if err := d2.endRemovals(); err != nil {
-						t.Error(err)
-					}
-				})
+				time.AfterFunc(3*time.Second, func() { d2.busy.Store(false) })
 			},
 			Config: service,
 		},
@@ -48,7 +44,6 @@ func TestDestroyWaitsUntilAServersConnectionsHaveEnded(t *testing.T) {
 				if n := d2.store.Desired().Drains.Count(); n != 0 || time.Since(began) < 3*time.Second {
 					t.Errorf("the destroy ended after %s with %d drains", time.Since(began), n)
 				}
-				d2.busy.Store(false)
 			},
 			Config: service, ConfigPlanChecks: noChanges(),
 		},

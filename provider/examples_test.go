@@ -17,17 +17,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tfcore"
 )
 
 // workspace is a copy of an example with a provider that is built from this tree.
 type workspace struct {
 	dir string
 	env []string
+	// standIn, if set, runs the commands in place of Terraform.
+	standIn *standIn
 }
 
-// buildProvider builds the provider once for all tests.
+// buildProvider builds the provider once for all tests. A test that needs the binary is a long test.
 func buildProvider(t *testing.T) string {
 	t.Helper()
+	testmark.Long(t)
 	dir, err := builtProvider()
 	if err != nil {
 		t.Fatal(err)
@@ -64,6 +68,15 @@ func newWorkspace(t *testing.T, provider, example, block string) workspace {
 	return w
 }
 
+// terraformWorkspace is newWorkspace with the provider of this tree.
+func terraformWorkspace(t *testing.T, example, block string) workspace {
+	t.Helper()
+	return newWorkspace(t, buildProvider(t), example, block)
+}
+
+// workspaceFunc is terraformWorkspace or quickWorkspace.
+type workspaceFunc func(t *testing.T, example, block string) workspace
+
 // override replaces the provider block.
 func (w workspace) override(t *testing.T, block string) {
 	t.Helper()
@@ -87,6 +100,9 @@ func (w workspace) write(t *testing.T, name, text string) {
 // terraform runs a command. A plan with -detailed-exitcode ends with 2 when there is something to do.
 func (w workspace) terraform(t *testing.T, arguments ...string) (output string, exitCode int) {
 	t.Helper()
+	if w.standIn != nil {
+		return w.standIn.run(t, w, arguments)
+	}
 	return w.tool(t, os.Getenv("TF_ACC_TERRAFORM_PATH"), arguments...)
 }
 
@@ -137,7 +153,6 @@ func validExamples() []string { return []string{"provider", "guides/index", "gui
 func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
-	provider := buildProvider(t)
 	for _, example := range appliedExamples() {
 		t.Run(example, func(t *testing.T) {
 			t.Parallel()
@@ -146,7 +161,11 @@ func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 			if example == "quickstart" {
 				block = fmt.Sprintf("provider \"lvs\" {\n  endpoint = %q\n}\n", directors["d1"].url)
 			}
-			w := newWorkspace(t, provider, filepath.Join("..", "examples", example), block)
+			dir, open := filepath.Join("..", "examples", example), terraformWorkspace
+			if tfcore.Check(block+workspace{dir: dir}.module(t)) == nil {
+				open = quickWorkspace
+			}
+			w := open(t, dir, block)
 			w.env = append(w.env, "TF_VAR_webhook_secret=what-signs-all-the-webhooks-of-a-test", "TF_VAR_vrrp_key="+strings.Repeat("5a", 32))
 			w.must(t, "apply", "-auto-approve")
 			if output := w.must(t, "plan", "-detailed-exitcode"); !strings.Contains(output, "No changes.") {
@@ -170,7 +189,7 @@ func TestLargePoolIsOfThousands(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	const ports, machines = "-var=ports=400", `-var=machines=["10.0.0.21","10.0.0.22","10.0.0.23","10.0.0.24","10.0.0.25"]`
-	w := newWorkspace(t, buildProvider(t), "../examples/large-pool",
+	w := terraformWorkspace(t, "../examples/large-pool",
 		providerBlock(directors, "token = null", "ca_cert_file = null"))
 	w.must(t, "apply", "-auto-approve", ports, machines)
 	if output := w.must(t, "plan", "-detailed-exitcode", ports, machines); !strings.Contains(output, "No changes.") {
@@ -190,25 +209,32 @@ func TestLargePoolIsOfThousands(t *testing.T) {
 }
 
 func TestExamplesAreValidForEachTool(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
-	notApplied, others := validExamples(), map[string]bool{}
+	dirs := map[string]bool{}
 	for path := range exampleFiles(t) {
-		if dir := filepath.ToSlash(filepath.Dir(path)); filepath.Ext(path) == ".tf" && !slices.Contains(notApplied, dir) {
-			others[dir] = true
+		if filepath.Ext(path) == ".tf" {
+			dirs[filepath.ToSlash(filepath.Dir(path))] = true
 		}
 	}
-	t.Run("applied by no test", func(t *testing.T) { validateWithEachTool(t, notApplied) })
-	t.Run("others", func(t *testing.T) {
-		testmark.Long(t)
-		validateWithEachTool(t, slices.Sorted(maps.Keys(others)))
+	all := slices.Sorted(maps.Keys(dirs))
+	t.Run("applied by no test", func(t *testing.T) { validateWith(t, tools(), validExamples()) })
+	t.Run("applied in the lab", func(t *testing.T) {
+		validateWith(t, tools()[:1], slices.DeleteFunc(slices.Clone(all), func(dir string) bool {
+			return strings.HasPrefix(dir, "modules/") || slices.Contains(append(validExamples(), appliedExamples()...), dir)
+		}))
+	})
+	t.Run("all", func(t *testing.T) {
+		testmark.Full(t, "TestExamplesAreAppliedOnceAndDestroyed", "TestModulesPassTheirOwnTests")
+		validateWith(t, tools(), all)
 	})
 }
 
-func validateWithEachTool(t *testing.T, examples []string) {
-	for _, tool := range tools() {
+func validateWith(t *testing.T, tools, examples []string) {
+	for _, tool := range tools {
 		t.Run(filepath.Base(tool), func(t *testing.T) {
 			t.Parallel()
-			all := newWorkspace(t, buildProvider(t), "../examples", "")
+			all := terraformWorkspace(t, "../examples", "")
 			for _, example := range examples {
 				w := workspace{dir: filepath.Join(all.dir, example), env: all.env}
 				w.override(t, "") // some pages omit the provider's source
@@ -226,7 +252,7 @@ func validateWithEachTool(t *testing.T, examples []string) {
 func TestPlanOfTheDriftGuide(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newWorkspace(t, buildProvider(t), "../examples/ha-pair-dr",
+	w := terraformWorkspace(t, "../examples/ha-pair-dr",
 		providerBlock(directors, "token = null", "ca_cert_file = null"))
 	w.must(t, "apply", "-auto-approve")
 	directors["d2"].change("real_server", "web/192.0.2.22:80", realServerOf(9))

@@ -29,6 +29,11 @@ resource "lvs_real_server" "test" {
   address        = "192.0.2.21"
   port           = 80
   %s
+}
+resource "lvs_real_server" "primary" {
+  virtual_server = lvs_virtual_server.test.name
+  address        = "192.0.2.22"
+  port           = 80
 }`, service, server)
 	}
 	stored := func(failOpen *spec.FailOpen, backup bool) resource.TestCheckFunc {

@@ -7,8 +7,6 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // followConfig is an instance, and a virtual server with this line.
@@ -94,7 +92,7 @@ func TestRealServerThatIsADirectorIsAWarning(t *testing.T) {
 	for name, address := range map[string]string{"d1": "192.0.2.11", "d2": "192.0.2.12"} {
 		directors[name].setAddresses(netip.MustParseAddr(address))
 	}
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_check_script", providerBlock(directors))
+	w := quickWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(directors))
 	plan := func(method, line string) string {
 		t.Helper()
 		w.write(t, "web.tf", strings.Replace(followConfig("web", bothMembers, line), `"dr"`, `"`+method+`"`, 1)+`
@@ -121,19 +119,4 @@ resource "lvs_real_server" "test" {
 	if output := plan("dr", ""); !strings.Contains(output, "some of them loop.") {
 		t.Errorf("a later plan does not say it:\n%s", output)
 	}
-}
-
-// setAddresses sets the machine's own addresses.
-func (d *testDirector) setAddresses(own ...netip.Addr) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.addresses = own
-}
-
-// setServiceWarning sets a warning of all virtual servers.
-func (d *testDirector) setServiceWarning(text string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.serviceWarnings = spec.Warnings{{Code: spec.WarningForwardingLoop, Message: text}}
-	d.events.Publish(spec.Event{Type: spec.EventStateChanged})
 }

@@ -1,11 +1,15 @@
 package provider
 
 import (
+	"fmt"
+	"regexp"
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 	"github.com/hashicorp/terraform-plugin-testing/knownvalue"
 	"github.com/hashicorp/terraform-plugin-testing/statecheck"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestFunctionsReturn(t *testing.T) {
@@ -16,6 +20,7 @@ func TestFunctionsReturn(t *testing.T) {
 		})
 	}
 	null, text := knownvalue.Null(), knownvalue.StringExact
+	var step resource.TestStep
 	for call, want := range map[string]knownvalue.Check{
 		`virtual_mac(51, "ipv4")`:               text("00:00:5e:00:01:33"),
 		`virtual_mac(255, "ipv6")`:              text("00:00:5e:00:02:ff"),
@@ -31,17 +36,15 @@ func TestFunctionsReturn(t *testing.T) {
 			map[string]knownvalue.Check{"path": text("/a"), "tls": null}),
 		`strict("lvs_vrrp_instance.members", { d1 = { priority = 150 }, d2 = {} }).d1.priority`: knownvalue.Int64Exact(150),
 	} {
-		t.Run(call, func(t *testing.T) {
-			t.Parallel()
-			runSteps(t, resource.TestStep{
-				Config:            "output \"it\" {\n  value = provider::lvs::" + call + "\n}\n",
-				ConfigStateChecks: []statecheck.StateCheck{statecheck.ExpectKnownOutputValue("it", want)},
-			})
-		})
+		name := regexp.MustCompile(`\W+`).ReplaceAllString(call, "_")
+		step.Config += fmt.Sprintf("output %q {\n  value = provider::lvs::%s\n}\n", name, call)
+		step.ConfigStateChecks = append(step.ConfigStateChecks, statecheck.ExpectKnownOutputValue(name, want))
 	}
+	runSteps(t, step)
 }
 
 func TestFunctionsSayWhichArgumentIsWrong(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for call, want := range map[string]string{
 		`strict("lvs_virtual_server.health_check", { http = { pth = "/" }, fal = 1 })`: "lvs_virtual_server.health_check: " +

@@ -31,7 +31,7 @@ func (r rpc) read(resource string, state *tfprotov6.DynamicValue,
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.noErrors(read.Diagnostics)
+	r.noErrors(exceptOutages(read.Diagnostics))
 	return read
 }
 

@@ -23,13 +23,11 @@ resource "lvs_real_server" "test" {
 }
 
 func TestIgnoredWeightStaysAsItIsOnEachDirector(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	const ignore = "\n  lifecycle {\n    ignore_changes = [weight]\n  }"
 	for _, written := range []string{"", "weight = 100"} {
 		t.Run(written, func(t *testing.T) {
-			if written == "" {
-				testmark.Long(t)
-			}
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			block := providerBlock(directors)
@@ -75,6 +73,7 @@ func TestIgnoredWeightStaysAsItIsOnEachDirector(t *testing.T) {
 
 // A changed weight in an imported group is the only change that a plan shows.
 func TestImportedGroupShowsTheChangedServerAlone(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		weights [2]int
@@ -93,7 +92,7 @@ func TestImportedGroupShowsTheChangedServerAlone(t *testing.T) {
 				d.change("real_server_group", "web", spec.RealServerGroup{Servers: map[string]spec.RealServer{
 					"192.0.2.21:80": realServerOf(test.weights[0]), "192.0.2.22:80": realServerOf(test.weights[1])}})
 			}
-			w := newWorkspace(t, buildProvider(t), "", providerBlock(directors))
+			w := terraformWorkspace(t, "", providerBlock(directors))
 			config := func(servers string) string {
 				return `
 import {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
@@ -60,6 +59,7 @@ func TestPlanSaysHowManyConnectionsItDrains(t *testing.T) {
 func TestPlanAccountsForEveryServerThatItDrains(t *testing.T) {
 	t.Parallel()
 	directors, w := startServing(t, layout{service: "web", form: "for_each", servers: []int{21, 22, 23}})
+	directors["d2"].setConnections(nil)
 	directors["d1"].setConnections(map[string]uint64{"192.0.2.21:80": 1, "192.0.2.22:80": 1, "192.0.2.23:80": 0})
 	w.write(t, "resource.tf", layout{service: "web", form: "for_each", servers: []int{23}}.hcl())
 	wantCost(t, w, "This Plan Drains Server web/192.0.2.21:80 With 1 Connection; This Plan Drains Server web/192.0.2.22:80 With 1 Connection",
@@ -84,7 +84,7 @@ func TestPlanAccountsForEveryServerThatItDrains(t *testing.T) {
 func TestPlanSaysThatAddressesAreHandedOver(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newWorkspace(t, buildProvider(t), "", providerBlock(directors))
+	w := quickWorkspace(t, "", providerBlock(directors))
 	config := func(members, more string) string {
 		return `
 resource "lvs_vrrp_instance" "test" {
@@ -99,8 +99,7 @@ resource "lvs_vrrp_instance" "test" {
 	const pair = "d1 = { priority = 150 }, d2 = { priority = 100 }"
 	w.write(t, "main.tf", config(pair, ""))
 	w.must(t, "apply", "-auto-approve")
-	directors["d1"].setInstance("web", spec.InstanceActive, 150)
-	directors["d2"].setInstance("web", spec.InstanceBackup, 100)
+	makeActive(directors, "d1")
 	const once = "VRRP Instance web Fails Over Once"
 	for _, test := range []struct{ config, want string }{
 		{config(pair, ""), ""},
@@ -116,13 +115,4 @@ resource "lvs_vrrp_instance" "test" {
 		w.write(t, "main.tf", test.config)
 		wantCost(t, w, test.want)
 	}
-}
-
-// setInstance sets state and priority of an instance.
-func (d *testDirector) setInstance(name string, state spec.InstanceState, priority int) {
-	d.setState(name, state)
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.priority = priority
-	d.events.Publish(spec.Event{Type: spec.EventStateChanged})
 }

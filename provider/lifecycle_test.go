@@ -152,10 +152,10 @@ func TestDirectorThatAnswersAWriteWithGarbageIsFinishedByTheNext(t *testing.T) {
 
 // Many resources of all kinds at the same time, with Terraform's default parallelism.
 func TestManyObjectsAreChangedAtTheSameTime(t *testing.T) {
-	testmark.Long(t)
+	testmark.Full(t, "TestConcurrentChangesOfEveryKind")
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_ipvs_settings", providerBlock(directors))
+	w := quickWorkspace(t, "../examples/resources/lvs_ipvs_settings", providerBlock(directors))
 	const count = 12
 	config := func(weight int) string {
 		return fmt.Sprintf(`

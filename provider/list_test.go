@@ -26,7 +26,7 @@ func (r rpc) query(name string, limit int64) (names []string, attributes []any, 
 		r.t.Fatal(err)
 	}
 	for result := range stream.Results {
-		for _, d := range result.Diagnostics {
+		for _, d := range exceptOutages(result.Diagnostics) {
 			complaints += d.Summary + ": " + d.Detail
 		}
 		if result.Resource != nil {

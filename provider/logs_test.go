@@ -109,7 +109,7 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 		agent.Store(r.UserAgent())
 		return false
 	})
-	w := newWorkspace(t, buildProvider(t), "", "")
+	w := terraformWorkspace(t, "", "")
 	w.write(t, "main.tf", config)
 	w.override(t, "")
 	file := filepath.Join(w.dir, "log")

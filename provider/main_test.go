@@ -57,7 +57,8 @@ func TestMain(m *testing.M) {
 		}
 		// Terraform runs for a short time thousands of times, so collecting garbage is wasted work. This saves a
 		// quarter of the processor time.
-		variables := map[string]string{"TF_CLI_CONFIG_FILE": settings, "CHECKPOINT_DISABLE": "1", "GOGC": "400"}
+		variables := map[string]string{"TF_CLI_CONFIG_FILE": settings, "CHECKPOINT_DISABLE": "1", "GOGC": "400",
+			"TF_DISABLE_PLUGIN_TLS": "1"}
 		if terraform != "" {
 			said, err := exec.CommandContext(context.Background(), terraform, "version").Output()
 			if err != nil {
@@ -81,8 +82,13 @@ func TestMain(m *testing.M) {
 	}())
 }
 
-func factories() providerFactories {
-	return providerFactories{"lvs": func() (tfprotov6.ProviderServer, error) {
-		return newServer(New("test")())
-	}}
+func withDefaults(*lvsProvider) {}
+
+// factory returns a function that starts a provider for real Terraform.
+func factory(tune func(*lvsProvider)) func() (tfprotov6.ProviderServer, error) {
+	return func() (tfprotov6.ProviderServer, error) {
+		p := newStandalone("test")
+		tune(p)
+		return newServer(p)
+	}
 }

@@ -10,7 +10,7 @@ import (
 func TestWarningsAreAnsweredByWhatIsMeant(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newWorkspace(t, buildProvider(t), "", providerBlock(directors))
+	w := quickWorkspace(t, "", providerBlock(directors))
 	config := func(answers ...string) string {
 		for len(answers) < 3 {
 			answers = append(answers, "")
@@ -37,17 +37,14 @@ resource "lvs_ipvs_settings" "test" {
 		d.setState("web", spec.InstanceBackup)
 	}
 	plan := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
-	words := []string{"equal_priority", "lone_sync_group", "other_routers", "conn_reuse_mode", "address_elsewhere"}
+	words := []string{"equal_priority", "lone_sync_group", "other_routers", "conn_reuse_mode", "address_elsewhere", "service_down"}
 	for _, word := range words {
 		if !strings.Contains(plan, `If this is intentional, set meant = ["`+word+`"].`) {
 			t.Errorf("no warning names the answer %s:\n%s", word, plan)
 		}
 	}
 	w.write(t, "main.tf", config(`meant = ["equal_priority", "lone_sync_group", "other_routers"]`, `meant = ["conn_reuse_mode"]`,
-		`meant = ["address_elsewhere"]`))
+		`meant = ["address_elsewhere", "service_down"]`))
 	w.must(t, "apply", "-auto-approve")
-	if plan := w.must(t, "plan"); strings.Count(plan, "Warning:") != 1 || !strings.Contains(plan, "No changes.") {
-		// that of a provider under development
-		t.Errorf("with all answers the plan still warns:\n%s", plan)
-	}
+	wantNoWarning(t, w.must(t, "plan", "-detailed-exitcode"))
 }

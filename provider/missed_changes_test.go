@@ -16,7 +16,7 @@ func tolerantPair(t *testing.T) (map[string]*testDirector, workspace, func(layou
 	t.Helper()
 	directors := newDirectors(t, "d1", "d2")
 	block := replaceOnce(t, providerBlock(directors), `provider "lvs" {`, "provider \"lvs\" {\n  on_unreachable = \"warn\"")
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", block)
+	w := quickWorkspace(t, "../examples/resources/lvs_virtual_server", block)
 	apply := func(is layout) string {
 		w.write(t, "resource.tf", is.hcl())
 		return strings.Join(strings.Fields(w.must(t, "apply", "-auto-approve")), " ")

@@ -45,12 +45,12 @@ func TestModulesPassTheirOwnTests(t *testing.T) {
 	t.Parallel()
 	provider := buildProvider(t)
 	for _, name := range modules(t) {
-		t.Run(name, func(t *testing.T) {
-			if name != "ha-service" {
-				testmark.Long(t)
-			}
-			t.Parallel()
-			for _, tool := range tools() {
+		for i, tool := range tools() {
+			t.Run(name+" with "+filepath.Base(tool), func(t *testing.T) {
+				if i > 0 && name != "ha-service" {
+					testmark.Full(t, "the same module with Terraform")
+				}
+				t.Parallel()
 				var directors []string
 				for _, director := range []string{"d1", "d2"} {
 					socket := "unix://" + filepath.Join(t.TempDir(), "agent.sock")
@@ -63,8 +63,8 @@ func TestModulesPassTheirOwnTests(t *testing.T) {
 				if status != 0 || !strings.Contains(output, "Success!") {
 					t.Errorf("%s test ended with %d:\n%s", tool, status, output)
 				}
-			}
-		})
+			})
+		}
 	}
 }
 
@@ -125,7 +125,9 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 	})
 	for _, name := range modules(t) {
 		t.Run(name, func(t *testing.T) {
-			testmark.Long(t)
+			if name != "ha-service" {
+				testmark.Full(t, "TestModulesPassTheirOwnTests", "TestExamplesOfModulesWorkByCopyAndPaste/all")
+			}
 			t.Parallel()
 			w := newWorkspace(t, provider, "", providerBlock(newDirectors(t, "d1", "d2"), "ca_cert_file = null"))
 			w.write(t, "main.tf", copied(t, git, name))

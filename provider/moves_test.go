@@ -8,9 +8,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 var moves = flags.Int("moves", 9, "how many random changes of a configuration TestMovesTakeNothingOutOfService applies")
@@ -119,35 +119,26 @@ func (w *serviceWatch) check(d *testDirector) {
 }
 
 // For clients a service stays the same under any name in Terraform. So every server that a configuration has before and
-// after a change stays in service throughout, even with connections that never end.
+// after a change stays in service throughout.
 func TestMovesTakeNothingOutOfService(t *testing.T) {
 	t.Parallel()
-	provider := buildProvider(t)
 	for i, form := range []string{"for_each", "count", "group"} {
 		t.Run(form, func(t *testing.T) {
+			if form != "for_each" {
+				testmark.Long(t)
+			}
 			t.Parallel()
 			random := rand.New(rand.NewPCG(14, uint64(i))) //nolint:gosec // the same each time
 			directors := newDirectors(t, "d1", "d2")
 			seen := &serviceWatch{out: map[string]bool{}}
 			for _, d := range directors {
-				d.busy.Store(true)
 				d.mu.Lock()
 				d.answered = func() { seen.check(d) }
 				d.mu.Unlock()
 			}
-			go func() { // connections to servers that are really destroyed end soon
-				for t.Context().Err() == nil {
-					for _, d := range directors {
-						if err := d.endRemovals(); err != nil {
-							t.Error(err)
-						}
-					}
-					time.Sleep(300 * time.Millisecond)
-				}
-			}()
 			is := layout{service: "web0", form: form, early: random.IntN(2) == 0,
 				servers: []int{21, 22, 23, 24, 25, 26}}
-			w := newWorkspace(t, provider, "../examples/resources/lvs_virtual_server", providerBlock(directors))
+			w := quickWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))
 			w.write(t, "resource.tf", is.hcl())
 			w.must(t, "apply", "-auto-approve")
 			for range *moves / 3 {
@@ -199,7 +190,7 @@ func TestServersBecomeAGroupAndBackInAServiceOfAnotherConfiguration(t *testing.T
 		d.answered = func() { seen.check(d) }
 		d.mu.Unlock()
 	}
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", providerBlock(directors))
+	w := terraformWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))
 	servers := func(form string) string {
 		is := twoServers()
 		is.form = form

@@ -46,12 +46,12 @@ func TestHooksAreSetChangedAndImported(t *testing.T) {
 func TestWebhookSecretReachesDirectorsAndNoStateOrPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	with := func(secret string, version int, weight string) string {
+	with := func(secret string, version int, seconds string) string {
 		return providerBlock(directors) +
 			serviceWith(
 				fmt.Sprintf(
 					`notify = { pager = { webhook = { url = "https://hooks.example.com/lvs", secret_wo = %q, secret_wo_version = %d } } }
-  quorum = { weight = %s }`, secret, version, weight))
+  drain_timeout = "%ss"`, secret, version, seconds))
 	}
 	holds := func(want string) func() {
 		return func() {

@@ -206,8 +206,8 @@ func lookup[K comparable, V any](m map[K]V, key K) (any, bool) {
 	return v, ok
 }
 
-// eachKind runs a test for each kind of resource, on two directors of its own. All kinds but one, which differs
-// from test to test, are long tests.
+// eachKind runs a test for each kind of resource, on two directors of its own. The kinds share their lifecycle code,
+// so CI runs one kind, which differs from test to test. `make test-all` runs the whole matrix.
 func eachKind(t *testing.T, test func(t *testing.T, o objectCase, d1, d2 *testDirector, block string)) {
 	cases := objectCases()
 	order := func(name string) uint32 { return crc32.ChecksumIEEE([]byte(t.Name() + name)) }
@@ -216,7 +216,7 @@ func eachKind(t *testing.T, test func(t *testing.T, o objectCase, d1, d2 *testDi
 		o := cases[name]
 		t.Run(name, func(t *testing.T) {
 			if i > 0 {
-				testmark.Long(t)
+				testmark.Full(t, "the same test for "+names[0])
 			}
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
@@ -232,13 +232,18 @@ func eachKind(t *testing.T, test func(t *testing.T, o objectCase, d1, d2 *testDi
 
 func runSteps(t *testing.T, steps ...resource.TestStep) {
 	t.Helper()
-	runCase(t, factories(), steps)
+	runCase(t, withDefaults, steps)
 }
 
 // wantRefusal fails the test unless the plan fails with this error.
 func wantRefusal(t *testing.T, config, want string) {
 	t.Helper()
-	w := newWorkspace(t, buildProvider(t), "", "")
+	wantRefusalIn(t, quickWorkspace, config, want)
+}
+
+func wantRefusalIn(t *testing.T, open workspaceFunc, config, want string) {
+	t.Helper()
+	w := open(t, "", "")
 	w.write(t, "main.tf", `terraform {
   required_providers {
     lvs = { source = "lvs-director/lvs" }

@@ -10,7 +10,7 @@ import (
 func TestPlanWarnsOfEveryServiceThatIsDown(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newRootModule(t, providerBlock(directors, warnOfUnreachable))
+	w := quickWorkspace(t, "", providerBlock(directors, warnOfUnreachable))
 	w.write(t, "services.tf", `
 resource "lvs_virtual_server" "all" {
   for_each          = { api = 81, web = 82, shop = 83, retired = 84 }
@@ -29,11 +29,11 @@ resource "lvs_real_server" "all" {
 	w.must(t, "apply", "-auto-approve")
 	set := func(service string, server spec.RealServerState) {
 		for _, d := range directors {
-			d.mu.Lock()
-			d.serviceState.State, d.requests = service, nil
-			d.servers = map[string]spec.RealServerStatus{"192.0.2.21:80": {RealServerState: server}}
-			d.mu.Unlock()
-			d.events.Publish(spec.Event{Type: spec.EventStateChanged})
+			d.reportServices(func(_ string, v *spec.VirtualServerStatus) {
+				v.VirtualServerState = spec.VirtualServerState{State: service}
+			})
+			d.reportServers(func(_ string, v *spec.RealServerStatus) { v.RealServerState = server })
+			d.takeRequests("")
 		}
 	}
 	set(spec.ServiceUp, spec.RealServerState{Healthy: true, Weight: 1})

@@ -18,8 +18,13 @@ import (
 // startServing starts two directors and applies a service with two servers, whose connections do not end.
 func startServing(t *testing.T, is layout) (map[string]*testDirector, workspace) {
 	t.Helper()
+	return startServingIn(t, quickWorkspace, is)
+}
+
+func startServingIn(t *testing.T, open workspaceFunc, is layout) (map[string]*testDirector, workspace) {
+	t.Helper()
 	directors := newDirectors(t, "d1", "d2")
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", providerBlock(directors))
+	w := open(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))
 	w.write(t, "resource.tf", is.hcl())
 	w.must(t, "apply", "-auto-approve")
 	for _, d := range directors {
@@ -71,6 +76,12 @@ func forgetOwners(t *testing.T, directors map[string]*testDirector, w workspace)
 		}); err != nil {
 			t.Fatal(err)
 		}
+	}
+	if w.standIn != nil {
+		if !w.standIn.DropPrivate() {
+			t.Fatal("the state had no owners")
+		}
+		return
 	}
 	file := filepath.Join(w.dir, "terraform.tfstate")
 	data, err := os.ReadFile(file)
@@ -200,10 +211,8 @@ func TestRenamedDirectorKeepsItsObjects(t *testing.T) {
 
 func TestObjectWithoutAResourceIsNotAdopted(t *testing.T) {
 	t.Parallel()
-	directors, w := startServing(t, twoServers())
-	if err := os.Remove(filepath.Join(w.dir, "terraform.tfstate")); err != nil {
-		t.Fatal(err)
-	}
+	directors, _ := startServing(t, twoServers())
+	w := otherWorkspace(t, directors, twoServers().hcl())
 	plan := w.must(t, "plan")
 	for _, id := range []string{"web", "web/192.0.2.21:80", "web/192.0.2.22:80"} {
 		if !strings.Contains(plan, `id = "`+id+`"`) {
@@ -278,7 +287,7 @@ func TestInterruptedRenameIsFinishedRevertedOrDestroyed(t *testing.T) {
 func TestTwoNewServicesOfOneAddressAreRefusedAtPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", providerBlock(directors))
+	w := quickWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))
 	is := twoServers()
 	other := strings.NewReplacer(`"web" {`, `"other" {`, `locals { servers`, `locals { others`, `"web"`, `"www"`,
 		"lvs_virtual_server.web", "lvs_virtual_server.other").Replace(is.hcl())

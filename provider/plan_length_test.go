@@ -37,7 +37,7 @@ resource "lvs_real_server" "many" {
 
 func TestPlanOfNewObjectsIsShort(t *testing.T) {
 	t.Parallel()
-	w := newWorkspace(t, buildProvider(t), "", providerBlock(newDirectors(t, "d1", "d2")))
+	w := terraformWorkspace(t, "", providerBlock(newDirectors(t, "d1", "d2")))
 	w.write(t, "main.tf", manyNewObjects)
 	plan := w.must(t, "plan")
 	if lines := strings.Count(plan, "\n"); !strings.Contains(plan, "Plan: 49 to add") || lines >= 1000 {

@@ -39,9 +39,12 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 	all := objectCases()
 	service, instance := all["virtual server"].changed, all["vrrp instance"].changed.(spec.VRRPInstance)
 	elsewhere, synced := instance, instance
-	elsewhere.VirtualAddresses = prefixesOf("192.0.2.200/24")
+	elsewhere.VirtualRouterID, elsewhere.VirtualAddresses = 7, prefixesOf("192.0.2.200/24")
 	synced.SyncGroup = "both"
-	web := func(d *testDirector) { d.change(spec.KindVirtualServer, "web", service) }
+	web := func(d *testDirector) {
+		d.change(spec.KindVirtualServer, "web", service)
+		d.change(spec.KindRealServer, "web/192.0.2.21:80", realServerOf(1))
+	}
 	rest := func(d *testDirector) {
 		d.change(spec.KindDrain, "web/192.0.2.21:80", spec.Drain{Since: time.Now()})
 	}
@@ -52,7 +55,6 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 	}{
 		"server in maintenance": {"lvs_real_server", "web/192.0.2.21:80", func(d *testDirector) {
 			web(d)
-			d.change(spec.KindRealServer, "web/192.0.2.21:80", realServerOf(1))
 			rest(d)
 		}, "On d1 and d2: 192.0.2.21:80 is in maintenance and gets no new connections: run lvs-agent drain --undo web " +
 			"192.0.2.21:80 to return it to service."},
@@ -64,10 +66,7 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 			rest(d)
 		}, "gets no new connections, except from returning persistent clients, unless the sysctl " +
 			"expire_quiescent_template is set: run lvs-agent drain --undo"},
-		"server at work": {"lvs_real_server", "web/192.0.2.21:80", func(d *testDirector) {
-			web(d)
-			d.change(spec.KindRealServer, "web/192.0.2.21:80", realServerOf(1))
-		}, ""},
+		"server at work": {"lvs_real_server", "web/192.0.2.21:80", web, ""},
 		"group with one in maintenance": {"lvs_real_server_group", "web", func(d *testDirector) {
 			web(d)
 			d.change(spec.KindRealServerGroup, "web", groupOfOne(1))
@@ -93,7 +92,9 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 		}, "On d1 and d2: virtual_router_id (192.0.2.9): give one of them another id."},
 		"sync group of two": {"lvs_vrrp_instance", "web", func(d *testDirector) {
 			d.change(spec.KindVRRPInstance, "web", synced)
-			d.change(spec.KindVRRPInstance, "other", synced)
+			other := elsewhere
+			other.SyncGroup = synced.SyncGroup
+			d.change(spec.KindVRRPInstance, "other", other)
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -116,8 +117,10 @@ func TestPlanShowsWarningsOfADirector(t *testing.T) {
 	directors := newDirectors(t, "d1", "d2")
 	directors["d2"].setPlanWarning(spec.Warning{Code: spec.WarningIntervalTooShort, Pointer: "/advertisement_interval", Message: "this director has " +
 		"woken up to 36ms late"})
-	directors["d1"].ownWarnings = []string{"net.ipv4.ip_forward: it is 0"}
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_vrrp_instance", providerBlock(directors))
+	directors["d1"].report(func(s *spec.Status) { // without a code, as from an older agent
+		s.WarningFields = spec.WarningFields{Warnings: []string{"net.ipv4.ip_forward: it is 0"}}
+	})
+	w := terraformWorkspace(t, "../examples/resources/lvs_vrrp_instance", providerBlock(directors))
 	output := strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
 	for _, want := range []string{"VRRP Instance May Be Misconfigured", "On d2: this director has woken up " +
 		"to 36ms late", "advertisement_interval", "Director Reports a Warning", "director d1: net.ipv4.ip_forward: it is 0"} {

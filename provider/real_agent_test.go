@@ -139,7 +139,8 @@ func TestProviderWorksWithRealAgents(t *testing.T) {
 	}
 	const server = "lvs_real_server.web[1]"
 	config := block + everything
-	runSteps(t,
+	const realTerraform = true
+	newTestCase(t, withDefaults, realTerraform).runSteps(t,
 		resource.TestStep{Config: config},
 		resource.TestStep{
 			PreConfig: func() {

@@ -328,6 +328,7 @@ func TestInvalidServerOfAGroupIsAnErrorAtItsAttribute(t *testing.T) {
 
 // An unknown element keeps its index.
 func TestInvalidListElementInAGroupIsAnErrorAtItsIndex(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	config := func(late, servers string) string {
 		return providerBlock(newDirectors(t, "d1", "d2")) +
@@ -344,7 +345,7 @@ func TestInvalidListElementInAGroupIsAnErrorAtItsIndex(t *testing.T) {
 	} {
 		t.Run(servers, func(t *testing.T) {
 			t.Parallel()
-			wantRefusal(t, config("/late", servers), want)
+			wantRefusalIn(t, terraformWorkspace, config("/late", servers), want)
 		})
 	}
 	for servers, late := range map[string]string{

@@ -75,16 +75,14 @@ func (d *testDirector) restore(o directorObjects) {
 
 // Configurations and states of released versions need no change.
 func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	folders, err := filepath.Glob("testdata/released/*/*")
 	if err != nil || len(folders) == 0 {
 		t.Fatalf("there are none: %v", err)
 	}
-	for i, folder := range folders {
+	for _, folder := range folders {
 		t.Run(strings.TrimPrefix(folder, "testdata/released/"), func(t *testing.T) {
-			if i%3 != 0 {
-				testmark.Long(t)
-			}
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			block := providerBlock(directors, "token = null", "ca_cert_file = null")
@@ -107,7 +105,7 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			w := newWorkspace(t, buildProvider(t), folder, block)
+			w := terraformWorkspace(t, folder, block)
 			w.write(t, "terraform.tfstate", string(state))
 			if output := w.must(t, "plan"); !strings.Contains(output, "No changes.") {
 				t.Errorf("the plan says:\n%s", output)

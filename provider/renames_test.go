@@ -2,8 +2,6 @@ package provider
 
 import (
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -118,11 +116,7 @@ func TestNamesChangeInPlace(t *testing.T) {
 
 // rename gives a virtual server another name as another client would.
 func (d *testDirector) rename(service, name string) {
-	if _, err := d.store.Update(func(is spec.Desired) ([]spec.Change, error) {
-		return spec.VirtualServerKind.Rename(is, service, name), nil
-	}); err != nil {
-		panic(err) // the test named a service that is not there
-	}
+	d.update(func(is spec.Desired) []spec.Change { return spec.VirtualServerKind.Rename(is, service, name) })
 }
 
 func TestRenameThatReachedOneDirectorIsFinishedByTheNextApply(t *testing.T) {
@@ -130,20 +124,21 @@ func TestRenameThatReachedOneDirectorIsFinishedByTheNextApply(t *testing.T) {
 	t.Parallel()
 	for _, then := range []string{"repeated", "taken back", "destroyed", "repeated without the state"} {
 		t.Run(then, func(t *testing.T) {
-			if then != "repeated" && then != "destroyed" {
-				testmark.Long(t)
-			}
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
-			w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", providerBlock(directors))
+			open, losesState := quickWorkspace, then == "repeated without the state"
+			if losesState {
+				open = terraformWorkspace
+			}
+			w := open(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))
 			w.write(t, "resource.tf", namedConfig("web", "web"))
 			w.must(t, "apply", "-auto-approve")
 			for _, d := range directors {
 				d.busy.Store(true)
 			}
-			state, err := os.ReadFile(filepath.Join(w.dir, "terraform.tfstate"))
-			if err != nil {
-				t.Fatal(err)
+			var state string
+			if losesState {
+				state = w.content(t, "terraform.tfstate")
 			}
 			w.write(t, "resource.tf", namedConfig("outside", "www"))
 			directors["d2"].setFault(func(answer http.ResponseWriter, r *http.Request) bool {
@@ -162,7 +157,7 @@ func TestRenameThatReachedOneDirectorIsFinishedByTheNextApply(t *testing.T) {
 			case "taken back":
 				instance, service = "web", "web"
 			case "repeated without the state":
-				w.write(t, "terraform.tfstate", string(state))
+				w.write(t, "terraform.tfstate", state)
 			}
 			if then != "destroyed" {
 				w.write(t, "resource.tf", namedConfig(instance, service))

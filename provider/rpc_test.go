@@ -3,6 +3,8 @@ package provider
 import (
 	"fmt"
 	"math/big"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
@@ -50,6 +52,14 @@ func (r rpc) noErrors(diags []*tfprotov6.Diagnostic) {
 	for _, d := range diags {
 		r.t.Fatalf("%s: %s", d.Summary, d.Detail)
 	}
+}
+
+// exceptOutages drops the warnings that an agent causes for a service or an anycast address without real servers.
+func exceptOutages(diags []*tfprotov6.Diagnostic) []*tfprotov6.Diagnostic {
+	return slices.DeleteFunc(diags, func(d *tfprotov6.Diagnostic) bool {
+		return d.Severity == tfprotov6.DiagnosticSeverityWarning &&
+			(strings.Contains(d.Detail, "there are no real servers") || strings.Contains(d.Detail, "no virtual server is at"))
+	})
 }
 
 // value converts a Go value to a type. Missing attributes are null.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // runbookSite runs the commands of the guide "Runbooks" against two agents without a kernel. All hosts share one working directory.
@@ -41,7 +42,7 @@ func newRunbookSite(t *testing.T) *runbookSite {
 		s.addresses[name] = free.Addr().String()
 		_ = free.Close()
 	}
-	s.workspace = newWorkspace(t, buildProvider(t), "", `provider "lvs" {}`+"\n")
+	s.workspace = terraformWorkspace(t, "", `provider "lvs" {}`+"\n")
 	s.write(t, "provider.tf", `provider "lvs" {}`)
 	s.env = append(s.env, "TF_CLI_ARGS_apply=-auto-approve", "LVS_DIRECTORS=d1=https://"+s.addresses["d1"]+",d2=https://"+s.addresses["d2"])
 	return s
@@ -128,6 +129,7 @@ func runbookServer(label, address, more string) string {
 }
 
 func TestRunbooks(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	s := newRunbookSite(t)
 	s.write(t, "main.tf", runbookService+runbookServer("one", "192.0.2.21", "depends_on = [lvs_virtual_server.web]"))
@@ -184,7 +186,7 @@ func (s *runbookSite) teamManagesItsServers(t *testing.T) {
 	const create = "lvs-agent token create team --virtual-server web --network 192.0.2.64/26"
 	s.on(t, "d1", create+" >team.token")
 	s.on(t, "d2", create+" --hash HASH")
-	team := newWorkspace(t, buildProvider(t), "", `provider "lvs" {}`+"\n")
+	team := terraformWorkspace(t, "", `provider "lvs" {}`+"\n")
 	team.write(t, "provider.tf", `provider "lvs" {}`)
 	team.env = append(append(team.env, s.env...), "LVS_TOKEN="+s.content(t, "team.token"), "LVS_CA_CERT_FILE="+filepath.Join(s.dir, "new-secrets/ca.pem"))
 	team.write(t, "main.tf", runbookServer("app", "192.0.2.70", `description = "app-1"`))

@@ -21,7 +21,7 @@ func (w workspace) applyAfter(t *testing.T, d *testDirector, fault func(http.Res
 func TestDirectorFailsOrReturnsBetweenPlanAndApply(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, o objectCase, d1, d2 *testDirector, _ string) {
-		w := newRootModule(t, providerBlock(map[string]*testDirector{"d1": d1, "d2": d2}, warnOfUnreachable))
+		w := quickWorkspace(t, "", providerBlock(map[string]*testDirector{"d1": d1, "d2": d2}, warnOfUnreachable))
 		w.write(t, "object.tf", o.config)
 		w.must(t, "apply", "-auto-approve")
 		w.write(t, "object.tf", replaceOnce(t, o.config, o.update[0], o.update[1]))
@@ -41,7 +41,7 @@ func TestDirectorFailsOrReturnsBetweenPlanAndApply(t *testing.T) {
 func TestDirectorReturnsWithoutTheServiceOfANewServer(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newRootModule(t, providerBlock(directors, warnOfUnreachable))
+	w := quickWorkspace(t, "", providerBlock(directors, warnOfUnreachable))
 	w.write(t, "service.tf", layout{service: "web", form: "for_each", servers: []int{21}}.hcl())
 	w.applyAfter(t, directors["d2"], hangUp)
 	w.write(t, "service.tf", twoServers().hcl())

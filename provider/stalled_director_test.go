@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
@@ -45,12 +44,8 @@ resource "lvs_check_script" "all" {
 					t.Errorf("it was asked %d times for %d objects: %q", len(asked), objects, asked)
 				}
 			}
-			soon := func() (tfprotov6.ProviderServer, error) {
-				p := newStandalone("test")
-				p.callTimeout = 2 * time.Second
-				return newServer(p)
-			}
-			runCase(t, providerFactories{"lvs": soon}, []resource.TestStep{
+			soon := func(p *lvsProvider) { p.callTimeout = 2 * time.Second }
+			runCase(t, soon, []resource.TestStep{
 				{
 					PreConfig: func() { d2.setFault(stalls) }, Config: providerBlock(directors) + config,
 					ExpectError: errorWith("On d2: no response from " + d2.url + ": it did not respond in time: is " +

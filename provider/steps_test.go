@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,6 +24,9 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
 	"github.com/hashicorp/terraform-plugin-testing/statecheck"
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tfcore"
 )
 
 // providerFactories has the providers of a test by their names.
@@ -31,15 +35,26 @@ type providerFactories = map[string]func() (tfprotov6.ProviderServer, error)
 // runCase runs the steps of a test as terraform-plugin-testing does, with a third of its Terraform commands: a plan,
 // its apply, and a plan that must have nothing to do. A command costs more than what the provider does in it. Cases
 // that ask for more than that are left to terraform-plugin-testing.
-func runCase(t *testing.T, providers providerFactories, steps []resource.TestStep) {
+//
+// The steps run on tfcore if it supports their configurations. Otherwise they need real Terraform, and the test is long.
+func runCase(t *testing.T, tune func(*lvsProvider), steps []resource.TestStep) {
 	t.Helper()
 	for _, step := range steps {
 		if !isPlain(step) {
-			resource.Test(t, resource.TestCase{ProtoV6ProviderFactories: providers, Steps: steps})
+			testmark.Long(t)
+			resource.Test(t, resource.TestCase{ProtoV6ProviderFactories: providerFactories{"lvs": factory(tune)}, Steps: steps})
 			return
 		}
 	}
-	c := &testCase{workspace: workspace{dir: t.TempDir()}, factory: providers["lvs"]}
+	needsTerraform := slices.ContainsFunc(steps, func(step resource.TestStep) bool { return tfcore.Check(step.Config) != nil })
+	if needsTerraform {
+		testmark.Long(t)
+	}
+	newTestCase(t, tune, needsTerraform).runSteps(t, steps...)
+}
+
+func (c *testCase) runSteps(t *testing.T, steps ...resource.TestStep) {
+	t.Helper()
 	defer c.destroy(t)
 	for i, step := range steps {
 		if step.PreConfig != nil {
@@ -67,7 +82,7 @@ func runCase(t *testing.T, providers providerFactories, steps []resource.TestSte
 // isPlain reports whether a step asks for nothing that testCase does not know.
 func isPlain(step resource.TestStep) bool {
 	step.PreConfig, step.PostApplyFunc, step.Config, step.ExpectError, step.PlanOnly = nil, nil, "", nil, false
-	step.Taint, step.RefreshState, step.ExpectNonEmptyPlan = nil, false, false
+	step.Taint, step.RefreshState, step.ExpectNonEmptyPlan, step.Destroy = nil, false, false, false
 	step.ConfigPlanChecks.PreApply, step.ConfigStateChecks, step.Check = nil, nil, nil
 	step.ResourceName, step.ImportState, step.ImportStateId, step.ImportStateVerify = "", false, "", false
 	step.ImportStateVerifyIdentifierAttribute, step.ImportStateVerifyIgnore = "", nil
@@ -77,18 +92,40 @@ func isPlain(step resource.TestStep) bool {
 // testCase is a folder with a configuration and its state.
 type testCase struct {
 	workspace
-	factory func() (tfprotov6.ProviderServer, error)
-	config  string
+	tune   func(*lvsProvider)
+	config string
 }
 
-// command runs Terraform with a provider that lives as long as the command, in this process: so it costs no start of a
-// program and no certificates. An error holds what Terraform has printed.
+func newTestCase(t *testing.T, tune func(*lvsProvider), needsTerraform bool) *testCase {
+	c := &testCase{workspace: workspace{dir: t.TempDir()}, tune: tune}
+	if !needsTerraform && !testmark.AllCases() {
+		c.standIn = newStandIn(t, tune)
+	}
+	return c
+}
+
+// command runs a Terraform command. An error holds what it has printed.
 func (c *testCase) command(t *testing.T, arguments ...string) (output string, err error) {
 	t.Helper()
-	server, err := c.factory()
-	if err != nil {
-		t.Fatal(err)
+	var status int
+	if c.standIn != nil {
+		output, status = c.terraform(t, arguments...)
+	} else {
+		server, err := factory(c.tune)()
+		if err != nil {
+			t.Fatal(err)
+		}
+		output, status = c.attached(t, server, arguments...)
 	}
+	if status != 0 {
+		return output, fmt.Errorf("terraform %v ended with %d:\n%s", arguments, status, output)
+	}
+	return output, nil
+}
+
+// attached runs real Terraform with a provider in this process, which saves starting a program.
+func (w workspace) attached(t *testing.T, server tfprotov6.ProviderServer, arguments ...string) (output string, exitCode int) {
+	t.Helper()
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	reattach, stopped := make(chan *plugin.ReattachConfig), make(chan struct{})
 	go func() {
@@ -109,12 +146,8 @@ func (c *testCase) command(t *testing.T, arguments ...string) (output string, er
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.env = append(os.Environ(), "TF_REATTACH_PROVIDERS="+string(providers))
-	output, status := c.terraform(t, arguments...)
-	if status != 0 {
-		return output, fmt.Errorf("terraform %v ended with %d:\n%s", arguments, status, output)
-	}
-	return output, nil
+	w.env = append(os.Environ(), "TF_REATTACH_PROVIDERS="+string(providers))
+	return w.terraform(t, arguments...)
 }
 
 // apply plans a configuration, checks the plan, applies it, checks the state, and wants the next plan to be empty.
@@ -136,6 +169,10 @@ func (c *testCase) apply(t *testing.T, step resource.TestStep) error {
 		if _, err := c.command(t, "taint", address); err != nil {
 			return err
 		}
+	}
+	if step.Destroy {
+		_, err := c.command(t, "destroy", "-auto-approve")
+		return err
 	}
 	if step.PlanOnly {
 		return c.checkNextPlan(t, step)
@@ -211,7 +248,8 @@ func hasNoChanges(plan string) bool { return strings.Contains(plan, "No changes.
 // imports imports an object into an empty state, and compares it with the one that the state of this case has.
 func (c *testCase) imports(t *testing.T, step resource.TestStep) error {
 	t.Helper()
-	other := &testCase{workspace: workspace{dir: t.TempDir()}, factory: c.factory, config: c.config}
+	other := newTestCase(t, c.tune, c.standIn == nil)
+	other.config = c.config
 	if step.Config != "" {
 		other.config = step.Config
 	}
@@ -287,7 +325,8 @@ func (c *testCase) show(t *testing.T, into json.Unmarshaler, file ...string) err
 // destroy ends a case as users do. What a test leaves behind it has to be able to remove.
 func (c *testCase) destroy(t *testing.T) {
 	t.Helper()
-	if _, err := os.Stat(filepath.Join(c.dir, "terraform.tfstate")); errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(c.dir, "terraform.tfstate")); errors.Is(err, os.ErrNotExist) &&
+		(c.standIn == nil || len(c.standIn.State()) == 0) {
 		return
 	}
 	if _, err := c.command(t, "destroy", "-auto-approve", "-refresh=false"); err != nil {
@@ -303,7 +342,7 @@ func TestStepFailsByItsLastPlan(t *testing.T) {
 		return fmt.Sprintf("provider \"lvs\" {\n  endpoint = %q\n}\n", d.url) +
 			fmt.Sprintf("resource \"lvs_check_script\" %q {\n  name = %q\n  process = \"haproxy\"\n}\n", name, name)
 	}
-	c := &testCase{workspace: workspace{dir: t.TempDir()}, factory: factories()["lvs"]}
+	c := newTestCase(t, withDefaults, false)
 	defer c.destroy(t)
 	if err := c.apply(t, resource.TestStep{Config: script("a")}); err != nil {
 		t.Fatal(err)

@@ -27,7 +27,7 @@ func requireTerraform(t *testing.T, minor int) {
 // newRootModule returns a workspace whose main.tf configures the provider with the given block.
 func newRootModule(t *testing.T, block string) workspace {
 	t.Helper()
-	w := newWorkspace(t, buildProvider(t), "", "")
+	w := terraformWorkspace(t, "", "")
 	w.write(t, "main.tf", block+`
 terraform {
   required_providers {

@@ -1,15 +1,13 @@
 package provider
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"iter"
 	"log/slog"
-	"maps"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
+	"net/http/httputil"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -17,266 +15,106 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent"
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/event"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// testDirector is a director with the agent's real API and a fake machine, which refuses, drifts and fails on request.
+// testDirector is a real agent with the memory dataplane, behind a proxy that records requests and can fail them.
+// director_conditions_test.go has the conditions that a test can impose on the agent.
 type testDirector struct {
-	name   string
-	url    string
-	store  *store.Store
-	server *httptest.Server
-	// events has an event for each change of the fake machine, as an agent publishes them, so that no old snapshot is
-	// used.
-	events *event.Log
-
+	t         *testing.T
+	name, url string
+	server    *httptest.Server
+	// api is the agent without the proxy's faults.
+	api http.Handler
 	// log has the requests to all directors of the test.
 	log *requestLog
 
-	mu         sync.Mutex
-	drift      []spec.Drift
-	states     map[string]spec.InstanceState
-	failedOver string
-	anycast    spec.AnycastState // of all anycast addresses; "" is advertised
-	priority   int               // effective, of all instances
-	scripts    map[string]spec.CheckScriptStatus
-	warning    string
-	oddity     string // of the adverts that all instances receive; "" if there are none
-	adverts    uint64
-	// addresses are the machine's own, and serviceWarnings those of virtual servers.
-	addresses       []netip.Addr
-	serviceWarnings spec.Warnings
-	serviceState    spec.VirtualServerState // of all virtual servers
-	ownWarnings     []string                // of the director itself, without codes as from an older agent
-	foreign         map[string]spec.KernelService
-	servers         map[string]spec.RealServerStatus // by address
-	refusal         spec.FieldErrors
-	planWarning     spec.Warnings
-	fault           func(w http.ResponseWriter, r *http.Request) (handled bool)
-	answered        func() // after each request
-	requests        []string
+	// running starts the agent on first use. Many tests fail validation before they need it.
+	running func() *agent.Agent
+	store   *store.Store
+	events  *event.Log
+	routers httpapi.Routers
+	// busy gives each real server in the IPVS table an open connection.
+	busy atomic.Bool
 
-	busy atomic.Bool // connections of real servers do not end
+	mu       sync.Mutex
+	fault    func(w http.ResponseWriter, r *http.Request) (handled bool)
+	answered func() // after each request
+	requests []string
+	conditions
 }
 
 // newDirectors starts a director for each name.
 func newDirectors(t *testing.T, names ...string) map[string]*testDirector {
 	t.Helper()
+	return newDirectorsWith(t, "scripts { allow_inline = true }", names...)
+}
+
+// newDirectorsWith adds settings to the agent.hcl of each director.
+func newDirectorsWith(t *testing.T, settings string, names ...string) map[string]*testDirector {
+	t.Helper()
 	directors, all := map[string]*testDirector{}, &requestLog{}
 	for _, name := range names {
-		d := &testDirector{name: name, foreign: map[string]spec.KernelService{}, store: store.InMemory(),
-			events: event.New(1, 0), log: all}
-		api := httpapi.Handler(httpapi.Config{
-			Store: d.store, Director: d, Routers: testRouters{d}, Anycast: testRouters{d}, Table: d.ipvsTable, SpecWarnings: d.planWarnings,
-			Events: d.events, Version: "test", Log: slog.New(slog.DiscardHandler),
-		})
-		d.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			all.add(name + " " + r.Method + " " + r.URL.RequestURI())
-			d.mu.Lock()
-			d.requests = append(d.requests, r.Method+" "+r.URL.RequestURI())
-			fault, answered := d.fault, d.answered
-			d.mu.Unlock()
-			if fault == nil || !fault(w, r) {
-				api.ServeHTTP(w, r)
-			}
-			if answered != nil {
-				answered()
-			}
-		}))
+		d := &testDirector{t: t, name: name, log: all}
+		d.openAgent(newAgent(t, name, "", "listen = \"127.0.0.1:0\"\n"+settings).config)
+		d.server = httptest.NewServer(d)
 		t.Cleanup(func() { d.server.CloseClientConnections(); d.server.Close() })
-		d.url = d.server.URL
-		directors[name] = d
+		d.url, directors[name] = d.server.URL, d
 	}
 	return directors
 }
 
-// Check returns the refusal that the test has set.
-func (d *testDirector) Check(context.Context, any) spec.FieldErrors {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.refusal
-}
-
-// planWarnings returns the warning that the test has set.
-func (d *testDirector) planWarnings(any) spec.Warnings {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.planWarning
-}
-
-func (d *testDirector) setPlanWarning(warnings ...spec.Warning) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.planWarning = warnings
-}
-
-// Apply repairs all drift, and finishes drains unless the test keeps connections open.
-func (d *testDirector) Apply(context.Context, spec.Kind, string) error {
-	d.setDrift()
-	if d.busy.Load() {
-		return nil
+func (d *testDirector) openAgent(c config.Config) {
+	daemon, err := agent.NewInstrumented(c, slog.New(slog.DiscardHandler), busyTable{ipvs.NewFake(), &d.busy}, d.intercept)
+	if err != nil {
+		d.t.Fatal(err)
 	}
-	return d.endRemovals()
-}
-
-func (d *testDirector) endRemovals() error {
-	_, err := d.store.Update(func(desired spec.Desired) (changes []spec.Change, _ error) {
-		for key, drain := range desired.Drains.All() {
-			if drain.Removes() {
-				changes = append(changes, spec.Change{Kind: spec.KindDrain, Key: key.String()})
-			}
+	stop, transport := daemon.Close, &http.Transport{MaxIdleConnsPerHost: 10, DisableCompression: true}
+	d.running = sync.OnceValue(func() *agent.Agent {
+		ctx, cancel := context.WithCancel(context.Background())
+		ended := make(chan error, 1)
+		go func() { ended <- daemon.Run(ctx); cancel() }()
+		stop = func() error { cancel(); return <-ended }
+		select {
+		case <-daemon.Started():
+		case <-ctx.Done():
 		}
-		return append(changes, desired.DeleteEmptied(changes)...), nil
+		return daemon
 	})
-	return err
-}
-
-// Ready always succeeds.
-func (d *testDirector) Ready() error { return nil }
-
-func (d *testDirector) Refresh(context.Context) {}
-
-// StatusOf returns the whole status.
-func (d *testDirector) StatusOf(ctx context.Context, _ spec.Kind, _ string) spec.Status {
-	return d.Status(ctx)
-}
-
-// Measure returns the whole status, too.
-func (d *testDirector) Measure(ctx context.Context) (spec.Status, iter.Seq2[string, spec.VirtualServerStatus]) {
-	s := d.Status(ctx)
-	return s, maps.All(s.VirtualServers)
-}
-
-// Status returns the drift and the states that the test has set.
-func (d *testDirector) Status(context.Context) spec.Status {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	instances := map[string]spec.VRRPInstanceStatus{}
-	for name, state := range d.states {
-		instances[name] = spec.VRRPInstanceStatus{VRRPInstanceState: spec.VRRPInstanceState{State: state,
-			Failover: name == d.failedOver, Reason: faults[state], EffectivePriority: d.priority}}
-		if d.warning != "" {
-			instances[name] = spec.VRRPInstanceStatus{VRRPInstanceState: instances[name].VRRPInstanceState,
-				WarningFields: spec.Warnings{{Code: spec.WarningOtherRouters, Message: d.warning}}.Fields()}
+	d.api = &httputil.ReverseProxy{
+		Transport: transport,
+		ErrorLog:  slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // clients hang up on purpose
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(&url.URL{Scheme: "http", Host: d.running().Address().String()})
+		},
+	}
+	d.t.Cleanup(func() {
+		transport.CloseIdleConnections()
+		if err := stop(); err != nil {
+			d.t.Errorf("%s: %v", d.name, err)
 		}
-		if s := instances[name]; d.oddity != "" {
-			d.adverts++
-			s.ActiveRouter, s.AdvertsReceived, s.Oddities = "192.0.2.11", d.adverts, map[string]uint64{d.oddity: d.adverts}
-			instances[name] = s
-		}
+	})
+}
+
+func (d *testDirector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	request := r.Method + " " + r.URL.RequestURI()
+	d.log.add(d.name + " " + request)
+	d.mu.Lock()
+	d.requests = append(d.requests, request)
+	fault, answered := d.fault, d.answered
+	d.mu.Unlock()
+	if fault == nil || !fault(w, r) {
+		d.api.ServeHTTP(w, r)
 	}
-	services := map[string]spec.VirtualServerStatus{}
-	desired := d.store.Desired()
-	for name := range desired.VirtualServers {
-		services[name] = spec.VirtualServerStatus{RealServers: map[string]spec.RealServerStatus{},
-			VirtualServerState: d.serviceState, WarningFields: d.serviceWarnings.Fields()}
+	if answered != nil {
+		answered()
 	}
-	for key := range desired.RealServers.All() {
-		services[key.VirtualServer].RealServers[key.Address.String()] = d.servers[key.Address.String()]
-	}
-	for key, drain := range desired.Drains.All() {
-		if services[key.VirtualServer].RealServers == nil {
-			continue // its service is gone
-		}
-		is := d.servers[key.Address.String()]
-		is.Drain, is.ConnectionsLeft = drain.State(), is.ActiveConnections
-		services[key.VirtualServer].RealServers[key.Address.String()] = is
-	}
-	anycast := spec.AnycastStatus{AnycastAddresses: map[string]spec.AnycastAddressState{}, BGPPeers: map[string]spec.BGPPeerState{}}
-	for name := range desired.AnycastAddresses {
-		anycast.AnycastAddresses[name] = spec.AnycastAddressState{State: cmp.Or(d.anycast, spec.AnycastAdvertised), Reason: "the test says so"}
-	}
-	for name := range desired.BGPPeers {
-		anycast.BGPPeers[name] = spec.BGPPeerState{State: spec.PeerEstablished}
-	}
-	return spec.Status{Name: d.name, Version: "test", Dataplane: "memory", AnycastStatus: anycast, WarningFields: spec.WarningFields{Warnings: d.ownWarnings}, VRRPInstances: instances, Addresses: d.addresses,
-		VirtualServers: services, CheckScripts: maps.Clone(d.scripts), Drift: slices.Clone(d.drift)}
-}
-
-// faults has the reasons of states.
-var faults = map[spec.InstanceState]string{spec.InstanceFault: "eth0 is down"}
-
-// ipvsTable returns the services that the test has set.
-func (d *testDirector) ipvsTable(context.Context) (spec.IPVSTable, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return spec.IPVSTable{Services: maps.Clone(d.foreign)}, nil
-}
-
-// setConnections sets how many connections healthy servers have, by address.
-func (d *testDirector) setConnections(connections map[string]uint64) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.servers = map[string]spec.RealServerStatus{}
-	for address, n := range connections {
-		d.servers[address] = spec.RealServerStatus{RealServerState: spec.RealServerState{Healthy: true}, ActiveConnections: n}
-	}
-	d.events.Publish(spec.Event{Type: spec.EventStateChanged})
-}
-
-// setForeign sets services that the agent does not manage.
-func (d *testDirector) setForeign(services map[string]spec.KernelService) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.foreign = services
-}
-
-// setFailedOver marks an instance as failed over.
-func (d *testDirector) setFailedOver(instance string) {
-	d.setState(instance, spec.InstanceBackup)
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.failedOver = instance
-	d.events.Publish(spec.Event{Type: spec.EventFailoverBegun})
-}
-
-// setState sets the state of an instance.
-func (d *testDirector) setState(instance string, state spec.InstanceState) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.states = map[string]spec.InstanceState{instance: state}
-	d.events.Publish(spec.Event{Type: spec.EventStateChanged})
-}
-
-// setAnycast sets the state of all anycast addresses.
-func (d *testDirector) setAnycast(state spec.AnycastState) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.anycast = state
-	d.events.Publish(spec.Event{Type: spec.EventStateChanged})
-}
-
-// setScript sets the state of a check script.
-func (d *testDirector) setScript(name string, state spec.CheckScriptState) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.scripts = map[string]spec.CheckScriptStatus{name: {CheckScriptState: state}}
-	d.events.Publish(spec.Event{Type: spec.EventStateChanged})
-}
-
-// setWarning makes an instance active, with a warning about another router.
-func (d *testDirector) setWarning(instance, warning string) {
-	d.setState(instance, spec.InstanceActive)
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.warning = warning
-	d.events.Publish(spec.Event{Type: spec.EventOdditySeen})
-}
-
-func (d *testDirector) setDrift(drift ...spec.Drift) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.drift = drift
-	d.events.Publish(spec.Event{Type: spec.EventDriftNoticed})
-}
-
-func (d *testDirector) setRefusal(errs ...spec.FieldError) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.refusal = errs
 }
 
 // setFault lets a function answer requests before the API; nil removes it.
@@ -303,20 +141,31 @@ func hangUpOnWrites(w http.ResponseWriter, r *http.Request) bool {
 	return hangUp(w, r)
 }
 
-// change stores a value as another client would; nil deletes the object.
+// change stores a value without the API's checks; nil deletes the object.
 func (d *testDirector) change(kind spec.Kind, key string, value any) {
-	_, err := d.store.Update(func(desired spec.Desired) ([]spec.Change, error) {
-		if kind == spec.KindRealServerGroup {
-			if group, ok := value.(spec.RealServerGroup); ok {
-				return desired.PutGroup(key, group, time.Now()), nil
-			}
-			return desired.RemoveGroup(key, new(spec.Duration), time.Now()), nil
+	d.update(func(desired spec.Desired) []spec.Change {
+		if kind != spec.KindRealServerGroup {
+			return []spec.Change{{Kind: kind, Key: key, Value: value}}
 		}
-		return []spec.Change{{Kind: kind, Key: key, Value: value}}, nil
+		if group, ok := value.(spec.RealServerGroup); ok {
+			return desired.PutGroup(key, group, time.Now())
+		}
+		return desired.RemoveGroup(key, new(spec.Duration), time.Now())
 	})
-	if err != nil {
-		panic(err) // the test passed a value of another kind
+}
+
+// update stores changes and has the agent apply them.
+func (d *testDirector) update(changes func(spec.Desired) []spec.Change) {
+	daemon := d.running()
+	_, err := d.store.Update(func(is spec.Desired) ([]spec.Change, error) { return changes(is), nil })
+	if err == nil {
+		// Applying an anycast address waits for every component.
+		err = daemon.Apply(d.t.Context(), spec.KindAnycastAddress, "")
 	}
+	if err != nil {
+		d.t.Errorf("%s: %v", d.name, err)
+	}
+	d.holdInstances()
 }
 
 // takeRequests returns the requests since the last call with this prefix.
@@ -354,25 +203,3 @@ func providerBlock(directors map[string]*testDirector, more ...string) string {
 	b.WriteString("  }\n  " + strings.Join(more, "\n  ") + "\n}\n")
 	return b.String()
 }
-
-// testRouters refuses a hold of an active instance.
-type testRouters struct{ *testDirector }
-
-// Failover does nothing.
-func (testRouters) Failover(context.Context, string) error { return nil }
-
-// EndFailover does nothing.
-func (testRouters) EndFailover(string) error { return nil }
-
-// Hold fails for an active instance.
-func (r testRouters) Hold(name string, _ time.Duration) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.states[name] == spec.InstanceActive {
-		return &httpapi.Conflict{Reason: "it is active here"}
-	}
-	return nil
-}
-
-// EndHold does nothing.
-func (testRouters) EndHold(string) {}

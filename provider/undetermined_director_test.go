@@ -13,7 +13,7 @@ func TestDirectorThatIsNotKnownAtPlanGetsEverythingInTheSameApply(t *testing.T) 
 	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newWorkspace(t, buildProvider(t), "", "")
+	w := terraformWorkspace(t, "", "")
 	config := func(machine int, scheduler string, known ...string) string {
 		entries := fmt.Sprintf("d1 = { endpoint = %q }\n", directors["d1"].url)
 		if len(known) == 2 {

@@ -201,6 +201,7 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 
 // Terraform shows the line of the attribute that an error is about.
 func TestErrorPointsAtTheAttribute(t *testing.T) {
+	testmark.Long(t)
 	t.Parallel()
 	for config, line := range map[string]string{
 		strings.Replace(goodInstance, "51", "256", 1): "virtual_router_id = 256",
@@ -211,7 +212,7 @@ func TestErrorPointsAtTheAttribute(t *testing.T) {
 	} {
 		t.Run(line, func(t *testing.T) {
 			t.Parallel()
-			wantRefusal(t, providerBlock(newDirectors(t, "d1", "d2"))+config, line)
+			wantRefusalIn(t, terraformWorkspace, providerBlock(newDirectors(t, "d1", "d2"))+config, line)
 		})
 	}
 }

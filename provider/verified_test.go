@@ -32,14 +32,14 @@ func (s editedSite) hcl() string {
 	servers := map[string]string{
 		"singles":               fmt.Sprintf(single, "local.first", false),
 		"create_before_destroy": fmt.Sprintf(single, "local.first", true),
-		"unknown":               fmt.Sprintf(single, "terraform_data.first.output", false),
+		"unknown": fmt.Sprintf(single, "terraform_data.first.output", false) + `
+resource "terraform_data" "first" { input = local.first }`,
 		"group": `resource "lvs_real_server_group" "web" {
   virtual_server = lvs_virtual_server.web.name
   servers        = { for i in range(100) : "10.0.${local.first}.${i + 1}:${lvs_virtual_server.web.port}" => {} }
 }`}
 	return fmt.Sprintf(`
 locals { first = %d }
-resource "terraform_data" "first" { input = local.first }
 resource "lvs_vrrp_instance" "web" {
   name                   = "web"
   virtual_router_id      = 51

@@ -1,15 +1,12 @@
 package provider
 
 import (
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
-
-	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 )
 
 // failRequests returns a fault that answers requests of a method with a problem.
@@ -63,6 +60,11 @@ type newerAnswer struct {
 	begun bool
 }
 
+func (a *newerAnswer) WriteHeader(status int) {
+	a.Header().Del("Content-Length")
+	a.ResponseWriter.WriteHeader(status)
+}
+
 func (a *newerAnswer) Write(b []byte) (int, error) {
 	if rest, isObject := strings.CutPrefix(string(b), "{"); isObject && !a.begun {
 		a.begun = true
@@ -78,7 +80,6 @@ func TestOlderAgentWithoutPlanNotesGetsTransfers(t *testing.T) {
 	directors, w := startServing(t, is)
 	keepServing(t, directors, 21, 22)
 	d := directors["d2"]
-	api := httpapi.Handler(httpapi.Config{Store: d.store, Director: d, Log: slog.New(slog.DiscardHandler)})
 	d.setFault(func(w http.ResponseWriter, r *http.Request) bool {
 		for _, name := range []string{"Run", "Workspace", "Replan", "Creates"} {
 			r.Header.Del("Terraform-" + name)
@@ -87,8 +88,9 @@ func TestOlderAgentWithoutPlanNotesGetsTransfers(t *testing.T) {
 			return false
 		}
 		r.Header.Del("If-None-Match")
+		r.Header.Del("Accept-Encoding")
 		snapshot := httptest.NewRecorder()
-		api.ServeHTTP(snapshot, r)
+		d.api.ServeHTTP(snapshot, r)
 		_, _ = w.Write([]byte(strings.Replace(snapshot.Body.String(), `"plan_notes"`, `"unknown"`, 1))) // the client may be gone
 		return true
 	})

@@ -72,8 +72,13 @@ type movingSite struct {
 
 func newMovingSite(t *testing.T, config string) movingSite {
 	t.Helper()
+	return newMovingSiteIn(t, quickWorkspace, config)
+}
+
+func newMovingSiteIn(t *testing.T, open workspaceFunc, config string) movingSite {
+	t.Helper()
 	agent, block := oneAgent(t)
-	s := movingSite{newWorkspace(t, buildProvider(t), "", ""), agent}
+	s := movingSite{open(t, "", ""), agent}
 	s.write(t, "main.tf", "terraform {\nrequired_providers { lvs = { source = \"lvs-director/lvs\" } }\n}\n"+block(""))
 	s.run(t, config, "apply", "-auto-approve")
 	lab.Eventually(t, "the VIP is held", s.holds)
@@ -154,7 +159,7 @@ func TestFailedVIPMoveKeepsTheVIP(t *testing.T) {
 func TestDiscardedVIPMove(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
-	s := newMovingSite(t, vipObject("a", "", 100, 101))
+	s := newMovingSiteIn(t, terraformWorkspace, vipObject("a", "", 100, 101))
 	s.run(t, vipObject("a", "", 100)+vipObject("b", "", 101), "plan")
 	s.must(t, "plan", "-target=lvs_vrrp_instance.b", "-out=half")
 	if output, code := s.terraform(t, "apply", "half"); code == 0 || !strings.Contains(output, "belongs to") {

@@ -48,7 +48,7 @@ func TestServiceOnATakenAddressIsAWarningAtPlanAndAnErrorAtApply(t *testing.T) {
 	directors["d2"].change(spec.KindVirtualServer, "other", spec.VirtualServer{
 		Address: addressOf("192.0.2.100"), Port: 80, Protocol: spec.TCP, Scheduler: "rr", ForwardingMethod: spec.NAT,
 	})
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", providerBlock(directors))
+	w := quickWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))
 	plan := w.must(t, "plan")
 	for _, want := range []string{"Warning: Virtual Server Conflicts With Another Object",
 		`is served by virtual server "other"`, "unless it changes that object first"} {
@@ -70,7 +70,7 @@ func TestServiceOnATakenAddressIsAWarningAtPlanAndAnErrorAtApply(t *testing.T) {
 func TestServersAreHeldAgainstTheServiceAsItIsPlanned(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newWorkspace(t, buildProvider(t), "", "")
+	w := quickWorkspace(t, "", "")
 	config := func(servicePort, serverPort int) string {
 		return providerBlock(directors) + fmt.Sprintf(`
 terraform {
@@ -121,7 +121,7 @@ func TestHealthCheckIsSetAndRemoved(t *testing.T) {
 func TestDirectorRemovedFromTheProviderIsAWarning(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	w := newWorkspace(t, buildProvider(t), "../examples/resources/lvs_virtual_server", providerBlock(directors))
+	w := quickWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))
 	w.must(t, "apply", "-auto-approve")
 	gone := directors["d2"]
 	delete(directors, "d2")

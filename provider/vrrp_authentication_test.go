@@ -111,10 +111,3 @@ func TestVirtualRulesAndAnUntrackedInterface(t *testing.T) {
 		},
 	)
 }
-
-// receiveAdverts makes every status report one more advert with this oddity.
-func (d *testDirector) receiveAdverts(oddity string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.oddity = oddity
-}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
+	"github.com/hashicorp/terraform-plugin-go/tftypes"
 )
 
 // process is a running provider.
@@ -66,12 +67,20 @@ func (p *process) report(diags []*tfprotov6.Diagnostic) (err error) {
 	defer p.mu.Unlock()
 	for _, d := range diags {
 		if d.Severity == tfprotov6.DiagnosticSeverityError {
-			err = errors.Join(err, failure(d.Summary, d.Detail))
+			err = errors.Join(err, failure(d.Summary, d.Detail+location(d.Attribute)))
 		} else {
 			fmt.Fprintln(&p.warnings, diagnostic{"Warning", d.Summary, d.Detail})
 		}
 	}
 	return err
+}
+
+// location names the argument whose source line Terraform would show.
+func location(path *tftypes.AttributePath) string {
+	if steps := path.Steps(); len(steps) > 0 {
+		return fmt.Sprintf("\n\n  at %v", steps[0])
+	}
+	return ""
 }
 
 // schedule adds an operation on one object to a graph. It is subject to Pause and Parallelism.
