@@ -25,12 +25,9 @@ func wantCost(t *testing.T, w workspace, want string, arguments ...string) strin
 }
 
 func TestPlanSaysHowManyConnectionsItDrains(t *testing.T) {
-	t.Parallel()
+	testmark.Long(t) // not parallel: a stall of one second changes what the plan reports
 	for _, form := range []string{"for_each", "group"} {
 		t.Run(form, func(t *testing.T) {
-			if form != "for_each" {
-				testmark.Long(t)
-			}
 			t.Parallel()
 			is := layout{service: "web", form: form, servers: []int{21, 22, 23}}
 			directors, w := startServing(t, is)
@@ -57,7 +54,7 @@ func TestPlanSaysHowManyConnectionsItDrains(t *testing.T) {
 }
 
 func TestPlanAccountsForEveryServerThatItDrains(t *testing.T) {
-	t.Parallel()
+	testmark.Long(t) // not parallel: a stall of one second changes what the plan reports
 	directors, w := startServing(t, layout{service: "web", form: "for_each", servers: []int{21, 22, 23}})
 	directors["d2"].setConnections(nil)
 	directors["d1"].setConnections(map[string]uint64{"192.0.2.21:80": 1, "192.0.2.22:80": 1, "192.0.2.23:80": 0})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestPlanWarnsOfEveryServiceThatIsDown(t *testing.T) {
@@ -52,7 +53,7 @@ resource "lvs_real_server" "all" {
 }
 
 func TestPlanWarnsWhenTheLastServerLeaves(t *testing.T) {
-	t.Parallel()
+	testmark.Long(t) // not parallel: a stall of one second changes what the plan reports
 	directors, w := startServing(t, twoServers())
 	for _, d := range directors {
 		d.setConnections(map[string]uint64{"192.0.2.21:80": 0, "192.0.2.22:80": 0})

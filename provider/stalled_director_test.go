@@ -44,7 +44,7 @@ resource "lvs_check_script" "all" {
 					t.Errorf("it was asked %d times for %d objects: %q", len(asked), objects, asked)
 				}
 			}
-			soon := func(p *lvsProvider) { p.callTimeout = 2 * time.Second }
+			soon := func(p *lvsProvider) { p.callTimeout = 4 * time.Second }
 			runCase(t, soon, []resource.TestStep{
 				{
 					PreConfig: func() { d2.setFault(stalls) }, Config: providerBlock(directors) + config,

@@ -1,8 +1,10 @@
 package provider
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -92,6 +94,11 @@ func (d *testDirector) openAgent(c config.Config) {
 		ErrorLog:  slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // clients hang up on purpose
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(&url.URL{Scheme: "http", Host: d.running().Address().String()})
+			if r.Out.Body != nil {
+				// The server closes the body when the response begins, which would race with the transport's last read.
+				body, _ := io.ReadAll(r.Out.Body) // a short body fails the request
+				r.Out.Body = io.NopCloser(bytes.NewReader(body))
+			}
 		},
 	}
 	d.t.Cleanup(func() {

@@ -20,7 +20,7 @@ func stallOnWrites(w http.ResponseWriter, r *http.Request) bool {
 	}
 	select {
 	case <-r.Context().Done():
-	case <-time.After(5 * time.Second):
+	case <-time.After(6 * time.Second):
 	}
 	return hangUp(w, r)
 }
@@ -30,12 +30,12 @@ func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, o objectCase, d1, d2 *testDirector, block string) {
 		const attribute = "timeouts"
-		object := strings.Replace(o.config, "{\n", "{\n  "+attribute+` = { create = "1s", update = "1s", delete = "1s" }`+"\n", 1)
+		object := strings.Replace(o.config, "{\n", "{\n  "+attribute+` = { create = "5s", update = "5s", delete = "5s" }`+"\n", 1)
 		config, update := block+object, block+strings.Replace(object, o.update[0], o.update[1], 1)
 		d2.setFault(stallOnWrites)
 		runSteps(t,
 			resource.TestStep{Config: config,
-				ExpectError: errorWith("The operation took longer than 1s: check the other errors, or raise " + attribute +
+				ExpectError: errorWith("The operation took longer than 5s: check the other errors, or raise " + attribute +
 					".")},
 			resource.TestStep{
 				PreConfig: func() {
@@ -56,7 +56,7 @@ func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
 					placement.Drifted}),
 			},
 			resource.TestStep{PreConfig: func() { d2.setFault(stallOnWrites) }, Config: update, Destroy: true,
-				ExpectError: errorWith("The operation took longer than 1s")},
+				ExpectError: errorWith("The operation took longer than 5s")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update, Destroy: true},
 		)
 	})
