@@ -56,3 +56,24 @@ func TestFullDisk_OriginalSettingsAreStillPutBack(t *testing.T) {
 		}
 	}
 }
+
+func TestFullDisk_SettingsOfThePreviousBootAreApplied(t *testing.T) {
+	t.Parallel()
+	const text = `{"sysctls":{"conntrack":true}}`
+	b := newBench(t, drift.Repair)
+	b.put(text)
+	if err := b.machine.SetSysctl(conntrack, 0); err != nil {
+		t.Fatal(err)
+	}
+	b.restart("boot 2")
+	b.Ledger = fullDisk{b.ledger}
+	b.Set(new(settingsOf(t, text)))
+	if err := b.Sync(t.Context()); !errors.Is(err, syscall.ENOSPC) {
+		t.Errorf("error is %v, want %v", err, syscall.ENOSPC)
+	}
+	b.wantSysctl(conntrack, 1, "after a boot with a full disk")
+	b.Ledger = b.ledger
+	b.resync()
+	b.remove()
+	b.wantSysctl(conntrack, 0, "after the removal")
+}

@@ -2,6 +2,7 @@ package ipvssettings
 
 import (
 	"fmt"
+	"maps"
 )
 
 // Original is the value that a setting had before it was changed here for the first time.
@@ -70,6 +71,28 @@ func (o originals) record(l Ledger, identity string, actual, requested numbers, 
 		o[field(e.Field)] = e
 	}
 	return nil
+}
+
+// recordOriginals is record, except that the entries of the previous boot stand in for those that the disk does not take.
+// Otherwise a director that boots with a full disk would neither forward nor sync connections.
+func (r *Reconciler) recordOriginals(o originals, previous []Original, actual, requested numbers, sync bool) error {
+	before := numbers{}
+	maps.Copy(before, actual)
+	maps.Copy(before, r.unsaved)
+	err := o.record(r.Ledger, r.Identity, before, requested, sync)
+	if r.unsaved = (numbers{}); err == nil {
+		return nil
+	}
+	for _, e := range previous {
+		f := field(e.Field)
+		if _, known := o[f]; !known {
+			o[f] = e
+			if value, exists := before[f]; exists {
+				r.unsaved[f] = value
+			}
+		}
+	}
+	return err
 }
 
 // recorded returns the part of a goal whose original values are recorded. Everything else stays as it is.

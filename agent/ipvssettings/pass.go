@@ -86,13 +86,13 @@ func (r *Reconciler) makeSo(
 
 	// Record the original values first: what cannot be recorded could never be put back, so it is not changed.
 	sync := v != nil && v.ConnectionSync != nil
-	unrecorded := originals.record(r.Ledger, r.Identity, actual.numbers, asked, sync)
+	unrecorded := r.recordOriginals(originals, void, actual.numbers, asked, sync)
 	goal := desired
 	if r.DriftPolicy == drift.Report && e != allDifferences {
 		goal = keepForeign(r.lastApplied, actual, desired)
 	}
 	if unrecorded != nil {
-		goal = originals.recorded(actual, goal)
+		goal, void = originals.recorded(actual, goal), nil
 	}
 
 	// Write, and read back.

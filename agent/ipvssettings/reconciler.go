@@ -60,6 +60,8 @@ type Reconciler struct {
 
 	// pass is held for a pass. It guards what follows it.
 	pass longlock.Mutex
+	// unsaved has the original values of settings that were changed before the disk could record them.
+	unsaved numbers
 	// lastApplied is what was last wanted and written, nil before that and when the kernel has lost it all.
 	lastApplied *settings
 	// suspended: nothing is written.

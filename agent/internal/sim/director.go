@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/netip"
 	"os"
@@ -108,7 +109,6 @@ func (d *director) Boot(ctx context.Context) error {
 	}
 	ctx, h.stop = context.WithCancel(ctx)
 	d.running.Store(h)
-	h.links.updateCarrier()
 	d.exited.Go(func() { h.exit <- a.Run(ctx) })
 	select {
 	case <-a.Started():
@@ -152,7 +152,7 @@ func (d *director) SetFault(kind edit.FaultKind, active bool) error {
 	switch h := d.running.Load(); {
 	case h == nil:
 	case kind == edit.Unplug:
-		h.links.updateCarrier()
+		h.links.carrierChanged()
 	case kind == edit.Freeze && active:
 		go h.freeze()
 	}
@@ -171,11 +171,12 @@ func (d *director) Table() ([]string, error) {
 	return nil, nil
 }
 
-func (d *director) Call(ctx context.Context, as model.Credential, method, path, body string) (int, string, error) {
+func (d *director) Call(ctx context.Context, as model.Credential, method, path, body string, header http.Header) (int, string, error) {
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+d.api().String()+path, strings.NewReader(body))
 	if err != nil {
 		return 0, "", err
 	}
+	maps.Copy(request.Header, header)
 	request.Header.Set("Authorization", "Bearer "+string(as))
 	client := http.Client{Timeout: 2 * time.Minute, Transport: &http.Transport{
 		DialContext: d.world.streams.Dialer(operator), DisableKeepAlives: true, DisableCompression: true,

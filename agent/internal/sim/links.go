@@ -41,7 +41,6 @@ func (h *host) Links(ledger link.Ledger) (simhost.Links, error) {
 	for name, addresses := range h.links.own {
 		memory.SetOwnAddress(name, addresses[0])
 	}
-	memory.SetFailure("down0", "down0 is down")
 	return h.links, nil
 }
 
@@ -82,15 +81,24 @@ func (l *links) drops(vip netip.Addr) bool {
 	return slices.Contains(l.dropped, vip)
 }
 
-func (l *links) updateCarrier() {
-	for _, name := range []string{"eth0", "eth1"} {
-		failure := ""
-		if l.host.director.has(edit.Unplug) {
-			failure = name + " has no carrier"
-		}
-		l.SetFailure(name, failure)
+// Carrier replaces link.Memory's failures, with which an interface would also refuse addresses.
+func (l *links) Carrier(iface string) (int, error) {
+	index, err := l.Memory.Carrier(iface)
+	if iface == "down0" || l.host.director.has(edit.Unplug) {
+		err = fmt.Errorf("%s has no carrier", iface)
 	}
+	return index, err
 }
+
+func (l *links) Source(iface string, family spec.Family) (int, netip.Addr, error) {
+	if _, err := l.Carrier(iface); err != nil {
+		return 0, netip.Addr{}, err
+	}
+	return l.SourceWhileDown(iface, family)
+}
+
+// carrierChanged notifies the watcher of the interfaces.
+func (l *links) carrierChanged() { l.SetFailure("eth0", "") }
 
 // Check adds what link.Memory lacks: there, every interface and source address exists.
 func (l *links) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstance) spec.FieldErrors {

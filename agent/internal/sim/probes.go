@@ -160,7 +160,7 @@ func (h *host) AddressConflict(ctx context.Context, d spec.Desired) error {
 // advertises reports whether the director is active with the ID and interface of an instance.
 func (d *director) advertises(ctx context.Context, v spec.VRRPInstance) bool {
 	var s spec.Snapshot
-	_, body, err := d.Call(ctx, model.Admin, http.MethodGet, "/v1/snapshot", "")
+	_, body, err := d.Call(ctx, model.Admin, http.MethodGet, "/v1/snapshot", "", nil)
 	if err != nil || spec.DecodeAnswer(strings.NewReader(body), &s) != nil {
 		return true // as if the probe had failed
 	}

@@ -21,9 +21,10 @@ func parse(t *testing.T, text string) edit.Sequence {
 func TestSequencesBreakNoRule(t *testing.T) {
 	testmark.Long(t)
 	for name, text := range map[string]string{
-		"a VIP move keeps new connections":             "pair/group/10: merge-instances; split-instance",
-		"removing the active member keeps connections": "pair/group/10: vrrp_instance.members.d1=",
-		"an active director catches up on a new port":  "pair/servers/1: new-port +api-down:1,0s,50s",
+		"a VIP move keeps new connections":                "pair/group/10: merge-instances; split-instance",
+		"removing the active member keeps connections":    "pair/group/10: vrrp_instance.members.d1=",
+		"a director that boots with a full disk forwards": "pair/group/10: virtual_server.forwarding_method=nat; +shutdown:1,0s,1s +disk-full:1,0s,40s",
+		"an active director catches up on a new port":     "pair/servers/1: new-port +api-down:1,0s,50s",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, text)

@@ -25,29 +25,31 @@ type FaultKind string
 
 // The kinds. ListFaults describes them.
 const (
-	Shutdown     FaultKind = "shutdown"
-	Crash        FaultKind = "crash"
-	Wipe         FaultKind = "wipe"
-	Partition    FaultKind = "partition"
-	Unplug       FaultKind = "unplug"
-	Deaf         FaultKind = "deaf"
-	Mute         FaultKind = "mute"
-	APIDown      FaultKind = "api-down"
-	DiskStall    FaultKind = "disk-stall"
-	DiskFull     FaultKind = "disk-full"
-	Freeze       FaultKind = "freeze"
-	ProxyDies    FaultKind = "proxy-dies"
-	ProxySick    FaultKind = "proxy-sick"
-	ServerDies   FaultKind = "server-dies"
-	ServerFlaps  FaultKind = "server-flaps"
-	ServersLate  FaultKind = "servers-late"
-	Failover     FaultKind = "failover"
-	Drain        FaultKind = "drain"
-	DeleteServer FaultKind = "delete-server"
-	WrongKey     FaultKind = "wrong-key"
-	ReaderPlans  FaultKind = "reader-plans"
-	TeamApplies  FaultKind = "team-applies"
-	TeamRequests FaultKind = "team-requests"
+	Shutdown      FaultKind = "shutdown"
+	Crash         FaultKind = "crash"
+	Wipe          FaultKind = "wipe"
+	Partition     FaultKind = "partition"
+	Unplug        FaultKind = "unplug"
+	Deaf          FaultKind = "deaf"
+	Mute          FaultKind = "mute"
+	APIDown       FaultKind = "api-down"
+	DiskStall     FaultKind = "disk-stall"
+	DiskFull      FaultKind = "disk-full"
+	Freeze        FaultKind = "freeze"
+	ProxyDies     FaultKind = "proxy-dies"
+	ProxySick     FaultKind = "proxy-sick"
+	ServerDies    FaultKind = "server-dies"
+	ServerFlaps   FaultKind = "server-flaps"
+	ServersLate   FaultKind = "servers-late"
+	Failover      FaultKind = "failover"
+	Drain         FaultKind = "drain"
+	DeleteServer  FaultKind = "delete-server"
+	WrongKey      FaultKind = "wrong-key"
+	ReaderPlans   FaultKind = "reader-plans"
+	ReaderGuesses FaultKind = "reader-guesses"
+	OldProvider   FaultKind = "old-provider"
+	TeamApplies   FaultKind = "team-applies"
+	TeamRequests  FaultKind = "team-requests"
 )
 
 // faultType says where a kind of fault makes sense.
@@ -83,6 +85,8 @@ var faultTypes = []faultType{
 	{DeleteServer, "server", 2, Transition.sparesServer, "an operator deletes a real server through the API"},
 	{WrongKey, "key", 0, Transition.authenticates, "an operator keeps writing a wrong auth_hmac key to a backup"},
 	{ReaderPlans, "reader", 3, Transition.balances, "a read token plans a follow-up of the edit, and never applies it"},
+	{ReaderGuesses, "guess", 0, Transition.hasPassword, "a read token guesses the password of the health check"},
+	{OldProvider, "provider", 0, Transition.placesService, "an earlier release of the provider writes the virtual servers"},
 	{TeamApplies, "team", 2, Transition.sharesPool, "a second state adds and removes a server with a limited token; 2 lists a retired director"},
 	{TeamRequests, "team", 0, Transition.balances, "a limited token sends requests within and beyond its limits"},
 }

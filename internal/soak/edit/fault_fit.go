@@ -16,7 +16,7 @@ func (s Step) faultsFit(t Transition) bool {
 		taken[kind.part] = append(taken[kind.part], f.Target)
 	}
 	return !s.Revert && (s.Event == "" || s.Event == Saved) && t.Class != Request && len(taken["team"]) < 2 &&
-		implies(t.Class != Right, len(taken["server"]) < 2) && implies(s.Has(WrongKey), len(s.Faults) == 1)
+		implies(t.Class != Right, len(taken["server"]) < 2) && implies(s.Has(WrongKey, ReaderGuesses, OldProvider), len(s.Faults)+len(s.Edits) == 1)
 }
 
 // fitsPartialAnycast reports whether the step keeps every announcement while only d1 has a service. The others would
@@ -85,11 +85,17 @@ func (t Transition) NewServers() []Server {
 	return added
 }
 
-// authenticates reports whether the instance has and keeps the plainest form of auth_hmac.
+// authenticates reports whether the instance has the plainest form of auth_hmac.
 func (t Transition) authenticates() bool {
-	return t.elects() && t.Edited.Equal(t.Prepared) && t.Prepared.HMACKey() != "" && !t.Prepared.has(instance+".version") &&
+	return t.elects() && t.Prepared.HMACKey() != "" && !t.Prepared.has(instance+".version") &&
 		len(t.Prepared.children(instance+".auth_hmac")) == 2
 }
+
+func (t Transition) hasPassword() bool {
+	return t.Prepared.has(service + ".health_check.http.basic_auth")
+}
+
+func (t Transition) placesService() bool { return t.Prepared.has("virtual_server.udp.directors") }
 
 // sharesPool reports whether another state can add a server to the web service throughout the edit.
 func (t Transition) sharesPool() bool {

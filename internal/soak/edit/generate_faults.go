@@ -1,7 +1,6 @@
 package edit
 
 import (
-	"maps"
 	"slices"
 	"time"
 )
@@ -19,18 +18,19 @@ const (
 // Scenarios lists all scenarios.
 var Scenarios = []Scenario{Edits, Reboots, Overlaps}
 
-// modes are the edits that change how a cluster reacts to faults. A sequence of overlaps starts with some of them.
-var modes = []string{
-	"virtual_server.follow=lvs_vrrp_instance.web.name", "vrrp_instance.auth_hmac.keys.secret_wo=the-first-key-of-at-least-32-bytes",
-	"vrrp_instance.preempt=false", "vrrp_instance.unicast=true", "vrrp_instance.virtual_mac=true", "track-script",
-	"vrrp_instance.track_virtual_servers.weight=0", "virtual_server.forwarding_method=nat", "virtual_server.on_failure=quiesce",
-	"virtual_server.directors=d1", "add-service", "ipvs_settings.sysctls.conn_reuse_mode=2",
-}
+// stepsPer keeps sequences short, so that a run has many focuses and modes. Cheap steps make up for the first apply.
+var stepsPer = map[Scenario]int{Edits: 14, Reboots: 20, Overlaps: 9}
 
 // Draw returns the sequence of a seed.
 func Draw(seed uint64, scenarios []Scenario, topologies []Topology) Sequence {
 	g := newGenerator(seed)
-	scenario, s := pick(g, scenarios), Sequence{Layout: pick(g, pick(g, topologies).layouts())}
+	scenario, f := pick(g, scenarios), pick(g, focuses)
+	if fitting := slices.DeleteFunc(slices.Clone(f.topologies), func(t Topology) bool { return !slices.Contains(topologies, t) }); len(fitting) == 0 {
+		f = focuses[0]
+	} else if scenario == Overlaps {
+		topologies = fitting
+	}
+	s := Sequence{Layout: pick(g, pick(g, topologies).layouts())}
 	c := s.Layout.Initial()
 	add := func(step Step) {
 		if t, ok := step.From(c); ok && len(step.Edits)+len(step.Faults) > 0 {
@@ -48,15 +48,14 @@ func Draw(seed uint64, scenarios []Scenario, topologies []Topology) Sequence {
 		}
 	case Overlaps:
 		for range 3 {
-			add(Step{Edits: []string{pick(g, modes)}})
+			if len(f.modes) > 0 {
+				add(Step{Edits: []string{pick(g, f.modes)}})
+			}
 		}
-		// The details of probes and hooks do not interact with faults.
-		maps.DeleteFunc(g.families, func(name string, _ []string) bool {
-			return slices.Contains([]string{"service check", "server check", "TLS", "bookkeeping"}, name)
-		})
-		next = g.overlap
+		g.families = f.families()
+		next = func(c Config) Step { return g.overlap(f, c) }
 	}
-	for len(s.Steps) < sequenceLength*2/3 {
+	for tries := 0; len(s.Steps) < stepsPer[scenario] && tries < 200; tries++ {
 		add(next(c))
 	}
 	return s
@@ -68,25 +67,34 @@ func (g generator) upTo(limit time.Duration) time.Duration {
 	return time.Duration(g.random.Int64N(limit.Milliseconds())) * time.Millisecond
 }
 
-// overlap draws up to three faults, and every other time an edit. Kinds that seldom fit are preferred where they do.
-func (g generator) overlap(c Config) (step Step) {
-	for ok := g.random.IntN(2) == 0; !ok; {
-		if step, ok = g.extend(Step{}, c); g.random.IntN(2) == 0 {
-			step.Event = Saved
+// overlap draws an edit and up to three faults.
+func (g generator) overlap(f focus, c Config) (step Step) {
+	if g.random.IntN(100) < f.editShare {
+		for tries, ok := 0, false; !ok && tries < 10; tries++ {
+			if step, ok = g.extend(Step{}, c); ok && g.random.IntN(2) == 0 {
+				step.Event = Saved
+			}
 		}
 	}
 	t, _ := step.From(c)
-	kinds := slices.DeleteFunc(slices.Clone(faultTypes), func(f faultType) bool { return !f.fits(t) })
-	for _, f := range slices.Clone(kinds) {
-		if slices.Contains([]FaultKind{ProxyDies, ProxySick, ServersLate, WrongKey, Failover}, f.kind) {
-			kinds = append(kinds, f, f)
+	add := func(kinds []FaultKind, spans bool) {
+		for range 10 {
+			kind, _ := typeOf(pick(g, kinds))
+			fault, longer := g.fault(kind, c), step
+			if spans {
+				fault.At, fault.Lasts = g.upTo(ApplyAt), 2*ApplyAt+g.upTo(2*ApplyAt)
+			}
+			if longer.Faults = append(slices.Clip(step.Faults), fault); longer.faultsFit(t) && longer.fitsPartialAnycast(t) {
+				step = longer
+				return
+			}
 		}
 	}
-	for range min(len(kinds), 1+g.random.IntN(3)) {
-		longer := step
-		if longer.Faults = append(slices.Clip(step.Faults), g.fault(pick(g, kinds), c)); longer.faultsFit(t) && longer.fitsPartialAnycast(t) {
-			step = longer
-		}
+	if f.spanning != nil {
+		add(f.spanning, true)
+	}
+	for range 1 + g.random.IntN(3-len(step.Faults)) {
+		add(f.faults, false)
 	}
 	return step
 }
@@ -96,7 +104,7 @@ func (g generator) fault(kind faultType, c Config) Fault {
 	f := Fault{
 		Kind: kind.kind, Target: 1 + g.random.IntN(kind.targetsIn(c.layout.Topology)),
 		At:    pick(g, []time.Duration{g.upTo(ApplyAt), ApplyAt + g.upTo(time.Second), g.upTo(3 * ApplyAt)}),
-		Lasts: pick(g, []time.Duration{g.upTo(5 * time.Second), 5*time.Second + g.upTo(20*time.Second), 20*time.Second + g.upTo(40*time.Second)}),
+		Lasts: pick(g, []time.Duration{g.upTo(5 * time.Second), 5*time.Second + g.upTo(20*time.Second), 20*time.Second + g.upTo(70*time.Second)}),
 	}
 	if f.Kind == ServersLate {
 		f.At, f.Lasts = 0, ApplyAt+f.Lasts

@@ -58,9 +58,11 @@ func TestOverlapsHaveEveryFaultAndAreReplayable(t *testing.T) {
 			t.Errorf("no sequence has the fault %s", f.kind)
 		}
 	}
-	for _, name := range modes {
-		if _, ok := find(name); !ok {
-			t.Errorf("the mode %s is not in the catalog", name)
+	for _, f := range focuses {
+		for _, name := range f.modes {
+			if _, ok := find(name); !ok {
+				t.Errorf("the mode %s is not in the catalog", name)
+			}
 		}
 	}
 }

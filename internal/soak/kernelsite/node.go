@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/netip"
 	"net/url"
 	"os"
@@ -139,9 +140,9 @@ func (d *node) SetFault(kind edit.FaultKind, active bool) error {
 	return d.Host.Restore()
 }
 
-func (d *node) Call(ctx context.Context, as model.Credential, method, path, body string) (int, string, error) {
-	if as != model.Admin {
-		return 0, "", onlySimulated("the token " + string(as))
+func (d *node) Call(ctx context.Context, as model.Credential, method, path, body string, header http.Header) (int, string, error) {
+	if as != model.Admin || header != nil {
+		return 0, "", onlySimulated("other tokens and providers")
 	}
 	return d.Director.Call(ctx, method, path, body)
 }

@@ -133,14 +133,16 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 	for _, c := range []edit.Config{t.Prepared, t.Edited} {
 		nobody := whileAll(absent, c.Carriers())
 		e.unserved = append(e.unserved, nobody...)
-		e.forgotten = e.forgotten || len(nobody) > 0 || moved && !c.SyncsConnections() && (topology != edit.Anycast || rehashed)
 		for label, s := range c.Targets() {
 			var names []string
 			for _, server := range s.Servers {
 				names = append(names, ServerName(server.Address.Addr()))
 			}
-			e.withoutServers[label] = append(e.withoutServers[label], whileAll(absent, names)...)
+			none := whileAll(absent, names)
+			e.withoutServers[label] = append(e.withoutServers[label], none...)
+			moved = moved || len(none) > 0 && (topology == edit.Anycast || c.Sets("vrrp_instance.web.track_virtual_servers"))
 		}
+		e.forgotten = e.forgotten || len(nobody) > 0 || moved && !c.SyncsConnections() && (topology != edit.Anycast || rehashed)
 	}
 	return e
 }

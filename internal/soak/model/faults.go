@@ -82,7 +82,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	// This warning leaves objects to the operator, so the sequence ends.
 	abandoned := strings.Contains(o.apply.Output, "Was Not Recorded")
 	incomplete := edits && (o.apply.Err != nil || !t.Edited.Equal(t.Final) || strings.Contains(o.apply.Output, "Warning: Director Unreachable"))
-	if !abandoned && (incomplete || step.Has(edit.Wipe, edit.DeleteServer)) {
+	if !abandoned && (incomplete || step.Has(edit.Wipe, edit.DeleteServer, edit.OldProvider)) {
 		repair.apply = r.repair(ctx, t.Final)
 	}
 	repaired := w.now()
@@ -166,6 +166,10 @@ func (r *runner) runFault(ctx context.Context, f edit.Fault, t edit.Transition) 
 		return r.writeWrongKey(ctx, d, f, t.Prepared)
 	case edit.ReaderPlans:
 		return r.planAsReader(ctx, t.Edited.FollowUp(f.Target))
+	case edit.ReaderGuesses:
+		return r.guessAsReader(ctx, d, t.Prepared)
+	case edit.OldProvider:
+		return r.writeAsOldProvider(ctx, d)
 	case edit.TeamApplies:
 		return r.applyAsTeam(ctx, f, t.Prepared)
 	case edit.TeamRequests:

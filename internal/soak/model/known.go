@@ -37,7 +37,7 @@ var knownFailures = []knownFailure{
 			const mode = "ipvs_settings.all.sysctls.conn_reuse_mode"
 			return !s.transition.Prepared.Sets(mode) || !s.transition.Edited.Sets(mode)
 		},
-		example: "pair/group/10: +server-dies:1,0s,20s +server-dies:2,40s,20s",
+		example: "pair/group/10: +delete-server:1,2.1s,5s; +delete-server:2,2.1s,5s; +delete-server:1,7.1s,5s",
 	},
 	{
 		// A director that keeps running while it misses a change of the protocol becomes active, too. The apply warns.

@@ -35,7 +35,7 @@ func (d *node) shutDown() error {
 func (d *node) serves() bool { return !d.down.Load() && !d.isolated }
 
 func get[T spec.Serving | spec.Status | spec.Snapshot | object](ctx context.Context, d *node, path string) (s T, err error) {
-	status, body, err := d.Call(ctx, Admin, http.MethodGet, path, "")
+	status, body, err := d.Call(ctx, Admin, http.MethodGet, path, "", nil)
 	if err != nil || status != http.StatusOK {
 		return s, errors.Join(err, fmt.Errorf("%s of %s: status %d: %s", path, d.name, status, body))
 	}

@@ -3,6 +3,7 @@ package model
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // patience is how long an actor repeats what has to succeed. It exceeds every fault.
@@ -21,7 +23,7 @@ const patience = 3 * time.Minute
 
 // send sends a request, and returns its status, or 0 if there is no response.
 func (r *runner) send(ctx context.Context, d *node, as Credential, method, path, body string) int {
-	status, response, err := d.Call(ctx, as, method, path, body)
+	status, response, err := d.Call(ctx, as, method, path, body, nil)
 	r.logf("%s on %s: %s %s: %d %.300s %v", as, d.name, method, path, status, response, err)
 	return status
 }
@@ -119,4 +121,16 @@ func (r *runner) writeWrongKey(ctx context.Context, d *node, f edit.Fault, c edi
 		time.Sleep(f.Lasts / 3)
 	}
 	return nil
+}
+
+// writeAsOldProvider writes each virtual server again as its owner, without the headers that later releases have added.
+func (r *runner) writeAsOldProvider(ctx context.Context, d *node) error {
+	s, err := d.snapshot(ctx)
+	for name, service := range s.VirtualServers {
+		body, errBody := spec.Encode(service.Spec)
+		owner := http.Header{"Terraform-Owner": {s.OwnershipOf(spec.KindVirtualServer, name).Owner}}
+		_, _, errCall := d.Call(ctx, Admin, http.MethodPut, "/v1/virtual-servers/"+name, string(body), owner)
+		err = errors.Join(err, errBody, errCall)
+	}
+	return err
 }

@@ -3,6 +3,7 @@ package model
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"regexp"
 	"strings"
@@ -55,7 +56,7 @@ type Director interface {
 	// Table returns the kernel's IPVS table as rows such as "TCP 192.0.2.100:80 wrr" and
 	// "FWM 00000007 -> 192.0.2.21:0 Route 1".
 	Table() ([]string, error)
-	Call(ctx context.Context, as Credential, method, path, body string) (status int, response string, err error)
+	Call(ctx context.Context, as Credential, method, path, body string, header http.Header) (status int, response string, err error)
 }
 
 // Router is a BGP router between the client and the directors.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // planAsReader makes a plan that is never applied. The rules show whether it has any effect.
@@ -22,6 +23,49 @@ func (r *runner) planAsReader(ctx context.Context, c edit.Config) error {
 		return err
 	}
 	r.logf("the reader's plan\n%s", t.SavePlan(ctx).Output)
+	return nil
+}
+
+// claimAsReader plans the import of each unmanaged object, which must not hide it from the admin.
+func (r *runner) claimAsReader(ctx context.Context, d *node) error {
+	before, errBefore := d.snapshot(ctx)
+	for _, o := range before.Unmanaged {
+		r.send(ctx, d, Reader, http.MethodPost, "/v1/plan-notes", fmt.Sprintf(`{"kind":%q,"key":%q,"plan":"p","manages":"state"}`, string(o.Kind), o.Name))
+	}
+	time.Sleep(time.Second) // for a new snapshot
+	after, errAfter := d.snapshot(ctx)
+	if err := errors.Join(errBefore, errAfter); err != nil || len(after.Unmanaged) >= len(before.Unmanaged) {
+		return err
+	}
+	return overreachError{fmt.Errorf("the reader has hidden an unmanaged object on %s", d.name)}
+}
+
+// guessAsReader tries changes of the web service with the right password of its health check and with a wrong one. The
+// responses must be the same.
+func (r *runner) guessAsReader(ctx context.Context, d *node, c edit.Config) error {
+	s, err := d.snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	name := c.Targets()[edit.EditedService].Name
+	service := s.VirtualServers[name].Spec
+	for _, service.ForwardingMethod = range []spec.ForwardingMethod{spec.DirectRouting, spec.NAT, spec.Tunnel} {
+		var responses []string
+		for _, service.HealthCheck.HTTP.BasicAuth.Password = range []spec.Secret{"secret", "guess"} {
+			body, errBody := spec.EncodeWithSecrets(service)
+			status, response, err := d.Call(ctx, Reader, http.MethodPut, "/v1/virtual-servers/"+name+"?dry_run=true", string(body), http.Header{"Verify-Change": {"true"}})
+			if err := errors.Join(err, errBody); err != nil {
+				return err
+			}
+			if succeeded(status) {
+				response = "accepted" // the rest has live counters
+			}
+			responses = append(responses, response)
+		}
+		if responses[0] != responses[1] {
+			return overreachError{fmt.Errorf("the reader can tell the right password from a wrong one: %q", responses)}
+		}
+	}
 	return nil
 }
 
@@ -75,6 +119,9 @@ func (r *runner) requestAsTeam(ctx context.Context, d *node, f edit.Fault, c edi
 		succeeded(r.send(ctx, d, Admin, http.MethodPut, path(41), `{"weight":0,"on_failure":"quiesce"}`)) {
 		forbidden = append(forbidden, path(41))
 		defer func() { err = cmp.Or(err, r.undo(ctx, d, path(41))) }()
+		if err := r.claimAsReader(ctx, d); err != nil {
+			return err
+		}
 	}
 	for _, pause := range []time.Duration{0, f.Lasts} {
 		time.Sleep(pause)

@@ -40,9 +40,10 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 				return fmt.Errorf("%s says that %s is served, but the client fails: %w", d.name, s.Name, clientErr)
 			case served.Verdict == spec.VerdictNo && clientErr == nil, settled && served.Verdict != spec.VerdictYes:
 				return fmt.Errorf("%s says %q of %s (%s), but the client is served", d.name, served.Verdict, s.Name, served.Detail)
-			case settled && len(verdict.Problems) > 0:
-				return fmt.Errorf("%s raises an alarm on a settled site: %q", d.name, report.Problems.Strings())
 			}
+		}
+		if settled && len(report.Problems) > 0 {
+			return fmt.Errorf("%s raises an alarm on a settled site: %q", d.name, report.Problems.Strings())
 		}
 	}
 	return nil

@@ -1,0 +1,90 @@
+package edit
+
+import (
+	"regexp"
+	"slices"
+)
+
+// focus narrows a sequence of overlaps to what one group of safeguards reacts to. Uniform draws would rarely combine the
+// three or four conditions that their faults need.
+type focus struct {
+	topologies []Topology
+	// modes are edits that change how a cluster reacts to faults. The sequence starts with some of them.
+	modes []string
+	// editShare is the percentage of steps with an edit. edits matches "FAMILY/NAME".
+	editShare int
+	edits     string
+	// Each step has one of spanning around its apply, and some of faults at any time.
+	spanning, faults []FaultKind
+}
+
+const (
+	modeFollow   = "virtual_server.follow=lvs_vrrp_instance.web.name"
+	modeNAT      = "virtual_server.forwarding_method=nat"
+	modeHMAC     = "vrrp_instance.auth_hmac.keys.secret_wo=the-first-key-of-at-least-32-bytes"
+	modePlaced   = "virtual_server.directors=d1"
+	modePassword = "virtual_server.health_check.http.basic_auth.username=monitor"
+)
+
+var (
+	generalModes = []string{
+		modeFollow, modeNAT, modeHMAC, "vrrp_instance.preempt=false", "vrrp_instance.unicast=true", "vrrp_instance.virtual_mac=true",
+		"track-script", "vrrp_instance.track_virtual_servers.weight=0", "virtual_server.on_failure=quiesce", "add-service",
+		"ipvs_settings.sysctls.conn_reuse_mode=2",
+	}
+	// The details of probes and hooks do not interact with faults.
+	anything = focus{
+		topologies: Topologies, modes: generalModes, editShare: 50, faults: allFaults(),
+		edits: `^(service|servers|settings|script|VRRP|election|tracker|anycast|BGP|migration|resources)/`,
+	}
+	absences = []FaultKind{Shutdown, Crash, APIDown}
+)
+
+var focuses = []focus{
+	anything, anything,
+	{ // missed applies
+		topologies: []Topology{Pair, MasterMaster, Trio, Anycast}, editShare: 100, edits: `^(servers|migration|resources|election)/`,
+		spanning: absences, faults: []FaultKind{Crash, APIDown, ServerDies, DiskFull, Failover},
+	},
+	{ // trackers, also on a director that misses an apply
+		topologies: []Topology{Proxy}, editShare: 100, edits: `^(VRRP|resources)/`,
+		spanning: append([]FaultKind{ProxySick}, absences...), faults: []FaultKind{ProxyDies, ProxySick},
+	},
+	{ // stages and plan notes
+		topologies: []Topology{Single, Pair}, editShare: 100, edits: `^migration/`,
+		faults: []FaultKind{ReaderPlans, TeamRequests, TeamApplies, DeleteServer, Drain, ServersLate},
+	},
+	{ // changes of the VIP
+		topologies: []Topology{Single, Pair}, editShare: 100, edits: `/(new-vip|vip-|vrrp_instance.virtual_addresses)`,
+		faults: []FaultKind{ReaderPlans, TeamRequests, DeleteServer},
+	},
+	{ // removals and moves
+		topologies: []Topology{Pair}, editShare: 100, edits: `^resources/|/(add|remove)-server`, faults: allFaults(),
+	},
+	{ // takeovers by an impaired director
+		topologies: []Topology{Pair, MasterMaster}, modes: []string{modeFollow, modeNAT, "track-script"},
+		spanning: []FaultKind{DiskStall, DiskFull, APIDown}, faults: []FaultKind{Shutdown, Crash, Unplug, Failover},
+	},
+	{ // operators and tenants
+		topologies: []Topology{Pair, Pair, Anycast}, modes: []string{modeHMAC, modePlaced, modePassword, modeFollow},
+		faults: []FaultKind{Failover, WrongKey, OldProvider, ReaderGuesses, TeamApplies, TeamRequests},
+	},
+}
+
+func allFaults() (kinds []FaultKind) {
+	for _, f := range faultTypes {
+		kinds = append(kinds, f.kind)
+	}
+	return slices.Clip(kinds)
+}
+
+// families returns the names of the focus's edits by family.
+func (f focus) families() map[string][]string {
+	families, pattern := map[string][]string{}, regexp.MustCompile(f.edits)
+	for _, e := range catalog {
+		if pattern.MatchString(e.family + "/" + e.name) {
+			families[e.family] = append(families[e.family], e.name)
+		}
+	}
+	return families
+}
