@@ -82,7 +82,9 @@ func (j *judge) served(name string) Answer {
 
 // servedUnmanaged judges a service whose VIP the agents do not manage, by the directors whose hosts have it.
 func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []string) Answer {
-	if local := j.withAddress(having, name); len(local) > 0 {
+	// A director with another form of the service may manage that one's VIP. It does not hold it now.
+	managed := func(d string) bool { return Manages(j.Cluster[d], j.Cluster[d].VirtualServers[name].Spec.Address) }
+	if local := slices.DeleteFunc(j.withAddress(having, name), managed); len(local) > 0 {
 		answer := j.unanimous(local, name)
 		if v.FirewallMark != 0 && answer.Verdict == Yes && !slices.ContainsFunc(local, func(d string) bool { return !isDeserted(j.Cluster[d]) }) {
 			return unknown(HolderUnknown, "no router is active for any VRRP instance").on(local[0])

@@ -23,9 +23,9 @@ const (
 // still wait. Repeat the call until the VIP has moved.
 func (l *Learner) ExpectHandover() (left time.Duration) {
 	l.mu.Lock()
-	s := l.session
+	s, expectsPeers := l.session, time.Since(l.leftPeers) < Discovery
 	l.mu.Unlock()
-	if s == nil || s.state().Alone {
+	if s == nil || s.state().Alone && !expectsPeers {
 		return 0
 	}
 	return s.expectHandover()

@@ -81,6 +81,8 @@ type Learner struct {
 
 	mu    sync.Mutex
 	group group
+	// leftPeers is when new settings last ended a session with peers. The next session needs a moment to hear them.
+	leftPeers time.Time
 	// session is nil if none runs for the group. failed means that it could not be opened.
 	session *session
 	failed  bool
@@ -99,6 +101,9 @@ func (l *Learner) Set(v *spec.ConnectionSync) {
 	defer l.mu.Unlock()
 	if g == l.group {
 		return
+	}
+	if l.session != nil && !l.session.state().Alone {
+		l.leftPeers = time.Now()
 	}
 	l.group, l.session, l.failed = g, nil, false
 	select {

@@ -25,6 +25,7 @@ type kernel struct {
 
 func newKernel(d *director) *kernel {
 	k := &kernel{Fake: ipvs.NewFake(), director: d, settings: ipvs.NewFakeSettings(), sysctls: ipvssettings.NewFakeMachine()}
+	k.turn = int(d.world.hash() % 12)
 	k.sysctls.Remove("eht0")
 	k.connections = d.world.syncs.Boot(d.name, memsync.Kernel{
 		Settings: k.daemons,

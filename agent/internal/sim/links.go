@@ -158,6 +158,17 @@ func (l *links) Announce(iface string, addresses []netip.Addr) error {
 	return nil
 }
 
+// claimVirtualMACs is what the switch learns from an advert.
+func (l *links) claimVirtualMACs() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for name := range l.parents {
+		for _, p := range l.InService()[name] {
+			l.host.world.arp.learn(p.Addr(), l.host.director)
+		}
+	}
+}
+
 // arpTimeout is how long a host keeps using a neighbor that no longer responds.
 const arpTimeout = 30 * time.Second
 

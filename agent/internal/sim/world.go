@@ -150,6 +150,9 @@ func (w *world) connect() {
 	w.syncs.Reachable = func(from, to, _ string) bool { return online(from) && online(to) }
 	w.adverts.SetDelivery(func(from, to, _ string, destination netip.Addr) (time.Duration, bool) {
 		sender, receiver := w.director(from), w.director(to)
+		if h := sender.reach(); h != nil && !sender.has(edit.Mute) {
+			h.links.claimVirtualMACs()
+		}
 		return lanDelay, sender.online() && receiver.online() && !sender.has(edit.Mute) && !receiver.has(edit.Deaf) &&
 			(destination.IsMulticast() || lastByte(destination)%100 == receiver.number)
 	})

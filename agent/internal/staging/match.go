@@ -27,6 +27,9 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 
 	_, staged := before.Stages[name]
 	latest, takesOut := latestOfEachCaller(candidates), onlyTakesOut(before.RealServers[name], after.RealServers[name])
+	if staged || !takesOut {
+		latest = completedFirst(latest, after)
+	}
 	chosen := mostCareful(latest, staged || takesOut)
 	p := *chosen
 	if !p.Compound {
@@ -70,9 +73,24 @@ func latestOfEachCaller(newestFirst []*Plan) (latest []*Plan) {
 	return latest
 }
 
-// mostCareful chooses a plan. A simple one has the write verified immediately, which is the careful choice unless the
+// completedFirst moves the plans that a write completes to the front. Such a write gets a trial, which a plan with more
+// writes would put off until after the apply.
+func completedFirst(plans []*Plan, after spec.Desired) (ordered []*Plan) {
+	var rest []*Plan
+	for _, p := range plans {
+		if p.WritesServers() && !p.AddsUnknown && !p.Awaits(after) {
+			ordered = append(ordered, p)
+		} else {
+			rest = append(rest, p)
+		}
+	}
+	return append(ordered, rest...)
+}
+
+// mostCareful chooses the first of the most careful plans.
+// A simple one has the write verified immediately, which is the careful choice unless the
 // write would take effect without the rest of its edit. needsRest is set in that case.
-func mostCareful(newestFirst []*Plan, needsRest bool) *Plan {
+func mostCareful(plans []*Plan, needsRest bool) *Plan {
 	care := func(p *Plan) int {
 		switch {
 		case p.Compound && (needsRest || p.Rechecks && p.Updates == ""): // each recheck gets a trial of its own
@@ -82,7 +100,7 @@ func mostCareful(newestFirst []*Plan, needsRest bool) *Plan {
 		}
 		return 0
 	}
-	return slices.MaxFunc(newestFirst, func(a, b *Plan) int { return cmp.Compare(care(a), care(b)) })
+	return slices.MaxFunc(plans, func(a, b *Plan) int { return cmp.Compare(care(a), care(b)) })
 }
 
 // onlyTakesOut reports whether a write takes all weight from a server, and adds weight to none.

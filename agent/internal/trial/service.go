@@ -99,7 +99,9 @@ func (s *serviceWrite) withoutTrial() (_ verdict, decided bool) {
 	name := s.stored.name
 	service, _ := s.stored.services()
 	switch {
-	case !s.Verify, s.level == down, s.Deletes && s.Kind == spec.KindVirtualServer:
+	case !s.Verify && (!s.Deletes || s.By.ID != "" || !s.shrinksStage()): // deleting a server by hand does not force an edit through
+		return verdict{}, true
+	case s.level == down, s.Deletes && s.Kind == spec.KindVirtualServer:
 		return verdict{}, true
 	case s.shrinksStage():
 		blocked := s.stored.from.Stages[name].Blocked // such a stage is reviewed periodically

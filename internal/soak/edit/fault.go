@@ -82,7 +82,7 @@ var faultTypes = []faultType{
 	{ServersLate, "new servers", 1, Transition.addsServers, "the servers that the edit adds are still booting"},
 	{Failover, "failover", 0, func(t Transition) bool { return t.isRight() && t.redundant() }, "an operator moves the VIP off a director"},
 	{Drain, "server", 2, Transition.sparesServer, "an operator drains a real server on all directors"},
-	{DeleteServer, "server", 2, Transition.sparesServer, "an operator deletes a real server through the API"},
+	{DeleteServer, "server", 2, func(t Transition) bool { return t.sparesServer() && !t.Prepared.grouped() }, "an operator deletes a real server through the API"},
 	{WrongKey, "key", 0, Transition.authenticates, "an operator keeps writing a wrong auth_hmac key to a backup"},
 	{ReaderPlans, "reader", 3, Transition.balances, "a read token plans a follow-up of the edit, and never applies it"},
 	{ReaderGuesses, "guess", 0, Transition.hasPassword, "a read token guesses the password of the health check"},

@@ -58,6 +58,9 @@ func (t Transition) ChangesPool() bool {
 	return t.changes("real_server") || t.changes(group) || t.changes("local")
 }
 
+// MovesVIP reports whether the edits move a VIP between VRRP instances.
+func (t Transition) MovesVIP() bool { return t.changes("vrrp_instance.api") }
+
 // changes reports whether the edits change anything at or below a path.
 func (t Transition) changes(path string) bool {
 	for _, c := range []Config{t.Prepared, t.Edited} {
@@ -190,6 +193,9 @@ func (c Config) SurvivesReboot() bool {
 
 func (s Step) eventFits(t Transition) bool {
 	topology := t.Prepared.layout.Topology
+	if t.Prepared.values["real_server_group.extra.virtual_server"] == `"extra"` { // Terraform could not create it again
+		return !s.Revert && (s.Event == "" || s.Event == Saved)
+	}
 	switch s.Event {
 	case Down, Dies:
 		return t.redundant() && t.toleratesAbsence()

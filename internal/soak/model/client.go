@@ -191,7 +191,7 @@ func (w *watch) countHolders(vip netip.Addr) {
 		// A read that fails here also fails the next comparison.
 		if holders, _ := w.runner.holders(vip); len(holders) < 2 {
 			single = w.now()
-		} else if w.now()-single > time.Second+w.runner.site.Slack() {
+		} else if w.now()-single > requestInterval+time.Second+w.runner.site.Slack() {
 			w.mu.Lock()
 			w.splits = append(w.splits, w.now())
 			w.mu.Unlock()

@@ -113,10 +113,12 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 				e.withoutServers[edit.EditedService] = append(e.withoutServers[edit.EditedService], period{f.from, min(f.to, f.from+detection)})
 			case edit.ServerFlaps:
 				e.withoutServers[edit.EditedService] = append(e.withoutServers[edit.EditedService], f.period)
-			case edit.DeleteServer:
+			}
+			removed := f.Kind == edit.DeleteServer || f.Kind == edit.Drain && t.ChangesPool() // a drain removes a destroyed server
+			if removed {
 				back = repaired
 			}
-			if f.Kind != edit.Drain || t.ChangesPool() { // draining a destroyed server removes it
+			if f.Kind != edit.Drain || removed {
 				e.lostServers = append(e.lostServers, name)
 			}
 			rehashed, absent[name] = true, append(absent[name], period{f.from, back + recovery})

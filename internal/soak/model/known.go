@@ -37,14 +37,16 @@ var knownFailures = []knownFailure{
 			const mode = "ipvs_settings.all.sysctls.conn_reuse_mode"
 			return !s.transition.Prepared.Sets(mode) || !s.transition.Edited.Sets(mode)
 		},
-		example: "pair/group/10: +delete-server:1,2.1s,5s; +delete-server:2,2.1s,5s; +delete-server:1,7.1s,5s",
+		example: "pair/servers/10: +delete-server:1,2.1s,5s",
 	},
 	{
-		// A director that keeps running while it misses a change of the protocol becomes active, too. The apply warns.
+		// A director that keeps running while it misses a change of the protocol becomes active, too, and one that
+		// misses the move of a VIP keeps it. The apply warns of the skipped director.
 		missing: "a rollback of changes that separate VRRP peers",
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, _ string) bool {
-			return strings.Contains(s.output, "Two Directors May Be Active") && s.step.Has(edit.APIDown, edit.Partition, edit.Unplug)
+			return s.transition.MovesVIP() && s.step.Has(obstacles...) ||
+				strings.Contains(s.output, "Two Directors May Be Active") && s.step.Has(edit.APIDown, edit.Partition, edit.Unplug)
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
 	},
@@ -66,6 +68,15 @@ var knownFailures = []knownFailure{
 				strings.Contains(detail, "the first was young")
 		},
 		example: "anycast/group/10: ipvs_settings.connection_sync.port=8849; +drain:1,1.1s,5s +shutdown:1,1.2s,1s +shutdown:2,1.2s,1s",
+	},
+	{
+		// A director cannot tell a saved plan from another one that is only half made, and follows the more careful of them.
+		missing: "a plan ID in the apply of a saved plan",
+		rules:   []string{ruleRightEdits},
+		applies: func(s situation, detail string) bool {
+			return s.step.Event == edit.Saved && s.step.Has(edit.ReaderPlans) && strings.HasPrefix(detail, "faults: Unable to Update V")
+		},
+		example: "single/group/10: new-port @saved +reader-plans:2,9.7s,1s",
 	},
 }
 
