@@ -2,14 +2,14 @@
 
 # Packages whose tests need a kernel with IPVS (the host's or a guest's). The slowest come first, so that none runs alone at
 # the end.
-GUEST := $(addprefix ./internal/e2e/,servicetest convertedtest monitoringtest stocktest pairtest doctortest examples ...) \
+GUEST := $(addprefix ./internal/e2e/,servicetest convertedtest monitoringtest pairtest doctortest examples ...) \
   ./agent/.../kerneltest $(addprefix ./internal/,lab/... soak/cmd/... demo/...)
 
 # Their short tests are the main job: Terraform sets up a pair that serves clients through a failover, and IPVS is programmed.
 MAIN := ./internal/e2e/examples ./agent/ipvs/kerneltest
 
 # Packages whose tests run compilers.
-TOOLING := $(addprefix ./internal/,e2e/installtest release/... testrun $(notdir $(wildcard internal/mutants)))
+TOOLING := $(addprefix ./internal/,e2e/installtest release/... testrun mutants)
 
 # Packages whose tests need root to create network namespaces. For other users they run in a guest.
 WIRE := ./agent/vrrp/wiretest ./agent/.../wiretest
@@ -19,6 +19,9 @@ endif
 
 # These run alone: the first at real-time priority, the second with several guests.
 CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model
+
+# Its emulated CPU needs a whole host CPU.
+EMULATED := ./internal/e2e/stocktest
 
 # How many lab packages run at a time. Each keeps a little over half a CPU busy.
 LAB_JOBS ?= $(shell echo $$(($$(nproc) * 3 / 2)))
@@ -32,7 +35,7 @@ SHORT = $(if $(LVS_ALL_CASES),,-short)
 COMMA := ,
 
 SHORT_SUITES := unit acc main
-LONG_SUITES  := unit-long acc-long tools scenarios cluster
+LONG_SUITES  := unit-long acc-long tools scenarios emulated cluster
 RACE_SUITES  := race race-provider race-wire
 
 export LVS_LAB_REQUIRED := 1
@@ -57,6 +60,7 @@ SHARING = mkdir -p '$(REPORT)' && flock --shared --close '$(REPORT)/lock'
 
 UNIT     = ./...
 NOT_UNIT = $(GUEST) $(TOOLING) ./provider $(if $(filter ./...,$(ONLY)),$(WIRE))
+NOT_RACE = $(GUEST) $(TOOLING) ./agent/internal/sim
 ACC      = $(if $(filter ./...,$(ONLY)),./provider,./provider/...)
 CGO_ENV  = export CGO_ENABLED=$(if $(RACE),1,0)
 ACC_ENV  = $(CGO_ENV) TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'
@@ -86,7 +90,7 @@ lab-build: lab-tools test-build
 	  wait $$! && exit $$status
 
 race-build:
-	@export CGO_ENABLED=1; $(call compile,./...,$(GUEST) $(TOOLING),-race)
+	@export CGO_ENABLED=1; $(call compile,./...,$(NOT_RACE),-race)
 
 .PHONY: quick-suite unit unit-long wire test-tools
 quick-suite:
@@ -123,7 +127,7 @@ testacc-tofu: terraform tofu ## run testacc with OpenTofu
 	@[ -n '$(TOFU)' ] || { echo 'testacc-tofu: skipped: OpenTofu is not installed'; exit 0; }; \
 	  $(MAKE) testacc TERRAFORM='$(TOFU)' REPORT='$(REPORT)/tofu'
 
-.PHONY: lab lab-long lab-main lab-scenarios lab-cluster
+.PHONY: lab lab-long lab-main lab-scenarios lab-emulated lab-cluster
 lab: lab-tools ## run the tests that need real networks and a kernel with IPVS; ONLY=./internal/e2e/pairtest, LVS_ALL_CASES=1
 	@$(LAB_ENV); $(call run-suite,lab,$(GUEST) $(TOOLING),,-- -exec 'env -u GOGC' $(SHORT))
 
@@ -134,7 +138,10 @@ lab-main: lab-tools
 	@$(LAB_ENV); $(call run-suite,main,$(MAIN),,-- -short)
 
 lab-scenarios: lab-tools ## run each real-kernel and systemd scenario, as CI does; ONLY=./internal/e2e/pairtest, LAB_JOBS=2
-	@$(LAB_ENV); $(call run-suite,scenarios,$(GUEST),$(CLUSTER) $(TOOLING),-- -p $(LAB_JOBS))
+	@$(LAB_ENV); $(call run-suite,scenarios,$(GUEST),$(CLUSTER) $(EMULATED) $(TOOLING),-- -p $(LAB_JOBS))
+
+lab-emulated: lab-tools
+	@$(LAB_ENV); $(call run-suite,emulated,$(EMULATED),,--)
 
 lab-cluster: lab-tools
 	@$(LAB_ENV); $(call run-suite,cluster,$(CLUSTER),,-alone -- -p 1)
@@ -144,11 +151,11 @@ lab-cluster: lab-tools
 lab-stock: lab-tools ## test getting started and host firewalls on stock Debian 11 and 13 under QEMU (as root, amd64)
 	@$(LAB_ENV); $(call run-suite,stock,./internal/e2e/servicetest,,-- -tags=grpcnotrace$(COMMA)stock -run '^TestStock')
 
-# A binary built with the race detector does not start in a guest.
+# A binary built with the race detector does not start in a guest, and the simulation is too slow with it.
 .PHONY: race-unit race-provider race-wire
 race-unit race-provider race-wire: RACE := -race
 race-unit: unit-tools
-	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_UNIT) $(WIRE),-- -p 3 -parallel 4 -race $(SHORT))
+	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_RACE) $(WIRE) ./provider,-- -p 3 -parallel 4 -race $(SHORT))
 
 race-provider: acc-tools
 	@$(ACC_ENV); $(call run-suite,race-provider,./provider,,-- -parallel 4 -race -run '^TestConcurrent')

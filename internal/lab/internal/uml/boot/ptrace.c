@@ -127,14 +127,17 @@ static long set_registers(pid_t pid, struct iovec *given)
 	return 0;
 }
 
-/* pin ignores errors, which only cost speed. */
+/* pin restricts a process to a CPU, or with -1 lifts that. It ignores errors, which only cost speed. */
 static void pin(pid_t pid, int cpu)
 {
-	static cpu_set_t one;
+	static cpu_set_t set;
 
-	CPU_SET(cpu, &one);
-	syscall(SYS_sched_setaffinity, pid, sizeof one, &one);
-	CPU_CLR(cpu, &one);
+	CPU_ZERO(&set);
+	if (cpu >= 0)
+		CPU_SET(cpu, &set);
+	else /* Ask the parent, because a kernel that reboots inherits its own pinning. */
+		syscall(SYS_sched_getaffinity, syscall(SYS_getppid), sizeof set, &set);
+	syscall(SYS_sched_setaffinity, pid, sizeof set, &set);
 }
 
 /* A busy guest resumes its processes this many times in about 10 ms. */
@@ -147,19 +150,18 @@ static void pin(pid_t pid, int cpu)
  */
 static void share_cpu(struct registers *r)
 {
-	static cpu_set_t allowed;
 	static unsigned resumes;
 	static int cpu = -1;
 
 	switch (++resumes % PINNED_RESUMES) {
 	case PINNED_RESUMES - 1:
-		/* Ask the parent, because a kernel that reboots inherits its own pinning. */
-		if (syscall(SYS_sched_getaffinity, syscall(SYS_getppid), sizeof allowed, &allowed) > 0)
-			syscall(SYS_sched_setaffinity, 0, sizeof allowed, &allowed);
+		pin(0, -1);
 		break;
 	case 0:
-		if (syscall(SYS_getcpu, &cpu, NULL, NULL) == 0)
-			pin(0, cpu);
+		/* A pinned real-time guest would wait for another one's whole time slice. */
+		if (syscall(SYS_sched_getscheduler, 0) != SCHED_OTHER || syscall(SYS_getcpu, &cpu, NULL, NULL) != 0)
+			cpu = -1;
+		pin(0, cpu);
 		break;
 	}
 	if (r->cpu != cpu) {
