@@ -40,7 +40,7 @@ func runAll(ctx context.Context, dir string, mutants []mutant) ([]result, error)
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(scratch)
+	defer func() { _ = os.RemoveAll(scratch) }()
 	r := runner{dir, scratch, 10 * time.Minute}
 	if err := r.build(ctx, "shared", shared(mutants)); err != nil {
 		return nil, err
