@@ -72,10 +72,10 @@ test-long: lab-tools acc-tools ## run the long tests that the last `make test` o
 	@$(call in-turn,lab-build build-variants unit-long testacc-long test-tools lab-scenarios lab-cluster emulated-and-soak); \
 	  $(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES); exit $$status
 
-# Each has one guest, and so uses one CPU.
+# Each has one guest, and so uses one CPU. GOGC would override the agent's own setting, and the soak checks its memory.
 .PHONY: emulated-and-soak
 emulated-and-soak: lab-tools
-	@$(MAKE) -k -j2 --output-sync=target lab-emulated soak SOAK='-seed 1 -duration 2m'
+	@env -u GOGC $(MAKE) -k -j2 --output-sync=target lab-emulated soak SOAK='-seed 1 -duration 2m'
 
 .PHONY: test-race
 test-race: needed unit-tools acc-tools ## run the short unit tests, the wire tests and the provider with the race detector
