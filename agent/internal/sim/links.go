@@ -169,9 +169,6 @@ func (l *links) claimVirtualMACs() {
 	}
 }
 
-// arpTimeout is how long a host keeps using a neighbor that no longer responds.
-const arpTimeout = 30 * time.Second
-
 // arpCache is where the client and the real servers send the packets for a VIP.
 type arpCache struct {
 	mu      sync.Mutex
@@ -198,7 +195,7 @@ func (c *arpCache) resolve(vip netip.Addr, directors []*director) *director {
 	c.mu.Lock()
 	cached := c.entries[vip]
 	c.mu.Unlock()
-	if time.Since(cached.confirmed) < arpTimeout {
+	if time.Since(cached.confirmed) < model.ARPTimeout {
 		return cached.director
 	}
 	for _, d := range append([]*director{cached.director}, directors...) {

@@ -26,7 +26,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a director that boots with a full disk forwards": "pair/group/10: virtual_server.forwarding_method=nat; +shutdown:1,0s,1s +disk-full:1,0s,40s",
 		"a reader's larger plan excuses no mistake":       "single/servers/1: dead-servers,create-first @saved +reader-plans:3,1s,1s",
 		"a stop right after new sync settings hands over": "pair/group/10: ipvs_settings.connection_sync.ttl=2; real_server.weight=5 @reboot:1",
-		"a reader's plan leaves nothing staged":           "single/servers/1: new-port,create-first @saved +reader-plans:2,1s,1s",
+		"a reader's plan leaves nothing staged":           "single/servers/1: new-port,create-first @saved +reader-plans:2,1s,1s; new-vip @saved +reader-plans:2,1s,1s",
 		"deleting a server does not end a stage":          "single/servers/1: vip-that-servers-lack +delete-server:2,25s,1s",
 		"an active director catches up on a new port":     "pair/servers/1: new-port +api-down:1,0s,50s",
 	} {

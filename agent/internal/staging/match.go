@@ -78,7 +78,7 @@ func latestOfEachCaller(newestFirst []*Plan) (latest []*Plan) {
 func completedFirst(plans []*Plan, after spec.Desired) (ordered []*Plan) {
 	var rest []*Plan
 	for _, p := range plans {
-		if p.WritesServers() && !p.AddsUnknown && !p.Awaits(after) {
+		if (p.WritesServers() || len(p.Weights) == 0) && !p.AddsUnknown && !p.Awaits(after) {
 			ordered = append(ordered, p)
 		} else {
 			rest = append(rest, p)

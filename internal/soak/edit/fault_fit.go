@@ -22,11 +22,10 @@ func (s Step) faultsFit(t Transition) bool {
 // fitsPartialAnycast reports whether the step keeps every announcement while only d1 has a service. The others would
 // rightly refuse to announce again.
 func (s Step) fitsPartialAnycast(t Transition) bool {
-	const placement = "virtual_server.udp.directors"
-	if !t.Prepared.has(anycast) || t.always(func(c Config) bool { return !c.has(placement) }) {
+	if !t.Prepared.has(anycast) || t.always(func(c Config) bool { return !c.has(udpPlacement) }) {
 		return true
 	}
-	return s.Event == "" && (len(s.Edits) == 0 || len(s.Edits) == 1 && t.changes(placement)) &&
+	return s.Event == "" && (len(s.Edits) == 0 || len(s.Edits) == 1 && t.changes(udpPlacement)) &&
 		!slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.Kind != Failover || f.Target != 1 })
 }
 
@@ -95,7 +94,7 @@ func (t Transition) hasPassword() bool {
 	return t.Prepared.has(service + ".health_check.http.basic_auth")
 }
 
-func (t Transition) placesService() bool { return t.Prepared.has("virtual_server.udp.directors") }
+func (t Transition) placesService() bool { return t.Prepared.has(udpPlacement) }
 
 // sharesPool reports whether another state can add a server to the web service throughout the edit.
 func (t Transition) sharesPool() bool {

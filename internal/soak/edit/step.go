@@ -107,7 +107,7 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 		edits = append(edits, e)
 		t.Class, t.Forced = e.class, t.Forced || e.forced
 	}
-	if t.Prepared = c.preparedFor(edits...); !t.Prepared.valid() || t.Prepared.BelowQuorum() || len(edits) == 2 && !independent(t.Prepared, edits[0], edits[1]) {
+	if t.Prepared = c.preparedFor(edits...); !t.Prepared.valid() || t.Prepared.belowQuorum() || len(edits) == 2 && !independent(t.Prepared, edits[0], edits[1]) {
 		return t, false
 	}
 	t.Edited = t.Prepared.edited(edits...)
@@ -117,11 +117,11 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 	}
 	ok = t.Final.valid() && !t.Edited.hasSecretInGroup() && (edits == nil || !t.Edited.Equal(t.Prepared)) && s.eventFits(t) &&
 		s.faultsFit(t) && s.fitsPartialAnycast(t) && implies(c.layout.Topology == Proxy, !t.Edited.usesIPVS()) &&
-		implies(t.Edited.BelowQuorum() && t.Class == Right, !t.changes(service+".quorum"))
+		implies(t.Edited.belowQuorum() && t.Class == Right, !t.changes(service+".quorum"))
 	if t.Class == Mistake || t.Class == Slip {
 		t.Edited.limitStartup(t.Prepared)
 	}
-	if s.Revert || s.Event == Discarded || t.Final.BelowQuorum() {
+	if s.Revert || s.Event == Discarded || t.Final.belowQuorum() {
 		t.Final = t.Prepared
 	}
 	return t, ok && !entersDirectRouting(c, t.Prepared) && !entersDirectRouting(t.Prepared, t.Final) &&
@@ -179,9 +179,9 @@ func independent(c Config, first, second edit) bool {
 		return false
 	}
 	half := c.edited(first)
-	return half.valid() && !half.BelowQuorum() && !half.Equal(c) && c.preparedFor(first).Equal(c) &&
+	return half.valid() && !half.belowQuorum() && !half.Equal(c) && c.preparedFor(first).Equal(c) &&
 		second.appliesTo(c) && second.appliesTo(half) && half.preparedFor(second).Equal(half) &&
-		c.edited(second).has("real_server") && !c.edited(first, second).BelowQuorum() && c.edited(first, second).Equal(c.edited(second, first))
+		c.edited(second).has("real_server") && !c.edited(first, second).belowQuorum() && c.edited(first, second).Equal(c.edited(second, first))
 }
 
 // SurvivesReboot reports whether any director can reboot without the loss of a connection.
@@ -218,6 +218,6 @@ func (t Transition) redundant() bool {
 func (t Transition) toleratesAbsence() bool {
 	// With one director left, following the wrong instance is no mistake yet.
 	return t.Edited.get(service+".follow") != "api" &&
-		t.Edited.get("virtual_server.udp.directors") == "" && t.Edited.get("bgp_peer.r3.directors") == "" &&
+		t.Edited.get(udpPlacement) == "" && t.Edited.get("bgp_peer.r3.directors") == "" &&
 		!t.Edited.has("bgp_peer.r1.for_each") && !t.changes(instance+".auth_hmac") // which requires every member
 }

@@ -36,12 +36,12 @@ func (c Config) validPool() bool {
 		}
 	}
 	quorumMatters := c.has(service+".sorry_server") || c.has(anycast) || c.has(instance+".track_virtual_servers") || c.hasBackup()
-	return implies(c.has(service), weight > 0) && implies(quorumMatters, !c.BelowQuorum()) &&
+	return implies(c.has(service), weight > 0) && implies(quorumMatters, !c.belowQuorum()) &&
 		implies(c.has("virtual_server.extra"), c.has(service+".port"))
 }
 
-// BelowQuorum reports whether the web service lacks its quorum even if all servers are healthy.
-func (c Config) BelowQuorum() bool {
+// belowQuorum reports whether the web service lacks its quorum even if all servers are healthy.
+func (c Config) belowQuorum() bool {
 	missing := number(c.get(service+".quorum.weight")) + number(c.get(service+".quorum.hysteresis"))
 	for _, server := range c.webServers() {
 		if !server.Backup {
@@ -50,6 +50,12 @@ func (c Config) BelowQuorum() bool {
 	}
 	return missing > 0
 }
+
+// Alarming reports whether directors rightly report a problem although the client is served.
+func (c Config) Alarming() bool { return c.belowQuorum() || c.has(anycast) && c.has(udpPlacement) }
+
+// udpPlacement is set while only d1 has the UDP service.
+const udpPlacement = "virtual_server.udp.directors"
 
 func (c Config) hasBackup() bool {
 	return slices.ContainsFunc(c.webServers(), func(s Server) bool { return s.Backup })

@@ -125,9 +125,12 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 		case edit.TeamApplies, edit.TeamRequests:
 			rehashed = true
 		}
-		if slices.Contains([]edit.FaultKind{edit.Partition, edit.Deaf, edit.Mute, edit.Freeze}, f.Kind) {
+		if slices.Contains(splitting, f.Kind) {
 			e.split = append(e.split, period{f.from, f.to + takeover})
 		}
+	}
+	if topology != edit.Anycast {
+		e.unserved = append(e.unserved, unnoticedExits(episodes, takeover)...)
 	}
 	for _, director := range topology.Directors() {
 		e.unserved = append(e.unserved, whileAll(absent, []string{contested, director})...)
@@ -147,6 +150,24 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 		e.forgotten = e.forgotten || len(nobody) > 0 || moved && !c.SyncsConnections() && (topology != edit.Anycast || rehashed)
 	}
 	return e
+}
+
+// splitting are the faults that make two directors active.
+var splitting = []edit.FaultKind{edit.Partition, edit.Deaf, edit.Mute, edit.Freeze}
+
+// unnoticedExits returns when the client may still send to a director that left during a split brain. The other one has
+// been active all along, so VRRP gives it no reason to announce the VIP again.
+func unnoticedExits(episodes []episode, takeover time.Duration) (all periods) {
+	exits := []edit.FaultKind{edit.Shutdown, edit.Crash, edit.Wipe, edit.Unplug, edit.Partition, edit.Failover}
+	for i, split := range episodes {
+		for j, exit := range episodes {
+			if i != j && slices.Contains(splitting, split.Kind) && slices.Contains(exits, exit.Kind) && split.from <= exit.to && exit.from <= split.to+takeover {
+				from := max(split.from, exit.from)
+				all = append(all, period{from, from + takeover + ARPTimeout})
+			}
+		}
+	}
+	return all
 }
 
 // serverOf returns the real server that a fault targets.

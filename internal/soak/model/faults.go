@@ -3,6 +3,7 @@ package model
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -22,6 +23,8 @@ var obstacles = []edit.FaultKind{
 	edit.Shutdown, edit.Crash, edit.Wipe, edit.Partition, edit.Unplug, edit.Deaf, edit.Mute, edit.APIDown, edit.DiskStall,
 	edit.DiskFull, edit.Freeze, edit.ServerDies, edit.ServerFlaps, edit.DeleteServer, edit.Drain,
 }
+
+var asksForAnotherApply = regexp.MustCompile(`Warning: (Director Unreachable|A Moved VIP Remains)`)
 
 // The findings of actors, as opposed to failures of the test.
 type (
@@ -81,7 +84,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	repair := observation{class: edit.Right}
 	// This warning leaves objects to the operator, so the sequence ends.
 	abandoned := strings.Contains(o.apply.Output, "Was Not Recorded")
-	incomplete := edits && (o.apply.Err != nil || !t.Edited.Equal(t.Final) || strings.Contains(o.apply.Output, "Warning: Director Unreachable"))
+	incomplete := edits && (o.apply.Err != nil || !t.Edited.Equal(t.Final) || asksForAnotherApply.MatchString(o.apply.Output))
 	if !abandoned && (incomplete || step.Has(edit.Wipe, edit.DeleteServer, edit.OldProvider)) {
 		repair.apply = r.repair(ctx, t.Final)
 	}

@@ -117,6 +117,9 @@ var Peerings = []struct {
 	{RouterAS: 65000, DirectorAS: 65001, TTLSecurity: true},
 }
 
+// ARPTimeout is how long a host keeps using a neighbor that no longer responds.
+const ARPTimeout = 30 * time.Second
+
 // RouterLag is how long a router forwards by its old routes after an update, as hardware does.
 const RouterLag = 400 * time.Millisecond
 

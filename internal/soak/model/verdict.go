@@ -55,7 +55,7 @@ const statusDelay = 2 * time.Second
 // awaitTruth returns how a verdict contradicts the client for longer than the directors need to find out.
 func (r *runner) awaitTruth(ctx context.Context, c edit.Config, settled bool) error {
 	return eventually(ctx, c.DetectionTime()+statusDelay+r.site.Slack(), func() error {
-		return r.compareVerdicts(ctx, c, settled && !c.BelowQuorum())
+		return r.compareVerdicts(ctx, c, settled && !c.Alarming())
 	})
 }
 
