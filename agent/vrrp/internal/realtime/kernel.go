@@ -21,13 +21,15 @@ func (Kernel) NewWaiter() (Waiter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create an eventfd: %w", err)
 	}
-	return &kernelWaiter{fd: fd}, nil
+	return &kernelWaiter{fd: fd, increment: [8]byte{1}}, nil
 }
 
 type kernelWaiter struct {
 	// fd is an eventfd that is readable while a wakeup is pending.
 	fd    int
 	polls []unix.PollFd // fd, then the sources
+	// These are the buffers for fd. Local ones would escape to the heap under the race detector.
+	increment, counter [8]byte
 }
 
 func (*kernelWaiter) Run(priority uint32, refused func(error), work func() error) error {
@@ -36,13 +38,12 @@ func (*kernelWaiter) Run(priority uint32, refused func(error), work func() error
 
 func (w *kernelWaiter) Wake() {
 	// EAGAIN: the counter is full, so the thread is about to wake up
-	_, _ = unix.Write(w.fd, []byte{1, 0, 0, 0, 0, 0, 0, 0})
+	_, _ = unix.Write(w.fd, w.increment[:])
 }
 
 // clearWakeup runs before the thread looks for work, so that a wakeup during the work stays pending.
 func (w *kernelWaiter) clearWakeup() {
-	var counter [8]byte
-	_, _ = unix.Read(w.fd, counter[:]) // EAGAIN: there was no wakeup
+	_, _ = unix.Read(w.fd, w.counter[:]) // EAGAIN: there was no wakeup
 }
 
 func (w *kernelWaiter) Sleep(r *rawsys.Repeater, until time.Duration) error {
