@@ -79,6 +79,8 @@ func TestCanServe(t *testing.T) {
 		{director("", idle, drained), "no no_weight"},
 		{director("", failing, drained), "no checks_fail"},
 		{director("", failing, unchecked), "unknown checks_pending"},
+		{director("", spec.RealServerState{Reason: spec.NotCheckedYet, Drain: drained.Drain}), "no no_weight"},
+		{with(director("", failing), standby, func(s *service) { s.Status.LiveWeight = 0 }), "no checks_fail"},
 		{director("", paused), "unknown checks_paused"},
 		{with(director("", passing, failing), noQuorum), "yes below_quorum"},
 		{with(director("", idle), standby), "yes ok"},

@@ -107,6 +107,8 @@ func TestRoleOfADirector(t *testing.T) {
 		"starting backup":          {director(spec.InstanceBackup, unchecked), "manages starting"},
 		"excluded address":         {st.Snapshot(st.State(excluded), "vi"), "carries manages"},
 		"VIP is moving to anycast": {st.Snapshot(st.State(st.Anycast("a", 100)), "vi"), "carries manages"},
+		"last resort":              {director(spec.AnycastLastResort, passing), "carries manages"},
+		"withdrawn":                {director(spec.AnycastWithdrawn, passing), "manages"},
 		"another VIP":              {st.Snapshot(st.State(st.Instance("vi", 101)), "vi"), ""},
 		"follows another VIP":      {st.Snapshot(st.State(st.Instance("vi", 101), st.Web(`"follow":"vi"`)), "vi"), "carries"},
 	} {

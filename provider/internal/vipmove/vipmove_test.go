@@ -136,6 +136,16 @@ func TestSecondWriteCompletesTheMove(t *testing.T) {
 	})
 }
 
+func TestWriteFailsIfNoDirectorReportsTheMoves(t *testing.T) {
+	clusterstub.Run(t, map[string]spec.Subject{"old object": source, "new object": target}, func(t *testing.T, object spec.Subject) {
+		cluster, directors := clusterstub.New(t, st.Snapshot(st.State(arrived), "vi"))
+		clusterstub.Respond(t, directors[0], "vip-moves", "not a list of moves")
+		if _, err := begin(t, &Apply{}, cluster, object, 101); err == nil {
+			t.Error("the write proceeds")
+		}
+	})
+}
+
 func TestArrival(t *testing.T) {
 	type test struct {
 		// d2 changes to later after a minute.
