@@ -31,7 +31,7 @@ type workspace struct {
 // buildProvider builds the provider once for all tests. A test that needs the binary is a long test.
 func buildProvider(t *testing.T) string {
 	t.Helper()
-	testmark.Long(t)
+	forksTerraform(t)
 	dir, err := builtProvider()
 	if err != nil {
 		t.Fatal(err)

@@ -8,8 +8,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 	"github.com/hashicorp/terraform-plugin-testing/knownvalue"
 	"github.com/hashicorp/terraform-plugin-testing/statecheck"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 func TestFunctionsReturn(t *testing.T) {
@@ -44,7 +42,7 @@ func TestFunctionsReturn(t *testing.T) {
 }
 
 func TestFunctionsSayWhichArgumentIsWrong(t *testing.T) {
-	testmark.Long(t)
+	forksTerraform(t)
 	t.Parallel()
 	for call, want := range map[string]string{
 		`strict("lvs_virtual_server.health_check", { http = { pth = "/" }, fal = 1 })`: "lvs_virtual_server.health_check: " +

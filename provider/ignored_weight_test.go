@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // weightedServer is a real server with lines of its own.
@@ -23,7 +22,7 @@ resource "lvs_real_server" "test" {
 }
 
 func TestIgnoredWeightStaysAsItIsOnEachDirector(t *testing.T) {
-	testmark.Long(t)
+	forksTerraform(t)
 	t.Parallel()
 	const ignore = "\n  lifecycle {\n    ignore_changes = [weight]\n  }"
 	for _, written := range []string{"", "weight = 100"} {
@@ -73,7 +72,7 @@ func TestIgnoredWeightStaysAsItIsOnEachDirector(t *testing.T) {
 
 // A changed weight in an imported group is the only change that a plan shows.
 func TestImportedGroupShowsTheChangedServerAlone(t *testing.T) {
-	testmark.Long(t)
+	forksTerraform(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		weights [2]int

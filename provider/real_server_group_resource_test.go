@@ -328,7 +328,7 @@ func TestInvalidServerOfAGroupIsAnErrorAtItsAttribute(t *testing.T) {
 
 // An unknown element keeps its index.
 func TestInvalidListElementInAGroupIsAnErrorAtItsIndex(t *testing.T) {
-	testmark.Long(t)
+	forksTerraform(t)
 	t.Parallel()
 	config := func(late, servers string) string {
 		return providerBlock(newDirectors(t, "d1", "d2")) +

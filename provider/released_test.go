@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // testdata/released has configurations of earlier versions, by commit: with the state that the provider of that version
@@ -75,7 +74,7 @@ func (d *testDirector) restore(o directorObjects) {
 
 // Configurations and states of released versions need no change.
 func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
-	testmark.Long(t)
+	forksTerraform(t)
 	t.Parallel()
 	folders, err := filepath.Glob("testdata/released/*/*")
 	if err != nil || len(folders) == 0 {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
 // runbookSite runs the commands of the guide "Runbooks" against two agents without a kernel. All hosts share one working directory.
@@ -129,7 +128,7 @@ func runbookServer(label, address, more string) string {
 }
 
 func TestRunbooks(t *testing.T) {
-	testmark.Long(t)
+	forksTerraform(t)
 	t.Parallel()
 	s := newRunbookSite(t)
 	s.write(t, "main.tf", runbookService+runbookServer("one", "192.0.2.21", "depends_on = [lvs_virtual_server.web]"))

@@ -29,6 +29,7 @@ func toys(lines ...string) (config string) {
 
 // Both must make the same calls, report the same errors, and allow the same operations at the same time.
 func TestStandInBehavesLikeTerraform(t *testing.T) {
+	requireTerraform(t, 11)
 	t.Parallel()
 	for name, configs := range map[string][]string{
 		"destroy first": {

@@ -23,7 +23,7 @@ import (
 )
 
 // standIn runs Terraform commands on tfcore, in this process. It prints diagnostics but renders no plan. An unknown
-// command or option fails the test. With LVS_ALL_CASES=1, the same tests run on real Terraform.
+// command or option fails the test.
 type standIn struct {
 	*tfcore.Workspace
 	saved map[string]*tfcore.Plan
@@ -32,10 +32,21 @@ type standIn struct {
 	env map[string]string
 }
 
+// standInAllowed is false in the runs that are about the real program: `make test-all` and `make testacc-tofu`.
+func standInAllowed() bool { return !testmark.AllCases() && !isOpenTofu }
+
+// forksTerraform marks a test as long, unless all tests of this run fork Terraform.
+func forksTerraform(t *testing.T) {
+	t.Helper()
+	if standInAllowed() {
+		testmark.Long(t)
+	}
+}
+
 // quickWorkspace is newWorkspace for a test that does not depend on Terraform's own output or files.
 func quickWorkspace(t *testing.T, example, block string) workspace {
 	t.Helper()
-	if testmark.AllCases() {
+	if !standInAllowed() {
 		return terraformWorkspace(t, example, block)
 	}
 	return inProcess(t, example, block)

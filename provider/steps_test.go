@@ -25,7 +25,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/statecheck"
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tfcore"
 )
 
@@ -41,14 +40,14 @@ func runCase(t *testing.T, tune func(*lvsProvider), steps []resource.TestStep) {
 	t.Helper()
 	for _, step := range steps {
 		if !isPlain(step) {
-			testmark.Long(t)
+			forksTerraform(t)
 			resource.Test(t, resource.TestCase{ProtoV6ProviderFactories: providerFactories{"lvs": factory(tune)}, Steps: steps})
 			return
 		}
 	}
 	needsTerraform := slices.ContainsFunc(steps, func(step resource.TestStep) bool { return tfcore.Check(step.Config) != nil })
 	if needsTerraform {
-		testmark.Long(t)
+		forksTerraform(t)
 	}
 	newTestCase(t, tune, needsTerraform).runSteps(t, steps...)
 }
@@ -98,7 +97,7 @@ type testCase struct {
 
 func newTestCase(t *testing.T, tune func(*lvsProvider), needsTerraform bool) *testCase {
 	c := &testCase{workspace: workspace{dir: t.TempDir()}, tune: tune}
-	if !needsTerraform && !testmark.AllCases() {
+	if !needsTerraform && standInAllowed() {
 		c.standIn = newStandIn(t, tune)
 	}
 	return c

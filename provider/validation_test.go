@@ -201,7 +201,7 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 
 // Terraform shows the line of the attribute that an error is about.
 func TestErrorPointsAtTheAttribute(t *testing.T) {
-	testmark.Long(t)
+	forksTerraform(t)
 	t.Parallel()
 	for config, line := range map[string]string{
 		strings.Replace(goodInstance, "51", "256", 1): "virtual_router_id = 256",

@@ -116,7 +116,7 @@ build-variants: ## test agent/internal/rawsys as a debugger builds it, and its p
 	@$(GO) test -vet=off -tags=portable -run '^TestMachineLoop' ./agent/vrrp
 
 .PHONY: testacc testacc-long
-testacc: acc-tools ## run the provider's acceptance tests with the real terraform binary; RACE=-race, LVS_ALL_CASES=1
+testacc: acc-tools ## run the provider's short acceptance tests; RACE=-race, LVS_ALL_CASES=1 runs all on real Terraform
 	@$(ACC_ENV); $(call run-suite,acc,$(ACC),,-- -parallel 8 $(RACE) $(SHORT))
 
 testacc-long: acc-tools
