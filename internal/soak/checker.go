@@ -18,7 +18,6 @@ type checker struct {
 
 	mu       sync.Mutex
 	findings []Finding
-	steps    []Step // of all rounds that have begun
 }
 
 func newChecker(s *site) *checker { return &checker{site: s, rules: rules()} }
@@ -27,26 +26,20 @@ func newChecker(s *site) *checker { return &checker{site: s, rules: rules()} }
 func (r *checker) begin(round []Step) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.site.round, r.steps = round, append(r.steps, round...)
+	r.site.round = round
 }
 
 func (r *checker) addFinding(rule, what string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	f := Finding{Rule: rule, What: what, Known: whyKnown(rule, what, r.steps)}
-	r.findings = append(r.findings, f)
-	if f.Known != "" {
-		r.site.progress("known: %s: %s\n(%s)", f.Rule, f.What, f.Known)
-	} else {
-		r.site.progress("BROKEN: %s: %s", f.Rule, f.What)
-	}
+	r.findings = append(r.findings, Finding{Rule: rule, What: what})
+	r.site.progress("BROKEN: %s: %s", rule, what)
 }
 
-// unknown returns the findings that end a run.
-func (r *checker) unknown() []Finding {
+func (r *checker) found() []Finding {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return Report{Findings: r.findings}.New()
+	return r.findings
 }
 
 // checkInterval is the time between two observations of the site.
@@ -140,7 +133,7 @@ func (r *checker) report(report *Report) {
 	for name, f := range r.site.largest {
 		report.Largest[name] = f.String()
 	}
-	if len(report.New()) > 0 {
+	if len(report.Findings) > 0 {
 		for name, d := range r.site.directors {
 			report.Logs[name] = d.Log()
 		}

@@ -1,7 +1,7 @@
 // Package soak injects random faults into a pair of directors, and checks invariants (rules) during and after the
 // faults. The faults of a run form a schedule, which is one line of text that can be edited and replayed.
 //
-// Each fault is in a file fault_NAME.go, and each rule in a file rule_NAME.go. known.go lists known failures.
+// Each fault is in a file fault_NAME.go, and each rule in a file rule_NAME.go.
 package soak
 
 import (
@@ -33,8 +33,6 @@ type Settings struct {
 // Finding is a rule that was broken.
 type Finding struct {
 	Rule, What string
-	// Known says why the run went on all the same: "" for a finding that is new.
-	Known string
 }
 
 // Report is what came of a run.
@@ -48,16 +46,6 @@ type Report struct {
 	Lost     time.Duration // for how long the machine was held up
 	// Logs are what the agents have logged, by director, when a rule was broken that was not known to be.
 	Logs map[string]string
-}
-
-// New returns the findings that are not known.
-func (r Report) New() (findings []Finding) {
-	for _, f := range r.Findings {
-		if f.Known == "" {
-			findings = append(findings, f)
-		}
-	}
-	return findings
 }
 
 // Faults of a round, and the time within which they begin.
@@ -97,7 +85,7 @@ func Run(ctx context.Context, settings Settings) (report Report, err error) {
 	report.Faults = map[string]int{}
 	r := newChecker(s)
 	defer r.report(&report)
-	if r.awaitRecovery(ctx); len(r.unknown()) > 0 {
+	if r.awaitRecovery(ctx); len(r.found()) > 0 {
 		return report, nil // before any fault
 	}
 	var background sync.WaitGroup
@@ -124,7 +112,7 @@ func Run(ctx context.Context, settings Settings) (report Report, err error) {
 		took := r.awaitRecovery(ctx)
 		report.Recovery = max(report.Recovery, took)
 		progress("round %d: at rest after %s", n+1, took.Round(10*time.Millisecond))
-		if len(r.unknown()) > 0 && !settings.GoOn {
+		if len(r.found()) > 0 && !settings.GoOn {
 			break
 		}
 	}

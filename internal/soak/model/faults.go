@@ -142,15 +142,15 @@ func (r *runner) repair(ctx context.Context, c edit.Config) Result {
 // runFault returns when the fault is over.
 func (r *runner) runFault(ctx context.Context, f edit.Fault, t edit.Transition) (err error) {
 	d := r.directors[min(f.Target, len(r.directors))-1]
-	wait := func() error { time.Sleep(f.Lasts); return nil }
+	boot := func() error { time.Sleep(f.Lasts); return d.boot(ctx) }
 	switch f.Kind {
 	case edit.Shutdown:
-		return errors.Join(d.shutDown(), wait(), d.boot(ctx))
+		return errors.Join(d.shutDown(), boot())
 	case edit.Wipe:
-		return errors.Join(d.shutDown(), d.EraseDisk(), wait(), d.boot(ctx))
+		return errors.Join(d.shutDown(), d.EraseDisk(), boot())
 	case edit.Crash:
 		d.down.Store(true)
-		return errors.Join(d.Crash(), wait(), d.boot(ctx))
+		return errors.Join(d.Crash(), boot())
 	case edit.ServerDies:
 		return r.disconnect(f.Lasts, edit.Server{Address: serverOf(f, t)})
 	case edit.ServersLate:
@@ -178,7 +178,9 @@ func (r *runner) runFault(ctx context.Context, f edit.Fault, t edit.Transition) 
 	case edit.TeamRequests:
 		return r.requestAsTeam(ctx, d, f, t.Prepared)
 	}
-	return errors.Join(d.SetFault(f.Kind, true), wait(), d.SetFault(f.Kind, false))
+	err = d.SetFault(f.Kind, true)
+	time.Sleep(f.Lasts)
+	return errors.Join(err, d.SetFault(f.Kind, false))
 }
 
 func (r *runner) disconnect(lasts time.Duration, servers ...edit.Server) (err error) {

@@ -62,7 +62,7 @@ func run(ctx context.Context) (status int, err error) {
 		fmt.Println("the agent's log:", file)
 	}
 	switch {
-	case len(report.New()) == 0:
+	case len(report.Findings) == 0:
 		return 0, nil
 	case len(report.Schedule) == 0, s.goOn: // broken without any fault, or by many
 		return bench.StatusMissed, nil
@@ -160,13 +160,13 @@ func (s settings) soakInGuest(ctx context.Context, output io.Writer,
 
 // shortest runs parts of a schedule until its time is over, and returns the shortest that broke the same rule.
 func (s settings) shortest(ctx context.Context, report soak.Report) soak.Schedule {
-	broken := report.New()[0].Rule
+	broken := report.Findings[0].Rule
 	ctx, cancel := context.WithTimeout(ctx, s.shrink)
 	defer cancel()
 	return shrink.Rounds(report.Schedule, func(shorter soak.Schedule) (failed, stop bool) {
 		var output bytes.Buffer
 		again, err := s.soakInGuest(ctx, &output, shorter)
-		for _, f := range again.New() {
+		for _, f := range again.Findings {
 			failed = failed || f.Rule == broken
 		}
 		if ctx.Err() == nil {

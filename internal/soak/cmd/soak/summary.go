@@ -25,11 +25,6 @@ func summarize(w io.Writer, s settings, report soak.Report) {
 		fmt.Fprintf(w, "%s at rest: at most %s\n", name, report.Largest[name])
 	}
 	for _, f := range report.Findings {
-		if f.Known != "" {
-			fmt.Fprintf(w, "known: %s: %s (%s)\n", f.Rule, f.What, f.Known)
-		}
-	}
-	for _, f := range report.New() {
 		fmt.Fprintf(w, "BROKEN: %s: %s\n", f.Rule, f.What)
 	}
 }
