@@ -224,7 +224,7 @@ linters:
             - pkg: unsafe
               desc: unsafe code belongs in agent/internal/rawsys
         test-support:
-          files: ["$all", "!**/internal/{lab,e2e,bench,sim,soak,demo,release,testrun}/**", "!$test"]
+          files: ["$all", "!**/internal/{lab,e2e,bench,sim,membgp,clusterstub,soak,demo,release,testrun}/**", "!$test"]
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs/internal/lab
               desc: the product does not import test support
@@ -233,6 +233,10 @@ linters:
             - pkg: github.com/lvs-director/terraform-provider-lvs/internal/bench
               desc: the product does not import test support
             - pkg: github.com/lvs-director/terraform-provider-lvs/internal/soak
+              desc: the product does not import test support
+            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/simnet
+              desc: the product does not import test support
+            - pkg: github.com/lvs-director/terraform-provider-lvs/internal/spectest
               desc: the product does not import test support
             - pkg: github.com/lvs-director/terraform-provider-lvs/internal/testmark
               desc: the product does not import test support

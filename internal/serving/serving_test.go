@@ -55,9 +55,18 @@ func with(s *spec.Snapshot, edits ...func(*service)) *spec.Snapshot {
 	return s
 }
 
-func marked(s *service)    { s.Spec.Address, s.Spec.FirewallMark = netip.Addr{}, 1 }
-func following(s *service) { s.Spec.Follow = "vi" }
-func noQuorum(s *service)  { s.Status.State = spec.ServiceDown }
+// hearing makes the director receive the adverts of another router.
+func hearing(s *spec.Snapshot) *spec.Snapshot {
+	v := s.VRRPInstances["vi"]
+	v.Status.ActiveRouter = "192.0.2.9"
+	s.VRRPInstances["vi"] = v
+	return s
+}
+
+func renumbered(s *service) { s.Spec.Address, s.Status.AddressMissing = vip.Next(), true }
+func marked(s *service)     { s.Spec.Address, s.Spec.FirewallMark = netip.Addr{}, 1 }
+func following(s *service)  { s.Spec.Follow = "vi" }
+func noQuorum(s *service)   { s.Status.State = spec.ServiceDown }
 func standby(s *service) {
 	s.Status = spec.VirtualServerState{State: spec.ServiceUp, LiveWeight: 1, Standby: "not active"}
 }
@@ -142,6 +151,9 @@ func TestCluster(t *testing.T) {
 		"unmanaged, both fail":   {director("", failing), director("", failing), "no checks_fail", ""},
 		"mark":                   {with(director(active, passing), marked), with(director(backup, failing), marked), "yes ok", "no checks_fail"},
 		"mark without a holder":  {with(director(fault, passing), marked), with(director(fault, passing), marked), "unknown holder_unknown", ""},
+		"mark, held elsewhere":   {hearing(with(director(backup, passing), marked)), with(director(fault, passing), marked), "yes ok", ""},
+		"mark without VRRP":      {with(director("", passing), marked), with(director("", passing), marked), "yes ok", ""},
+		"neither VIP is held":    {with(director("", passing), renumbered), director(backup, passing), "no no_holder", ""},
 		"mark, two active":       {with(director(active, passing), marked), with(director(active, failing), marked), "unknown holder_unknown", ""},
 		"mark that follows":      {with(director(active, passing), marked, following), with(director(backup, idle), marked, following, standby), "yes ok", "yes ok"},
 		"mark follows no holder": {with(director(fault, idle), marked, following, standby), &spec.Snapshot{}, "no no_holder", ""},

@@ -79,3 +79,25 @@ func TestOwnerNeedsNoPermit(t *testing.T) {
 		t.Errorf("active after %s", got)
 	}
 }
+
+func TestOnlyAPreemptingBackupAwaitsAPermit(t *testing.T) {
+	t.Parallel()
+	for priority, want := range map[uint8]bool{100: true, 200: false} {
+		m := NewMachine(gated(150))
+		m.Step(0, Startup{})
+		if m.Step(second, peer(priority)); m.AwaitsPermit() != want || m.Repeats() {
+			t.Errorf("peer with priority %d: awaits a permit: %t, repeats adverts: %t", priority, m.AwaitsPermit(), m.Repeats())
+		}
+	}
+}
+
+func TestPauseDelaysTheTimersOfABackup(t *testing.T) {
+	t.Parallel()
+	const before, after = spec.Duration(4 * second), spec.Duration(9 * second)
+	var s MachineState
+	s.State, s.Pending, s.Interval, s.Deadline = spec.InstanceBackup, true, spec.Duration(second), before
+	s.Preemption.Begun, s.Preemption.RivalDown = true, before
+	if s = s.AfterPause(second, 6*second); s.Deadline != after || s.Preemption.RivalDown != after {
+		t.Errorf("the deadlines are %s and %s, want %s", s.Deadline, s.Preemption.RivalDown, after)
+	}
+}
