@@ -151,7 +151,7 @@ func TestCluster(t *testing.T) {
 		"unmanaged, both fail":   {director("", failing), director("", failing), "no checks_fail", ""},
 		"mark":                   {with(director(active, passing), marked), with(director(backup, failing), marked), "yes ok", "no checks_fail"},
 		"mark without a holder":  {with(director(fault, passing), marked), with(director(fault, passing), marked), "unknown holder_unknown", ""},
-		"mark, held elsewhere":   {hearing(with(director(backup, passing), marked)), with(director(fault, passing), marked), "yes ok", ""},
+		"mark, held elsewhere":   {hearing(with(director(backup, passing), marked)), with(director(fault, passing), marked), "yes ok", "no ineligible"},
 		"mark without VRRP":      {with(director("", passing), marked), with(director("", passing), marked), "yes ok", ""},
 		"neither VIP is held":    {with(director("", passing), renumbered), director(backup, passing), "no no_holder", ""},
 		"mark, two active":       {with(director(active, passing), marked), with(director(active, failing), marked), "unknown holder_unknown", ""},
