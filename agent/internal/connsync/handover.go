@@ -23,9 +23,9 @@ const (
 // still wait. Repeat the call until the VIP has moved.
 func (l *Learner) ExpectHandover() (left time.Duration) {
 	l.mu.Lock()
-	s, expectsPeers := l.session, time.Since(l.leftPeers) < Discovery
+	s := l.session
 	l.mu.Unlock()
-	if s == nil || s.state().Alone && !expectsPeers {
+	if s == nil || s.state().Alone {
 		return 0
 	}
 	return s.expectHandover()
@@ -34,6 +34,7 @@ func (l *Learner) ExpectHandover() (left time.Duration) {
 // AwaitHandover returns when a VIP can move without the loss of a connection. That stays so until the call of done.
 func (l *Learner) AwaitHandover(ctx context.Context) (done func()) {
 	renewing, done := context.WithCancel(context.WithoutCancel(ctx))
+	l.awaitPeers(ctx)
 	left := l.ExpectHandover()
 	go func() {
 		for sleep(renewing, handoverLease/2) {
@@ -42,6 +43,17 @@ func (l *Learner) AwaitHandover(ctx context.Context) (done func()) {
 	}()
 	sleep(ctx, left)
 	return done
+}
+
+// awaitPeers bridges a change of the settings: the old session first finishes a handover that it assists, and the new one
+// has to hear the peers again.
+func (l *Learner) awaitPeers(ctx context.Context) {
+	l.mu.Lock()
+	deadline := l.leftPeers.Add(2 * Discovery)
+	l.mu.Unlock()
+	for waiting := true; waiting && time.Now().Before(deadline) && l.State().Alone; {
+		waiting = sleep(ctx, Discovery/20)
+	}
 }
 
 func sleep(ctx context.Context, d time.Duration) (whole bool) {

@@ -81,7 +81,7 @@ type Learner struct {
 
 	mu    sync.Mutex
 	group group
-	// leftPeers is when new settings last ended a session with peers. The next session needs a moment to hear them.
+	// leftPeers is when new settings last ended a session with peers.
 	leftPeers time.Time
 	// session is nil if none runs for the group. failed means that it could not be opened.
 	session *session

@@ -25,15 +25,18 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"removing the active member keeps connections":    "pair/group/10: vrrp_instance.members.d1=",
 		"a director that boots with a full disk forwards": "pair/group/10: virtual_server.forwarding_method=nat; +shutdown:1,0s,1s +disk-full:1,0s,40s",
 		"a reader's larger plan excuses no mistake":       "single/servers/1: dead-servers,create-first @saved +reader-plans:3,1s,1s",
-		"a stop right after new sync settings hands over": "pair/group/10: ipvs_settings.connection_sync.ttl=2; real_server.weight=5 @reboot:1",
+		"a stop right after new sync settings hands over": "trio/group/1: track-script @down:1; ipvs_settings.connection_sync.interface=eth1; real_server.weight=5 @reboot:1",
 		"a reader's plan leaves nothing staged":           "single/servers/1: new-port,create-first @saved +reader-plans:2,1s,1s; new-vip @saved +reader-plans:2,1s,1s",
 		"deleting a server does not end a stage":          "single/servers/1: vip-that-servers-lack +delete-server:2,25s,1s",
+		"a reader's plan does not end a stage early":      "pair/servers/10: blue-green; new-port,new-keys @saved +reader-plans:1,10.882s,1s",
 		"an active director catches up on a new port":     "pair/servers/1: new-port +api-down:1,0s,50s",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, text)
-			if report, _ := simulate(t, 1, model.Job{Sequence: s}); len(report.Violations) > 0 || len(report.Ran) < len(s.Steps) {
-				t.Errorf("%d steps of %q ran, with the violations %v", len(report.Ran), s, report.Violations)
+			for seed := range uint64(3) {
+				if report, _ := simulate(t, 1+seed, model.Job{Sequence: s}); len(report.Violations) > 0 || len(report.Ran) < len(s.Steps) {
+					t.Errorf("seed %d: %d steps of %q ran, with the violations %v", 1+seed, len(report.Ran), s, report.Violations)
+				}
 			}
 		})
 	}

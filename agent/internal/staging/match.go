@@ -2,6 +2,7 @@ package staging
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -27,8 +28,12 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 
 	_, staged := before.Stages[name]
 	latest, takesOut := latestOfEachCaller(candidates), onlyTakesOut(before.RealServers[name], after.RealServers[name])
-	if staged || !takesOut {
-		latest = completedFirst(latest, after)
+	hasServer := slices.ContainsFunc(slices.Collect(maps.Values(after.RealServers[name])), func(s spec.RealServer) bool { return s.Weight > 0 })
+	switch {
+	case hasServer && (staged || !takesOut): // a plan with more writes would put off the trial until after the apply
+		latest = preferring(latest, func(p *Plan) bool { return p.isComplete(after) })
+	case staged && !takesOut: // no other plan may end the stage before its servers have arrived
+		latest = preferring(latest, func(p *Plan) bool { return p.Awaits(after) })
 	}
 	chosen := mostCareful(latest, staged || takesOut)
 	p := *chosen
@@ -73,12 +78,16 @@ func latestOfEachCaller(newestFirst []*Plan) (latest []*Plan) {
 	return latest
 }
 
-// completedFirst moves the plans that a write completes to the front. Such a write gets a trial, which a plan with more
-// writes would put off until after the apply.
-func completedFirst(plans []*Plan, after spec.Desired) (ordered []*Plan) {
+// isComplete reports whether the plan has no more writes that its result needs, and does more than take servers out.
+func (p *Plan) isComplete(d spec.Desired) bool {
+	return (p.WritesServers() || len(p.Weights) == 0) && !p.AddsUnknown && !p.Awaits(d)
+}
+
+// preferring moves some plans to the front.
+func preferring(plans []*Plan, preferred func(*Plan) bool) (ordered []*Plan) {
 	var rest []*Plan
 	for _, p := range plans {
-		if (p.WritesServers() || len(p.Weights) == 0) && !p.AddsUnknown && !p.Awaits(after) {
+		if preferred(p) {
 			ordered = append(ordered, p)
 		} else {
 			rest = append(rest, p)

@@ -122,7 +122,7 @@ func (c Config) validInstance() bool {
 		implies(has("virtual_mac"), !has("address_options") && !has("excluded_addresses.1.label")) &&
 		implies(c.advertInterface() == "eth1", !has("virtual_addresses.1") && !has("virtual_addresses.2") && !has("excluded_addresses.0")) &&
 		implies(c.has(service+".follow"), everywhere && !has("track_virtual_servers")) &&
-		implies(c.has(settings+".connection_sync.follow"), everywhere)
+		implies(c.has(settings+".connection_sync.follow"), everywhere && !c.has("vrrp_instance.api"))
 }
 
 func (c Config) validPeers() bool {

@@ -117,14 +117,17 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	return errors.Join(r.judge("faults", o), r.judge("repair", repair))
 }
 
-// obstructed reports whether an obstacle began before the end of an apply. So did one of two failing proxies.
+// obstructed reports whether an obstacle, or the failure of both proxies, began before the end of an apply.
 func obstructed(episodes []episode, apply period) bool {
 	proxies := 0
 	return slices.ContainsFunc(episodes, func(e episode) bool {
+		if e.from > apply.to {
+			return false
+		}
 		if e.Kind == edit.ProxyDies || e.Kind == edit.ProxySick {
 			proxies++
 		}
-		return e.from <= apply.to && slices.Contains(obstacles, e.Kind) || proxies > 1
+		return slices.Contains(obstacles, e.Kind) || proxies > 1
 	})
 }
 

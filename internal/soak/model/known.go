@@ -25,8 +25,8 @@ type knownFailure struct {
 	example string
 }
 
-// unready matches the simulation's words for a director that lacks servers or connections.
-var unready = regexp.MustCompile(`has no server|has removed|standby server|does not know the connection`)
+// unready matches what a client gets from a director that lacks servers or connections.
+var unready = regexp.MustCompile(`has no server|write \S+ connection refused|has removed|standby server|does not know the connection`)
 
 var knownFailures = []knownFailure{
 	{

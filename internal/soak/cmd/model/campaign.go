@@ -105,8 +105,8 @@ func (c *campaign) record(s edit.Sequence, report guestReport) error {
 func (c *campaign) summarize(start time.Time) {
 	var pairs, events int
 	for _, step := range c.ran {
-		pairs += len(step.Edits) - 1
-		if step.Event != "" {
+		pairs += len(step.Edits) / 2
+		if step.Event != "" || len(step.Faults) > 0 {
 			events++
 		}
 	}
