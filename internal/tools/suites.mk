@@ -64,7 +64,8 @@ NOT_RACE = $(GUEST) $(TOOLING) ./agent/internal/sim
 ACC      = $(if $(filter ./...,$(ONLY)),./provider,./provider/...)
 CGO_ENV  = export CGO_ENABLED=$(if $(RACE),1,0)
 ACC_ENV  = $(CGO_ENV) TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'
-LAB_ENV  = export TERRAFORM='$(TERRAFORM)' TOFU='$(TOFU)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"
+# Go's test cache does not know that these tests run the binaries in bin/.
+LAB_ENV  = export GOFLAGS='$(GOFLAGS) -count=1' TERRAFORM='$(TERRAFORM)' TOFU='$(TOFU)' LVS_LAB_PROGRAMS='$(CURDIR)/bin' PATH="$$PATH:$(TOOLS)"
 
 .PHONY: testrun unit-tools acc-tools lab-tools
 testrun: gotestsum
