@@ -14,11 +14,11 @@ import (
 // testdata/released has configurations of earlier versions, by commit: with the state that the provider of that version
 // left, and what the directors had then. They are written by
 //
-//	LVS_RELEASED=6bde822 LVS_RELEASED_PROVIDER=/folder/of/its/binary go test ./provider -run TestReleased
+//	LVS_RELEASED=6bde822 LVS_RELEASED_PROVIDER=/directory/of/its/binary go test ./provider -run TestReleased
 //
 // where examples of that commit are in testdata/released/6bde822 already.
 
-// released names a version whose set is to be written, and the folder of its provider. They are read before TestMain clears
+// released names a version whose set is to be written, and the directory of its provider. They are read before TestMain clears
 // the environment.
 var released, releasedProvider = os.Getenv("LVS_RELEASED"), os.Getenv("LVS_RELEASED_PROVIDER")
 
@@ -76,18 +76,18 @@ func (d *testDirector) restore(o directorObjects) {
 func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 	forksTerraform(t)
 	t.Parallel()
-	folders, err := filepath.Glob("testdata/released/*/*")
-	if err != nil || len(folders) == 0 {
+	directories, err := filepath.Glob("testdata/released/*/*")
+	if err != nil || len(directories) == 0 {
 		t.Fatalf("there are none: %v", err)
 	}
-	for _, folder := range folders {
-		t.Run(strings.TrimPrefix(folder, "testdata/released/"), func(t *testing.T) {
+	for _, directory := range directories {
+		t.Run(strings.TrimPrefix(directory, "testdata/released/"), func(t *testing.T) {
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			block := providerBlock(directors, "token = null", "ca_cert_file = null")
-			objects := filepath.Join(folder, "directors.json")
-			if released != "" && filepath.Base(filepath.Dir(folder)) == released {
-				writeReleased(t, folder, objects, directors, newWorkspace(t, releasedProvider, folder, block))
+			objects := filepath.Join(directory, "directors.json")
+			if released != "" && filepath.Base(filepath.Dir(directory)) == released {
+				writeReleased(t, directory, objects, directors, newWorkspace(t, releasedProvider, directory, block))
 			}
 			data, err := os.ReadFile(objects)
 			if err != nil {
@@ -100,11 +100,11 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 			for name, d := range directors {
 				d.restore(all[name])
 			}
-			state, err := os.ReadFile(filepath.Join(folder, releasedState))
+			state, err := os.ReadFile(filepath.Join(directory, releasedState))
 			if err != nil {
 				t.Fatal(err)
 			}
-			w := terraformWorkspace(t, folder, block)
+			w := terraformWorkspace(t, directory, block)
 			w.write(t, "terraform.tfstate", string(state))
 			if output := w.must(t, "plan"); !strings.Contains(output, "No changes.") {
 				t.Errorf("the plan says:\n%s", output)
@@ -114,7 +114,7 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 }
 
 // writeReleased applies a configuration with the provider of its version, and keeps what comes of it.
-func writeReleased(t *testing.T, folder, objects string, directors map[string]*testDirector, w workspace) {
+func writeReleased(t *testing.T, directory, objects string, directors map[string]*testDirector, w workspace) {
 	t.Helper()
 	w.must(t, "apply", "-auto-approve")
 	all := releasedObjects{}
@@ -133,7 +133,7 @@ func writeReleased(t *testing.T, folder, objects string, directors map[string]*t
 	if err != nil {
 		t.Fatal(err)
 	}
-	for file, content := range map[string][]byte{objects: lines.Bytes(), filepath.Join(folder, releasedState): state} {
+	for file, content := range map[string][]byte{objects: lines.Bytes(), filepath.Join(directory, releasedState): state} {
 		if err := os.WriteFile(file, content, 0o644); err != nil { //nolint:gosec // it is committed
 			t.Fatal(err)
 		}

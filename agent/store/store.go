@@ -33,7 +33,7 @@ type Store struct {
 	// history is used only without a file.
 	history []spec.HistoryEntry
 
-	writing longlock.Mutex // held by whoever writes a batch
+	writing longlock.Mutex // held while a batch is written
 
 	ledgerMu     longlock.Mutex
 	ledgers      map[string][]byte

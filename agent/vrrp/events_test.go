@@ -34,7 +34,7 @@ func TestEvents_TransitionsAndFailoversAreInOrder(t *testing.T) {
 		d.set(web(instance(150)))
 		eventually(t, "it is active", d.is(spec.InstanceActive))
 		if err := d.engine.Failover(t.Context(), "web"); err == nil {
-			t.Fatal("somebody took over")
+			t.Fatal("another router took over")
 		}
 		d.machine.SetFailure("eth0", "interface eth0 is down")
 		eventually(t, "it is in fault", d.is(spec.InstanceFault))

@@ -134,7 +134,7 @@ func (s Step) Has(kinds ...FaultKind) bool {
 	return slices.ContainsFunc(s.Faults, func(f Fault) bool { return slices.Contains(kinds, f.Kind) })
 }
 
-// FollowUp returns a configuration that somebody else might plan next: without the web service, with other servers, or
+// FollowUp returns a configuration that another user might plan next: without the web service, with other servers, or
 // with another VIP.
 func (c Config) FollowUp(variant int) Config {
 	c = c.clone()
