@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// followInterval is how often a growing file is checked: often enough for a reader, with 100 system calls a second.
-const followInterval = 10 * time.Millisecond
+// followInterval is how often a growing file is checked.
+const followInterval = 50 * time.Millisecond
 
 // CopyGrowing copies a growing file until done is closed, and then the rest of it.
 func CopyGrowing(name string, to io.Writer, done <-chan struct{}) error {

@@ -16,12 +16,20 @@ import (
 //go:embed boot/ptrace.c
 var ptraceSource []byte
 
+//go:embed boot/image.c
+var imageSource []byte
+
+//go:embed boot/fault.c
+var faultSource []byte
+
 //go:embed boot/clock.c
 var clockSource []byte
 
-func librarySource() []byte { return slices.Concat(ptraceSource, clockSource) }
+func librarySource() []byte {
+	return slices.Concat(ptraceSource, imageSource, faultSource, clockSource)
+}
 
-// PtraceLibrary returns the path of the library that the guest is started with; ptrace.c and clock.c say what
+// PtraceLibrary returns the path of the library that the guest is started with; the C files in boot say what
 // for. It is compiled once a user, and again when its source changes. Where there is no folder for
 // such things it is compiled into fallback.
 func PtraceLibrary(ctx context.Context, fallback string) (string, error) {

@@ -1,5 +1,5 @@
 /*
- * A fast monotonic clock for the processes of a user-mode Linux guest.
+ * Fast clocks for the processes of a user-mode Linux guest.
  *
  * The guest's vDSO makes a system call for each clock reading, which costs two context switches on the
  * host. The Go scheduler reads the clock so often that this dominates the CPU time of a Go program.
@@ -21,17 +21,18 @@
 #ifdef __x86_64__
 
 #define SECOND INT64_C(1000000000)
-#define CALIBRATION_INTERVAL (SECOND / 50)
+#define CALIBRATION_INTERVAL (SECOND / 10)
 
 static int (*host_clock_gettime)(clockid_t, struct timespec *);
 
 /* Shared by all processes of the guest, in nanoseconds. */
 static struct {
 	_Atomic int64_t offset; /* the best lower bound of guest time minus host time */
+	_Atomic int64_t boot; /* wall time minus monotonic time in the guest */
 	_Atomic int64_t calibrated; /* the host time of the last calibration */
 } *shared;
 
-/* The next four functions run in guest processes, and must not use the C library or thread-local storage. */
+/* The next five functions run in guest processes, and must not use the C library or thread-local storage. */
 
 static long kernel_clock_gettime(clockid_t clock, struct timespec *time)
 {
@@ -49,15 +50,25 @@ static int64_t host_now(void)
 	return time.tv_sec * SECOND + time.tv_nsec;
 }
 
-/* calibrate only ever raises the offset, so the clock neither goes back nor gets ahead of the kernel's. */
+static int64_t guest_now(clockid_t clock)
+{
+	struct timespec time = { 0 };
+
+	kernel_clock_gettime(clock, &time);
+	return time.tv_sec * SECOND + time.tv_nsec;
+}
+
+/*
+ * calibrate only ever raises the offset, so the clock neither goes back nor gets ahead of the kernel's. It also picks up
+ * a step of the wall clock.
+ */
 static void calibrate(void)
 {
-	struct timespec guest = { 0 };
-	int64_t host, offset, known = shared->offset;
+	int64_t earliest = guest_now(CLOCK_MONOTONIC), wall = guest_now(CLOCK_REALTIME), latest = guest_now(CLOCK_MONOTONIC);
+	int64_t host = host_now(), offset = latest - host, known = shared->offset;
 
-	kernel_clock_gettime(CLOCK_MONOTONIC, &guest);
-	host = host_now();
-	offset = guest.tv_sec * SECOND + guest.tv_nsec - host;
+	if (shared->boot < wall - latest || shared->boot > wall - earliest)
+		shared->boot = wall - latest;
 	while (offset > known && !atomic_compare_exchange_weak(&shared->offset, &known, offset))
 		;
 	shared->calibrated = host;
@@ -67,44 +78,28 @@ static int guest_clock_gettime(clockid_t clock, struct timespec *time)
 {
 	int64_t now;
 
-	if (clock != CLOCK_MONOTONIC)
+	if (clock != CLOCK_MONOTONIC && clock != CLOCK_REALTIME)
 		return kernel_clock_gettime(clock, time);
 	if ((uint64_t)(host_now() - shared->calibrated) > CALIBRATION_INTERVAL)
 		calibrate();
-	now = host_now() + shared->offset;
+	now = host_now() + shared->offset + (clock == CLOCK_REALTIME ? shared->boot : 0);
 	time->tv_sec = now / SECOND;
 	time->tv_nsec = now % SECOND;
 	return 0;
 }
 
-/* find searches the segments that have the flag. */
-static unsigned char *find(struct dl_phdr_info *program, unsigned flag, const char *bytes, size_t size)
+static void patch_vdso(void)
 {
-	for (int i = program->dlpi_phnum - 1; i >= 0; i--) {
-		const ElfW(Phdr) *segment = &program->dlpi_phdr[i];
-		void *start = (void *)(program->dlpi_addr + segment->p_vaddr), *found;
-
-		if (segment->p_type == PT_LOAD && (segment->p_flags & flag) && (found = memmem(start, segment->p_filesz, bytes, size)))
-			return found;
-	}
-	return NULL;
-}
-
-/* patch_vdso stops the iteration at the first object, which is the kernel. */
-static int patch_vdso(struct dl_phdr_info *kernel, size_t size, void *unused)
-{
-	static const char version[] = "Linux version 6.1.";
 	/* mov $SYS_clock_gettime, %eax; syscall; ret; padding */
 	static const char original[] = "\xb8\xe4\0\0\0\x0f\x05\xc3\x0f\x1f\x84\0\0\0\0\0";
-	unsigned char *code = find(kernel, PF_W, original, sizeof original - 1);
+	unsigned char *code = find_code(PF_W, original, sizeof original - 1);
 	uint64_t target = (uintptr_t)guest_clock_gettime;
 
-	if (code != NULL && find(kernel, PF_R, version, sizeof version - 1) != NULL) {
+	if (code != NULL) {
 		memcpy(code, "\x48\xb8", 2); /* movabs $target, %rax */
 		memcpy(code + 2, &target, 8);
 		memcpy(code + 10, "\xff\xe0", 2); /* jmp *%rax */
 	}
-	return 1;
 }
 
 __attribute__((constructor)) static void install_clock(void)
@@ -117,7 +112,7 @@ __attribute__((constructor)) static void install_clock(void)
 	if (shared == MAP_FAILED)
 		return;
 	shared->offset = INT64_MIN;
-	dl_iterate_phdr(patch_vdso, NULL);
+	patch_vdso();
 }
 
 #endif
