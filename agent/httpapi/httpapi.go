@@ -154,8 +154,15 @@ func Routes(c Config) http.Handler {
 	mux := http.NewServeMux()
 	a := &api{store: c.Store, history: c.History, director: c.Director, admit: c.Admit, routers: c.Routers, waiters: newWaiters(), events: c.Events,
 		partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects}
-	h := humago.New(mux, humaConfig(c.Version))
+	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a, c)
+	serveOpenAPI(mux, a, c)
+	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
+	return refuseWhileDegraded(c.Degraded, &bodyGuard{routes: mux, budget: newMemoryBudget(), maxServers: a.maxServers})
+}
 
+// register adds the operations. It has no other effect, because it runs again for the OpenAPI document.
+func register(h huma.API, a *api, c Config) {
 	registerObjects(h, a)
 	registerDrain(h, a)
 	registerStage(h, a)
@@ -189,10 +196,6 @@ func Routes(c Config) http.Handler {
 		registerHistory(h, c.History)
 	}
 	registerConnectionTable(h, a, c.Connections)
-	completeOpenAPI(h.OpenAPI())
-	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
-	return refuseWhileDegraded(c.Degraded, &bodyGuard{routes: mux, budget: newMemoryBudget(), maxServers: a.maxServers})
 }
 
 // notFound answers a request without a route: 405 if the path has other methods, else 404.

@@ -4,13 +4,45 @@ import (
 	"net/http"
 	"reflect"
 	"strconv"
+	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 const textType = "text/plain"
+
+// serveOpenAPI builds the document on its first request. Its schemas would otherwise slow every start and use memory.
+func serveOpenAPI(mux *http.ServeMux, a *api, c Config) {
+	documented := sync.OnceValue(func() http.Handler {
+		routes := http.NewServeMux()
+		h := humago.New(routes, humaConfig(c.Version))
+		register(h, a, c)
+		completeOpenAPI(h.OpenAPI())
+		return routes
+	})
+	for _, format := range []string{".json", ".yaml", "-3.0.json", "-3.0.yaml"} {
+		mux.HandleFunc("GET "+openAPIPath+format, func(w http.ResponseWriter, r *http.Request) { documented().ServeHTTP(w, r) })
+	}
+}
+
+func withoutDocument(config huma.Config) huma.Config {
+	config.OpenAPIPath = ""
+	config.Components.Schemas = parameterSchemas{config.Components.Schemas}
+	return config
+}
+
+// parameterSchemas omits the schemas of bodies. huma validates only parameters, and internal/spec the bodies.
+type parameterSchemas struct{ huma.Registry }
+
+func (r parameterSchemas) Schema(t reflect.Type, allowRef bool, hint string) *huma.Schema {
+	if kind := t.Kind(); kind == reflect.Struct || kind == reflect.Pointer || kind == reflect.Map {
+		return &huma.Schema{Type: huma.TypeObject}
+	}
+	return r.Registry.Schema(t, allowRef, hint)
+}
 
 // completeOpenAPI adds to the OpenAPI document what huma does not know: the problems that errors answer with, the 201
 // of a create, the kinds of objects, and the routes beside huma.
