@@ -67,7 +67,11 @@ func NewMachine(p Parameters) *Machine {
 func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	m.actions = m.actions[:0]
 	if m.wasSuspended(now) {
-		// Another router has taken over meanwhile. So any event finds a backup.
+		// Another router has taken over meanwhile, so any event finds a backup. The kernel may have kept responding to ARP
+		// for the VIPs. Priority 0 makes the other router announce them again, and displaces nobody.
+		if m.state == spec.InstanceActive {
+			m.send(packet.PriorityStop)
+		}
 		m.toBackup(now, m.activeInterval)
 	}
 	switch ev := ev.(type) {

@@ -442,7 +442,7 @@ func TestMachine_ShutdownOrFaultEndsAFailover(t *testing.T) {
 		m, at := active(t, p)
 		expect(t, m, at, Failover{}, SendAdvert{0})
 		late := at + successorTimeout(p.Interval) + ActiveDownInterval(200, p.Interval) + 1
-		expect(t, m, late, Timer{}, Release{})
+		expect(t, m, late, Timer{}, SendAdvert{Priority: 0}, Release{})
 		expectState(t, m, spec.InstanceBackup, late+ActiveDownInterval(200, p.Interval))
 	})
 }
@@ -803,7 +803,7 @@ func TestMachine_74_BecomesABackupAfterTheProcessWasStopped(t *testing.T) {
 		t.Parallel()
 		m, at := active(t, own(100))
 		late := at + second + down + 1
-		expect(t, m, late, peer(50), Release{})
+		expect(t, m, late, peer(50), SendAdvert{Priority: 0}, Release{})
 		expectState(t, m, spec.InstanceBackup, late+down)
 	})
 	t.Run("backup", func(t *testing.T) {
