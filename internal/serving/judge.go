@@ -16,6 +16,8 @@ type judge struct {
 	// byVIP is built on first use.
 	byVIP     map[vipKey][]string
 	readiness map[readinessKey]Answer
+	// byEndpoint is the cache of nameOn.
+	byEndpoint map[*spec.Snapshot]map[string]string
 }
 
 // vipKey identifies the traffic that moves between directors as a whole.
@@ -33,7 +35,9 @@ type readinessKey struct {
 }
 
 func (c Cluster) judge(canServe func(*spec.Snapshot, string) Answer) *judge {
-	return &judge{Cluster: c, canServe: canServe, readiness: map[readinessKey]Answer{}}
+	j := &judge{Cluster: c, readiness: map[readinessKey]Answer{}, byEndpoint: map[*spec.Snapshot]map[string]string{}}
+	j.canServe = func(s *spec.Snapshot, name string) Answer { return canServe(s, j.nameOn(s, name)) }
+	return j
 }
 
 // standbyJudge is the judge for redundancy, where an intended difference is no fault. A takeover must not lose even those services.
@@ -229,6 +233,7 @@ func (j *judge) index(s *spec.Snapshot) {
 
 // serves is canServe for a director that receives the traffic now, so that a service on standby does not count.
 func (j *judge) serves(director, name string) Answer {
+	name = j.nameOn(j.Cluster[director], name)
 	answer := j.canServe(j.Cluster[director], name)
 	if standby := j.Cluster[director].VirtualServers[name].Status.Standby; standby != "" {
 		answer = answer.and(no(NotProgrammed, standby))
