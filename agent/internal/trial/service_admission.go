@@ -125,7 +125,10 @@ func (a *serviceAdmission) done(ctx context.Context) {
 		return
 	}
 	v.afterWrite(ctx, s.stored.name, s.staged)
+	if s.plan.Awaits(s.stored.to) || s.expectsUnknown() { // another edit has begun
+		v.arrived.set(s.stored.name, false)
+	}
 	if a.result.review && s.mayFinish(s.stored.to) {
-		v.review(ctx, s.stored.name, time.Now())
+		v.reviewArrived(ctx, s.stored.name)
 	}
 }

@@ -32,7 +32,7 @@ func (v *Verifier) Run(ctx context.Context) error {
 // ReviewStages ends the stages that wait for no write and can serve, and those that have expired.
 func (v *Verifier) ReviewStages(ctx context.Context, now time.Time) {
 	for name, stage := range v.Store.Desired().Stages {
-		if stage.Blocked == "" && now.Sub(stage.Since).Abs() < abandonedAfter {
+		if stage.Blocked == "" && !v.arrived.has(name) && now.Sub(stage.Since).Abs() < abandonedAfter {
 			continue
 		}
 		v.review(ctx, name, now)
@@ -44,6 +44,14 @@ func previousForm(stored spec.Desired, name string) spec.Desired {
 	d := staging.Effective(stored).Of(name)
 	d.RealServers[name] = stored.Stages[name].Servers
 	return d
+}
+
+// reviewArrived reviews a stage that awaits no more writes. Its apply is about to succeed, so if the servers happen to be
+// down or drained now, the periodic review takes over.
+func (v *Verifier) reviewArrived(ctx context.Context, name string) {
+	_, staged := v.Store.Desired().Stages[name]
+	v.arrived.set(name, staged)
+	v.review(ctx, name, time.Now())
 }
 
 // review ends a stage if the stored form can serve or the time is up.
@@ -110,6 +118,7 @@ func (v *Verifier) afterWrite(ctx context.Context, name string, wasStaged bool) 
 	case staged && !wasStaged:
 		v.Log.Info("change staged", "virtual_server", name)
 	case wasStaged && !staged:
+		v.arrived.set(name, false)
 		v.Switch(context.WithoutCancel(ctx), name)
 		v.Log.Info("staged change ended", "virtual_server", name)
 	}

@@ -73,6 +73,8 @@ type Verifier struct {
 	// Writes that only take servers out queue on removalLocks, so that they do not wait for the trials of other writes.
 	locks, removalLocks serviceLocks
 	waits               startupWaits
+	// arrived has the stages whose last write has arrived, but which could not serve at that moment.
+	arrived nameSet
 }
 
 // Admit decides about a write. It returns a *spec.Regression if the write would stop traffic.

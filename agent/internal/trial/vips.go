@@ -58,7 +58,7 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 				_, wasStaged := before.Stages[name]
 				v.afterWrite(ctx, name, wasStaged)
 				if plan := staging.PlanOf(before, after, name, w.By); !plan.Awaits(after) {
-					v.review(ctx, name, time.Now()) // it may have been waiting for its new VIP
+					v.reviewArrived(ctx, name) // it may have been waiting for its new VIP
 				}
 			}
 		},
