@@ -4,9 +4,9 @@ FUZZTIME ?= 60s
 
 .PHONY: fuzz
 fuzz: ## run each fuzz target for 60 s (or FUZZTIME=10m); commit failing inputs in testdata/fuzz with their fix
-	@status=0; for package in $$($(GO) list ./...); do \
-	  for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
-	    echo "$$package $$target"; $(GO) test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 5s $$package || status=1; \
+	@status=0; for package in $$(grep -rl --include='*_test.go' '^func Fuzz' ./agent ./internal ./provider | xargs dirname | sort -u); do \
+	  for target in $$(sed -nE 's/^func (Fuzz\w*).*/\1/p' $$package/*_test.go); do \
+	    echo "$$package $$target"; $(GO) test -vet=off -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 5s $$package || status=1; \
 	  done; done; exit $$status
 
 .PHONY: crash
