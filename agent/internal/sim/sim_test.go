@@ -30,6 +30,9 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"deleting a server does not end a stage":          "single/servers/1: vip-that-servers-lack +delete-server:2,25s,1s",
 		"a reader's plan does not end a stage early":      "pair/servers/10: blue-green; new-port,new-keys @saved +reader-plans:1,10.882s,1s",
 		"an active director catches up on a new port":     "pair/servers/1: new-port +api-down:1,0s,50s",
+		"a stage ends after its servers were drained":     "pair/servers/10: new-vip +drain:1,10.98s,11s +drain:2,10.8s,20s",
+		"a frozen director returns its clients":           "pair/group/10: +freeze:2,21.6s,36.6s +partition:1,5.8s,21.8s",
+		"a missed rename is no outage":                    "anycast/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name +crash:2,6.5s,23.2s +failover:3,7.7s,48s",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, text)

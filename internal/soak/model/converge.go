@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
@@ -118,7 +119,8 @@ func pending(s spec.Snapshot) error {
 		}
 	}
 	for name, instance := range s.VRRPInstances {
-		if state := instance.Status.State; state != spec.InstanceActive && state != spec.InstanceBackup {
+		if state := instance.Status.State; state != spec.InstanceActive && state != spec.InstanceBackup ||
+			strings.HasPrefix(instance.Status.Reason, "held back") {
 			return fmt.Errorf("VRRP instance %s on %s is in state %s: %s", name, s.Name, state, instance.Status.Reason)
 		}
 	}

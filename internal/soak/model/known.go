@@ -46,7 +46,7 @@ var knownFailures = []knownFailure{
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, _ string) bool {
 			return s.transition.MovesVIP() && s.step.Has(obstacles...) ||
-				strings.Contains(s.output, "Two Directors May Be Active") && s.step.Has(edit.APIDown, edit.Partition, edit.Unplug)
+				strings.Contains(s.output, "Two Directors May Be Active") && s.step.Has(edit.APIDown, edit.Partition, edit.Unplug, edit.Freeze)
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
 	},
