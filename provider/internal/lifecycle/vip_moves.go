@@ -79,6 +79,10 @@ func (r *clusterResource[Spec, State, M]) awaitMove(ctx context.Context, diags *
 		// An error would taint a new object that now has the traffic.
 		diags.AddWarning("A Moved VIP Remains in Its Old Object", fmt.Sprintf("Two directors may hold the VIP until you apply again: %v", err))
 	}
+	for _, change := range move.Missed {
+		r.missed.Record(context.WithoutCancel(ctx), change, "")
+	}
+	r.missed.AddWarnings(diags)
 	return true
 }
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
@@ -41,6 +42,8 @@ type Write struct {
 	Keeps []netip.Addr
 	// Ambiguous means that the new object may never come.
 	Ambiguous bool
+	// Missed has the deletes of old objects that failed in Finish. Those objects have no resource that could repeat them.
+	Missed []spec.MissedChange
 
 	apply          *Apply
 	cluster        *cluster.Cluster
@@ -57,7 +60,7 @@ type move struct {
 // Begin returns the part of a write, once the addresses that it gives up are served by their new objects. Call End even
 // after an error.
 func (a *Apply) Begin(ctx context.Context, c *cluster.Cluster, o Object) (*Write, error) {
-	if len(moving(ctx, o.Directors)) == 0 {
+	if len(matching(ctx, o.Directors, func(s *spec.Snapshot) bool { return s.MovesVIPs })) == 0 {
 		return &Write{}, nil
 	}
 	a.mu.Lock()
@@ -133,7 +136,14 @@ func (w *Write) deleteOrphans(ctx context.Context) error {
 	}
 	arrived := slices.DeleteFunc(slices.Clone(moves), func(m move) bool { return !m.Shared })
 	outstanding := without(moves, append(addresses(arrived), w.Takes...))
-	for _, m := range w.incoming {
+	sources := slices.Clone(w.incoming)
+	for _, m := range arrived { // a director that missed the plan sees the move only now
+		known := slices.ContainsFunc(sources, func(other move) bool { return other.on == m.on && other.From == m.From })
+		if !known && slices.Contains(w.Takes, m.Address) {
+			sources = append(sources, m)
+		}
+	}
+	for _, m := range sources {
 		sameSource := func(other move) bool { return other.From == m.From }
 		if !m.Orphaned || slices.ContainsFunc(outstanding, sameSource) {
 			continue
@@ -141,23 +151,34 @@ func (w *Write) deleteOrphans(ctx context.Context) error {
 		if err := awaitArrival(ctx, w.cluster, slices.DeleteFunc(slices.Clone(arrived), func(other move) bool { return !sameSource(other) })); err != nil {
 			return err
 		}
-		// With an owner, the director keeps an object that a resource has claimed meanwhile.
-		err = errors.Join(err, m.on.Client.Delete(ctx, m.From.Kind, m.From.Name, client.DeleteOptions{Owner: rand.Text()}))
+		err = errors.Join(err, w.deleteSource(ctx, m))
 	}
 	return err
 }
 
-// moving returns the reachable directors that knew of a move when the apply began.
-func moving(ctx context.Context, directors []*cluster.Director) []*cluster.Director {
+func (w *Write) deleteSource(ctx context.Context, m move) error {
+	// With an owner, the director keeps an object that a resource has claimed meanwhile.
+	err := m.on.Client.Delete(ctx, m.From.Kind, m.From.Name, client.DeleteOptions{Owner: rand.Text()})
+	if s, unread := m.on.Snapshot(ctx); err != nil && unread == nil {
+		w.Missed = append(w.Missed, spec.MissedChange{
+			Director: m.on.Name, Kind: m.From.Kind, Key: m.From.Name, Deleted: true, ETag: s.ETagOf(m.From.Kind, m.From.Name),
+			Owners: strings.Fields(s.OwnershipOf(m.From.Kind, m.From.Name).Owner), // none if an earlier apply destroyed it
+		})
+	}
+	return err
+}
+
+// matching returns the reachable directors whose snapshot from the start of the apply has a property.
+func matching(ctx context.Context, directors []*cluster.Director, has func(*spec.Snapshot) bool) []*cluster.Director {
 	knows := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (bool, error) {
 		s, err := d.Snapshot(ctx)
-		return err == nil && s.MovesVIPs, err
+		return err == nil && has(s), err
 	}).Values()
 	return slices.DeleteFunc(slices.Clone(directors), func(d *cluster.Director) bool { return !knows[d.Name] })
 }
 
 func readMoves(ctx context.Context, c *cluster.Cluster, plan string) (moves []move, _ error) {
-	directors := moving(ctx, slices.Collect(maps.Values(c.Directors)))
+	directors := matching(ctx, slices.Collect(maps.Values(c.Directors)), func(s *spec.Snapshot) bool { return s.MovesVIPs || s.SharesVIPs })
 	read := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) ([]spec.VIPMove, error) {
 		return d.Client.VIPMoves(ctx, c.Origin, plan)
 	})
