@@ -94,16 +94,20 @@ func (a *Agent) prepareHandover(ctx context.Context, moves func(instance string)
 	return func() {}
 }
 
-// prepareVIPMove delays a write that moves a VIP without a preemption, until the directors share their newest connections.
+// prepareVIPMove delays a write that moves a VIP without the readiness gate, until the directors share their newest connections.
 // The handover lasts until a new instance can have won its election.
 func (a *Agent) prepareVIPMove(ctx context.Context, w trial.Write) {
 	if w.DryRun || w.Kind != spec.KindVRRPInstance || a.plane.isLocal == nil {
 		return
 	}
 	before := a.store.Desired().VRRPInstances[w.Key]
-	leaves := w.Deletes && w.Cascade && a.engine.States()[w.Key] == spec.InstanceActive // the other members stay
+	leaves := w.Deletes && w.Cascade                         // the other members stay
+	if !w.Deletes && a.store.Desired().IPVSSettings != nil { // a backup treats a lower priority as a failure, and does not wait
+		after, err := w.Preview(a.store.Desired())
+		leaves = err == nil && after.VRRPInstances[w.Key].Priority < before.Priority
+	}
 	takes := slices.ContainsFunc(w.SharedVIPs, func(vip netip.Addr) bool { return !slices.Contains(before.VIPs(), vip) && !a.plane.isLocal(vip) })
-	if leaves || takes {
+	if leaves && a.engine.States()[w.Key] == spec.InstanceActive || takes {
 		time.AfterFunc(vipMoveHandover, a.learner.AwaitHandover(ctx))
 	}
 }

@@ -21,18 +21,21 @@ func parse(t *testing.T, text string) edit.Sequence {
 func TestSequencesBreakNoRule(t *testing.T) {
 	testmark.Long(t)
 	for name, text := range map[string]string{
-		"a VIP move keeps new connections":                "pair/group/10: merge-instances; split-instance",
-		"removing the active member keeps connections":    "pair/group/10: vrrp_instance.members.d1=",
-		"a director that boots with a full disk forwards": "pair/group/10: virtual_server.forwarding_method=nat; +shutdown:1,0s,1s +disk-full:1,0s,40s",
-		"a reader's larger plan excuses no mistake":       "single/servers/1: dead-servers,create-first @saved +reader-plans:3,1s,1s",
-		"a stop right after new sync settings hands over": "trio/group/1: track-script @down:1; ipvs_settings.connection_sync.interface=eth1; real_server.weight=5 @reboot:1",
-		"a reader's plan leaves nothing staged":           "single/servers/1: new-port,create-first @saved +reader-plans:2,1s,1s; new-vip @saved +reader-plans:2,1s,1s",
-		"deleting a server does not end a stage":          "single/servers/1: vip-that-servers-lack +delete-server:2,25s,1s",
-		"a reader's plan does not end a stage early":      "pair/servers/10: blue-green; new-port,new-keys @saved +reader-plans:1,10.882s,1s",
-		"an active director catches up on a new port":     "pair/servers/1: new-port +api-down:1,0s,50s",
-		"a stage ends after its servers were drained":     "pair/servers/10: new-vip +drain:1,10.98s,11s +drain:2,10.8s,20s",
-		"a frozen director returns its clients":           "pair/group/10: +freeze:2,21.6s,36.6s +partition:1,5.8s,21.8s",
-		"a missed rename is no outage":                    "anycast/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name +crash:2,6.5s,23.2s +failover:3,7.7s,48s",
+		"a VIP move keeps new connections":                  "pair/group/10: merge-instances; split-instance",
+		"removing the active member keeps connections":      "pair/group/10: vrrp_instance.members.d1=",
+		"a director that boots with a full disk forwards":   "pair/group/10: virtual_server.forwarding_method=nat; +shutdown:1,0s,1s +disk-full:1,0s,40s",
+		"a reader's larger plan excuses no mistake":         "single/servers/1: dead-servers,create-first @saved +reader-plans:3,1s,1s",
+		"a stop right after new sync settings hands over":   "trio/group/1: track-script @down:1; ipvs_settings.connection_sync.interface=eth1; real_server.weight=5 @reboot:1",
+		"a reader's plan leaves nothing staged":             "single/servers/1: new-port,create-first @saved +reader-plans:2,1s,1s; new-vip @saved +reader-plans:2,1s,1s",
+		"deleting a server does not end a stage":            "single/servers/1: vip-that-servers-lack +delete-server:2,25s,1s",
+		"a reader's plan does not end a stage early":        "pair/servers/10: blue-green; new-port,new-keys @saved +reader-plans:1,10.882s,1s",
+		"an active director catches up on a new port":       "pair/servers/1: new-port +api-down:1,0s,50s",
+		"a stage ends after its servers were drained":       "pair/servers/10: new-vip +drain:1,10.98s,11s +drain:2,10.8s,20s",
+		"a frozen director returns its clients":             "pair/group/10: +freeze:2,21.6s,36.6s +partition:1,5.8s,21.8s",
+		"a missed rename is no outage":                      "anycast/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name +crash:2,6.5s,23.2s +failover:3,7.7s,48s",
+		"a lower priority keeps new connections":            "pair/group/1: vrrp_instance.members.d1.priority=50",
+		"the next apply deletes a moved VIP's old instance": "pair/group/10: merge-instances +disk-full:2,11.6s,20s",
+		"a director that missed the plan completes a move":  "pair/group/1: merge-instances +unplug:2,2.422s,20.281s",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, text)
