@@ -36,6 +36,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a lower priority keeps new connections":            "pair/group/1: vrrp_instance.members.d1.priority=50",
 		"the next apply deletes a moved VIP's old instance": "pair/group/10: merge-instances +disk-full:2,11.6s,20s",
 		"a director that missed the plan completes a move":  "pair/group/1: merge-instances +unplug:2,2.422s,20.281s",
+		"a reader's plan delays no weight 0":                "single/servers/1: blue-green @saved +reader-plans:3,1s,1s",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, text)

@@ -30,7 +30,7 @@ func PlanOf(before, after spec.Desired, name string, by ownership.Resource) Plan
 	latest, takesOut := latestOfEachCaller(candidates), onlyTakesOut(before.RealServers[name], after.RealServers[name])
 	hasServer := slices.ContainsFunc(slices.Collect(maps.Values(after.RealServers[name])), func(s spec.RealServer) bool { return s.Weight > 0 })
 	switch {
-	case hasServer && (staged || !takesOut): // a plan with more writes would put off the trial until after the apply
+	case hasServer: // a plan with more writes would put off the trial until after the apply
 		latest = preferring(latest, func(p *Plan) bool { return p.isComplete(after) })
 	case staged && !takesOut: // no other plan may end the stage before its servers have arrived
 		latest = preferring(latest, func(p *Plan) bool { return p.Awaits(after) })
