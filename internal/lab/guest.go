@@ -33,9 +33,6 @@ type Guest struct {
 	// Env is the command's environment as NAME=value. Nil is the caller's. TMPDIR, LVS_LAB_GUEST and
 	// a PATH that reaches the sbin folders are seen to in either case.
 	Env []string
-	// Pin, if positive, keeps the guest on one host CPU: the Pin-th of those available, wrapping around. Each system call
-	// in a guest switches between two host processes, which is much cheaper on the same CPU.
-	Pin int
 	// Stock boots the distribution's kernel under QEMU instead, for what the user-mode kernel lacks: nftables for IP. It
 	// takes about ten seconds longer, and the guest may not see later changes to files outside of MakeFolder.
 	Stock bool
@@ -139,18 +136,6 @@ func (g Guest) script(work string, argv []string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// onKernelThread calls start on a new thread, whose CPU affinity the kernel inherits.
-func (g Guest) onKernelThread(start func() error) error {
-	return onOwnThread(func() error {
-		if g.Pin > 0 {
-			if err := pinThread(g.Pin - 1); err != nil {
-				return fmt.Errorf("pin the guest to a CPU: %w", err)
-			}
-		}
-		return start()
-	})
-}
-
 func (g Guest) memory() string { return cmp.Or(g.Memory, "2G") }
 
 // startUserMode boots the user-mode kernel, and returns a function with the end of its console output.
@@ -159,7 +144,7 @@ func (g Guest) startUserMode(ctx context.Context, work string, serial *os.File) 
 	if err != nil {
 		return nil, nil, err
 	}
-	kernel, err := uml.Start(ctx, g.onKernelThread, library, []*os.File{serial}, "ssl0=fd:3,fd:3",
+	kernel, err := uml.Start(ctx, onOwnThread, library, []*os.File{serial}, "ssl0=fd:3,fd:3",
 		"mem="+g.memory(), "root=/dev/root", "rootfstype=hostfs", "rootflags=/",
 		"init="+filepath.Join(work, "init"), "uml_dir="+filepath.Join(work, "uml"))
 	if err != nil {

@@ -10,23 +10,6 @@ import (
 
 var errGoexit = errors.New("the function ended its goroutine instead of returning")
 
-// pinThread restricts the calling thread to one of its CPUs. The index wraps around.
-func pinThread(index int) error {
-	var set unix.CPUSet
-	if err := unix.SchedGetaffinity(0, &set); err != nil {
-		return err
-	}
-	var cpus []int
-	for cpu := 0; len(cpus) < set.Count(); cpu++ {
-		if set.IsSet(cpu) {
-			cpus = append(cpus, cpu)
-		}
-	}
-	set.Zero()
-	set.Set(cpus[index%len(cpus)])
-	return unix.SchedSetaffinity(0, &set)
-}
-
 // onOwnThread calls fn on a thread that runs nothing else and is thrown away afterwards, so that fn
 // may move it to another namespace. It returns when fn does.
 func onOwnThread(fn func() error) error {

@@ -44,17 +44,14 @@ func (c *campaign) run(ctx context.Context) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var guests sync.WaitGroup
-	slots := make(chan int, c.guests)
-	for i := range c.guests {
-		slots <- i + 1
-	}
+	slots := make(chan struct{}, c.guests)
 	for _, sequence := range c.sequences {
-		slot := <-slots
+		slots <- struct{}{}
 		guests.Go(func() {
-			if err := c.runSequence(ctx, slot, sequence); err != nil {
+			if err := c.runSequence(ctx, sequence); err != nil {
 				stop(err)
 			}
-			slots <- slot
+			<-slots
 		})
 	}
 	guests.Wait()
@@ -65,9 +62,9 @@ func (c *campaign) run(ctx context.Context) error {
 }
 
 // runSequence runs a sequence. With keepGoing, a new guest takes over the steps that a broken site did not reach.
-func (c *campaign) runSequence(ctx context.Context, slot int, s edit.Sequence) error {
+func (c *campaign) runSequence(ctx context.Context, s edit.Sequence) error {
 	for len(s.Steps) > 0 && ctx.Err() == nil {
-		report, err := runInGuest(ctx, slot, c.output, c.job(s))
+		report, err := runInGuest(ctx, c.output, c.job(s))
 		if err != nil {
 			return err
 		}
@@ -126,7 +123,7 @@ func (c *campaign) shortest(ctx context.Context, f failure) edit.Sequence {
 			return false, true
 		}
 		fmt.Fprintln(c.output, "trying", s)
-		report, err := runInGuest(ctx, 1, io.Discard, c.job(s))
+		report, err := runInGuest(ctx, io.Discard, c.job(s))
 		if err != nil {
 			fmt.Fprintln(c.output, err)
 		}

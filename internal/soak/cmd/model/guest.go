@@ -33,8 +33,8 @@ type (
 	}
 )
 
-// runInGuest boots a guest in which this binary runs the job. Concurrent guests have different slots, from 1.
-func runInGuest(ctx context.Context, slot int, progress io.Writer, job guestJob) (report guestReport, err error) {
+// runInGuest boots a guest in which this binary runs the job.
+func runInGuest(ctx context.Context, progress io.Writer, job guestJob) (report guestReport, err error) {
 	dir, err := os.MkdirTemp("", "lvs-model-")
 	if err != nil {
 		return report, err
@@ -45,7 +45,7 @@ func runInGuest(ctx context.Context, slot int, progress io.Writer, job guestJob)
 		return report, err
 	}
 	// Signals are expensive in a guest.
-	guest := lab.Guest{Memory: "1G", Pin: slot, Env: append(os.Environ(), jobVariable+"="+dir, "GODEBUG=asyncpreemptoff=1")}
+	guest := lab.Guest{Memory: "1G", Env: append(os.Environ(), jobVariable+"="+dir, "GODEBUG=asyncpreemptoff=1")}
 	guest.Stock = job.Sequence.NeedsNftables()
 	status, err := guest.Run(ctx, progress, self)
 	if err != nil {
