@@ -69,13 +69,13 @@ checks: ## run what does not depend on timing: the linters, the alert rules, the
 .PHONY: test-long
 test-long: lab-tools acc-tools ## run the long tests that the last `make test` omitted, and each real-kernel and systemd scenario
 	@rm -f $(foreach suite,$(LONG_SUITES),'$(REPORT)/$(suite).report')
-	@$(call in-turn,lab-build build-variants unit-long testacc-long test-tools lab-scenarios lab-cluster emulated-and-soak); \
+	@$(call in-turn,lab-build build-variants unit-long testacc-long test-tools scenarios-and-soak lab-emulated lab-cluster); \
 	  $(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES); exit $$status
 
-# Each has one guest, and so uses one CPU. GOGC would override the agent's own setting, and the soak checks its memory.
-.PHONY: emulated-and-soak
-emulated-and-soak: lab-tools
-	@env -u GOGC $(MAKE) -k -j2 --output-sync=target lab-emulated soak SOAK='-seed 1 -duration 2m'
+# GOGC would override the agent's own setting, and the soak checks its memory.
+.PHONY: scenarios-and-soak
+scenarios-and-soak: lab-tools
+	@env -u GOGC $(MAKE) -k -j2 --output-sync=target lab-scenarios soak SOAK='-seed 1 -duration 2m'
 
 .PHONY: test-race
 test-race: needed unit-tools acc-tools ## run the short unit tests, the wire tests and the provider with the race detector
@@ -85,7 +85,7 @@ test-race: needed unit-tools acc-tools ## run the short unit tests, the wire tes
 test-all: setup ## run checks, test-race, mutants and the all-* targets, each of which also runs alone
 	@rm -f '$(REPORT)'/*.{json,report,times}
 	@$(call in-turn,all-unit checks all-acc all-lab test-race all-random mutants all-stock all-release); \
-	  $(SUMMARY) -full unit wire tools acc scenarios emulated cluster $(RACE_SUITES) stock; exit $$status
+	  $(SUMMARY) -full unit wire tools acc scenarios emulated-run emulated-skip cluster $(RACE_SUITES) stock; exit $$status
 
 all-unit all-acc all-lab: export LVS_ALL_CASES := 1
 all-unit: needed ## run the unit, wire and tool tests with all cases
@@ -95,7 +95,7 @@ all-acc: ## run the acceptance tests with all cases, and the short ones with Ope
 	@$(call in-turn,testacc 'testacc-tofu LVS_ALL_CASES='); exit $$status
 
 all-lab: ## run the real-kernel and systemd tests with all cases
-	@$(call in-turn,lab-build lab-scenarios lab-cluster emulated-and-soak); exit $$status
+	@$(call in-turn,lab-build scenarios-and-soak lab-emulated lab-cluster); exit $$status
 
 all-random: export SIM ?= -duration 10m
 all-random: ## run sim with new seeds, fuzz for 10 s per target, differential, crash and moves

@@ -20,8 +20,9 @@ endif
 # These run alone: the first at real-time priority, the second with several guests.
 CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model
 
-# Its emulated CPU needs a whole host CPU.
-EMULATED := ./internal/e2e/stocktest
+# An emulated CPU needs a whole host CPU. Two guests divide the tests by this pattern.
+EMULATED      := ./internal/e2e/stocktest
+EMULATED_HALF := ^Test(Example|Apply|Additional)
 
 # How many lab packages run at a time. Each keeps a little over half a CPU busy.
 LAB_JOBS ?= $(shell echo $$(($$(nproc) * 3 / 2)))
@@ -35,7 +36,7 @@ SHORT = $(if $(LVS_ALL_CASES),,-short)
 COMMA := ,
 
 SHORT_SUITES := unit acc main
-LONG_SUITES  := unit-long acc-long tools scenarios emulated cluster
+LONG_SUITES  := unit-long acc-long tools scenarios emulated-run emulated-skip cluster
 RACE_SUITES  := race race-provider race-wire
 
 export LVS_LAB_REQUIRED := 1
@@ -128,7 +129,7 @@ testacc-tofu: terraform tofu ## run testacc with OpenTofu
 	@[ -n '$(TOFU)' ] || { echo 'testacc-tofu: skipped: OpenTofu is not installed'; exit 0; }; \
 	  $(MAKE) testacc TERRAFORM='$(TOFU)' REPORT='$(REPORT)/tofu'
 
-.PHONY: lab lab-long lab-main lab-scenarios lab-emulated lab-cluster
+.PHONY: lab lab-long lab-main lab-scenarios lab-emulated emulated-run emulated-skip lab-cluster
 lab: lab-tools ## run the tests that need real networks and a kernel with IPVS; ONLY=./internal/e2e/pairtest, LVS_ALL_CASES=1
 	@$(LAB_ENV); $(call run-suite,lab,$(GUEST) $(TOOLING),,-- -exec 'env -u GOGC' $(SHORT))
 
@@ -142,7 +143,10 @@ lab-scenarios: lab-tools ## run each real-kernel and systemd scenario, as CI doe
 	@$(LAB_ENV); $(call run-suite,scenarios,$(GUEST),$(CLUSTER) $(EMULATED) $(TOOLING),-- -p $(LAB_JOBS))
 
 lab-emulated: lab-tools
-	@$(LAB_ENV); $(call run-suite,emulated,$(EMULATED),,--)
+	@$(MAKE) -k -j2 --output-sync=target emulated-run emulated-skip
+
+emulated-run emulated-skip: emulated-%:
+	@$(LAB_ENV); $(call run-suite,$@,$(EMULATED),,-- -$* '$(EMULATED_HALF)')
 
 lab-cluster: lab-tools
 	@$(LAB_ENV); $(call run-suite,cluster,$(CLUSTER),,-alone -- -p 1)

@@ -165,8 +165,13 @@ func TestSourceNATKeepsConnectionsThatOpenDuringAPlannedFailover(t *testing.T) {
 	}()
 	all := <-opened
 	wantCopies(t, s.D2, len(all)/2)
-	if copies := strings.Count(procFile(t, s.D2.Host, "nf_conntrack"), " dport=7 "); copies < len(all) {
-		t.Errorf("d2 has conntrack entries for %d of %d connections", copies, len(all))
+	copies := 0
+	for range 3 { // a listing skips entries if others come or go while it is read
+		copies = max(copies, strings.Count(procFile(t, s.D2.Host, "nf_conntrack"), " dport=7 "))
+	}
+	if copies < len(all) {
+		t.Errorf("d2 has conntrack entries for %d of %d connections:\n%s%s", copies, len(all),
+			procFile(t, s.D2.Host, "nf_conntrack"), procFile(t, s.D2.Host, "ip_vs_conn"))
 	}
 	for _, conn := range all {
 		if err := traffic.Echo(conn); err != nil {
