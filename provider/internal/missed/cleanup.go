@@ -87,7 +87,7 @@ func (l *Log) cleanUp(ctx context.Context, diags *diag.Diagnostics, d *cluster.D
 	checked := false
 	for _, m := range catchup.Deletes(changes) {
 		busy := carriesTraffic(s, m)
-		if l.spared[m.ID()] || busy && (incomplete || l.hasHeir(m)) {
+		if l.spared[m.ID()] || busy && (incomplete || l.hasHeir(m) || l.isStagedElsewhere(ctx, m)) {
 			continue
 		}
 		if busy && !checked {
@@ -122,6 +122,21 @@ func carriesTraffic(s *spec.Snapshot, m spec.MissedChange) bool {
 func (l *Log) hasHeir(m spec.MissedChange) bool {
 	for name, s := range l.keepers {
 		if name != m.Director && s.ETagOf(m.Kind, m.Key) != "" && !m.Pending(s) {
+			return true
+		}
+	}
+	return false
+}
+
+// isStagedElsewhere reports whether another director still waits for the rest of the edit that deleted a server. That
+// apply failed, so the replacements were never written and are not recorded as missed.
+func (l *Log) isStagedElsewhere(ctx context.Context, m spec.MissedChange) bool {
+	service := cluster.NameIn(m.Key)
+	for name, s := range l.keepers {
+		if name == m.Director || s.VirtualServers[service].Status.StagedUntil.IsZero() {
+			continue
+		}
+		if now, err := l.cluster.Directors[name].Client.VirtualServers().Get(ctx, service); err == nil && !now.Status.StagedUntil.IsZero() {
 			return true
 		}
 	}
