@@ -156,7 +156,8 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 var splitting = []edit.FaultKind{edit.Partition, edit.Deaf, edit.Mute, edit.Freeze}
 
 // unnoticedExits returns when the client may still send to a director that left during a split brain. The other one has
-// been active all along, so VRRP gives it no reason to announce the VIP again.
+// been active all along, so VRRP gives it no reason to announce the VIP again. The same goes for a director that yields
+// while its adverts are lost.
 func unnoticedExits(episodes []episode, takeover time.Duration) (all periods) {
 	exits := []edit.FaultKind{edit.Shutdown, edit.Crash, edit.Wipe, edit.Unplug, edit.Partition, edit.Failover}
 	for i, split := range episodes {
@@ -164,6 +165,10 @@ func unnoticedExits(episodes []episode, takeover time.Duration) (all periods) {
 			if i != j && slices.Contains(splitting, split.Kind) && slices.Contains(exits, exit.Kind) && split.from <= exit.to && exit.from <= split.to+takeover {
 				from := max(split.from, exit.from)
 				all = append(all, period{from, from + takeover + ARPTimeout})
+			}
+			if oneWay := split.Kind == edit.Deaf || split.Kind == edit.Mute; i != j && oneWay && slices.Contains(splitting, exit.Kind) &&
+				split.from <= exit.to+takeover && exit.to <= split.to {
+				all = append(all, period{exit.to, exit.to + takeover + ARPTimeout})
 			}
 		}
 	}

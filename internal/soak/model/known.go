@@ -78,6 +78,25 @@ var knownFailures = []knownFailure{
 		},
 		example: "single/group/10: new-port @saved +reader-plans:2,9.7s,1s",
 	},
+	{
+		// A mistake reaches a server at weight 0. The kernel does not report how its remaining connections are forwarded, so
+		// the correction has to wait until they are gone.
+		missing: "a witness that confirms a switch to direct routing",
+		rules:   []string{ruleRightEdits},
+		applies: func(_ situation, detail string) bool {
+			return strings.HasPrefix(detail, "correction: Unable to Update Real Server") && strings.Contains(detail, "switches to direct routing")
+		},
+		example: "pair/servers/1: real_server.weight=0,one +failover:2,4.7s,9.5s; real_server.forwarding_method=nat,no-ip-forward",
+	},
+	{
+		// After a split brain that the remaining director never noticed, clients still send to the other one.
+		missing: "a witness on the clients' path",
+		rules:   []string{ruleStatus},
+		applies: func(s situation, detail string) bool {
+			return s.step.Has(splitting...) && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
+		},
+		example: "pair/servers/1: +mute:1,14.314s,24.388s +mute:2,8.234s,1m27.749s",
+	},
 }
 
 // KnownFailures returns the missing mechanism for an example sequence of each known failure.
