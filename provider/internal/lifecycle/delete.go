@@ -18,7 +18,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/missed"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/private"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
 )
@@ -44,6 +46,9 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 
 	// Delete it on all that answer.
 	down := r.unreachableDirectors(ctx, targets)
+	if r.rejectUnplannedDelete(ctx, &resp.Diagnostics, m, targets); resp.Diagnostics.HasError() {
+		return
+	}
 	r.followNames(ctx, targets, m, m.Key(), o)
 	move := r.beginMove(ctx, &resp.Diagnostics, "Delete", m, vipmove.Object{Directors: targets, Deletes: true, Plan: plan})
 	defer move.End()
@@ -70,6 +75,20 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 	leaving := slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return removed[d.Name].Err != nil })
 	maps.Copy(failed, r.awaitGone(ctx, m, leaving, limit))
 	r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Delete", failed)
+}
+
+// rejectUnplannedDelete protects a director with traffic that was unreachable during the plan. It has no plan notes, so it
+// would not keep the object in service for its replacement.
+func (r *clusterResource[Spec, State, M]) rejectUnplannedDelete(ctx context.Context, diags *diag.Diagnostics, m M, targets []*cluster.Director) {
+	for _, d := range targets {
+		if status := m.Placement().StatusOn(d.Name); !r.cluster.Verify || status == nil || status.State != placement.Unreachable {
+			continue
+		}
+		if s, err := d.Snapshot(ctx); err == nil && missed.CarriesTraffic(s, r.kind.id(m.Key())) {
+			diags.AddError(r.unableTo("Delete"), fmt.Sprintf("Director %s has traffic, but was unreachable at the last refresh, so it does "+
+				"not know whether the plan replaces %s %q. The object is unchanged. Plan and apply again.", d.Name, r.kind.specKind(), m.Key()))
+		}
+	}
 }
 
 // keptExplanations says why a destroy leaves an object in service, and how to delete it.

@@ -86,7 +86,7 @@ func (l *Log) cleanUp(ctx context.Context, diags *diag.Diagnostics, d *cluster.D
 	var done []spec.MissedChange
 	checked := false
 	for _, m := range catchup.Deletes(changes) {
-		busy := carriesTraffic(s, m)
+		busy := CarriesTraffic(s, cluster.ObjectID{Kind: m.Kind, Key: m.Key})
 		if l.spared[m.ID()] || busy && (incomplete || l.hasHeir(m) || l.isStagedElsewhere(ctx, m)) {
 			continue
 		}
@@ -106,12 +106,12 @@ func (l *Log) cleanUp(ctx context.Context, diags *diag.Diagnostics, d *cluster.D
 	l.forget(ctx, done...)
 }
 
-// carriesTraffic reports whether clients may depend on an object until its replacement is there. That does not apply to
+// CarriesTraffic reports whether clients may depend on an object until its replacement is there. That does not apply to
 // the source of a VIP, which conflicts with its replacement.
-func carriesTraffic(s *spec.Snapshot, m spec.MissedChange) bool {
-	switch m.Kind {
+func CarriesTraffic(s *spec.Snapshot, id cluster.ObjectID) bool {
+	switch id.Kind {
 	case spec.KindRealServer, spec.KindRealServerGroup, spec.KindVirtualServer:
-		return serving.Carries(s, cluster.NameIn(m.Key))
+		return serving.Carries(s, cluster.NameIn(id.Key))
 	case spec.KindBGPPeer:
 		return serving.HoldsAny(s)
 	}
