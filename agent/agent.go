@@ -117,31 +117,31 @@ type Agent struct {
 
 // New opens the state, so that it fails before anything starts, and the listeners that can be opened already. An Agent
 // that is not run must be closed.
-func New(c config.Config, version string, log *slog.Logger) (_ *Agent, err error) {
+func New(c config.Config, version string, log *slog.Logger) (*Agent, error) {
 	a := &Agent{config: c, version: version, log: log}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, a.Close())
-		}
-	}()
-	if err := a.open(); err != nil {
-		return nil, err
+	if err := a.open(a.openHostPlane); err != nil {
+		return nil, errors.Join(err, a.Close())
 	}
 	a.openControl()
 	return a, nil
 }
 
 // open opens the state, the data plane and the listeners, and makes the parts.
-func (a *Agent) open() (err error) {
+func (a *Agent) open(openPlane func() error, intercept ...func(*httpapi.Config)) error {
 	if err := a.openState(); err != nil {
 		return err
 	}
-	if a.plane, err = openDataplane(a.config, a.store, a.log); err != nil {
+	if err := openPlane(); err != nil {
 		return err
 	}
 	a.openEvents()
 	a.assemble()
-	return a.listen()
+	return a.listen(intercept...)
+}
+
+func (a *Agent) openHostPlane() (err error) {
+	a.plane, err = openDataplane(a.config, a.store, a.log)
+	return err
 }
 
 // assemble makes the parts. Nothing runs yet.

@@ -37,7 +37,7 @@ func NewSuccessor(
 	if err := from.Await(ctx, handover.State, &found); err != nil {
 		return nil, err
 	}
-	if err := a.open(); err != nil {
+	if err := a.open(a.openHostPlane); err != nil {
 		return nil, err
 	}
 	if err := a.store.Degraded(); err != nil {
