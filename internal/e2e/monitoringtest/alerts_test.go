@@ -51,6 +51,7 @@ func rs2(p *pair) *lab.Host         { return p.RS2.Host }
 
 // The dashboard has data. Each alert fires for its cause, is over after it, and does not fire in a healthy hour.
 func TestMonitoring(t *testing.T) {
+	t.Parallel()
 	p := newPair(t)
 	t.Run("healthy hour", func(t *testing.T) {
 		testmark.Long(t)
@@ -157,8 +158,8 @@ func lostState(t *testing.T, p *pair) (undo func()) {
 
 func deafDirector(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
-	shell(t, p.D2, "iptables-legacy -I INPUT -p 112 -j DROP")
-	return func() { shell(t, p.D2, "iptables-legacy -D INPUT -p 112 -j DROP") }
+	shell(t, p.D2, "iptables-legacy -w -I INPUT -p 112 -j DROP")
+	return func() { shell(t, p.D2, "iptables-legacy -w -D INPUT -p 112 -j DROP") }
 }
 
 func unplugged(servers ...func(*pair) *lab.Host) func(*testing.T, *pair) func() {

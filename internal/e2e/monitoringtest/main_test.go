@@ -3,6 +3,7 @@
 package monitoringtest
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"testing"
@@ -12,6 +13,11 @@ import (
 
 func TestMain(m *testing.M) {
 	if err := lab.BuildPrograms("../../..", "monitoringtest"); err != nil {
+		fmt.Println(err)
+		os.Exit(1)
+	}
+	// The two long tests mostly wait for alerts.
+	if err := flag.Set("test.parallel", "2"); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}

@@ -140,8 +140,8 @@ func foreignVIP(t *testing.T, p *managedPair) func() {
 func cutOff(of func(*pair) *director.Director) maker {
 	const rule = " INPUT -p tcp --sport 80 -j DROP"
 	return func(t *testing.T, p *managedPair) func() {
-		shell(t, of(p.pair), "iptables-legacy -I"+rule)
-		return func() { shell(t, of(p.pair), "iptables-legacy -D"+rule) }
+		shell(t, of(p.pair), "iptables-legacy -w -I"+rule)
+		return func() { shell(t, of(p.pair), "iptables-legacy -w -D"+rule) }
 	}
 }
 

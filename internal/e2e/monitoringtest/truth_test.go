@@ -33,6 +33,7 @@ type managedPair struct {
 // With -v it prints a table of what each observer said.
 func TestEveryObserverTellsWhatClientsGet(t *testing.T) {
 	testmark.Long(t)
+	t.Parallel()
 	p := newManagedPair(t)
 	table := "| situation | client | /servedz | status and page | doctor | plan | alerts |\n|---|---|---|---|---|---|---|\n"
 	for _, s := range situations() {
@@ -65,7 +66,6 @@ func newManagedPair(t *testing.T) *managedPair {
 	for _, d := range p.Directors {
 		d.MustStart(t)
 	}
-	t.Setenv("LVS_TOKEN", p.Agent.Token)
 	terraform, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
 	if err == nil {
 		p.tf, err = director.DevelopTerraform(p.Client, terraform, lab.Program("terraform-provider-lvs"), "testdata/pair", p.SharedDir, p.TerraformVariables())
@@ -73,6 +73,7 @@ func newManagedPair(t *testing.T) *managedPair {
 	if err != nil {
 		t.Fatal(err)
 	}
+	p.tf.Setenv("LVS_TOKEN", p.Agent.Token)
 	p.apply(t)
 	p.watch(t)
 	p.settle(t)
@@ -89,7 +90,9 @@ func (p *managedPair) apply(t *testing.T) {
 // command runs lvs-agent on a director.
 func (p *managedPair) command(t *testing.T, d *director.Director, arguments ...string) (said string, ok bool) {
 	argv := slices.Concat([]string{lab.Program("lvs-agent")}, arguments, []string{"--config", filepath.Join(p.Agent.Dir, d.Host.Name(), "agent.hcl")})
-	output, err := d.Host.Command(context.WithoutCancel(t.Context()), argv...).CombinedOutput()
+	cmd := d.Host.Command(context.WithoutCancel(t.Context()), argv...)
+	cmd.Env = append(os.Environ(), "LVS_TOKEN="+p.Agent.Token)
+	output, err := cmd.CombinedOutput()
 	return string(output), err == nil
 }
 
