@@ -38,6 +38,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a director that missed the plan completes a move":  "pair/group/1: merge-instances +unplug:2,2.422s,20.281s",
 		"a reader's plan delays no weight 0":                "single/servers/1: blue-green @saved +reader-plans:3,1s,1s",
 		"catching up keeps the servers of a failed edit":    "anycast/servers/10: new-check-and-servers @saved +api-down:3,3.051s,24.903s +disk-full:1,19.532s,15.788s",
+		"a director that missed the plan keeps its servers": "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, text)
@@ -69,6 +70,18 @@ func TestOracleNoticesAnUnverifiedMistake(t *testing.T) {
 	for _, rule := range []string{"mistakes fail", "new connections are served"} {
 		if !slices.ContainsFunc(report.Violations, func(v model.Violation) bool { return v.Rule == rule }) {
 			t.Errorf("the violations %v lack %q", report.Violations, rule)
+		}
+	}
+}
+
+// internal/soak/cmd/model runs the same test on real kernels.
+func TestSiteKeepsTheContract(t *testing.T) {
+	testmark.Long(t)
+	for name, want := range model.Contract() {
+		s := parse(t, want.Sequence)
+		report, _ := simulate(t, 1, model.Job{Unverified: true, Sequence: s})
+		if err := want.Check(report); err != nil || len(report.Ran) < len(s.Steps) {
+			t.Errorf("%s: after %d steps: %v", name, len(report.Ran), err)
 		}
 	}
 }

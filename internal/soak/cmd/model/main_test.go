@@ -19,17 +19,24 @@ func TestMain(m *testing.M) {
 	lab.Main(m, lab.NeedGuest, lab.NeedRouters, lab.NeedIptables)
 }
 
-// runModel runs the command without shrinking, and returns its output if it has the wanted exit status.
-func runModel(t *testing.T, want int, arguments ...string) string {
+// withPrograms builds the agent and the provider, and adds the flags that every test needs.
+func withPrograms(t *testing.T, arguments ...string) []string {
 	t.Helper()
 	if err := lab.BuildPrograms("../../../..", "model-test"); err != nil {
 		t.Fatal(err)
 	}
-	t.Parallel()
 	bin := filepath.Dir(lab.Program("lvs-agent"))
+	return append(arguments, "-bin", bin, "-logs", filepath.Join(bin, "model-logs", t.Name()),
+		"-terraform", cmp.Or(os.Getenv("TERRAFORM"), "terraform"), "-shrink", "0s")
+}
+
+// runModel runs the command without shrinking, and returns its output if it has the wanted exit status.
+func runModel(t *testing.T, want int, arguments ...string) string {
+	t.Helper()
+	arguments = withPrograms(t, arguments...)
+	t.Parallel()
 	var output lab.LogBuffer
-	status, err := run(t.Context(), &output, append(arguments, "-bin", bin, "-logs", filepath.Join(bin, "model-logs", t.Name()),
-		"-terraform", cmp.Or(os.Getenv("TERRAFORM"), "terraform"), "-shrink", "0s"))
+	status, err := run(t.Context(), &output, arguments)
 	t.Log(output.String())
 	if err != nil || status != want {
 		t.Fatalf("exit status %d, want %d; error: %v", status, want, err)

@@ -1,0 +1,36 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Outcome is what an unverified sequence does to the client.
+type Outcome struct {
+	Sequence string
+	// Breaks is a rule that it violates. If it is empty, it violates none.
+	Breaks string
+}
+
+// Check compares a report with the outcome.
+func (o Outcome) Check(r Report) error {
+	all := slices.Concat(r.Violations, r.Known)
+	if len(all) == 0 && o.Breaks == "" || slices.ContainsFunc(all, func(v Violation) bool { return v.Rule == o.Breaks }) {
+		return nil
+	}
+	return fmt.Errorf("the violations are %v, want %q", all, o.Breaks)
+}
+
+// Contract returns outcomes that follow from the kernel and the routers alone. Both sites must produce them, which keeps
+// the simulated packet path and BGP true to the real ones.
+func Contract() map[string]Outcome {
+	return map[string]Outcome{
+		"a reused port returns to a deleted server": {"single/servers/1: +delete-server:1,2.1s,12s", rulePortReuse},
+		"conn_reuse_mode 2 reschedules it":          {"single/servers/1: ipvs_settings.sysctls.conn_reuse_mode=2; +delete-server:1,2.1s,12s", ""},
+		"NAT needs IP forwarding":                   {"single/group/1: virtual_server.forwarding_method=nat,no-ip-forward", ruleServed},
+		"NAT needs a return route":                  {"single/group/1: virtual_server.forwarding_method=nat,no-return-route", ruleServed},
+		"a tunnel needs an open port":               {"single/group/1: virtual_server.tunnel.port=6081", ruleServed},
+		"direct routing needs the VIP on servers":   {"single/group/1: vip-that-servers-lack", ruleServed},
+		"routers reject another AS":                 {"anycast/group/10: bgp_peer.local_as=65002,both-routers", ruleServed},
+	}
+}
