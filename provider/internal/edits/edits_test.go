@@ -109,6 +109,7 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 		"unrelated VIP":                       {nil, plan{web(check), instance("new", 101, false), instance("vi", 100, false)}, "updates"},
 		"VIP is removed":                      {nil, plan{instance("vi", 101, false)}, "vip-"},
 		"service moves with its VIP":          {nil, plan{instance("vi", 101, false), web(newVIP)}, "compound moves updates vip+ vip-"},
+		"VIP follows a staged move":           {given{st.Stage(st.State()), st.Web(newVIP)}, plan{instance("vi", 101, false), web(newVIP)}, "compound vip+"},
 		"service moves to the wrong VIP":      {nil, plan{instance("new", 102, false), web(newVIP)}, "moves updates"},
 		"service moves to an unknown VIP":     {nil, plan{instance("vi", 100, true), web(newVIP)}, "compound moves updates vip+"},
 		"service moves to an unknown address": {nil, plan{instance("new", 101, false), web(`"address":""`)}, "compound moves updates vip+"},

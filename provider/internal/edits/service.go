@@ -102,7 +102,7 @@ func (s *service) compound() bool {
 // half of another plan: one that the director already has, or a later one that would excuse a mistake.
 func (s *service) announce(addedVIPs map[netip.Addr]bool, send func(spec.PlannedEdit) error) error {
 	e := &s.edit
-	if vip := s.planned.Address; e.Moves || e.RemovesVIP {
+	if vip := s.planned.Address; e.Moves || e.RemovesVIP || !s.present.Status.StagedUntil.IsZero() { // an earlier apply may have moved it
 		e.AddsVIP = addedVIPs[vip] || addedVIPs[netip.Addr{}] || !vip.IsValid() && len(addedVIPs) > 0
 	}
 	e.Compound = e.Compound || s.compound()
