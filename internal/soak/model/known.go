@@ -60,6 +60,16 @@ var knownFailures = []knownFailure{
 		example: "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
 	},
 	{
+		// An anycast failover lasts until it is undone, even if all other directors fail meanwhile.
+		missing: "a ranking by which a withdrawn director announces again",
+		rules:   []string{ruleServed, rulePortReuse, ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			return s.transition.Prepared.Sets("anycast_address") && s.step.Has(edit.Failover) && len(s.step.Faults) > 2 &&
+				strings.Contains(detail, "leads to no running director")
+		},
+		example: "anycast/group/1: +failover:2,1s,30s +shutdown:1,8s,30s +shutdown:3,15s,20s",
+	},
+	{
 		// Directors hash a connection that is not synced yet to another server if the pool has just changed.
 		missing: "a planned handover for anycast addresses",
 		rules:   []string{ruleSurvival},
