@@ -69,11 +69,18 @@ checks: ## run what does not depend on timing: the linters, the alert rules, the
 .PHONY: test-long
 test-long: lab-tools acc-tools ## run the long tests that the last `make test` omitted, and each real-kernel and systemd scenario
 	@rm -f $(foreach suite,$(LONG_SUITES),'$(REPORT)/$(suite).report')
-	@$(call in-turn,lab-build build-variants unit-long testacc-long test-tools scenarios-and-soak lab-emulated lab-cluster); \
+	@$(call in-turn,builds-and-tools unit-and-acc-long scenarios-and-soak lab-emulated lab-cluster); \
 	  $(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES); exit $$status
 
+# Each of these pairs parts that would leave a CPU idle. Only the first runs compilers.
+.PHONY: builds-and-tools unit-and-acc-long scenarios-and-soak
+builds-and-tools:
+	@$(MAKE) -k -j2 --output-sync=target test-tools lab-build build-variants
+
+unit-and-acc-long:
+	@$(MAKE) -k -j2 --output-sync=target testacc-long unit-long
+
 # GOGC would override the agent's own setting, and the soak checks its memory.
-.PHONY: scenarios-and-soak
 scenarios-and-soak: lab-tools
 	@env -u GOGC $(MAKE) -k -j2 --output-sync=target lab-scenarios soak SOAK='-seed 1 -duration 2m'
 

@@ -2,7 +2,7 @@
 
 # Packages whose tests need a kernel with IPVS (the host's or a guest's). The slowest come first, so that none runs alone at
 # the end.
-GUEST := $(addprefix ./internal/e2e/,servicetest convertedtest monitoringtest pairtest doctortest examples ...) \
+GUEST := $(addprefix ./internal/e2e/,servicetest monitoringtest pairtest convertedtest examples doctortest ...) \
   ./agent/.../kerneltest $(addprefix ./internal/,lab/... soak/cmd/... demo/...)
 
 # Their short tests are the main job: Terraform sets up a pair that serves clients through a failover, and IPVS is programmed.
@@ -24,8 +24,11 @@ CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model
 EMULATED      := ./internal/e2e/stocktest
 EMULATED_HALF := ^Test(Example|Apply|Additional)
 
-# How many lab packages run at a time. Each keeps a little over half a CPU busy.
-LAB_JOBS ?= $(shell echo $$(($$(nproc) * 3 / 2)))
+# Slow packages that start no goroutine and share no state, which the race detector omits.
+SEQUENTIAL := ./internal/soak/edit ./internal/doctest ./agent/vrrp/internal/election
+
+# How many lab packages run at a time. Each keeps about 40 % of a CPU busy.
+LAB_JOBS ?= $(shell echo $$(($$(nproc) * 5 / 2)))
 
 # Restricts every suite to some packages: make lab ONLY=./internal/e2e/pairtest
 ONLY ?= ./...
@@ -61,7 +64,7 @@ SHARING = mkdir -p '$(REPORT)' && flock --shared --close '$(REPORT)/lock'
 
 UNIT     = ./...
 NOT_UNIT = $(GUEST) $(TOOLING) ./provider $(if $(filter ./...,$(ONLY)),$(WIRE))
-NOT_RACE = $(GUEST) $(TOOLING) ./agent/internal/sim
+NOT_RACE = $(GUEST) $(TOOLING) ./agent/internal/sim $(SEQUENTIAL)
 ACC      = $(if $(filter ./...,$(ONLY)),./provider,./provider/...)
 CGO_ENV  = export CGO_ENABLED=$(if $(RACE),1,0)
 ACC_ENV  = $(CGO_ENV) TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'
@@ -159,14 +162,16 @@ lab-stock: lab-tools ## test getting started and host firewalls on stock Debian 
 # A binary built with the race detector does not start in a guest, and the simulation is too slow with it.
 .PHONY: race-unit race-provider race-wire
 race-unit race-provider race-wire: RACE := -race
+# By default, each test binary and each of its child processes sleeps for a second before it exits.
+race-unit race-provider race-wire: export GORACE := atexit_sleep_ms=50
 race-unit: unit-tools
-	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_RACE) $(WIRE) ./provider,-- -p 3 -parallel 4 -race $(SHORT))
+	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_RACE) $(WIRE) ./provider,-- -p 4 -parallel 4 -race $(SHORT))
 
 race-provider: acc-tools
 	@$(ACC_ENV); $(call run-suite,race-provider,./provider,,-- -parallel 4 -race -run '^TestConcurrent')
 
 race-wire: unit-tools
-	@$(CGO_ENV); $(call run-suite,race-wire,$(WIRE),$(GUEST),-- -p 3 -parallel 4 -race)
+	@$(CGO_ENV); $(call run-suite,race-wire,$(WIRE),$(GUEST),-- -p 4 -parallel 6 -race)
 
 .PHONY: test-summary
 test-summary: testrun ## summarize the results of the last test, test-long and test-race; fails if a test failed or never ran

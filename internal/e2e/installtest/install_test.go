@@ -66,6 +66,7 @@ func TestInstallationAsDocumented(t *testing.T) {
 	origin := filepath.Join(publisher.home, "origin")
 	for _, name := range []string{"terraform", "tofu"} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			tool, err := exec.LookPath(cmp.Or(os.Getenv(strings.ToUpper(name)), name))
 			if err != nil {
 				testmark.Unavailable(t, name)
