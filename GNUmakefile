@@ -88,7 +88,7 @@ scenarios-and-soak: lab-tools
 test-race: needed unit-tools acc-tools ## run the short unit tests, the wire tests and the provider with the race detector
 	@$(call in-turn,race-build race-unit race-provider race-wire); exit $$status
 
-.PHONY: test-all all-unit all-acc all-lab all-random all-stock all-release test-extras
+.PHONY: test-all all-unit all-acc all-lab all-random random-pairs all-stock all-release test-extras
 test-all: setup ## run checks, test-race, mutants and the all-* targets, each of which also runs alone
 	@rm -f '$(REPORT)'/*.{json,report,times}
 	@$(call in-turn,all-unit checks all-acc all-lab test-race all-random mutants all-stock all-release); \
@@ -106,7 +106,11 @@ all-lab: ## run the real-kernel and systemd tests with all cases
 
 all-random: export SIM ?= -duration 10m
 all-random: ## run sim with new seeds, fuzz for 10 s per target, differential, crash and moves
-	@$(call in-turn,sim 'fuzz FUZZTIME=10s' differential crash moves); exit $$status
+	@$(call in-turn,'fuzz FUZZTIME=10s' random-pairs); exit $$status
+
+# Each of these keeps about one CPU busy.
+random-pairs:
+	@$(MAKE) -k -j2 --output-sync=target sim differential moves crash
 
 all-stock: ## run lab-stock and model-nftables
 	@$(call in-turn,lab-stock model-nftables); exit $$status

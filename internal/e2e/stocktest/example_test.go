@@ -145,6 +145,7 @@ func TestApplyRejectsChangesThatWouldStopTheService(t *testing.T) {
 	w.must(t, "apply", "-auto-approve")
 
 	probe := traffic.NewProbe(s.Client, netip.AddrPortFrom(vip, 80), 100*time.Millisecond)
+	probe.MaxInterval = 400 * time.Millisecond
 	lab.Background(t, probe.Run)
 	run(t, s.D1.Host, "nft", "table inet host { chain input { type filter hook input priority 0; tcp dport 8080 drop; }; }")
 	const source = "source_nat        = {}"

@@ -50,7 +50,7 @@ func (m Machine) Command(ctx context.Context) (*exec.Cmd, error) {
 		"-nodefaults", "-nic", "none", "-display", "none", "-no-reboot", "-device", "virtio-rng-pci",
 		"-chardev", "socket,id=channel,fd=3", "-serial", "chardev:channel", "-serial", "stdio",
 		"-virtfs", share("root", "/"), "-virtfs", share("work", m.Work), "-kernel", images[0], "-initrd", initrd,
-		"-append", "console=ttyS1 quiet panic=-1 mitigations=off no_timer_check init_on_alloc=0")
+		"-append", "console=ttyS1 quiet panic=-1 mitigations=off no_timer_check init_on_alloc=0 norandmaps") // QEMU translates code again at each new address
 	cmd.ExtraFiles = []*os.File{m.Serial}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	return cmd, nil
