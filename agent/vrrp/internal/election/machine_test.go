@@ -442,7 +442,7 @@ func TestMachine_ShutdownOrFaultEndsAFailover(t *testing.T) {
 		m, at := active(t, p)
 		expect(t, m, at, Failover{}, SendAdvert{0})
 		late := at + successorTimeout(p.Interval) + ActiveDownInterval(200, p.Interval) + 1
-		expect(t, m, late, Timer{}, SendAdvert{Priority: 0}, Release{})
+		expect(t, m, late, Timer{}, Release{})
 		expectState(t, m, spec.InstanceBackup, late+ActiveDownInterval(200, p.Interval))
 	})
 }
@@ -796,7 +796,7 @@ func TestMachine_74_BecomesABackupAfterTheProcessWasStopped(t *testing.T) {
 		t.Parallel()
 		m, at := active(t, own(100))
 		late := at + second + down + 1
-		expect(t, m, late, Timer{}, Release{})
+		expect(t, m, late, Timer{}, SendAdvert{Priority: 0}, Release{})
 		expectState(t, m, spec.InstanceBackup, late+down)
 	})
 	t.Run("active, and the new one is of lower priority", func(t *testing.T) {
