@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding"
 	"net/http"
 	"reflect"
 	"strconv"
@@ -38,7 +39,8 @@ func withoutDocument(config huma.Config) huma.Config {
 type parameterSchemas struct{ huma.Registry }
 
 func (r parameterSchemas) Schema(t reflect.Type, allowRef bool, hint string) *huma.Schema {
-	if kind := t.Kind(); kind == reflect.Struct || kind == reflect.Pointer || kind == reflect.Map {
+	isText := reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) // such as a time
+	if kind := t.Kind(); kind == reflect.Struct && !isText || kind == reflect.Pointer || kind == reflect.Map {
 		return &huma.Schema{Type: huma.TypeObject}
 	}
 	return r.Registry.Schema(t, allowRef, hint)
