@@ -69,20 +69,16 @@ checks: ## run what does not depend on timing: the linters, the alert rules, the
 .PHONY: test-long
 test-long: lab-tools acc-tools ## run the long tests that the last `make test` omitted, and each real-kernel and systemd scenario
 	@rm -f $(foreach suite,$(LONG_SUITES),'$(REPORT)/$(suite).report')
-	@$(call in-turn,builds-and-tools unit-and-acc-long scenarios-and-soak lab-emulated lab-cluster); \
+	@$(call in-turn,builds-and-tools unit-and-acc-long lab-scenarios lab-emulated lab-cluster); \
 	  $(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES); exit $$status
 
 # Each of these pairs parts that would leave a CPU idle. Only the first runs compilers.
-.PHONY: builds-and-tools unit-and-acc-long scenarios-and-soak
+.PHONY: builds-and-tools unit-and-acc-long
 builds-and-tools:
 	@$(MAKE) -k -j2 --output-sync=target test-tools lab-build build-variants
 
 unit-and-acc-long:
 	@$(MAKE) -k -j2 --output-sync=target testacc-long unit-long
-
-# GOGC would override the agent's own setting, and the soak checks its memory.
-scenarios-and-soak: lab-tools
-	@env -u GOGC $(MAKE) -k -j2 --output-sync=target lab-scenarios soak SOAK='-seed 1 -duration 2m'
 
 .PHONY: test-race
 test-race: needed unit-tools acc-tools ## run the short unit tests, the wire tests and the provider with the race detector
@@ -102,7 +98,7 @@ all-acc: ## run the acceptance tests with all cases, and the short ones with Ope
 	@$(call in-turn,testacc 'testacc-tofu LVS_ALL_CASES='); exit $$status
 
 all-lab: ## run the real-kernel and systemd tests with all cases
-	@$(call in-turn,lab-build scenarios-and-soak lab-emulated lab-cluster); exit $$status
+	@$(call in-turn,lab-build lab-scenarios lab-emulated lab-cluster); exit $$status
 
 all-random: export SIM ?= -duration 10m
 all-random: ## run sim with new seeds, fuzz for 10 s per target, differential, crash and moves

@@ -2,8 +2,8 @@
 
 # Packages whose tests need a kernel with IPVS (the host's or a guest's). The slowest come first, so that none runs alone at
 # the end.
-GUEST := $(addprefix ./internal/e2e/,servicetest monitoringtest pairtest convertedtest examples doctortest ...) \
-  ./agent/.../kerneltest $(addprefix ./internal/,lab/... soak/cmd/... demo/...)
+GUEST := $(addprefix ./internal/e2e/,servicetest monitoringtest pairtest convertedtest examples doctortest) \
+  ./internal/soak/cmd/... ./agent/.../kerneltest $(addprefix ./internal/,e2e/... lab/... demo/...)
 
 # Their short tests are the main job: Terraform sets up a pair that serves clients through a failover, and IPVS is programmed.
 MAIN := ./internal/e2e/examples ./agent/ipvs/kerneltest
@@ -27,8 +27,8 @@ EMULATED_HALF := ^Test(Example|Apply|Additional)
 # Slow packages that start no goroutine and share no state, which the race detector omits.
 SEQUENTIAL := ./internal/soak/edit ./internal/doctest ./agent/vrrp/internal/election
 
-# How many lab packages run at a time. Each keeps about 40 % of a CPU busy.
-LAB_JOBS ?= $(shell echo $$(($$(nproc) * 5 / 2)))
+# How many lab packages run at a time. Each keeps almost half a CPU busy.
+LAB_JOBS ?= $(shell echo $$(($$(nproc) * 2)))
 
 # Restricts every suite to some packages: make lab ONLY=./internal/e2e/pairtest
 ONLY ?= ./...

@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	// A guest has one processor, and these tests wait most of the time.
-	if err := flag.Set("test.parallel", "3"); err != nil {
+	if err := flag.Set("test.parallel", "2"); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}

@@ -75,14 +75,17 @@ func TestInstallationAsDocumented(t *testing.T) {
 				return newUser(t, "CLI="+tool, "ORIGIN="+origin, "AGENT="+origin+"/bin/lvs-agent", "LVS_ENDPOINT=http://"+freeAddress(t))
 			}
 			t.Run("git URL", func(t *testing.T) {
+				if name == "tofu" {
+					testmark.Full(t, "tofu/source archive", "terraform/git URL")
+				}
 				u := newcomer(t)
 				followReadme(t, u)
 				u.run(t, applyModule, commitVersion, "192.0.2.21")
 				upgrade(t, u)
 			})
 			t.Run("source archive", func(t *testing.T) {
-				if name == "tofu" {
-					testmark.Full(t, "terraform/source archive", "tofu/git URL")
+				if name == "terraform" {
+					testmark.Full(t, "tofu/source archive", "terraform/git URL")
 				}
 				u := newcomer(t)
 				u.run(t, `mkdir src; git -C "$ORIGIN" archive HEAD | tar -xC src; make -C src install; rm -r src`)

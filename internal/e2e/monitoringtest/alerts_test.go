@@ -51,12 +51,12 @@ func rs2(p *pair) *lab.Host         { return p.RS2.Host }
 
 // The dashboard has data. Each alert fires for its cause, is over after it, and does not fire in a healthy hour.
 func TestMonitoring(t *testing.T) {
-	t.Parallel()
 	p := newPair(t)
 	t.Run("healthy hour", func(t *testing.T) {
 		testmark.Long(t)
 		healthyHour(t, p)
 	})
+	t.Parallel() // only now, because the healthy hour needs the CPU, and would record a stall as minutes
 	p.watch(t)
 	t.Run("dashboard", func(t *testing.T) { dashboardHasData(t, p) })
 	fires := func(alert string) bool { return slices.Contains(p.firing(t), alert) }

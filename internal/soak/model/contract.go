@@ -24,9 +24,11 @@ func (o Outcome) Check(r Report) error {
 // Contract returns outcomes that follow from the kernel and the routers alone. Both sites must produce them, which keeps
 // the simulated packet path and BGP true to the real ones.
 func Contract() map[string]Outcome {
+	// The client always hashes to the same server, so one of the deletes affects its reused port.
+	const deletes = "virtual_server.scheduler_flags=mh-fallback; +delete-server:1,2.1s,7s; +delete-server:2,2.1s,7s"
 	return map[string]Outcome{
-		"a reused port returns to a deleted server": {"single/servers/1: +delete-server:1,2.1s,12s", rulePortReuse},
-		"conn_reuse_mode 2 reschedules it":          {"single/servers/1: ipvs_settings.sysctls.conn_reuse_mode=2; +delete-server:1,2.1s,12s", ""},
+		"a reused port returns to a deleted server": {"single/servers/1: " + deletes, rulePortReuse},
+		"conn_reuse_mode 2 reschedules it":          {"single/servers/1: ipvs_settings.sysctls.conn_reuse_mode=2; " + deletes, ""},
 		"NAT needs IP forwarding":                   {"single/group/1: virtual_server.forwarding_method=nat,no-ip-forward", ruleServed},
 		"NAT needs a return route":                  {"single/group/1: virtual_server.forwarding_method=nat,no-return-route", ruleServed},
 		"a tunnel needs an open port":               {"single/group/1: virtual_server.tunnel.port=6081", ruleServed},
