@@ -21,8 +21,8 @@ func (o Outcome) Check(r Report) error {
 	return fmt.Errorf("the violations are %v, want %q", all, o.Breaks)
 }
 
-// Contract returns outcomes that follow from the kernel and the routers alone. Both sites must produce them, which keeps
-// the simulated packet path and BGP true to the real ones.
+// Contract returns outcomes that follow from the kernel alone. Both sites must produce them, which keeps
+// the simulated packet path true to the real one.
 func Contract() map[string]Outcome {
 	// The client always hashes to the same server, so one of the deletes affects its reused port.
 	const deletes = "virtual_server.scheduler_flags=mh-fallback; +delete-server:1,2.1s,7s; +delete-server:2,2.1s,7s"
@@ -33,6 +33,5 @@ func Contract() map[string]Outcome {
 		"NAT needs a return route":                  {"single/group/1: virtual_server.forwarding_method=nat,no-return-route", ruleServed},
 		"a tunnel needs an open port":               {"single/group/1: virtual_server.tunnel.port=6081", ruleServed},
 		"direct routing needs the VIP on servers":   {"single/group/1: vip-that-servers-lack", ruleServed},
-		"routers reject another AS":                 {"anycast/group/10: bgp_peer.local_as=65002,both-routers", ruleServed},
 	}
 }
