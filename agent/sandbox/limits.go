@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -115,6 +117,23 @@ func withProcessLimit(processes uint64, start func() error) error {
 			return err
 		}
 	}
+}
+
+// reserveThreads leaves the Go runtime with idle threads. Creating one can fail during withProcessLimit, which is fatal.
+func reserveThreads() {
+	const threads = 6 // one runs goroutines, and the others may be in system calls
+	runtime.GOMAXPROCS(1)
+	var locked, done sync.WaitGroup
+	locked.Add(threads)
+	for range threads {
+		done.Go(func() {
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			locked.Done()
+			locked.Wait()
+		})
+	}
+	done.Wait()
 }
 
 // applyLimits limits a program that was just started, and its children so far. Later ones inherit the limits.

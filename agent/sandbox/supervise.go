@@ -75,6 +75,7 @@ func Supervise(requests io.Reader, answers io.Writer) error {
 	k := &supervisorProcess{jobs: make(chan func()), leaders: map[int]uint64{}}
 	k.answers.Writer = answers
 	go k.runJobs()
+	reserveThreads()
 	all, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	defer func() {
