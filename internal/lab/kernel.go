@@ -3,14 +3,12 @@ package lab
 import (
 	"os"
 
-	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )
 
-// HasIPVS tells whether the running kernel answers the generic netlink family of IPVS, which it does
-// where the module ip_vs is loaded or built in.
+// HasIPVS reports whether the module ip_vs is loaded or built in.
 func HasIPVS() bool {
-	_, err := netlink.GenlFamilyGet("IPVS")
+	_, err := os.Stat("/proc/net/ip_vs")
 	return err == nil
 }
 

@@ -11,7 +11,8 @@ import (
 
 	"github.com/moby/ipvs"
 	"github.com/sirupsen/logrus"
-	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
 )
 
 // ErrUnusable means that moby/ipvs cannot reach IPVS from this process. No IPVS command was sent.
@@ -32,12 +33,22 @@ type guard struct {
 
 var library = guard{currentFamily: lookUpFamily, setUp: setUpQuietly, setupTimeout: 5 * time.Second}
 
+// lookUpFamily avoids netlink.GenlFamilyGet, which reads and sends two bytes beyond its header struct.
 func lookUpFamily() (uint16, error) {
-	family, err := netlink.GenlFamilyGet("IPVS")
+	request := nl.NewNetlinkRequest(nl.GENL_ID_CTRL, 0)
+	request.AddRawData([]byte{nl.GENL_CTRL_CMD_GETFAMILY, nl.GENL_CTRL_VERSION, 0, 0})
+	request.AddRawData(nl.NewRtAttr(nl.GENL_CTRL_ATTR_FAMILY_NAME, nl.ZeroTerminated("IPVS")).Serialize())
+	messages, err := request.Execute(unix.NETLINK_GENERIC, 0)
 	if err != nil {
 		return 0, err
 	}
-	return family.ID, nil
+	for _, m := range messages {
+		attributes, err := nl.ParseRouteAttrAsMap(m[min(len(m), nl.SizeofGenlmsg):])
+		if id := attributes[nl.GENL_CTRL_ATTR_FAMILY_ID].Value; err == nil && len(id) == 2 {
+			return nl.NativeEndian().Uint16(id), nil
+		}
+	}
+	return 0, errors.New("the kernel's response has no family ID")
 }
 
 // setUpQuietly discards the warning that the library logs if modprobe is missing or not permitted.
