@@ -118,8 +118,12 @@ func TestWire_74_BecomesABackupAfterTheProcessWasStopped(t *testing.T) {
 			}
 			roles(t, active, stopped)
 			lab.Eventually(t, "it has listened for a while", func() bool { return len(wire.since(mark, adverts)) >= 10 })
+			resigns := advertFrom("192.0.2.11", priorityZero)
+			if n := len(wire.since(mark, resigns)); (n > 0) != (stopped == d1) {
+				t.Errorf("%d adverts have priority 0, which only the formerly active router sends", n)
+			}
 			said := func(f frame) bool {
-				return own(f) && (isAdvert(f) || garp(arpRequest, "192.0.2.100")(f) || garp(arpReply, "192.0.2.100")(f))
+				return own(f) && (isAdvert(f) && !resigns(f) || garp(arpRequest, "192.0.2.100")(f) || garp(arpReply, "192.0.2.100")(f))
 			}
 			if all := wire.since(mark, said); len(all) > 0 {
 				t.Errorf("it came back as if it were active: %x", all)
