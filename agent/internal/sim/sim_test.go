@@ -28,6 +28,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a stop right after new sync settings hands over":   "trio/group/1: track-script @down:1; ipvs_settings.connection_sync.interface=eth1; real_server.weight=5 @reboot:1",
 		"a reader's plan leaves nothing staged":             "single/servers/1: new-port,create-first @saved +reader-plans:2,1s,1s; new-vip @saved +reader-plans:2,1s,1s",
 		"deleting a server does not end a stage":            "single/servers/1: vip-that-servers-lack +delete-server:2,25s,1s",
+		"deleting a server twice does not end a stage":      "single/servers/10: new-servers,new-keys @saved +servers-late:1,0s,14s +delete-server:1,10.251s,4s",
 		"a reader's plan does not end a stage early":        "pair/servers/10: blue-green; new-port,new-keys @saved +reader-plans:1,10.882s,1s",
 		"an active director catches up on a new port":       "pair/servers/1: new-port +api-down:1,0s,50s",
 		"a stage ends after its servers were drained":       "pair/servers/10: new-vip +drain:1,10.98s,11s +drain:2,10.8s,20s",

@@ -75,6 +75,14 @@ func (s *serviceWrite) shrinksStage() bool {
 	return len(addresses) > 0 && s.servesWith(addresses)
 }
 
+// deletesStagedServer reports whether an operator deletes a server that the staged edit has deleted already.
+func (s *serviceWrite) deletesStagedServer() (netip.AddrPort, bool) {
+	key, _ := spec.ParseServerKey(s.Key) // the key of another kind finds no server
+	_, stored := s.stored.from.RealServers.Get(key)
+	_, running := s.stored.from.Stages[s.stored.name].Servers[key.Address]
+	return key.Address, s.Deletes && !s.Verify && s.By.ID == "" && running && !stored && s.servesWith([]netip.AddrPort{key.Address})
+}
+
 // held returns the verdict of a write that is staged after its trial.
 func (s *serviceWrite) held(blocked string) verdict {
 	result := verdict{hold: true, blocked: blocked}

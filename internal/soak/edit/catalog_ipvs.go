@@ -57,7 +57,7 @@ func serverEdits(all scope) {
 	s.right(`port=8081`, natReady, given(`forwarding_method="nat"; tunnel=`))
 	s.wrong(`port=81`, prepared(Config.resetChecks))
 	s.wrong(`port=81`, tagged("nat"), natReady, prepared(Config.resetChecks), given(`forwarding_method="nat"; tunnel=`))
-	s.each(Request, `weight=0`)
+	s.each(Request, `weight=0`, when(func(c Config) bool { return !c.has(instance + ".track_virtual_servers") })) // or the VIP goes, too
 	s.right(`directors=local.directors`, ungrouped)
 	s.right(`virtual_server="${lvs_virtual_server.web.name}"`, ungrouped, does(toggle("local.service", `"web"`, `"shop"`)))
 	s.wrong(`virtual_server="wbe"`, ungrouped)

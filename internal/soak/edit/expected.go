@@ -177,6 +177,11 @@ func (c Config) SyncsConnections() bool {
 	return c.has(settings+".connection_sync") && len(c.directorsOf(settings)) == len(c.layout.Topology.Directors())
 }
 
+// KeepsOnlyPersistentClients reports whether the web service has persistence, and all its servers have weight 0.
+func (c Config) KeepsOnlyPersistentClients() bool {
+	return c.has(service+".persistence") && !slices.ContainsFunc(c.webServers(), func(s Server) bool { return s.Weight != "0" })
+}
+
 // RouterID returns the BGP identifier that is configured for a director's session with router r1, or "".
 func (c Config) RouterID(director string) string { return c.get("bgp_peer.r1.router_ids." + director) }
 

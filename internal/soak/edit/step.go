@@ -61,6 +61,11 @@ func (t Transition) ChangesPool() bool {
 // MovesVIP reports whether the edits move a VIP between VRRP instances.
 func (t Transition) MovesVIP() bool { return t.changes("vrrp_instance.api") }
 
+// ChangesElection reports whether the edits change the VIP or the trackers of the web service's instance.
+func (t Transition) ChangesElection() bool {
+	return slices.ContainsFunc([]string{"local.vip", instance + ".track_scripts", instance + ".track_interfaces", instance + ".track_virtual_servers"}, t.changes)
+}
+
 // changes reports whether the edits change anything at or below a path.
 func (t Transition) changes(path string) bool {
 	for _, c := range []Config{t.Prepared, t.Edited} {

@@ -80,6 +80,7 @@ func (c Config) validForwarding(server string) bool {
 		implies(severalPorts, c.get(server+".port") == "0") && implies(c.has(service+".source_nat"), method == "nat") &&
 		implies(method == "nat", c.get(settings+".sysctls.ip_forward") == "true" && c.advertInterface() == "eth0" && !c.has(service+".follow")) &&
 		implies(c.has(service+".firewall_mark"), method != "nat" && !c.has(service+".sorry_server")) &&
+		implies(c.get(server+".backup") == "true", c.inherited(server, "on_failure") != "remove") && // which applies on standby
 		implies(quiesces || c.get(server+".weight") == "0", honorsZero)
 }
 

@@ -99,7 +99,12 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 		case edit.ProxyDies:
 			leaves(f.from+recovery, f.to)
 		case edit.ProxySick: // the apply may bring the check that notices it
-			leaves(max(f.from, applied)+recovery, f.to)
+			checked := applied
+			if slices.ContainsFunc(episodes, func(o episode) bool { return o.Target == f.Target && slices.Contains(obstacles, o.Kind) }) &&
+				!t.Edited.Equal(t.Prepared) {
+				checked = repaired
+			}
+			leaves(min(max(f.from, checked), f.to)+recovery, f.to)
 		case edit.Freeze:
 			leaves(0, f.to)
 		case edit.Deaf, edit.Mute:

@@ -13,6 +13,8 @@ type situation struct {
 	step       edit.Step
 	transition edit.Transition
 	output     string
+	// foreignPlan is set once a reader has left a plan on the directors.
+	foreignPlan bool
 }
 
 // knownFailure is a violation that the product cannot avoid yet. It is counted, and fails no run.
@@ -27,6 +29,12 @@ type knownFailure struct {
 
 // unready matches what a client gets from a director that lacks servers or connections.
 var unready = regexp.MustCompile(`has no server|write \S+ connection refused|has removed|standby server|does not know the connection`)
+
+// separated matches the warnings about a change that a skipped director's adverts no longer fit.
+var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S+ Is Down for`)
+
+// mistakenPlan matches a rejected update, or the moment between the two writes of a new VIP.
+var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update V|[12] failed .* has no service)`)
 
 var knownFailures = []knownFailure{
 	{
@@ -46,7 +54,7 @@ var knownFailures = []knownFailure{
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, _ string) bool {
 			return s.transition.MovesVIP() && s.step.Has(obstacles...) ||
-				strings.Contains(s.output, "Two Directors May Be Active") && s.step.Has(edit.APIDown, edit.Partition, edit.Unplug, edit.Freeze)
+				separated.MatchString(s.output) && s.step.Has(edit.APIDown, edit.Partition, edit.Unplug, edit.Freeze)
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
 	},
@@ -58,6 +66,16 @@ var knownFailures = []knownFailure{
 			return s.step.Has(edit.Partition) && unready.MatchString(detail)
 		},
 		example: "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
+	},
+	{
+		// A director that boots with the previous VIPs or trackers takes over without a handover.
+		missing: "a ranking that demotes a director which has missed an apply",
+		rules:   []string{ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			absent := s.step.Event == edit.Dies || s.step.Event == edit.Down || s.step.Has(edit.Shutdown, edit.Crash)
+			return absent && s.transition.ChangesElection() && strings.Contains(detail, "the first was young")
+		},
+		example: "pair/group/1: vrrp_instance.track_virtual_servers.inverse=true @dies:1",
 	},
 	{
 		// An anycast failover lasts until it is undone, even if all other directors fail meanwhile.
@@ -82,9 +100,9 @@ var knownFailures = []knownFailure{
 	{
 		// A director cannot tell a saved plan from another one that is only half made, and follows the more careful of them.
 		missing: "a plan ID in the apply of a saved plan",
-		rules:   []string{ruleRightEdits},
+		rules:   []string{ruleRightEdits, ruleServed},
 		applies: func(s situation, detail string) bool {
-			return s.step.Event == edit.Saved && s.step.Has(edit.ReaderPlans) && strings.HasPrefix(detail, "faults: Unable to Update V")
+			return s.step.Event == edit.Saved && s.foreignPlan && mistakenPlan.MatchString(detail)
 		},
 		example: "single/group/10: new-port @saved +reader-plans:2,9.7s,1s",
 	},

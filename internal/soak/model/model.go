@@ -101,7 +101,7 @@ func (r *runner) runSteps(ctx context.Context, j Job, progress io.Writer) error 
 			continue
 		}
 		r.logf("step %s", step)
-		r.situation = situation{step: step, transition: t}
+		r.situation = situation{step: step, transition: t, foreignPlan: r.foreignPlan || step.Has(edit.ReaderPlans)}
 		start, known := time.Now(), len(r.report.Violations)
 		err := r.runStep(ctx, step, current, t)
 		current, r.report.Ran = t.Final, append(r.report.Ran, step)

@@ -38,6 +38,7 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 			case !known:
 			case served.Verdict == spec.VerdictYes && served.Reason == "ok" && clientErr != nil:
 				return fmt.Errorf("%s says that %s is served, but the client fails: %w", d.name, s.Name, clientErr)
+			case !settled && served.Verdict == spec.VerdictNo && c.KeepsOnlyPersistentClients(): // the verdict is about new clients
 			case served.Verdict == spec.VerdictNo && clientErr == nil, settled && served.Verdict != spec.VerdictYes:
 				return fmt.Errorf("%s says %q of %s (%s), but the client is served", d.name, served.Verdict, s.Name, served.Detail)
 			}
