@@ -332,12 +332,29 @@ func TestStageIsReportedAndSurvivesARenameAndAReboot(t *testing.T) {
 func TestStageEndsOnRequest(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		for _, path := range []string{"virtual-servers/web/stage", "virtual-servers/web", deleteServer("21:80").path} {
+		for _, path := range []string{"virtual-servers/web/stage", "virtual-servers/web"} {
 			a := stagedAgent(t)
 			a.request(http.MethodDelete, write{path: path}, false)
 			if a.table.serving() != "" || len(a.store.Desired().Stages) > 0 {
 				t.Errorf("after DELETE %s, %q serve", path, a.table.serving())
 			}
+		}
+	})
+}
+
+func TestPlainDeletesShrinkAStageUntilItEnds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := stagedAgent(t)
+		a.setConnections("21:80", 1)
+		a.request(http.MethodDelete, deleteServer("21:80"), false)
+		a.wantStaged("22:80")
+		if draining := a.store.Desired().Removing("web"); len(draining) != 1 {
+			t.Errorf("%v drain, want the deleted server", draining)
+		}
+		a.request(http.MethodDelete, deleteServer("22:80"), false)
+		if a.table.serving() != "" || a.staged() {
+			t.Errorf("after the last delete, %q serve, and staged is %t", a.table.serving(), a.staged())
 		}
 	})
 }

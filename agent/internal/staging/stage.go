@@ -135,6 +135,14 @@ func Release(d spec.Desired, key spec.ServerKey, now time.Time) []spec.Change {
 	return []spec.Change{{Kind: spec.KindStage, Key: key.VirtualServer, Value: stage}, {Kind: spec.KindDrain, Key: key.String(), Value: drain}}
 }
 
+// Redundant reports whether a stage holds nothing that differs from the stored form.
+func Redundant(d spec.Desired, name string) bool {
+	stage := d.Stages[name]
+	return spec.Equal(stage.Service, d.VirtualServers[name]) &&
+		maps.EqualFunc(stage.Servers, d.RealServers[name], func(a, b spec.RealServer) bool { return spec.Equal(a, b) }) &&
+		(stage.VIP == nil || d.SourceOf(stage.Service.Address) != nil)
+}
+
 // Finish returns the changes that put the stored form of a virtual server into effect. Servers that only its stage had
 // start to drain, and stored servers that no longer fit are removed.
 func Finish(d spec.Desired, name string, now time.Time) (changes []spec.Change) {

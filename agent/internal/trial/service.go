@@ -98,9 +98,6 @@ func (s *serviceWrite) needsTrial() bool {
 func (s *serviceWrite) withoutTrial() (_ verdict, decided bool) {
 	name := s.stored.name
 	service, _ := s.stored.services()
-	if address, ok := s.deletesStagedServer(); ok {
-		return verdict{hold: true, blocked: s.stored.from.Stages[name].Blocked, immediate: []netip.AddrPort{address}}, true
-	}
 	switch {
 	case !s.Verify && (!s.Deletes || s.By.ID != "" || !s.shrinksStage()): // deleting a server by hand does not force an edit through
 		return verdict{}, true

@@ -94,6 +94,10 @@ func (a *serviceAdmission) amend(before, after spec.Desired) ([]spec.Change, err
 	if err := s.superseded(a.arrival); err != nil {
 		return nil, err
 	}
+	if changes := s.release(now); changes != nil {
+		a.final = s
+		return changes, nil
+	}
 	result, decided := s.withoutTrial()
 	switch judged := a.judged; {
 	case !sameForm(judged.stored.from, before, name):

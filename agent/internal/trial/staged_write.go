@@ -75,12 +75,18 @@ func (s *serviceWrite) shrinksStage() bool {
 	return len(addresses) > 0 && s.servesWith(addresses)
 }
 
-// deletesStagedServer reports whether an operator deletes a server that the staged edit has deleted already.
-func (s *serviceWrite) deletesStagedServer() (netip.AddrPort, bool) {
+// release returns the changes that drain a server which an operator deletes after the staged edit has deleted it. It
+// returns nil for any other write, if the stage cannot spare the server, or if the stage holds nothing else.
+func (s *serviceWrite) release(now time.Time) []spec.Change {
 	key, _ := spec.ParseServerKey(s.Key) // the key of another kind finds no server
-	_, stored := s.stored.from.RealServers.Get(key)
-	_, running := s.stored.from.Stages[s.stored.name].Servers[key.Address]
-	return key.Address, s.Deletes && !s.Verify && s.By.ID == "" && running && !stored && s.servesWith([]netip.AddrPort{key.Address})
+	if !s.Deletes || s.Verify || s.By.ID != "" || !s.servesWith([]netip.AddrPort{key.Address}) {
+		return nil
+	}
+	changes := staging.Release(s.stored.from, key, now)
+	if released, err := s.stored.from.With(changes...); err != nil || staging.Redundant(released, s.stored.name) {
+		return nil
+	}
+	return changes
 }
 
 // held returns the verdict of a write that is staged after its trial.

@@ -78,9 +78,10 @@ func (g generator) step(c Config) Step {
 		}
 		if _, ok := step.From(c); ok {
 			g.uses[string(event)]++
-			break // Saved, at least, always fits
+			return step
 		}
 	}
+	step.Event, step.Argument = "", 0
 	return step
 }
 
