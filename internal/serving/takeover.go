@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -29,6 +30,24 @@ func Rescued(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 		current, _ := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name])
 		if current && CanServe(holder, name).Verdict == No && CanServe(candidate, name).Verdict == Yes {
 			return name
+		}
+	}
+	return ""
+}
+
+// Unproven returns a real server on these VIPs that the candidate has in service without a passed check, and that the
+// holder's checks doubt too, or "". A server with initial_state = "up" is in service from the candidate's start.
+func Unproven(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
+	for _, name := range servicesOn(holder, vips) {
+		here, there := candidate.VirtualServers[name], holder.VirtualServers[name]
+		for _, address := range slices.Sorted(maps.Keys(here.RealServers)) {
+			own, other := here.RealServers[address].Status, there.RealServers[address]
+			check := there.Spec.Resolve(other.Spec).HealthCheck
+			reportsWeight := other.Status.Healthy && check != nil && check.Script != nil && check.Script.DynamicWeight
+			if own.Healthy && own.Weight > 0 && own.Reason != "" && !strings.HasPrefix(own.Reason, spec.NotCheckedHere) &&
+				other.Status.Reason != "" && !reportsWeight {
+				return name + "/" + address
+			}
 		}
 	}
 	return ""

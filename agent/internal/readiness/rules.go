@@ -178,6 +178,9 @@ func (f facts) compare(vips []netip.Addr, waited time.Duration) string {
 		if ready := cluster.Ready(self, vip); ready.Verdict == serving.No || ready.Verdict == serving.Unknown && waited < maxUncertain {
 			return ready.Detail
 		}
+		if server := f.unproven(vip); server != "" && waited < maxUncertain {
+			return "real server " + server + " is in service here, but has not passed its health check"
+		}
 		if f.sinceFilled >= maxBusy {
 			continue
 		}
@@ -186,6 +189,16 @@ func (f facts) compare(vips []netip.Addr, waited time.Duration) string {
 		}
 	}
 	return ""
+}
+
+// unproven returns serving.Unproven for any holder of a VIP.
+func (f facts) unproven(vip netip.Addr) (server string) {
+	for _, name := range slices.Sorted(maps.Keys(f.others)) {
+		if s := f.others[name]; serving.Holds(s, vip) {
+			server = cmp.Or(server, serving.Unproven(s, f.own, []netip.Addr{vip}))
+		}
+	}
+	return server
 }
 
 // recovering returns a service whose checks have not had the time to pass since the active router was first heard. They

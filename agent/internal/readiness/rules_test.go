@@ -17,6 +17,10 @@ var (
 	healthy = &spec.RealServerState{Healthy: true, Weight: 1}
 	failing = &spec.RealServerState{Reason: "connection refused"}
 	pending = &spec.RealServerState{Reason: spec.NotCheckedYet}
+	// These are in service without a passed check.
+	assumed = &spec.RealServerState{Healthy: true, Weight: 1, Reason: spec.NotCheckedYet}
+	suspect = &spec.RealServerState{Healthy: true, Weight: 1, Reason: "timeout"}
+	paused  = &spec.RealServerState{Healthy: true, Weight: 1, Reason: spec.NotCheckedHere}
 )
 
 // director has the instance web, and a service on its VIP with one server unless that is nil. A failed check takes 16 s
@@ -61,6 +65,11 @@ func TestObstacle(t *testing.T) {
 		"checks fail everywhere":       {own: failing, peer: holder(failing)},
 		"checks fail, peer unknown":    {own: failing, waits: 16 * time.Second, reason: "connection refused"},
 		"checks are pending":           {own: pending, peer: holder(healthy), waits: maxUncertain, reason: "first health checks"},
+		"assumed up, and up there":     {own: assumed, peer: holder(healthy)},
+		"assumed up, suspected there":  {own: assumed, peer: holder(suspect), waits: maxUncertain, reason: "shop/192.0.2.21:80 is in service"},
+		"suspected on both":            {own: suspect, peer: holder(suspect), waits: maxUncertain, reason: "has not passed"},
+		"passed here, suspected there": {own: healthy, peer: holder(suspect)},
+		"checked only when active":     {own: paused, peer: holder(suspect)},
 		"service is missing":           {peer: holder(healthy), waits: forever, reason: "virtual server shop"},
 		"peer's tracker fails":         {filling: true, own: failing, peer: director(spec.InstanceActive, 140, 20, healthy)},
 		"first apply is under way":     {filling: true, own: healthy, waits: maxBusy, reason: "still adding"},

@@ -15,6 +15,8 @@ type situation struct {
 	output     string
 	// foreignPlan is set once a reader has left a plan on the directors.
 	foreignPlan bool
+	// skippedRunning is set if a director was running at the end of an apply that could not reach it all along.
+	skippedRunning bool
 }
 
 // knownFailure is a violation that the product cannot avoid yet. It is counted, and fails no run.
@@ -54,16 +56,18 @@ var knownFailures = []knownFailure{
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, _ string) bool {
 			return s.transition.MovesVIP() && s.step.Has(obstacles...) ||
-				separated.MatchString(s.output) && s.step.Has(edit.APIDown, edit.Partition, edit.Unplug, edit.Freeze)
+				separated.MatchString(s.output) && s.skippedRunning
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
 	},
 	{
-		// After a partition the higher priority wins at once, although that director's health checks have not recovered.
+		// After a partition the higher priority wins at once, although that director's health checks have not recovered. So it
+		// does in the first election of an instance that takes over a VIP, although that director has lost its services.
 		missing: "a ranking by which an active director that cannot serve yields",
-		rules:   []string{ruleServed, rulePortReuse, ruleSurvival},
+		rules:   []string{ruleServed, rulePortReuse, ruleSurvival, ruleRightEdits},
 		applies: func(s situation, detail string) bool {
-			return s.step.Has(edit.Partition) && unready.MatchString(detail)
+			return s.step.Has(edit.Partition) && unready.MatchString(detail) ||
+				s.transition.MovesVIP() && s.step.Has(edit.Wipe) && strings.Contains(detail, "cannot serve virtual server")
 		},
 		example: "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
 	},
