@@ -63,7 +63,7 @@ func newMigration(t *testing.T) *migration {
 		installFile(t, d, filepath.Join(migrationExample, d.Name(), "keepalived.conf"), "/etc/keepalived/keepalived.conf", 0o644)
 		shell(t, d, "systemctl enable --now keepalived")
 	}
-	m.startClients(t, network)
+	startMigrationServers(t, network)
 	for _, d := range m.running {
 		// keepalived began before there were real servers.
 		m.eventually(t, d.Name()+" has both servers of both services", func() bool {
@@ -71,6 +71,7 @@ func newMigration(t *testing.T) *migration {
 			return strings.Count(m.tables[d], "-a ") == 4
 		})
 	}
+	m.startClients(t, network)
 	m.guide = newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), m.install(t), m.running...)
 	return m
 }
@@ -102,8 +103,7 @@ func (m *migration) install(t *testing.T) (folder string) {
 	return folder
 }
 
-// startClients starts the real servers, and clients that ask and hold connections open.
-func (m *migration) startClients(t *testing.T, network *lab.Network) {
+func startMigrationServers(t *testing.T, network *lab.Network) {
 	t.Helper()
 	for i, name := range []string{"rs1", "rs2"} {
 		host := network.Host(t, name, fmt.Sprintf("192.0.2.%d/24", 21+i))
@@ -117,6 +117,11 @@ func (m *migration) startClients(t *testing.T, network *lab.Network) {
 		}
 		lab.Background(t, echo.Run)
 	}
+}
+
+// startClients starts clients that send requests and hold connections open. Both services must have their servers.
+func (m *migration) startClients(t *testing.T, network *lab.Network) {
+	t.Helper()
 	client := network.Host(t, "client", "192.0.2.1/24")
 	m.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 40*time.Millisecond)
 	lab.Background(t, m.client.Run)

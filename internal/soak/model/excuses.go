@@ -111,6 +111,7 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 			moved, absent[contested] = true, append(absent[contested], period{f.from, f.to + takeover})
 		case edit.Failover:
 			moved = true
+			e.unserved = append(e.unserved, whileOtherProxyFails(f, episodes, recovery)...)
 		case edit.ServerDies, edit.ServerFlaps, edit.DeleteServer, edit.Drain:
 			name, back := ServerName(serverOf(f.Fault, t).Addr()), f.to
 			switch f.Kind {
@@ -155,6 +156,17 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 		e.forgotten = e.forgotten || len(nobody) > 0 || moved && !c.SyncsConnections() && (topology != edit.Anycast || rehashed)
 	}
 	return e
+}
+
+// whileOtherProxyFails returns when a manual failover keeps a director from preempting one whose proxy fails.
+func whileOtherProxyFails(failover episode, episodes []episode, recovery time.Duration) (all periods) {
+	for _, e := range episodes {
+		if both := (period{max(e.from, failover.from), min(e.to, failover.to)}); both.from <= both.to && e.Target != failover.Target &&
+			(e.Kind == edit.ProxyDies || e.Kind == edit.ProxySick) {
+			all = append(all, period{both.from, both.to + recovery})
+		}
+	}
+	return all
 }
 
 // splitting are the faults that make two directors active.

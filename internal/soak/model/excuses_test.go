@@ -32,6 +32,9 @@ func TestFaultsExcuseOnlyWhatNoProtocolAvoids(t *testing.T) {
 		{"+drain:1,10s,60s +server-dies:2,10s,60s", fresh, 50, true},
 		{"+mute:1,10s,60s", fresh, 30, false},
 		{"+mute:1,10s,60s +failover:2,20s,1s", fresh, 30, true},
+		{"+failover:1,5s,40s +proxy-dies:2,10s,90s", fresh, 40, true},
+		{"+failover:1,5s,40s +proxy-dies:2,10s,90s", fresh, 70, false},
+		{"+failover:1,5s,40s +crash:2,10s,90s", fresh, 40, false},
 	} {
 		s, err := edit.Parse("pair/group/1: " + c.faults)
 		if err != nil {
