@@ -70,6 +70,17 @@ func (c change) addsServer() bool {
 	return false
 }
 
+// addsUnchecked reports whether the change adds a server that gets traffic before its first check.
+func (c change) addsUnchecked() bool {
+	_, service := c.services()
+	for address, server := range c.to.RealServers[c.name] {
+		if _, existed := c.from.RealServers[c.name][address]; !existed && service.Resolve(server).InitialState == spec.InitialUp {
+			return true
+		}
+	}
+	return false
+}
+
 // onlyTakesOut reports whether the change deletes servers or sets their weight to 0, and does nothing else that needs
 // a trial.
 func (c change) onlyTakesOut() bool {

@@ -82,6 +82,7 @@ func TestCompoundEditKeepsServing(t *testing.T) {
 	onPort81 := spec.Change{Kind: spec.KindRealServer, Key: "web/10.0.0.3:81", Value: spec.DefaultRealServer()}
 	scenarios{
 		"destroy first":                         {plan(removeOld, adds3), write(st.Delete(1), "staged 1 2"), write(st.Delete(2), "staged 1 2"), write(st.Server(3), "runs 3"), switched(1)},
+		"replacements that start up":            {with(st.Web(`"initial_state":"up"`)), plan(removeOld, `"weights":{"@3":1,"@4":1}`), write(st.Server(3), "staged 1 2 3")},
 		"create first":                          {plan(removeOld, adds3), write(st.Server(3), "runs 1 2 3"), write(st.Delete(1), "runs 2 3"), write(st.Delete(2), "runs 3"), switched(0)},
 		"harmless half":                         {plan(removeOld, `"weights":{"@3":1,"@4":1}`), write(st.Server(3), "runs 1 2 3")},
 		"dead replacement last":                 {plan(removeOld, addsDead), write(st.Delete(1), "staged 1 2"), write(st.Server(90), "retry starting: Earlier parts")},
