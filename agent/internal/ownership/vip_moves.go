@@ -18,7 +18,7 @@ func (r Resource) VIPMoves(d spec.Desired) (moves []spec.VIPMove) {
 	for _, m := range d.SharedVIPs() {
 		for range 2 {
 			m.From, m.To = m.To, m.From
-			if m.Orphaned = orphaned(d, m.From); !slices.ContainsFunc(moves, func(planned spec.VIPMove) bool {
+			if m.Orphaned = orphaned(d, m.From, ""); !slices.ContainsFunc(moves, func(planned spec.VIPMove) bool {
 				return planned.Address == m.Address && (planned.From == m.From && planned.To == m.To || planned.Planned && planned.From == m.To)
 			}) {
 				moves = append(moves, m)
@@ -34,14 +34,14 @@ func (r Resource) plannedMoves(d spec.Desired, from spec.Subject, vip netip.Addr
 	hasHalf := func(plan string, adds bool) bool {
 		return slices.ContainsFunc(notes, func(n spec.PlanNote) bool { return n.Plan == plan && n.VIP.Adds() == adds })
 	}
-	isMove := func(n spec.PlanNote) bool { return n.VIP.Adds() && (hasHalf(n.Plan, false) || orphaned(d, from)) }
+	isMove := func(n spec.PlanNote) bool { return n.VIP.Adds() && (hasHalf(n.Plan, false) || orphaned(d, from, "")) }
 	for i, n := range notes {
 		later := slices.DeleteFunc(slices.Clone(notes[i+1:]), func(other spec.PlanNote) bool { return other.VIP.To != n.VIP.To })
 		if !isMove(n) || slices.ContainsFunc(later, isMove) {
 			continue
 		}
 		moves = append(moves, spec.VIPMove{
-			Address: vip, From: from, To: n.VIP.To, Planned: true, Orphaned: orphaned(d, from), Shared: slices.Contains(d.VIPsOf(n.VIP.To), vip),
+			Address: vip, From: from, To: n.VIP.To, Planned: true, Orphaned: orphaned(d, from, n.Plan), Shared: slices.Contains(d.VIPsOf(n.VIP.To), vip),
 			Contested: len(later) > 0,
 			Ambiguous: slices.ContainsFunc(notes, func(other spec.PlanNote) bool { return !hasHalf(other.Plan, true) }),
 		})
@@ -60,10 +60,10 @@ func (r Resource) vipNotes(d spec.Desired, from spec.Subject, vip netip.Addr) []
 	return elsewhere
 }
 
-// orphaned reports whether an object has no resource and awaits none.
-func orphaned(d spec.Desired, object spec.Subject) bool {
+// orphaned reports whether an object has no resource and awaits none from a plan, or from any plan if plan is "".
+func orphaned(d spec.Desired, object spec.Subject, plan string) bool {
 	return d.OwnershipOf(object.Kind, object.Name).Released &&
-		d.PlanNotes.Of(object.Kind, object.Name, func(n spec.PlanNote) bool { return n.Keeps }) == nil
+		d.PlanNotes.Of(object.Kind, object.Name, func(n spec.PlanNote) bool { return n.Keeps && (plan == "" || n.Plan == plan) }) == nil
 }
 
 // ForgetVIPNotes returns the changes that delete the notes which a write of an object uses up: those about addresses

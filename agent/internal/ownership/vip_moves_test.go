@@ -36,6 +36,8 @@ func TestVIPMoveNeedsBothHalvesInOnePlan(t *testing.T) {
 		"moved saved plan":           {spec.AnyPlan, given{removal(elsewhere), addition(elsewhere), removal(`"plan":"replan"`)}, "vi>a planned;"},
 		"source was destroyed":       {"", given{released(instance), addition()}, "vi>a orphaned planned;"},
 		"source awaits a resource":   {"", given{released(instance), note(instance, moves), addition()}, ""},
+		"another plan keeps source":  {"", given{released(instance), note(instance, moves, otherPlan), removal(), addition()}, "vi>a orphaned planned;"},
+		"this plan keeps source":     {"", given{released(instance), note(instance, moves), removal(), addition()}, "vi>a planned;"},
 		"first half is applied":      {"", given{removal(), addition(), st.Anycast("a", 100)}, "vi>a planned shared;"},
 		"shared without a plan":      {"", given{st.Anycast("a", 100)}, "a>vi shared;vi>a shared;"},
 	} {
