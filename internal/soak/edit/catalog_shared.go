@@ -29,8 +29,8 @@ func forwardingEdits(s scope) {
 	s.each(Slip, `forwarding_method="dr"`, given(`forwarding_method="tunnel"`), with(`tunnel=`)) // see entersDirectRouting
 	s.right(`forwarding_method="nat"`, with(`tunnel=`), natReady)
 	s.wrong(`forwarding_method="nat"`, onVRRP, tagged("no-ip-forward"), with(`tunnel=`), inheritedForwarding,
-		when(func(c Config) bool { return !c.usesNAT() }), given("/"+settings+".sysctls.ip_forward=false"))
-	s.wrong(`forwarding_method="nat"`, onVRRP, tagged("no-return-route"), with(`tunnel=`), inheritedForwarding, when(isPlainDR),
+		when(isWithoutNAT), given("/"+settings+".sysctls.ip_forward=false"))
+	s.wrong(`forwarding_method="nat"`, onVRRP, tagged("no-return-route"), with(`tunnel=`), inheritedForwarding, when(isPlainDR), when(isWithoutNAT),
 		given("/"+settings+".sysctls.ip_forward=true; /"+settings+".sysctls.conntrack=; /"+instance+".excluded_addresses="))
 	s.wrong(`forwarding_method="nat"`, on(Anycast), tagged("anycast"), inheritedForwarding)
 
@@ -43,6 +43,9 @@ func forwardingEdits(s scope) {
 }
 
 var inheritedForwarding = given(`/real_server.*.forwarding_method=; /real_server.*.tunnel=`)
+
+// isWithoutNAT reports whether no server uses nat, even after inheritedForwarding.
+func isWithoutNAT(c Config) bool { return !c.usesNAT() && c.get(service+".forwarding_method") != "nat" }
 
 // natReady makes the active director the gateway of the real servers.
 func natReady(e *edit) {
