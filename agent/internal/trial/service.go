@@ -114,7 +114,7 @@ func (s *serviceWrite) withoutTrial() (_ verdict, decided bool) {
 		if s.staged {
 			return s.held(""), true
 		}
-		return verdict{hold: s.hasMisfits() || s.stored.mayHurt() || s.plan.Compound && s.stored.addsUnchecked()}, true
+		return verdict{hold: s.hasMisfits() || s.stored.mayHurt() && !s.removesSpareServers() || s.plan.Compound && s.stored.addsUnchecked()}, true
 	}
 	return verdict{}, s.empties() || s.Deletes && !s.staged && !s.plan.WritesServers()
 }

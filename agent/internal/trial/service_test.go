@@ -48,6 +48,7 @@ func TestExplicitRequestsTakeEffect(t *testing.T) {
 		"planned weight 0 for all":          {with(st.Web(quorum2, sorry)), plan(`"weights":{"@1":0,"@2":0}`), write(st.Weight(1, 0), "runs 2")},
 		"planned delete":                    {with(st.Web(quorum2, sorry)), plan(`"removes":["@1"]`), write(st.Delete(1), "runs 2")},
 		"update in a plan that empties the service": {plan(updates, removeOld), write(st.Web(typo), "runs 1 2")},
+		"spare server in a plan with an update":     {plan(updates, `"removes":["@1"]`), write(st.Delete(1), "runs 2")},
 		"delete that another plan does not list":    {plan(`"removes":["@2"]`, adds3), write(st.Delete(1), "runs 2")},
 		"fenced server with a replacement":          {with(st.Web(fenced)), plan(removeOld, adds3), write(st.Delete(1), "runs 2"), write(st.Delete(2), "runs nothing")},
 		"dead replacement of a fenced server":       {with(st.Web(fenced)), plan(removeOld, `"weights":{"@90":1}`), write(st.Server(90), "runs 1 2 90")},

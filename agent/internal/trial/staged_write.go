@@ -75,6 +75,12 @@ func (s *serviceWrite) shrinksStage() bool {
 	return len(addresses) > 0 && s.servesWith(addresses)
 }
 
+// removesSpareServers reports whether the write only takes out servers that the service can spare and the plan does not
+// replace. Such a write need not wait for the rest of a plan, which may not even be its own.
+func (s *serviceWrite) removesSpareServers() bool {
+	return s.stored.onlyTakesOut() && !s.replaces() && s.servesWith(s.reweighed())
+}
+
 // release returns the changes that drain a server which an operator deletes after the staged edit has deleted it. It
 // returns nil for any other write, if the stage cannot spare the server, or if the stage holds nothing else.
 func (s *serviceWrite) release(now time.Time) []spec.Change {

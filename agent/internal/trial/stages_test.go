@@ -66,7 +66,7 @@ func TestServersCanBeTakenOutDuringAStage(t *testing.T) {
 		"below a needed quorum":                     {with(st.Web(hysteresis, sorry), st.Server(3)), staged(st.Web(typo)), write(st.Weight(1, 0), "staged 2 3"), write(st.Weight(2, 0), "rejected")},
 		"backup server and a needed quorum":         {with(st.Web(quorum2), tracker, st.Server(3, backup)), staged(st.Web(quorum2, typo)), write(st.Weight(1, 0), "staged 2 3")},
 		"removal completes the edit":                {staged(st.Web(newCheck)), write(st.Delete(1), "runs 2")},
-		"removal in the plan of a blocked move":     {with(st.Instance("new", 101)), plan(updates, `"removes":["@1"]`), write(st.Delete(1), "staged 1 2"), write(st.Web(newVIP, needsVIP), "blocked 2")},
+		"removal in the plan of a blocked move":     {with(st.Instance("new", 101)), plan(updates, `"removes":["@1"]`), write(st.Delete(1), "runs 2"), write(st.Web(newVIP, needsVIP), "blocked 2")},
 		"replacement in the plan of a blocked move": {with(st.Instance("new", 101), st.Weight(3, 0)), plan(updates, `"removes":["@1"]`, adds3), write(st.Delete(1), "staged 1 2"), write(st.Server(3), "staged 1 2 3"), write(st.Web(newVIP, needsVIP), "blocked 1 2")},
 	}.run(t)
 }
