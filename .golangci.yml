@@ -35,7 +35,7 @@ linters:
       rules:
         spec:
           list-mode: lax
-          files: ["**/internal/spec/**"]
+          files: ["**/internal/spec/**", "!**/local_service_test.go"] # an external test, which uses spectest
           allow:
             - github.com/lvs-director/terraform-provider-lvs/internal/pemfile
           deny:

@@ -151,7 +151,7 @@ func (a *Agent) assemble() {
 	a.upgrades = make(chan upgrade)
 	a.reloaded.Store(&a.config)
 	a.checker = check.New(check.Config{
-		Prober: a.plane.prober, Starter: a.plane.starter, Files: a.plane.files,
+		Prober: a.plane.prober, Starter: a.plane.starter, Files: a.plane.files, Units: a.plane.units,
 		Changed: a.healthChanged, Publish: a.publish, Log: a.log,
 		Presence: presence{a.store, func() *vrrp.Engine { return a.engine }},
 	})
@@ -185,7 +185,7 @@ func (a *Agent) assemble() {
 	a.announcer = a.newAnnouncer()
 	a.hooks = hook.New(hook.Config{
 		Director: a.config.Name, Events: a.events, Desired: a.store.Desired, Store: store.NotificationsOf(a.store),
-		Notifier: a.plane.notifier, Log: a.log,
+		Notifier: a.plane.notifier, State: a.objectState, Log: a.log,
 	})
 	a.verifier = a.newVerifier()
 	a.partners = newPartners(a)

@@ -49,6 +49,8 @@ type dataplane struct {
 	programs *sandbox.Sandbox
 	// files are the tracked files of check scripts; nil where none is read.
 	files *check.Files
+	// units are the systemd units of check scripts; nil where none is queried.
+	units *check.Units
 	// facts are those of the machine, and modules what its kernel's IPVS has; nil where it is not touched.
 	facts   func() (spec.Facts, error)
 	modules func() (ipvs.Modules, error)
@@ -138,7 +140,7 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 	if err != nil {
 		return dataplane{}, err
 	}
-	files := check.NewFiles(c.TrackedFiles)
+	files, units := check.NewFiles(c.TrackedFiles), &check.Units{}
 	resetter := connreset.New(log)
 	return dataplane{
 		network:       vrrp.RawNetwork{},
@@ -146,7 +148,8 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 		links:         interfaces,
 		table:         balancing.table,
 		settings:      settings,
-		prober:        check.Network{Sandbox: programs, VIPs: vips, Files: files},
+		prober:        check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units},
+		units:         units,
 		files:         files,
 		starter:       connector,
 		notifier:      hook.NewNetwork(programs),
@@ -167,7 +170,7 @@ func openDataplane(c config.Config, s *store.Store, log *slog.Logger) (dataplane
 			routes.Close()
 			vips.Close()
 			resetter.Close()
-			return errors.Join(programs.Close(), interfaces.Close(), balancing.close(), connector.Close(), files.Close())
+			return errors.Join(programs.Close(), interfaces.Close(), balancing.close(), connector.Close(), files.Close(), units.Close())
 		},
 	}, nil
 }

@@ -99,3 +99,21 @@ func (a *Agent) dropped(d spec.Desired, service string) string {
 	}
 	return ""
 }
+
+// droppedServicePorts returns why the firewall drops a port on which this director serves the VIPs of an instance, or "".
+func (a *Agent) droppedServicePorts(d spec.Desired, instance string) string {
+	services := flows.LocalServices(d, instance)
+	if services == nil {
+		return ""
+	}
+	director, filtered := a.firewallNeeds(d)
+	for _, s := range services {
+		if !filtered {
+			break
+		}
+		if drop := a.firewall.Check(director, s); drop.Total {
+			return drop.Reason
+		}
+	}
+	return ""
+}

@@ -61,14 +61,27 @@ type servingMetrics struct {
 	probe func(context.Context) (*spec.Serving, error)
 }
 
+// verdictMetrics are the metrics of one kind of object.
+type verdictMetrics struct{ served, redundant *prometheus.Desc }
+
+func newVerdictMetrics(served, redundant, noun, label string) verdictMetrics {
+	return verdictMetrics{
+		prometheus.NewDesc(served, "1 while the cluster serves the "+noun+", and 0 while it does not. Absent while that is unknown.",
+			[]string{label}, nil),
+		prometheus.NewDesc(redundant, "1 while the "+noun+" is served and a second director is ready for it. Absent while that is "+
+			"unknown or does not apply.", []string{label}, nil),
+	}
+}
+
 var (
-	servedMetric = prometheus.NewDesc("lvs_virtual_server_served",
-		"1 while the cluster serves the service, and 0 while it does not. Absent while that is unknown.", []string{"virtual_server"}, nil)
-	redundantMetric = prometheus.NewDesc("lvs_virtual_server_redundant",
-		"1 while the service is served and a second director is ready for it. Absent while that is unknown or does not apply.",
-		[]string{"virtual_server"}, nil)
+	verdictMetricsOf = map[spec.Kind]verdictMetrics{
+		spec.KindVirtualServer: newVerdictMetrics("lvs_virtual_server_served", "lvs_virtual_server_redundant", "service", spec.VirtualServerKind.Label),
+		spec.KindVRRPInstance:  newVerdictMetrics("lvs_vrrp_instance_served", "lvs_vrrp_instance_redundant", "VIP", spec.VRRPInstanceKind.Label),
+		spec.KindAnycastAddress: newVerdictMetrics("lvs_anycast_address_served", "lvs_anycast_address_redundant", "VIP",
+			spec.AnycastAddressKind.Label),
+	}
 	problemsMetric = prometheus.NewDesc("lvs_serving_problems",
-		"Number of services or directors with this problem, as seen from this director.", []string{"code"}, nil)
+		"Number of services, VIPs or directors with this problem, as seen from this director.", []string{"code"}, nil)
 )
 
 // collectTimeout keeps a stalled agent from blocking its other metrics.
@@ -76,8 +89,10 @@ const collectTimeout = 5 * time.Second
 
 // Describe implements prometheus.Collector.
 func (servingMetrics) Describe(ch chan<- *prometheus.Desc) {
-	ch <- servedMetric
-	ch <- redundantMetric
+	for _, m := range verdictMetricsOf {
+		ch <- m.served
+		ch <- m.redundant
+	}
 	ch <- problemsMetric
 }
 
@@ -96,18 +111,24 @@ func (m servingMetrics) Collect(ch chan<- prometheus.Metric) {
 	for _, w := range report.Problems.OfKind("") {
 		counts[w.Code]++
 	}
-	values := map[string]float64{spec.VerdictYes: 1, spec.VerdictNo: 0}
-	for name, v := range report.Services {
-		for desc, answer := range map[*prometheus.Desc]*spec.Answer{servedMetric: &v.Served, redundantMetric: v.Redundant} {
-			if answer != nil && answer.Verdict != spec.VerdictUnknown {
-				ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, values[answer.Verdict], name)
+	for kind, metrics := range verdictMetricsOf {
+		for name, v := range report.Verdicts(kind) {
+			metrics.collect(ch, name, v)
+			for _, code := range v.Problems {
+				counts[code]++
 			}
-		}
-		for _, code := range v.Problems {
-			counts[code]++
 		}
 	}
 	for code, n := range counts {
 		ch <- prometheus.MustNewConstMetric(problemsMetric, prometheus.GaugeValue, n, string(code))
+	}
+}
+
+func (m verdictMetrics) collect(ch chan<- prometheus.Metric, name string, v spec.ServiceVerdict) {
+	values := map[string]float64{spec.VerdictYes: 1, spec.VerdictNo: 0}
+	for desc, answer := range map[*prometheus.Desc]*spec.Answer{m.served: &v.Served, m.redundant: v.Redundant} {
+		if answer != nil && answer.Verdict != spec.VerdictUnknown {
+			ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, values[answer.Verdict], name)
+		}
 	}
 }

@@ -74,6 +74,7 @@ func (a *Agent) status(ctx context.Context, events spec.EventsStatus, services m
 		status.MissedChanges = missed
 	}
 	a.addVirtualAddresses(status.VRRPInstances)
+	a.addLocalServices(&status)
 	a.addWarnings(&status)
 	if err := a.store.Degraded(); err != nil {
 		status.Degraded = err.Error()
@@ -109,6 +110,7 @@ func (a *Agent) instanceStatus(_ context.Context, key string) (status spec.Statu
 	if v, ok := a.engine.InstanceStatus(key); ok {
 		status.VRRPInstances = map[string]spec.VRRPInstanceStatus{key: v}
 		a.addVirtualAddresses(status.VRRPInstances)
+		a.addLocalServices(&status)
 	}
 	return status
 }
@@ -162,7 +164,7 @@ func (a *Agent) addFacts(services map[string]spec.VirtualServerStatus) {
 				continue
 			}
 			if facts, ok := a.checker.Facts(spec.ServerKey{VirtualServer: name, Address: address}); ok {
-				status.Check = &facts
+				status.Check, status.Standby = &facts, facts.Standby && !status.Healthy
 				service.RealServers[server] = status
 			}
 		}

@@ -30,7 +30,13 @@ func (a *Agent) validateService(ctx context.Context, v spec.VirtualServer) spec.
 	return slices.Concat(a.balancer.Check(ctx, v), a.rules.Check(v), a.checkHooks(v.Notify))
 }
 
-func (a *Agent) validateScript(_ context.Context, v spec.CheckScript) spec.FieldErrors {
+func (a *Agent) validateScript(ctx context.Context, v spec.CheckScript) spec.FieldErrors {
+	if v.IsBuiltIn() {
+		if v.Unit == "" || a.plane.units == nil {
+			return nil
+		}
+		return a.plane.units.Check(ctx)
+	}
 	if v.Process != "" {
 		return a.plane.checkProcess()
 	}
@@ -66,7 +72,15 @@ func (a *Agent) checkHooks(notify map[string]spec.Hook) spec.FieldErrors {
 // dryRunWarnings reports the fields of an object that this host supports, but probably not well.
 func (a *Agent) dryRunWarnings(v any) spec.Warnings {
 	if v, ok := v.(spec.VRRPInstance); ok && a.plane.wakeupLatency != nil {
-		return a.plane.wakeupLatency.IntervalWarnings(v)
+		return append(a.plane.wakeupLatency.IntervalWarnings(v), a.routedPeerWarnings(v)...)
 	}
 	return nil
+}
+
+func (a *Agent) routedPeerWarnings(v spec.VRRPInstance) spec.Warnings {
+	if !v.Unicasts() {
+		return nil
+	}
+	interfaces, _ := a.plane.interfaces() // without addresses, nothing is reported
+	return v.RoutedPeerWarnings(interfaces[v.Interface].Addresses)
 }

@@ -147,7 +147,8 @@ func TestInstanceInFaultOnAllDirectorsIsAWarning(t *testing.T) {
 	for d2, want := range map[spec.InstanceState]string{
 		spec.InstanceFault: "On d1 and d2: web is in fault: eth0 is down. No director is active for it, so " +
 			"its VIPs are down.",
-		spec.InstanceActive: "",
+		spec.InstanceActive: "it is not redundant: director d1: VRRP instance web is in fault: eth0 is down. " +
+			`If this is intentional, set meant = ["not_redundant"].`,
 	} {
 		directors := newDirectors(t, "d1", "d2")
 		for _, d := range directors {

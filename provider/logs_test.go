@@ -49,6 +49,10 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 		"smtp.tls." + clientKey:        "smtp = { tls = " + tls + " }",
 		"smtp.starttls." + clientKey:   "smtp = { starttls = " + tls + " }",
 	}
+	for _, engine := range []string{"postgresql", "mysql", "redis"} {
+		checks[engine+".password_wo"] = engine + ` = { user = "lvs", password_wo = SECRET }`
+		checks[engine+".tls."+clientKey] = engine + ` = { user = "lvs", tls = ` + tls + " }"
+	}
 	// The resources by the secret that each has. NUMBER is another one in each.
 	given := map[string]string{
 		"lvs_vrrp_instance.auth_pass":    instanceN + "version = 2\n auth_pass = SECRET\n}",
@@ -63,8 +67,11 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 			given[of+".notify.webhook."+name] = begin + `notify = { a = { webhook = { url = "https://hooks.example.com", ` +
 				name + " = SECRET } } }\n}"
 		}
+		given[of+".notify.secret.value_wo"] = begin + `notify = { a = { command = ["/scripts/move"], secret = { value_wo = SECRET } } }` + "\n}"
 	}
 	for at, check := range checks {
+		given["lvs_check_script."+at] = "resource \"lvs_check_script\" \"cNUMBER\" {\n name = \"cNUMBER\"\n" +
+			strings.Replace(check, "{", "{ port = 1,", 1) + "\n}"
 		given["lvs_virtual_server.health_check."+at] = serviceN + "health_check = { " + check + " }\n}"
 		given["lvs_real_server.health_check."+at] = serviceN + "}\n" + serverN + "health_check = { " + check + " }\n}"
 	}
@@ -129,7 +136,7 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 			t.Errorf("the log has the secret %s:\n%s", secret, log[max(0, at-500):at+100])
 		}
 	}
-	const read, write = "method=GET path=/v1/snapshot status=200", "method=PUT path=/v1/vrrp-instances/1 status=200"
+	const read, write = "method=GET path=/v1/snapshot status=200", "method=PUT path=/v1/vrrp-instances/ status=200"
 	for _, want := range []string{read, write} {
 		words := strings.Fields(want + " director=d1 duration_ms=")
 		if !slices.ContainsFunc(strings.Split(log, "\n"), func(line string) bool {

@@ -92,7 +92,7 @@ func TestCost_HealthOfOneServerReadsItsServiceOnly(t *testing.T) {
 		d.checks.set(a, spec.Healthy)
 		all := crowd(100, a, 1, b, 1)
 		alone := all.VirtualServers["web7"]
-		alone.HealthCheck = &spec.HealthCheck{TCP: &spec.TCPCheck{}}
+		alone.HealthCheck = &spec.HealthCheck{Probes: spec.Probes{TCP: &spec.TCPCheck{}}}
 		all.VirtualServers["web7"] = alone
 		d.Set(all)
 		d.sync()

@@ -76,7 +76,7 @@ func TestServer_OverridesItsServicesInitialState(t *testing.T) {
 func TestServer_OwnCheckCountsWhereTheServiceHasNone(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		want := plain(a, 1, b, 1)
-		want.RealServers.Put(server(b), spec.RealServer{Weight: 1, HealthCheck: &spec.HealthCheck{TCP: &spec.TCPCheck{}}})
+		want.RealServers.Put(server(b), spec.RealServer{Weight: 1, HealthCheck: &spec.HealthCheck{Probes: spec.Probes{TCP: &spec.TCPCheck{}}}})
 		d.Set(want)
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1")
 		d.sync()

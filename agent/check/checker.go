@@ -21,6 +21,8 @@ type Config struct {
 	Starter Starter
 	// Files are those that Prober reads. A change to one starts a round immediately. It may be nil.
 	Files *Files
+	// Units are those that Prober queries. A change to one starts a round immediately. It may be nil.
+	Units *Units
 	// Log gets changes of health at level Info, and single results at Debug. It may be nil.
 	Log *slog.Logger
 	// Changed is called after results have changed the health of something. It gets the names of the virtual servers,
@@ -43,6 +45,7 @@ type Config struct {
 type Checker struct {
 	prober          Prober
 	files           *Files
+	units           *Units
 	log             *slog.Logger
 	changed         func(virtualServers ...string)
 	publish         func(...spec.Event)
@@ -107,6 +110,7 @@ func New(c Config) *Checker {
 	return &Checker{
 		prober:          c.Prober,
 		files:           c.Files,
+		units:           c.Units,
 		log:             c.Log,
 		changed:         c.Changed,
 		publish:         c.Publish,
@@ -364,6 +368,16 @@ func (c *Checker) Script(name string) (passing, known bool) {
 	return false, false
 }
 
+// ScriptState returns the state of one check script. It is the zero value if there is no such script.
+func (c *Checker) ScriptState(name string) spec.CheckScriptState {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if t, ok := c.scripts[name]; ok {
+		return t.scriptState()
+	}
+	return spec.CheckScriptState{}
+}
+
 // Scripts returns the state of all check scripts, including deleted ones whose result is kept.
 func (c *Checker) Scripts() map[string]spec.CheckScriptStatus {
 	c.mu.Lock()
@@ -371,7 +385,7 @@ func (c *Checker) Scripts() map[string]spec.CheckScriptStatus {
 	all := make(map[string]spec.CheckScriptStatus, len(c.scripts))
 	for name, t := range c.scripts {
 		all[name] = spec.CheckScriptStatus{
-			CheckScriptState: spec.CheckScriptState{Passing: t.counter.health == spec.Healthy, Reason: t.explain()},
+			CheckScriptState: t.scriptState(),
 			Runs:             t.runs,
 			Failures:         t.failures,
 			Check:            t.facts(time.Now()),

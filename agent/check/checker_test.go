@@ -226,7 +226,7 @@ func cluster(servers ...string) spec.Desired {
 	d := spec.Desired{}.Clone()
 	check := spec.HealthCheck{
 		Interval: spec.Duration(time.Second), Timeout: spec.Duration(time.Second), Rise: 2, Fall: 3,
-		TCP: &spec.TCPCheck{},
+		Probes: spec.Probes{TCP: &spec.TCPCheck{}},
 	}
 	d.VirtualServers["web"] = spec.VirtualServer{HealthCheck: &check}
 	for _, s := range servers {

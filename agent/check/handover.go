@@ -115,8 +115,8 @@ func (c *Checker) resumeChecks(t *target, due time.Time) {
 			c.unscheduled = append(c.unscheduled, s)
 		} else {
 			c.waiting.add(s)
-			if s.round.trackedFile() != "" {
-				c.advance(s, 0) // the file is watched from its first round in this process
+			if file, unit := s.round.watched(); file != "" || unit != "" {
+				c.advance(s, 0) // it is watched from its first round in this process
 			}
 		}
 	}

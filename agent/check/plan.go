@@ -72,10 +72,11 @@ func (r round) canonical() string {
 		Command                          []string
 		Content                          string
 		Processes                        spec.Processes
-		File                             string
+		File, Unit                       string
+		Probes                           spec.Probes
 	}{
 		spec.Duration(r.interval), spec.Duration(r.retryInterval), spec.Duration(r.timeout), nil,
-		r.script.Command, r.script.Content, r.script.Processes, r.script.File,
+		r.script.Command, r.script.Content, r.script.Processes, r.script.File, r.script.Unit, r.script.Probes,
 	}
 	if r.server != nil {
 		kinds := *r.server
@@ -89,12 +90,12 @@ func (r round) canonical() string {
 	return string(text)
 }
 
-// trackedFile returns the path of the file that the round reads, or "".
-func (r round) trackedFile() string {
+// watched returns the tracked file and the systemd unit that the round reads, or "".
+func (r round) watched() (file, unit string) {
 	if r.server != nil && r.server.Script != nil {
-		return r.server.Script.File
+		return r.server.Script.File, r.server.Script.Unit
 	}
-	return r.script.File
+	return r.script.File, r.script.Unit
 }
 
 func (p *plan) key() probeKey {

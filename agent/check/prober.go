@@ -32,6 +32,9 @@ type ServerCheck struct {
 	SMTP   *spec.SMTPCheck
 	UDP    *spec.UDPCheck
 	Ping   *spec.PingCheck
+
+	PostgreSQL, MySQL, Redis *spec.DatabaseCheck
+
 	Script *ServerScript
 	// Source and FirewallMark are those of spec.HealthCheck. Scripts ignore them.
 	Source       string
@@ -42,10 +45,8 @@ type ServerCheck struct {
 
 // newServerCheck returns the probes of a health check, with its script resolved.
 func newServerCheck(v *spec.HealthCheck, scripts map[string]spec.CheckScript) *ServerCheck {
-	check := &ServerCheck{
-		TCP: v.TCP, HTTP: v.HTTP, DNS: v.DNS, GRPC: v.GRPC, SMTP: v.SMTP, UDP: v.UDP, Ping: v.Ping,
-		Source: v.Source, FirewallMark: v.FirewallMark,
-	}
+	check := checkOfProbes(v.Probes)
+	check.Source, check.FirewallMark = v.Source, v.FirewallMark
 	if v.Script != nil {
 		script := scripts[v.Script.Name]
 		check.Script = &ServerScript{
@@ -54,10 +55,19 @@ func newServerCheck(v *spec.HealthCheck, scripts map[string]spec.CheckScript) *S
 			Content:       script.Content,
 			Processes:     script.Processes,
 			File:          script.File,
+			Unit:          script.Unit,
+			Probes:        script.Probes,
 			DynamicWeight: v.Script.DynamicWeight,
 		}
 	}
-	return check
+	return &check
+}
+
+func checkOfProbes(p spec.Probes) ServerCheck {
+	return ServerCheck{
+		TCP: p.TCP, HTTP: p.HTTP, DNS: p.DNS, GRPC: p.GRPC, SMTP: p.SMTP, UDP: p.UDP, Ping: p.Ping,
+		PostgreSQL: p.PostgreSQL, MySQL: p.MySQL, Redis: p.Redis,
+	}
 }
 
 // onlyConnects reports whether the check is only a TCP connection.
@@ -69,18 +79,25 @@ func (c ServerCheck) onlyConnects() bool {
 // ServerScript is the check script of a health check.
 type ServerScript struct {
 	Name string
-	// Command, Content, Processes and File are those of the script, or empty if it does not exist.
+	// The next fields are those of the script, or empty if it does not exist.
 	Command   []string
 	Content   string
 	Processes spec.Processes
 	File      string
+	Unit      string
+	Probes    spec.Probes
 	// DynamicWeight is that of spec.ScriptCheck.
 	DynamicWeight bool
 }
 
 // missing reports whether the script does not exist.
 func (s *ServerScript) missing() bool {
-	return len(s.Command) == 0 && s.Content == "" && s.Processes.Process == "" && s.File == ""
+	return len(s.Command) == 0 && s.Content == "" && s.Processes.Process == "" && s.File == "" && s.Unit == "" && !s.Probes.HasProbes()
+}
+
+// Spec returns what the script does, without its timing.
+func (s *ServerScript) Spec() spec.CheckScript {
+	return spec.CheckScript{Command: s.Command, Content: s.Content, Processes: s.Processes, File: s.File, Unit: s.Unit, Probes: s.Probes}
 }
 
 // Weight is a success with a weight for the server. It is returned as an error, like io.EOF.
@@ -106,15 +123,23 @@ type Network struct {
 	VIPs VIPProber
 	// Files reads tracked files. If it is nil, their scripts fail.
 	Files *Files
+	// Units queries systemd. If it is nil, the scripts of units fail.
+	Units *Units
 }
 
 // Script implements Prober.
 func (n Network) Script(ctx context.Context, script spec.CheckScript) error {
-	if script.Process != "" {
+	switch {
+	case script.Process != "":
 		return findProcesses(script.Processes)
-	}
-	if script.File != "" {
+	case script.File != "":
 		return n.Files.probe(ctx, script.File)
+	case script.Unit != "":
+		return n.Units.probe(ctx, script.Unit)
+	case script.HasProbes():
+		check := checkOfProbes(script.Probes)
+		check.Server.Address = netip.AddrPortFrom(spec.LocalAddress(), 0) // each probe has a port
+		return n.runProbes(ctx, check)
 	}
 	command := sandbox.Command{Line: script.Command, Content: script.Content}
 	return scriptReason(n.Sandbox.Run(ctx, command), command)
@@ -192,14 +217,17 @@ func (n Network) probes(check ServerCheck) []namedProbe {
 	if check.Ping != nil {
 		named = append(named, namedProbe{"ping", pingProbe{dial: dial, check: *check.Ping}})
 	}
+	if check.PostgreSQL != nil {
+		named = append(named, namedProbe{"postgresql", databaseProbe{dial, *check.PostgreSQL, queryPostgreSQL}})
+	}
+	if check.MySQL != nil {
+		named = append(named, namedProbe{"mysql", databaseProbe{dial, *check.MySQL, queryMySQL}})
+	}
+	if check.Redis != nil {
+		named = append(named, namedProbe{"redis", databaseProbe{dial, *check.Redis, queryRedis}})
+	}
 	if check.Script != nil {
-		named = append(
-			named,
-			namedProbe{
-				"script",
-				scriptProbe{sandbox: n.Sandbox, files: n.Files, service: check.Server.VirtualServer, script: *check.Script},
-			},
-		)
+		named = append(named, namedProbe{"script", scriptProbe{network: n, service: check.Server.VirtualServer, script: *check.Script}})
 	}
 	return named
 }

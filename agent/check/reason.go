@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -61,7 +62,7 @@ func expired(err error) bool {
 func oneLine(text string) string { return spec.OneLine(text) }
 
 // joinErrors returns all errors in one line, or nil if there are none. The result is local only if all errors are: one
-// probe that really failed is a verdict on the server.
+// probe that really failed is a verdict on the server. It is a standbyError if any is.
 func joinErrors(results []error) error {
 	var failed []string
 	local := true
@@ -75,8 +76,11 @@ func joinErrors(results []error) error {
 		return nil
 	}
 	joined := errors.New(strings.Join(failed, "; "))
-	if local {
+	switch {
+	case local:
 		return localError{joined}
+	case slices.ContainsFunc(results, isStandby):
+		return standbyError{joined}
 	}
 	return joined
 }

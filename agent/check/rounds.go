@@ -177,7 +177,7 @@ func inTurns(all []*series) []*series {
 // startRound starts a round of a series.
 func (c *Checker) startRound(ctx context.Context, s *series, now time.Time) {
 	s.stopWatching()
-	s.fileChanged = c.files.nextChange(s.round.trackedFile())
+	s.changed = c.nextChange(s.round)
 	c.counts.begun(now.Sub(s.due), s.round.interval)
 	s.lastDue = s.due
 	if s.needsTimeout = c.startWithoutGoroutine(s, now); s.needsTimeout {
@@ -404,8 +404,8 @@ type series struct {
 	// stuck: the current round hangs, and no longer counts towards the limit.
 	stuck bool
 	last  result
-	// fileChanged is closed once the tracked file has changed since the last round started. It is nil without a file.
-	fileChanged <-chan struct{}
+	// changed is closed once the tracked file or unit has changed since the last round started. It is nil without one.
+	changed <-chan struct{}
 	// cancelWatch ends the wait for a change between two rounds. It is nil without such a wait.
 	cancelWatch context.CancelFunc
 }
@@ -417,6 +417,8 @@ type result struct {
 	err  error
 	// local is set if err is a local error: see isLocal.
 	local bool
+	// standby is set if err is a standbyError.
+	standby bool
 	// expiry is a server certificate that needs a warning, or nil.
 	expiry *expiry
 	// weight is the server's weight from a check script, or nil.
@@ -436,7 +438,7 @@ func newResult(at time.Time, took time.Duration, err error) result {
 	case runs:
 		r.running = &running
 	default:
-		r.err, r.local = err, isLocal(err)
+		r.err, r.local, r.standby = err, isLocal(err), isStandby(err)
 	}
 	return r
 }

@@ -24,8 +24,7 @@ const (
 
 // scriptProbe runs a check script for a real server.
 type scriptProbe struct {
-	sandbox *sandbox.Sandbox
-	files   *Files
+	network Network
 	service string
 	script  ServerScript
 }
@@ -35,11 +34,8 @@ func (p scriptProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if p.script.missing() {
 		return fmt.Errorf("check script %q does not exist on this director", p.script.Name)
 	}
-	if p.script.Processes.Process != "" {
-		return findProcesses(p.script.Processes)
-	}
-	if p.script.File != "" {
-		return p.files.probe(ctx, p.script.File)
+	if len(p.script.Command) == 0 && p.script.Content == "" { // only a program learns which server is checked
+		return p.network.Script(ctx, p.script.Spec())
 	}
 	command := sandbox.Command{Content: p.script.Content, Environment: []string{
 		EnvVirtualServer + "=" + p.service,
@@ -49,7 +45,7 @@ func (p scriptProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	if command.Content == "" {
 		command.Line, command.Written = spec.CommandFor(p.script.Command, server), p.script.Command
 	}
-	err := p.sandbox.Run(ctx, command)
+	err := p.network.Sandbox.Run(ctx, command)
 	if shellCannotFork(err) {
 		return localError{scriptReason(err, command)}
 	}

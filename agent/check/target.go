@@ -81,6 +81,9 @@ func (t *target) record(r result) (changed bool) {
 		return t.counter.health != before
 	}
 	t.counter = t.counter.after(healthAfter(r.err))
+	if r.standby { // the server has reported its role, so further rounds would only send it more clients
+		t.counter = t.counter.decided(spec.Unhealthy)
+	}
 	if r.err != nil {
 		t.failures++
 		t.reason = r.err.Error()
@@ -132,11 +135,16 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 	f := spec.CheckFacts{
 		At: t.last.at, Latency: spec.Duration(t.last.took), Passed: !t.last.at.IsZero() && t.last.err == nil,
 		Changed: t.changed, Flaps: t.flaps.recent(now), PassesNeeded: t.passesNeeded(now), LocalError: t.last.local,
+		Standby: t.last.standby,
 	}
 	if t.last.err != nil {
 		f.Reason = t.last.err.Error()
 	}
 	return f
+}
+
+func (t *target) scriptState() spec.CheckScriptState {
+	return spec.CheckScriptState{Passing: t.counter.health == spec.Healthy, Standby: t.last.standby, Reason: t.explain()}
 }
 
 // explain returns the reason for the health, for the user, or "".

@@ -9,10 +9,19 @@ import (
 // rewritten in a loop.
 const changeDelay = 10 * time.Millisecond
 
-// watch starts the next round of a waiting series early if its tracked file changes, or if one of the processes that
-// the last round found exits.
+// nextChange returns a channel that is closed at the next change of a round's file or unit, or nil.
+func (c *Checker) nextChange(r round) <-chan struct{} {
+	file, unit := r.watched()
+	if unit != "" {
+		return c.units.nextChange(unit)
+	}
+	return c.files.nextChange(file)
+}
+
+// watch starts the next round of a waiting series early if its tracked file or unit changes, or if one of the processes
+// that the last round found exits.
 func (c *Checker) watch(s *series, found *RunningProcesses) {
-	switch changed := s.fileChanged; {
+	switch changed := s.changed; {
 	case found != nil && len(found.processes) > 0:
 		c.advanceAfter(s, 0, found.wait)
 	case changed != nil:

@@ -24,6 +24,8 @@ type Cause struct {
 	Symptom, Remedy string
 	// Free is whether it costs nothing to look. The agent itself warns of free causes.
 	Free bool
+	// Advises means that its findings are no problem unless the operator needs what they describe.
+	Advises bool
 	// find looks. An error says why it could not. A free cause's texts have nothing in them that changes all the time,
 	// because clients are told of each change.
 	find func(context.Context, *Director) (spec.Warnings, error)
@@ -71,6 +73,8 @@ func Causes() []Cause {
 		tunnelTooNarrow(),
 		otherWarning(),
 		notServed(),
+		servingAdvice(),
+		localClients(),
 	}
 }
 
@@ -101,7 +105,9 @@ type Unseen struct {
 type Report struct {
 	Director string    `json:"director,omitempty"`
 	Findings []Finding `json:"findings"`
-	Unseen   []Unseen  `json:"unseen,omitempty"`
+	// Advice does not change the exit status.
+	Advice []Finding `json:"advice,omitempty"`
+	Unseen []Unseen  `json:"unseen,omitempty"`
 }
 
 // secondLook is the time between two looks. What a change of roles leaves behind has gone by then.
@@ -133,7 +139,7 @@ func Examine(ctx context.Context, look func(context.Context) *Director) Report {
 	second.Findings = slices.DeleteFunc(second.Findings, func(f Finding) bool {
 		return !slices.ContainsFunc(first.Findings, func(o Finding) bool { return o.Name == f.Name && o.Where == f.Where })
 	})
-	second.Unseen = first.Unseen
+	second.Advice, second.Unseen = first.Advice, first.Unseen
 	return second
 }
 
@@ -142,8 +148,12 @@ func examine(ctx context.Context, d *Director, causes []Cause) Report {
 	for _, c := range causes {
 		found, err := c.warnings(ctx, d)
 		d.found = append(d.found, found...)
+		list := &report.Findings
+		if c.Advises {
+			list = &report.Advice
+		}
 		for _, w := range found {
-			report.Findings = append(report.Findings, Finding{Name: c.Name, Code: w.Code, Where: w.Object.String(), Cause: w.Message, Remedy: w.Fix})
+			*list = append(*list, Finding{Name: c.Name, Code: w.Code, Where: w.Object.String(), Cause: w.Message, Remedy: w.Fix})
 		}
 		if err != nil {
 			report.Unseen = append(report.Unseen, Unseen{Name: c.Name, Reason: err.Error()})

@@ -11,7 +11,7 @@ import (
 func notServed() Cause {
 	return Cause{
 		Name:    "serving",
-		Symptom: "A service is not served or not redundant, or another director is unreachable",
+		Symptom: "A service or VIP is not served or not redundant, or another director is unreachable",
 		Remedy:  "Fix the other findings first, then follow this one",
 		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
 			if d.Serving == nil {
@@ -21,6 +21,21 @@ func notServed() Cause {
 				return d.Serving.Problems, errors.New(strings.Join(d.Serving.Notes, "; "))
 			}
 			return d.Serving.Problems, nil
+		},
+	}
+}
+
+func servingAdvice() Cause {
+	return Cause{
+		Name:    "serving_advice",
+		Symptom: "Advice: a backup is in the fault state, and its tracker may or may not prove that it cannot serve",
+		Remedy:  "Set `proves_service` on the tracker",
+		Advises: true,
+		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
+			if d.Serving == nil {
+				return nil, nil
+			}
+			return d.Serving.Advice, nil
 		},
 	}
 }

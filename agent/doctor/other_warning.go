@@ -46,13 +46,13 @@ func (d *Director) outOfService() (all spec.Warnings) {
 		}
 	}
 	for name, v := range d.Status.CheckScripts {
-		if !v.Passing && v.Reason != spec.NotCheckedYet {
+		if v.IsTrouble() {
 			all = append(all, spec.Warning{Code: spec.WarningScriptFailing, Object: spec.KindCheckScript.Named(name), Message: "the script is failing: " + v.Reason})
 		}
 	}
 	slices.SortFunc(all, func(a, b spec.Warning) int { return strings.Compare(a.Object.String(), b.Object.String()) })
 	for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
-		if v := d.Status.VRRPInstances[name]; v.State == spec.InstanceFault {
+		if v := d.Status.VRRPInstances[name]; v.IsTrouble() {
 			all = append(all, spec.Warning{Code: spec.WarningInstanceFault, Object: spec.KindVRRPInstance.Named(name),
 				Message: "the instance is in the fault state: " + v.Reason})
 		}
@@ -64,7 +64,7 @@ func (d *Director) outOfService() (all spec.Warnings) {
 				Message: "the service is degraded: " + v.Reason})
 		}
 		for _, address := range slices.Sorted(maps.Keys(v.RealServers)) {
-			if s := v.RealServers[address]; !s.Healthy && s.Drain == nil && s.Reason != spec.NotCheckedYet {
+			if s := v.RealServers[address]; s.IsTrouble() {
 				all = append(all, spec.Warning{Code: spec.WarningServerUnhealthy, Object: spec.KindRealServer.Named(name + "/" + address),
 					Message: "the server fails its health check: " + s.Reason})
 			}

@@ -2,6 +2,7 @@ package hook
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -50,14 +51,16 @@ func (d *deliveries) deliverAll(q *hookQueue) {
 			return
 		}
 		result, err := d.deliver(q.id, next)
-		if h.finishAttempt(q, result, err) {
+		if h.finishAttempt(q, next, result, err) {
 			pause = firstRetryDelay
 			continue
 		}
 		if !d.waitForRetry(q, pause) {
 			return
 		}
-		pause = min(2*pause, maxRetryDelay)
+		if pause = min(2*pause, maxRetryDelay); next.hook.Converges() {
+			pause = min(pause, maxConvergeDelay)
+		}
 	}
 }
 
@@ -77,8 +80,17 @@ func (d *deliveries) deliver(id spec.HookID, a attempt) (Result, error) {
 		return Undelivered, err
 	}
 	defer end()
-	return d.hooks.Notifier.Notify(d.ctx, id, a.hook, a.notification)
+	if d.hooks.isObsolete(id, a) {
+		return Rejected, errObsolete
+	}
+	result, err := d.hooks.Notifier.Notify(d.ctx, id, a.hook, a.notification)
+	if result == Undelivered && d.hooks.isObsolete(id, a) {
+		return Rejected, errObsolete
+	}
+	return result, err
 }
+
+var errObsolete = errors.New("the state is over")
 
 // waitForRetry waits until the next attempt. It returns false if there is to be none.
 func (d *deliveries) waitForRetry(q *hookQueue, pause time.Duration) bool {
@@ -122,9 +134,15 @@ func (h *Hooks) next(q *hookQueue) (a attempt, ok bool) {
 }
 
 // finishAttempt records the result of an attempt. It returns false if the notification has to be sent again.
-func (h *Hooks) finishAttempt(q *hookQueue, result Result, err error) bool {
+func (h *Hooks) finishAttempt(q *hookQueue, a attempt, result Result, err error) bool {
 	h.mu.Lock()
 	h.noteProgress()
+	if errors.Is(err, errObsolete) {
+		first := q.skip()
+		h.mu.Unlock()
+		h.forget(q.id, first)
+		return true
+	}
 	if result == Undelivered {
 		changed := q.retry(err)
 		h.mu.Unlock()
@@ -135,6 +153,9 @@ func (h *Hooks) finishAttempt(q *hookQueue, result Result, err error) bool {
 	}
 	before := q.reason
 	first := q.delivered(result, err)
+	if state := first.Event.State; a.hook.Converges() && state != nil && len(q.waiting) == 0 {
+		q.completed = completedRun{state.To, a.hook, time.Now()}
+	}
 	h.mu.Unlock()
 	h.forget(q.id, first)
 	log := h.Log.With("hook", q.id.String(), "revision", first.Event.Revision)
@@ -150,5 +171,8 @@ func (h *Hooks) finishAttempt(q *hookQueue, result Result, err error) bool {
 }
 
 func (h *Hooks) forget(id spec.HookID, all ...spec.Notification) {
+	if len(all) == 1 && all[0].Event.Revision == 0 { // a run without an event, which is not stored
+		return
+	}
 	h.journal.change(nil, map[spec.HookID][]spec.Notification{id: all})
 }

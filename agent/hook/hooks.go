@@ -60,6 +60,8 @@ type Config struct {
 	Desired  func() spec.Desired
 	Store    NotificationStore
 	Notifier Notifier
+	// State returns the present state of an object, or nil. Without it, no hook converges.
+	State func(spec.Subject) *spec.StateChange
 	// Log gets the beginning and end of failures. It may be nil.
 	Log *slog.Logger
 
@@ -82,6 +84,8 @@ type Hooks struct {
 	mu          sync.Mutex
 	queues      map[spec.HookID]*hookQueue
 	definitions hookDefinitions
+	// converging has the hooks that enforce a state. It belongs to Run.
+	converging []spec.HookID
 	// progress is closed when an attempt ends. It is nil while nobody waits.
 	progress chan struct{}
 	// lastRevision is the revision of the last event that was read, or nil.
@@ -128,6 +132,10 @@ func (h *Hooks) Run(ctx context.Context) error {
 	h.mu.Lock()
 	h.definitions = newHookDefinitions(h.Desired())
 	h.mu.Unlock()
+	h.converging = nil
+	for _, id := range h.Desired().AllHooks() {
+		h.noteConverging(object{id.Kind, id.Object}, h.Desired())
+	}
 
 	// Continue with what an earlier agent has left, and then with the events after its last one.
 	if err := h.resumeDeliveries(d); err != nil {
@@ -150,6 +158,7 @@ func (h *Hooks) Run(ctx context.Context) error {
 		default:
 			select {
 			case <-more:
+			case <-h.converge(d):
 			case <-ctx.Done():
 			}
 			continue
@@ -190,12 +199,12 @@ func (h *Hooks) enqueue(events []spec.Event, d *deliveries) {
 		if e.Type == spec.EventSpecChanged {
 			h.changed(e, desired)
 		}
+		if e.Type == spec.EventStateChanged {
+			h.stateChanged(objectOf(e))
+		}
 		defined := h.definitions.find(objectOf(e), desired)
 		for _, id := range defined.HooksFor(e) {
-			n := spec.Notification{Director: h.Director, Event: e}
-			if id.Kind == spec.KindVRRPInstance {
-				n.SyncGroup = defined.VRRPInstances[id.Object].SyncGroup
-			}
+			n := h.notification(id, e, defined)
 			dropped, changed := h.queue(id).add(n)
 			keep[id] = append(keep[id], n)
 			if dropped != nil {
@@ -213,9 +222,18 @@ func (h *Hooks) enqueue(events []spec.Event, d *deliveries) {
 	}
 }
 
+func (h *Hooks) notification(id spec.HookID, e spec.Event, d spec.Desired) spec.Notification {
+	n := spec.Notification{Director: h.Director, Event: e}
+	if id.Kind == spec.KindVRRPInstance {
+		n.SyncGroup = d.VRRPInstances[id.Object].SyncGroup
+	}
+	return n
+}
+
 // changed retries the hooks of an object at once after it was written or deleted.
 func (h *Hooks) changed(e spec.Event, desired spec.Desired) {
 	h.definitions.changed(objectOf(e), desired)
+	h.noteConverging(objectOf(e), desired)
 	for id, q := range h.queues {
 		if id.Kind != e.Kind || id.Object != e.Name {
 			continue

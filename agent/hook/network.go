@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"net/http"
+	"strings"
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
@@ -36,7 +37,7 @@ func (w *Network) Notify(ctx context.Context, id spec.HookID, v spec.Hook, n spe
 
 // run runs a hook's program. The notification counts as delivered if the program has ended, whatever its exit status,
 // because many scripts exit with any status. It also counts if the program took too long, because it may have done its
-// work.
+// work. With Retry, only a success counts.
 func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Result, error) {
 	body, err := spec.Encode(n)
 	if err != nil {
@@ -44,18 +45,40 @@ func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Re
 	}
 	limited, cancel := context.WithTimeoutCause(ctx, v.Timeout.Std(), timeoutError(v.Timeout))
 	defer cancel()
-	err = w.sandbox.Run(limited, sandbox.Command{
+	command := sandbox.Command{
 		Line:        v.Command,
 		Added:       arguments(v.Style, n),
 		Environment: environment(n),
 		Input:       body,
 
 		TellLeftovers: true,
-	})
-	if _, unstarted := errors.AsType[*sandbox.StartError](err); unstarted || ctx.Err() != nil && err != nil {
-		return Undelivered, err
 	}
-	return Delivered, err
+	if v.Secret != nil {
+		command.Environment = append(command.Environment, EnvSecret+"="+string(v.Secret.Value))
+	}
+	err = w.sandbox.Run(limited, command)
+	_, unstarted := errors.AsType[*sandbox.StartError](err)
+	_, succeeded := errors.AsType[*sandbox.LeftoverError](err)
+	if unstarted || err != nil && (ctx.Err() != nil || v.Retry && !succeeded) {
+		return Undelivered, withoutSecret(err, v.Secret)
+	}
+	return Delivered, withoutSecret(err, v.Secret)
+}
+
+// withoutSecret keeps a secret that a program has printed out of the log and the status. An error has only one line of
+// the output, which may be cut off, so the beginning of any line of the secret counts.
+func withoutSecret(err error, secret *spec.ProgramSecret) error {
+	if err == nil || secret == nil {
+		return err
+	}
+	const recognizable = 8
+	for line := range strings.Lines(string(secret.Value)) {
+		line = strings.TrimSpace(line)
+		if before, _, found := strings.Cut(err.Error(), line[:min(len(line), recognizable)]); found && line != "" {
+			err = errors.New(before + "(secret)")
+		}
+	}
+	return err
 }
 
 // timeoutError is the cause of a hook's context.

@@ -34,10 +34,10 @@ func (h *Hooks) precedingProgram(id spec.HookID, e spec.Event) <-chan struct{} {
 	defer h.mu.Unlock()
 	defined := h.definitions.find(object{id.Kind, id.Object}, desired)
 	for other, q := range h.queues {
-		if other.Kind != id.Kind || other.Object != id.Object || q.failing || !q.hasEarlier(e) {
+		if other.Kind != id.Kind || other.Object != id.Object || !q.hasEarlier(e) {
 			continue
 		}
-		if v, ok := defined.Hook(other); ok && v.Webhook == nil && len(v.States) > 0 && !slices.Contains(v.States, e.State.To) {
+		if v, ok := defined.Hook(other); ok && (!q.failing || v.Converges()) && v.Webhook == nil && len(v.States) > 0 && !slices.Contains(v.States, e.State.To) {
 			if h.progress == nil {
 				h.progress = make(chan struct{})
 			}

@@ -12,6 +12,10 @@ type hookQueue struct {
 	wake chan struct{}
 	// failing: the last attempt has failed and will be repeated, and the hook has not been changed since.
 	failing bool
+	// retrying is failing, whatever has changed since.
+	retrying bool
+	// completed is set only for a converging hook.
+	completed completedRun
 
 	deliveredCount, failures, lost uint64
 	reason                         string
@@ -50,7 +54,7 @@ func (q *hookQueue) hasEarlier(e spec.Event) bool {
 // delivered removes the first notification after it was delivered or rejected.
 func (q *hookQueue) delivered(r Result, err error) (first spec.Notification) {
 	first, q.waiting = q.waiting[0], q.waiting[1:]
-	q.reason, q.failing = "", false
+	q.reason, q.failing, q.retrying = "", false, false
 	if err != nil {
 		q.failures++
 		q.reason = err.Error()
@@ -66,10 +70,17 @@ func (q *hookQueue) delivered(r Result, err error) (first spec.Notification) {
 	return first
 }
 
+// skip removes the first notification, which has become obsolete, along with its failure.
+func (q *hookQueue) skip() (first spec.Notification) {
+	first, q.waiting = q.waiting[0], q.waiting[1:]
+	q.reason, q.failing, q.retrying = "", false, false
+	return first
+}
+
 // retry records a failed attempt. It reports whether the error differs from the last one.
 func (q *hookQueue) retry(err error) (changed bool) {
 	q.failures++
-	q.failing = true
+	q.failing, q.retrying = true, true
 	changed = q.reason != err.Error()
 	q.reason = err.Error()
 	return changed

@@ -29,6 +29,7 @@ const (
 	metricEvicted          = "lvs_vrrp_addresses_evicted_total"
 	metricAdvertsDropped   = "lvs_vrrp_adverts_dropped_total"
 	metricOddities         = "lvs_vrrp_oddities_total"
+	metricInstanceStandby  = "lvs_vrrp_instance_standby"
 	metricScriptPassing    = "lvs_check_script_passing"
 	metricScriptRuns       = "lvs_check_script_runs_total"
 	metricScriptFailures   = "lvs_check_script_failures_total"
@@ -196,6 +197,8 @@ func (e emitter) instance(name string, v spec.VRRPInstanceStatus) {
 		e.gauge(metricInstanceState, "1 for the current state of the VRRP instance.", boolean(v.State == state), spec.VRRPInstanceKind.Label,
 			name, "state", string(state))
 	}
+	e.gauge(metricInstanceStandby, "1 while the director only waits for its database to get the tracked role.", boolean(v.IsStandby()),
+		spec.VRRPInstanceKind.Label, name)
 	e.gauge(metricInstanceWarnings, "Number of warnings on the VRRP instance. See lvs-agent status for details.", float64(len(v.Warnings)),
 		spec.VRRPInstanceKind.Label, name)
 	e.gauge(metricPriority, "Priority after tracking weights are applied.", float64(v.EffectivePriority), spec.VRRPInstanceKind.Label,

@@ -49,6 +49,14 @@ func serverMeasures() []measure[spec.RealServerStatus] {
 	return append([]measure[status]{
 		{name: "lvs_real_server_healthy", help: "1 while the real server passes its checks.",
 			value: func(s status) float64 { return boolean(s.Healthy) }},
+		{name: "lvs_real_server_standby", help: "1 while the real server's database works, but has another role than its check selects. " +
+			"Absent otherwise.",
+			value: func(s status) float64 {
+				if !s.Standby {
+					return math.NaN()
+				}
+				return 1
+			}},
 		{name: "lvs_real_server_draining", help: "1 while the real server is draining, for maintenance or removal.",
 			value: func(s status) float64 { return boolean(s.Drain != nil) }},
 		{name: "lvs_real_server_check_duration_seconds", help: "Duration of the real server's last check round.",

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -21,8 +22,10 @@ type Serving interface {
 }
 
 type servedInput struct {
-	VirtualServer string `query:"virtual_server" doc:"report only this service"`
-	Redundant     bool   `query:"redundant" doc:"also require a second director that is ready"`
+	VirtualServer  string `query:"virtual_server" doc:"report only this service"`
+	VRRPInstance   string `query:"vrrp_instance" doc:"report only the VIPs of this instance"`
+	AnycastAddress string `query:"anycast_address" doc:"report only this anycast address"`
+	Redundant      bool   `query:"redundant" doc:"also require a second director that is ready"`
 }
 
 func registerServing(h huma.API, source Serving) {
@@ -54,26 +57,51 @@ func registerServing(h huma.API, source Serving) {
 	})
 }
 
-// worst returns the worst answer among the services in question. Of equal verdicts, the first reason in the alphabet wins.
+// worst returns the worst answer among the objects in question. Of equal verdicts, the first reason in the alphabet wins.
 func (in *servedInput) worst(report *spec.Serving) spec.Answer {
 	rank := map[string]int{spec.VerdictYes: 1, spec.VerdictUnknown: 2, spec.VerdictNo: 3}
 	var worst spec.Answer
-	for name, v := range report.Services {
-		answer := v.Served
-		switch {
-		case in.VirtualServer != "" && name != in.VirtualServer:
-			continue
-		case in.Redundant && v.Redundant != nil:
-			answer = *v.Redundant
-		case in.Redundant && answer.Verdict == spec.VerdictYes:
-			answer = spec.Answer{Verdict: spec.VerdictNo, Reason: string(serving.NoStandby)}
-		}
+	for _, answer := range in.answers(report) {
 		if rank[answer.Verdict] > rank[worst.Verdict] || answer.Verdict == worst.Verdict && answer.Reason < worst.Reason {
 			worst = answer
 		}
 	}
-	if worst.Verdict == "" {
-		return spec.Answer{Verdict: spec.VerdictNo, Reason: string(serving.NotConfigured)}
+	return cmp.Or(worst, notConfigured())
+}
+
+func notConfigured() spec.Answer {
+	return spec.Answer{Verdict: spec.VerdictNo, Reason: string(serving.NotConfigured)}
+}
+
+// answers returns those of the named objects, or else of all.
+func (in *servedInput) answers(report *spec.Serving) (all []spec.Answer) {
+	for kind, name := range map[spec.Kind]string{
+		spec.KindVirtualServer: in.VirtualServer, spec.KindVRRPInstance: in.VRRPInstance, spec.KindAnycastAddress: in.AnycastAddress,
+	} {
+		if name != "" {
+			all = append(all, cmp.Or(in.answer(report.Verdicts(kind)[name]), notConfigured()))
+		}
 	}
-	return worst
+	if all != nil {
+		return all
+	}
+	for _, kind := range spec.JudgedKinds() {
+		for _, v := range report.Verdicts(kind) {
+			// Alongside virtual servers, a VIP counts only with a problem of its own, not because keepalived holds it.
+			if kind == spec.KindVirtualServer || len(report.Services) == 0 || v.Problems != nil {
+				all = append(all, in.answer(v))
+			}
+		}
+	}
+	return all
+}
+
+func (in *servedInput) answer(v spec.ServiceVerdict) spec.Answer {
+	switch {
+	case in.Redundant && v.Redundant != nil:
+		return *v.Redundant
+	case in.Redundant && v.Served.Verdict == spec.VerdictYes:
+		return spec.Answer{Verdict: spec.VerdictNo, Reason: string(serving.NoStandby)}
+	}
+	return v.Served
 }

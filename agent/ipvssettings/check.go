@@ -11,7 +11,7 @@ import (
 
 // Check reports why this machine cannot have the settings.
 func (r *Reconciler) Check(ctx context.Context, v spec.IPVSSettings) spec.FieldErrors {
-	actual, err := r.read(ctx)
+	actual, err := r.read(ctx, &v)
 	if err != nil {
 		return spec.FieldErrors{{Detail: "IPVS is not available on this director: " + err.Error()}}
 	}

@@ -21,6 +21,8 @@ const (
 type settings struct {
 	numbers numbers
 	daemons daemons
+	// noIPVS is why a machine has only the host-wide sysctls.
+	noIPVS error
 }
 
 // daemons are the sync daemons; nil is one that does not run.
@@ -33,6 +35,9 @@ func (d daemons) slots() [2]*ipvs.SyncDaemon { return [2]*ipvs.SyncDaemon{d.mast
 // that we did not start stay as they are while connection sync is not asked for.
 func desiredSettings(v *spec.IPVSSettings, o originals, role Role, asked numbers, actual settings) settings {
 	desired := settings{numbers: o.numbers(), daemons: actual.daemons}
+	if actual.noIPVS != nil { // the module was unloaded, and its settings with it
+		desired.numbers = desired.numbers.hostWide()
+	}
 	maps.Copy(desired.numbers, asked)
 	switch {
 	case v != nil && v.ConnectionSync != nil:

@@ -27,6 +27,9 @@ const (
 	sysctlConntrack               field = "sysctls.conntrack"
 	sysctlIPForward               field = "sysctls.ip_forward"
 	sysctlIPv6Forward             field = "sysctls.ipv6_forward"
+	sysctlIPNonlocalBind          field = "sysctls.ip_nonlocal_bind"
+	sysctlIPv6NonlocalBind        field = "sysctls.ipv6_nonlocal_bind"
+	sysctlAcceptLocal             field = "sysctls.accept_local"
 	sysctlBackupOnly              field = "sysctls.backup_only"
 	// sysctlSyncPeriod is the second number of net.ipv4.vs.sync_threshold: the kernel tells of a connection again after
 	// so many packets.
@@ -41,8 +44,25 @@ func sysctls() []field {
 	return []field{
 		sysctlExpireNodestConn, sysctlExpireQuiescentTemplate, sysctlConnReuseMode,
 		sysctlSloppyTCP, sysctlScheduleICMP, sysctlConntrack, sysctlIPForward, sysctlIPv6Forward, sysctlBackupOnly,
-		sysctlSyncPeriod, sysctlSyncRefresh,
+		sysctlSyncPeriod, sysctlSyncRefresh, sysctlIPNonlocalBind, sysctlIPv6NonlocalBind, sysctlAcceptLocal,
 	}
+}
+
+// hostWide has the kernel's names of the sysctls that exist without IPVS.
+var hostWide = map[field]string{
+	sysctlIPForward:        "net.ipv4.ip_forward",
+	sysctlIPv6Forward:      ipv6Forwarding,
+	sysctlIPNonlocalBind:   "net.ipv4.ip_nonlocal_bind",
+	sysctlIPv6NonlocalBind: "net.ipv6.ip_nonlocal_bind",
+	sysctlAcceptLocal:      "net.ipv4.conf.all.accept_local",
+}
+
+func (f field) isHostWide() bool { return hostWide[f] != "" }
+
+// needsIPVS reports whether a specification has more than host-wide sysctls.
+func needsIPVS(v *spec.IPVSSettings) bool {
+	return v != nil && v.ConnectionSync != nil ||
+		slices.ContainsFunc(requested(v).fields(), func(f field) bool { return !f.isHostWide() })
 }
 
 // name returns the last part of the field: conntrack.
@@ -53,12 +73,10 @@ func (f field) name() string {
 
 // key returns the kernel's name of a sysctl: net.ipv4.vs.conntrack.
 func (f field) key() string {
-	switch f {
-	case sysctlIPForward:
-		return "net.ipv4.ip_forward"
-	case sysctlIPv6Forward:
-		return ipv6Forwarding
-	case sysctlSyncPeriod:
+	switch {
+	case f.isHostWide():
+		return hostWide[f]
+	case f == sysctlSyncPeriod:
 		return "net.ipv4.vs.sync_threshold"
 	}
 	return "net.ipv4.vs." + f.name()
@@ -81,11 +99,12 @@ func (f field) text(value int) string {
 // missing says why a kernel may not have a sysctl.
 func (f field) missing() string {
 	why := map[field]string{
-		sysctlConntrack:     "it was built without CONFIG_IP_VS_NFCT",
-		sysctlConnReuseMode: "it requires Linux 4.1",
-		sysctlSloppyTCP:     "it requires Linux 3.11",
-		sysctlScheduleICMP:  "it requires Linux 4.3",
-		sysctlIPv6Forward:   "IPv6 is off (ipv6.disable)",
+		sysctlConntrack:        "it was built without CONFIG_IP_VS_NFCT",
+		sysctlConnReuseMode:    "it requires Linux 4.1",
+		sysctlSloppyTCP:        "it requires Linux 3.11",
+		sysctlScheduleICMP:     "it requires Linux 4.3",
+		sysctlIPv6Forward:      "IPv6 is off (ipv6.disable)",
+		sysctlIPv6NonlocalBind: "IPv6 is off (ipv6.disable)",
 	}[f]
 	if why == "" {
 		why = "check that ip_vs is loaded and /proc/sys is accessible"
@@ -97,6 +116,13 @@ func (f field) missing() string {
 type numbers map[field]int
 
 func (n numbers) fields() []field { return slices.Sorted(maps.Keys(n)) }
+
+// hostWide returns those that exist without IPVS.
+func (n numbers) hostWide() numbers {
+	n = maps.Clone(n)
+	maps.DeleteFunc(n, func(f field, _ int) bool { return !f.isHostWide() })
+	return n
+}
 
 // requested returns the settings that a specification asks for.
 func requested(v *spec.IPVSSettings) numbers {
@@ -116,6 +142,7 @@ func requested(v *spec.IPVSSettings) numbers {
 			sysctlExpireNodestConn: s.ExpireNodestConn, sysctlExpireQuiescentTemplate: s.ExpireQuiescentTemplate,
 			sysctlSloppyTCP: s.SloppyTCP, sysctlConntrack: s.Conntrack, sysctlIPForward: s.IPForward,
 			sysctlIPv6Forward: s.IPv6Forward, sysctlScheduleICMP: s.ScheduleICMP,
+			sysctlIPNonlocalBind: s.IPNonlocalBind, sysctlIPv6NonlocalBind: s.IPv6NonlocalBind, sysctlAcceptLocal: s.AcceptLocal,
 		} {
 			if on != nil {
 				n[f] = map[bool]int{true: 1}[*on]

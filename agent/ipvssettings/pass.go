@@ -65,9 +65,12 @@ func (r *Reconciler) makeSo(
 	if err != nil {
 		return err
 	}
-	actual, err := r.read(ctx)
+	actual, err := r.read(ctx, v)
 	if err != nil {
-		return r.unavailable(v, originals, void, err)
+		return r.unavailable(err)
+	}
+	if actual.noIPVS != nil {
+		r.forgetModule()
 	}
 
 	// Decide what to have, and tell of what somebody else changed meanwhile.
@@ -96,7 +99,7 @@ func (r *Reconciler) makeSo(
 	}
 
 	// Write, and read back.
-	actual, failure := r.write(ctx, actual, goal)
+	actual, failure := r.write(ctx, v, actual, goal)
 	failure = errors.Join(unrecorded, failure)
 	if failure == nil {
 		r.lastApplied = &desired
@@ -124,18 +127,24 @@ func appliedByPredecessor(v *spec.IPVSSettings, actual, desired settings) *setti
 	return &desired
 }
 
-// read returns the settings as they are. IPVS comes first: its sysctls are there once its module is.
-func (r *Reconciler) read(ctx context.Context) (settings, error) {
-	kernel, err := r.IPVS.Settings(ctx)
-	if err != nil {
-		return settings{}, err
-	}
+// read returns the current settings. A missing IPVS is an error only if v needs it.
+func (r *Reconciler) read(ctx context.Context, v *spec.IPVSSettings) (settings, error) {
+	kernel, err := r.IPVS.Settings(ctx) // first, because it loads the module that has the sysctls
 	actual := settings{daemons: daemons{kernel.Master, kernel.Backup}, numbers: numbers{
 		timeoutTCP:    int(kernel.Timeouts.TCP / time.Second),
 		timeoutTCPFin: int(kernel.Timeouts.TCPFin / time.Second),
 		timeoutUDP:    int(kernel.Timeouts.UDP / time.Second),
 	}}
+	switch {
+	case errors.Is(err, ipvs.ErrUnavailable) && !needsIPVS(v):
+		actual = settings{numbers: numbers{}, noIPVS: err}
+	case err != nil:
+		return settings{}, err
+	}
 	for _, f := range sysctls() {
+		if actual.noIPVS != nil && !f.isHostWide() {
+			continue
+		}
 		switch value, err := r.Machine.Sysctl(f.key()); {
 		case err == nil:
 			actual.numbers[f] = value
@@ -147,7 +156,7 @@ func (r *Reconciler) read(ctx context.Context) (settings, error) {
 }
 
 // write makes the settings the goal and returns them as they are then. What fails does not stop the rest.
-func (r *Reconciler) write(ctx context.Context, actual, goal settings) (settings, error) {
+func (r *Reconciler) write(ctx context.Context, v *spec.IPVSSettings, actual, goal settings) (settings, error) {
 	writes := 0
 	err := errors.Join(
 		r.writeSysctls(actual.numbers, goal.numbers, &writes),
@@ -159,7 +168,7 @@ func (r *Reconciler) write(ctx context.Context, actual, goal settings) (settings
 	}
 	r.counters.Wrote(writes)
 	r.Log.Info("changed the IPVS settings", "writes", writes)
-	after, unread := r.read(ctx)
+	after, unread := r.read(ctx, v)
 	if unread != nil {
 		return actual, errors.Join(err, unread)
 	}
@@ -273,20 +282,21 @@ func (r *Reconciler) stopDaemon(ctx context.Context, d ipvs.SyncDaemon, writes *
 	return nil
 }
 
-// unavailable notes that the kernel cannot be read. That is no failure while nothing is asked for: a kernel without
-// IPVS has nothing to be put back.
-func (r *Reconciler) unavailable(v *spec.IPVSSettings, originals originals, void []Original, err error) error {
+// unavailable records that the settings cannot be read.
+func (r *Reconciler) unavailable(err error) error {
 	r.mu.Lock()
 	r.observed = observation{reason: err.Error(), at: time.Now()}
 	r.mu.Unlock()
-	if !errors.Is(err, ipvs.ErrUnavailable) {
-		return err
-	}
-	// The module was unloaded, and its settings with it.
-	r.lastApplied, r.tookOver, r.syncInterfaces = nil, false, [2]int{}
-	if v == nil {
-		r.unforgotten.Set(originals.forgetRestored(r.Ledger, void, settings{}, nil, false))
-		return nil
+	if errors.Is(err, ipvs.ErrUnavailable) {
+		r.forgetModule()
 	}
 	return err
+}
+
+// forgetModule forgets what was applied to an IPVS module that is not loaded now, so that its defaults are not drift.
+func (r *Reconciler) forgetModule() {
+	r.tookOver, r.syncInterfaces = false, [2]int{}
+	if r.lastApplied != nil {
+		r.lastApplied = &settings{numbers: r.lastApplied.numbers.hostWide()}
+	}
 }

@@ -519,6 +519,23 @@ func TestKernelWithoutIPVS_IsNoFailureWhileNothingIsAskedFor(t *testing.T) {
 	}
 }
 
+func TestHostWideSysctlsNeedNoIPVS(t *testing.T) {
+	t.Parallel()
+	const key, settings = "net.ipv4.ip_nonlocal_bind", `{"sysctls":{"ip_nonlocal_bind":true}}`
+	b := newBench(t, drift.Repair)
+	b.kernel.FailWith(ipvs.ErrUnavailable)
+	if errs := b.Check(t.Context(), settingsOf(t, settings)); errs != nil {
+		t.Fatal(errs)
+	}
+	b.put(settings)
+	b.wantSysctl(key, 1, "after the put")
+	if state, drift := b.Status(t.Context()); state.Reason != "" || len(drift) > 0 || state.Sysctls[key] != 1 {
+		t.Errorf("the status is %+v, with the drift %v", state, drift)
+	}
+	b.remove()
+	b.wantSysctl(key, 0, "after the delete")
+}
+
 func TestBeforeSet_NothingIsWritten(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, drift.Repair)

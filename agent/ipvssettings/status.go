@@ -34,6 +34,9 @@ func (r *Reconciler) Status(ctx context.Context) (spec.IPVSSettingsState, []spec
 	r.mu.Lock()
 	o := r.observed
 	r.mu.Unlock()
+	if o.actual.noIPVS != nil && len(o.desired.numbers) == 0 {
+		o.readable, o.reason = false, o.actual.noIPVS.Error()
+	}
 	if !o.readable {
 		return spec.IPVSSettingsState{Reason: o.reason, Sysctls: map[string]int{}}, []spec.Drift{}
 	}
@@ -61,12 +64,13 @@ func (r *Reconciler) refresh(ctx context.Context) {
 	}
 	defer r.pass.Unlock()
 	r.mu.Lock()
+	v := r.desired
 	old := r.known && time.Since(r.observed.at) >= maxAge
 	r.mu.Unlock()
 	if !old {
 		return
 	}
-	actual, err := r.read(ctx)
+	actual, err := r.read(ctx, v)
 	if err != nil && ctx.Err() != nil {
 		return
 	}
@@ -81,8 +85,11 @@ func (r *Reconciler) refresh(ctx context.Context) {
 }
 
 func (n numbers) timeout(f field) *spec.Duration {
-	d := spec.Duration(time.Duration(n[f]) * time.Second)
-	return &d
+	seconds, exists := n[f]
+	if !exists {
+		return nil
+	}
+	return new(spec.Duration(time.Duration(seconds) * time.Second))
 }
 
 func daemonState(d *ipvs.SyncDaemon) *spec.SyncDaemon {

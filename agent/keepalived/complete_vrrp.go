@@ -52,6 +52,9 @@ func (v *script) complete() {
 	if v.user != nil && v.Process != "" {
 		v.idle(v.user, "a process check starts no program")
 	}
+	if v.user != nil && v.IsBuiltIn() {
+		v.idle(v.user, "a built-in check starts no program")
+	}
 	switch {
 	case v.shell != "":
 		v.remarks = nil
@@ -62,6 +65,9 @@ func (v *script) complete() {
 	}
 	if !v.limited {
 		v.Timeout = v.Interval
+	}
+	if v.ownTimeout > 0 {
+		v.Timeout = min(v.Timeout, v.ownTimeout)
 	}
 	switch {
 	case v.Timeout <= v.Interval:

@@ -48,7 +48,9 @@ type script struct {
 	// shell is the line of a script that an agent cannot run as it is shipped. It is left out.
 	shell   string
 	limited bool
-	tracked bool
+	// ownTimeout is the time limit of a command that a built-in check replaces, or 0.
+	ownTimeout spec.Duration
+	tracked    bool
 	// user says whom it runs as.
 	user *statement
 }
@@ -201,15 +203,20 @@ func processWords(all *index) vocabulary[*script] {
 	)
 }
 
-// runs reports whether there is a program to run, a process to look for, or a file to read.
-func (v *script) runs() bool { return v.Process != "" || v.File != "" || len(v.Command) > 0 }
+// runs reports whether the script checks anything.
+func (v *script) runs() bool {
+	return v.Process != "" || v.File != "" || len(v.Command) > 0 || v.IsBuiltIn()
+}
 
 // run sets what a script runs.
 func (v *script) run(s *statement, p program) {
 	v.Command, v.Processes, v.shell, v.programs = nil, spec.Processes{}, "", nil
-	switch {
+	v.Unit, v.Probes, v.ownTimeout = "", spec.Probes{}, 0
+	switch check, replaced := builtInFor(p); {
 	case p.process.Process != "":
 		v.Processes = p.process
+	case replaced:
+		v.Unit, v.Probes, v.ownTimeout = check.unit, check.probes, check.timeout
 	case p.shell != "":
 		v.shell = p.shell
 	default:

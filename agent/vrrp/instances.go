@@ -156,6 +156,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 
 			PreemptDelay: inst.spec.PreemptDelay.Std(),
 			NeedsPermit:  e.OnPreempting != nil,
+			FastPreempt:  hasLocalWeight(inst.spec),
 		},
 		addresses:   inst.spec.VirtualAddresses,
 		placedVIPs:  placeVIPs(inst.spec),

@@ -27,10 +27,10 @@ func alignSyncGroups(members map[string]*instanceInput) {
 	for group, names := range groups {
 		slices.Sort(names)
 		lowest := uint8(packet.PriorityOwner)
-		fault, hold := "", ""
+		fault, hold, fast := "", "", false
 		for _, name := range names {
 			in := members[name]
-			lowest = min(lowest, in.params.Priority)
+			lowest, fast = min(lowest, in.params.Priority), fast || in.params.FastPreempt
 			if in.fault != "" && fault == "" {
 				fault = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.fault)
 			}
@@ -41,7 +41,7 @@ func alignSyncGroups(members map[string]*instanceInput) {
 		for rank, name := range names {
 			in := members[name]
 			in.groupSize = len(names)
-			in.params.Grouped = len(names) > 1
+			in.params.Grouped, in.params.FastPreempt = len(names) > 1, fast
 			if in.params.Priority != packet.PriorityOwner {
 				in.params.Priority = lowest
 			}

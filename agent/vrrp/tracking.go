@@ -51,6 +51,19 @@ func (e *Engine) trackResults(inst *instance) []TrackResult {
 	return all
 }
 
+// hasLocalWeight reports whether a script or an interface adjusts the priority. Virtual servers do not count: they fail on
+// all directors within one check interval, and the protocol's wait keeps the VIPs from moving back and forth.
+func hasLocalWeight(v spec.VRRPInstance) bool {
+	for _, tracks := range []map[string]spec.Track{v.TrackScripts, v.TrackInterfaces} {
+		for _, t := range tracks {
+			if t.Weight != 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func sorted(tracks map[string]spec.Track) []string { return slices.Sorted(maps.Keys(tracks)) }
 
 // trackReasons are the texts for the user.

@@ -84,14 +84,30 @@ func addresses(c spec.Cluster) []address {
 		default:
 			a.Sign, a.Why = signBad, "split brain: run lvs-agent doctor to find the cause"
 		}
+		if c.Serving != nil {
+			a.showVerdict(c.Serving.VRRPInstances[name])
+		}
 		all = append(all, a)
 	}
 	return append(all, anycastAddresses(c)...)
 }
 
+// showVerdict replaces a good sign if the holder does not serve, or no other director could.
+func (a *address) showVerdict(v spec.ServiceVerdict) {
+	switch {
+	case a.Sign != signOK:
+	case v.Served.Verdict == spec.VerdictNo:
+		a.Sign, a.Why = signBad, "not served: "+v.Served.Detail
+	case v.Served.Verdict == spec.VerdictUnknown:
+		a.Sign, a.Why = signWarn, "not known to be served: "+v.Served.Detail
+	case slices.Contains(v.Problems, spec.WarningNotRedundant):
+		a.Sign = signWarn
+	}
+}
+
 // other says how an instance is on a director that does not have its addresses.
 func other(director string, v spec.VRRPInstanceStatus) string {
-	text := fmt.Sprintf("%s: %s, priority %d", director, v.State, v.EffectivePriority)
+	text := fmt.Sprintf("%s: %s, priority %d", director, v.Label(), v.EffectivePriority)
 	if v.Reason != "" {
 		text += ", " + v.Reason
 	}
@@ -113,6 +129,8 @@ func why(c spec.Cluster, instance, holder string) string {
 			own = v.EffectivePriority
 		case v.Failover:
 			return d.Name + " was failed over manually"
+		case v.IsStandby():
+			return d.Name + " is standby"
 		case v.State == spec.InstanceFault:
 			return d.Name + " is in the fault state"
 		case v.EffectivePriority > best:
@@ -148,12 +166,14 @@ type problem struct {
 func problems(c spec.Cluster) []problem {
 	l := &list{all: []problem{}, of: map[problem]int{}}
 	if c.Serving != nil {
-		for _, w := range c.Serving.Problems.OfKind(spec.KindVirtualServer) {
-			sign := signWarn
-			if w.Code == spec.WarningNotServed {
-				sign = signBad
+		for _, w := range c.Serving.Problems {
+			switch w.Code {
+			case spec.WarningDirectorUnreachable: // listed below
+			case spec.WarningNotServed:
+				l.add(signBad, w.Object.Name, w.String())
+			default:
+				l.add(signWarn, w.Object.Name, w.String())
 			}
-			l.add(sign, w.Object.Name, w.String())
 		}
 	}
 	for _, d := range c.Directors {
@@ -164,7 +184,7 @@ func problems(c spec.Cluster) []problem {
 		if d.Status.Degraded != "" {
 			l.add(signBad, d.Name, "degraded: "+d.Status.Degraded)
 		}
-		if !d.Status.IPVS.Available {
+		if d.Status.LacksIPVS() {
 			l.add(signBad, d.Name, "no IPVS: "+d.Status.IPVS.Reason)
 		}
 	}
@@ -174,7 +194,7 @@ func problems(c spec.Cluster) []problem {
 		}
 		for _, name := range slices.Sorted(maps.Keys(d.Status.VRRPInstances)) {
 			v := d.Status.VRRPInstances[name]
-			if v.State == spec.InstanceFault {
+			if v.IsTrouble() {
 				l.add(signBad, d.Name, fmt.Sprintf("VRRP instance %s is in the fault state: %s", name, v.Reason))
 			}
 		}
@@ -185,7 +205,7 @@ func problems(c spec.Cluster) []problem {
 			l.addService(d.Name, name, d.Status.VirtualServers[name])
 		}
 		for _, name := range slices.Sorted(maps.Keys(d.Status.CheckScripts)) {
-			if v := d.Status.CheckScripts[name]; !v.Passing && v.Reason != spec.NotCheckedYet {
+			if v := d.Status.CheckScripts[name]; v.IsTrouble() {
 				l.add(signBad, d.Name, fmt.Sprintf("check script %s fails: %s", name, v.Reason))
 			}
 		}
@@ -254,7 +274,7 @@ func (l *list) addService(director, name string, v spec.VirtualServerStatus) {
 	}
 	var ill []string
 	for server, r := range v.RealServers {
-		if !r.Healthy && r.Drain == nil && r.Reason != spec.NotCheckedYet {
+		if r.IsTrouble() {
 			ill = append(ill, server)
 		}
 	}

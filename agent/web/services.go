@@ -137,7 +137,7 @@ func listens(i spec.Identity) string {
 // realServer says how a real server is, as the directors see it. The service is on so many directors.
 func realServer(seen map[string]spec.RealServerStatus, directors int, holders []string, memo *memory, key string) (row, counts) {
 	r, count := row{Sign: signOK, State: spec.ServerHealthy}, counts{}
-	var ill, unchecked, drained []string
+	var ill, unchecked, drained, standby []string
 	var check *spec.CheckFacts
 	var drain *spec.DrainState
 	var left uint64
@@ -160,6 +160,8 @@ func realServer(seen map[string]spec.RealServerStatus, directors int, holders []
 			drain, drained = s.Drain, append(drained, director)
 		case s.Reason == spec.NotCheckedYet:
 			unchecked = append(unchecked, director)
+		case s.Standby:
+			standby = append(standby, director)
 		case !s.Healthy:
 			ill = append(ill, director)
 			r.Note = cmp.Or(r.Note, s.Reason)
@@ -186,6 +188,8 @@ func realServer(seen map[string]spec.RealServerStatus, directors int, holders []
 		if len(ill) < len(seen) {
 			r.State += " on " + strings.Join(ill, " and ")
 		}
+	case len(standby) > 0:
+		r.Sign, r.State = signIdle, spec.ReasonStandby
 	case len(unchecked) > 0:
 		r.Sign, r.State = signIdle, spec.NotCheckedYet
 	case len(seen) < directors:

@@ -44,7 +44,7 @@ groups:
           action: "Run `lvs-agent restore --from BACKUP` on that director."
 
       - alert: LVSDirectorHasNoIPVS
-        expr: lvs_ipvs_available == 0
+        expr: lvs_ipvs_available == 0 and on (job, instance) lvs_virtual_server_up
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -52,7 +52,7 @@ groups:
           action: "Run `modprobe ip_vs` on that director, or boot a kernel with IPVS."
 
       - alert: LVSDirectorCannotTakeOver
-        expr: lvs_vrrp_instance_state{state="fault"} == 1
+        expr: lvs_vrrp_instance_state{state="fault"} == 1 unless ignoring (state) lvs_vrrp_instance_standby == 1
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -94,8 +94,42 @@ groups:
           summary: "No second director is ready for {{ $labels.virtual_server }}"
           action: "Run `lvs-agent status` on any director to see the cause. Do not reboot the active one."
 
+      - alert: LVSAddressIsNotServed
+        expr: |
+          (min by (job, exported_instance) (lvs_vrrp_instance_served) == 0
+            and sum by (job, exported_instance) (lvs_vrrp_instance_state{state="active"}) == 1)
+          or (min by (job, anycast_address) (lvs_anycast_address_served) == 0
+            and sum by (job, anycast_address) (lvs_anycast_address_state{state="advertised"}) > 0)
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Clients of {{ $labels.exported_instance }}{{ $labels.anycast_address }} reach a director that cannot serve them"
+          action: "Run `lvs-agent status` on any director to see the cause."
+
+      - alert: LVSAddressIsNotRedundant
+        # LVSServiceIsNotRedundant and LVSDirectorCannotTakeOver cover the excluded cases.
+        expr: |
+          min by (job, exported_instance) (lvs_vrrp_instance_redundant) == 0
+            unless min by (job, exported_instance) (lvs_vrrp_instance_served) == 0
+            unless on (job) lvs_virtual_server_redundant == 0
+            unless on (job, exported_instance) (lvs_vrrp_instance_state{state="fault"} == 1
+              unless ignoring (state) lvs_vrrp_instance_standby == 1)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "No second director is ready for {{ $labels.exported_instance }}"
+          action: "Run `lvs-agent status` on any director to see the cause. Do not reboot the active one."
+
+      - alert: LVSDatabaseHasTwoPrimaries
+        expr: max by (job) (lvs_serving_problems{code="multiple_primaries"}) > 0
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: "Several databases behind {{ $labels.job }} have the primary role"
+          action: "Run `lvs-agent status` on any director to see which, and demote all but one."
+
       - alert: LVSClusterIsInconsistent
-        expr: max by (job, code) (lvs_serving_problems{code!~"not_served|not_redundant"}) > 0
+        expr: max by (job, code) (lvs_serving_problems{code!~"not_served|not_redundant|multiple_primaries"}) > 0
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -178,6 +212,7 @@ groups:
         expr: |
           max by (job, virtual_server, real_server) (lvs_real_server_healthy) == 0
             unless max by (job, virtual_server, real_server) (lvs_real_server_draining) == 1
+            unless max by (job, virtual_server, real_server) (lvs_real_server_standby) == 1
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -327,6 +327,8 @@ tests:
     input_series:
       - series: 'lvs_ipvs_available{job="lvs",instance="d1"}'
         values: '1x20 0x100'
+      - series: 'lvs_virtual_server_up{job="lvs",instance="d1",virtual_server="web"}'
+        values: '1x120'
       - series: 'lvs_ipvs_available{job="lvs",instance="d2"}'
         values: '1x120'
     promql_expr_test:
@@ -450,4 +452,76 @@ tests:
         eval_time: 20m
         exp_samples:
           - labels: '{alertname="LVSHookFails"}'
+            value: 1
+
+  - name: a director without virtual servers has no IPVS
+    interval: 15s
+    input_series:
+      - series: 'lvs_ipvs_available{job="lvs",instance="d1"}'
+        values: '0x120'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+
+  - name: the proxy on the active director is down
+    interval: 15s
+    input_series:
+      - series: 'lvs_vrrp_instance_state{job="lvs",instance="d1",exported_instance="web",state="active"}'
+        values: '1x120'
+      - series: 'lvs_vrrp_instance_served{job="lvs",instance="d1",exported_instance="web"}'
+        values: '1x20 0x100'
+      - series: 'lvs_vrrp_instance_redundant{job="lvs",instance="d1",exported_instance="web"}'
+        values: '1x20 0x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSAddressIsNotServed"}'
+            value: 1
+
+  - name: the proxy on the backup is down
+    interval: 15s
+    input_series:
+      - series: 'lvs_vrrp_instance_state{job="lvs",instance="d1",exported_instance="web",state="active"}'
+        values: '1x120'
+      - series: 'lvs_vrrp_instance_served{job="lvs",instance="d1",exported_instance="web"}'
+        values: '1x120'
+      - series: 'lvs_vrrp_instance_redundant{job="lvs",instance="d1",exported_instance="web"}'
+        values: '1x20 0x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSAddressIsNotRedundant"}'
+            value: 1
+
+  - name: databases are replicas
+    interval: 15s
+    input_series:
+      - series: 'lvs_vrrp_instance_state{job="lvs",instance="d1",exported_instance="web",state="active"}'
+        values: '1x120'
+      - series: 'lvs_vrrp_instance_state{job="lvs",instance="d2",exported_instance="web",state="fault"}'
+        values: '1x120'
+      - series: 'lvs_vrrp_instance_standby{job="lvs",instance="d2",exported_instance="web"}'
+        values: '1x120'
+      - series: 'lvs_real_server_healthy{job="lvs",instance="d1",virtual_server="db",real_server="192.0.2.21:5432"}'
+        values: '0x120'
+      - series: 'lvs_real_server_standby{job="lvs",instance="d1",virtual_server="db",real_server="192.0.2.21:5432"}'
+        values: '1x120'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+
+  - name: two databases are primaries
+    interval: 15s
+    input_series:
+      - series: 'lvs_serving_problems{job="lvs",instance="d1",code="multiple_primaries"}'
+        values: '0x20 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSDatabaseHasTwoPrimaries"}'
             value: 1

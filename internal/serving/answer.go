@@ -26,6 +26,8 @@ const (
 	OK Reason = "ok"
 	// BelowQuorum means that the service has lost its quorum, but its remaining servers still take connections.
 	BelowQuorum Reason = "below_quorum"
+	// Standby means that the second director's database can be promoted. It is also why a holder does not serve.
+	Standby Reason = spec.ReasonStandby
 )
 
 // Reasons for No.
@@ -38,7 +40,7 @@ const (
 	NoRoute Reason = "no_route"
 	// NotForwarded means that the director's firewall drops the traffic, or that the director lacks something that source
 	// NAT or additional ports need.
-	NotForwarded Reason = "not_forwarded"
+	NotForwarded Reason = spec.ReasonNotForwarded
 	// NoServers means that the service has no real servers.
 	NoServers Reason = "no_servers"
 	// NoWeight means that every real server is drained or has weight 0.
@@ -61,6 +63,10 @@ const (
 	Differs Reason = "differs"
 	// NoHolder means that no director holds or announces the VIP.
 	NoHolder Reason = "no_holder"
+	// TwoHolders means that several directors hold the VIP.
+	TwoHolders Reason = "split_brain"
+	// TrackerFails means that a tracker which proves the local service fails.
+	TrackerFails Reason = spec.ReasonTrackerFails
 	// NoStandby means that there is no second director.
 	NoStandby Reason = "no_standby"
 )
@@ -68,7 +74,7 @@ const (
 // Reasons for Unknown.
 const (
 	// ChecksPending means that first check results are outstanding, or not in the IPVS table yet.
-	ChecksPending Reason = "checks_pending"
+	ChecksPending Reason = spec.ReasonChecksPending
 	// ChecksPaused means that only_when_active has suspended the checks, so the last failures may be out of date.
 	ChecksPaused Reason = "checks_paused"
 	// Waiting means that the director is starting up or held back.
@@ -77,6 +83,8 @@ const (
 	HolderUnknown Reason = "holder_unknown"
 	// HeldElsewhere means that a host outside the cluster seems to have the VIP.
 	HeldElsewhere Reason = "held_elsewhere"
+	// TrackerUnproven means that a director is in fault because of a tracker that may only express a preference.
+	TrackerUnproven Reason = spec.ReasonTrackerUnproven
 	// Unreachable means that the answer depends on a director without a snapshot.
 	Unreachable Reason = "unreachable"
 )

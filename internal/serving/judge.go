@@ -126,7 +126,7 @@ func (c Cluster) hearsOutsider(v spec.VirtualServer) bool {
 		for name, instance := range s.VRRPInstances {
 			router, err := netip.ParseAddr(instance.Status.ActiveRouter)
 			if err == nil && instance.Status.State == spec.InstanceBackup && (name == v.Follow || includes(instance.Spec, v.Address)) &&
-				!slices.ContainsFunc(c.names(), func(d string) bool { return slices.Contains(c[d].Addresses, router) }) {
+				!c.isDirector(router) {
 				return true
 			}
 		}
@@ -196,6 +196,8 @@ func (j *judge) ready(director string, v spec.VirtualServer) Answer {
 		answer = no(NotConfigured, "no VRRP instance or anycast address has the VIP")
 	case own.role == ineligible, own.role == lastResort:
 		answer = answer.and(no(Ineligible, own.detail))
+	case own.local.Verdict == spec.VerdictNo:
+		answer = answer.and(own.service())
 	case own.role == waiting:
 		answer = answer.and(unknown(Waiting, own.detail))
 	}

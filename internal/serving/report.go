@@ -1,6 +1,7 @@
 package serving
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,7 +12,7 @@ import (
 // maxListed is how many services a report explains for each kind of problem.
 const maxListed = 10
 
-// Report judges every service of a cluster. Status, doctor, the page, the metrics and /servedz all show it.
+// Report judges every virtual server and VIP of a cluster. Status, doctor, the page, the metrics and /servedz all show it.
 func Report(directors []spec.ClusterDirector) *spec.Serving {
 	c, report := Cluster{}, &spec.Serving{Services: map[string]spec.ServiceVerdict{}}
 	var unreachable spec.Warnings
@@ -31,7 +32,7 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 				Object: spec.Subject{Name: "director " + d.Name}, Message: "it cannot be reached: " + d.Error})
 		}
 	}
-	j, byCode, elsewhere := c.standbyJudge(servesClients), map[spec.WarningCode]spec.Warnings{}, []string{}
+	j, byCode, elsewhere, detail := c.standbyJudge(servesClients), map[spec.WarningCode]spec.Warnings{}, []string{}, ""
 	for _, name := range slices.Sorted(maps.Keys(report.Services)) {
 		verdict, problems := j.report(name)
 		for _, w := range problems {
@@ -39,17 +40,64 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 			byCode[w.Code] = append(byCode[w.Code], w)
 		}
 		if report.Services[name] = verdict; verdict.Served.Reason == string(HeldElsewhere) {
-			elsewhere = append(elsewhere, name)
+			elsewhere, detail = append(elsewhere, name), cmp.Or(detail, verdict.Served.Detail)
 		}
 	}
+	for _, object := range c.vipObjects() {
+		verdict := j.reportVIP(object, func(service string) []spec.WarningCode { return report.Services[service].Problems })
+		for _, w := range verdict.Problems {
+			byCode[w.Code] = append(byCode[w.Code], w)
+		}
+		report.Advice = append(report.Advice, verdict.Advice...)
+		addVIP(report, object, verdict)
+		if verdict.Served.Reason == HeldElsewhere && !slices.Contains(elsewhere, object.Name) && len(report.Services) == 0 {
+			elsewhere, detail = append(elsewhere, object.Name), cmp.Or(detail, verdict.Served.String())
+		}
+	}
+	report.Advice = report.Advice[:min(maxListed, len(report.Advice))]
 	for _, kind := range spec.ServingProblems() {
 		report.Problems = append(report.Problems, byCode[kind.Code][:min(maxListed, len(byCode[kind.Code]))]...)
 	}
 	report.Problems = append(report.Problems, unreachable...)
 	if len(elsewhere) > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("whether clients reach %s: %s", spec.FirstFew(elsewhere), report.Services[elsewhere[0]].Served.Detail))
+		report.Notes = append(report.Notes, fmt.Sprintf("whether clients reach %s: %s", spec.FirstFew(elsewhere), detail))
 	}
 	return report
+}
+
+// vipObjects returns the VRRP instances and anycast addresses of all directors, in order.
+func (c Cluster) vipObjects() []spec.Subject {
+	found := map[spec.Subject]bool{}
+	for _, s := range c {
+		if s == nil {
+			continue
+		}
+		for name := range s.VRRPInstances {
+			found[spec.KindVRRPInstance.Named(name)] = true
+		}
+		for name := range s.AnycastAddresses {
+			found[spec.KindAnycastAddress.Named(name)] = true
+		}
+	}
+	return slices.SortedFunc(maps.Keys(found), func(a, b spec.Subject) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) })
+}
+
+func addVIP(report *spec.Serving, object spec.Subject, verdict VIPVerdict) {
+	v := spec.ServiceVerdict{Served: verdict.Served.forAPI()}
+	if verdict.Redundant.Verdict != "" {
+		v.Redundant = new(verdict.Redundant.forAPI())
+	}
+	for _, w := range verdict.Problems {
+		v.Problems = append(v.Problems, w.Code)
+	}
+	into := &report.VRRPInstances
+	if object.Kind == spec.KindAnycastAddress {
+		into = &report.AnycastAddresses
+	}
+	if *into == nil {
+		*into = map[string]spec.ServiceVerdict{}
+	}
+	(*into)[object.Name] = v
 }
 
 // servesClients is CanServe as a client sees it: healthy backup servers respond, and failing servers may.
@@ -85,7 +133,10 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	}
 
 	if active := j.SplitBrain(name); active != "" {
-		add(spec.WarningSplitBrain, active, "run lvs-agent doctor on each of them")
+		add(spec.WarningSplitBrain, active, fixSplitBrain)
+	}
+	if w, found := j.MultiplePrimaries(name); found {
+		problems = append(problems, w)
 	}
 
 	var redundant Answer
@@ -107,7 +158,10 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	return verdict, problems
 }
 
-const fixDifference = "run terraform plan, and apply it"
+const (
+	fixDifference = "run terraform plan, and apply it"
+	fixSplitBrain = "run lvs-agent doctor on each of them"
+)
 
 func fixFor(a Answer) string {
 	switch a.Reason {

@@ -39,7 +39,7 @@ func unreachable() Answer { return unknown(Unreachable, "the agent is unreachabl
 
 // pool counts the real servers of a service.
 type pool struct {
-	total, serving, failing, paused int
+	total, serving, failing, paused, standby int
 	// unchecked includes servers that count as healthy until their first result, and absent does not.
 	unchecked, absent int
 	// sample is the failing server that sorts first, and failure the reason of its check.
@@ -69,6 +69,8 @@ func (p *pool) add(address string, s spec.RealServerState, weighted bool) {
 	case s.Healthy:
 	case strings.HasPrefix(s.Reason, spec.NotCheckedHere):
 		p.paused++
+	case s.Standby:
+		p.standby++
 	default:
 		p.failing++
 		if p.sample == "" || address < p.sample {
@@ -104,7 +106,7 @@ func (p *pool) judge(v spec.VirtualServer, state spec.VirtualServerState) Answer
 		return no(NotProgrammed, "the healthy real servers are missing from the IPVS table")
 	case state.LiveWeight > 0:
 		return unknown(ChecksPending, "the healthy real servers are not in the IPVS table yet")
-	case p.failing > 0:
+	case p.failing+p.standby > 0:
 		return no(ChecksFail, p.shortage(v, state))
 	case p.total > 0:
 		return no(NoWeight, p.shortage(v, state))
@@ -132,6 +134,8 @@ func (p *pool) shortage(v spec.VirtualServer, state spec.VirtualServerState) str
 		return fmt.Sprintf("real server %s fails its health check: %s", p.sample, p.failure)
 	case p.failing > 1:
 		return fmt.Sprintf("%d of %d real servers fail their health checks, such as %s: %s", p.failing, p.total, p.sample, p.failure)
+	case p.standby > 0 && state.LiveWeight == 0:
+		return "no real server has the role that the health check selects"
 	case p.total == 0:
 		return "there are no real servers"
 	case state.LiveWeight == 0:

@@ -24,6 +24,8 @@ const (
 type claim struct {
 	role   role
 	detail string
+	// local is the LocalService of the object that makes the claim.
+	local spec.Answer
 }
 
 func (c claim) carries() bool { return c.role >= lastResort }
@@ -92,22 +94,22 @@ func includes(v spec.VRRPInstance, vip netip.Addr) bool {
 func instanceClaim(name string, s spec.VRRPInstanceState) claim {
 	switch {
 	case s.State == spec.InstanceActive:
-		return claim{role: holder}
+		return claim{role: holder, local: s.LocalService}
 	case s.State == spec.InstanceFault:
-		return claim{ineligible, fmt.Sprintf("VRRP instance %s is in fault: %s", name, s.Reason)}
+		return claim{ineligible, fmt.Sprintf("VRRP instance %s is in fault: %s", name, s.Reason), s.LocalService}
 	case s.State != spec.InstanceBackup:
-		return claim{waiting, fmt.Sprintf("VRRP instance %s is starting", name)}
+		return claim{waiting, fmt.Sprintf("VRRP instance %s is starting", name), s.LocalService}
 	case s.Reason != "":
-		return claim{waiting, fmt.Sprintf("VRRP instance %s: %s", name, s.Reason)}
+		return claim{waiting, fmt.Sprintf("VRRP instance %s: %s", name, s.Reason), s.LocalService}
 	}
-	return claim{backup, fmt.Sprintf("VRRP instance %s is backup", name)}
+	return claim{backup, fmt.Sprintf("VRRP instance %s is backup", name), s.LocalService}
 }
 
 func anycastClaim(name string, s spec.AnycastAddressState) claim {
-	c := claim{role: ineligible}
+	c := claim{role: ineligible, local: s.LocalService}
 	switch {
 	case s.State == spec.AnycastAdvertised:
-		return claim{role: holder}
+		return claim{role: holder, local: s.LocalService}
 	case s.State == spec.AnycastLastResort:
 		c.role = lastResort
 	case s.Waits:

@@ -175,15 +175,16 @@ type AnycastAddressState struct {
 	// Failover: the director leaves the address to others on request.
 	Failover bool `json:"failover,omitzero" doc:"it is withdrawn on request, or about to be, and stays so until the failover is deleted or the agent restarts"`
 	// Waits is no trouble: after a start, a director first hears of health and of the others' connections.
-	Waits bool      `json:"waits,omitzero" doc:"it is about to be advertised, and reason shows what the director is waiting for, for at most a minute"`
-	Since time.Time `json:"since,omitzero" doc:"time of the last change of state"`
+	Waits        bool      `json:"waits,omitzero" doc:"it is about to be advertised, and reason shows what the director is waiting for, for at most a minute"`
+	Since        time.Time `json:"since,omitzero" doc:"time of the last change of state"`
+	LocalService Answer    `json:"local_service,omitzero" doc:"why this director does not serve the addresses, or may not, according to its trackers and hooks; omitted if nothing is wrong"`
 	// Addresses are there for those who see no spec.
 	Addresses []netip.Addr `json:"addresses,omitempty" doc:"the addresses that are in this state"`
 }
 
 // IsTrouble reports whether a director should advertise the address, and does not.
 func (s AnycastAddressState) IsTrouble() bool {
-	return s.State != AnycastAdvertised && !s.Failover && !s.Waits
+	return s.State != AnycastAdvertised && !s.Failover && !s.Waits && s.LocalService.Reason != ReasonStandby
 }
 
 // Summary returns the state and its reason as text.

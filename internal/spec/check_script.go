@@ -15,12 +15,15 @@ import (
 )
 
 // CheckScript is a test on the director: a program that runs without a shell and passes with exit status 0, processes
-// that have to run, or a tracked file that passes unless it contains a nonzero number.
+// that have to run, a tracked file that passes unless it contains a nonzero number, a systemd unit, or probes.
 type CheckScript struct {
 	Command []string `json:"command,omitempty" required:"false" minItems:"1" doc:"absolute path of a program in scripts.directory or named in agent.hcl, and its arguments, in which ${address} and ${port} stand for the real server being checked"`
 	Content string   `json:"content,omitempty" required:"false" maxLength:"65536" doc:"instead of a command: the text of the script, which begins with a line such as #!/bin/sh; only where agent.hcl allows it (scripts.allow_inline)"`
 	Processes
-	File     string   `json:"file,omitzero" required:"false" doc:"instead of a command: absolute path of a file that tracked_files in agent.hcl lists; fails while the file starts with a nonzero number, and passes otherwise or if it is missing"`
+	File string `json:"file,omitzero" required:"false" doc:"instead of a command: absolute path of a file that tracked_files in agent.hcl lists; fails while the file starts with a nonzero number, and passes otherwise or if it is missing"`
+	Unit string `json:"unit,omitzero" required:"false" maxLength:"255" doc:"instead of a command: passes while this systemd unit is active or reloading, such as haproxy.service"`
+	// Probes go to LocalAddress unless they have an address.
+	Probes
 	Interval Duration `json:"interval" required:"false" doc:"default 1s; time between two runs, from start to start; 10ms to 24h"`
 	Timeout  Duration `json:"timeout" required:"false" doc:"default: the interval; after this time, the program and its child processes are killed and the run fails; at most the interval"`
 	Rise     int      `json:"rise" minimum:"1" maximum:"255" required:"false" default:"1" doc:"consecutive passes needed to change from failing to passing"`
@@ -163,6 +166,8 @@ func (v *CheckScript) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 func (v *CheckScript) Validate() FieldErrors {
 	var errs FieldErrors
 	switch {
+	case v.IsBuiltIn():
+		v.validateBuiltIn(&errs)
 	case v.File != "" && (v.Process != "" || v.Content != "" || len(v.Command) > 0):
 		errs.add("/file", "a check script with a file cannot have a command, content or process: remove one")
 	case v.File != "":
@@ -175,7 +180,7 @@ func (v *CheckScript) Validate() FieldErrors {
 		errs.add("/process", "a check script has a process or content, not both: remove one")
 	case v.Process != "":
 	case v.Content == "" && len(v.Command) == 0:
-		errs.add("/command", "one of these is required: command (the program's absolute path and its arguments), content (the text of a script), process (the name of a process that must be running) or file (the path of a tracked file)")
+		errs.add("/command", "one of these is required: command (the program's absolute path and its arguments), content (the text of a script), process (the name of a process that must be running), file (the path of a tracked file), unit (a systemd unit that must be active), or probes: %s", v.probeKinds().names())
 	case v.Content == "":
 		errs.command("/command", v.Command)
 	case len(v.Command) > 0:

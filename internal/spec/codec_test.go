@@ -58,18 +58,18 @@ func TestDecode_FillsInDefaults(t *testing.T) {
 			Interval: Duration(2 * time.Second), Timeout: Duration(time.Second), Rise: 1, Fall: 3}}},
 		"health checks of each kind": {KindVirtualServer, `{"health_check":{"tcp":{},"http":{},"script":{"name":"a"}}}`, &VirtualServer{Protocol: TCP, Scheduler: "wlc", InitialState: InitialDown, DrainTimeout: DefaultDrainTimeout, Quorum: Quorum{Weight: 1}, HealthCheck: &HealthCheck{
 			Interval: Duration(2 * time.Second), Timeout: Duration(time.Second), Rise: 1, Fall: 3,
-			TCP: &TCPCheck{}, HTTP: &HTTPCheck{Version: "1.1", HTTPRequest: HTTPRequest{Method: "GET", Path: "/", ExpectedStatus: []StatusRange{{200, 299}}}}, Script: &ScriptCheck{Name: "a"}}}},
+			Probes: Probes{TCP: &TCPCheck{}, HTTP: &HTTPCheck{Version: "1.1", HTTPRequest: HTTPRequest{Method: "GET", Path: "/", ExpectedStatus: []StatusRange{{200, 299}}}}}, Script: &ScriptCheck{Name: "a"}}}},
 		"status that is given replaces the default": {KindVirtualServer, `{"health_check":{"http":{"expected_status":["204"]}}}`, &VirtualServer{Protocol: TCP, Scheduler: "wlc", InitialState: InitialDown, DrainTimeout: DefaultDrainTimeout, Quorum: Quorum{Weight: 1}, HealthCheck: &HealthCheck{
 			Interval: Duration(2 * time.Second), Timeout: Duration(time.Second), Rise: 1, Fall: 3,
-			HTTP: &HTTPCheck{Version: "1.1", HTTPRequest: HTTPRequest{Method: "GET", Path: "/", ExpectedStatus: []StatusRange{{204, 204}}}}}}},
+			Probes: Probes{HTTP: &HTTPCheck{Version: "1.1", HTTPRequest: HTTPRequest{Method: "GET", Path: "/", ExpectedStatus: []StatusRange{{204, 204}}}}}}}},
 		"requests that follow have defaults": {KindVirtualServer, `{"health_check":{"http":{"path":"/a","additional_requests":[{"path":"/b"}]}}}`, &VirtualServer{Protocol: TCP, Scheduler: "wlc", InitialState: InitialDown, DrainTimeout: DefaultDrainTimeout, Quorum: Quorum{Weight: 1}, HealthCheck: &HealthCheck{
 			Interval: Duration(2 * time.Second), Timeout: Duration(time.Second), Rise: 1, Fall: 3,
-			HTTP: &HTTPCheck{Version: "1.1", HTTPRequest: HTTPRequest{Method: "GET", Path: "/a", ExpectedStatus: []StatusRange{{200, 299}}},
-				AdditionalRequests: []AdditionalRequest{{HTTPRequest{Method: "GET", Path: "/b", ExpectedStatus: []StatusRange{{200, 299}}}}}}}}},
+			Probes: Probes{HTTP: &HTTPCheck{Version: "1.1", HTTPRequest: HTTPRequest{Method: "GET", Path: "/a", ExpectedStatus: []StatusRange{{200, 299}}},
+				AdditionalRequests: []AdditionalRequest{{HTTPRequest{Method: "GET", Path: "/b", ExpectedStatus: []StatusRange{{200, 299}}}}}}}}}},
 		"timeout leaves the interval a pause": {KindRealServer, `{"health_check":{"interval":"1s","tcp":{}}}`, &RealServer{Weight: 1, HealthCheck: &HealthCheck{
-			Interval: Duration(time.Second), Timeout: Duration(500 * time.Millisecond), Rise: 1, Fall: 3, TCP: &TCPCheck{}}}},
+			Interval: Duration(time.Second), Timeout: Duration(500 * time.Millisecond), Rise: 1, Fall: 3, Probes: Probes{TCP: &TCPCheck{}}}}},
 		"timeout of a check that is given stays": {KindRealServer, `{"health_check":{"timeout":"1s","interval":"1s","tcp":{}}}`, &RealServer{Weight: 1, HealthCheck: &HealthCheck{
-			Interval: Duration(time.Second), Timeout: Duration(time.Second), Rise: 1, Fall: 3, TCP: &TCPCheck{}}}},
+			Interval: Duration(time.Second), Timeout: Duration(time.Second), Rise: 1, Fall: 3, Probes: Probes{TCP: &TCPCheck{}}}}},
 		"real server":                     {KindRealServer, `{}`, &RealServer{Weight: 1}},
 		"real server of weight 0":         {KindRealServer, `{"weight":0}`, &RealServer{}},
 		"check script":                    {KindCheckScript, `{}`, &CheckScript{Interval: Duration(time.Second), Timeout: Duration(time.Second), Rise: 1, Fall: 1}},

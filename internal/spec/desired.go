@@ -155,7 +155,11 @@ func (d Desired) FitVRRPInstance(name string, v VRRPInstance) Fit {
 	fit.Conflicts = append(fit.Conflicts, d.AnycastConflicts(name, v)...)
 	for _, script := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 		refer(&fit, pointer("/track_scripts", script), "check script", d.CheckScripts, script)
-		if v := d.CheckScripts[script]; v.NeedsServer() {
+		tracked := d.CheckScripts[script]
+		if kind, vip := tracked.probeOf(v.VIPs()); kind != "" {
+			fit.Conflicts.add(pointer("/track_scripts", script), probesOwnVIP, script, vip, name)
+		}
+		if tracked.NeedsServer() {
 			fit.Conflicts.add(pointer("/track_scripts", script), "the command of check script %q refers to the real server that it checks (%s, %s), and an instance has no real server: track another script", script, serverAddress, serverPort)
 		}
 	}
@@ -252,11 +256,17 @@ func (d Desired) servedBy(v VirtualServer) (names []string) {
 func (d Desired) FitCheckScript(name string, v CheckScript) Fit {
 	var fit Fit
 	taken(&fit.Conflicts, "check script", d.CheckScripts, name)
-	if !v.NeedsServer() {
+	if !v.NeedsServer() && !v.HasProbes() {
 		return fit
 	}
 	for _, instance := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
-		if _, tracks := d.VRRPInstances[instance].TrackScripts[name]; tracks {
+		if _, tracks := d.VRRPInstances[instance].TrackScripts[name]; !tracks {
+			continue
+		}
+		if kind, vip := v.probeOf(d.VRRPInstances[instance].VIPs()); kind != "" {
+			fit.Conflicts.add("/"+kind+"/address", probesOwnVIP, name, vip, instance)
+		}
+		if v.NeedsServer() {
 			fit.Conflicts.add("/command", "%s and %s refer to a real server, and VRRP instance %q, which tracks the script, has none: use literal values, or a separate script for the health check", serverAddress, serverPort, instance)
 		}
 	}

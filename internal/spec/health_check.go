@@ -4,7 +4,6 @@ import (
 	"math"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -22,15 +21,9 @@ type HealthCheck struct {
 	// OnlyWhenActive spares the real servers the checks of directors that do not need them.
 	OnlyWhenActive bool `json:"only_when_active,omitzero" required:"false" doc:"run checks only while the service's VIP is active here; otherwise servers keep their last state, and one that was never checked counts as up; an address that belongs to no VRRP instance is always active; default false"`
 	// FlapDamping makes a server that fails again and again stay out for longer.
-	FlapDamping bool         `json:"flap_damping,omitzero" required:"false" doc:"after more than 3 failures in an hour, each further failure doubles the consecutive passes that a server needs to recover, up to 32 times as many; default false"`
-	TCP         *TCPCheck    `json:"tcp,omitzero" required:"false" doc:"the server accepts a TCP connection and responds as expected"`
-	HTTP        *HTTPCheck   `json:"http,omitzero" required:"false" doc:"the server responds to an HTTP request as expected"`
-	DNS         *DNSCheck    `json:"dns,omitzero" required:"false" doc:"the server responds to a DNS query as expected"`
-	GRPC        *GRPCCheck   `json:"grpc,omitzero" required:"false" doc:"the server's gRPC health service reports SERVING"`
-	SMTP        *SMTPCheck   `json:"smtp,omitzero" required:"false" doc:"the mail server sends a greeting and responds to EHLO"`
-	UDP         *UDPCheck    `json:"udp,omitzero" required:"false" doc:"the server responds to a datagram as expected, or does not reject it"`
-	Ping        *PingCheck   `json:"ping,omitzero" required:"false" doc:"the server responds to an echo request"`
-	Script      *ScriptCheck `json:"script,omitzero" required:"false" doc:"a check script passes: it exits with 0, or its process runs"`
+	FlapDamping bool `json:"flap_damping,omitzero" required:"false" doc:"after more than 3 failures in an hour, each further failure doubles the consecutive passes that a server needs to recover, up to 32 times as many; default false"`
+	Probes
+	Script *ScriptCheck `json:"script,omitzero" required:"false" doc:"a check script passes: it exits with 0, or its process runs"`
 	// RequireVIP adds a probe along the clients' path: see VirtualServer.VIPPath.
 	RequireVIP bool `json:"require_vip,omitzero" required:"false" doc:"the server must also respond on the VIP, reached by direct routing or through the tunnel as clients reach it; default false"`
 	// Of all kinds but script:
@@ -103,7 +96,7 @@ func (v *HealthCheck) Validate() FieldErrors {
 	}
 	errs.inARow(v.Rise, v.Fall)
 	if v.kinds() == nil {
-		errs.add("", "a health check requires at least one of %s", v.kindNames())
+		errs.add("", "a health check requires at least one of %s", v.checkKinds().names())
 	}
 	for _, kind := range v.kinds() {
 		errs = append(errs, kind.validate().Under("/"+kind.name)...)
@@ -157,97 +150,19 @@ func (e *FieldErrors) fromSource(source netip.Addr, kind string, to netip.Addr) 
 	}
 }
 
-// kindCheck describes one configured kind of check. Each kind returns it from its describe method.
-type kindCheck struct {
-	name     string // of the field in HealthCheck
-	validate func() FieldErrors
-	// address and port override those of the real server if they are set.
-	address netip.Addr
-	port    *int
-	// connects is set if the check needs a port.
-	connects bool
-	// protocol, if set, is the only protocol of a service whose own port the check can use.
-	protocol Protocol
-	// external is set if another program does the check, so that source and firewall_mark do not apply.
-	external bool
-	// secrets have pointers relative to the check.
-	secrets []secretField
-	// tls has the TLS settings that the kind supports; those that are unset are nil.
-	tls []*TLSCheck
-}
-
-// checkKind is a field of HealthCheck that holds a kind of check. describe is nil unless the field is set.
-type checkKind struct {
-	name     string
-	describe func() kindCheck
-}
-
 // checkKinds lists every kind of check.
-func (v *HealthCheck) checkKinds() []checkKind {
-	return []checkKind{
-		checkField("tcp", v.TCP),
-		checkField("http", v.HTTP),
-		checkField("dns", v.DNS),
-		checkField("grpc", v.GRPC),
-		checkField("smtp", v.SMTP),
-		checkField("udp", v.UDP),
-		checkField("ping", v.Ping),
-		checkField("script", v.Script),
-	}
-}
-
-func checkField[C any, P interface {
-	*C
-	describe() kindCheck
-}](name string, check P) checkKind {
-	if check == nil {
-		return checkKind{name: name}
-	}
-	return checkKind{name, check.describe}
+func (v *HealthCheck) checkKinds() checkKinds {
+	return append(v.probeKinds(), checkField("script", v.Script))
 }
 
 // kinds returns the kinds of check that are configured.
-func (v *HealthCheck) kinds() (configured []kindCheck) {
-	for _, kind := range v.checkKinds() {
-		if kind.describe != nil {
-			check := kind.describe()
-			check.name = kind.name
-			configured = append(configured, check)
-		}
-	}
-	return configured
-}
+func (v *HealthCheck) kinds() []kindCheck { return v.checkKinds().configured() }
 
-// kindNames enumerates all kinds of check for a message.
-func (v *HealthCheck) kindNames() string {
-	var names []string
-	for _, kind := range v.checkKinds() {
-		names = append(names, kind.name)
-	}
-	last := len(names) - 1
-	return strings.Join(names[:last], ", ") + " and " + names[last]
-}
-
-func (v *HealthCheck) secrets() (all []secretField) {
+func (v *HealthCheck) secrets() []secretField {
 	if v == nil {
 		return nil
 	}
-	for _, kind := range v.kinds() {
-		all = append(all, under("/health_check/"+kind.name, kind.secrets)...)
-	}
-	return all
-}
-
-// ClientCertificates returns the PEM chains that the check presents to servers.
-func (v *HealthCheck) ClientCertificates() (chains []string) {
-	for _, kind := range v.kinds() {
-		for _, tls := range kind.tls {
-			if tls != nil && tls.ClientCertPEM != "" {
-				chains = append(chains, tls.ClientCertPEM)
-			}
-		}
-	}
-	return chains
+	return under("/health_check", v.probeSecrets())
 }
 
 // admit reports why a server cannot be checked that way.

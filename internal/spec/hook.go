@@ -22,6 +22,24 @@ type Hook struct {
 	Webhook *Webhook  `json:"webhook,omitzero" required:"false" doc:"instead of a command: the endpoint that receives the notification"`
 	States  []string  `json:"states,omitempty" doc:"notify only of changes to these states: initialize, backup, active or fault for a VRRP instance; up or down for a virtual server, and healthy or unhealthy for its real servers; advertised, last_resort, withdrawn or no_peer for an anycast address; defaults to all"`
 	Timeout Duration  `json:"timeout" required:"false" doc:"default 10s; after this time, a program and its child processes are killed, and a webhook delivery fails; 100ms to 5m"`
+
+	Retry  bool           `json:"retry,omitzero" required:"false" doc:"for a command of a VRRP instance or an anycast address: run it again after a failure, until it succeeds or the state changes; the VIPs count as served only once it has succeeded"`
+	Repeat Duration       `json:"repeat,omitzero" required:"false" doc:"for a command of a VRRP instance or an anycast address: run it again this long after each run, while the state lasts; 1s to 24h; never if omitted"`
+	Secret *ProgramSecret `json:"secret,omitzero" required:"false" doc:"for a command: text that it receives in the environment variable LVS_SECRET"`
+}
+
+// ProgramSecret is a credential for the program of a hook.
+type ProgramSecret struct {
+	Value        Secret `json:"value_wo,omitempty" required:"false" doc:"the text, at most 16 KiB; write-only"`
+	ValueVersion int    `json:"value_wo_version,omitzero" required:"false" doc:"version number that you choose for value_wo; returned in responses"`
+}
+
+// Converges reports whether the hook enforces a state instead of reporting a change. It runs only while that state lasts.
+func (v *Hook) Converges() bool { return v.Retry || v.Repeat != 0 }
+
+// Covers reports whether the hook runs for a state.
+func (v *Hook) Covers(state string) bool {
+	return len(v.States) == 0 || slices.Contains(v.States, state)
 }
 
 // Webhook is a web server that gets events by POST.
@@ -53,6 +71,9 @@ const (
 	minHookTimeout     = 100 * time.Millisecond
 	maxHookTimeout     = 5 * time.Minute
 	defaultHookTimeout = 10 * time.Second
+	minHookRepeat      = time.Second
+	maxHookRepeat      = 24 * time.Hour
+	maxHookSecret      = 16 << 10
 	// minSecret is what Standard Webhooks asks of a key, in bytes.
 	minSecret = 24
 	// secretPrefix begins a key that is written in base64.
@@ -97,13 +118,13 @@ func (v *Webhook) Key() []byte {
 func (v *Hook) Wants(e Event) bool {
 	switch {
 	case e.Type == EventLost:
-		return v.Style == HookEvent
+		return v.Style == HookEvent && !v.Converges()
 	case slices.Contains([]EventType{EventFailOpenBegun, EventFailOpenEnded, EventBackupsBegun, EventBackupsEnded}, e.Type):
 		return v.Style == HookEvent && len(v.States) == 0
 	case e.Type != EventStateChanged || e.State == nil:
 		return false
 	}
-	return len(v.States) == 0 || slices.Contains(v.States, e.State.To)
+	return v.Covers(e.State.To)
 }
 
 // hooks reports what is wrong with the hooks of an object of that kind, which may have the sync group.
@@ -162,7 +183,33 @@ func (v *Hook) validate(kind Kind, syncGroup string) FieldErrors {
 	if d := v.Timeout.Std(); d < minHookTimeout || d > maxHookTimeout {
 		errs.add("/timeout", "%s is out of range: use %s to %s", d, minHookTimeout, maxHookTimeout)
 	}
+	v.validateProgramOptions(&errs, kind)
 	return errs
+}
+
+func (v *Hook) validateProgramOptions(errs *FieldErrors, kind Kind) {
+	for _, option := range []struct {
+		name           string
+		set, converges bool
+	}{{"retry", v.Retry, true}, {"repeat", v.Repeat != 0, true}, {"secret", v.Secret != nil, false}} {
+		switch {
+		case !option.set:
+		case v.Webhook != nil:
+			errs.add("/"+option.name, "it applies only to a command: a webhook is always retried, and has its own secret")
+		case option.converges && kind == KindVirtualServer:
+			errs.add("/"+option.name, "it applies only to the hooks of a VRRP instance or an anycast address: omit it")
+		}
+	}
+	if d := v.Repeat.Std(); d != 0 && (d < minHookRepeat || d > maxHookRepeat) {
+		errs.add("/repeat", "%s is out of range: use %s to %s", d, minHookRepeat, maxHookRepeat)
+	}
+	if v.Secret == nil {
+		return
+	}
+	errs.atMost("/secret/value_wo", string(v.Secret.Value), maxHookSecret)
+	if strings.ContainsRune(string(v.Secret.Value), 0) {
+		errs.add("/secret/value_wo", "an environment variable cannot contain a NUL byte: encode the secret, for example as base64")
+	}
 }
 
 func (v *Webhook) validate() FieldErrors {
@@ -213,6 +260,9 @@ func hookSecrets(hooks map[string]Hook) (all []secretField) {
 	for name, hook := range hooks {
 		if w := hook.Webhook; w != nil {
 			all = append(all, secretField{pointer("/notify", name) + "/webhook/secret", &w.Secret, w.SecretVersion})
+		}
+		if s := hook.Secret; s != nil {
+			all = append(all, secretField{pointer("/notify", name) + "/secret/value_wo", &s.Value, s.ValueVersion})
 		}
 	}
 	return all

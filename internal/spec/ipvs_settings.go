@@ -52,6 +52,9 @@ type IPVSSysctls struct {
 	Conntrack               *bool `json:"conntrack,omitzero" required:"false" doc:"connections are kept in conntrack, too, so that netfilter rules see them"`
 	IPForward               *bool `json:"ip_forward,omitzero" required:"false" doc:"the host forwards IPv4 packets (net.ipv4.ip_forward), as forwarding_method nat needs"`
 	IPv6Forward             *bool `json:"ipv6_forward,omitzero" required:"false" doc:"the host forwards IPv6 packets (net.ipv6.conf.all.forwarding)"`
+	IPNonlocalBind          *bool `json:"ip_nonlocal_bind,omitzero" required:"false" doc:"programs may bind an IPv4 address that the host does not have, such as a VIP on a backup (net.ipv4.ip_nonlocal_bind)"`
+	IPv6NonlocalBind        *bool `json:"ipv6_nonlocal_bind,omitzero" required:"false" doc:"the same for IPv6 (net.ipv6.ip_nonlocal_bind)"`
+	AcceptLocal             *bool `json:"accept_local,omitzero" required:"false" doc:"accept packets from the host's own addresses, so that programs on the active director can use a dr or tunnel service (net.ipv4.conf.all.accept_local)"`
 }
 
 // Limits of the settings.

@@ -52,7 +52,9 @@ func TestLeftOut_UnusedSecretIsNotKept(t *testing.T) {
 		t.Error("an instance of version 3 has kept the password of version 2")
 	}
 	with, without := &TLSCheck{ClientCertPEM: "a", ClientKeyPEM: "s3cret"}, &TLSCheck{}
-	check := func(c *TLSCheck) *RealServer { return &RealServer{HealthCheck: &HealthCheck{GRPC: &GRPCCheck{TLS: c}}} }
+	check := func(c *TLSCheck) *RealServer {
+		return &RealServer{HealthCheck: &HealthCheck{Probes: Probes{GRPC: &GRPCCheck{TLS: c}}}}
+	}
 	_, _ = SecretsLeftOut(check(without)).Keep(check(with), true)
 	if without.ClientKeyPEM != "" {
 		t.Error("a check without a client certificate has kept its key")

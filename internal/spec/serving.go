@@ -9,16 +9,29 @@ import (
 
 // Serving says what the clients of a cluster get, as far as one director can tell.
 type Serving struct {
-	Services map[string]ServiceVerdict `json:"services" doc:"every virtual server that any director has, by name"`
-	Problems Warnings                  `json:"problems,omitempty" doc:"problems, most severe first, with at most 10 services per code"`
-	Notes    []string                  `json:"notes,omitempty" doc:"what this director cannot check in a valid setup"`
+	Services         map[string]ServiceVerdict `json:"services" doc:"every virtual server that any director has, by name"`
+	VRRPInstances    map[string]ServiceVerdict `json:"vrrp_instances,omitempty" doc:"the VIPs of every VRRP instance, by name"`
+	AnycastAddresses map[string]ServiceVerdict `json:"anycast_addresses,omitempty" doc:"every anycast address, by name"`
+	Problems         Warnings                  `json:"problems,omitempty" doc:"problems, most severe first, with at most 10 objects per code"`
+	Advice           Warnings                  `json:"advice,omitempty" doc:"possible problems that the configuration does not let a director judge; they change no exit status"`
+	Notes            []string                  `json:"notes,omitempty" doc:"what this director cannot check in a valid setup"`
 }
 
-// ServiceVerdict says whether a service is served and redundant.
+// Verdicts returns the verdicts on the objects of a kind.
+func (s *Serving) Verdicts(kind Kind) map[string]ServiceVerdict {
+	return map[Kind]map[string]ServiceVerdict{
+		KindVirtualServer: s.Services, KindVRRPInstance: s.VRRPInstances, KindAnycastAddress: s.AnycastAddresses,
+	}[kind]
+}
+
+// JudgedKinds returns the kinds of object that get a verdict.
+func JudgedKinds() []Kind { return []Kind{KindVirtualServer, KindVRRPInstance, KindAnycastAddress} }
+
+// ServiceVerdict reports whether a virtual server or a VIP is served and redundant.
 type ServiceVerdict struct {
 	Served    Answer  `json:"served"`
 	Redundant *Answer `json:"redundant,omitzero" doc:"omitted if only one director should have the service"`
-	// Problems has the codes of all of the service's problems.
+	// Problems has the codes of all of the service's problems. A VIP omits those that its virtual servers have.
 	Problems []WarningCode `json:"problems,omitempty"`
 }
 
@@ -46,7 +59,7 @@ type ServingProblem struct {
 func ServingProblems() []ServingProblem {
 	return []ServingProblem{
 		{WarningNotServed, "not served"}, {WarningServingUnknown, "not known to be served"}, {WarningSplitBrain, "split brain"},
-		{WarningNotRedundant, "not redundant"},
+		{WarningMultiplePrimaries, "multiple primaries"}, {WarningNotRedundant, "not redundant"},
 		{WarningDirectorsDiffer, "directors differ"}, {WarningPartialDrain, "partially drained"},
 	}
 }
@@ -69,9 +82,15 @@ func (s *Serving) serviceTroubles() (all []string) {
 		return nil
 	}
 	for _, kind := range ServingProblems() {
-		names := slices.DeleteFunc(slices.Sorted(maps.Keys(s.Services)), func(name string) bool {
-			return !slices.Contains(s.Services[name].Problems, kind.Code)
-		})
+		var names []string
+		for _, of := range JudgedKinds() {
+			verdicts := s.Verdicts(of)
+			for _, name := range slices.Sorted(maps.Keys(verdicts)) {
+				if slices.Contains(verdicts[name].Problems, kind.Code) && !slices.Contains(names, name) {
+					names = append(names, name)
+				}
+			}
+		}
 		if len(names) > 0 {
 			all = append(all, kind.Label+": "+FirstFew(names))
 		}

@@ -120,6 +120,7 @@ type VRRPInstanceState struct {
 	ActiveRouter      string        `json:"active_router,omitempty" doc:"primary address of the router whose advert was last received, or of this one if it is active"`
 	SyncGroup         string        `json:"sync_group,omitempty" enum:"complete,incomplete" doc:"incomplete while the instance is the only member of its sync group, which then has no effect"`
 	Failover          bool          `json:"failover,omitzero" doc:"it failed over on request, and does not preempt until the other router leaves or the failover is deleted"`
+	LocalService      Answer        `json:"local_service,omitzero" doc:"why this director does not serve the VIPs, or may not, according to its trackers, hooks and firewall; omitted if nothing is wrong"`
 }
 
 // States of a sync group.
@@ -213,9 +214,15 @@ type RealServerState struct {
 	Healthy bool   `json:"healthy"`
 	Weight  int    `json:"weight"`
 	Reason  string `json:"reason,omitempty" doc:"human-readable result of the last check"`
+	Standby bool   `json:"standby,omitzero" doc:"it is not healthy only because its database has another role than the check selects"`
 	Backup  bool   `json:"backup,omitzero" doc:"it is a backup server, whose weight is 0 while the primary servers have their quorum"`
 	// Drain is left out while the server takes connections.
 	Drain *DrainState `json:"drain,omitzero" doc:"why it gets no new connections though it is healthy; omitted otherwise"`
+}
+
+// IsTrouble reports whether the server has failed its check. One that drains, is standby or awaits its first check has not.
+func (s RealServerState) IsTrouble() bool {
+	return !s.Healthy && !s.Standby && s.Drain == nil && s.Reason != NotCheckedYet
 }
 
 // DrainState says that a server gets no new connections, on request.
@@ -271,6 +278,7 @@ func (s RealServerStatus) Leaving() string {
 type CheckFacts struct {
 	Passed       bool      `json:"passed" doc:"result of the last round; the health changes only after several consecutive results"`
 	Reason       string    `json:"reason,omitempty" doc:"why the last round failed"`
+	Standby      bool      `json:"standby,omitzero" doc:"the last round found a working database in another role"`
 	LocalError   bool      `json:"local_error,omitzero" doc:"the last round could not run because the director lacked a port, file descriptor, memory or process slot"`
 	At           time.Time `json:"at,omitzero" doc:"when the last round ended; omitted before the first"`
 	Latency      Duration  `json:"latency" doc:"how long the last round took"`
@@ -288,7 +296,13 @@ const NotCheckedHere = "not checked while its service's address is not active he
 // CheckScriptState is the health of a check script.
 type CheckScriptState struct {
 	Passing bool   `json:"passing"`
+	Standby bool   `json:"standby,omitzero" doc:"it fails only because its database has another role than it selects"`
 	Reason  string `json:"reason,omitempty" doc:"human-readable result of the last run"`
+}
+
+// IsTrouble reports whether the script has failed. One that is standby or awaits its first run has not.
+func (s CheckScriptState) IsTrouble() bool {
+	return !s.Passing && !s.Standby && s.Reason != NotCheckedYet
 }
 
 // Known reports whether the script has a result.

@@ -182,7 +182,7 @@ func TestValidateVirtualServer(t *testing.T) {
 		"scheduler":       {func(v *VirtualServer) { v.Scheduler = "random" }, one("/scheduler", `"random" is not supported: use one of rr, wrr, lc, wlc, fo, ovf, lblc, lblcr, dh, sh, mh, sed, nq, twos`)},
 		"no method":       {func(v *VirtualServer) { v.ForwardingMethod = "" }, one("/forwarding_method", "a value is required: one of nat, dr, tunnel")},
 		"unknown method":  {func(v *VirtualServer) { v.ForwardingMethod = "masq" }, one("/forwarding_method", `"masq" is not supported: use one of nat, dr, tunnel`)},
-		"check of a kind": {func(v *VirtualServer) { check := DefaultHealthCheck(); v.HealthCheck = &check }, one("/health_check", "a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script")},
+		"check of a kind": {func(v *VirtualServer) { check := DefaultHealthCheck(); v.HealthCheck = &check }, one("/health_check", "a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping, postgresql, mysql, redis and script")},
 		"check's rhythm": {func(v *VirtualServer) {
 			check := goodCheck()
 			check.Rise = 0
@@ -269,7 +269,7 @@ func TestValidateHealthCheck(t *testing.T) {
 		"fastest":                        {rhythm(10*time.Millisecond, 9*time.Millisecond), nil},
 		"slowest":                        {rhythm(24*time.Hour, 24*time.Hour-1), nil},
 		"codes and ranges":               {status(StatusRange{100, 100}, StatusRange{200, 599}), nil},
-		"nothing to check":               {func(v *HealthCheck) { v.TCP = nil }, one("", "a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script")},
+		"nothing to check":               {func(v *HealthCheck) { v.TCP = nil }, one("", "a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping, postgresql, mysql, redis and script")},
 		"too fast":                       {rhythm(9*time.Millisecond, 8*time.Millisecond), one("/interval", "9ms is out of range: use 10ms to 24h0m0s")},
 		"too slow":                       {rhythm(25*time.Hour, time.Second), one("/interval", "25h0m0s is out of range: use 10ms to 24h0m0s")},
 		"no timeout":                     {rhythm(time.Second, 0), one("/timeout", "0s is not a valid timeout: use more than 0s")},
@@ -377,7 +377,7 @@ func TestValidateCheckScript(t *testing.T) {
 		"good":           {func(*CheckScript) {}, nil},
 		"no arguments":   {func(v *CheckScript) { v.Command = v.Command[:1] }, nil},
 		"empty argument": {func(v *CheckScript) { v.Command[1] = "" }, nil},
-		"no command":     {func(v *CheckScript) { v.Command = nil }, one("/command", "one of these is required: command (the program's absolute path and its arguments), content (the text of a script), process (the name of a process that must be running) or file (the path of a tracked file)")},
+		"no command":     {func(v *CheckScript) { v.Command = nil }, one("/command", "one of these is required: command (the program's absolute path and its arguments), content (the text of a script), process (the name of a process that must be running), file (the path of a tracked file), unit (a systemd unit that must be active), or probes: tcp, http, dns, grpc, smtp, udp, ping, postgresql, mysql and redis")},
 		"text":           {content("#!/bin/sh\nexit 0\n"), nil},
 		"text for an interpreter with an argument": {content("#! /usr/bin/awk  -f \nBEGIN {}"), nil},
 		"text and a command":                       {func(v *CheckScript) { v.Content = "#!/bin/sh\n" }, one("/content", "a check script has a command or content, not both: remove one")},
@@ -430,8 +430,8 @@ func TestValidateCheckScript(t *testing.T) {
 
 func TestFieldErrors_AreJoined(t *testing.T) {
 	t.Parallel()
-	errs := FieldErrors{{"", "a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script"}, {"/rise", "0 is out of range"}}
-	want := "health_check: a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script; health_check/rise: 0 is out of range"
+	errs := FieldErrors{{"", "a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping, postgresql, mysql, redis and script"}, {"/rise", "0 is out of range"}}
+	want := "health_check: a health check requires at least one of tcp, http, dns, grpc, smtp, udp, ping, postgresql, mysql, redis and script; health_check/rise: 0 is out of range"
 	if diff := cmp.Diff(want, errs.Under("/health_check").Error()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

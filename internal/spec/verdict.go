@@ -25,12 +25,12 @@ func (s Status) Troubles() string {
 	if s.Degraded != "" {
 		all = append(all, "degraded")
 	}
-	if !s.IPVS.Available {
+	if s.LacksIPVS() {
 		all = append(all, "no IPVS")
 	}
 	faults := 0
 	for _, v := range s.VRRPInstances {
-		if v.State == InstanceFault {
+		if v.IsTrouble() {
 			faults++
 		}
 	}
@@ -40,14 +40,14 @@ func (s Status) Troubles() string {
 			down++
 		}
 		for _, r := range v.RealServers {
-			if !r.Healthy && r.Drain == nil && r.Reason != NotCheckedYet {
+			if r.IsTrouble() {
 				unhealthy++
 			}
 		}
 	}
 	failing := 0
 	for _, v := range s.CheckScripts {
-		if !v.Passing && v.Reason != NotCheckedYet {
+		if v.IsTrouble() {
 			failing++
 		}
 	}
@@ -113,6 +113,7 @@ func (c Cluster) misplaced() (all []string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(active)) {
 		switch on := active[name]; {
+		case c.Serving != nil && c.Serving.VRRPInstances[name].Problems != nil && len(on) > 1: // reported as a split brain
 		case len(on) > 1:
 			all = append(all, fmt.Sprintf("%s is active on %s", name, strings.Join(on, " and ")))
 		case len(on) == 0 && len(c.Directors) > 1:

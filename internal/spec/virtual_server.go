@@ -217,6 +217,9 @@ func (v *VirtualServer) admitHealthCheck(check *HealthCheck) FieldErrors {
 	if check != nil && check.OnlyWhenActive && v.FirewallMark != 0 {
 		errs.add("/health_check/only_when_active", "a firewall mark service has no address that could be active: omit it")
 	}
+	if check != nil && v.FailOpen != nil && check.SelectsRole() {
+		errs.add("/health_check", "the check selects servers by role, and fail_open would send clients to the others: remove fail_open")
+	}
 	return errs
 }
 

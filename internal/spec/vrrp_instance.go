@@ -43,6 +43,7 @@ type VRRPInstance struct {
 	TrackScripts          map[string]Track                `json:"track_scripts,omitempty" doc:"check scripts that adjust the priority, by name"`
 	TrackInterfaces       map[string]Track                `json:"track_interfaces,omitempty" doc:"network interfaces that adjust the priority, by name; one passes while it is up and has a carrier"`
 	TrackVirtualServers   map[string]Track                `json:"track_virtual_servers,omitempty" doc:"virtual servers that adjust the priority, by name; one passes while its state is up"`
+	ServicePorts          []string                        `json:"service_ports,omitempty" doc:"ports on which programs of the director serve the VIPs, such as 443 or 53/udp, for the firewall checks of status and doctor; defaults to the ports of the probes that prove the service"`
 	Notify                map[string]Hook                 `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
 }
 
@@ -50,6 +51,8 @@ type VRRPInstance struct {
 type Track struct {
 	Weight  int  `json:"weight" minimum:"-253" maximum:"253" required:"false" default:"0" doc:"above 0: added while it passes; below 0: subtracted while it fails; 0: the instance is in fault while it fails"`
 	Inverse bool `json:"inverse,omitzero" required:"false" default:"false" doc:"inverts the weight: above 0, subtracted while it passes; below 0, added while it fails; 0: in fault while it passes"`
+	// ProvesService is nil for the default: see Proves.
+	ProvesService *bool `json:"proves_service,omitzero" required:"false" doc:"whether a director on which the tracker fails cannot serve the VIPs; defaults to true for a check script with probes or a unit, unless inverse is set"`
 }
 
 // PriorityChange returns what the tracked object adds to the priority while it passes or fails.
@@ -157,6 +160,7 @@ func (v *VRRPInstance) Validate() FieldErrors {
 	errs.tracks("/track_scripts", v.TrackScripts, misnamed)
 	errs.tracks("/track_interfaces", v.TrackInterfaces, misnamedInterface)
 	errs.tracks("/track_virtual_servers", v.TrackVirtualServers, misnamed)
+	v.validateServicePorts(&errs)
 	errs.hooks(KindVRRPInstance, v.Notify, v.SyncGroup)
 	return errs
 }

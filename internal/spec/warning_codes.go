@@ -36,6 +36,7 @@ const (
 	WarningSplitBrain          WarningCode = "split_brain"
 	WarningNotRedundant        WarningCode = "not_redundant"
 	WarningDirectorsDiffer     WarningCode = "directors_differ"
+	WarningMultiplePrimaries   WarningCode = "multiple_primaries"
 	WarningPartialDrain        WarningCode = "partial_drain"
 	WarningDirectorUnreachable WarningCode = "director_unreachable"
 )
@@ -62,9 +63,10 @@ const (
 
 // Codes of warnings from a dry run.
 const (
-	WarningSecretRemoved    WarningCode = "secret_removed"
-	WarningIntervalTooShort WarningCode = "interval_too_short"
-	WarningObjectLimit      WarningCode = "object_limit"
+	WarningSecretRemoved     WarningCode = "secret_removed"
+	WarningIntervalTooShort  WarningCode = "interval_too_short"
+	WarningUnicastPeerRouted WarningCode = "unicast_peer_routed"
+	WarningObjectLimit       WarningCode = "object_limit"
 )
 
 // Codes of warnings that clients derive from the state of an object.
@@ -85,6 +87,7 @@ const (
 const (
 	WarningEqualPriority         WarningCode = "equal_priority"
 	WarningWeightWithoutPreempt  WarningCode = "weight_without_preempt"
+	WarningTCPCheckOfMySQL       WarningCode = "tcp_check_of_mysql"
 	WarningConnReuseMode         WarningCode = "conn_reuse_mode"
 	WarningVersionMismatch       WarningCode = "version_mismatch"
 	WarningClientCertificateEnds WarningCode = "client_certificate_ends"

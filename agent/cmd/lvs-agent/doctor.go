@@ -181,10 +181,7 @@ func (p patient) open(c *config.Config, name, endpoint string) (*client.Client, 
 
 func printReport(w io.Writer, r doctor.Report) {
 	for _, f := range r.Findings {
-		fmt.Fprintf(w, "%s\n    %s\n", f.Where, strings.ReplaceAll(printableLines(f.Cause), "\n", "\n    "))
-		if f.Remedy != "" {
-			fmt.Fprintf(w, "    -> %s\n", strings.ReplaceAll(printableLines(f.Remedy), "\n", "\n       "))
-		}
+		printFinding(w, "", f)
 		fmt.Fprintln(w)
 	}
 	if len(r.Findings) == 0 {
@@ -192,5 +189,15 @@ func printReport(w io.Writer, r doctor.Report) {
 	}
 	for _, u := range r.Unseen {
 		fmt.Fprintf(w, "not checked: %s: %s\n", u.Name, printableLines(u.Reason))
+	}
+	for _, f := range r.Advice {
+		printFinding(w, "\nadvice: ", f)
+	}
+}
+
+func printFinding(w io.Writer, prefix string, f doctor.Finding) {
+	fmt.Fprintf(w, "%s%s\n    %s\n", prefix, f.Where, strings.ReplaceAll(printableLines(f.Cause), "\n", "\n    "))
+	if f.Remedy != "" {
+		fmt.Fprintf(w, "    -> %s\n", strings.ReplaceAll(printableLines(f.Remedy), "\n", "\n       "))
 	}
 }

@@ -41,14 +41,14 @@ func (h *host) Server(ctx context.Context, c check.ServerCheck) error {
 		return syscall.ENETUNREACH
 	}
 	if s := c.Script; s != nil {
-		if err := h.Script(ctx, spec.CheckScript{Command: s.Command, Content: s.Content, Processes: s.Processes, File: s.File}); err != nil {
+		if err := h.Script(ctx, s.Spec()); err != nil {
 			return err
 		}
 	}
 	if c.Ping != nil && !h.reaches(cmp.Or(c.Ping.Address, c.Server.Address.Addr())) {
 		return pause(ctx, time.Hour)
 	}
-	if c.Script, c.Ping = nil, nil; c.TCP == nil && c.HTTP == nil && c.DNS == nil && c.GRPC == nil && c.SMTP == nil && c.UDP == nil {
+	if c.Script, c.Ping = nil, nil; c == (check.ServerCheck{Server: c.Server, Source: c.Source, FirewallMark: c.FirewallMark, VIP: c.VIP}) {
 		return nil
 	}
 	return check.Network{Dial: h.dialServer, VIPs: h}.Server(ctx, c)
@@ -65,6 +65,12 @@ func (h *host) Script(ctx context.Context, s spec.CheckScript) error {
 		return cmp.Or(pause(ctx, 10*time.Millisecond), h.director.askProxy(path))
 	}
 	switch {
+	case s.Ping != nil && !h.reaches(s.Ping.Address):
+		return pause(ctx, time.Hour)
+	case s.Ping != nil, s.Unit == "lvs-agent.service":
+		return nil
+	case s.HasProbes():
+		return check.Network{Dial: h.dialServer}.Script(ctx, s)
 	case line == "sleep 0.3":
 		return pause(ctx, 300*time.Millisecond)
 	case line == "true", strings.HasSuffix(s.Content, "exit 0"), s.File == "/run/scripts/maintenance",

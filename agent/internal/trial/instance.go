@@ -18,7 +18,7 @@ func (v *Verifier) isActive(instance string) bool {
 	return status.State == spec.InstanceActive
 }
 
-// serves reports whether a VRRP instance is active and has the VIP of a virtual server that is up.
+// serves reports whether a VRRP instance is active, and has a virtual server that is up or a local service that works.
 func (v *Verifier) serves(d spec.Desired, instance string) bool {
 	only := d.Only(spec.KindVRRPInstance, instance)
 	for name, service := range d.VirtualServers {
@@ -26,6 +26,11 @@ func (v *Verifier) serves(d spec.Desired, instance string) bool {
 			continue
 		}
 		if up, _ := v.Services.Service(name); up {
+			return v.isActive(instance)
+		}
+	}
+	for name, track := range d.VRRPInstances[instance].TrackScripts {
+		if passing, _ := v.Checks.Script(name); passing && track.Proves(d.CheckScripts[name]) {
 			return v.isActive(instance)
 		}
 	}
@@ -103,12 +108,12 @@ func (v *Verifier) interfaceFault(was, is spec.VRRPInstance) *spec.Regression {
 // trackerFault waits for the first result of everything that an instance starts to track, and checks it.
 func (v *Verifier) trackerFault(ctx context.Context, was, is spec.VRRPInstance, d spec.Desired) *spec.Regression {
 	for _, iface := range newTrackers(was.TrackInterfaces, is.TrackInterfaces) {
-		if _, err := v.Links.Carrier(iface); faults(is.TrackInterfaces[iface], err == nil) {
+		if _, err := v.Links.Carrier(iface); faults(is.TrackInterfaces[iface], spec.CheckScript{}, err == nil) {
 			return &spec.Regression{Reason: fmt.Sprintf("it tracks interface %s, which is %s", iface, upOrDown(err == nil))}
 		}
 	}
 	for _, name := range newTrackers(was.TrackScripts, is.TrackScripts) {
-		if _, exists := d.CheckScripts[name]; exists && faults(is.TrackScripts[name], await(ctx, name, v.Checks.Script)) {
+		if script, exists := d.CheckScripts[name]; exists && faults(is.TrackScripts[name], script, await(ctx, name, v.Checks.Script)) {
 			result := "passes, with inverse = true"
 			if status := v.Checks.Scripts()[name]; !status.Passing {
 				result = "fails: " + status.Reason
@@ -121,7 +126,7 @@ func (v *Verifier) trackerFault(ctx context.Context, was, is spec.VRRPInstance, 
 			continue
 		}
 		up := await(ctx, name, v.Services.Service)
-		if !faults(is.TrackVirtualServers[name], up) {
+		if !faults(is.TrackVirtualServers[name], spec.CheckScript{}, up) {
 			continue
 		}
 		fault := &spec.Regression{Reason: fmt.Sprintf("it tracks virtual server %q, which is %s", name, upOrDown(up))}
@@ -138,11 +143,14 @@ func (v *Verifier) trackerFault(ctx context.Context, was, is spec.VRRPInstance, 
 func newTrackers(was, is map[string]spec.Track) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(is)), func(name string) bool {
 		old, tracked := was[name]
-		return tracked && old == is[name]
+		return tracked && spec.Equal(old, is[name])
 	})
 }
 
-func faults(t spec.Track, passing bool) bool { return t.Weight == 0 && passing == t.Inverse }
+// faults reports whether a result keeps the director from holding the VIPs, or from serving them.
+func faults(t spec.Track, script spec.CheckScript, passing bool) bool {
+	return (t.Weight == 0 || t.Proves(script)) && passing == t.Inverse
+}
 
 func upOrDown(up bool) string {
 	if up {

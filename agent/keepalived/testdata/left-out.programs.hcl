@@ -14,7 +14,7 @@ program "/etc/keepalived/tell.sh" {
 program "/usr/bin/curl" {
   user = "monitor"
   allow {
-    arguments = ["-fs", "http://127.0.0.1/"]
+    arguments = ["-fsL", "http://127.0.0.1/"]
   }
   allow {
     arguments = ["-fs", "http://192.0.2.9/stopped"]

@@ -30,11 +30,11 @@ provider "lvs" {
 #   earlier group has its name
 
 # vrrp_script page (left-out.conf:23)
-# TODO left-out.conf:24: script "/usr/bin/curl -fs http://127.0.0.1/": allow it: program "/usr/bin/curl" in agent.hcl on
-#   each director, with an allow block for each of its 2 commands
+# TODO left-out.conf:24: script "/usr/bin/curl -fsL http://127.0.0.1/": allow it: program "/usr/bin/curl" in agent.hcl
+#   on each director, with an allow block for each of its 2 commands
 resource "lvs_check_script" "page" {
   name     = "page"
-  command  = ["/usr/bin/curl", "-fs", "http://127.0.0.1/"]
+  command  = ["/usr/bin/curl", "-fsL", "http://127.0.0.1/"]
   interval = "2s"
 }
 

@@ -1,3 +1,8 @@
+variable "cloud_token" {
+  type      = string
+  ephemeral = true # never stored in the plan or state
+}
+
 # A cloud floating IP is routed to one host. The hook reassigns it to the active director.
 resource "lvs_vrrp_instance" "cloud" {
   name              = "cloud"
@@ -14,6 +19,10 @@ resource "lvs_vrrp_instance" "cloud" {
     move = {
       command = ["/etc/lvs-agent/scripts/move-address", "198.51.100.7"]
       states  = ["active"]
+      timeout = "2m" # some providers need a minute
+      retry   = true
+      repeat  = "5m"
+      secret  = { value_wo = var.cloud_token, value_wo_version = 1 } # in LVS_SECRET
     }
   }
 }

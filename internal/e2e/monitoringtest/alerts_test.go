@@ -83,6 +83,7 @@ func TestEveryAlertHasACause(t *testing.T) {
 	// Other lab tests produce the metrics of these on a real pair, and promtool tests their rules.
 	caused = append(caused, "LVSServiceFailsOpen", "LVSServiceUsesBackups", "LVSChangeStaged", "LVSChecksCannotRun")
 	caused = append(caused, "LVSAnycastIsNotAdvertised", "LVSBGPPeerIsDown")
+	caused = append(caused, "LVSAddressIsNotServed", "LVSAddressIsNotRedundant", "LVSDatabaseHasTwoPrimaries")
 	for _, s := range situations() {
 		if repeats[s.name] == "" {
 			caused = append(caused, s.alert)

@@ -31,6 +31,8 @@ type Host interface {
 //	443             both over TLS
 //	25, 465         SMTP with STARTTLS, and over TLS
 //	53              DNS
+//	5432, 3306      PostgreSQL and MySQL, with optional TLS
+//	6379, 6380      Redis, and Redis over TLS
 //
 // Only servers of the same role respond to the HTTP path "/"+role.
 func Start(ctx context.Context, h Host, role string, certificate tls.Certificate) error {
@@ -44,11 +46,15 @@ func Start(ctx context.Context, h Host, role string, certificate tls.Certificate
 	mail := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return mailSession{}, nil }))
 	mail.Domain, mail.TLSConfig, mail.ErrorLog = Domain, secure, quiet
 
+	database := Database{TLS: secure}
 	for port, serve := range map[int]func(net.Listener) error{
 		80: web.Serve, 8080: web.Serve, 8081: web.Serve, 25: mail.Serve,
 		443: func(l net.Listener) error { return web.ServeTLS(l, "", "") },
 		465: func(l net.Listener) error { return mail.Serve(tls.NewListener(l, secure)) },
 		53:  func(l net.Listener) error { return dns.ActivateAndServe(l, nil, dns.HandlerFunc(resolve)) },
+
+		5432: serveEach(database.ServePostgreSQL), 3306: serveEach(database.ServeMySQL), 6379: serveEach(database.ServeRedis),
+		6380: func(l net.Listener) error { return serveEach(database.ServeRedis)(tls.NewListener(l, secure)) },
 	} {
 		listener, err := h.Listen(ctx, "tcp4", fmt.Sprintf(":%d", port))
 		if err != nil {

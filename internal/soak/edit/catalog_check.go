@@ -7,7 +7,7 @@ func checkEdits(all scope) {
 }
 
 func (c Config) clearProbes(check string) {
-	c.assign(check, `dns=; grpc=; http=; ping=; script=; smtp=; tcp=; udp=`)
+	c.assign(check, `dns=; grpc=; http=; ping=; script=; smtp=; tcp=; udp=; postgresql=; mysql=; redis=`)
 }
 
 // healthCheckEdits declares the edits of the check at path.
@@ -30,22 +30,37 @@ func healthCheckEdits(all scope, path string) {
 	common.wrong(`require_vip=true`, tagged("nat"), natReady, inheritedForwarding,
 		given("/"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
 
+	probeEdits(s, slow, false)
+	s.in("http").wrong(`path="/health"`, tagged("only-when-active"), given("/"+service+".health_check.only_when_active=true"))
+
+	program := s.and(slow).in("script")
+	program.right(`name=lvs_check_script.probe.name`, does(Config.addScript))
+	program.right(`dynamic_weight=true`, onVRRP, does(Config.addScript), with(`name=lvs_check_script.probe.name`))
+	program.wrong(`name=lvs_check_script.broken.name`, withBrokenScript)
+	program.wrong(`name="porbe"`)
+}
+
+// probeEdits declares the edits of the probes in a health check or a check script. slow gives a probe more time.
+func probeEdits(s scope, slow option, inScript bool) {
+	var more, httpPort string
+	if inScript { // which has no real server
+		more, httpPort = `; address="192.0.2.25"`, "; port=80"
+	}
 	// target declares the attributes that say where a probe goes.
 	target := func(kind, base, otherPort string, options ...option) scope {
-		probe := s.in(kind, with(base)).and(options...)
+		probe := s.in(kind, with(base+more)).and(options...)
 		probe.right(`address="192.0.2.25"; port=` + otherPort)
 		probe.wrong(`address="192.0.2.31"; port=81`)
 		return probe
 	}
 
-	http := target("http", `path="/healthz"`, "8080")
+	http := target("http", `path="/healthz"`+httpPort, "8080")
 	requestEdits(http)
 	requestEdits(http.in("additional_requests.0", with(`path="/healthz"`)))
 	tlsEdits(http.and(slow, with(`port=443`)).in("tls"))
 	http.right(`version="2"`, slow)
 	http.right(`follow_redirects=true`, with(`path="/moved"; method="GET"`))
 	http.wrong(`follow_redirects=false`, with(`path="/moved"`))
-	http.wrong(`path="/health"`, tagged("only-when-active"), given("/"+service+".health_check.only_when_active=true"))
 	auth := http.in("basic_auth", with(`username="monitor"; password_wo="secret"; password_wo_version=1`))
 	auth.right(`username="monitor"; password_wo="secret"; password_wo_version=2`)
 	auth.wrong(`username="monitr"; password_wo="stale"`, with(`password_wo_version=3`))
@@ -78,14 +93,19 @@ func healthCheckEdits(all scope, path string) {
 	tlsEdits(smtp.in("starttls", slow))
 	tlsEdits(smtp.and(slow, with(`port=465`)).in("tls"))
 
+	for _, engine := range []struct{ name, port, tlsPort string }{{"postgresql", "5432", "5432"}, {"mysql", "3306", "3306"}, {"redis", "6379", "6380"}} {
+		database := target(engine.name, `user="monitor"; password_wo="secret"; password_wo_version=1; port=`+engine.port, engine.port, slow)
+		database.right(`user="monitor"; password_wo="secret"; password_wo_version=2; role="writable"`)
+		database.wrong(`user="monitr"; password_wo="stale"; role="replica"`, with(`password_wo_version=3`))
+		tlsEdits(database.and(with(`port=` + engine.tlsPort)).in("tls"))
+		if engine.name != "redis" {
+			database.right(`database="shop"`)
+			database.wrong(`database="shpo"`)
+		}
+	}
+
 	s.right(`ping.address="192.0.2.25"`)
 	s.wrong(`ping.address="192.0.2.31"`)
-
-	program := s.and(slow).in("script")
-	program.right(`name=lvs_check_script.probe.name`, does(Config.addScript))
-	program.right(`dynamic_weight=true`, onVRRP, does(Config.addScript), with(`name=lvs_check_script.probe.name`))
-	program.wrong(`name=lvs_check_script.broken.name`, withBrokenScript)
-	program.wrong(`name="porbe"`)
 }
 
 func requestEdits(s scope) {

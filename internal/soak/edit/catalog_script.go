@@ -3,6 +3,9 @@ package edit
 // trackedScript is the path of the script in the VRRP instance.
 const trackedScript = "track_scripts.(lvs_check_script.probe.name)"
 
+// systemdFamily has the edits that need systemd, which only the simulation imitates. Generate omits them.
+const systemdFamily = "systemd"
+
 var withBrokenScript = with(`/check_script.broken.name="broken"; /check_script.broken.command=["/run/scripts/false"];
 	/check_script.broken.interval="10s"`)
 
@@ -29,7 +32,12 @@ func scriptEdits(all scope) {
 	timeoutEdits(s.in("timeouts"))
 	s.right(`name="gateway"; interval="12s"; rise=2; fall=2; directors=local.directors`)
 
-	s = s.and(with(`command=; content=; process=; file=; arguments=; quorum=; timeout=`))
+	s.right(`meant=["tcp_check_of_mysql"]`)
+
+	s = s.and(with(`command=; content=; process=; file=; arguments=; quorum=; timeout=; unit=`), does(func(c Config) { c.clearProbes(script) }))
+	probeEdits(s.and(family("script probe"), on(Single, Pair, Anycast)), with(`timeout=`), true)
+	s.right(`unit="lvs-agent.service"`, family(systemdFamily))
+	s.wrong(`unit="lvs-agnet.service"`, family(systemdFamily))
 	s.right(`command=["/run/scripts/true"]; content="#!/bin/sh\nexit 0"; process="lvs-agent"`)
 	s.wrong(`command=["/run/scripts/false"]; command=["/run/scripts/missing"]; content="#!/bin/sh\nexit 1"; process="haproxy"`)
 	s.right(`file="/run/scripts/maintenance"`)
@@ -43,5 +51,5 @@ func scriptEdits(all scope) {
 		c.resetChecks()
 		c.addScript()
 		c.assign(service+".health_check", slowTiming+`; script.name=lvs_check_script.probe.name`)
-	})).wrong(`command=["/run/scripts/false"]`, with(`content=; file=`))
+	})).wrong(`command=["/run/scripts/false"]`, with(`content=; file=; unit=`), does(func(c Config) { c.clearProbes(script) }))
 }

@@ -10,7 +10,14 @@ func hookEdits(s scope, state string) {
 	s = s.and(family("bookkeeping"))
 	program := s.in("notify.program", with(`command=["/run/scripts/true"]`))
 	program.right(`command=["/run/scripts/true", "changed"]; style="event"; timeout="20s"; states=["` + state + `"]`)
-	program.each(Slip, `command=["/run/scripts/false"]`)
+	program.each(Slip, `command=["/run/scripts/false"]`, with(`retry=`))
+	program.in("secret", with(`value_wo=sha1("old"); value_wo_version=1`)).right(`value_wo=sha1("new"); value_wo_version=2`)
+	if state == "down" { // the hooks of a virtual server do not converge
+		program.right(`retry=false; repeat="0s"`)
+		program.wrong(`retry=true; repeat="20s"`)
+	} else {
+		program.right(`retry=true; repeat="20s"`)
+	}
 
 	webhook := s.in("notify.chat", with(`webhook=; webhook.url="http://192.0.2.25/"`)).in("webhook")
 	webhook.right(`url="http://192.0.2.25/healthz"`)

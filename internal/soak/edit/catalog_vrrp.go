@@ -23,6 +23,8 @@ func vrrpEdits(all scope) {
 	s.wrong(`virtual_addresses.1="192.0.2.1/24"`) // the client's
 	s.wrong(`excluded_addresses.0.address="192.0.2.98/24"`, natReady, inheritedForwarding,
 		given("virtual_addresses.1=; /"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
+	s.right(`service_ports=[80]`)
+	s.wrong(`service_ports=["http"]`)
 	s.right(`priority=120`, on(Single))
 	s.right(`members.d2.priority=90`, onPairs, preferD1)
 	s.in("garp").right(`delay="1s"; rate=100; refresh="10s"; refresh_repeat=2; repeat=1`)
@@ -92,12 +94,13 @@ func trackerEdits(s scope) {
 		s.in(trackedScript, does(Config.addScript)),
 		s.in("track_virtual_servers.(lvs_virtual_server.web.name)", given("/"+service+".follow=")),
 	} {
-		tracker.right(`weight=0; weight=-60; weight=20`, with(`inverse=`))
-		tracker.right(`inverse=true`, with(`weight=5`))
+		tracker.right(`weight=0; weight=-60; weight=20; proves_service=true; proves_service=false`, with(`inverse=`))
+		tracker.right(`inverse=true`, with(`weight=5; proves_service=`))
 		tracker.wrong(`inverse=true`, with(`weight=0`), tagged("fault"))
 	}
 	s.right(`track_interfaces.down0.weight=-5`)
 	s.wrong(`track_interfaces.down0.weight=0; track_interfaces.eht1.weight=0; track_scripts.porbe.weight=0;
 		track_virtual_servers.wbe.weight=0`)
 	s.wrong(`track_scripts.(lvs_check_script.broken.name).weight=0`, withBrokenScript, tagged("failing"))
+	s.in("track_scripts.(lvs_check_script.broken.name)", withBrokenScript, with(`weight=-5`)).wrong(`proves_service=true`, tagged("failing"))
 }

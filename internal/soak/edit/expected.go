@@ -182,6 +182,14 @@ func (c Config) KeepsOnlyPersistentClients() bool {
 	return c.has(service+".persistence") && !slices.ContainsFunc(c.webServers(), func(s Server) bool { return s.Weight != "0" })
 }
 
+// ProxyInstance returns the name of the VRRP instance whose VIP follows the directors' own proxies, or "".
+func (c Config) ProxyInstance() string {
+	if c.layout.Topology != Proxy {
+		return ""
+	}
+	return c.get(instance + ".name")
+}
+
 // RouterID returns the BGP identifier that is configured for a director's session with router r1, or "".
 func (c Config) RouterID(director string) string { return c.get("bgp_peer.r1.router_ids." + director) }
 

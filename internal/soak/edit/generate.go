@@ -50,6 +50,7 @@ func newGenerator(seed uint64) generator {
 		g.families[e.family] = append(g.families[e.family], e.name)
 	}
 	delete(g.families, nftablesFamily)
+	delete(g.families, systemdFamily)
 	return g
 }
 
@@ -66,7 +67,8 @@ func (g generator) step(c Config) Step {
 	if t.Class == Right && g.random.IntN(revertOdds) == 0 {
 		_, step.Revert = Step{Edits: step.Edits, Revert: true}.From(c)
 	}
-	if g.random.IntN(eventOdds) != 0 {
+	_, rare := Step{Edits: step.Edits, Revert: step.Revert, Event: Alone, Argument: 1}.From(c) // few steps permit this event
+	if g.random.IntN(eventOdds) != 0 && !rare {
 		return step
 	}
 	for _, event := range leastUsed(g, events) {

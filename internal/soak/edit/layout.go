@@ -102,7 +102,7 @@ func (l Layout) Initial() Config {
 	case Proxy:
 		c.assign(proxyScript, `name="proxy"; interval="2s"; fall=2; /virtual_server=; /real_server=; /real_server_group=; /ipvs_settings=`)
 		c.set(proxyScript+".command", fetch("/"))
-		c.set(instance+".track_scripts.(lvs_check_script.proxy.name).weight", "-60")
+		c.assign(instance+".track_scripts.(lvs_check_script.proxy.name)", `weight=-60; proves_service=true`)
 	case MasterMaster:
 		c.addSecondInstance()
 		c.addSecondService()

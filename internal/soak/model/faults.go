@@ -51,9 +51,9 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	r.logf("start of the faults\n%s", t.Edited.HCL())
 	w := r.startWatch(t.Prepared, t.Edited, lasting)
 	w.beginChange()
-	if name := t.Prepared.Targets()[edit.EditedService].Name; name != "" {
+	if !step.Has(edit.ProxySick) { // which the proxy's check may not notice
 		lag := t.Prepared.TakeoverTime() + 2*max(t.Prepared.DetectionTime(), t.Edited.DetectionTime()) + r.site.Slack()
-		w.running.Go(func() { o.untruth = r.pollVerdicts(ctx, w, name, lag) })
+		w.running.Go(func() { o.untruth = r.pollVerdicts(ctx, w, t.Prepared, lag) })
 	}
 	time.Sleep(syncDelay)
 

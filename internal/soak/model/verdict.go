@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -29,7 +30,7 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 			return err
 		}
 		for _, s := range c.Targets() {
-			verdict, known := report.Services[s.Name]
+			verdict, known := verdictOn(report, c, s)
 			if staged, err := spec.ParseService(status.VirtualServers[s.Name].StagedEndpoint); err == nil {
 				s.Endpoint = netip.AddrPortFrom(staged.Address, uint16(staged.Port)) // the director says that it still serves there
 			}
@@ -50,6 +51,19 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 	return nil
 }
 
+// verdictOn returns the verdict on a virtual server, or on the VIP of the proxies. That of a split brain is no statement
+// about clients.
+func verdictOn(report spec.Serving, c edit.Config, s edit.Service) (_ spec.ServiceVerdict, known bool) {
+	verdict, known := report.Services[s.Name]
+	if s.Name == "" {
+		verdict, known = report.VRRPInstances[c.ProxyInstance()]
+	}
+	if verdict.Served.Reason == string(spec.WarningSplitBrain) {
+		verdict.Served.Verdict = spec.VerdictUnknown
+	}
+	return verdict, known
+}
+
 // statusDelay is how long a verdict may lag behind what the health checks know.
 const statusDelay = 2 * time.Second
 
@@ -65,7 +79,13 @@ const pollInterval = 3 * time.Second
 
 // pollVerdicts compares the verdicts on the web service with the client's experience during the preceding lag, until the
 // watch ends.
-func (r *runner) pollVerdicts(ctx context.Context, w *watch, name string, lag time.Duration) (untruth error) {
+func (r *runner) pollVerdicts(ctx context.Context, w *watch, c edit.Config, lag time.Duration) (untruth error) {
+	web := c.Targets()[edit.EditedService]
+	name := cmp.Or(web.Name, c.ProxyInstance())
+	servedIn := func(report spec.Serving) spec.Answer {
+		verdict, _ := verdictOn(report, c, web)
+		return verdict.Served
+	}
 	for i := 0; w.pause(pollInterval); i++ {
 		d := r.directors[i%len(r.directors)]
 		since := w.now() - lag
@@ -77,11 +97,11 @@ func (r *runner) pollVerdicts(ctx context.Context, w *watch, name string, lag ti
 			break
 		}
 		served, lost := w.outcomesSince(since)
-		switch v, at := report.Services[name].Served, (since + lag).Seconds(); {
+		switch v, at := servedIn(report), (since + lag).Seconds(); {
 		case v.Verdict == spec.VerdictYes && v.Reason == "ok" && !served:
 			return fmt.Errorf("at %.1fs %s says that %s is served, but no request has been for %s", at, d.name, name, lag)
 		case v.Verdict == spec.VerdictNo && !lost:
-			if again, _ := get[spec.Serving](ctx, d, "/v1/serving"); again.Services[name].Served.Verdict != spec.VerdictNo {
+			if again, _ := get[spec.Serving](ctx, d, "/v1/serving"); servedIn(again).Verdict != spec.VerdictNo {
 				continue // the outage may have been shorter than the time between two requests
 			}
 			return fmt.Errorf("at %.1fs %s says that %s is not served (%s), but no request is lost", at, d.name, name, v.Detail)

@@ -26,6 +26,7 @@ func anycastAddressKind() lifecycle.Kind[spec.AnycastAddress, spec.AnycastAddres
 	k := lifecycle.NewKind(spec.AnycastAddressKind)
 	k.Warnings = anycastAddressWarnings
 	k.Failure = anycastAddressFailure
+	k.Outage = lifecycle.VIPOutage(spec.KindAnycastAddress, k.Failure)
 	k.Rollout, k.Elsewhere = addressRollout, peersElsewhere
 	k.Naming = lifecycle.Naming[spec.AnycastAddress]{
 		Attribute: "name",
@@ -60,7 +61,7 @@ func peersElsewhere(ctx context.Context, c *cluster.Cluster, v spec.AnycastAddre
 // anycastAddressWarnings says why a director does not announce an address, and another one may.
 func anycastAddressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	is := s.AnycastAddresses[name].Status
-	if is.State == "" || is.State == spec.AnycastAdvertised || is.Waits {
+	if is.State == "" || is.State == spec.AnycastAdvertised || is.Waits || is.LocalService.Reason == spec.ReasonStandby {
 		return nil
 	}
 	return spec.Warnings{{

@@ -37,8 +37,8 @@ type anycastAddressModel struct {
 	TrackScripts        types.Set            `tfsdk:"track_scripts"`
 	Notify              types.Map            `tfsdk:"notify"`
 
-	// WebhookSecrets has the secrets of the configuration's notify. They are null in a plan and a state.
-	webhookSecrets map[string]spec.Secret
+	// hookSecrets has the secrets of the configuration's notify. They are null in a plan and a state.
+	hookSecrets map[string]spec.Secret
 }
 
 func (m *anycastAddressModel) SetName(name string) { m.Name = types.StringValue(name) }
@@ -46,7 +46,7 @@ func (m *anycastAddressModel) SetName(name string) { m.Name = types.StringValue(
 func (m *anycastAddressModel) Key() string { return m.Name.ValueString() }
 
 func (m *anycastAddressModel) CopyWriteOnly(config *anycastAddressModel) {
-	m.webhookSecrets = notify.WebhookSecrets(config.Notify)
+	m.hookSecrets = notify.Secrets(config.Notify)
 }
 
 func (m *anycastAddressModel) ToSpec(string) spec.AnycastAddress {
@@ -60,7 +60,7 @@ func (m *anycastAddressModel) ToSpec(string) spec.AnycastAddress {
 	v.OnFailure = attribute.StringOr[spec.AdvertiseFailure](m.OnFailure, "")
 	v.WithdrawDelay = attribute.DurationOr(m.WithdrawDelay, v.WithdrawDelay, v.WithdrawDelay)
 	v.TrackVirtualServers, v.TrackScripts = attribute.StringSet(m.TrackVirtualServers), attribute.StringSet(m.TrackScripts)
-	v.Notify = notify.Spec(m.Notify, m.webhookSecrets)
+	v.Notify = notify.Spec(m.Notify, m.hookSecrets)
 	return v
 }
 

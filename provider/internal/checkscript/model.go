@@ -2,6 +2,7 @@ package checkscript
 
 import (
 	"context"
+	"maps"
 
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
@@ -11,6 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/healthcheck"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
@@ -19,6 +21,8 @@ type checkScriptModel struct {
 	lifecycle.Defaults[spec.CheckScript]
 	placement.Model
 	lifecycle.TimeoutsModel
+	lifecycle.MeantModel
+	healthcheck.LocalProbes
 	Name      types.String         `tfsdk:"name"`
 	Command   types.List           `tfsdk:"command"`
 	Content   types.String         `tfsdk:"content"`
@@ -30,6 +34,15 @@ type checkScriptModel struct {
 	Timeout   timetypes.GoDuration `tfsdk:"timeout"`
 	Rise      types.Int64          `tfsdk:"rise"`
 	Fall      types.Int64          `tfsdk:"fall"`
+	Unit      types.String         `tfsdk:"unit"`
+
+	// configProbes are those of the configuration, whose secrets are null in a plan and a state.
+	configProbes healthcheck.LocalProbes
+}
+
+// CopyWriteOnly copies the values that Terraform passes only in the configuration.
+func (m *checkScriptModel) CopyWriteOnly(config *checkScriptModel) {
+	m.configProbes = config.LocalProbes
 }
 
 func (m *checkScriptModel) Key() string { return m.Name.ValueString() }
@@ -50,6 +63,11 @@ func (m *checkScriptModel) ToSpec(string) spec.CheckScript {
 	if m.File.IsUnknown() {
 		v.File = "/file" // any valid path will do until it is known
 	}
+	v.Unit = m.Unit.ValueString()
+	if m.Unit.IsUnknown() {
+		v.Unit = "unit.service" // any valid name will do until it is known
+	}
+	v.Probes = m.ProbesSpec(m.configProbes)
 	v.Interval = attribute.DurationOr(m.Interval, v.Interval, attribute.LongestInterval)
 	v.Timeout = attribute.DurationOr(m.Timeout, v.Interval, attribute.ShortestTimeout)
 	v.Rise, v.Fall = attribute.IntOr(m.Rise, v.Rise), attribute.IntOr(m.Fall, v.Fall)
@@ -64,6 +82,8 @@ func (m *checkScriptModel) FromSpecs(actual map[string]spec.CheckScript) {
 	m.Arguments = attribute.StringListValue(v.Arguments, m.Arguments)
 	m.Quorum = attribute.IntOrNull(v.Quorum, m.Quorum)
 	m.File = attribute.StringOrNull(v.File, m.File)
+	m.Unit = attribute.StringOrNull(v.Unit, m.Unit)
+	m.SetProbes(v.Probes)
 	m.Interval, m.Timeout = attribute.DurationValue(v.Interval), attribute.DurationValue(v.Timeout)
 	m.Rise, m.Fall = types.Int64Value(int64(v.Rise)), types.Int64Value(int64(v.Fall))
 }
@@ -72,6 +92,17 @@ func (m *checkScriptModel) Validate(string) spec.FieldErrors {
 	v := m.ToSpec("")
 	return append(spec.ValidateName(m.Key()), v.Validate()...)
 }
+
+// ConfigWarnings reports a probe that gets the director blocked.
+func (m *checkScriptModel) ConfigWarnings() spec.Warnings {
+	if v := m.ToSpec(""); v.AbortsMySQLHandshake(0) {
+		return spec.Warnings{spec.HandshakeWarning(spec.KindCheckScript.Named(m.Key()), "")}
+	}
+	return nil
+}
+
+// suppressible lists the codes that lvs_check_script accepts in meant.
+var suppressible = lifecycle.Suppressible{spec.WarningTCPCheckOfMySQL: "a `tcp` probe connects to port 3306"}
 
 // SetComputed sets an omitted timeout to the interval.
 func (m *checkScriptModel) SetComputed() {
@@ -82,9 +113,9 @@ func (m *checkScriptModel) SetComputed() {
 
 func checkScriptSchema(ctx context.Context) schema.Schema {
 	d := spec.DefaultCheckScript()
-	return schema.Schema{
-		MarkdownDescription: "Manages a check that runs on the directors: a program that passes when it exits with " +
-			"status 0, a `process` that must be running, or a tracked `file`. VRRP instances track it with " +
+	s := schema.Schema{
+		MarkdownDescription: "Manages a check that runs on the directors: probes of a local service such as `http`, a " +
+			"systemd `unit` or a `process` that must be running, a tracked `file`, or a program. VRRP instances track it with " +
 			"`track_scripts`, and virtual servers use it to check real servers with `health_check.script`.",
 		Attributes: map[string]schema.Attribute{
 			"name": attribute.Name("check script"),
@@ -94,8 +125,8 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 				MarkdownDescription: "Absolute path of the program, followed by its arguments. It runs without a shell. " +
 					"The program must be in the agent's `scripts.directory` or listed in `agent.hcl`, and must be " +
 					"writable only by its owner. In arguments, `$${address}` and `$${port}` expand to the address and " +
-					"port of the real server being checked. Exactly one of `command`, `content`, `process` and `file` is " +
-					"required.",
+					"port of the real server being checked. A check script has exactly one of `command`, `content`, `process`, `file` " +
+					"and `unit`, or else one or more probes.",
 			},
 			"content": schema.StringAttribute{
 				Optional: true,
@@ -125,6 +156,12 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 					"starts with a nonzero number, and passes otherwise or if the file is missing. `tracked_files` in " +
 					"`agent.hcl` must list the path.",
 			},
+			"unit": schema.StringAttribute{
+				Optional: true,
+				MarkdownDescription: "Name of a systemd unit that must be active or reloading, such as `haproxy.service`. " +
+					"A change is detected immediately. The director needs D-Bus.",
+			},
+			"meant":    suppressible.Attribute(),
 			"interval": attribute.Duration(d.Interval, "Interval between runs, measured from start to start: `10ms` to `24h`."),
 			"timeout": schema.StringAttribute{
 				CustomType:    timetypes.GoDurationType{},
@@ -143,4 +180,6 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 			"director_status": placement.StatusAttribute(),
 		},
 	}
+	maps.Copy(s.Attributes, healthcheck.LocalAttributes())
+	return s
 }

@@ -24,6 +24,7 @@ func NewResource() resource.Resource {
 func checkScriptKind() lifecycle.Kind[spec.CheckScript, spec.CheckScriptStatus] {
 	k := lifecycle.NewKind(spec.CheckScriptKind)
 	k.Failure = checkScriptFailure
+	k.Suppressible = suppressible
 	k.Rollout = rollout.BackupsFirst[spec.CheckScript](rollout.CarriesAnything)
 	k.Rules = conflicts.CheckScript
 	k.AtStake = trackingVIPs
@@ -48,7 +49,7 @@ func trackingVIPs(s *spec.Snapshot, script string) (vips []netip.Addr) {
 // checkScriptFailure says why a check script fails, and which VRRP instances cannot be active because of it.
 func checkScriptFailure(s *spec.Snapshot, name string) (why, consequence string) {
 	script := s.CheckScripts[name].Status
-	if script.Passing || script.Reason == "" || script.Reason == spec.NotCheckedYet {
+	if !script.IsTrouble() || script.Reason == "" {
 		return "", ""
 	}
 	var nowhere []string

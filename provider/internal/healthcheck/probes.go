@@ -12,14 +12,17 @@ import (
 
 // probes has the kinds of check, by the name of their attribute.
 var probes = map[string]probe{
-	"tcp":    newProbe(tcpCheckAttribute, tcpCheckSpec, tcpCheckValue, func(c *spec.HealthCheck) **spec.TCPCheck { return &c.TCP }),
-	"http":   newProbe(httpCheckAttribute, httpCheckSpec, httpCheckValue, func(c *spec.HealthCheck) **spec.HTTPCheck { return &c.HTTP }),
-	"dns":    newProbe(dnsCheckAttribute, dnsCheckSpec, dnsCheckValue, func(c *spec.HealthCheck) **spec.DNSCheck { return &c.DNS }),
-	"grpc":   newProbe(grpcCheckAttribute, grpcCheckSpec, grpcCheckValue, func(c *spec.HealthCheck) **spec.GRPCCheck { return &c.GRPC }),
-	"smtp":   newProbe(smtpCheckAttribute, smtpCheckSpec, smtpCheckValue, func(c *spec.HealthCheck) **spec.SMTPCheck { return &c.SMTP }),
-	"udp":    newProbe(udpCheckAttribute, udpCheckSpec, udpCheckValue, func(c *spec.HealthCheck) **spec.UDPCheck { return &c.UDP }),
-	"ping":   newProbe(pingCheckAttribute, pingCheckSpec, pingCheckValue, func(c *spec.HealthCheck) **spec.PingCheck { return &c.Ping }),
-	"script": newProbe(scriptCheckAttribute, scriptCheckSpec, scriptCheckValue, func(c *spec.HealthCheck) **spec.ScriptCheck { return &c.Script }),
+	"tcp":        newProbe(tcpCheckAttribute, tcpCheckSpec, tcpCheckValue, func(c *spec.HealthCheck) **spec.TCPCheck { return &c.TCP }),
+	"http":       newProbe(httpCheckAttribute, httpCheckSpec, httpCheckValue, func(c *spec.HealthCheck) **spec.HTTPCheck { return &c.HTTP }),
+	"dns":        newProbe(dnsCheckAttribute, dnsCheckSpec, dnsCheckValue, func(c *spec.HealthCheck) **spec.DNSCheck { return &c.DNS }),
+	"grpc":       newProbe(grpcCheckAttribute, grpcCheckSpec, grpcCheckValue, func(c *spec.HealthCheck) **spec.GRPCCheck { return &c.GRPC }),
+	"smtp":       newProbe(smtpCheckAttribute, smtpCheckSpec, smtpCheckValue, func(c *spec.HealthCheck) **spec.SMTPCheck { return &c.SMTP }),
+	"udp":        newProbe(udpCheckAttribute, udpCheckSpec, udpCheckValue, func(c *spec.HealthCheck) **spec.UDPCheck { return &c.UDP }),
+	"ping":       newProbe(pingCheckAttribute, pingCheckSpec, pingCheckValue, func(c *spec.HealthCheck) **spec.PingCheck { return &c.Ping }),
+	"postgresql": databaseProbe(spec.PostgreSQL, func(c *spec.HealthCheck) **spec.DatabaseCheck { return &c.PostgreSQL }),
+	"mysql":      databaseProbe(spec.MySQL, func(c *spec.HealthCheck) **spec.DatabaseCheck { return &c.MySQL }),
+	"redis":      databaseProbe(spec.Redis, func(c *spec.HealthCheck) **spec.DatabaseCheck { return &c.Redis }),
+	"script":     newProbe(scriptCheckAttribute, scriptCheckSpec, scriptCheckValue, func(c *spec.HealthCheck) **spec.ScriptCheck { return &c.Script }),
 }
 
 // probe converts one kind of check between its attribute and its field in a spec.HealthCheck.

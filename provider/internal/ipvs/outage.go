@@ -10,6 +10,9 @@ import (
 
 // serviceOutage reports a service that is not served, is below its quorum, or has no standby that can serve it.
 func serviceOutage(c serving.Cluster, name string) (condition string, _ spec.Warning) {
+	if w, found := c.MultiplePrimaries(name); found {
+		return "Has Multiple Primaries", w
+	}
 	answer := c.Served(name)
 	if answer.Verdict == serving.Unknown {
 		answer = failureOnAll(c, name)

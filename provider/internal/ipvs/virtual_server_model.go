@@ -49,10 +49,10 @@ type virtualServerModel struct {
 	Follow           types.String         `tfsdk:"follow"`
 	Notify           types.Map            `tfsdk:"notify"`
 
-	// configHealthCheck is the health_check of the configuration, and WebhookSecrets has the secrets of its notify.
+	// configHealthCheck is the health_check of the configuration, and hookSecrets has the secrets of its notify.
 	// Both are null in a plan and a state.
 	configHealthCheck types.Object
-	webhookSecrets    map[string]spec.Secret
+	hookSecrets       map[string]spec.Secret
 }
 
 func (m *virtualServerModel) SetName(name string) { m.Name = types.StringValue(name) }
@@ -61,7 +61,7 @@ func (m *virtualServerModel) Key() string { return m.Name.ValueString() }
 
 // CopyWriteOnly copies the values that Terraform passes in the configuration alone.
 func (m *virtualServerModel) CopyWriteOnly(config *virtualServerModel) {
-	m.configHealthCheck, m.webhookSecrets = config.HealthCheck, notify.WebhookSecrets(config.Notify)
+	m.configHealthCheck, m.hookSecrets = config.HealthCheck, notify.Secrets(config.Notify)
 }
 
 func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
@@ -88,7 +88,7 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v.FailOpen = failOpenSpec(m.FailOpen)
 	v.SorryServer = sorryServerSpec(m.SorryServer)
 	v.Follow = attribute.StringOr(m.Follow, "")
-	v.Notify = notify.Spec(m.Notify, m.webhookSecrets)
+	v.Notify = notify.Spec(m.Notify, m.hookSecrets)
 	return v
 }
 

@@ -76,4 +76,22 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningAddressElsewhere: "no VRRP instance has the VIP",
 	spec.WarningNotRedundant:     "no second director can serve it",
 	spec.WarningServiceDown:      "the service is down",
+	spec.WarningTCPCheckOfMySQL:  "a `tcp` check connects to port 3306",
+}
+
+// ConfigWarnings reports a health check that gets the directors blocked.
+func (m *virtualServerModel) ConfigWarnings() spec.Warnings {
+	if v := m.ToSpec(""); v.HealthCheck != nil && v.HealthCheck.AbortsMySQLHandshake(v.Port) {
+		return spec.Warnings{spec.HandshakeWarning(spec.KindVirtualServer.Named(m.Key()), "/health_check")}
+	}
+	return nil
+}
+
+// ConfigWarnings reports a health check that gets the directors blocked.
+func (m *realServerModel) ConfigWarnings() spec.Warnings {
+	key, _ := spec.ParseServerKey(m.Key()) // an unknown address leaves only the check's own port
+	if v := m.ToSpec(""); v.HealthCheck != nil && v.HealthCheck.AbortsMySQLHandshake(int(key.Address.Port())) {
+		return spec.Warnings{spec.HandshakeWarning(spec.KindRealServer.Named(m.Key()), "/health_check")}
+	}
+	return nil
 }

@@ -21,6 +21,7 @@ func ipvsSysctlsSpec(o types.Object) *spec.IPVSSysctls {
 		ExpireNodestConn: on("expire_nodest_conn"), ExpireQuiescentTemplate: on("expire_quiescent_template"),
 		SloppyTCP: on("sloppy_tcp"), Conntrack: on("conntrack"), IPForward: on("ip_forward"),
 		IPv6Forward: on("ipv6_forward"), ScheduleICMP: on("schedule_icmp"),
+		IPNonlocalBind: on("ip_nonlocal_bind"), IPv6NonlocalBind: on("ipv6_nonlocal_bind"), AcceptLocal: on("accept_local"),
 	}
 	if mode := attribute.Get[types.Int64](o, "conn_reuse_mode"); !mode.IsNull() && !mode.IsUnknown() {
 		v.ConnReuseMode = new(int(mode.ValueInt64()))
@@ -45,14 +46,17 @@ func ipvsSysctlsValue(v *spec.IPVSSysctls) types.Object {
 		"conntrack":                 types.BoolPointerValue(v.Conntrack),
 		"ip_forward":                types.BoolPointerValue(v.IPForward),
 		"ipv6_forward":              types.BoolPointerValue(v.IPv6Forward),
+		"ip_nonlocal_bind":          types.BoolPointerValue(v.IPNonlocalBind),
+		"ipv6_nonlocal_bind":        types.BoolPointerValue(v.IPv6NonlocalBind),
+		"accept_local":              types.BoolPointerValue(v.AcceptLocal),
 	})
 }
 
 func ipvsSysctlsAttribute() schema.Attribute {
 	return schema.SingleNestedAttribute{
 		Optional: true,
-		MarkdownDescription: "IPVS sysctls (`net.ipv4.vs.*`) and IP forwarding. The plan checks that each director's " +
-			"kernel supports them.",
+		MarkdownDescription: "IPVS sysctls (`net.ipv4.vs.*`) and host-wide ones, which also work without IPVS. The plan checks " +
+			"that each director's kernel supports them.",
 		Attributes: map[string]schema.Attribute{
 			"expire_nodest_conn": attribute.OptionalBool("Whether to expire the connections of a removed real server " +
 				"immediately. Otherwise their packets are dropped, in case the server returns."),
@@ -77,6 +81,12 @@ func ipvsSysctlsAttribute() schema.Attribute {
 			"ipv6_forward": attribute.OptionalBool("Whether the host forwards IPv6 packets " +
 				"(`net.ipv6.conf.all.forwarding`). A forwarding host ignores router advertisements unless the interface " +
 				"has `accept_ra = 2`."),
+			"ip_nonlocal_bind": attribute.OptionalBool("Whether programs may bind an IPv4 address that the host does not " +
+				"have, so that a proxy which listens only on the VIP can start on a backup. This is a host-wide setting."),
+			"ipv6_nonlocal_bind": attribute.OptionalBool("The same for IPv6 (`net.ipv6.ip_nonlocal_bind`)."),
+			"accept_local": attribute.OptionalBool("Whether the host accepts IPv4 packets from its own addresses, so that " +
+				"programs on the active director can use a `dr` or `tunnel` service. It also admits packets that forge " +
+				"such a source. This is a host-wide setting."),
 		},
 	}
 }

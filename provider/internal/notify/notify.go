@@ -2,6 +2,7 @@
 package notify
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
@@ -46,7 +47,25 @@ func Attribute(of string, states []string, style string) schema.Attribute {
 			},
 			"timeout": attribute.Duration(d.Timeout, "Time after which the program and its child processes are killed, "+
 				"or the webhook request fails: `100ms` to `5m`."),
+			"retry": attribute.OptionalBool("Whether to run `command` again after a failure, until it succeeds or the state " +
+				"changes. The VIPs count as served only once it has succeeded. Not for virtual servers. Defaults to `false`."),
+			"repeat": attribute.OptionalDuration("Time after each run of `command` at which it runs again, while the state " +
+				"lasts: `1s` to `24h`. Not for virtual servers. If unset, it is not repeated."),
+			"secret": secretAttribute(),
 		}},
+	}
+}
+
+var secretType = attribute.NestedType(secretAttribute)
+
+func secretAttribute() schema.Attribute {
+	return schema.SingleNestedAttribute{
+		Optional:            true,
+		MarkdownDescription: "Credential that `command` receives in the environment variable `LVS_SECRET`.",
+		Attributes: map[string]schema.Attribute{
+			"value_wo":         attribute.Secret("Text of the credential, up to 16 KiB.", "value_wo_version"),
+			"value_wo_version": attribute.SecretVersion("value_wo"),
+		},
 	}
 }
 
@@ -93,6 +112,11 @@ func Spec(of types.Map, secrets map[string]spec.Secret) map[string]spec.Hook {
 		v.Webhook = webhookSpec(attribute.Get[types.Object](o, "webhook"), secrets[name])
 		v.States = attribute.StringSet(attribute.Get[types.Set](o, "states"))
 		v.Timeout = attribute.DurationOr(attribute.Get[timetypes.GoDuration](o, "timeout"), v.Timeout, v.Timeout)
+		v.Retry = attribute.BoolOr(attribute.Get[types.Bool](o, "retry"), false)
+		v.Repeat = attribute.DurationOr(attribute.Get[timetypes.GoDuration](o, "repeat"), 0, 0)
+		if secret := attribute.Get[types.Object](o, "secret"); !secret.IsNull() {
+			v.Secret = &spec.ProgramSecret{Value: secrets[name], ValueVersion: attribute.IntOr(attribute.Get[types.Int64](secret, "value_wo_version"), 0)}
+		}
 		all[name] = v
 	}
 	return all
@@ -112,13 +136,14 @@ func webhookSpec(o types.Object, secret spec.Secret) *spec.Webhook {
 	}
 }
 
-// WebhookSecrets returns the secrets in a configuration's hooks, by the hook's name.
-func WebhookSecrets(of types.Map) map[string]spec.Secret {
+// Secrets returns the secrets in a configuration's hooks, by the hook's name.
+func Secrets(of types.Map) map[string]spec.Secret {
 	all := map[string]spec.Secret{}
 	for name := range of.Elements() {
-		webhook := attribute.Get[types.Object](attribute.Entry(of, name), "webhook")
-		all[name] = attribute.StringOr(attribute.Get[types.String](webhook, "secret_wo"),
-			attribute.StringOr[spec.Secret](attribute.Get[types.String](webhook, "secret"), ""))
+		hook := attribute.Entry(of, name)
+		webhook, program := attribute.Get[types.Object](hook, "webhook"), attribute.Get[types.Object](hook, "secret")
+		all[name] = spec.Secret(cmp.Or(attribute.Get[types.String](webhook, "secret_wo").ValueString(),
+			attribute.Get[types.String](webhook, "secret").ValueString(), attribute.Get[types.String](program, "value_wo").ValueString()))
 	}
 	return all
 }
@@ -149,6 +174,9 @@ func Value(hooks map[string]spec.Hook, prior types.Map) types.Map {
 			"webhook": webhookValue(v.Webhook, attribute.Get[types.Object](old, "webhook")),
 			"states":  attribute.StringSetValue(v.States),
 			"timeout": attribute.DurationValue(v.Timeout),
+			"retry":   attribute.TrueValue(v.Retry, old, "retry"),
+			"repeat":  repeatValue(v.Repeat, attribute.Get[timetypes.GoDuration](old, "repeat")),
+			"secret":  secretValue(v.Secret, attribute.Get[types.Object](old, "secret")),
 		})
 	}
 	return types.MapValueMust(hookType(), values)
@@ -165,5 +193,22 @@ func webhookValue(v *spec.Webhook, prior types.Object) types.Object {
 		"secret_wo": types.StringNull(), "secret_wo_version": version,
 		"secret": types.StringNull(), "secret_version": former,
 		"ca_cert_pem": attribute.StringValue(v.CACertPEM, prior, "ca_cert_pem"),
+	})
+}
+
+// repeatValue keeps an explicit "0s".
+func repeatValue(d spec.Duration, prior timetypes.GoDuration) timetypes.GoDuration {
+	if d == 0 && attribute.DurationOr(prior, 1, 1) != 0 {
+		return timetypes.NewGoDurationNull()
+	}
+	return attribute.DurationValue(d)
+}
+
+func secretValue(v *spec.ProgramSecret, prior types.Object) types.Object {
+	if v == nil {
+		return types.ObjectNull(secretType().AttrTypes)
+	}
+	return types.ObjectValueMust(secretType().AttrTypes, map[string]attr.Value{
+		"value_wo": types.StringNull(), "value_wo_version": attribute.IntValue(v.ValueVersion, attribute.Get[types.Int64](prior, "value_wo_version")),
 	})
 }

@@ -18,19 +18,27 @@ import (
 
 type change = impact.Change[spec.VRRPInstance]
 
+const releaseEffect = "Connections to a released VIP break, unless another instance takes it."
+
 // instanceImpact warns of a change that takes the VIPs down for an election, moves them, or removes some. A new
 // version, interval, password or transport does none of that: the active director keeps its role while the backups are
 // held.
 func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Diagnostics) {
 	directors := slices.Sorted(maps.Keys(c.Before))
 	i := slices.IndexFunc(directors, func(d string) bool { return stateOn(c, d).State == spec.InstanceActive })
-	if i < 0 || len(c.After) == 0 {
+	if i < 0 {
 		return nil
 	}
 	active := directors[i]
 	before := c.Before[active].Spec
 	warn := func(what, detail string, args ...any) {
 		diags.AddWarning("VRRP Instance "+c.Before[active].Key+" "+what, fmt.Sprintf(detail, args...))
+	}
+	if len(c.After) == 0 {
+		if gone := vips(before); gone != nil {
+			warn("Releases "+diagnostic.JoinNames(gone), releaseEffect)
+		}
+		return diags
 	}
 	if !c.Known("name", "virtual_router_id", "interface", "members", "virtual_addresses", "excluded_addresses") {
 		warn("May Be Interrupted", "Some of its attributes are not known until apply. A new virtual_router_id or "+
@@ -65,7 +73,7 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 		warn("Fails Over Once", "%s takes over from %s.%s", next, active, failoverEffects(c, active))
 	}
 	if gone := cluster.Without(vips(before), vips(after)); len(gone) > 0 {
-		warn("Releases "+diagnostic.JoinNames(gone), "Connections to a released VIP break, unless another instance takes it.")
+		warn("Releases "+diagnostic.JoinNames(gone), releaseEffect)
 	}
 	return diags
 }
@@ -131,8 +139,9 @@ func nextActive(c change, active string) (next string) {
 func preempts(v spec.VRRPInstance) bool { return v.Preempt || v.Priority == spec.OwnerPriority }
 
 func sameFaultCauses(a, b spec.VRRPInstance) bool {
-	return a.Interface == b.Interface && a.TracksPrimaryInterface() == b.TracksPrimaryInterface() && maps.Equal(a.TrackScripts, b.TrackScripts) &&
-		maps.Equal(a.TrackInterfaces, b.TrackInterfaces) && maps.Equal(a.TrackVirtualServers, b.TrackVirtualServers)
+	same := func(a, b spec.Track) bool { return a.Weight == b.Weight && a.Inverse == b.Inverse }
+	return a.Interface == b.Interface && a.TracksPrimaryInterface() == b.TracksPrimaryInterface() && maps.EqualFunc(a.TrackScripts, b.TrackScripts, same) &&
+		maps.EqualFunc(a.TrackInterfaces, b.TrackInterfaces, same) && maps.EqualFunc(a.TrackVirtualServers, b.TrackVirtualServers, same)
 }
 
 // priorityAfter returns the effective priority of a director after the change.

@@ -51,10 +51,11 @@ type instanceModel struct {
 	TrackScripts          types.Map            `tfsdk:"track_scripts"`
 	TrackInterfaces       types.Map            `tfsdk:"track_interfaces"`
 	TrackVirtualServers   types.Map            `tfsdk:"track_virtual_servers"`
+	ServicePorts          types.List           `tfsdk:"service_ports"`
 	Notify                types.Map            `tfsdk:"notify"`
 
-	// WebhookSecrets has the secrets of the configuration's notify. They are null in a plan and a state.
-	webhookSecrets map[string]spec.Secret
+	// hookSecrets has the secrets of the configuration's notify. They are null in a plan and a state.
+	hookSecrets map[string]spec.Secret
 }
 
 func (m *instanceModel) SetName(name string) { m.Name = types.StringValue(name) }
@@ -64,7 +65,7 @@ func (m *instanceModel) Key() string { return m.Name.ValueString() }
 // CopyWriteOnly copies the values that Terraform passes in the configuration alone.
 func (m *instanceModel) CopyWriteOnly(config *instanceModel) {
 	m.copySecrets(config.protocolModel)
-	m.webhookSecrets = notify.WebhookSecrets(config.Notify)
+	m.hookSecrets = notify.Secrets(config.Notify)
 }
 
 // ToSpec returns the instance for a director, with the member's own priority and interface.
@@ -110,7 +111,8 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.TrackScripts = tracksSpec(m.TrackScripts)
 	v.TrackInterfaces = tracksSpec(m.TrackInterfaces)
 	v.TrackVirtualServers = tracksSpec(m.TrackVirtualServers)
-	v.Notify = notify.Spec(m.Notify, m.webhookSecrets)
+	v.ServicePorts = attribute.StringList(m.ServicePorts)
+	v.Notify = notify.Spec(m.Notify, m.hookSecrets)
 	return v
 }
 
@@ -178,6 +180,7 @@ func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
 	m.TrackScripts = tracksValue(v.TrackScripts, m.TrackScripts)
 	m.TrackInterfaces = tracksValue(v.TrackInterfaces, m.TrackInterfaces)
 	m.TrackVirtualServers = tracksValue(v.TrackVirtualServers, m.TrackVirtualServers)
+	m.ServicePorts = attribute.StringListValue(v.ServicePorts, m.ServicePorts)
 	m.Notify = notify.Value(v.Notify, m.Notify)
 }
 
@@ -265,8 +268,14 @@ func instanceSchema(ctx context.Context) schema.Schema {
 			"track_primary_interface": attribute.OptionalBool("Whether the instance is in `fault` while its `interface` is " +
 				"down or has no carrier. Defaults to `true`. Set it to `false` if adverts use a direct cable, and note the " +
 				"[risk of a split brain](../guides/vrrp.md#direct-cable)."),
-			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "it exits with status 0 or its process "+
-				"is running"),
+			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "its check succeeds"),
+			"service_ports": schema.ListAttribute{
+				ElementType: types.StringType,
+				Optional:    true,
+				MarkdownDescription: "Ports on which programs of the directors serve the VIPs, such as `[443, \"53/udp\"]`, up to " +
+					"64. Status and `lvs-agent doctor` check that the host firewall passes them. Defaults to the ports of the " +
+					"probes that prove the service, except `http` and `grpc` on ports other than 80 and 443.",
+			},
 			"track_interfaces": trackAttribute("Network interfaces of the directors",
 				"it is up and has a carrier"),
 			"track_virtual_servers": trackAttribute("Virtual servers (`lvs_virtual_server`)", "its state is `up`"),

@@ -27,6 +27,7 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.Warnings = instanceWarnings
 	k.Suppressible = suppressible
 	k.Failure = instanceFailure
+	k.Outage = lifecycle.VIPOutage(spec.KindVRRPInstance, k.Failure)
 	k.Rollout = planRollout
 	k.Naming = lifecycle.Naming[spec.VRRPInstance]{Attribute: "name", Same: sameVirtualRouter}
 	k.Impact = instanceImpact

@@ -23,6 +23,10 @@ func trackAttribute(description, passes string) schema.Attribute {
 			"inverse": attribute.Bool(false, "Whether to invert the result. A negative weight then applies while the "+
 				"tracker passes and a positive weight while it fails. With weight 0, the instance is in `fault` while "+
 				"the tracker passes."),
+			"proves_service": attribute.OptionalBool("Whether a director on which the tracker fails cannot serve the VIPs. If " +
+				"`true`, status reports them as not served or not redundant, and an apply that makes the tracker fail on every " +
+				"director is rejected. Set `false` for a tracker that only selects a role or a preference. Defaults to `true` " +
+				"for a check script with probes or a `unit`, unless `inverse` is set. See [VIPs](../guides/serving.md#vips)."),
 		}},
 	}
 }
@@ -35,8 +39,9 @@ func tracksSpec(of types.Map) map[string]spec.Track {
 		}
 		track := attribute.Entry(of, name)
 		all[name] = spec.Track{
-			Weight:  attribute.IntOr(attribute.Get[types.Int64](track, "weight"), 0),
-			Inverse: attribute.BoolOr(attribute.Get[types.Bool](track, "inverse"), false),
+			Weight:        attribute.IntOr(attribute.Get[types.Int64](track, "weight"), 0),
+			Inverse:       attribute.BoolOr(attribute.Get[types.Bool](track, "inverse"), false),
+			ProvesService: provesService(attribute.Get[types.Bool](track, "proves_service")),
 		}
 	}
 	return all
@@ -51,7 +56,15 @@ func tracksValue(tracks map[string]spec.Track, prior types.Map) types.Map {
 	for name, track := range tracks {
 		values[name] = types.ObjectValueMust(trackType().AttrTypes, map[string]attr.Value{
 			"weight": types.Int64Value(int64(track.Weight)), "inverse": types.BoolValue(track.Inverse),
+			"proves_service": types.BoolPointerValue(track.ProvesService),
 		})
 	}
 	return types.MapValueMust(trackType(), values)
+}
+
+func provesService(v types.Bool) *bool {
+	if v.IsUnknown() {
+		return nil
+	}
+	return v.ValueBoolPointer()
 }

@@ -16,7 +16,7 @@ import (
 // instanceFailure says why a director cannot be active for an instance.
 func instanceFailure(s *spec.Snapshot, name string) (why, consequence string) {
 	instance := s.VRRPInstances[name].Status
-	if instance.State != spec.InstanceFault {
+	if !instance.IsTrouble() {
 		return "", ""
 	}
 	return fmt.Sprintf("%s is in fault: %s", name, instance.Reason), ". No director is active for it, so its VIPs are down."
@@ -80,5 +80,8 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningEqualPriority:        "members have the same priority",
 	spec.WarningWeightWithoutPreempt: "a tracker has a weight, and `preempt` is `false`",
 	spec.WarningLoneSyncGroup:        "no other instance is in the `sync_group`",
+	spec.WarningNotRedundant:         "no second director can serve the VIPs",
+	spec.WarningNotServed:            "the VIPs are not served",
+	spec.WarningUnicastPeerRouted:    "a unicast peer is in another subnet, and `unicast_minimum_ttl` is unset",
 	spec.WarningOtherRouters:         "another router's adverts do not match this instance",
 }

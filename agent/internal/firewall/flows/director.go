@@ -56,13 +56,13 @@ func host(a netip.Addr) firewall.Endpoint { return firewall.At(a, firewall.Ports
 
 func port(number int) firewall.Ports { return firewall.Port(uint16(number)) } // #nosec G115 -- validated
 
-// All lists what the director needs from its firewall. The flows of an object are adjacent.
+// All lists what the director needs from its firewall.
 func (d *Director) All() []Flow {
 	all := d.outsideVRFs(slices.Concat(d.vrrpFlows(), d.syncFlows(), d.bgpFlows(), d.apiFlows()))
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VirtualServers)) {
 		all = append(all, d.serviceFlows(Service{name, d.Desired.VirtualServers[name], d.Desired.RealServers[name]})...)
 	}
-	return all
+	return append(all, d.localServiceFlows()...)
 }
 
 func (d *Director) outsideVRFs(all []Flow) []Flow {

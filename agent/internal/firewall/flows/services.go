@@ -27,6 +27,31 @@ type Service struct {
 	Servers map[netip.AddrPort]spec.RealServer
 }
 
+// LocalServices describes the ports on which the director itself serves the VIPs of an instance, as services without
+// real servers.
+func LocalServices(d spec.Desired, instance string) (all []Service) {
+	for _, p := range d.ServicePortsOf(instance) {
+		for _, vip := range d.VRRPInstances[instance].VIPs() {
+			if !vip.IsLinkLocalUnicast() {
+				all = append(all, Service{Spec: spec.VirtualServer{Address: vip, Protocol: p.Protocol, Port: p.Port}})
+			}
+		}
+	}
+	return all
+}
+
+func (d *Director) localServiceFlows() (all []Flow) {
+	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
+		for _, s := range LocalServices(d.Desired, name) {
+			for _, f := range d.serviceFlows(s) {
+				f.Object = spec.KindVRRPInstance.Named(name)
+				all = append(all, f)
+			}
+		}
+	}
+	return all
+}
+
 // Later is a packet of an open connection. IPVS makes connection tracking misjudge some of them.
 type Later struct {
 	What, Effect string

@@ -193,6 +193,7 @@ func (m *Machine) advert(now time.Duration, a Advert) {
 
 // advertInBackup implements §6.4.2.
 func (m *Machine) advertInBackup(now time.Duration, a Advert) {
+	dropped := m.rival.Source == a.Source && a.Priority < m.rival.Priority
 	m.rival.hear(a)
 	switch {
 	case a.Priority == packet.PriorityStop:
@@ -206,6 +207,9 @@ func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 		m.following = m.failedOver || !m.params.Preempt
 	default:
 		m.discard(now, a)
+		if dropped && m.params.FastPreempt {
+			m.deadline = min(m.deadline, now+m.params.fastSkewTime(a.Interval))
+		}
 	}
 }
 
@@ -374,6 +378,9 @@ func (m *Machine) configure(now time.Duration, p Parameters) {
 			m.activeInterval = p.Interval // no active router has set another one
 		}
 		m.deadline += p.ActiveDownInterval(m.activeInterval) - before
+		if p.FastPreempt && m.preemption.Begun && p.Priority <= m.rival.Priority { // the tracker has failed here too
+			m.ready, m.deadline, m.preemption = false, m.preemption.RivalDown.Std(), Preemption{}
+		}
 		if m.ready && !m.heldBack() { // only Hold or Grouped kept it from being active
 			m.deadline = now
 		}
@@ -382,6 +389,9 @@ func (m *Machine) configure(now time.Duration, p Parameters) {
 		// Other routers expect the next advert after the old interval, so a longer one starts with that advert. A
 		// shorter one starts at once.
 		m.deadline = min(m.deadline, now+p.Interval)
+		if p.FastPreempt && p.Priority < old.Priority {
+			m.deadline = min(m.deadline, now)
+		}
 	}
 }
 

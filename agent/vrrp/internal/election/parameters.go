@@ -24,6 +24,9 @@ type Parameters struct {
 	PreemptDelay time.Duration
 	// NeedsPermit makes a preemption wait for a Permit.
 	NeedsPermit bool
+	// FastPreempt skips the timers when a priority drops: an active router advertises it immediately, and a backup that
+	// may preempt the sender waits only fastSkewTime.
+	FastPreempt bool
 	// Hold keeps a backup from becoming active, for example while the health of its real servers is unknown.
 	Hold bool
 	// Grouped: the instance has a sync group, so a backup becomes active by GroupActivate alone.
@@ -50,6 +53,14 @@ func ActiveDownInterval(priority uint8, activeInterval time.Duration) time.Durat
 // SkewTime returns Skew_Time of this version and priority.
 func (p Parameters) SkewTime(activeInterval time.Duration) time.Duration {
 	return spec.SkewTime(int(p.Version), int(p.Priority), activeInterval)
+}
+
+// fastSkewInterval takes the place of the advertisement interval in fastSkewTime.
+const fastSkewInterval = 50 * time.Millisecond
+
+// fastSkewTime is shorter for a higher priority, like Skew_Time, so that the best of several backups goes first.
+func (p Parameters) fastSkewTime(activeInterval time.Duration) time.Duration {
+	return SkewTime(p.Priority, min(activeInterval, fastSkewInterval))
 }
 
 // ActiveDownInterval returns Active_Down_Interval of this version and priority.

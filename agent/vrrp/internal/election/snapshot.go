@@ -38,6 +38,7 @@ type MachineState struct {
 	NextAnnouncement spec.Duration      `json:"announce_from"`
 	AnnounceDue      bool               `json:"announce_due,omitzero"`
 	NeedsPermit      bool               `json:"needs_permit,omitzero"`
+	FastPreempt      bool               `json:"fast_preempt,omitzero"`
 	Preemption       Preemption         `json:"preemption,omitzero"`
 	Rival            Rival              `json:"rival,omitzero"`
 }
@@ -75,6 +76,7 @@ func (m *Machine) Snapshot() MachineState {
 		NextAnnouncement: spec.Duration(m.nextAnnouncement),
 		AnnounceDue:      m.announcementDue,
 		NeedsPermit:      p.NeedsPermit,
+		FastPreempt:      p.FastPreempt,
 		Preemption:       m.preemption,
 		Rival:            m.rival,
 	}
@@ -94,6 +96,7 @@ func RestoreMachine(s MachineState) *Machine {
 			Grouped:      s.Grouped,
 			TieDelay:     s.TieDelay.Std(),
 			NeedsPermit:  s.NeedsPermit,
+			FastPreempt:  s.FastPreempt,
 		},
 		state:            s.State,
 		activeInterval:   s.ActiveInterval.Std(),

@@ -24,6 +24,7 @@ func TestMachineState_IsComplete(t *testing.T) {
 			Preempt:      true,
 			PreemptDelay: 5 * time.Second,
 			NeedsPermit:  true,
+			FastPreempt:  true,
 			Hold:         true,
 			Grouped:      true,
 			TieDelay:     30 * time.Millisecond,

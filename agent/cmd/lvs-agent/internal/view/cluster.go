@@ -135,7 +135,7 @@ func (c Cluster) print(to Screen, served *spec.Serving) {
 	}
 	instances := table{head: append([]string{"VRRP INSTANCE"}, names...), states: 1, until: 1 + len(c)}
 	for _, name := range c.instances() {
-		row(&instances, []string{name}, func(s *spec.Status) string { return dash(string(s.VRRPInstances[name].State)) })
+		row(&instances, []string{name}, func(s *spec.Status) string { return dash(s.VRRPInstances[name].Label()) })
 	}
 	tables := []table{instances}
 	for _, kind := range spec.ObjectKinds() {
@@ -164,7 +164,7 @@ func (c Cluster) print(to Screen, served *spec.Serving) {
 				if r.Drain != nil {
 					return serverState(r, time.Now())
 				}
-				return fmt.Sprintf("%s, %d connections", health(r.Healthy), r.ActiveConnections)
+				return fmt.Sprintf("%s, %d connections", health(r.RealServerState), r.ActiveConnections)
 			})
 		}
 	}

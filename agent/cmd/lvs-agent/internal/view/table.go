@@ -49,6 +49,9 @@ func printServing(to Screen, verdict *spec.Serving) {
 	for _, w := range verdict.Problems {
 		to.paragraph(red, "PROBLEM: "+w.Qualified().String())
 	}
+	for _, w := range verdict.Advice {
+		to.paragraph(plain, "ADVICE: "+w.Qualified().String())
+	}
 	for _, note := range verdict.Notes {
 		to.paragraph(plain, "NOT CHECKED: "+note)
 	}
@@ -74,7 +77,7 @@ func instanceTable(instances map[string]spec.VRRPInstanceStatus, now time.Time) 
 	t := table{head: []string{"VRRP INSTANCE", "STATE", "PRIORITY", "SINCE", "ACTIVE ROUTER", "REASON"}, states: 1, until: 2, noted: true}
 	for _, name := range slices.Sorted(maps.Keys(instances)) {
 		v := instances[name]
-		t.add(name, v.State, v.EffectivePriority, age(v.Since, now), dash(v.ActiveRouter), instanceReason(v))
+		t.add(name, v.Label(), v.EffectivePriority, age(v.Since, now), dash(v.ActiveRouter), instanceReason(v))
 	}
 	return t
 }
@@ -115,7 +118,7 @@ func scriptTable(scripts map[string]spec.CheckScriptStatus) table {
 	t := table{head: []string{"CHECK SCRIPT", "STATE", "RUNS", "FAILURES", "LAST RUN"}, states: 1, until: 2, noted: true}
 	for _, name := range slices.Sorted(maps.Keys(scripts)) {
 		v := scripts[name]
-		t.add(name, scriptState(v.Passing), v.Runs, v.Failures, v.Reason)
+		t.add(name, scriptState(v.CheckScriptState), v.Runs, v.Failures, v.Reason)
 	}
 	return t
 }
@@ -170,9 +173,12 @@ func ipvsVersion(s spec.IPVSStatus) string {
 	return "unavailable: " + s.Reason
 }
 
-func health(healthy bool) string {
-	if healthy {
+func health(s spec.RealServerState) string {
+	switch {
+	case s.Healthy:
 		return "healthy"
+	case s.Standby:
+		return spec.ReasonStandby
 	}
 	return "unhealthy"
 }
@@ -182,7 +188,7 @@ const leaving = "leaving"
 
 // serverState returns the health of a real server, and why it gets no connections although it is healthy.
 func serverState(r spec.RealServerStatus, now time.Time) string {
-	state := health(r.Healthy)
+	state := health(r.RealServerState)
 	if r.Backup {
 		state += ", backup"
 	}
@@ -199,9 +205,12 @@ func serverState(r spec.RealServerStatus, now time.Time) string {
 	return fmt.Sprintf("%s, in maintenance, %d left", state, r.ConnectionsLeft)
 }
 
-func scriptState(passing bool) string {
-	if passing {
+func scriptState(s spec.CheckScriptState) string {
+	switch {
+	case s.Passing:
 		return "passing"
+	case s.Standby:
+		return spec.ReasonStandby
 	}
 	return "failing"
 }

@@ -1,0 +1,189 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/godbus/dbus/v5"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	systemBus      = "/run/dbus/system_bus_socket"
+	systemdService = "org.freedesktop.systemd1"
+	systemdPath    = "/org/freedesktop/systemd1"
+	systemdManager = systemdService + ".Manager"
+	systemdUnit    = systemdService + ".Unit"
+	busProperties  = "org.freedesktop.DBus.Properties"
+)
+
+// Units reads the state of systemd units from the system bus, which needs no privileges. It connects on first use.
+type Units struct {
+	// Socket is the path of the bus. It defaults to the system bus.
+	Socket string
+
+	connecting longlock.Mutex
+	conn       *dbus.Conn
+
+	mu sync.Mutex
+	// changed is closed at the next change of a unit.
+	changed map[string]chan struct{}
+	// names has the configured names of a unit by its object path. A unit may have aliases.
+	names map[dbus.ObjectPath][]string
+}
+
+// Check reports why a unit cannot be checked on this host. It need not be running or installed yet.
+func (u *Units) Check(ctx context.Context) spec.FieldErrors {
+	if _, err := u.connect(ctx); err != nil {
+		return spec.FieldErrors{{Pointer: "/unit", Detail: err.Error() + ": install and start D-Bus, or use process or a probe instead"}}
+	}
+	return nil
+}
+
+// probe passes like systemctl is-active.
+func (u *Units) probe(ctx context.Context, name string) error {
+	if u == nil {
+		return errors.New("systemd units cannot be checked here")
+	}
+	state, err := u.state(ctx, name)
+	switch {
+	case err != nil:
+		return err
+	case state.active == "active", state.active == "reloading", state.active == "refreshing":
+		return nil
+	case state.load == "not-found":
+		return fmt.Errorf("unit %s does not exist", name)
+	}
+	return fmt.Errorf("unit %s is %s (%s)", name, oneLine(state.active), oneLine(state.sub))
+}
+
+type unitState struct{ load, active, sub string }
+
+func (u *Units) state(ctx context.Context, name string) (unitState, error) {
+	conn, err := u.connect(ctx)
+	if err != nil {
+		return unitState{}, err
+	}
+	var units []struct {
+		Name, Description, Load, Active, Sub, Following string
+		Path                                            dbus.ObjectPath
+		Job                                             uint32
+		JobType                                         string
+		JobPath                                         dbus.ObjectPath
+	}
+	err = conn.Object(systemdService, systemdPath).CallWithContext(ctx, systemdManager+".ListUnitsByNames", 0, []string{name}).Store(&units)
+	switch {
+	case err != nil:
+		return unitState{}, fmt.Errorf("systemd cannot be queried: %w", networkReason(ctx, err))
+	case len(units) != 1:
+		return unitState{load: "not-found"}, nil
+	}
+	u.remember(units[0].Path, name)
+	return unitState{units[0].Load, units[0].Active, units[0].Sub}, nil
+}
+
+// connect returns the connection, and replaces one that the bus has closed.
+func (u *Units) connect(ctx context.Context) (*dbus.Conn, error) {
+	u.connecting.Lock()
+	defer u.connecting.Unlock()
+	if u.conn != nil && u.conn.Connected() {
+		return u.conn, nil
+	}
+	conn, err := u.subscribe(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("the system bus cannot be reached: %w", networkReason(ctx, err))
+	}
+	u.conn = conn
+	return conn, nil
+}
+
+func (u *Units) subscribe(ctx context.Context) (*dbus.Conn, error) {
+	socket, err := new(net.Dialer).DialContext(ctx, "unix", cmp.Or(u.Socket, systemBus))
+	if err != nil {
+		return nil, err
+	}
+	conn, err := dbus.NewConn(socket)
+	if err != nil {
+		return nil, errors.Join(err, socket.Close())
+	}
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })() // the handshake takes no context
+	err = conn.Auth([]dbus.Auth{dbus.AuthExternal(strconv.Itoa(os.Geteuid()))})
+	if err == nil {
+		err = conn.Hello()
+	}
+	if err == nil {
+		err = conn.AddMatchSignal(dbus.WithMatchSender(systemdService), dbus.WithMatchInterface(busProperties), dbus.WithMatchArg(0, systemdUnit))
+	}
+	if err == nil {
+		err = conn.Object(systemdService, systemdPath).Call(systemdManager+".Subscribe", 0).Err
+	}
+	if err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	signals := make(chan *dbus.Signal, 64)
+	conn.Signal(signals)
+	go func() {
+		for s := range signals { // until the connection closes
+			u.notify(s.Path)
+		}
+	}()
+	return conn, nil
+}
+
+func (u *Units) remember(path dbus.ObjectPath, name string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.names == nil {
+		u.names = map[dbus.ObjectPath][]string{}
+	}
+	if !slices.Contains(u.names[path], name) {
+		u.names[path] = append(u.names[path], name)
+	}
+}
+
+func (u *Units) notify(path dbus.ObjectPath) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, name := range u.names[path] {
+		if changed, waited := u.changed[name]; waited {
+			close(changed)
+			delete(u.changed, name)
+		}
+	}
+}
+
+// nextChange returns a channel that is closed at the next change of a unit.
+func (u *Units) nextChange(name string) <-chan struct{} {
+	if u == nil {
+		return nil
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.changed == nil {
+		u.changed = map[string]chan struct{}{}
+	}
+	if u.changed[name] == nil {
+		u.changed[name] = make(chan struct{})
+	}
+	return u.changed[name]
+}
+
+// Close closes the connection, if there is one.
+func (u *Units) Close() error {
+	u.connecting.Lock()
+	defer u.connecting.Unlock()
+	if u.conn == nil {
+		return nil
+	}
+	return u.conn.Close()
+}

@@ -1,0 +1,257 @@
+package serving
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// vip is a VRRP instance or an anycast address across the cluster. It gets the same answers with or without virtual servers.
+type vip struct {
+	Cluster
+	subject   spec.Subject
+	addresses []netip.Addr
+	// members are the reachable directors that have it. The first one is the reference.
+	members []member
+}
+
+// member is one director's part in a VIP.
+type member struct {
+	director string
+	claim
+	scripts []string
+	// activeRouter is the router that a VRRP backup follows.
+	activeRouter netip.Addr
+}
+
+// VIPVerdict is the judgment of a VRRP instance or an anycast address.
+type VIPVerdict struct {
+	Served Answer
+	// Redundant is the zero value if only one director should have the VIP.
+	Redundant Answer
+	// Problems are in the order of spec.ServingProblems. Advice changes no exit status.
+	Problems, Advice spec.Warnings
+}
+
+// VIP judges a VRRP instance or an anycast address. It omits the problems that the virtual servers on it have too.
+func (c Cluster) VIP(object spec.Subject) VIPVerdict {
+	j := c.standbyJudge(servesClients)
+	return j.reportVIP(object, func(service string) []spec.WarningCode {
+		verdict, _ := j.report(service)
+		return verdict.Problems
+	})
+}
+
+func (j *judge) reportVIP(object spec.Subject, problemsOf func(service string) []spec.WarningCode) (verdict VIPVerdict) {
+	v := j.vipOf(object)
+	if len(v.members) == 0 {
+		return VIPVerdict{Served: no(NotConfigured, "no director has it")}
+	}
+	verdict = v.judge()
+	if verdict.Problems == nil && verdict.Advice == nil {
+		return verdict
+	}
+	var reported []spec.WarningCode
+	for _, address := range v.addresses {
+		for _, service := range j.movingWith(spec.VirtualServer{Address: address}) {
+			reported = append(reported, problemsOf(service)...)
+		}
+	}
+	isReported := func(w spec.Warning) bool { return slices.Contains(reported, w.Code) }
+	verdict.Problems, verdict.Advice = slices.DeleteFunc(verdict.Problems, isReported), slices.DeleteFunc(verdict.Advice, isReported)
+	return verdict
+}
+
+func (c Cluster) vipOf(object spec.Subject) vip {
+	v := vip{Cluster: c, subject: object}
+	reference := slices.IndexFunc(c.names(), func(d string) bool { return c[d] != nil && has(c[d], object) })
+	if reference < 0 {
+		return v
+	}
+	s := c[c.names()[reference]]
+	if v.addresses = s.AnycastAddresses[object.Name].Spec.Addresses; object.Kind == spec.KindVRRPInstance {
+		v.addresses = s.VRRPInstances[object.Name].Spec.VIPs()
+	}
+	for _, d := range slices.Concat(c.names()[reference:], c.names()[:reference]) {
+		if m, found := v.memberOn(c[d], s); found {
+			m.director = d
+			v.members = append(v.members, m)
+		}
+	}
+	return v
+}
+
+func has(s *spec.Snapshot, object spec.Subject) (exists bool) {
+	if object.Kind == spec.KindVRRPInstance {
+		_, exists = s.VRRPInstances[object.Name]
+	} else {
+		_, exists = s.AnycastAddresses[object.Name]
+	}
+	return exists
+}
+
+// memberOn finds the reference's object on a director by its name, or else by its addresses, as after a missed rename.
+func (v vip) memberOn(s, reference *spec.Snapshot) (_ member, found bool) {
+	if s == nil {
+		return member{}, false
+	}
+	shares := func(addresses []netip.Addr) bool {
+		return slices.ContainsFunc(addresses, func(a netip.Addr) bool { return !a.IsLinkLocalUnicast() && slices.Contains(v.addresses, a) })
+	}
+	if v.subject.Kind == spec.KindAnycastAddress {
+		name, found := lookUp(s.AnycastAddresses, v.subject.Name, func(a spec.AnycastAddress, named bool) bool { return named || shares(a.Addresses) })
+		a := s.AnycastAddresses[name]
+		return member{claim: anycastClaim(name, a.Status), scripts: a.Spec.TrackScripts}, found
+	}
+	id := reference.VRRPInstances[v.subject.Name].Spec.VirtualRouterID
+	name, found := lookUp(s.VRRPInstances, v.subject.Name, func(i spec.VRRPInstance, named bool) bool {
+		return named && i.VirtualRouterID == id || shares(i.VIPs()) // two pairs may each have an instance of one name
+	})
+	i := s.VRRPInstances[name]
+	m := member{claim: instanceClaim(name, i.Status), scripts: slices.Sorted(maps.Keys(i.Spec.TrackScripts))}
+	if i.Status.State == spec.InstanceBackup {
+		m.activeRouter, _ = netip.ParseAddr(i.Status.ActiveRouter) // empty before the first advert
+	}
+	return m, found
+}
+
+// lookUp returns the object of a name if it matches, and otherwise the first other one that does.
+func lookUp[Spec, State any](all map[string]spec.Object[Spec, State], name string, matches func(_ Spec, named bool) bool) (string, bool) {
+	if o, exists := all[name]; exists && matches(o.Spec, true) {
+		return name, true
+	}
+	for _, other := range slices.Sorted(maps.Keys(all)) {
+		if matches(all[other].Spec, false) {
+			return other, true
+		}
+	}
+	return "", false
+}
+
+// service is Yes unless the director's trackers, hooks or firewall stand in the way.
+func (c claim) service() Answer {
+	if c.local.Verdict == "" {
+		return yes()
+	}
+	return Answer{Verdict: Verdict(c.local.Verdict), Reason: Reason(c.local.Reason), Detail: c.local.Detail}
+}
+
+// strongestMembers returns those in the highest role.
+func (v vip) strongestMembers() []member {
+	best := slices.MaxFunc(v.members, func(a, b member) int { return cmp.Compare(a.role, b.role) })
+	return slices.DeleteFunc(slices.Clone(v.members), func(m member) bool { return m.role != best.role })
+}
+
+func (v vip) served() Answer {
+	strongest := v.strongestMembers()
+	best := strongest[0]
+	if !best.carries() {
+		return v.withoutHolder(best)
+	}
+	answer, holders := yes(), []string{}
+	for _, m := range strongest {
+		answer, holders = answer.and(m.service().on(m.director)), append(holders, m.director)
+	}
+	if slices.Sort(holders); len(holders) > 1 && v.subject.Kind == spec.KindVRRPInstance {
+		return no(TwoHolders, "it is active on "+spec.FirstFew(holders))
+	}
+	return answer
+}
+
+func (v vip) withoutHolder(best member) Answer {
+	for _, d := range v.names() {
+		if v.Cluster[d] == nil {
+			return unreachable().on(d)
+		}
+	}
+	for _, m := range v.members {
+		if m.activeRouter.IsValid() && !v.isDirector(m.activeRouter) {
+			return unknown(HeldElsewhere, m.detail+", and the active router is not a known director").on(m.director)
+		}
+	}
+	switch {
+	case best.role != ineligible: // an election is under way
+		return unknown(HolderUnknown, best.detail).on(best.director)
+	case len(v.Cluster) == 1: // a director that this one does not know may have taken over
+		return unknown(HeldElsewhere, best.detail+", and no other director is known").on(best.director)
+	}
+	return no(NoHolder, best.detail).on(best.director)
+}
+
+// isDirector reports whether an advert from an address may come from one of the directors.
+func (c Cluster) isDirector(router netip.Addr) bool {
+	return slices.ContainsFunc(c.names(), func(d string) bool { return slices.Contains(c[d].Addresses, router) })
+}
+
+// redundant returns the best answer among the other directors that should have the VIP, or the zero value without any.
+func (v vip) redundant() (best Answer) {
+	rank := map[Verdict]int{No: 1, Unknown: 2, Yes: 3}
+	holder := v.strongestMembers()[0].director
+	placement := v.Cluster[v.members[0].director].OwnershipOf(v.subject.Kind, v.subject.Name)
+	for _, d := range v.names() {
+		var answer Answer
+		switch i := slices.IndexFunc(v.members, func(m member) bool { return m.director == d }); {
+		case d == holder:
+		case i >= 0:
+			answer = v.couldServe(v.members[i])
+		case v.Cluster[d] == nil && (placement.Directors == "" || strings.Contains(placement.Directors, ",")):
+			answer = unreachable().on(d)
+		case v.Cluster[d] != nil && placement.Directors != "" && placement.BelongsOn(v.Cluster[d]):
+			answer = no(NotConfigured, "it lacks the "+v.subject.String()).on(d)
+		}
+		if rank[answer.Verdict] > rank[best.Verdict] {
+			best = answer
+		}
+	}
+	return best
+}
+
+// couldServe judges a director that does not hold the VIP, or is one of several that announce it.
+func (v vip) couldServe(m member) Answer {
+	service := m.service().on(m.director)
+	switch missed := v.Missed(m.director); {
+	case missed != nil:
+		return no(Stale, "it has missed changes to "+spec.DescribeMissed(missed)).on(m.director)
+	case service.Reason == Standby:
+		service.Verdict = Yes
+	case service.Verdict != Yes:
+	case m.role == ineligible, m.role == lastResort:
+		return no(Ineligible, m.detail).on(m.director)
+	case m.role == waiting:
+		return unknown(Waiting, m.detail).on(m.director)
+	}
+	return service
+}
+
+func (v vip) judge() VIPVerdict {
+	verdict := VIPVerdict{Served: v.served(), Redundant: v.redundant()}
+	warning := func(code spec.WarningCode, message, fix string) spec.Warnings {
+		return spec.Warnings{{Code: code, Object: v.subject, Message: message, Fix: fix}}
+	}
+	switch served := verdict.Served; {
+	case served.Reason == TwoHolders:
+		verdict.Problems = warning(spec.WarningSplitBrain, served.Detail, fixSplitBrain)
+	case served.Verdict == No:
+		verdict.Problems = warning(spec.WarningNotServed, "it is not served: "+served.String(), fixFor(served))
+	case served.Verdict == Unknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
+		verdict.Problems = warning(spec.WarningServingUnknown, "it is not known to be served: "+served.String(), "")
+	}
+	if w, found := v.multiplePrimaries(); found {
+		verdict.Problems = append(verdict.Problems, w)
+	}
+	switch redundant := verdict.Redundant; {
+	case redundant.Verdict == "":
+	case verdict.Served.Verdict != Yes:
+		verdict.Redundant = verdict.Served
+	case redundant.Verdict == No:
+		verdict.Problems = append(verdict.Problems, warning(spec.WarningNotRedundant, "it is not redundant: "+redundant.String(), fixFor(redundant))...)
+	case redundant.Reason == TrackerUnproven:
+		verdict.Advice = warning(spec.WarningNotRedundant, "it may not be redundant: "+redundant.String(),
+			"set proves_service on the tracker: true if that director cannot serve now, or false if the tracker only selects a role")
+	}
+	return verdict
+}

@@ -1,0 +1,32 @@
+package backend
+
+import (
+	"crypto/tls"
+	"net"
+)
+
+// Database is a server that speaks as much of the PostgreSQL, MySQL and Redis protocols as a health check uses. It knows
+// the user "monitor" with the password "secret", and the database "shop".
+type Database struct {
+	Replica bool
+	// TLS is offered to PostgreSQL and MySQL clients. It may be nil.
+	TLS *tls.Config
+}
+
+const databaseUser, databasePassword, databaseName = "monitor", "secret", "shop"
+
+// serveEach handles the connections of a listener until it is closed.
+func serveEach(handle func(net.Conn) error) func(net.Listener) error {
+	return func(l net.Listener) error {
+		for {
+			conn, err := l.Accept()
+			if err != nil {
+				return err
+			}
+			go func() {
+				_ = handle(conn) // the client has given up
+				_ = conn.Close()
+			}()
+		}
+	}
+}

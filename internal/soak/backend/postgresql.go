@@ -1,0 +1,59 @@
+package backend
+
+import (
+	"crypto/tls"
+	"net"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+)
+
+// ServePostgreSQL handles one connection.
+func (d Database) ServePostgreSQL(conn net.Conn) error {
+	server := pgproto3.NewBackend(conn, conn)
+	message, err := server.ReceiveStartupMessage()
+	if err != nil {
+		return err
+	}
+	startup, isStartup := message.(*pgproto3.StartupMessage)
+	switch {
+	case !isStartup && d.TLS == nil:
+		_, err := conn.Write([]byte("N"))
+		return err
+	case !isStartup:
+		if _, err := conn.Write([]byte("S")); err != nil {
+			return err
+		}
+		return d.ServePostgreSQL(tls.Server(conn, d.TLS))
+	}
+	exchange := func(messages ...pgproto3.BackendMessage) (pgproto3.FrontendMessage, error) {
+		for _, m := range messages {
+			server.Send(m)
+		}
+		if err := server.Flush(); err != nil {
+			return nil, err
+		}
+		return server.Receive()
+	}
+	if message, err = exchange(&pgproto3.AuthenticationCleartextPassword{}); err != nil {
+		return err
+	}
+	login, _ := message.(*pgproto3.PasswordMessage)
+	if login == nil || login.Password != databasePassword || startup.Parameters["user"] != databaseUser {
+		_, err = exchange(&pgproto3.ErrorResponse{Severity: "FATAL", Code: "28P01", Message: "password authentication failed"})
+		return err
+	}
+	if name := startup.Parameters["database"]; name != databaseName && name != "postgres" {
+		_, err = exchange(&pgproto3.ErrorResponse{Severity: "FATAL", Code: "3D000", Message: "the database does not exist"})
+		return err
+	}
+	ready, row := &pgproto3.ReadyForQuery{TxStatus: 'I'}, [][]byte{[]byte("f"), []byte("off")}
+	if _, err := exchange(&pgproto3.AuthenticationOk{}, ready); err != nil {
+		return err
+	}
+	if d.Replica {
+		row = [][]byte{[]byte("t"), []byte("on")}
+	}
+	_, err = exchange(&pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, len(row))}, &pgproto3.DataRow{Values: row},
+		&pgproto3.CommandComplete{CommandTag: []byte("SELECT 1")}, ready)
+	return err
+}

@@ -1,0 +1,117 @@
+package spec
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The reasons in the LocalService of a VRRP instance or an anycast address.
+const (
+	// ReasonTrackerFails means that a tracker which proves the service fails.
+	ReasonTrackerFails = "tracker_fails"
+	// ReasonStandby means that the director's database works, but has another role.
+	ReasonStandby = "standby"
+	// ReasonTrackerUnproven means that the director is in fault because of a tracker that may only express a preference.
+	ReasonTrackerUnproven = "tracker_unproven"
+	// ReasonHookFails and ReasonHookPending mean that a hook with retry has not succeeded.
+	ReasonHookFails   = "hook_fails"
+	ReasonHookPending = "hook_pending"
+	// ReasonChecksPending means that a check has no result yet.
+	ReasonChecksPending = "checks_pending"
+	// ReasonNotForwarded means that the director does not pass the clients' traffic.
+	ReasonNotForwarded = "not_forwarded"
+)
+
+// Proves reports whether a director on which the tracker fails cannot serve. script is the zero value unless one is tracked.
+func (t Track) Proves(script CheckScript) bool {
+	if t.ProvesService != nil {
+		return *t.ProvesService
+	}
+	return script.IsBuiltIn() && !t.Inverse
+}
+
+// IsStandby reports whether the director only waits for its database to get the tracked role.
+func (s VRRPInstanceState) IsStandby() bool {
+	return s.State != InstanceActive && s.LocalService.Reason == ReasonStandby
+}
+
+// IsTrouble reports whether the instance is in fault for another reason than the role of its database.
+func (s VRRPInstanceState) IsTrouble() bool { return s.State == InstanceFault && !s.IsStandby() }
+
+// Label returns the state as the status shows it to an operator.
+func (s VRRPInstanceState) Label() string {
+	if s.State == InstanceFault && s.IsStandby() {
+		return ReasonStandby
+	}
+	return string(s.State)
+}
+
+// LacksIPVS reports whether the kernel has no IPVS although something needs it.
+func (s Status) LacksIPVS() bool { return !s.IPVS.Available && len(s.VirtualServers) > 0 }
+
+// ServicePort is a port on which a program of the director serves a VIP.
+type ServicePort struct {
+	Protocol Protocol
+	Port     int
+}
+
+const maxServicePorts = 64
+
+func parseServicePort(text string) (_ ServicePort, ok bool) {
+	number, protocol, explicit := strings.Cut(text, "/")
+	if !explicit {
+		protocol = string(TCP)
+	}
+	port, _ := strconv.ParseUint(number, 10, 16) // the comparison below catches every error
+	return ServicePort{Protocol(protocol), int(port)},
+		port > 0 && strconv.FormatUint(port, 10) == number && slices.Contains(Protocols(), protocol)
+}
+
+func (v *VRRPInstance) validateServicePorts(errs *FieldErrors) {
+	if len(v.ServicePorts) > maxServicePorts {
+		errs.add("/service_ports", "there are %d ports: use at most %d", len(v.ServicePorts), maxServicePorts)
+		return
+	}
+	for i, text := range v.ServicePorts {
+		if _, ok := parseServicePort(text); !ok {
+			errs.add(fmt.Sprintf("/service_ports/%d", i), "%q is not a port: write 1 to 65535, with /udp or /sctp unless it is TCP", OneLine(text))
+		}
+	}
+}
+
+// ServicePortsOf returns the ports on which the director itself serves the VIPs of an instance, as far as they are known.
+func (d Desired) ServicePortsOf(instance string) (ports []ServicePort) {
+	v := d.VRRPInstances[instance]
+	for _, text := range v.ServicePorts {
+		port, _ := parseServicePort(text) // validated
+		ports = append(ports, port)
+	}
+	if ports != nil {
+		return ports
+	}
+	for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
+		if script := d.CheckScripts[name]; v.TrackScripts[name].Proves(script) {
+			ports = append(ports, script.clientPorts()...)
+		}
+	}
+	return ports
+}
+
+// clientPorts returns the local ports of a script's probes that clients use too. HTTP and gRPC probes often have a port of
+// their own, which a firewall closes on purpose.
+func (v *CheckScript) clientPorts() (ports []ServicePort) {
+	for _, k := range v.probeKinds().configured() {
+		switch {
+		case k.port == nil, k.address.IsValid() && !k.address.IsLoopback():
+		case (k.name == "http" || k.name == "grpc") && *k.port != 80 && *k.port != 443:
+		case k.protocol == UDP, k.name == "dns" && v.DNS.Protocol == UDP:
+			ports = append(ports, ServicePort{UDP, *k.port})
+		default:
+			ports = append(ports, ServicePort{TCP, *k.port})
+		}
+	}
+	return ports
+}

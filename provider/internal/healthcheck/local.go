@@ -1,0 +1,71 @@
+package healthcheck
+
+import (
+	"maps"
+
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/types"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// LocalProbes holds the probes of a check script, which are top-level attributes.
+type LocalProbes struct {
+	TCP        types.Object `tfsdk:"tcp"`
+	HTTP       types.Object `tfsdk:"http"`
+	DNS        types.Object `tfsdk:"dns"`
+	GRPC       types.Object `tfsdk:"grpc"`
+	SMTP       types.Object `tfsdk:"smtp"`
+	UDP        types.Object `tfsdk:"udp"`
+	Ping       types.Object `tfsdk:"ping"`
+	PostgreSQL types.Object `tfsdk:"postgresql"`
+	MySQL      types.Object `tfsdk:"mysql"`
+	Redis      types.Object `tfsdk:"redis"`
+}
+
+func (m *LocalProbes) byName() map[string]*types.Object {
+	return map[string]*types.Object{
+		"tcp": &m.TCP, "http": &m.HTTP, "dns": &m.DNS, "grpc": &m.GRPC, "smtp": &m.SMTP, "udp": &m.UDP, "ping": &m.Ping,
+		"postgresql": &m.PostgreSQL, "mysql": &m.MySQL, "redis": &m.Redis,
+	}
+}
+
+// LocalAttributes returns the schema of LocalProbes: that of health_check, with the defaults of a director.
+func LocalAttributes() map[string]schema.Attribute {
+	all := map[string]schema.Attribute{}
+	for name, p := range probes {
+		a, isNested := p.schema().(schema.SingleNestedAttribute)
+		address, isProbe := a.Attributes["address"].(schema.StringAttribute)
+		if !isNested || !isProbe {
+			continue
+		}
+		a.Attributes = maps.Clone(a.Attributes)
+		address.MarkdownDescription = "Destination IP address. Required."
+		if port, connects := a.Attributes["port"].(schema.Int64Attribute); connects {
+			address.MarkdownDescription = "Destination IP address. Defaults to `127.0.0.1`. It cannot be a VIP of an instance that tracks the script."
+			port.MarkdownDescription = "Destination port, 1 to 65535. Required."
+			a.Attributes["port"] = port
+		}
+		a.Attributes["address"], all[name] = address, a
+	}
+	return all
+}
+
+// ProbesSpec reads the probes. config has the write-only values.
+func (m *LocalProbes) ProbesSpec(config LocalProbes) spec.Probes {
+	var v spec.HealthCheck
+	secrets := config.byName()
+	for name, given := range m.byName() {
+		if !given.IsNull() {
+			probes[name].toSpec(&v, *given, *secrets[name])
+		}
+	}
+	return v.Probes
+}
+
+// SetProbes sets the attributes.
+func (m *LocalProbes) SetProbes(p spec.Probes) {
+	for name, o := range m.byName() {
+		*o = probes[name].fromSpec(&spec.HealthCheck{Probes: p}, *o)
+	}
+}
