@@ -143,7 +143,7 @@ func appliedExamples() []string {
 		"data-sources/lvs_virtual_server",
 		"data-sources/lvs_ipvs_table", "data-sources/lvs_unmanaged_objects",
 		"guides/hooks", "guides/ipvs", "guides/health-checks", "guides/scripts", "guides/vrrp",
-		"guides/limits", "guides/safe-changes", "guides/anycast", "guides/source-nat",
+		"guides/limits", "guides/safe-changes", "guides/anycast", "guides/source-nat", "guides/local-services",
 	}
 }
 
@@ -166,7 +166,8 @@ func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 				open = quickWorkspace
 			}
 			w := open(t, dir, block)
-			w.env = append(w.env, "TF_VAR_webhook_secret=what-signs-all-the-webhooks-of-a-test", "TF_VAR_vrrp_key="+strings.Repeat("5a", 32))
+			w.env = append(w.env, "TF_VAR_webhook_secret=what-signs-all-the-webhooks-of-a-test", "TF_VAR_database_password=secret", "TF_VAR_cloud_token=secret",
+				"TF_VAR_vrrp_key="+strings.Repeat("5a", 32))
 			w.must(t, "apply", "-auto-approve")
 			if output := w.must(t, "plan", "-detailed-exitcode"); !strings.Contains(output, "No changes.") {
 				t.Errorf("the second plan says:\n%s", output)

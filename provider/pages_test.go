@@ -17,10 +17,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 )
 
-// appliedInTheLab are the examples that internal/e2e/examples applies to real directors.
+// appliedInTheLab are the examples that internal/e2e applies to real directors.
 func appliedInTheLab() []string {
 	return []string{"anycast", "ha-pair-dr", "ha-pair-nat", "master-master", "tunnel", "ipv6", "fwmark", "sorry-server", "udp-dns",
-		"large-pool", "source-nat", "directors-are-servers", "database-writer", "migrate-from-keepalived/lvs"}
+		"large-pool", "source-nat", "directors-are-servers", "database-writer", "migrate-from-keepalived/lvs", "proxy-pair"}
 }
 
 // Every configuration in examples/ is applied by a test, or validated.

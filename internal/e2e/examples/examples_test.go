@@ -397,6 +397,7 @@ func TestEveryExampleIsTested(t *testing.T) {
 		"functions": "provider",
 		"guides":    "provider", "modules": "provider, and by those that use them",
 		"migrate-from-keepalived": "by servicetest",
+		"proxy-pair":              "by servicetest",
 		"monitoring":              "by make alerts",
 		"source-nat":              "by stocktest",
 		"anycast":                 "by demo-cluster",

@@ -80,16 +80,7 @@ func newMigration(t *testing.T) *migration {
 // with what the machine with Terraform needs of them.
 func (m *migration) install(t *testing.T) (folder string) {
 	t.Helper()
-	for _, d := range m.running {
-		installFile(t, d, packageWith(t, "1.0.0", "", ""), "/root/lvs-agent.deb", 0o644)
-		shell(t, d, "dpkg --install /root/lvs-agent.deb")
-	}
-	shell(t, m.d1, "lvs-agent init")
-	admitted := make(chan error, 1)
-	shell(t, m.d2, admit(t, m.d1, admitted))
-	if err := <-admitted; err != nil {
-		t.Fatal(err)
-	}
+	m.joinAgents(t)
 	folder = t.TempDir()
 	for _, name := range []string{"ca.pem", "token"} {
 		text, err := m.d1.ReadFile(t.Context(), "/etc/lvs-agent/"+name)
@@ -155,16 +146,6 @@ var openConnection = regexp.MustCompile(`ESTABLISHED.* 192\.0\.2\.100:(7|5672) `
 func (m *migration) waitForHolder(t *testing.T, name string) {
 	t.Helper()
 	m.eventually(t, "the address is on "+name+" alone", func() bool { return slices.Equal(m.holders(t), []string{name}) })
-}
-
-// eventually polls slowly, because each attempt starts several processes in a VM.
-func (m *migration) eventually(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(recoveryTimeout); !is(); time.Sleep(time.Second) {
-		if time.Now().After(deadline) {
-			t.Fatalf("after %s it is not so that %s", recoveryTimeout, what)
-		}
-	}
 }
 
 // wantAnswers checks that no connection has broken, that all are answered, and that no client had to wait.

@@ -91,6 +91,31 @@ func (p *pair) install(t *testing.T, releasedProgram, releasedTree string) {
 		systemctl is-enabled lvs-agent`)
 }
 
+// joinAgents installs and initializes the agents, and starts none.
+func (p *pair) joinAgents(t *testing.T) {
+	t.Helper()
+	for _, d := range p.running {
+		installFile(t, d, packageWith(t, "1.0.0", "", ""), "/root/lvs-agent.deb", 0o644)
+		shell(t, d, "dpkg --install /root/lvs-agent.deb")
+	}
+	shell(t, p.d1, "lvs-agent init")
+	admitted := make(chan error, 1)
+	shell(t, p.d2, admit(t, p.d1, admitted))
+	if err := <-admitted; err != nil {
+		t.Fatal(err)
+	}
+}
+
+// eventually polls slowly, because each attempt starts several processes in a VM.
+func (*pair) eventually(t *testing.T, what string, is func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(recoveryTimeout); !is(); time.Sleep(time.Second) {
+		if time.Now().After(deadline) {
+			t.Fatalf("after %s it is not so that %s", recoveryTimeout, what)
+		}
+	}
+}
+
 // configure sends both directors what Terraform would send.
 func (p *pair) configure(t *testing.T) {
 	t.Helper()

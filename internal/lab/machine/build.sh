@@ -4,7 +4,7 @@ set -eu -o pipefail
 export PATH="$PATH:/usr/sbin:/sbin"
 
 # What a director has beyond what every Debian does.
-packages=apt,systemd,systemd-sysv,dbus,udev,kmod,iproute2,iputils-ping,ipvsadm,procps,psmisc,curl,usr-is-merged,keepalived
+packages=apt,systemd,systemd-sysv,dbus,udev,kmod,iproute2,iputils-ping,ipvsadm,procps,psmisc,curl,usr-is-merged,keepalived,haproxy,nginx-light
 
 . /etc/os-release
 apt-get indextargets --format "deb \$(REPO_URI) \$(RELEASE) \$(COMPONENT)" 'Created-By: Packages' 'Identifier: Packages' |
@@ -17,8 +17,8 @@ mkdir -p root/lib/modules root/etc/systemd/system/systemd-udev-trigger.service.d
 cp -r /usr/lib/uml/modules/* root/lib/modules/
 cp lab.service root/etc/systemd/system/
 systemctl --quiet --root="$PWD/root" enable lab.service systemd-networkd.service
-# For tests that want it. Enabled, it has every machine wait until all networks are there.
-systemctl --quiet --root="$PWD/root" disable keepalived.service
+# Tests enable these. Otherwise every boot would wait for all networks.
+systemctl --quiet --root="$PWD/root" disable {keepalived,haproxy,nginx}.service
 
 # A disk does not outlive its test. So packages are installed without waiting for it.
 echo force-unsafe-io >root/etc/dpkg/dpkg.cfg.d/lab

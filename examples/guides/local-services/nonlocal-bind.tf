@@ -1,0 +1,3 @@
+resource "lvs_ipvs_settings" "all" {
+  sysctls = { ip_nonlocal_bind = true }
+}

@@ -1,0 +1,36 @@
+# A VIP that follows the primary among the databases on the directors.
+
+terraform {
+  required_version = ">= 1.11"
+  required_providers {
+    lvs = {
+      source = "lvs-director/lvs"
+    }
+  }
+}
+
+locals {
+  port  = coalesce(var.port, { postgresql = 5432, mysql = 3306, redis = 6379 }[var.engine])
+  login = { port = local.port, user = var.user, role = "primary", password_wo_version = var.password_version }
+}
+
+resource "lvs_check_script" "this" {
+  name       = "${var.name}-primary"
+  postgresql = var.engine == "postgresql" ? merge(local.login, { password_wo = var.password }) : null
+  mysql      = var.engine == "mysql" ? merge(local.login, { password_wo = var.password }) : null
+  redis      = var.engine == "redis" ? merge(local.login, { password_wo = var.password }) : null
+  fall       = 3 # a change of role counts immediately
+  directors  = keys(var.priorities)
+}
+
+resource "lvs_vrrp_instance" "this" {
+  name              = var.name
+  virtual_router_id = var.virtual_router_id
+  interface         = var.interface
+  virtual_addresses = [var.virtual_address]
+  members           = { for name, priority in var.priorities : name => { priority = priority } }
+  preempt           = false # a former primary that returns unaware must not take the VIP
+
+  # Without a weight, a replica never holds the VIP.
+  track_scripts = { (lvs_check_script.this.name) = {} }
+}

@@ -1,0 +1,19 @@
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
+mock_provider "lvs" {}
+
+variables {
+  virtual_router_id = 51
+  virtual_address   = "192.0.2.100/24"
+  priorities        = { d1 = 150, d2 = 100 }
+  engine            = "postgresql"
+  user              = "lvs"
+}
+
+run "only_the_primary_holds_the_vip" {
+  command = plan
+
+  assert {
+    condition     = lvs_check_script.this.postgresql.role == "primary" && lvs_check_script.this.postgresql.port == 5432
+    error_message = "The check must select the primary on the standard port."
+  }
+}

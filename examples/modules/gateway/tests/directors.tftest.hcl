@@ -1,0 +1,17 @@
+# Runs against the two directors in LVS_DIRECTORS. In-memory agents (lvs-agent run --dev) are enough.
+provider "lvs" {}
+
+variables {
+  priorities = { d1 = 150, d2 = 100 }
+  networks = {
+    outside = { interface = "eth0", virtual_router_id = 51, virtual_address = "192.0.2.100/24" }
+    inside  = { interface = "eth1", virtual_router_id = 52, virtual_address = "10.0.0.1/24" }
+  }
+}
+
+run "directors_have_it" {
+  assert {
+    condition     = alltrue([for network in values(output.status) : network["d1"].state == "in_sync" && network["d2"].state == "in_sync"])
+    error_message = "The directors are not in sync: ${jsonencode(output.status)}."
+  }
+}

@@ -1,0 +1,19 @@
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
+mock_provider "lvs" {}
+
+variables {
+  priorities = { d1 = 150, d2 = 100 }
+  networks = {
+    outside = { interface = "eth0", virtual_router_id = 51, virtual_address = "192.0.2.100/24" }
+    inside  = { interface = "eth1", virtual_router_id = 52, virtual_address = "10.0.0.1/24" }
+  }
+}
+
+run "addresses_move_together" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this["inside"].sync_group == "gateway" && lvs_vrrp_instance.this["outside"].sync_group == "gateway"
+    error_message = "All instances must be in one sync group."
+  }
+}

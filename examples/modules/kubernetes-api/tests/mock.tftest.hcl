@@ -1,0 +1,17 @@
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
+mock_provider "lvs" {}
+
+variables {
+  virtual_router_id = 51
+  virtual_address   = "192.0.2.100/24"
+  priorities        = { d1 = 150, d2 = 100 }
+}
+
+run "the_vip_exists_before_the_api" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this.track_scripts["kubernetes-readyz"].weight < -50
+    error_message = "A failing check must lower the priority enough, and cause no fault."
+  }
+}

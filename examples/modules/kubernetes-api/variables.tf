@@ -1,0 +1,32 @@
+variable "name" {
+  description = "Name of the VRRP instance, and prefix of the names of its checks."
+  type        = string
+  default     = "kubernetes"
+}
+
+variable "virtual_router_id" {
+  description = "Virtual router ID (VRID), 1 to 255. It must be unique on the network."
+  type        = number
+}
+
+variable "virtual_address" {
+  description = "IPv4 VIP, with the prefix length of its subnet, such as 192.0.2.100/24."
+  type        = string
+}
+
+variable "priorities" {
+  description = "VRRP priority of each director, 1 to 254. Use distinct values. The available director with the highest priority is active."
+  type        = map(number)
+}
+
+variable "interface" {
+  description = "Network interface for the VIP."
+  type        = string
+  default     = "eth0"
+}
+
+variable "port" {
+  description = "Port of the API servers."
+  type        = number
+  default     = 6443
+}

@@ -1,0 +1,18 @@
+# Runs without a director: terraform test -filter=tests/mock.tftest.hcl
+mock_provider "lvs" {}
+
+variables {
+  virtual_router_id = 51
+  virtual_address   = "192.0.2.100/24"
+  priorities        = { d1 = 150, d2 = 100 }
+  unit              = "haproxy.service"
+}
+
+run "a_failing_check_moves_the_vip" {
+  command = plan
+
+  assert {
+    condition     = 150 + lvs_vrrp_instance.this.track_scripts["proxy-http"].weight < 100
+    error_message = "The weight must exceed the gap between the priorities."
+  }
+}
