@@ -44,7 +44,7 @@ func (s *session) reportOpenings(ctx context.Context) {
 			time.Sleep(repeatInterval)
 		}
 	})
-	if err := s.network.WatchOpenings(ctx, s.Servers(), r.report); ctx.Err() == nil {
+	if err := s.network.WatchOpenings(ctx, current(s.Servers), r.report); ctx.Err() == nil {
 		s.Log.Warn("cannot report new connections; a failover may break those of its last seconds", "error", err)
 	}
 }
