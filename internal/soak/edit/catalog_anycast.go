@@ -24,9 +24,12 @@ func anycastEdits(all scope) {
 	s.right(`peers.2=lvs_bgp_peer.r3.name`, with(third+`; /bgp_peer.r3.directors=["d1"]`), tagged("one-director"))
 
 	// The routers have no static routes, so the other ways to advertise go to an address without clients.
-	all.in("anycast_address.spare", with(`name="spare"; addresses=["203.0.113.110"]; withdraw_delay="0s"`)).
+	all.in("anycast_address."+UnusedAnycast, with(`name="`+UnusedAnycast+`"; addresses=["203.0.113.110"]; withdraw_delay="0s"`)).
 		right(`advertise_by="kernel_route"; advertise_by="none"`)
 }
+
+// UnusedAnycast names an anycast address without a virtual server, which no director announces.
+const UnusedAnycast = "spare"
 
 // peerEdits declares the edits of the sessions with router r1. Each of its addresses expects other session parameters.
 func peerEdits(all scope) {

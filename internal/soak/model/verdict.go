@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
@@ -44,6 +45,9 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 				return fmt.Errorf("%s says %q of %s (%s), but the client is served", d.name, served.Verdict, s.Name, served.Detail)
 			}
 		}
+		report.Problems = slices.DeleteFunc(report.Problems, func(w spec.Warning) bool {
+			return w.Code == spec.WarningNotServed && w.Object == spec.KindAnycastAddress.Named(edit.UnusedAnycast) // which is true
+		})
 		if settled && len(report.Problems) > 0 {
 			return fmt.Errorf("%s raises an alarm on a settled site: %q", d.name, report.Problems.Strings())
 		}
