@@ -118,3 +118,31 @@ func TestRoleOfADirector(t *testing.T) {
 		}
 	}
 }
+
+func TestServerIsUnprovenIfNeitherDirectorHasSeenItPass(t *testing.T) {
+	type state = spec.RealServerState
+	assumed, passed := state{Healthy: true, Weight: 1, Reason: spec.NotCheckedYet}, state{Healthy: true, Weight: 1}
+	weighed := state{Healthy: true, Weight: 1, Reason: "the script reports weight 1"}
+	const plain, script, dynamic = `"tcp":{}`, `"script":{"name":"s"}`, `"script":{"name":"s","dynamic_weight":true}`
+	for name, c := range map[string]struct {
+		holder, candidate state
+		check             string
+		want              bool
+	}{
+		"fails on the holder":       {failing, assumed, plain, true},
+		"has begun to fail there":   {weighed, assumed, plain, true},
+		"the same with a script":    {weighed, assumed, script, true},
+		"reason is only a weight":   {weighed, assumed, dynamic, false},
+		"dynamic weight and down":   {failing, assumed, dynamic, true},
+		"passes on the holder":      {passed, assumed, plain, false},
+		"passes on the candidate":   {failing, passed, plain, false},
+		"out of service":            {failing, state{Weight: 1, Reason: spec.NotCheckedYet}, plain, false},
+		"no weight":                 {failing, state{Healthy: true, Reason: spec.NotCheckedYet}, plain, false},
+		"checked only while active": {failing, state{Healthy: true, Weight: 1, Reason: spec.NotCheckedHere}, plain, false},
+	} {
+		holder := with(director(spec.InstanceActive, c.holder), func(s *service) { s.Spec = st.Service(`"health_check":{` + c.check + `}`) })
+		if got := serving.Unproven(holder, director(spec.InstanceBackup, c.candidate), []netip.Addr{vip}); (got != "") != c.want {
+			t.Errorf("%s: %q, want %t", name, got, c.want)
+		}
+	}
+}

@@ -121,3 +121,28 @@ func TestTwoPrimariesBehindAVirtualServer(t *testing.T) {
 		}
 	}
 }
+
+func TestVIPIsNotRedundantWithoutADirectorThatItBelongsOn(t *testing.T) {
+	t.Parallel()
+	for directors, want := range map[string]string{"": "-", "d1": "-", "d1,d2": "not_configured"} {
+		placed := st.Owned(spec.KindVRRPInstance, "vi", spec.Ownership{Owner: "r", Directors: directors})
+		holder, empty := st.Snapshot(st.With(spec.Desired{}, st.Instance("vi", 100), placed), "vi"), st.Snapshot(spec.Desired{})
+		holder.Partners, empty.Partners = spec.Partners{"d2": "https://192.0.2.12"}, spec.Partners{"d1": "https://192.0.2.11"}
+		got := "-"
+		if redundant := reportOn(holder, empty).VRRPInstances["vi"].Redundant; redundant != nil {
+			got = redundant.Reason
+		}
+		if got != want {
+			t.Errorf("on %q: %s, want %s", directors, got, want)
+		}
+	}
+}
+
+func TestOnlyAVIPThatIsHeldElsewhereIsNotChecked(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[spec.InstanceState]bool{spec.InstanceActive: false, spec.InstanceFault: true} {
+		if notes := fmt.Sprint(reportOn(proxy(state, "")).Notes); strings.Contains(notes, "whether clients reach vi") != want {
+			t.Errorf("%s: the notes are %s", state, notes)
+		}
+	}
+}

@@ -96,3 +96,22 @@ func TestOnlyADeletedServerIsReleased(t *testing.T) {
 		}
 	}
 }
+
+func TestStageIsRedundantOnlyIfItHoldsNothing(t *testing.T) {
+	for name, c := range map[string]struct {
+		given, write changes
+		want         bool
+	}{
+		"nothing differs": {nil, nil, true},
+		"unmanaged VIP":   {changes{st.Instance("vi", 99)}, nil, true},
+		"service":         {nil, changes{st.Web(`"scheduler":"rr"`)}, false},
+		"server":          {nil, changes{st.Weight(1, 5)}, false},
+		"VIP":             {nil, changes{st.Instance("vi", 101)}, false},
+	} {
+		before := st.State(c.given...)
+		d := st.With(before, c.write...)
+		if got := Redundant(st.With(d, Hold(before, d, "web", "", time.Now())...), "web"); got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
+		}
+	}
+}

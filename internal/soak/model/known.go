@@ -51,14 +51,15 @@ var knownFailures = []knownFailure{
 	},
 	{
 		// A director that keeps running while it misses a change of the protocol becomes active, too, and one that
-		// misses the move of a VIP keeps it. The apply warns of the skipped director. If the active director stops
-		// before it gets the change, the changed backups wait for their hold to expire, and the apply fails.
+		// misses the move of a VIP keeps it. The apply warns of the skipped director. One that boots with the previous VIP
+		// is active when it catches up. If the active director fails to take the change, the apply fails, and the changed
+		// backups neither take over during their hold nor stay backup after it.
 		missing: "a rollback of changes that separate VRRP peers",
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
 			return s.transition.MovesVIP() && s.step.Has(obstacles...) ||
-				strings.Contains(s.output, "Backups Are Held Back") && strings.Contains(detail, "leads to no running director") ||
-				separated.MatchString(s.output) && s.skippedRunning
+				strings.Contains(s.output, "Backups Are Held Back") ||
+				separated.MatchString(s.output) && (s.skippedRunning || strings.Contains(detail, "has no service"))
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
 	},

@@ -136,6 +136,32 @@ func TestSecondWriteCompletesTheMove(t *testing.T) {
 	})
 }
 
+func TestOrphanIsDeletedOnceOnEachDirector(t *testing.T) {
+	const orphaned = `"orphaned":true`
+	clusterstub.Run(t, map[string]bool{"deletes succeed": false, "a delete fails": true}, func(t *testing.T, fails bool) {
+		both := st.Snapshot(st.State(arrived), "vi", "new")
+		cluster, directors := clusterstub.New(t, both, both)
+		clusterstub.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned, orphaned)}})
+		w, err := begin(t, &Apply{}, cluster, target, 100) // d2 has missed the plan
+		defer w.End()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, d := range directors {
+			clusterstub.Respond(t, d, "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, shared, orphaned)}})
+		}
+		directors[1].RejectWrites(fails)
+		err = w.Finish(t.Context())
+		got, want := fmt.Sprint(len(directors[0].Writes()), len(directors[1].Writes()), len(w.Missed), err != nil), "1 1 0 false"
+		if fails {
+			want = "1 0 1 true"
+		}
+		if got != want {
+			t.Errorf("deletes on d1 and d2, missed ones, failure: %s, want %s: %v", got, want, err)
+		}
+	})
+}
+
 func TestWriteFailsIfNoDirectorReportsTheMoves(t *testing.T) {
 	clusterstub.Run(t, map[string]spec.Subject{"old object": source, "new object": target}, func(t *testing.T, object spec.Subject) {
 		cluster, directors := clusterstub.New(t, st.Snapshot(st.State(arrived), "vi"))
