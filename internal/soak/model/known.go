@@ -124,11 +124,12 @@ var knownFailures = []knownFailure{
 		example: "pair/servers/1: real_server.weight=0,one +failover:2,4.7s,9.5s; real_server.forwarding_method=nat,no-ip-forward",
 	},
 	{
-		// After a split brain that the remaining director never noticed, clients still send to the other one.
+		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there.
 		missing: "a witness on the clients' path",
 		rules:   []string{ruleStatus},
 		applies: func(s situation, detail string) bool {
-			return s.step.Has(splitting...) && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
+			split := s.step.Has(splitting...) || separated.MatchString(s.output)
+			return split && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
 		},
 		example: "pair/servers/1: +mute:1,14.314s,24.388s +mute:2,8.234s,1m27.749s",
 	},
