@@ -42,6 +42,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a director that missed the plan completes a move":  "pair/group/1: merge-instances +unplug:2,2.422s,20.281s",
 		"a reader's plan keeps no emptied instance":         "pair/group/10: split-instance +reader-plans:1,20.379s,22.802s; merge-instances",
 		"a reader's plan delays no removal":                 "pair/group/10: add-server; remove-server,below-quorum @saved +reader-plans:3,3.811s,3.059s",
+		"a replacement deletes what its director missed":    "master-master/group/1: vrrp_instance.members.d2=; vrrp_instance.virtual_router_id=63,renamed @saved +crash:1,449ms,35.33s",
 		"a reader's plan delays no weight 0":                "single/servers/1: blue-green @saved +reader-plans:3,1s,1s",
 		"catching up keeps the servers of a failed edit":    "anycast/servers/10: new-check-and-servers @saved +api-down:3,3.051s,24.903s +disk-full:1,19.532s,15.788s",
 		"a director that missed the plan keeps its servers": "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -43,6 +44,10 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 		return false, err
 	}
 	asked := cluster.InParallel(ctx, targets, dryRun)
+	if others, _ := r.cluster.Find(cluster.Without(r.cluster.DirectorNames(), m.Placement().DirectorNames())); hasConflict(asked) && len(others) > 0 {
+		r.missed.CleanUp(ctx, diags, others) // only they may know that the other object was destroyed
+		asked = cluster.InParallel(ctx, targets, dryRun)
+	}
 	if w.tripping = r.permitTrips(ctx, diags, key, asked); w.tripping != nil {
 		tripping, _ := r.cluster.Find(w.tripping)
 		maps.Copy(asked, cluster.InParallel(ctx, tripping, dryRun))
@@ -79,6 +84,10 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 		diags.AddError(r.unableTo(verb), "none of this object's directors is reachable, so nothing was changed")
 	}
 	return ready, skipped
+}
+
+func hasConflict(asked cluster.Outcomes[bool]) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(asked.Errs())), func(err error) bool { return client.IsStatus(err, http.StatusConflict) })
 }
 
 // setWritten sets the model from the directors' answers, and returns the status of the object on each.
