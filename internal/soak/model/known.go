@@ -35,8 +35,9 @@ var unready = regexp.MustCompile(`has no server|write \S+ connection refused|has
 // separated matches the warnings about a change that a skipped director's adverts no longer fit.
 var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S+ Is Down for`)
 
-// mistakenPlan matches a rejected update, or the moment between the two writes of a new VIP.
-var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update V|[12] failed .* has no service)`)
+// mistakenPlan matches a rejected update, the moment between the two writes of a new VIP, or the drain of a spare server
+// whose replacement was rejected.
+var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update V|[12] failed .* has (no service|removed))`)
 
 var knownFailures = []knownFailure{
 	{
@@ -107,7 +108,7 @@ var knownFailures = []knownFailure{
 	{
 		// A director cannot tell a saved plan from another one that is only half made, and follows the more careful of them.
 		missing: "a plan ID in the apply of a saved plan",
-		rules:   []string{ruleRightEdits, ruleServed},
+		rules:   []string{ruleRightEdits, ruleServed, ruleSurvival},
 		applies: func(s situation, detail string) bool {
 			return s.step.Event == edit.Saved && s.foreignPlan && mistakenPlan.MatchString(detail)
 		},
@@ -122,6 +123,15 @@ var knownFailures = []knownFailure{
 			return strings.HasPrefix(detail, "correction: Unable to Update Real Server") && strings.Contains(detail, "switches to direct routing")
 		},
 		example: "pair/servers/1: real_server.weight=0,one +failover:2,4.7s,9.5s; real_server.forwarding_method=nat,no-ip-forward",
+	},
+	{
+		// An idle backup server is treated like a failed one, so with persistence it leaves the table immediately.
+		missing: "a drain for a server that becomes a backup",
+		rules:   []string{ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			return slices.Contains(s.step.Edits, "real_server.backup=true,one") && strings.Contains(detail, "has removed")
+		},
+		example: "pair/group/10: virtual_server.persistence.timeout=1s; real_server.backup=true,one",
 	},
 	{
 		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there.

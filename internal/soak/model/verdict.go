@@ -45,14 +45,19 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 				return fmt.Errorf("%s says %q of %s (%s), but the client is served", d.name, served.Verdict, s.Name, served.Detail)
 			}
 		}
-		report.Problems = slices.DeleteFunc(report.Problems, func(w spec.Warning) bool {
-			return w.Code == spec.WarningNotServed && w.Object == spec.KindAnycastAddress.Named(edit.UnusedAnycast) // which is true
-		})
+		report.Problems = slices.DeleteFunc(report.Problems, func(w spec.Warning) bool { return isTrueAlarm(w, c) })
 		if settled && len(report.Problems) > 0 {
 			return fmt.Errorf("%s raises an alarm on a settled site: %q", d.name, report.Problems.Strings())
 		}
 	}
 	return nil
+}
+
+// isTrueAlarm reports whether the configuration itself has a problem: an anycast address without a service, or a firewall
+// mark that only one director can get traffic for.
+func isTrueAlarm(w spec.Warning, c edit.Config) bool {
+	return w.Code == spec.WarningNotServed && w.Object == spec.KindAnycastAddress.Named(edit.UnusedAnycast) ||
+		w.Code == spec.WarningNotRedundant && len(c.Carriers()) == 1 && c.Sets("virtual_server.web.firewall_mark")
 }
 
 // verdictOn returns the verdict on a virtual server, or on the VIP of the proxies. That of a split brain is no statement
