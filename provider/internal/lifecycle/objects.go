@@ -72,8 +72,11 @@ func (k Kind[Spec, State]) readDraining(ctx context.Context, d *cluster.Director
 	if client.IsStatus(err, http.StatusNotFound) {
 		return observation[Spec]{}, nil
 	}
+	if err != nil {
+		return observation[Spec]{}, err
+	}
 	leaving := spec.Drift{Kind: k.specKind(), Name: key, Field: "leaving", Actual: "true", Want: "false"}
-	return observation[Spec]{spec: object.Spec, exists: err == nil, kernelDrift: []spec.Drift{leaving}}, err
+	return observation[Spec]{spec: object.Spec, exists: true, kernelDrift: []spec.Drift{leaving}}, nil
 }
 
 // put writes an object and returns it as the director has stored it. An object that has another name there gets this one
