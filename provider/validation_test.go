@@ -129,7 +129,7 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 			"there is no certificate in it"},
 		{goodService, `"200-299"`, `"ok"`, "http", "is not a range of status codes"},
 		{goodService, `http     = { path = "/healthz", expected_status = ["200-299"] }
-    script   = { name = "gateway" }`, ``, "health_check", "requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script"},
+    script   = { name = "gateway" }`, ``, "health_check", "requires at least one of tcp, http, dns, grpc, smtp, udp, ping, postgresql, mysql, redis and script"},
 		{goodService, `"gateway"`, `"../x"`, "script", `"../x" is not a valid name`},
 		{goodService, `"dr"`, `"dr"
   quorum = { weight = 0 }`, "quorum", "quorum.weight: 0 is out of range: use 1 to 2147483647"},
@@ -167,7 +167,7 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 		{goodServer, `weight `, `on_failure = "drop"
   weight `, "on_failure", `"drop" is not supported: use one of remove, quiesce`},
 		{goodServer, `weight `, `health_check = {}
-  weight `, "health_check", "requires at least one of tcp, http, dns, grpc, smtp, udp, ping and script"},
+  weight `, "health_check", "requires at least one of tcp, http, dns, grpc, smtp, udp, ping, postgresql, mysql, redis and script"},
 		{goodServer, `weight `, `directors = []
   weight `, "directors", "the set is empty"},
 
