@@ -148,3 +148,13 @@ func FuzzAnyPacketIsRead(f *testing.F) {
 		}
 	})
 }
+
+func TestAdviceOfTheAgentIsNoFinding(t *testing.T) {
+	t.Parallel()
+	d := director()
+	d.Serving = &spec.Serving{Advice: spec.Warnings{{Code: spec.WarningNotRedundant, Object: spec.KindVRRPInstance.Named("web")}}}
+	report := examine(t.Context(), d, []Cause{notServed(), servingAdvice()})
+	if len(report.Findings) > 0 || len(report.Advice) != 1 || report.Advice[0].Where != "VRRP instance web" {
+		t.Errorf("%+v, want only advice about the instance", report)
+	}
+}

@@ -45,13 +45,18 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 			if d == p.D2 {
 				partner = p.D1
 			}
-			if diff := cmp.Diff(doctor.Report{Director: d.Host.Name(), Findings: []doctor.Finding{}},
-				p.examine(t, d, "--partner", partner.Endpoint)); diff != "" {
+			report := p.examine(t, d, "--partner", partner.Endpoint)
+			if got := adviceOf(report); got != "local_clients" {
+				t.Errorf("the advice is %q, want that for any pair with dr", got)
+			}
+			report.Advice = nil
+			if diff := cmp.Diff(doctor.Report{Director: d.Host.Name(), Findings: []doctor.Finding{}}, report); diff != "" {
 				t.Errorf("a healthy director has (-want +got):\n%s", diff)
 			}
 		})
 	}
 	t.Run("healthy with a lost packet", p.lostPacket)
+	t.Run("local_clients", p.localClients)
 	t.Run("table_differs", p.foreignTable)
 	t.Run("stateful firewall", p.statefulFirewall)
 	sample := []string{"server_lacks_address: active director", "server_lacks_route", "server_answers_arp", "adverts_dropped: in"}
@@ -138,9 +143,10 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 }
 
 // elsewhere are causes that have their own tests: followDoctor and managedFirewalls in servicetest, foreignTable,
-// statefulFirewall, and the situations of monitoringtest.
+// statefulFirewall, localClients, and the situations of monitoringtest. serving_advice only passes on the agent's verdict.
 func elsewhere() []string {
-	return []string{"addresses_taken", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed", "firewall_tracking", "serving"}
+	return []string{"addresses_taken", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed", "firewall_tracking", "serving",
+		"local_clients", "serving_advice"}
 }
 
 func TestEveryCauseHasALab(t *testing.T) {

@@ -46,7 +46,7 @@ chmod 700 /etc/keepalived/start.sh
 touch /tmp/maintenance
 install -d -o lvs-check /var/log/lvs-check /run/lvs-check
 cp /bin/sleep /usr/sbin/haproxy
-systemd-run --unit=haproxy /usr/sbin/haproxy infinity
+systemd-run --unit=fake-haproxy /usr/sbin/haproxy infinity
 systemctl start lvs-agent
 `
 
@@ -156,7 +156,7 @@ func TestScriptsInTheService(t *testing.T) {
 		t.Errorf("a granted program that starts a service: %s", all["granted"].Reason)
 	}
 	// The next check is in an hour: the agent notices the end through the kernel.
-	if _, err := m.Output(t.Context(), "systemctl", "stop", "haproxy"); err != nil {
+	if _, err := m.Output(t.Context(), "systemctl", "stop", "fake-haproxy"); err != nil {
 		t.Fatal(err)
 	}
 	eventually("the end of haproxy is noticed", func(all map[string]spec.CheckScriptStatus) bool {

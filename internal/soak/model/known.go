@@ -37,7 +37,7 @@ var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S
 
 // mistakenPlan matches a rejected update, the moment between the two writes of a new VIP, or the drain of a spare server
 // whose replacement was rejected.
-var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update V|[12] failed .* has (no service|removed))`)
+var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update [AV]|[12] failed .* has (no service|removed))`)
 
 var knownFailures = []knownFailure{
 	{
@@ -58,7 +58,8 @@ var knownFailures = []knownFailure{
 		missing: "a rollback of changes that separate VRRP peers",
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
-			return s.transition.MovesVIP() && s.step.Has(obstacles...) ||
+			moves := s.transition.MovesVIP() || strings.Contains(s.output, "so Terraform replaces the instance")
+			return moves && s.step.Has(obstacles...) ||
 				strings.Contains(s.output, "Backups Are Held Back") ||
 				separated.MatchString(s.output) && (s.skippedRunning || strings.Contains(detail, "has no service"))
 		},
