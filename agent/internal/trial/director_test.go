@@ -34,6 +34,8 @@ type director struct {
 	// justFailed fails every new probe with this result, before the status shows it.
 	justFailed  *spec.TrialResult
 	connections map[netip.AddrPort]uint64
+	// staleUntil is when the state of a script stops being the opposite of its result.
+	staleUntil time.Time
 }
 
 func newDirector(changes ...spec.Change) *director {
@@ -114,7 +116,7 @@ func (d *director) TryScript(_ context.Context, s spec.Desired, name string) err
 }
 
 func (d *director) Script(name string) (passing, known bool) {
-	return runScript(d.Desired(), name) == nil, true
+	return (runScript(d.Desired(), name) == nil) != time.Now().Before(d.staleUntil), true
 }
 
 func (d *director) Scripts() map[string]spec.CheckScriptStatus {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
@@ -69,7 +70,15 @@ func TestChangePutsNoWorkingInstanceIntoFault(t *testing.T) {
 	const ok, inGroup, tracksDown, tracksWeb = "runs 1 2", `"sync_group":"g"`, `"track_interfaces":{"down":{}}`, `"track_virtual_servers":{"web":{}}`
 	const secondOnDown = `"virtual_addresses":["192.0.2.100/24","10.1.0.1/24"],"address_options":{"10.1.0.1/24":{"interface":"down"}}`
 	vi := func(options ...string) spec.Change { return st.Instance("vi", 100, options...) }
+	corrected := func(lag time.Duration) step { // a script whose state may lag by 3 s: two runs, and one interval
+		return func(t *testing.T, d *director) {
+			with(spec.Change{Kind: spec.KindCheckScript, Key: "s", Value: st.Decode[spec.CheckScript](`"command":["true"],"rise":2`)})(t, d)
+			d.staleUntil = time.Now().Add(lag)
+		}
+	}
 	scenarios{
+		"corrected script":              {corrected(2500 * time.Millisecond), write(vi(tracksScript), ok)},
+		"script that keeps failing":     {corrected(time.Minute), write(vi(tracksScript), "tracker: which fails")},
 		"interface":                     {write(vi(`"interface":"down"`), "rejected: no carrier", trackersMayFail), write(vi(`"interface":"eth1"`), "rejected: subnet"), write(vi(`"interface":"sameLAN"`), ok)},
 		"family":                        {write(vi(`"virtual_addresses":["fe80::1/64"]`), "rejected: no IPv6")},
 		"primary interface":             {with(vi(`"interface":"down","track_primary_interface":false`)), write(vi(`"interface":"down","track_primary_interface":false,"priority":5`), ok), write(vi(`"interface":"down"`), "rejected")},
