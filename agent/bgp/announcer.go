@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
@@ -94,7 +93,7 @@ type Announcer struct {
 	admitted       map[string]bool
 	inheritsRoutes bool
 
-	mu         sync.Mutex
+	mu         longlock.Mutex
 	desired    spec.Desired
 	peers      map[string]spec.BGPPeerState
 	addresses  map[string]spec.AnycastAddressState
