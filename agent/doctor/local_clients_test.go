@@ -10,15 +10,16 @@ import (
 
 func TestLocalClientsAreAdviceAndNoFinding(t *testing.T) {
 	t.Parallel()
+	secondary := "drops responses from a local address"
 	if accepts, _ := interfaceSetting("lvs-test0", "accept_local"); accepts != 0 {
-		t.Skip("this host has accept_local = 1")
+		secondary = "" // this host already follows the advice
 	}
 	for _, c := range []struct {
 		vip    string
 		method spec.ForwardingMethod
 		want   string
 	}{
-		{"192.0.2.100/24", spec.DirectRouting, "drops responses from a local address"},
+		{"192.0.2.100/24", spec.DirectRouting, secondary},
 		{"192.0.2.100/32", spec.DirectRouting, "from that same address"},
 		{"192.0.2.100/24", spec.NAT, ""},
 	} {
