@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -25,18 +26,23 @@ type Keepalived struct {
 // are keepalived's own, such as --vrrp (its VRRP alone, which a kernel without IPVS wants). It runs
 // until Stop, Kill or the end of the context.
 func (h *Host) StartKeepalived(ctx context.Context, config string, args ...string) (*Keepalived, error) {
+	return h.StartKeepalivedWith(ctx, nil, config, args...)
+}
+
+// StartKeepalivedWith is StartKeepalived through a wrapper command, such as nsenter.
+func (h *Host) StartKeepalivedWith(ctx context.Context, wrapper []string, config string, args ...string) (*Keepalived, error) {
 	dir, err := os.MkdirTemp(h.network.Dir(), h.name+"-keepalived-")
 	if err != nil {
 		return nil, fmt.Errorf("start keepalived on %s: %w", h.name, err)
 	}
 	k := &Keepalived{dir: dir, ended: make(chan struct{})}
-	if err := k.start(ctx, h, config, args); err != nil {
+	if err := k.start(ctx, h, wrapper, config, args); err != nil {
 		return nil, errors.Join(fmt.Errorf("start keepalived on %s: %w", h.name, err), os.RemoveAll(dir))
 	}
 	return k, nil
 }
 
-func (k *Keepalived) start(ctx context.Context, h *Host, config string, args []string) error {
+func (k *Keepalived) start(ctx context.Context, h *Host, wrapper []string, config string, args []string) error {
 	file := filepath.Join(k.dir, "keepalived.conf")
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		return err
@@ -48,7 +54,7 @@ func (k *Keepalived) start(ctx context.Context, h *Host, config string, args []s
 		"--pid", filepath.Join(k.dir, "keepalived.pid"),
 		"--vrrp_pid", filepath.Join(k.dir, "vrrp.pid"),
 		"--checkers_pid", filepath.Join(k.dir, "checkers.pid")}
-	k.cmd = h.Command(ctx, append(argv, args...)...)
+	k.cmd = h.Command(ctx, slices.Concat(wrapper, argv, args)...)
 	k.cmd.Stdout, k.cmd.Stderr = &k.log, &k.log
 	if err := k.cmd.Start(); err != nil {
 		return err

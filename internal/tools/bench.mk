@@ -2,7 +2,7 @@
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 # The page publishes a comparison only if three runs agree (bench.Runs): the new one and the two latest published ones.
-BENCHMARKS := vrrp reboot ipvs check nftables api provider growth
+BENCHMARKS := vrrp tracker reboot ipvs check nftables api provider growth
 
 # A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
 # changes the work tree.
@@ -36,6 +36,10 @@ bench-vrrp: needed build $(TOOLS)/frr ## compare VRRP with keepalived and FRR (a
 bench-reboot: needed build ## reboot two guests with systemd (as root): broken connections compared with keepalived, and the cost of learning 100,000
 	@$(MAKE) packages PACKAGES=bin/bench-package PACKAGE_ARCHS="$$($(GO) env GOARCH)" PACKAGE_FORMATS=deb >/dev/null
 	@$(GO) build -o bin/ ./internal/bench/cmd/bench-reboot && bin/bench-reboot -package bin/bench-package/*.deb $(BENCH)
+
+.PHONY: bench-tracker
+bench-tracker: needed build $(TOOLS)/kernel ## compare the failover after a tracked process exits with keepalived's vrrp_track_process (as root)
+	@$(GO) build -o bin/ ./internal/bench/cmd/bench-tracker && bin/bench-tracker $(BENCH)
 
 .PHONY: bench-nftables
 bench-nftables: needed build $(TOOLS)/kernel ## time a change to one source NAT service among 10 and among 1,000
