@@ -133,7 +133,7 @@ func (a *Agent) noteFollowers() {
 
 // setEngine gives the VRRP instances to the engine, and tells the parts that depend on them. The caller holds applying.
 func (a *Agent) setEngine(d spec.Desired, changed ...string) error {
-	err := a.engine.Set(d.VRRPInstances, changed...)
+	err := a.engine.Set(d.RunningInstances(), changed...)
 	a.settings.Set(d.IPVSSettings) // after the instances, whose roles and names they follow
 	a.checker.Trigger()            // the addresses of instances may have changed
 	return err

@@ -10,29 +10,30 @@ import (
 
 func TestLocalClientsAreAdviceAndNoFinding(t *testing.T) {
 	t.Parallel()
-	secondary := "drops responses from a local address"
-	if accepts, _ := interfaceSetting("lvs-test0", "accept_local"); accepts != 0 {
-		secondary = "" // this host already follows the advice
-	}
+	vip := netip.MustParsePrefix("192.0.2.100/24")
 	for _, c := range []struct {
-		vip    string
-		method spec.ForwardingMethod
-		want   string
+		on      string
+		accepts bool
+		method  spec.ForwardingMethod
+		want    string
 	}{
-		{"192.0.2.100/24", spec.DirectRouting, secondary},
-		{"192.0.2.100/32", spec.DirectRouting, "from that same address"},
-		{"192.0.2.100/24", spec.NAT, ""},
+		{"eth0", false, spec.DirectRouting, "drops responses from a local address"},
+		{"lo", false, spec.DirectRouting, "drops responses from a local address"},
+		{"eth0", true, spec.DirectRouting, ""},
+		{"lo", true, spec.DirectRouting, "only its own server"},
+		{"eth0", false, spec.NAT, ""},
 	} {
-		d, vip := director(), netip.MustParsePrefix(c.vip)
+		d := director()
+		d.Desired.IPVSSettings = &spec.IPVSSettings{Sysctls: &spec.IPVSSysctls{AcceptLocal: &c.accepts}}
 		d.Desired.VirtualServers["web"] = spec.VirtualServer{Address: vip.Addr(), ForwardingMethod: c.method}
-		d.Desired.VRRPInstances = map[string]spec.VRRPInstance{"web": {Interface: "lvs-test0", VirtualAddresses: []netip.Prefix{vip}}}
-		d.Status.Facts.Interfaces = map[string]spec.NetworkInterface{"lvs-test0": {Addresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.11/24"), vip}}}
+		d.Desired.VRRPInstances = map[string]spec.VRRPInstance{"web": {Interface: "eth0", VirtualAddresses: []netip.Prefix{vip}}}
+		d.Status.Facts.Interfaces = map[string]spec.NetworkInterface{c.on: {Addresses: []netip.Prefix{vip}}}
 		report, got := examine(t.Context(), d, []Cause{localClients()}), ""
 		for _, f := range report.Advice {
 			got += f.Cause
 		}
 		if len(report.Findings) > 0 || (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
-			t.Errorf("%s with %s: %+v, want only the advice %q", c.vip, c.method, report, c.want)
+			t.Errorf("%+v: %+v, want only that advice", c, report)
 		}
 	}
 }

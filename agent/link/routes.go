@@ -93,6 +93,9 @@ func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
 	if err != nil {
 		return err
 	}
+	if r.OwnSource {
+		return d.preferOwnSource(r, route)
+	}
 	err = d.handle.RouteAdd(route)
 	if r.AnyInterface && (errors.Is(err, unix.ENETUNREACH) || errors.Is(err, unix.EHOSTUNREACH) || errors.Is(err, unix.ENETDOWN)) {
 		route.LinkIndex = 0
@@ -170,6 +173,9 @@ func (d kernelDevice) routeOf(r spec.VirtualRoute) (*netlink.Route, error) {
 	route.LinkIndex, route.Gw, route.Src, route.Scope = l.Attrs().Index, r.Via.AsSlice(), r.Source.AsSlice(), scopeOf(r)
 	if r.OnLink {
 		route.Flags = unix.RTNH_F_ONLINK
+	}
+	if r.OwnSource {
+		route.Type, route.Scope = unix.RTN_LOCAL, netlink.SCOPE_HOST
 	}
 	return route, nil
 }

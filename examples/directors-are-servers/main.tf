@@ -51,6 +51,8 @@ resource "lvs_ipvs_settings" "all" {
     follow    = lvs_vrrp_instance.web.name
   }
 
-  # Move clients that reuse their source port, such as NFS, off a failed server.
-  sysctls = { expire_nodest_conn = true }
+  sysctls = {
+    expire_nodest_conn = true # move clients that reuse their source port, such as NFS, off a failed server
+    accept_local       = true # let programs on the active director, such as a kubelet, reach both servers
+  }
 }

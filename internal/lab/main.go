@@ -28,6 +28,8 @@ const (
 	NeedTcpdump
 	// NeedNginx is Debian's nginx, a web server as many run one.
 	NeedNginx
+	// NeedRedis is Debian's Redis server.
+	NeedRedis
 	// NeedOwnMachine is a clock and a kernel that are nobody else's, for tests that change them: a guest's.
 	NeedOwnMachine
 	// NeedIptables is Debian's iptables, for rules of the older kind: a guest's kernel has no other.
@@ -178,6 +180,8 @@ func missingPrograms(needs []Need) error {
 			packages["tcpdump"] = "tcpdump"
 		case NeedNginx:
 			packages["nginx"] = "nginx-light"
+		case NeedRedis:
+			packages["redis-server"] = "redis-server"
 		case NeedPrometheus:
 			packages["prometheus"], packages["promtool"] = "prometheus", "prometheus"
 		case NeedIptables:

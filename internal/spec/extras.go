@@ -28,6 +28,9 @@ type VirtualRoute struct {
 
 	// AnyInterface lets the kernel choose the interface if Via is not on Interface. Only Routes sets it.
 	AnyInterface bool `json:"-"`
+	// OwnSource makes this a local route to a VIP, by which the host's programs connect from another address of Interface.
+	// Only Desired.RunningInstances sets it.
+	OwnSource bool `json:"-"`
 }
 
 // RouteType is what the kernel does with packets for which a route is no way to anywhere.
@@ -214,3 +217,31 @@ func (v *VRRPInstance) Routes() []VirtualRoute {
 
 // mainTable is RT_TABLE_MAIN (linux/rtnetlink.h).
 const mainTable = 254
+
+// localTable is RT_TABLE_LOCAL.
+const localTable = 255
+
+// AcceptsLocalClients reports whether sysctls.accept_local is true.
+func (d Desired) AcceptsLocalClients() bool {
+	s := d.IPVSSettings
+	return s != nil && s.Sysctls != nil && s.Sysctls.AcceptLocal != nil && *s.Sysctls.AcceptLocal
+}
+
+// RunningInstances returns the VRRP instances with the routes that sysctls.accept_local adds. Without them, the kernel may
+// choose a VIP as the source of a local connection to it, and a real server that has the VIP would keep the response.
+func (d Desired) RunningInstances() map[string]VRRPInstance {
+	if !d.AcceptsLocalClients() {
+		return d.VRRPInstances
+	}
+	all := make(map[string]VRRPInstance, len(d.VRRPInstances))
+	for name, v := range d.VRRPInstances {
+		v.VirtualRoutes = slices.Clone(v.VirtualRoutes)
+		for _, vip := range v.VIPs() {
+			if vip.Is4() {
+				v.VirtualRoutes = append(v.VirtualRoutes, VirtualRoute{Destination: netip.PrefixFrom(vip, 32), Table: localTable, OwnSource: true})
+			}
+		}
+		all[name] = v
+	}
+	return all
+}

@@ -38,6 +38,10 @@ func TestExamples(t *testing.T) {
 		"udp-dns":         {nameServers, checkEachPacketIsScheduled, []string{vip}},
 		"large-pool":      {manyServers, checkAllAreInTheTable, []string{vip, "10.0.0.1"}},
 		"database-writer": {databaseServers, checkWriterIsFollowed, []string{vip}},
+
+		"kubernetes-api":   {func(*testing.T, *deployment) {}, checkVIPFollowsAPIServer, []string{vip}},
+		"database-primary": {redisOnDirectors, checkVIPFollowsPrimary, []string{vip}},
+		"gateway":          {insideServers, checkGateway, []string{vip, "10.0.0.1"}},
 		// The machines have the address on lo from the start.
 		"directors-are-servers": {webServersOnDirectors, checkOnlyTheActiveOneBalances, nil},
 	} {
@@ -46,7 +50,7 @@ func TestExamples(t *testing.T) {
 				testmark.Long(t)
 			}
 			t.Parallel()
-			s := newDeployment(t, name, map[string]string{"ports": fmt.Sprint(ports)})
+			s := newDeployment(t, name, map[string]string{"ports": fmt.Sprint(ports), "engine": "redis"})
 			tt.build(t, s)
 			s.MustStart(t)
 			if text, err := os.ReadFile(filepath.Join(folder, name, "main.tf")); err != nil {
@@ -56,7 +60,7 @@ func TestExamples(t *testing.T) {
 			}
 			s.terraform(t, "apply", "-auto-approve")
 			s.wantNoChanges(t)
-			if name != "database-writer" { // there all but the writer count as down
+			if name != "database-writer" && name != "kubernetes-api" { // their servers are down at first, or all but one
 				s.wantHealthy(t)
 			}
 			tt.check(t, s)
@@ -103,9 +107,11 @@ func checkOnlyTheActiveOneBalances(t *testing.T, s *deployment) {
 		lab.Eventually(t, active.Host.Name()+" alone balances", func() bool {
 			return table(t, active) == servers && table(t, backup) == ""
 		})
-		answers, err := traffic.Ask(t.Context(), s.Client, netip.MustParseAddrPort(service), 100)
-		if err != nil || answers["d1"] == 0 || answers["d2"] == 0 {
-			t.Errorf("%v answered: %v", answers, err)
+		for _, client := range []*lab.Host{s.Client, active.Host} {
+			answers, err := traffic.Ask(t.Context(), client, netip.MustParseAddrPort(service), 100)
+			if err != nil || answers["d1"] == 0 || answers["d2"] == 0 {
+				t.Errorf("%v answered %s: %v", answers, client.Name(), err)
+			}
 		}
 	}
 	balances(s.D1, s.D2)

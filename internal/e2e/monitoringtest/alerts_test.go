@@ -2,6 +2,7 @@ package monitoringtest
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"os"
@@ -40,6 +41,9 @@ func causes() []cause {
 		{"sync has stopped", stoppedSync, []string{"LVSDriftStays", "LVSSyncHasStopped"}},
 		{"a certificate ends", endingCertificate, []string{"LVSCertificateEnds"}},
 		{"adverts are late", busyDirector, []string{"LVSAdvertsAreLate"}},
+		{"a local service fails everywhere", localRedis(""), []string{"LVSAddressIsNotServed"}},
+		{"a local service fails on the backup", localRedis("", d1), []string{"LVSAddressIsNotRedundant"}},
+		{"a database has two primaries", localRedis(`,"role":"primary"`, d1, d2), []string{"LVSDatabaseHasTwoPrimaries"}},
 		{"the role flaps", flappingRole, []string{"LVSRoleFlaps"}},
 	}
 }
@@ -83,7 +87,6 @@ func TestEveryAlertHasACause(t *testing.T) {
 	// Other lab tests produce the metrics of these on a real pair, and promtool tests their rules.
 	caused = append(caused, "LVSServiceFailsOpen", "LVSServiceUsesBackups", "LVSChangeStaged", "LVSChecksCannotRun")
 	caused = append(caused, "LVSAnycastIsNotAdvertised", "LVSBGPPeerIsDown")
-	caused = append(caused, "LVSAddressIsNotServed", "LVSAddressIsNotRedundant", "LVSDatabaseHasTwoPrimaries")
 	for _, s := range situations() {
 		if repeats[s.name] == "" {
 			caused = append(caused, s.alert)
@@ -176,6 +179,27 @@ func unplugged(servers ...func(*pair) *lab.Host) func(*testing.T, *pair) func() 
 				if err := rs(p).Restore(); err != nil {
 					t.Error(err)
 				}
+			}
+		}
+	}
+}
+
+// localRedis adds a VIP that follows a Redis check with these further attributes, and runs Redis on some directors.
+func localRedis(attributes string, on ...func(*pair) *director.Director) func(*testing.T, *pair) func() {
+	return func(t *testing.T, p *pair) (undo func()) {
+		t.Helper()
+		for _, d := range on {
+			d(p).Host.StartRedis(t)
+		}
+		for i, d := range p.Directors {
+			d.MustCall(t, http.MethodPut, "/v1/check-scripts/redis", `{"redis":{"port":6379`+attributes+`}}`)
+			d.MustCall(t, http.MethodPut, "/v1/vrrp-instances/redis", fmt.Sprintf(`{"virtual_router_id":52,"interface":"eth0",
+				"priority":%d,"virtual_addresses":["192.0.2.102/24"],"track_scripts":{"redis":{"weight":-60}}}`, 150-50*i))
+		}
+		return func() {
+			for _, d := range p.Directors {
+				d.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/redis", "")
+				d.MustCall(t, http.MethodDelete, "/v1/check-scripts/redis", "")
 			}
 		}
 	}

@@ -21,5 +21,5 @@ func TestMain(m *testing.M) {
 		fmt.Println(err)
 		os.Exit(1)
 	}
-	lab.Main(m, lab.NeedIPVS, lab.NeedIPVSAdm, lab.NeedIptables, lab.NeedPrometheus, lab.NeedRouters)
+	lab.Main(m, lab.NeedIPVS, lab.NeedIPVSAdm, lab.NeedIptables, lab.NeedPrometheus, lab.NeedRouters, lab.NeedRedis)
 }

@@ -172,16 +172,19 @@ func (p *proxyPair) waitForAnswersFrom(t *testing.T, name string) {
 	p.eventually(t, "only "+name+" has the VIP", func() bool { return slices.Equal(p.holders(t), []string{name}) })
 }
 
-// switchToKeepalived gives keepalived the equivalent checks, with its fastest way to notice an exit.
+// switchToKeepalived gives keepalived the equivalent checks. The guests' kernel has no process events, which its
+// vrrp_track_process needs: make bench-tracker compares with that.
 func (p *proxyPair) switchToKeepalived(t *testing.T) {
 	t.Helper()
 	p.keepalived = true
 	for i, m := range p.running {
 		shell(t, m, fmt.Sprintf(`systemctl disable --now lvs-agent
 cat >/etc/keepalived/keepalived.conf <<END
-vrrp_track_process proxy {
-  process %s
+vrrp_script unit {
+  script "/usr/bin/systemctl is-active %s"
+  interval 1
   weight -60
+  user root
 }
 vrrp_script http {
   script "/usr/bin/curl -fsm 1 http://127.0.0.1/healthz"
@@ -197,10 +200,8 @@ vrrp_instance proxy {
   virtual_ipaddress {
     192.0.2.100/24
   }
-  track_process {
-    proxy
-  }
   track_script {
+    unit
     http
   }
 }

@@ -1,0 +1,24 @@
+# A VIP for the Kubernetes API, with an agent on each control plane node.
+
+terraform {
+  required_version = ">= 1.11"
+  required_providers {
+    lvs = {
+      source = "lvs-director/lvs"
+    }
+  }
+}
+
+provider "lvs" {
+  directors    = { for name, d in var.directors : name => { endpoint = d.endpoint } }
+  token        = var.token
+  ca_cert_file = var.ca_cert_file
+}
+
+module "kubernetes" {
+  source = "../modules/kubernetes-api"
+
+  virtual_router_id = 51
+  virtual_address   = "192.0.2.100/24"
+  priorities        = { for name, d in var.directors : name => d.priority }
+}
