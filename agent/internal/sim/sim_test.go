@@ -46,6 +46,9 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a corrected script can be tracked in the same apply": "pair/group/1: check_script.name=gateway check_script.http.path=/health",
 		"a reader's plan delays no weight 0":                  "single/servers/1: blue-green @saved +reader-plans:3,1s,1s",
 		"catching up keeps the servers of a failed edit":      "anycast/servers/10: new-check-and-servers @saved +api-down:3,3.051s,24.903s +disk-full:1,19.532s,15.788s",
+		"a failed plan delays no weight 0":                    "pair/servers/10: real_server.port=81; real_server.weight=0,one +shutdown:1,551ms,21.118s",
+		"an old drop in priority skips no handover":           "pair/group/10: vrrp_instance.track_virtual_servers.inverse=true; vrrp_instance.members.d2.priority=200",
+		"preempt = false ends a waiting preemption":           "proxy/group/1: vrrp_instance.preempt=false +shutdown:1,6.886s,22.529s; +api-down:2,2.612s,26.688s",
 		"a director that missed the plan keeps its servers":   "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -58,7 +58,7 @@ func plansIn(notes []spec.PlanNote, service string) (plans []*Plan) {
 	for _, n := range notes {
 		p := known[key{n.Plan, n.Caller}]
 		if p == nil {
-			p = &Plan{id: n.Plan, caller: n.Caller, service: service, removed: map[netip.AddrPort]bool{}}
+			p = &Plan{id: n.Plan, caller: n.Caller, service: service, removed: map[netip.AddrPort]bool{}, written: map[netip.AddrPort]bool{}}
 			p.Weights = map[netip.AddrPort]int{}
 			known[key{n.Plan, n.Caller}], plans = p, append(plans, p)
 		}

@@ -22,8 +22,9 @@ type Plan struct {
 	Disputed bool
 
 	id, caller string
-	removed    map[netip.AddrPort]bool
-	service    string
+	// A server is both removed and written if it moves to another resource.
+	removed, written map[netip.AddrPort]bool
+	service          string
 	// result is the EditTag of the virtual server after the update, or "" if the plan did not know it.
 	result string
 	at     time.Time // of its last note
@@ -36,10 +37,12 @@ func isEdit(n spec.PlanNote) bool { return n.Edit != nil }
 // add merges a note into the plan. A removed server gets weight 0, unless another resource of the plan writes it.
 func (p *Plan) add(n spec.PlanNote) {
 	e := n.Edit
-	maps.Copy(p.Weights, e.Weights)
+	for address, weight := range e.Weights {
+		p.Weights[address], p.written[address] = weight, true
+	}
 	for _, address := range e.Removes {
 		p.removed[address] = true
-		if _, written := p.Weights[address]; !written {
+		if !p.written[address] {
 			p.Weights[address] = 0
 		}
 	}
@@ -62,7 +65,9 @@ func (p *Plan) accountsFor(before, after spec.Desired) bool {
 		for address := range servers {
 			planned, listed := p.Weights[address]
 			weight := current[address].PrimaryWeight()
-			expected := listed && planned == weight || weight == 0 && p.removed[address] || p.AddsUnknown && (weight > 0 || !listed)
+			_, stays := current[address]
+			expected := listed && planned == weight && (!stays || p.written[address]) || !stays && p.removed[address] ||
+				p.AddsUnknown && (weight > 0 || !listed || p.removed[address])
 			changed := weight != old[address].PrimaryWeight() || weight > 0 && !old[address].SameReach(current[address])
 			if changed && !expected {
 				return false

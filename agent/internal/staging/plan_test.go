@@ -56,6 +56,7 @@ func TestWriteFollowsTheMostCarefulPlanThatAccountsForIt(t *testing.T) {
 		"notes of one plan merge":                {notes{note("a", simple, removes1), note("a", adds3)}, st.Delete(1), "a awaits"},
 		"last addition":                          {notes{note("a", removes1, adds3)}, st.Server(3), "a"},
 		"another server":                         {notes{note("a", removes1, adds3)}, st.Delete(2), ""},
+		"weight 0 is no removal":                 {notes{note("a", removes1, adds3)}, st.Weight(1, 0), ""},
 		"another weight":                         {notes{note("a", adds3)}, st.Weight(3, 2), ""},
 		"unplanned check":                        {notes{note("a", adds3)}, st.Server(1, check), ""},
 		"unknown server":                         {notes{note("a", `"adds_unknown":true`)}, st.Server(4), "a"},

@@ -124,7 +124,9 @@ func needsQuorum(d spec.Desired, name string) bool {
 // tally sums up the results of a trial.
 type tally struct {
 	passing, failing []netip.AddrPort
-	weight           int
+	// rejected are the failing servers that the trial has probed. The others were already unhealthy.
+	rejected []netip.AddrPort
+	weight   int
 	// withoutVIP is the weight of the servers that fail only on the VIP.
 	withoutVIP   int
 	inconclusive bool
@@ -141,6 +143,9 @@ func count(results iter.Seq2[netip.AddrPort, spec.TrialResult], servers map[neti
 	for address, r := range results {
 		if r.Err != nil {
 			t.failing, t.inconclusive = append(t.failing, address), t.inconclusive || r.Inconclusive
+			if r.Probed {
+				t.rejected = append(t.rejected, address)
+			}
 			if _, ok := errors.AsType[spec.VIPError](r.Err); ok {
 				t.withoutVIP += servers[address].Weight
 			}

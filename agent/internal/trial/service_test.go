@@ -113,13 +113,17 @@ func TestOnlyNewServersMayBeStarting(t *testing.T) {
 			}
 		}
 	}
+	recovers := func(_ *testing.T, d *director) {
+		d.justFailed = &spec.TrialResult{Err: errors.New("timeout"), Inconclusive: true}
+	}
 	scenarios{
-		"new server":                        {write(replace, "retry starting"), write(st.Server(1), "runs 1 2"), warns(5*time.Second, true), warns(time.Minute, false)},
-		"started":                           {write(replace, "retry starting"), write(group(st.Delete(1), st.Delete(2), st.Server(3), st.Server(4)), "runs 3 4"), warns(0, false), probed(4)},
-		"too light for the quorum":          {with(st.Web(quorum2)), write(replace, "rejected"), warns(0, false)},
-		"dynamic weight":                    {with(st.Web(quorum2)), write(group(st.Delete(1), st.Delete(2), st.Server(90, `"health_check":{"script":{"name":"s","dynamic_weight":true}}`)), "retry starting")},
-		"check also fails a healthy server": {write(group(st.Delete(1), st.Server(2, typo), st.Server(3, typo)), "rejected")},
-		"check fails a healthy idle server": {with(st.Weight(2, 0)), write(group(st.Delete(1), st.Server(2, typo)), "rejected")},
+		"new server":                         {write(replace, "retry starting"), write(st.Server(1), "runs 1 2"), warns(5*time.Second, true), warns(time.Minute, false)},
+		"started":                            {write(replace, "retry starting"), write(group(st.Delete(1), st.Delete(2), st.Server(3), st.Server(4)), "runs 3 4"), warns(0, false), probed(4)},
+		"too light for the quorum":           {with(st.Web(quorum2)), write(replace, "rejected"), warns(0, false)},
+		"dynamic weight":                     {with(st.Web(quorum2)), write(group(st.Delete(1), st.Delete(2), st.Server(90, `"health_check":{"script":{"name":"s","dynamic_weight":true}}`)), "retry starting")},
+		"check also fails a healthy server":  {write(group(st.Delete(1), st.Server(2, typo), st.Server(3, typo)), "rejected")},
+		"a server recovers during the trial": {recovers, write(group(st.Server(1), st.Server(2, typo), st.Server(3)), "retry starting")},
+		"check fails a healthy idle server":  {with(st.Weight(2, 0)), write(group(st.Delete(1), st.Server(2, typo)), "rejected")},
 	}.run(t)
 }
 

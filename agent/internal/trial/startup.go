@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,8 +18,8 @@ const (
 	repeatWithin = 10 * time.Second
 )
 
-// mayBeStarting reports whether a failed trial would pass once its new servers have started. If it fails a server that
-// is healthy now, the check is wrong, and waiting would not help.
+// mayBeStarting reports whether a failed trial would pass once its new servers have started. If its probe fails a
+// server that is healthy now, the check is wrong, and waiting would not help.
 func (v *Verifier) mayBeStarting(c change, trial tally, needed int) bool {
 	was, is := c.services()
 	var existing []netip.AddrPort
@@ -26,7 +27,8 @@ func (v *Verifier) mayBeStarting(c change, trial tally, needed int) bool {
 	for _, address := range trial.failing {
 		old, exists := c.from.RealServers[c.name][address]
 		server := is.Resolve(c.to.RealServers[c.name][address])
-		if old.Weight > 0 || exists && !sameCheck(was.Resolve(old).HealthCheck, server.HealthCheck) {
+		ran := old.Weight > 0 || exists && !sameCheck(was.Resolve(old).HealthCheck, server.HealthCheck)
+		if ran && slices.Contains(trial.rejected, address) {
 			existing = append(existing, address)
 		}
 		if old.Weight > 0 {

@@ -66,6 +66,17 @@ func (t Transition) ChangesElection() bool {
 	return slices.ContainsFunc([]string{"local.vip", instance + ".track_scripts", instance + ".track_interfaces", instance + ".track_virtual_servers"}, t.changes)
 }
 
+// ChangesSync reports whether the edits change the settings of connection sync.
+func (t Transition) ChangesSync() bool { return t.changes(settings + ".connection_sync") }
+
+// Effect returns the kind of fault that one amounts to. An instance that ignores its carrier stays active without it.
+func (t Transition) Effect(kind FaultKind) FaultKind {
+	if kind == Unplug && !t.always(func(c Config) bool { return c.get(instance+".track_primary_interface") != "false" }) {
+		return Partition
+	}
+	return kind
+}
+
 // changes reports whether the edits change anything at or below a path.
 func (t Transition) changes(path string) bool {
 	for _, c := range []Config{t.Prepared, t.Edited} {

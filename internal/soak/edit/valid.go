@@ -52,7 +52,9 @@ func (c Config) belowQuorum() bool {
 }
 
 // Alarming reports whether directors rightly report a problem although the client is served.
-func (c Config) Alarming() bool { return c.belowQuorum() || c.has(anycast) && c.has(udpPlacement) }
+func (c Config) Alarming() bool {
+	return c.belowQuorum() || c.has(udpPlacement) && (c.has(anycast) || !c.prefersD1())
+}
 
 // udpPlacement is set while only d1 has the UDP service.
 const udpPlacement = "virtual_server.udp.directors"

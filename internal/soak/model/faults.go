@@ -66,6 +66,7 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 			r.logf("begin of %s", f)
 			errs[i] = r.runFault(ctx, f, t)
 			r.logf("end of %s", f)
+			f.Kind = t.Effect(f.Kind)
 			episodes[i] = episode{f, period{from, w.now()}}
 		})
 	}
@@ -118,7 +119,8 @@ func (r *runner) runFaults(ctx context.Context, step edit.Step, t edit.Transitio
 	return errors.Join(r.judge("faults", o), r.judge("repair", repair))
 }
 
-// obstructed reports whether an obstacle, or the failure of both proxies, began before the end of an apply.
+// obstructed reports whether an obstacle, or the failure of both proxies, began before the end of an apply, or whether one
+// proxy failed in the middle of it.
 func obstructed(episodes []episode, apply period) bool {
 	proxies := 0
 	return slices.ContainsFunc(episodes, func(e episode) bool {
@@ -126,7 +128,9 @@ func obstructed(episodes []episode, apply period) bool {
 			return false
 		}
 		if e.Kind == edit.ProxyDies || e.Kind == edit.ProxySick {
-			proxies++
+			if proxies++; e.from > apply.from {
+				return true
+			}
 		}
 		return slices.Contains(obstacles, e.Kind) || proxies > 1
 	})

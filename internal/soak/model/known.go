@@ -19,6 +19,16 @@ type situation struct {
 	skippedRunning bool
 }
 
+// splits reports whether a fault of the step makes two directors active.
+func (s situation) splits() bool {
+	return slices.ContainsFunc(s.step.Faults, func(f edit.Fault) bool { return slices.Contains(splitting, s.transition.Effect(f.Kind)) })
+}
+
+// partial reports whether a fault kept the apply from changing some director.
+func (s situation) partial() bool {
+	return s.step.Has(obstacles...) && (strings.Contains(s.output, "Error: ") || strings.Contains(s.output, "was skipped"))
+}
+
 // knownFailure is a violation that the product cannot avoid yet. It is counted, and fails no run.
 type knownFailure struct {
 	// missing names the mechanism that would prevent it.
@@ -30,7 +40,7 @@ type knownFailure struct {
 }
 
 // unready matches what a client gets from a director that lacks servers or connections.
-var unready = regexp.MustCompile(`has no server|write \S+ connection refused|has removed|standby server|does not know the connection`)
+var unready = regexp.MustCompile(`has no serv(er|ice)|write \S+ connection refused|has removed|standby server|does not know the connection`)
 
 // separated matches the warnings about a change that a skipped director's adverts no longer fit.
 var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S+ Is Down for`)
@@ -66,12 +76,21 @@ var knownFailures = []knownFailure{
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
 	},
 	{
-		// After a partition the higher priority wins at once, although that director's health checks have not recovered. So it
+		// Directors with different sync settings share no connections until the next apply.
+		missing: "a rollback of an apply that fails on one director",
+		rules:   []string{ruleSurvival},
+		applies: func(s situation, detail string) bool {
+			return s.partial() && s.transition.ChangesSync() && strings.Contains(detail, "does not know the connection")
+		},
+		example: "pair/group/10: ipvs_settings.connection_sync.port=8849 +shutdown:1,12s,20s +disk-full:2,0s,17s",
+	},
+	{
+		// After a split brain the higher priority wins at once, although that director lacks servers or connections. So it
 		// does in the first election of an instance that takes over a VIP, although that director has lost its services.
 		missing: "a ranking by which an active director that cannot serve yields",
 		rules:   []string{ruleServed, rulePortReuse, ruleSurvival, ruleRightEdits},
 		applies: func(s situation, detail string) bool {
-			return s.step.Has(edit.Partition) && unready.MatchString(detail) ||
+			return s.splits() && unready.MatchString(detail) ||
 				s.transition.MovesVIP() && s.step.Has(edit.Wipe) && strings.Contains(detail, "cannot serve virtual server")
 		},
 		example: "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
@@ -108,10 +127,12 @@ var knownFailures = []knownFailure{
 	},
 	{
 		// A director cannot tell a saved plan from another one that is only half made, and follows the more careful of them.
+		// That may keep a server which the plan destroys, with a warning.
 		missing: "a plan ID in the apply of a saved plan",
-		rules:   []string{ruleRightEdits, ruleServed, ruleSurvival},
+		rules:   []string{ruleRightEdits, ruleServed, ruleSurvival, ruleConvergence},
 		applies: func(s situation, detail string) bool {
-			return s.step.Event == edit.Saved && s.foreignPlan && mistakenPlan.MatchString(detail)
+			admitted := strings.Contains(s.output, "Terraform does not report which")
+			return s.step.Event == edit.Saved && s.foreignPlan && (admitted || mistakenPlan.MatchString(detail))
 		},
 		example: "single/group/10: new-port @saved +reader-plans:2,9.7s,1s",
 	},
@@ -139,7 +160,7 @@ var knownFailures = []knownFailure{
 		missing: "a witness on the clients' path",
 		rules:   []string{ruleStatus},
 		applies: func(s situation, detail string) bool {
-			split := s.step.Has(splitting...) || separated.MatchString(s.output)
+			split := s.splits() || separated.MatchString(s.output)
 			return split && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
 		},
 		example: "pair/servers/1: +mute:1,14.314s,24.388s +mute:2,8.234s,1m27.749s",

@@ -141,7 +141,7 @@ func (r *runner) restore(ctx context.Context, phase string, c edit.Config) error
 // settle waits until the site matches a configuration and every service responds at its configured endpoint.
 func (r *runner) settle(ctx context.Context, c edit.Config) error {
 	limit := convergenceTimeout
-	if t := r.transition; strings.Contains(r.output, "Earlier parts of the edit are stored") && !t.Final.Equal(t.Prepared) {
+	if t := r.transition; t.Class != edit.Right && strings.Contains(r.output, "Error: ") && !t.Final.Equal(t.Prepared) {
 		limit += abandonedStage // the correction may have nothing left to write
 	}
 	return eventually(ctx, limit, func() error {

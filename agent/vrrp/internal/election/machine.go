@@ -200,7 +200,7 @@ func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 		m.following, m.preemption, m.rival = false, Preemption{}, Rival{}
 		m.deadline = now + m.params.SkewTime(m.activeInterval)
 	case a.Priority >= m.params.Priority:
-		m.lowerHeard = false
+		m.lowerHeard, m.rival.Highest = false, a.Priority // a drop that moved nothing excuses no later preemption
 		m.follow(now, a)
 	case m.toleratesLowerPriority(now):
 		m.follow(now, a)
@@ -378,7 +378,8 @@ func (m *Machine) configure(now time.Duration, p Parameters) {
 			m.activeInterval = p.Interval // no active router has set another one
 		}
 		m.deadline += p.ActiveDownInterval(m.activeInterval) - before
-		if p.FastPreempt && m.preemption.Begun && p.Priority <= m.rival.Priority { // the tracker has failed here too
+		failsHereToo := p.FastPreempt && p.Priority <= m.rival.Priority
+		if m.preemption.Begun && (failsHereToo || old.Preempt && !p.Preempt && p.Priority != packet.PriorityOwner) {
 			m.ready, m.deadline, m.preemption = false, m.preemption.RivalDown.Std(), Preemption{}
 		}
 		if m.ready && !m.heldBack() { // only Hold or Grouped kept it from being active

@@ -22,7 +22,7 @@ type Preemption struct {
 // Rival is the last router that a backup has heard.
 type Rival struct {
 	Source netip.Addr `json:"source,omitzero"`
-	// Highest is the highest priority in its adverts, and Priority the latest.
+	// Priority is that of its latest advert, and Highest the highest since it last outranked this router.
 	Highest  uint8 `json:"highest,omitzero"`
 	Priority uint8 `json:"priority,omitzero"`
 }

@@ -33,7 +33,8 @@ func takeoverTime(p Parameters, events func(second int) []Event) time.Duration {
 
 func TestPreemptionWaitsForAPermitAndNoOtherTakeoverDoes(t *testing.T) {
 	t.Parallel()
-	down := ActiveDownInterval(150, second)
+	down, patient := ActiveDownInterval(150, second), gated(150)
+	patient.Preempt = false
 	for name, c := range map[string]struct {
 		// at has the events of a second. Otherwise the peer advertises priority 100, and from second 10 on later, if set.
 		at    map[int][]Event
@@ -50,6 +51,8 @@ func TestPreemptionWaitsForAPermitAndNoOtherTakeoverDoes(t *testing.T) {
 		"peer stops":                  {at: map[int][]Event{10: {peer(packet.PriorityStop)}}, later: []Event{}, want: 10*second + SkewTime(150, second)},
 		"peer's tracker fails":        {later: []Event{peer(40)}, want: 10 * second},
 		"peer's tracker recovers":     {later: []Event{peer(120)}, want: never},
+		"peer lost priority long ago": {at: map[int][]Event{0: {Configure{gated(50)}, peer(120)}, 5: {Configure{gated(150)}}}, want: never},
+		"preempt is turned off":       {at: map[int][]Event{20: {Configure{patient}, Permit{true}}}, want: never},
 		"another, lower peer is next": {later: []Event{from("192.0.2.129", 40, second)}, want: never},
 	} {
 		got := takeoverTime(gated(150), func(s int) []Event {
