@@ -49,6 +49,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a failed plan delays no weight 0":                    "pair/servers/10: real_server.port=81; real_server.weight=0,one +shutdown:1,551ms,21.118s",
 		"an old drop in priority skips no handover":           "pair/group/10: vrrp_instance.track_virtual_servers.inverse=true; vrrp_instance.members.d2.priority=200",
 		"preempt = false ends a waiting preemption":           "proxy/group/1: vrrp_instance.preempt=false +shutdown:1,6.886s,22.529s; +api-down:2,2.612s,26.688s",
+		"an outdated plan releases no VIP":                    "pair/servers/1: new-port,create-first +reader-plans:3,10.265s,1.872s; vip-that-servers-lack @saved",
 		"a director that missed the plan keeps its servers":   "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -57,6 +57,9 @@ func (p *Plan) accountsFor(before, after spec.Desired) bool {
 	if tag := is.EditTag(); was.EditTag() != tag && (!p.UpdatePending(before) || p.result != "" && p.result != tag) {
 		return false
 	}
+	if p.Updates != "" && p.result != "" && !p.UpdatePending(before) && p.result != was.EditTag() {
+		return false // another apply has changed the virtual server since
+	}
 	if before.SourceOf(was.Address) != nil && after.SourceOf(was.Address) == nil && !p.RemovesVIP {
 		return false
 	}
@@ -81,6 +84,11 @@ func (p *Plan) accountsFor(before, after spec.Desired) bool {
 func (p *Plan) UpdatePending(d spec.Desired) bool {
 	service := d.VirtualServers[p.service]
 	return p.Updates != "" && p.Updates == service.EditTag()
+}
+
+// MayMove reports whether any plan that the write may belong to has yet to give the virtual server another address.
+func (p *Plan) MayMove(d spec.Desired) bool {
+	return p.Compound && slices.ContainsFunc(p.candidates, func(c *Plan) bool { return c.Moves && c.UpdatePending(d) })
 }
 
 // WritesServers reports whether the plan gives weight to any server, as opposed to only taking servers out.

@@ -47,6 +47,8 @@ func TestWriteFollowsTheMostCarefulPlanThatAccountsForIt(t *testing.T) {
 	const rechecks, destroys = `"rechecks":true,"weights":{"@1":1}`, `"destroys":true,"removes_vip":true`
 	exact := note("a", updates, adds3)
 	exact.Creates = spec.Fingerprint(new(st.Service(check)).EditTag())
+	outdated := note("a", `"updates":"earlier"`, removes1, adds3)
+	outdated.Creates = exact.Creates
 	for name, c := range map[string]struct {
 		notes notes
 		write spec.Change
@@ -57,6 +59,7 @@ func TestWriteFollowsTheMostCarefulPlanThatAccountsForIt(t *testing.T) {
 		"last addition":                          {notes{note("a", removes1, adds3)}, st.Server(3), "a"},
 		"another server":                         {notes{note("a", removes1, adds3)}, st.Delete(2), ""},
 		"weight 0 is no removal":                 {notes{note("a", removes1, adds3)}, st.Weight(1, 0), ""},
+		"plan of an earlier form":                {notes{outdated}, st.Delete(1), ""},
 		"another weight":                         {notes{note("a", adds3)}, st.Weight(3, 2), ""},
 		"unplanned check":                        {notes{note("a", adds3)}, st.Server(1, check), ""},
 		"unknown server":                         {notes{note("a", `"adds_unknown":true`)}, st.Server(4), "a"},

@@ -89,7 +89,7 @@ func (v *Verifier) servicesToHold(w Write, before, after spec.Desired, affected 
 			continue
 		}
 		switch plan := staging.PlanOf(before, after, name, w.By); {
-		case plan.Moves && plan.UpdatePending(before):
+		case plan.MayMove(before):
 			held = append(held, name)
 		case (plan.Destroys || plan.AddsVIP) && (plan.Presumed || plan.Disputed): // the other write may never come
 			held = append(held, name)

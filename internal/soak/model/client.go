@@ -271,9 +271,10 @@ func (w *watch) record(l loss, request func() error) bool {
 	return l.err == nil
 }
 
-// outcomesSince reports whether any new connection to the edited service has been served since then, and any lost.
+// outcomesSince reports whether any new connection to the edited service has been served since then, and whether
+// any was lost or at risk from a split brain.
 func (w *watch) outcomesSince(then time.Duration) (served, lost bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.lastServed >= then, w.lastLost >= then
+	return w.lastServed >= then, w.lastLost >= then || len(w.splits) > 0 && w.splits[len(w.splits)-1] >= then
 }

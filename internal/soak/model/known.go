@@ -158,8 +158,11 @@ var knownFailures = []knownFailure{
 	{
 		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there.
 		missing: "a witness on the clients' path",
-		rules:   []string{ruleStatus},
+		rules:   []string{ruleStatus, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
+			if s.step.Has(edit.Mute, edit.Deaf) && strings.Contains(detail, "does not accept") {
+				return true
+			}
 			split := s.splits() || separated.MatchString(s.output)
 			return split && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
 		},
