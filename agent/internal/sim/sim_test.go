@@ -50,6 +50,8 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"an old drop in priority skips no handover":           "pair/group/10: vrrp_instance.track_virtual_servers.inverse=true; vrrp_instance.members.d2.priority=200",
 		"preempt = false ends a waiting preemption":           "proxy/group/1: vrrp_instance.preempt=false +shutdown:1,6.886s,22.529s; +api-down:2,2.612s,26.688s",
 		"an outdated plan releases no VIP":                    "pair/servers/1: new-port,create-first +reader-plans:3,10.265s,1.872s; vip-that-servers-lack @saved",
+		"an anycast address can track a corrected script":     "anycast/servers/10: check_script.name=gateway check_script.content=/bin/sh_nexit_1",
+		"a director that becomes active keeps its servers":    "pair/group/10: out-of-group +api-down:2,3.707s,33.81s +crash:1,2.729s,16.286s",
 		"a director that missed the plan keeps its servers":   "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",
 	} {
 		t.Run(name, func(t *testing.T) {

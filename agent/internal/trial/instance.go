@@ -113,7 +113,7 @@ func (v *Verifier) trackerFault(ctx context.Context, was, is spec.VRRPInstance, 
 		}
 	}
 	for _, name := range newTrackers(was.TrackScripts, is.TrackScripts) {
-		if _, exists := d.CheckScripts[name]; exists && v.scriptFaults(ctx, d, name, is.TrackScripts[name]) {
+		if script, exists := d.CheckScripts[name]; exists && faults(is.TrackScripts[name], script, await(ctx, name, v.Checks.Script)) {
 			result := "passes, with inverse = true"
 			if status := v.Checks.Scripts()[name]; !status.Passing {
 				result = "fails: " + status.Reason
@@ -144,24 +144,6 @@ func newTrackers(was, is map[string]spec.Track) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(is)), func(name string) bool {
 		old, tracked := was[name]
 		return tracked && spec.Equal(old, is[name])
-	})
-}
-
-// scriptFaults reports whether tracking a script would trip the tracker. The same apply may just have corrected the
-// script, so if a new run contradicts its state, this waits for the state to follow.
-func (v *Verifier) scriptFaults(ctx context.Context, d spec.Desired, name string, t spec.Track) bool {
-	script, passing := d.CheckScripts[name], await(ctx, name, v.Checks.Script)
-	if !faults(t, script, passing) {
-		return false
-	}
-	if passes := v.Checks.TryScript(ctx, d, name) == nil; passes == passing {
-		return true
-	}
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(max(script.Rise, script.Fall)+1)*script.Interval.Std())
-	defer cancel()
-	return passing == await(ctx, name, func(name string) (now, changed bool) {
-		now, _ = v.Checks.Script(name)
-		return now, now != passing
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -53,6 +54,39 @@ func (v *Verifier) tryTracked(ctx context.Context, name string, before, after sp
 		return &spec.Regression{TripsTracker: true, Reason: fmt.Sprintf("check script %q would start to pass, and %s tracks it with inverse = true", name, tracker)}
 	}
 	return &spec.Regression{TripsTracker: true, Reason: fmt.Sprintf("check script %q, which %s tracks, would start to fail: %v", name, tracker, result)}
+}
+
+// awaitCorrectedScripts waits for the scripts that a write starts to track and whose state would trip the tracker. The
+// same apply may just have corrected one, so if a new run contradicts its state, that state is about to change.
+func (v *Verifier) awaitCorrectedScripts(ctx context.Context, w Write, before, after spec.Desired) {
+	was, is := trackedScripts(before.Only(w.Kind, w.Key)), trackedScripts(after.Only(w.Kind, w.Key))
+	for _, name := range newTrackers(was, is) {
+		script, exists := after.CheckScripts[name]
+		passing, known := v.Checks.Script(name)
+		if !exists || !known || !faults(is[name], script, passing) || (v.Checks.TryScript(ctx, after, name) == nil) == passing {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, time.Duration(max(script.Rise, script.Fall)+1)*script.Interval.Std())
+		await(ctx, name, func(name string) (now, changed bool) {
+			now, _ = v.Checks.Script(name)
+			return now, now != passing
+		})
+		cancel()
+	}
+}
+
+// trackedScripts returns the trackers of the only VRRP instance or anycast address in a state.
+func trackedScripts(d spec.Desired) map[string]spec.Track {
+	all := map[string]spec.Track{}
+	for _, instance := range d.VRRPInstances {
+		maps.Copy(all, instance.TrackScripts)
+	}
+	for _, address := range d.AnycastAddresses {
+		for _, name := range address.TrackScripts {
+			all[name] = spec.Track{}
+		}
+	}
+	return all
 }
 
 // trackerNeeding names an object that is better off with this result of a script, or returns "".

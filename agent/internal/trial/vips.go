@@ -17,6 +17,9 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 		return Admission{}, nil
 	}
 	before, after, err := v.preview(w)
+	if err == nil && !w.TrackersMayFail {
+		v.awaitCorrectedScripts(ctx, w, before, after)
+	}
 	if err == nil && w.Kind == spec.KindVRRPInstance {
 		err = v.tryInstance(ctx, w, before, after)
 	}

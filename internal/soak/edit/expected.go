@@ -182,6 +182,11 @@ func (c Config) KeepsOnlyPersistentClients() bool {
 	return c.has(service+".persistence") && !slices.ContainsFunc(c.webServers(), func(s Server) bool { return s.Weight != "0" })
 }
 
+// PresumesHealth reports whether a server of the web service counts as healthy until its checks fail.
+func (c Config) PresumesHealth() bool {
+	return slices.ContainsFunc(c.resources("real_server"), func(s string) bool { return c.inherited(s, "initial_state") == "up" })
+}
+
 // ProxyInstance returns the name of the VRRP instance whose VIP follows the directors' own proxies, or "".
 func (c Config) ProxyInstance() string {
 	if c.layout.Topology != Proxy {

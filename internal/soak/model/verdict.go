@@ -108,6 +108,12 @@ func (r *runner) pollVerdicts(ctx context.Context, w *watch, c edit.Config, lag 
 		served, lost := w.outcomesSince(since)
 		switch v, at := servedIn(report), (since + lag).Seconds(); {
 		case v.Verdict == spec.VerdictYes && v.Reason == "ok" && !served:
+			if r.transition.Edited.PresumesHealth() && w.pause(lag) { // the server may have been added a moment ago
+				again, _ := get[spec.Serving](ctx, d, "/v1/serving")
+				if served, _ := w.outcomesSince(since); served || servedIn(again).Verdict != spec.VerdictYes {
+					continue
+				}
+			}
 			return fmt.Errorf("at %.1fs %s says that %s is served, but no request has been for %s", at, d.name, name, lag)
 		case v.Verdict == spec.VerdictNo && !lost:
 			if again, _ := get[spec.Serving](ctx, d, "/v1/serving"); servedIn(again).Verdict != spec.VerdictNo {

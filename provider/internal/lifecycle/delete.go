@@ -84,7 +84,7 @@ func (r *clusterResource[Spec, State, M]) rejectUnplannedDelete(ctx context.Cont
 		if status := m.Placement().StatusOn(d.Name); !r.cluster.Verify || status == nil || status.State != placement.Unreachable {
 			continue
 		}
-		if s, err := d.Snapshot(ctx); err == nil && missed.CarriesTraffic(s, r.kind.id(m.Key())) {
+		if s := r.cluster.CurrentSnapshots(ctx)[d.Name]; s != nil && missed.CarriesTraffic(s, r.kind.id(m.Key())) {
 			diags.AddError(r.unableTo("Delete"), fmt.Sprintf("Director %s has traffic, but was unreachable at the last refresh, so it does "+
 				"not know whether the plan replaces %s %q. The object is unchanged. Plan and apply again.", d.Name, r.kind.specKind(), m.Key()))
 		}
