@@ -231,6 +231,20 @@ func TestRemoval_ServerThatComesBackTakesConnectionsAtOnce(t *testing.T) {
 	})
 }
 
+func TestRemoval_ServerThatComesBackLaterIsCheckedFirst(t *testing.T) {
+	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
+		d.checks.set(a, spec.Healthy)
+		d.checks.set(b, spec.Healthy)
+		d.Set(web(a, 1, b, 1))
+		d.sync()
+		d.Set(removing(t, web(a, 1, b, 1), patience))
+		d.wants(service, first1)
+		d.checks.set(b, spec.HealthUnknown)
+		d.Set(web(a, 1, b, 1))
+		d.wants(service, first1)
+	})
+}
+
 // What a check says of a server that leaves changes nothing any more.
 func TestRemoval_IsNotChangedByHealthChecks(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {

@@ -61,8 +61,8 @@ func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Heal
 	for name, servers := range desired.RealServers {
 		next.servers[name], counts[name] = s.nextOf(name, servers, desired, health, r, next.slowStarts)
 	}
-	for key := range next.drains.All() {
-		if state, known := s.servers.Get(key); known {
+	for key, drain := range next.drains.All() {
+		if state, known := s.servers.Get(key); known && !drain.ended {
 			next.servers.Put(key, state) // for a server that comes back before it is gone
 		}
 	}

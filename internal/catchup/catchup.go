@@ -32,13 +32,11 @@ func Deletes(changes []spec.MissedChange) []spec.MissedChange {
 }
 
 // Delete makes a missed delete that is pending in the director's snapshot. The director keeps the object if another
-// resource has taken it since. With anyRevision, it also deletes one that has changed.
-func Delete(ctx context.Context, c *client.Client, s *spec.Snapshot, m spec.MissedChange, anyRevision bool) error {
+// resource has taken it since. With options.IfMatch, it also keeps one that has changed.
+func Delete(ctx context.Context, c *client.Client, s *spec.Snapshot, m spec.MissedChange, options client.DeleteOptions) error {
 	// Any owner may delete an object that has none. Without one, references to the object would block the delete.
-	options := client.DeleteOptions{Owner: cmp.Or(s.OwnershipOf(m.Kind, m.Key).Owner, "catch-up")}
-	if !anyRevision {
-		options.IfMatch = m.ETag
-	}
+	options.Owner = cmp.Or(s.OwnershipOf(m.Kind, m.Key).Owner, "catch-up")
+	options.Cascade = m.Kind == spec.KindVRRPInstance // other members may stay, so an active one hands over its connections
 	err := c.Delete(ctx, m.Kind, m.Key, options)
 	if client.IsStatus(err, http.StatusPreconditionFailed) {
 		return ErrChanged

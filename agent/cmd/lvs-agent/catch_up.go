@@ -64,7 +64,11 @@ func catchUp(ctx context.Context, director *client.Client, out io.Writer, o catc
 			fmt.Fprintf(out, "would delete %s\n", spec.Printable(m.Object()))
 			continue
 		}
-		switch err := catchup.Delete(ctx, director, own, m, o.force); {
+		var options client.DeleteOptions
+		if !o.force {
+			options.IfMatch = m.ETag
+		}
+		switch err := catchup.Delete(ctx, director, own, m, options); {
 		case err == nil:
 			fmt.Fprintf(out, "deleted %s\n", spec.Printable(m.Object()))
 		case errors.Is(err, catchup.ErrChanged):

@@ -52,6 +52,10 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"an outdated plan releases no VIP":                    "pair/servers/1: new-port,create-first +reader-plans:3,10.265s,1.872s; vip-that-servers-lack @saved",
 		"an anycast address can track a corrected script":     "anycast/servers/10: check_script.name=gateway check_script.content=/bin/sh_nexit_1",
 		"a director that becomes active keeps its servers":    "pair/group/10: out-of-group +api-down:2,3.707s,33.81s +crash:1,2.729s,16.286s",
+		"a server that returns after its removal is checked":  "pair/servers/10: new-servers; new-servers,create-first @saved +servers-late:1,0s,30s",
+		"a missed removal of the active member hands over":    "pair/servers/10: vrrp_instance.members.d1= +api-down:1,3.675s,28.428s",
+		"a missed delete waits for the heirs":                 "master-master/group/10: out-of-group @saved +shutdown:1,612ms,37.049s +crash:2,10.705s,57.942s",
+		"a move that the active director missed is repeated":  "pair/group/1: split-instance; merge-instances @saved +api-down:1,4.06s,1m10.81s",
 		"a director that missed the plan keeps its servers":   "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/catchup"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -94,7 +95,11 @@ func (l *Log) cleanUp(ctx context.Context, diags *diag.Diagnostics, d *cluster.D
 			checked = true
 			awaitFirstChecks(ctx, d)
 		}
-		if err := catchup.Delete(ctx, d.Client, s, m, false); err != nil {
+		options := client.DeleteOptions{IfMatch: m.ETag}
+		if slices.ContainsFunc(slices.Collect(maps.Values(l.keepers)), func(keeper *spec.Snapshot) bool { return awaitsHeir(keeper, m) }) {
+			options.Plan, options.Origin = spec.AnyPlan, l.cluster.Origin // the notes of the failed apply keep it here too
+		}
+		if err := catchup.Delete(ctx, d.Client, s, m, options); err != nil {
 			l.spared[m.ID()] = true
 			diags.AddWarning("Destroyed Object Remains on Director "+
 				d.Name, fmt.Sprintf("%s was destroyed while %s was unreachable, and "+
@@ -126,6 +131,18 @@ func (l *Log) hasHeir(m spec.MissedChange) bool {
 		}
 	}
 	return false
+}
+
+// awaitsHeir reports whether a director keeps a destroyed object, or a server of a destroyed group, for another resource.
+func awaitsHeir(s *spec.Snapshot, m spec.MissedChange) bool {
+	if m.Kind == spec.KindRealServerGroup {
+		for address := range s.VirtualServers[m.Key].RealServers {
+			if s.OwnershipOf(spec.KindRealServer, m.Key+"/"+address).Released {
+				return true
+			}
+		}
+	}
+	return s.OwnershipOf(m.Kind, m.Key).Released
 }
 
 // isStagedElsewhere reports whether another director still waits for the rest of the edit that deleted a server. That

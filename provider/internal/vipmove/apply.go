@@ -86,6 +86,7 @@ func (a *Apply) Begin(ctx context.Context, c *cluster.Cluster, o Object) (*Write
 			w.kept = append(w.kept, m)
 		}
 	}
+	outgoing = slices.DeleteFunc(outgoing, func(m move) bool { return awaitsWrite(ctx, m, w.kept) })
 	w.kept = without(w.kept, addresses(outgoing)) // the new object need not be on every director
 	w.Takes, w.Keeps = addresses(w.incoming), addresses(w.kept)
 	w.Ambiguous = slices.ContainsFunc(w.kept, func(m move) bool { return m.Ambiguous })
@@ -94,6 +95,14 @@ func (a *Apply) Begin(ctx context.Context, c *cluster.Cluster, o Object) (*Write
 		return &Write{}, err
 	}
 	return w, awaitArrival(ctx, c, outgoing)
+}
+
+// awaitsWrite reports whether some director has the new object of a move, but has missed the write that adds the address.
+func awaitsWrite(ctx context.Context, m move, kept []move) bool {
+	return slices.ContainsFunc(kept, func(other move) bool {
+		s, err := other.on.Snapshot(ctx)
+		return other.Address == m.Address && err == nil && s.ETagOf(m.To.Kind, m.To.Name) != ""
+	})
 }
 
 // End lets the next write begin.
