@@ -66,6 +66,12 @@ func (t Transition) ChangesElection() bool {
 	return slices.ContainsFunc([]string{"local.vip", instance + ".track_scripts", instance + ".track_interfaces", instance + ".track_virtual_servers"}, t.changes)
 }
 
+// SeparatesPeers reports whether directors with and without the edits may drop each other's adverts.
+func (t Transition) SeparatesPeers() bool {
+	return slices.ContainsFunc([]string{"virtual_router_id", "version", "auth_pass_wo", "auth_pass_wo_version", "auth_hmac", "unicast"},
+		func(attribute string) bool { return t.changes(instance + "." + attribute) })
+}
+
 // ChangesSync reports whether the edits change the settings of connection sync.
 func (t Transition) ChangesSync() bool { return t.changes(settings + ".connection_sync") }
 

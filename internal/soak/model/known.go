@@ -42,12 +42,15 @@ type knownFailure struct {
 // unready matches what a client gets from a director that lacks servers or connections.
 var unready = regexp.MustCompile(`has no serv(er|ice)|write \S+ connection refused|has removed|standby server|does not know the connection`)
 
+// abandoned matches what a client gets while no director has the VIP.
+var abandoned = regexp.MustCompile(`does not accept|no running director`)
+
 // separated matches the warnings about a change that a skipped director's adverts no longer fit.
 var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S+ Is Down for`)
 
-// mistakenPlan matches a rejected update, the moment between the two writes of a new VIP, or the drain of a spare server
+// mistakenPlan matches a rejected write, the moment between the two writes of a new VIP, or the drain of a spare server
 // whose replacement was rejected.
-var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update [AV]|[12] failed .* has (no service|removed))`)
+var mistakenPlan = regexp.MustCompile(`^\w+: (Unable to Update [AV]|Unable to .* The director rejected this change|[12] failed .* has (no service|removed))`)
 
 var knownFailures = []knownFailure{
 	{
@@ -71,6 +74,7 @@ var knownFailures = []knownFailure{
 			moves := s.transition.MovesVIP() || strings.Contains(s.output, "so Terraform replaces the instance")
 			return moves && s.step.Has(obstacles...) ||
 				strings.Contains(s.output, "Backups Are Held Back") ||
+				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe) && abandoned.MatchString(detail) ||
 				separated.MatchString(s.output) && (s.skippedRunning || strings.Contains(detail, "has no service"))
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",

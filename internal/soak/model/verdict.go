@@ -83,6 +83,11 @@ func (r *runner) awaitTruth(ctx context.Context, c edit.Config, settled bool) er
 	})
 }
 
+// isWiped reports whether the step erases a director. Until the repair, it knows no other one and reports only on itself.
+func (r *runner) isWiped(d *node) bool {
+	return slices.ContainsFunc(r.step.Faults, func(f edit.Fault) bool { return f.Kind == edit.Wipe && r.directors[f.Target-1] == d })
+}
+
 // pollInterval is the pause between two comparisons during faults.
 const pollInterval = 3 * time.Second
 
@@ -115,7 +120,7 @@ func (r *runner) pollVerdicts(ctx context.Context, w *watch, c edit.Config, lag 
 				}
 			}
 			return fmt.Errorf("at %.1fs %s says that %s is served, but no request has been for %s", at, d.name, name, lag)
-		case v.Verdict == spec.VerdictNo && !lost:
+		case v.Verdict == spec.VerdictNo && !lost && !r.isWiped(d):
 			if again, _ := get[spec.Serving](ctx, d, "/v1/serving"); servedIn(again).Verdict != spec.VerdictNo {
 				continue // the outage may have been shorter than the time between two requests
 			}

@@ -84,7 +84,8 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 		return planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", PlannedKey: name})
 	}
 	clusterstub.Run(t, map[string]test{
-		"within the quorum":                   {nil, plan{destroy(1), put(3), put(2, `"weight":5`)}, ""},
+		"within the quorum":                   {given{st.Server(4)}, plan{destroy(1), put(3), put(2, `"weight":5`)}, ""},
+		"replacement without a spare":         {nil, plan{destroy(1), put(3)}, "-1 3=1 compound"},
 		"while another edit is planned":       {given{otherPlan}, plan{destroy(1)}, "-1"},
 		"during a stage":                      {given{st.Stage(st.State()), st.Delete(1), st.Delete(2)}, plan{put(3)}, "3=1 compound"},
 		"nothing to lose":                     {given{st.Delete(1), st.Delete(2)}, plan{web(check), put(3), group(`{}`)}, ""},
@@ -144,7 +145,7 @@ func TestServersOfARenamedServiceBelongToItsEdit(t *testing.T) {
 
 func TestCompoundEditIncludesWhatAFailedNoteHad(t *testing.T) {
 	var p Plan
-	c, directors := clusterstub.New(t, st.Snapshot(st.State()))
+	c, directors := clusterstub.New(t, st.Snapshot(st.State(st.Server(5))))
 	directors[0].RejectWrites(true)
 	for _, simple := range []resource{web(check), destroy(1), put(3)} {
 		if err := simple(t.Context(), &p, c); !errors.As(err, &OptionalNoteError{}) {

@@ -24,6 +24,8 @@ type service struct {
 	worst int
 	// reweighs: the plan writes a server with another weight. shrinks: a server loses weight or the quorum changes.
 	reweighs, shrinks bool
+	// removes: the plan destroys a server. adds: it creates one with weight at a new address.
+	removes, adds bool
 	// misfits: a present server does not fit the planned virtual server.
 	misfits bool
 	// reroutes: the plan changes the health check or the forwarding of a server.
@@ -46,12 +48,15 @@ func newService(present spec.VirtualServerSnapshot) *service {
 }
 
 func (s *service) remove(address netip.AddrPort) {
-	s.edit.Removes = append(s.edit.Removes, address)
+	s.edit.Removes, s.removes = append(s.edit.Removes, address), true
 	s.lower(address, 0)
 }
 
 func (s *service) put(address netip.AddrPort, server spec.RealServer) {
 	s.edit.Weights[address] = server.PrimaryWeight()
+	if _, exists := s.present.RealServers[address.String()]; !exists && server.PrimaryWeight() > 0 {
+		s.adds = true
+	}
 	s.reroutes = s.reroutes || s.changesReach(address, server)
 	s.reweighs = s.reweighs || server.PrimaryWeight() != s.presentWeight(address)
 	s.lower(address, server.PrimaryWeight())
@@ -86,6 +91,19 @@ func (s *service) belowQuorum() bool {
 	return s.shrinks && s.worst < max(was.Weight+was.Hysteresis, is.Weight+is.Hysteresis)
 }
 
+// replacesWithoutSpare reports whether the plan replaces servers, and the rest would lose the quorum if one of them
+// failed between the plan and the apply.
+func (s *service) replacesWithoutSpare() bool {
+	if !s.removes || !s.adds {
+		return false
+	}
+	heaviest := 0
+	for _, weight := range s.floor {
+		heaviest = max(heaviest, weight)
+	}
+	return s.worst-heaviest < s.planned.Quorum.Weight
+}
+
 // mayBeRejected reports whether the plan has a write that would stop the service if it is a mistake.
 func (s *service) mayBeRejected() bool {
 	return s.edit.Updates != "" || s.edit.RemovesVIP || s.reroutes || s.belowQuorum() && (s.reweighs || s.edit.AddsUnknown)
@@ -94,7 +112,7 @@ func (s *service) mayBeRejected() bool {
 // compound reports whether some order of the writes passes through a state that cannot serve.
 func (s *service) compound() bool {
 	e, was, is := s.edit, s.present.Spec.Quorum, s.planned.Quorum
-	servers := s.resources > 1 && (s.misfits || s.belowQuorum() && (s.reweighs || e.Rechecks || e.AddsUnknown || was != is))
+	servers := s.resources > 1 && (s.misfits || s.replacesWithoutSpare() || s.belowQuorum() && (s.reweighs || e.Rechecks || e.AddsUnknown || was != is))
 	return servers || e.AddsVIP || e.RemovesVIP && (e.Moves || e.Destroys) || !s.present.Status.StagedUntil.IsZero()
 }
 
