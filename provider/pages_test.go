@@ -20,7 +20,8 @@ import (
 // appliedInTheLab are the examples that internal/e2e applies to real directors.
 func appliedInTheLab() []string {
 	return []string{"anycast", "ha-pair-dr", "ha-pair-nat", "master-master", "tunnel", "ipv6", "fwmark", "sorry-server", "udp-dns",
-		"large-pool", "source-nat", "directors-are-servers", "database-writer", "migrate-from-keepalived/lvs", "proxy-pair"}
+		"large-pool", "source-nat", "directors-are-servers", "database-writer", "migrate-from-keepalived/lvs", "proxy-pair",
+		"kubernetes-api", "database-primary", "gateway"}
 }
 
 // Every configuration in examples/ is applied by a test, or validated.

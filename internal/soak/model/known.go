@@ -89,6 +89,15 @@ var knownFailures = []knownFailure{
 		example: "pair/group/10: ipvs_settings.connection_sync.port=8849 +shutdown:1,12s,20s +disk-full:2,0s,17s",
 	},
 	{
+		// A new name together with a new address or ID is a destroy and a create, and a create has no form to regress from.
+		missing: "a rollback of a replacement that does not serve",
+		rules:   []string{ruleMistakes, ruleServed, rulePortReuse, ruleSurvival},
+		applies: func(s situation, _ string) bool {
+			return s.transition.Class != edit.Right && strings.Contains(s.output, "The name changes together with")
+		},
+		example: "single/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name closed-port",
+	},
+	{
 		// After a split brain the higher priority wins at once, although that director lacks servers or connections. So it
 		// does in the first election of an instance that takes over a VIP, although that director has lost its services.
 		missing: "a ranking by which an active director that cannot serve yields",
