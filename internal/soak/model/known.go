@@ -65,14 +65,15 @@ var knownFailures = []knownFailure{
 	},
 	{
 		// A director that keeps running while it misses a change of the protocol becomes active, too, and one that
-		// misses the move of a VIP keeps it. The apply warns of the skipped director. One that boots with the previous VIP
+		// misses the move of a VIP keeps it, as does the old instance if another error stops the move.
+		// The apply warns of the skipped director. One that boots with the previous VIP
 		// is active when it catches up. If the active director fails to take the change, the apply fails, and the changed
 		// backups neither take over during their hold nor stay backup after it.
 		missing: "a rollback of changes that separate VRRP peers",
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
 			moves := s.transition.MovesVIP() || strings.Contains(s.output, "so Terraform replaces the instance")
-			return moves && s.step.Has(obstacles...) ||
+			return moves && (s.step.Has(obstacles...) || s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")) ||
 				strings.Contains(s.output, "Backups Are Held Back") ||
 				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe) && abandoned.MatchString(detail) ||
 				separated.MatchString(s.output) && (s.skippedRunning || strings.Contains(detail, "has no service"))

@@ -32,7 +32,7 @@ func (r *results) environment() string {
 		m := report.Machine
 		times = append(times, report.At.UTC().Format("2006-01-02 15:04"))
 		if m.Guest {
-			guests = append(guests, fmt.Sprintf("User-Mode Linux %s, %d CPU", m.Kernel, m.Cores))
+			guests = append(guests, fmt.Sprintf("%s %s, %d CPU", guestKind(m), m.Kernel, m.Cores))
 		} else {
 			loads = append(loads, m.Load)
 		}
@@ -69,4 +69,11 @@ func (r *results) environment() string {
 		{"Conditions", strings.Join(distinct(notes), " ")},
 	}
 	return markdown([]string{"Item", "Value"}, slices.DeleteFunc(rows, func(cells []string) bool { return cells[1] == "" }))
+}
+
+func guestKind(m bench.Machine) string {
+	if m.Processor == "UML" {
+		return "User-Mode Linux"
+	}
+	return "QEMU without acceleration, Linux"
 }
