@@ -90,7 +90,8 @@ func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []stri
 	managed := func(d string) bool { return Manages(j.Cluster[d], j.Cluster[d].VirtualServers[name].Spec.Address) }
 	if local := slices.DeleteFunc(j.withAddress(having, name), managed); len(local) > 0 {
 		answer := j.unanimous(local, name)
-		if v.FirewallMark != 0 && answer.Verdict == Yes && !slices.ContainsFunc(local, func(d string) bool { return !isDeserted(j.Cluster[d]) }) {
+		staged := !j.Cluster[local[0]].VirtualServers[name].Status.StagedUntil.IsZero() // it still runs on its previous VIP
+		if (v.FirewallMark != 0 || staged) && answer.Verdict == Yes && !slices.ContainsFunc(local, func(d string) bool { return !isDeserted(j.Cluster[d]) }) {
 			return unknown(HolderUnknown, "no router is active for any VRRP instance").on(local[0])
 		}
 		return answer

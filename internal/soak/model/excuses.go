@@ -131,7 +131,7 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 		case edit.TeamApplies, edit.TeamRequests:
 			rehashed = true
 		}
-		if slices.Contains(splitting, f.Kind) {
+		if slices.Contains(splitting, f.Kind) || f.Kind == edit.Unplug && isLeaving(f, episodes) {
 			e.split = append(e.split, period{f.from, f.to + takeover})
 		}
 	}
@@ -167,6 +167,13 @@ func whileOtherProxyFails(failover episode, episodes []episode, recovery time.Du
 		}
 	}
 	return all
+}
+
+// isLeaving reports whether a fault hits a director that is handing over its VIP, and so keeps it until it hears a successor.
+func isLeaving(f episode, episodes []episode) bool {
+	return slices.ContainsFunc(episodes, func(e episode) bool {
+		return (e.Kind == edit.Shutdown || e.Kind == edit.Wipe || e.Kind == edit.Failover) && e.Target == f.Target && periods{e.period}.contain(f.from)
+	})
 }
 
 // splitting are the faults that make two directors active.
