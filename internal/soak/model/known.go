@@ -24,6 +24,12 @@ func (s situation) splits() bool {
 	return slices.ContainsFunc(s.step.Faults, func(f edit.Fault) bool { return slices.Contains(splitting, s.transition.Effect(f.Kind)) })
 }
 
+// restartsSeveral reports whether several directors go down, so that one which has missed the apply may boot alone.
+func (s situation) restartsSeveral() bool {
+	restarts := slices.DeleteFunc(slices.Clone(s.step.Faults), func(f edit.Fault) bool { return f.Kind != edit.Crash && f.Kind != edit.Shutdown })
+	return len(restarts) > 1
+}
+
 // partial reports whether a fault kept the apply from changing some director.
 func (s situation) partial() bool {
 	return s.step.Has(obstacles...) && (strings.Contains(s.output, "Error: ") || strings.Contains(s.output, "was skipped"))
@@ -76,7 +82,7 @@ var knownFailures = []knownFailure{
 			return moves && (s.step.Has(obstacles...) || s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")) ||
 				strings.Contains(s.output, "Backups Are Held Back") ||
 				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe) && abandoned.MatchString(detail) ||
-				separated.MatchString(s.output) && (s.skippedRunning || strings.Contains(detail, "has no service"))
+				separated.MatchString(s.output) && (s.skippedRunning || s.restartsSeveral() || strings.Contains(detail, "has no service"))
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
 	},
