@@ -89,6 +89,11 @@ func (s *serviceWrite) hasMisfits() bool {
 	return s.reshapes() && len(staging.Misfits(s.stored.to, s.stored.name)) > 0
 }
 
+// leavesVIP reports whether the write moves the virtual server to an address that the director lacks, and will not get.
+func (s *serviceWrite) leavesVIP() bool {
+	return s.Kind == spec.KindVirtualServer && s.whole.strandsVIP() && !s.plan.AddsVIP
+}
+
 func (s *serviceWrite) needsTrial() bool {
 	_, decided := s.withoutTrial()
 	return !decided
@@ -110,6 +115,8 @@ func (s *serviceWrite) withoutTrial() (_ verdict, decided bool) {
 		return verdict{}, true
 	case s.By.Undo:
 		return verdict{hold: s.staged || s.plan.Compound && !s.keepsOldServer()}, true
+	case s.leavesVIP():
+		return verdict{}, false // no later write can repair that
 	case s.plan.Awaits(s.stored.to):
 		if s.staged {
 			return s.held(""), true
@@ -181,7 +188,7 @@ func (v *Verifier) tryPlacement(s *serviceWrite) error {
 	source := s.whole.to.SourceOf(is.Address)
 	switch {
 	case s.Kind != spec.KindVirtualServer:
-	case s.whole.strandsVIP() && !s.plan.AddsVIP:
+	case s.leavesVIP():
 		return &spec.Regression{Reason: wouldStop(s.Key, fmt.Sprintf("no VRRP instance or anycast address has %s. If "+
 			"the address is right, add it to one in this apply or an earlier one", is.Address))}
 	case is.Follow != was.Follow && is.Follow != "" && source != nil && source.Kind == spec.KindVRRPInstance &&

@@ -11,7 +11,7 @@ import (
 // valid reports whether a combination of right edits is right too: the documentation allows it, and the test network can
 // serve it.
 func (c Config) valid() bool {
-	return c.validPool() && c.validInstance() && c.validPeers() &&
+	return c.validPool() && c.validInstance() && c.validPeers() && c.validSync() &&
 		!slices.ContainsFunc(c.resources("real_server"), func(server string) bool {
 			return !c.validForwarding(server) || !c.validCheck(server)
 		})
@@ -131,4 +131,13 @@ func (c Config) validInstance() bool {
 
 func (c Config) validPeers() bool {
 	return implies(c.has("bgp_peer.r1.for_each"), !c.has("bgp_peer.r1.router_ids") && !c.has("bgp_peer.r1.source_addresses"))
+}
+
+// validSync reports whether all directors sync their connections on one network.
+func (c Config) validSync() bool {
+	networks := map[string]bool{}
+	for _, director := range c.directorsOf(settings) {
+		networks[cmp.Or(c.get(settings+".connection_sync.interfaces."+director), c.get(settings+".connection_sync.interface"))] = true
+	}
+	return len(networks) == 1
 }
