@@ -23,6 +23,7 @@ func TestServiceKeepsItsVIP(t *testing.T) {
 		"instance is destroyed":                 {write(spec.Change{Kind: spec.KindVRRPInstance, Key: "vi"}, "runs 1 2")},
 		"instance moves first":                  {plan(updates, move), write(renumber, "runs 1 2", dryRun), write(renumber, "staged 1 2"), write(st.Web(newVIP), "runs 1 2")},
 		"service moves first":                   {plan(updates, move), write(st.Web(newVIP), "staged 1 2"), write(renumber, "runs 1 2"), switched(1)},
+		"mistyped VIP in a compound edit":       {plan(updates, `"moves":true,"weights":{"@3":1}`), write(st.Web(newVIP), "rejected: no VRRP instance")},
 		"VIP arrives in a later apply":          {staged(st.Web(newVIP)), write(renumber, "runs 1 2")},
 		"update that is no move":                {plan(updates, `"removes_vip":true`), write(renumber, "rejected")},
 		"servers lack the new VIP":              {with(st.Instance("new", 101), st.Web(quorum2)), write(st.Web(newVIP, typo), "rejected"), write(st.Web(newVIP, needsVIP, quorum2), "blocked 1 2")},
@@ -76,25 +77,31 @@ func TestChangePutsNoWorkingInstanceIntoFault(t *testing.T) {
 			d.staleUntil = time.Now().Add(lag)
 		}
 	}
+	passes := func(t *testing.T, d *director) {
+		if passing, _ := d.Script("s"); !passing {
+			t.Error("the write did not wait for the script")
+		}
+	}
 	scenarios{
-		"corrected script":              {corrected(2500 * time.Millisecond), write(vi(tracksScript), ok)},
-		"script that keeps failing":     {corrected(time.Minute), write(vi(tracksScript), "tracker: which fails")},
-		"interface":                     {write(vi(`"interface":"down"`), "rejected: no carrier", trackersMayFail), write(vi(`"interface":"eth1"`), "rejected: subnet"), write(vi(`"interface":"sameLAN"`), ok)},
-		"family":                        {write(vi(`"virtual_addresses":["fe80::1/64"]`), "rejected: no IPv6")},
-		"primary interface":             {with(vi(`"interface":"down","track_primary_interface":false`)), write(vi(`"interface":"down","track_primary_interface":false,"priority":5`), ok), write(vi(`"interface":"down"`), "rejected")},
-		"interface of a VIP":            {write(vi(secondOnDown), "rejected: no carrier"), write(vi(secondOnDown, `"track_interfaces":{"down":{"weight":-5}}`), ok)},
-		"tracked interface":             {write(vi(`"track_interfaces":{"eth1":{}}`), ok), write(vi(tracksDown), "tracker: which is down", dryRun), write(vi(tracksDown), ok, trackersMayFail)},
-		"tracker loses its weight":      {write(vi(`"track_interfaces":{"down":{"weight":-5}}`), ok), write(vi(tracksDown), "tracker")},
-		"failing script":                {with(script("false")), write(vi(tracksScript), "tracker: which fails"), write(vi(tracksInverse), ok)},
-		"passing script":                {with(script("true")), write(vi(tracksInverse), "tracker: which passes"), write(vi(tracksScript), ok)},
-		"service is up":                 {write(vi(tracksWeb), ok)},
-		"service is down":               {with(st.Web(typo)), write(vi(tracksWeb), "tracker: which is down")},
-		"service has no servers yet":    {with(st.Delete(1), st.Delete(2)), write(vi(tracksWeb), "retry tracker: depends_on")},
-		"already in fault":              {with(st.Instance("fault", 101)), write(st.Instance("fault", 101, tracksDown), ok), write(vi(), ok)},
-		"new member of a serving group": {with(vi(inGroup)), write(st.Instance("new", 101, inGroup, tracksDown), `rejected: "vi" would lose`), write(st.Instance("new", 101, inGroup), ok)},
-		"new member of an idle group":   {with(st.Instance("idle", 102, inGroup)), write(st.Instance("new", 101, inGroup, tracksDown), ok)},
-		"joins a group in fault":        {with(st.Instance("fault", 101, inGroup)), write(vi(inGroup), "rejected: is in fault")},
-		"leaves a group":                {with(vi(inGroup), st.Instance("fault", 101)), write(vi(), ok)},
+		"corrected script":                       {corrected(2500 * time.Millisecond), write(vi(tracksScript), ok)},
+		"corrected script of an anycast address": {corrected(2500 * time.Millisecond), write(st.Anycast("a", 101, `"track_scripts":["s"]`), ok), passes},
+		"script that keeps failing":              {corrected(time.Minute), write(vi(tracksScript), "tracker: which fails")},
+		"interface":                              {write(vi(`"interface":"down"`), "rejected: no carrier", trackersMayFail), write(vi(`"interface":"eth1"`), "rejected: subnet"), write(vi(`"interface":"sameLAN"`), ok)},
+		"family":                                 {write(vi(`"virtual_addresses":["fe80::1/64"]`), "rejected: no IPv6")},
+		"primary interface":                      {with(vi(`"interface":"down","track_primary_interface":false`)), write(vi(`"interface":"down","track_primary_interface":false,"priority":5`), ok), write(vi(`"interface":"down"`), "rejected")},
+		"interface of a VIP":                     {write(vi(secondOnDown), "rejected: no carrier"), write(vi(secondOnDown, `"track_interfaces":{"down":{"weight":-5}}`), ok)},
+		"tracked interface":                      {write(vi(`"track_interfaces":{"eth1":{}}`), ok), write(vi(tracksDown), "tracker: which is down", dryRun), write(vi(tracksDown), ok, trackersMayFail)},
+		"tracker loses its weight":               {write(vi(`"track_interfaces":{"down":{"weight":-5}}`), ok), write(vi(tracksDown), "tracker")},
+		"failing script":                         {with(script("false")), write(vi(tracksScript), "tracker: which fails"), write(vi(tracksInverse), ok)},
+		"passing script":                         {with(script("true")), write(vi(tracksInverse), "tracker: which passes"), write(vi(tracksScript), ok)},
+		"service is up":                          {write(vi(tracksWeb), ok)},
+		"service is down":                        {with(st.Web(typo)), write(vi(tracksWeb), "tracker: which is down")},
+		"service has no servers yet":             {with(st.Delete(1), st.Delete(2)), write(vi(tracksWeb), "retry tracker: depends_on")},
+		"already in fault":                       {with(st.Instance("fault", 101)), write(st.Instance("fault", 101, tracksDown), ok), write(vi(), ok)},
+		"new member of a serving group":          {with(vi(inGroup)), write(st.Instance("new", 101, inGroup, tracksDown), `rejected: "vi" would lose`), write(st.Instance("new", 101, inGroup), ok)},
+		"new member of an idle group":            {with(st.Instance("idle", 102, inGroup)), write(st.Instance("new", 101, inGroup, tracksDown), ok)},
+		"joins a group in fault":                 {with(st.Instance("fault", 101, inGroup)), write(vi(inGroup), "rejected: is in fault")},
+		"leaves a group":                         {with(vi(inGroup), st.Instance("fault", 101)), write(vi(), ok)},
 	}.run(t)
 }
 

@@ -192,6 +192,8 @@ func localRedis(attributes string, on ...func(*pair) *director.Director) func(*t
 			d(p).Host.StartRedis(t)
 		}
 		for i, d := range p.Directors {
+			other := p.Directors[1-i]
+			d.MustCall(t, http.MethodPut, "/v1/partners", fmt.Sprintf(`{%q:%q}`, other.Host.Name(), other.Endpoint))
 			d.MustCall(t, http.MethodPut, "/v1/check-scripts/redis", `{"redis":{"port":6379`+attributes+`}}`)
 			d.MustCall(t, http.MethodPut, "/v1/vrrp-instances/redis", fmt.Sprintf(`{"virtual_router_id":52,"interface":"eth0",
 				"priority":%d,"virtual_addresses":["192.0.2.102/24"],"track_scripts":{"redis":{"weight":-60}}}`, 150-50*i))
@@ -200,6 +202,7 @@ func localRedis(attributes string, on ...func(*pair) *director.Director) func(*t
 			for _, d := range p.Directors {
 				d.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/redis", "")
 				d.MustCall(t, http.MethodDelete, "/v1/check-scripts/redis", "")
+				d.MustCall(t, http.MethodPut, "/v1/partners", "{}")
 			}
 		}
 	}

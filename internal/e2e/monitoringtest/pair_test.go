@@ -34,7 +34,7 @@ func newPair(t *testing.T) *pair {
 		}
 	}
 	options := fmt.Sprintf("resync_interval = \"1s\"\ndrift_policy = \"report\"\nscripts {\n  directory = %q\n  user = \"root\"\n}\n", scripts)
-	p := &pair{Pair: fixture.MustPair(t, fixture.Config{Dir: dir, Options: options}, netip.MustParseAddr("192.0.2.100"))}
+	p := &pair{Pair: fixture.MustPair(t, fixture.Config{Dir: dir, Options: options, Readers: true}, netip.MustParseAddr("192.0.2.100"))}
 	for _, d := range p.Directors {
 		d.MustStart(t)
 		p.configure(t, d)

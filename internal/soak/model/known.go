@@ -93,7 +93,7 @@ var knownFailures = []knownFailure{
 		applies: func(s situation, detail string) bool {
 			return s.partial() && s.transition.ChangesSync() && strings.Contains(detail, "does not know the connection")
 		},
-		example: "pair/group/10: ipvs_settings.connection_sync.port=8849 +shutdown:1,12s,20s +disk-full:2,0s,17s",
+		example: "master-master/group/10: ipvs_settings.connection_sync.port=8849 +wipe:1,10.461s,20s +disk-full:2,134ms,17.795s",
 	},
 	{
 		// A new name together with a new address or ID is a destroy and a create, and a create has no form to regress from.

@@ -56,3 +56,14 @@ func TestDeleteWaitsForAStageOnAnotherDirector(t *testing.T) {
 		}
 	})
 }
+
+func TestReleasedServerAwaitsAnHeirAndSoDoesItsGroup(t *testing.T) {
+	for _, released := range []bool{true, false} {
+		s := st.Snapshot(st.State(st.Owned(server1.Kind, server1.Key, spec.Ownership{Released: released})))
+		for _, m := range []spec.MissedChange{{Kind: server1.Kind, Key: server1.Key}, {Kind: spec.KindRealServerGroup, Key: "web"}} {
+			if got := awaitsHeir(s, m); got != released {
+				t.Errorf("%s: %t, want %t", m.Object(), got, released)
+			}
+		}
+	}
+}

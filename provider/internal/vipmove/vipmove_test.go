@@ -107,6 +107,26 @@ func TestOldObjectKeepsAVIPUntilTheNewOneServesIt(t *testing.T) {
 	})
 }
 
+func TestOldObjectKeepsAVIPThatOneDirectorHasNotMoved(t *testing.T) {
+	type test struct {
+		behind spec.Desired
+		keeps  bool
+	}
+	clusterstub.Run(t, map[string]test{
+		"it missed the update": {st.State(st.Instance("new", 101, `"virtual_router_id":2`)), true},
+		"it is no member":      {st.State(), false},
+	}, func(t *testing.T, c test) {
+		cluster, directors := clusterstub.New(t, st.Snapshot(st.State(arrived), "new"), st.Snapshot(c.behind))
+		clusterstub.Respond(t, directors[0], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned, shared)}})
+		clusterstub.Respond(t, directors[1], "vip-moves", spec.VIPMoves{Moves: []spec.VIPMove{moveOf(100, planned)}})
+		w, err := begin(t, &Apply{}, cluster, source)
+		w.End()
+		if (w.Keeps != nil) != c.keeps || err != nil {
+			t.Errorf("keeps %v: %v", w.Keeps, err)
+		}
+	})
+}
+
 func TestSecondWriteCompletesTheMove(t *testing.T) {
 	type test struct {
 		flags string

@@ -378,6 +378,9 @@ func (m *Machine) configure(now time.Duration, p Parameters) {
 			m.activeInterval = p.Interval // no active router has set another one
 		}
 		m.deadline += p.ActiveDownInterval(m.activeInterval) - before
+		if p.Priority > old.Priority && !m.preemption.Begun {
+			m.rival.Highest = 0 // this router's gain causes the next preemption, whatever the other has just lost
+		}
 		failsHereToo := p.FastPreempt && p.Priority <= m.rival.Priority
 		if m.preemption.Begun && (failsHereToo || old.Preempt && !p.Preempt && p.Priority != packet.PriorityOwner) {
 			m.ready, m.deadline, m.preemption = false, m.preemption.RivalDown.Std(), Preemption{}

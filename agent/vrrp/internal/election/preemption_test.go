@@ -52,6 +52,7 @@ func TestPreemptionWaitsForAPermitAndNoOtherTakeoverDoes(t *testing.T) {
 		"peer's tracker fails":        {later: []Event{peer(40)}, want: 10 * second},
 		"peer's tracker recovers":     {later: []Event{peer(120)}, want: never},
 		"peer lost priority long ago": {at: map[int][]Event{0: {Configure{gated(50)}, peer(120)}, 5: {Configure{gated(150)}}}, want: never},
+		"peer has just lost priority": {at: map[int][]Event{0: {Configure{gated(50)}, peer(120), Configure{gated(150)}}}, want: never},
 		"preempt is turned off":       {at: map[int][]Event{20: {Configure{patient}, Permit{true}}}, want: never},
 		"another, lower peer is next": {later: []Event{from("192.0.2.129", 40, second)}, want: never},
 	} {
