@@ -70,16 +70,15 @@ var knownFailures = []knownFailure{
 		example: "pair/servers/10: +delete-server:1,2.1s,5s",
 	},
 	{
-		// A director that keeps running while it misses a change of the protocol becomes active, too, and one that
-		// misses the move of a VIP keeps it, as does the old instance if another error stops the move.
-		// The apply warns of the skipped director. One that boots with the previous VIP
-		// is active when it catches up. If the active director fails to take the change, the apply fails, and the changed
-		// backups neither take over during their hold nor stay backup after it.
+		// A director that misses a change of the protocol becomes active, too. The apply warns of the skipped director. If the
+		// active director fails to take such a change, the changed backups neither take over during their hold nor stay
+		// backup after it. A VIP move that stops halfway leaves the VIP in both instances until the next apply.
 		missing: "a rollback of changes that separate VRRP peers",
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
 			moves := s.transition.MovesVIP() || strings.Contains(s.output, "so Terraform replaces the instance")
-			return moves && (s.step.Has(obstacles...) || s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")) ||
+			stops := s.step.Has(obstacles...) || s.step.Event == edit.Killed || s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")
+			return moves && stops ||
 				strings.Contains(s.output, "Backups Are Held Back") ||
 				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe) && abandoned.MatchString(detail) ||
 				separated.MatchString(s.output) && (s.skippedRunning || s.restartsSeveral() || strings.Contains(detail, "has no service"))
@@ -98,7 +97,7 @@ var knownFailures = []knownFailure{
 	{
 		// A new name together with a new address or ID is a destroy and a create, and a create has no form to regress from.
 		missing: "a rollback of a replacement that does not serve",
-		rules:   []string{ruleMistakes, ruleServed, rulePortReuse, ruleSurvival},
+		rules:   []string{ruleMistakes, ruleServed, rulePortReuse, ruleSurvival, ruleStatus},
 		applies: func(s situation, _ string) bool {
 			return s.transition.Class != edit.Right && strings.Contains(s.output, "The name changes together with")
 		},
