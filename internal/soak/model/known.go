@@ -175,11 +175,13 @@ var knownFailures = []knownFailure{
 		example: "pair/group/10: virtual_server.persistence.timeout=1s; real_server.backup=true,one",
 	},
 	{
-		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there.
+		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there. A
+		// new server joins the others once its health check passes, even if forwarded packets do not reach it.
 		missing: "a witness on the clients' path",
 		rules:   []string{ruleStatus, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
-			if s.step.Has(edit.Mute, edit.Deaf) && strings.Contains(detail, "does not accept") {
+			if s.step.Has(edit.Mute, edit.Deaf) && strings.Contains(detail, "does not accept") ||
+				s.transition.Class == edit.Mistake && len(s.transition.NewServers()) > 0 && strings.Contains(detail, "ignores packets") {
 				return true
 			}
 			split := s.splits() || separated.MatchString(s.output)
