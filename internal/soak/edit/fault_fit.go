@@ -18,6 +18,9 @@ func (s Step) faultsFit(t Transition) bool {
 	if s.Has(ServersLate) && s.Has(TeamApplies) { // the team's server could be the last one, whose removal is a request
 		return false
 	}
+	if s.Has(DeleteServer) && t.Class == Mistake && t.changes("local.vip") { // a deleted server's address is free to become a VIP
+		return false
+	}
 	return !s.Revert && (s.Event == "" || s.Event == Saved) && t.Class != Request && len(taken["team"]) < 2 &&
 		implies(t.Class != Right, len(taken["server"]) < 2) && implies(s.Has(WrongKey, ReaderGuesses, OldProvider), len(s.Faults)+len(s.Edits) == 1)
 }
