@@ -59,6 +59,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a replacement survives a failure after its plan":     "pair/servers/1: real_server.address=192.0.2.24,one @saved +server-dies:2,0s,30s",
 		"a staged service needs a holder to be served":        "single/servers/10: new-vip +api-down:1,10.787s,513ms +shutdown:1,11.427s,1m27.429s",
 		"a compound edit hides no mistyped VIP":               "pair/group/10: blue-green virtual_server.address=192.0.2.200",
+		"a failing backup does not prevent weight 0":          "pair/servers/10: new-check-and-servers; add-backup; real_server.weight=0 @saved",
 		"a director that missed the plan keeps its servers":   "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",
 	} {
 		t.Run(name, func(t *testing.T) {

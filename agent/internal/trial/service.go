@@ -80,8 +80,14 @@ func (s *serviceWrite) expectsUnknown() bool {
 
 // empties reports whether the write or its plan takes out every remaining server, which is an explicit request.
 func (s *serviceWrite) empties() bool {
-	name := s.whole.name
-	return !s.expectsUnknown() && len(eligible(s.whole.to, name, true).RealServers[name]) == 0 &&
+	remaining := eligible(s.whole.to, s.whole.name, true).RealServers[s.whole.name]
+	if s.stored.onlyTakesOut() { // a note has weight 0 for every backup server that its plan writes, so these may go too
+		maps.DeleteFunc(remaining, func(address netip.AddrPort, server spec.RealServer) bool {
+			_, written := s.plan.Weights[address]
+			return server.Backup && written
+		})
+	}
+	return !s.expectsUnknown() && len(remaining) == 0 &&
 		(s.stored.takesOut(anyServer) || len(s.plan.Weights) > 0 && !s.plan.WritesServers())
 }
 
