@@ -152,7 +152,7 @@ func (w *Write) deleteOrphans(ctx context.Context) error {
 			sources = append(sources, m)
 		}
 	}
-	for _, m := range sources {
+	for _, m := range append(sources, w.onOtherDirectors(ctx, sources)...) {
 		sameSource := func(other move) bool { return other.From == m.From }
 		if !m.Orphaned || slices.ContainsFunc(outstanding, sameSource) {
 			continue
@@ -163,6 +163,24 @@ func (w *Write) deleteOrphans(ctx context.Context) error {
 		err = errors.Join(err, w.deleteSource(ctx, m))
 	}
 	return err
+}
+
+// onOtherDirectors repeats the moves of destroyed objects for the directors that have the old object without the new one,
+// and so report no move.
+func (w *Write) onOtherDirectors(ctx context.Context, moves []move) (more []move) {
+	if !slices.ContainsFunc(moves, func(m move) bool { return m.Orphaned }) {
+		return nil
+	}
+	for name, s := range w.cluster.CurrentSnapshots(ctx) {
+		for _, m := range moves {
+			d := w.cluster.Directors[name]
+			known := slices.ContainsFunc(slices.Concat(moves, more), func(other move) bool { return other.on == d && other.From == m.From })
+			if m.Orphaned && !known && s.OwnershipOf(m.From.Kind, m.From.Name).Released {
+				more = append(more, move{m.VIPMove, d})
+			}
+		}
+	}
+	return more
 }
 
 func (w *Write) deleteSource(ctx context.Context, m move) error {
