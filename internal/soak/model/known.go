@@ -125,6 +125,15 @@ var knownFailures = []knownFailure{
 		example: "pair/group/1: vrrp_instance.track_virtual_servers.inverse=true @dies:1",
 	},
 	{
+		// Only the other directors remember a missed delete, so it is lost with their disks.
+		missing: "a comparison that finds destroyed objects without a record",
+		rules:   []string{ruleConvergence},
+		applies: func(s situation, _ string) bool {
+			return s.step.Has(edit.Wipe) && strings.Contains(s.output, "the object stays until the next apply")
+		},
+		example: "pair/servers/1: remove-service @saved +crash:1,5s,40s +wipe:2,30s,4s",
+	},
+	{
 		// An anycast failover lasts until it is undone, even if all other directors fail meanwhile.
 		missing: "a ranking by which a withdrawn director announces again",
 		rules:   []string{ruleServed, rulePortReuse, ruleSurvival},
