@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
@@ -53,7 +54,7 @@ func startSecured(t *testing.T, tokenFile, token string, http2 bool) *secured {
 	if token == "" {
 		settings.Certificates = []tls.Certificate{pair}
 	}
-	s := &secured{assembled(t, c, store.InMemory(), func(*dataplane) {}), &http.Client{Timeout: 20 * time.Second,
+	s := &secured{assembled(t, c, store.InMemory(), func(*host.Host) {}), &http.Client{Timeout: 20 * time.Second,
 		Transport: &http.Transport{TLSClientConfig: settings, ForceAttemptHTTP2: http2, ExpectContinueTimeout: time.Minute}}, token}
 	begin(t, s.Agent)
 	t.Cleanup(s.client.CloseIdleConnections)
@@ -137,7 +138,7 @@ func TestRevokedCredentialsLoseAllAccess(t *testing.T) {
 				}
 				s.accepted() // leaves an idle connection
 
-				c := s.config
+				c := s.sys.Config
 				c.Auth = new(*c.Auth)
 				if err := tt.revoke(&c); err != nil {
 					t.Fatal(err)
@@ -171,14 +172,14 @@ func TestTokenRevokedDuringUploadWritesNothing(t *testing.T) {
 	body, sender := io.Pipe()
 	go func() {
 		_, _ = io.WriteString(sender, service)
-		_ = sender.CloseWithError(os.Remove(s.config.Auth.TokenFile))
+		_ = sender.CloseWithError(os.Remove(s.sys.Config.Auth.TokenFile))
 	}()
 	response, err := s.send(http.MethodPut, "/v1/virtual-servers/web", body)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_ = response.Body.Close()
-	if objects := s.store.Desired().Objects(); response.StatusCode != http.StatusUnauthorized || objects != 0 {
+	if objects := s.sys.Store.Desired().Objects(); response.StatusCode != http.StatusUnauthorized || objects != 0 {
 		t.Errorf("got %d, and %d objects are stored", response.StatusCode, objects)
 	}
 }
@@ -187,11 +188,11 @@ func TestOtherCredentialsSurviveABadTokenFile(t *testing.T) {
 	t.Parallel()
 	for token, file := range map[string]string{"": "# all revoked\n", "valid": "a typo\n" + tokenEntry("valid") + "\n"} {
 		s := startSecured(t, file, token, false)
-		warns := func() bool { return strings.Contains(strings.Join(s.Warnings(), " "), s.config.Auth.TokenFile) }
+		warns := func() bool { return strings.Contains(strings.Join(s.Warnings(), " "), s.sys.Config.Auth.TokenFile) }
 		if !warns() {
 			t.Errorf("no warning for %q", file)
 		}
-		if err := os.WriteFile(s.config.Auth.TokenFile, []byte(tokenEntry("valid")), 0o600); err != nil || warns() {
+		if err := os.WriteFile(s.sys.Config.Auth.TokenFile, []byte(tokenEntry("valid")), 0o600); err != nil || warns() {
 			t.Errorf("after the fix: %v, %q", err, s.Warnings())
 		}
 	}
@@ -200,7 +201,7 @@ func TestOtherCredentialsSurviveABadTokenFile(t *testing.T) {
 func TestAccessSettingThatNeedsAnUpgradeIsReported(t *testing.T) {
 	t.Parallel()
 	s := startSecured(t, tokenEntry("leaked")+"\n", "leaked", false)
-	c := s.config
+	c := s.sys.Config
 	c.Auth = &config.Auth{Clients: c.Auth.Clients}
 	if _, err := s.Reload(t.Context(), c); err != nil || !strings.Contains(strings.Join(s.Warnings(), " "), "auth.token_file has changed") {
 		t.Errorf("reload returned %v, warnings are %q", err, s.Warnings())

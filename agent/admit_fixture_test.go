@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
@@ -34,7 +36,7 @@ func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
 	b.probes.Add(1)
 	if c.HTTP != nil && c.HTTP.Path == "/slow" {
 		for b.slowProbes.Add(1); !b.slowPasses.Load() && ctx.Err() == nil; {
-			sleep(ctx, time.Millisecond)
+			housekeeping.Sleep(ctx, time.Millisecond)
 		}
 		c.HTTP = new(*c.HTTP)
 		c.HTTP.Path = "/v1"
@@ -53,7 +55,7 @@ func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
 }
 
 func (*backends) Script(ctx context.Context, s spec.CheckScript) error {
-	sleep(ctx, 20*time.Millisecond) // so that a write can arrive before the first result
+	housekeeping.Sleep(ctx, 20*time.Millisecond) // so that a write can arrive before the first result
 	if s.Command[len(s.Command)-1] != "pass" {
 		return errors.New("exit status 1")
 	}
@@ -149,8 +151,8 @@ type servingAgent struct {
 func startAgent(t *testing.T, state *store.Store) *servingAgent {
 	t.Helper()
 	a := &servingAgent{t: t, backends: &backends{}, table: &watchedTable{Fake: ipvs.NewFake()}}
-	a.Agent = withDataplane(t, state, func(p *dataplane) { p.table, p.prober, a.links = a.table, a.backends, p.links.(*link.Memory) })
-	a.verifier.Forwarding = a.settings.Forwarding
+	a.Agent = withDataplane(t, state, func(p *host.Host) { p.Table, p.Prober, a.links = a.table, a.backends, p.Links.(*link.Memory) })
+	a.sys.Verifier.Forwarding = a.sys.Settings.Forwarding
 	begin(t, a.Agent)
 	<-a.Started()
 	return a
@@ -171,7 +173,7 @@ func newServingAgent(t *testing.T, setup ...write) *servingAgent {
 	t.Helper()
 	a := newAgentWithoutVIP(t)
 	a.accepts(putInstance(100, "eth0", ""))
-	a.await("the instance is active", func() bool { return a.engine.States()["web"] == spec.InstanceActive && a.holds(100) })
+	a.await("the instance is active", func() bool { return a.sys.Engine.States()["web"] == spec.InstanceActive && a.holds(100) })
 	a.accepts(setup...)
 	a.table.outages.Store(0)
 	return a
@@ -236,7 +238,7 @@ func (a *servingAgent) accepts(writes ...write) {
 // plan announces an edit. TAG stands for the hash of the virtual server, and @ for the network of the servers.
 func (a *servingAgent) plan(id, edit string) {
 	a.t.Helper()
-	service := a.store.Desired().VirtualServers["web"]
+	service := a.sys.Store.Desired().VirtualServers["web"]
 	edit = strings.NewReplacer("TAG", service.EditTag(), "@", "192.0.2.").Replace(edit)
 	note := write{"plan-notes", fmt.Sprintf(`{"kind":"virtual_server","key":"web","plan":%q,"workspace":"here","edit":{%s}}`, id, edit)}
 	if response := a.request(http.MethodPost, note, false); response.Code != http.StatusOK {

@@ -61,11 +61,11 @@ func TestMistakeIsRejectedAndNothingIsStored(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				a := newServingAgent(t, c.setup...)
 				a.links.SetFailure("down0", "down0 is down")
-				revision := a.store.Desired().Revision
+				revision := a.sys.Store.Desired().Revision
 				if reason := a.send(c.mistake); !strings.Contains(reason, c.reason) {
 					t.Errorf("the reason is %q, want %q", reason, c.reason)
 				}
-				if a.store.Desired().Revision != revision || !a.holds(100) {
+				if a.sys.Store.Desired().Revision != revision || !a.holds(100) {
 					t.Error("the rejected write had an effect")
 				}
 				a.wantNoOutage()
@@ -98,13 +98,13 @@ func TestDryRunRejectsWhatOnlyTheActiveDirectorCanDetect(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t, putSysctls(`"ip_forward":true`), putServer("91:80", 1))
-		a.verifier.Unforwardable = func(_ context.Context, d spec.Desired) error {
+		a.sys.Verifier.Unforwardable = func(_ context.Context, d spec.Desired) error {
 			if _, dead := d.RealServers["web"][netip.MustParseAddrPort("192.0.2.91:80")]; dead || d.VirtualServers["web"].ForwardingMethod != spec.NAT {
 				return nil
 			}
 			return errors.New("no route back")
 		}
-		a.verifier.AddressConflict = func(_ context.Context, d spec.Desired) error {
+		a.sys.Verifier.AddressConflict = func(_ context.Context, d spec.Desired) error {
 			v := d.VRRPInstances["web"]
 			return fmt.Errorf("taken: %v", v.AddressesOn())
 		}
@@ -170,9 +170,9 @@ func TestNewTrackerCausesNoFaultBeforeItsFirstResult(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
-		before, _ := a.engine.InstanceStatus("web")
+		before, _ := a.sys.Engine.InstanceStatus("web")
 		a.accepts(putScript("pass"), putInstance(100, "eth0", tracksGate))
-		if after, _ := a.engine.InstanceStatus("web"); after.State != spec.InstanceActive || !after.Since.Equal(before.Since) {
+		if after, _ := a.sys.Engine.InstanceStatus("web"); after.State != spec.InstanceActive || !after.Since.Equal(before.Since) {
 			t.Errorf("the instance is %s since %s, and was active since %s", after.State, after.Since, before.Since)
 		}
 	})
@@ -317,7 +317,7 @@ func TestStageIsReportedAndSurvivesARenameAndAReboot(t *testing.T) {
 		}
 		a.wantNoOutage()
 
-		stored, state := a.store.Desired(), store.InMemory()
+		stored, state := a.sys.Store.Desired(), store.InMemory()
 		if _, err := state.Update(func(spec.Desired) ([]spec.Change, error) {
 			data, _ := spec.EncodeWithSecrets(stored.Stages["shop"])
 			stage, err := spec.DecodeChange(spec.KindStage, "shop", data)
@@ -335,7 +335,7 @@ func TestStageEndsOnRequest(t *testing.T) {
 		for _, path := range []string{"virtual-servers/web/stage", "virtual-servers/web"} {
 			a := stagedAgent(t)
 			a.request(http.MethodDelete, write{path: path}, false)
-			if a.table.serving() != "" || len(a.store.Desired().Stages) > 0 {
+			if a.table.serving() != "" || len(a.sys.Store.Desired().Stages) > 0 {
 				t.Errorf("after DELETE %s, %q serve", path, a.table.serving())
 			}
 		}
@@ -349,7 +349,7 @@ func TestPlainDeletesShrinkAStageUntilItEnds(t *testing.T) {
 		a.setConnections("21:80", 1)
 		a.request(http.MethodDelete, deleteServer("21:80"), false)
 		a.wantStaged("22:80")
-		if draining := a.store.Desired().Removing("web"); len(draining) != 1 {
+		if draining := a.sys.Store.Desired().Removing("web"); len(draining) != 1 {
 			t.Errorf("%v drain, want the deleted server", draining)
 		}
 		a.request(http.MethodDelete, deleteServer("22:80"), false)
@@ -380,9 +380,9 @@ func TestAbandonedStageEnds(t *testing.T) {
 				a := newServingAgent(t)
 				a.plan("p", replacesBoth+`,"updates":"TAG"`)
 				a.accepts(c.writes...)
-				a.verifier.ReviewStages(t.Context(), time.Now().Add(c.after))
+				a.sys.Verifier.ReviewStages(t.Context(), time.Now().Add(c.after))
 				a.awaitServing(c.want)
-				if path := a.store.Desired().VirtualServers["web"].HealthCheck.HTTP.Path; a.staged() != c.staged || path != "/v1" {
+				if path := a.sys.Store.Desired().VirtualServers["web"].HealthCheck.HTTP.Path; a.staged() != c.staged || path != "/v1" {
 					t.Errorf("staged: %t, path %s", a.staged(), path)
 				}
 			})

@@ -56,7 +56,7 @@ func TestDryRunOfAReaderRunsNoScript(t *testing.T) {
 			return d.With(spec.Change{Kind: spec.KindCheckScript, Key: "gate", Value: script})
 		}}
 		for _, w.MayRunScripts = range []bool{false, true} {
-			if _, err := a.admit(t.Context(), w); (err != nil) != w.MayRunScripts {
+			if _, err := a.admitter.Admit(t.Context(), w); (err != nil) != w.MayRunScripts {
 				t.Errorf("may run scripts: %t; error: %v", w.MayRunScripts, err)
 			}
 		}

@@ -40,12 +40,12 @@ func TestRequireVIPStagesANewVIPUntilTheServersHaveIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t, putExcluded(101), requiringVIP(putWeb(100, 80, "/v1", "")))
 		a.accepts(requiringVIP(putWeb(101, 80, "/v1", "")))
-		a.verifier.ReviewStages(t.Context(), time.Now())
+		a.sys.Verifier.ReviewStages(t.Context(), time.Now())
 		if !a.staged() {
 			t.Fatal("the service moved to a VIP that no server has")
 		}
 		a.backends.anyVIP.Store(true)
-		a.verifier.ReviewStages(t.Context(), time.Now())
+		a.sys.Verifier.ReviewStages(t.Context(), time.Now())
 		if a.staged() {
 			t.Error("the service did not move")
 		}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi/apitest"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/simnet"
@@ -43,39 +44,37 @@ func memoryConfig(t testing.TB) config.Config {
 // withTable returns an agent on the memory data plane with a table of the test's own.
 func withTable(t testing.TB, table *ipvs.Fake) *Agent {
 	t.Helper()
-	return withDataplane(t, store.InMemory(), func(p *dataplane) { p.table = table })
+	return withDataplane(t, store.InMemory(), func(p *host.Host) { p.Table = table })
 }
 
 // withDataplane returns an agent with that store, on the memory data plane with parts of the test's own. Its API is in
 // memory too, so it can run under testing/synctest.
-func withDataplane(t testing.TB, s *store.Store, change func(*dataplane)) *Agent {
+func withDataplane(t testing.TB, s *store.Store, change func(*host.Host)) *Agent {
 	t.Helper()
-	return assembled(t, memoryConfig(t), s, func(p *dataplane) {
+	return assembled(t, memoryConfig(t), s, func(p *host.Host) {
 		listenInMemory(t, p)
 		change(p)
 	})
 }
 
-// listenInMemory puts the API on a network that only p.dial reaches.
-func listenInMemory(t testing.TB, p *dataplane) {
+// listenInMemory puts the API on a network that only p.Dial reaches.
+func listenInMemory(t testing.TB, p *host.Host) {
 	network, address := &simnet.Network{}, netip.MustParseAddrPort("127.0.0.1:8443")
 	t.Cleanup(network.Close)
-	p.listen = func(string) (net.Listener, error) { return network.Listen(address) }
-	p.dial = network.Dialer(address.Addr())
+	p.Listen = func(string) (net.Listener, error) { return network.Listen(address) }
+	p.Dial = network.Dialer(address.Addr())
 }
 
 // assembled is withDataplane with the test's own configuration and real sockets.
-func assembled(t testing.TB, c config.Config, s *store.Store, change func(*dataplane)) *Agent {
+func assembled(t testing.TB, c config.Config, s *store.Store, change func(*host.Host)) *Agent {
 	t.Helper()
-	a := &Agent{config: c, version: "test", log: slog.New(slog.DiscardHandler), store: s}
-	var err error
-	if a.plane, err = openDataplane(a.config, a.store, a.log); err != nil {
-		t.Fatal(err)
-	}
-	change(&a.plane)
-	a.openEvents()
-	a.assemble()
-	if err := a.listen(); err != nil {
+	a := newAgent(c, "test", slog.New(slog.DiscardHandler), nil)
+	a.sys.Store = s
+	if err := a.open(func() (*host.Host, error) {
+		h, err := host.Memory(c, a.sys.Store)
+		change(h)
+		return h, err
+	}); err != nil {
 		t.Fatal(err)
 	}
 	return a
@@ -98,8 +97,8 @@ func run(t testing.TB, a *Agent) *running {
 	r := &running{Agent: a, base: "http://localhost", http: &http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			if a.plane.dial != nil {
-				return a.plane.dial(ctx, network, address)
+			if a.sys.Host.Dial != nil {
+				return a.sys.Host.Dial(ctx, network, address)
 			}
 			return (&net.Dialer{}).DialContext(ctx, network, address)
 		},
@@ -191,10 +190,10 @@ func TestMemoryDataPlane_DoesTheWholeJob(t *testing.T) {
 			t.Errorf("DELETE answered %d: %s", status, answer)
 		}
 		_, metrics := r.call(t, http.MethodGet, "/metrics", "")
-		if !strings.Contains(metrics, metricWrites+" 3") {
+		if !strings.Contains(metrics, "lvs_ipvs_writes_total 3") {
 			t.Errorf("want 3 writes (a service, a server, and the service gone) in\n%s", metrics)
 		}
-		if !strings.Contains(metrics, metricLateness+"_count ") || strings.Contains(metrics, metricLateness+"_count 0\n") {
+		if !strings.Contains(metrics, "lvs_vrrp_advert_lateness_seconds_count ") || strings.Contains(metrics, "lvs_vrrp_advert_lateness_seconds_count 0\n") {
 			t.Errorf("want the lateness of adverts in\n%s", metrics)
 		}
 	})
@@ -379,7 +378,7 @@ func TestMetricsListener_ServesOnlyMetrics(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(t, a)
-	answer, err := http.Get(fmt.Sprintf("http://%s/metrics", a.listeners[1].addr()))
+	answer, err := http.Get(fmt.Sprintf("http://%s/metrics", a.sys.Listeners.Sockets.List()[1].Addr()))
 	if err != nil {
 		t.Fatal(err)
 	}

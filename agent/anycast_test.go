@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -15,7 +16,7 @@ import (
 func TestAnycastAddress_IsReadWithItsState(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := run(t, withDataplane(t, store.InMemory(), func(p *dataplane) { p.table = ipvs.NewFake() }))
+		r := run(t, withDataplane(t, store.InMemory(), func(p *host.Host) { p.Table = ipvs.NewFake() }))
 		r.put(t, "/v1/bgp-peers/router", `{"address":"192.0.2.1","remote_as":65000,"local_as":65001}`)
 		r.put(t, "/v1/anycast-addresses/web", `{"addresses":["203.0.113.100"],"peers":["router"]}`)
 		r.put(t, "/v1/virtual-servers/web", `{"address":"203.0.113.100","port":80,"scheduler":"mh","scheduler_flags":["mh-fallback"],"forwarding_method":"dr"}`)

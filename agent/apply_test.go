@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -38,7 +39,7 @@ func TestApply_ConcurrentWritesAreAppliedTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		table := &slowTable{Fake: ipvs.NewFake(), begun: make(chan struct{}), goOn: make(chan struct{})}
 		s := store.InMemory()
-		r := run(t, withDataplane(t, s, func(p *dataplane) { p.table = table }))
+		r := run(t, withDataplane(t, s, func(p *host.Host) { p.Table = table }))
 		const others = 10
 		for n := range 1 + others {
 			r.put(t, fmt.Sprintf("/v1/virtual-servers/web%d", n), fmt.Sprintf(`{"address":"192.0.2.100","port":%d,"forwarding_method":"nat"}`, 80+n))
@@ -94,7 +95,7 @@ func TestApply_EndsChecksUnderAFormerName(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := store.InMemory()
-		r := run(t, withDataplane(t, s, func(*dataplane) {}))
+		r := run(t, withDataplane(t, s, func(*host.Host) {}))
 		r.put(t, "/v1/virtual-servers/web", service)
 		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{}`)
 		for _, change := range []func(spec.Desired) []spec.Change{
@@ -108,13 +109,13 @@ func TestApply_EndsChecksUnderAFormerName(t *testing.T) {
 		if err := r.Apply(t.Context(), spec.KindVirtualServer, "www"); err != nil {
 			t.Fatal(err)
 		}
-		if n := r.checker.Metrics().Series; n != 1 {
+		if n := r.sys.Checker.Metrics().Series; n != 1 {
 			t.Errorf("%d checks of one server", n)
 		}
 		if status, answer := r.call(t, http.MethodDelete, "/v1/virtual-servers/www/real-servers/192.0.2.21:80?drain=0s", ""); status != http.StatusNoContent {
 			t.Fatal(status, answer)
 		}
-		if n := r.checker.Metrics().Series; n != 0 {
+		if n := r.sys.Checker.Metrics().Series; n != 0 {
 			t.Errorf("%d checks of a server that is gone", n)
 		}
 	})

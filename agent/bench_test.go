@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -44,7 +45,7 @@ func BenchmarkOneWeightAmongManyServers(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	r := run(b, filled(b, assembled(b, memoryConfig(b), s, func(p *dataplane) { p.table = table }), manyServices()))
+	r := run(b, filled(b, assembled(b, memoryConfig(b), s, func(p *host.Host) { p.Table = table }), manyServices()))
 	awaitServers(b, table, 10_000)
 	weight, before := 1, processorTime(b)
 	var took []time.Duration
@@ -64,7 +65,7 @@ func BenchmarkOneWeightAmongManyServers(b *testing.B) {
 // filled returns an agent with that in its store.
 func filled(b *testing.B, a *Agent, changes []spec.Change) *Agent {
 	b.Helper()
-	if _, err := a.store.Update(func(spec.Desired) ([]spec.Change, error) { return changes, nil }); err != nil {
+	if _, err := a.sys.Store.Update(func(spec.Desired) ([]spec.Change, error) { return changes, nil }); err != nil {
 		b.Fatal(err)
 	}
 	return a
@@ -93,7 +94,7 @@ func BenchmarkJoin(b *testing.B) {
 	var spent time.Duration
 	for b.Loop() {
 		table, before := ipvs.NewFake(), processorTime(b)
-		a := filled(b, assembled(b, memoryConfig(b), store.InMemory(), func(p *dataplane) { p.table, p.prober = table, check.Network{} }), changes)
+		a := filled(b, assembled(b, memoryConfig(b), store.InMemory(), func(p *host.Host) { p.Table, p.Prober = table, check.Network{} }), changes)
 		ctx, stop := context.WithCancel(b.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- a.Run(ctx) }()

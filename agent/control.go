@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 )
 
 // controlFile is the socket in the state folder on which a running agent takes commands. Only root and the agent's user
@@ -39,12 +40,12 @@ type Upgraded struct {
 
 // openControl opens the socket. The agent works without it, too, and can then be upgraded with SIGUSR2.
 func (a *Agent) openControl() {
-	if a.config.Dataplane == config.DataplaneMemory {
+	if a.sys.Config.Dataplane == config.DataplaneMemory {
 		return
 	}
-	l, err := a.sockets.open("control", "unix://"+filepath.Join(a.config.StateDir, controlFile))
+	l, err := a.sys.Listeners.Sockets.Open("control", "unix://"+filepath.Join(a.sys.Config.StateDir, controlFile))
 	if err != nil {
-		a.log.Warn("lvs-agent upgrade will not find this agent; send SIGUSR2 to upgrade it", "error", err)
+		a.sys.Log.Warn("lvs-agent upgrade will not find this agent; send SIGUSR2 to upgrade it", "error", err)
 		return
 	}
 	a.control = l.(*net.UnixListener)
@@ -65,7 +66,7 @@ func (a *Agent) listenForCommands(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			a.log.Warn("the control socket no longer accepts commands", "error", err)
+			a.sys.Log.Warn("the control socket no longer accepts commands", "error", err)
 			return
 		}
 		answering.Go(func() {
@@ -124,7 +125,7 @@ func awaitFinal(ctx context.Context, came *Upgraded) error {
 		if time.Now().After(deadline) {
 			return fmt.Errorf("lvs-agent %s has taken over as process %d, but systemctl stop would kill it and leave its addresses behind: run lvs-agent upgrade again", came.Version, came.PID)
 		}
-		if !sleep(ctx, 50*time.Millisecond) {
+		if !housekeeping.Sleep(ctx, 50*time.Millisecond) {
 			return context.Cause(ctx)
 		}
 	}

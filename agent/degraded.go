@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -22,28 +23,26 @@ const lookForState = time.Second
 
 // openState opens the state. If the file is damaged, it is set aside and the agent is degraded: it answers requests,
 // and leaves the kernel as it is. Starting with an empty state would remove all services.
-func (a *Agent) openState() (err error) {
-	if a.config.Dataplane == config.DataplaneMemory {
-		a.store = store.InMemory()
-		return nil
+func openState(c config.Config, log *slog.Logger) (*store.Store, error) {
+	if c.Dataplane == config.DataplaneMemory {
+		return store.InMemory(), nil
 	}
-	a.store, err = store.Open(statePath(a.config))
+	s, err := store.Open(statePath(c))
 	if err == nil {
-		for _, warning := range a.store.Warnings() {
-			a.log.Error("the state file was modified or damaged", "reason", warning)
+		for _, warning := range s.Warnings() {
+			log.Error("the state file was modified or damaged", "reason", warning)
 		}
-		return nil
+		return s, nil
 	}
 	damaged, ok := errors.AsType[*store.DamagedError](err)
 	if !ok {
-		return err
+		return nil, err
 	}
 	if err := damaged.SetAside(); err != nil {
-		return err
+		return nil, err
 	}
-	a.log.Error("the director is degraded: it leaves the kernel unchanged, stays out of elections and rejects changes", "error", damaged)
-	a.store = store.NewDegraded(damaged)
-	return nil
+	log.Error("the director is degraded: it leaves the kernel unchanged, stays out of elections and rejects changes", "error", damaged)
+	return store.NewDegraded(damaged), nil
 }
 
 func statePath(c config.Config) string { return filepath.Join(c.StateDir, stateFile) }
@@ -54,9 +53,7 @@ func StateLayout(c config.Config) (uint64, error) { return store.LayoutOf(stateP
 // runDegraded answers requests until the context ends or the state is restored, which is ErrRestored.
 func (a *Agent) runDegraded(ctx context.Context) error {
 	api, serving := errgroup.WithContext(ctx)
-	for _, l := range a.listeners {
-		api.Go(func() error { l.run(serving); return nil })
-	}
+	api.Go(func() error { a.sys.Listeners.Run(serving); return nil })
 	api.Go(func() error {
 		look := time.NewTicker(lookForState)
 		defer look.Stop()
@@ -65,7 +62,7 @@ func (a *Agent) runDegraded(ctx context.Context) error {
 			case <-serving.Done():
 				return nil
 			case <-look.C:
-				if _, err := os.Stat(statePath(a.config)); err == nil {
+				if _, err := os.Stat(statePath(a.sys.Config)); err == nil {
 					return ErrRestored
 				}
 			}

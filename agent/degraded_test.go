@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 )
 
@@ -24,21 +25,7 @@ func damaged(t *testing.T) *Agent {
 	if err := os.WriteFile(statePath(c), []byte("none of ours"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	a := &Agent{config: c, version: "test", log: slog.New(slog.DiscardHandler)}
-	if err := a.openState(); err != nil {
-		t.Fatal(err)
-	}
-	plane := c
-	plane.Dataplane = config.DataplaneMemory
-	var err error
-	if a.plane, err = openDataplane(plane, a.store, a.log); err != nil {
-		t.Fatal(err)
-	}
-	a.openEvents()
-	a.assemble()
-	if err := a.listen(); err != nil {
-		t.Fatal(err)
-	}
+	a := assembled(t, c, nil, func(*host.Host) {})
 	t.Cleanup(func() { _ = a.Close() }) // some tests run it, which closes it
 	return a
 }
@@ -86,7 +73,7 @@ func TestDegraded_RefusesAllRequestsAboutTheState(t *testing.T) {
 		}
 	}
 
-	if _, err := RestoreEmpty(a.config); err != nil {
+	if _, err := RestoreEmpty(a.sys.Config); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-ended; !errors.Is(err, ErrRestored) {
@@ -96,12 +83,12 @@ func TestDegraded_RefusesAllRequestsAboutTheState(t *testing.T) {
 
 func TestDegraded_StaysSoThroughARestart(t *testing.T) {
 	t.Parallel()
-	c := damaged(t).config
-	again := &Agent{config: c, log: slog.New(slog.DiscardHandler)}
-	if err := again.openState(); err != nil {
+	c := damaged(t).sys.Config
+	again, err := openState(c, slog.New(slog.DiscardHandler))
+	if err != nil {
 		t.Fatal(err)
 	}
-	if err := again.store.Degraded(); !errors.As(err, new(*store.DamagedError)) {
+	if err := again.Degraded(); !errors.As(err, new(*store.DamagedError)) {
 		t.Errorf("the state is %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(c.StateDir, stateFile)); err == nil {

@@ -20,7 +20,7 @@ func TestDeprecatedNames(t *testing.T) {
 	a := withTable(t, ipvs.NewFake())
 	web := spec.DefaultVirtualServer()
 	web.Address, web.Port, web.ForwardingMethod = netip.MustParseAddr("192.0.2.100"), 80, spec.NAT
-	a.balancer.Set(spec.Desired{
+	a.sys.Balancer.Set(spec.Desired{
 		VirtualServers: map[string]spec.VirtualServer{"web": web},
 		RealServers: spec.Servers[spec.RealServer]{"web": {
 			netip.MustParseAddrPort("192.0.2.21:80"): {}, netip.MustParseAddrPort("192.0.2.22:80"): {},
@@ -29,7 +29,7 @@ func TestDeprecatedNames(t *testing.T) {
 	if got := a.Seen(t.Context(), spec.KindRealServer, "web/192.0.2.21:80"); len(got.VirtualServers["web"].RealServers) != 2 || got.Name != "" {
 		t.Errorf("Seen returned %+v, want only the virtual server with both real servers", got)
 	}
-	if got := a.Seen(t.Context(), spec.KindCheckScript, "any"); got.Name != a.config.Name {
+	if got := a.Seen(t.Context(), spec.KindCheckScript, "any"); got.Name != a.sys.Config.Name {
 		t.Errorf("Seen returned %+v, want the whole status", got)
 	}
 

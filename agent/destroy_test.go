@@ -11,7 +11,7 @@ import (
 
 func (a *servingAgent) destroyWithLastServer() {
 	a.t.Helper()
-	if _, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) { return d.Release(spec.KindVirtualServer, "web"), nil }); err != nil {
+	if _, err := a.sys.Store.Update(func(d spec.Desired) ([]spec.Change, error) { return d.Release(spec.KindVirtualServer, "web"), nil }); err != nil {
 		a.t.Fatal(err)
 	}
 }

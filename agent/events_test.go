@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
@@ -25,7 +26,7 @@ func (r *running) follow(t *testing.T, since uint64, last string) (lines []strin
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	c, err := client.New(client.Config{Name: "d1", Endpoint: "http://" + r.Address().String(), Dial: r.plane.dial})
+	c, err := client.New(client.Config{Name: "d1", Endpoint: "http://" + r.Address().String(), Dial: r.sys.Host.Dial})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,28 +134,19 @@ func TestEvents_ContinueTheirRevisionsAfterARestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a := &Agent{config: memoryConfig(t), version: "test", log: slog.New(slog.DiscardHandler), store: s}
-		if a.plane, err = openDataplane(a.config, a.store, a.log); err != nil {
-			t.Fatal(err)
-		}
-		a.openEvents()
-		a.assemble()
-		return a
+		return assembled(t, memoryConfig(t), s, func(*host.Host) {})
 	}
 	first := open()
-	first.events.Publish(make([]spec.Event, 3)...)
+	first.sys.Events.Publish(make([]spec.Event, 3)...)
 	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
 	second := open()
-	if err := second.listen(); err != nil {
-		t.Fatal(err)
-	}
 	r := run(t, second)
 	if got, _ := r.follow(t, 3, "agent_started d1"); len(got) != 1 {
 		t.Errorf("after the last event came %q", got)
 	}
-	c, err := client.New(client.Config{Name: "d1", Endpoint: "http://" + r.Address().String(), Dial: r.plane.dial})
+	c, err := client.New(client.Config{Name: "d1", Endpoint: "http://" + r.Address().String(), Dial: r.sys.Host.Dial})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
@@ -43,7 +44,7 @@ func TestAPIGuide_ExamplesWork(t *testing.T) {
 	}
 	c := memoryConfig(t)
 	c.TLS, c.Auth = &config.TLS{CertFile: cert, KeyFile: key}, &config.Auth{TokenFile: tokens}
-	a := assembled(t, c, kept, func(p *dataplane) { p.table = ipvs.NewFake() })
+	a := assembled(t, c, kept, func(p *host.Host) { p.Table = ipvs.NewFake() })
 	begin(t, a)
 
 	text, err := os.ReadFile(filepath.Join("..", "templates", "guides", "api.md.tmpl"))

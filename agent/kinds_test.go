@@ -6,19 +6,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-func TestEveryKindHasAHandlerAndRoutes(t *testing.T) {
+func TestEveryKindHasRoutes(t *testing.T) {
 	t.Parallel()
-	a := assembled(t, memoryConfig(t), store.InMemory(), func(*dataplane) {})
+	a := assembled(t, memoryConfig(t), store.InMemory(), func(*host.Host) {})
 	begin(t, a)
 	key := strings.NewReplacer("{name}", "web", "{server}", "192.0.2.21:80")
 	for _, kind := range spec.ObjectKinds() {
-		if kindHandlers[kind.Kind].status == nil {
-			t.Errorf("%s is missing from kindHandlers", kind.Kind)
-		}
 		response := httptest.NewRecorder()
 		a.routes().ServeHTTP(response, httptest.NewRequest(http.MethodPatch, key.Replace(kind.Route), nil))
 		if got, want := response.Header().Get("Allow"), "GET, PUT, DELETE"; got != want {

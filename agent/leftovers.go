@@ -11,7 +11,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ruleset"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -36,7 +38,7 @@ func OpenLeftovers(c config.Config, log *slog.Logger) (*Leftovers, error) {
 	if err != nil {
 		return nil, err
 	}
-	links, err := link.NewKernel(linkLedgers(s))
+	links, err := link.NewKernel(host.LinkLedgers(s))
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open the host's network interfaces: %w", err), s.Close())
 	}
@@ -85,11 +87,11 @@ func (l *Leftovers) ReleaseAddresses() error {
 
 // ReleaseSettings puts back the original settings of IPVS, and stops the sync daemons if they are ours.
 func (l *Leftovers) ReleaseSettings(ctx context.Context) error {
-	settings, err := settingsOfMachine(l.table)
+	settings, err := host.KernelSettings(l.table)
 	if err != nil {
 		return err
 	}
-	return newIPVSSettings(l.config, settings, l.store, roles{}, nil, nil, l.log).Release(ctx)
+	return ipvssettings.New(settingsConfig(&system.System{Config: l.config, Store: l.store, Log: l.log}, settings)).Release(ctx)
 }
 
 // ReleaseServices removes our services from the kernel's IPVS table, and their nftables rules. Foreign ones stay.

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
@@ -24,9 +25,9 @@ func sharedAgent(t *testing.T) (*servingAgent, map[string]*client.Client) {
 		t.Fatal(err)
 	}
 	a := &servingAgent{t: t, backends: &backends{}, table: &watchedTable{Fake: ipvs.NewFake()}}
-	a.Agent = assembled(t, c, store.InMemory(), func(p *dataplane) {
+	a.Agent = assembled(t, c, store.InMemory(), func(p *host.Host) {
 		listenInMemory(t, p)
-		p.table, p.prober = a.table, a.backends
+		p.Table, p.Prober = a.table, a.backends
 	})
 	begin(t, a.Agent)
 	<-a.Started()
@@ -36,7 +37,7 @@ func sharedAgent(t *testing.T) (*servingAgent, map[string]*client.Client) {
 	clients := map[string]*client.Client{}
 	for _, token := range []string{"reader", "team"} {
 		var err error
-		if clients[token], err = client.New(client.Config{Name: "d1", Endpoint: "http://" + a.Address().String(), Token: token, Dial: a.plane.dial}); err != nil {
+		if clients[token], err = client.New(client.Config{Name: "d1", Endpoint: "http://" + a.Address().String(), Token: token, Dial: a.sys.Host.Dial}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -79,7 +80,7 @@ func TestPermissionToDrainIsCheckedWithoutAChange(t *testing.T) {
 		a, clients := sharedAgent(t)
 		a.accepts(write{deleteServer("32:80").path, `{"on_failure":"quiesce"}`})
 		a.drain(http.MethodPost, "22:80")
-		revision := a.store.Desired().Revision
+		revision := a.sys.Store.Desired().Revision
 		if err := clients["team"].MayDrain(t.Context(), "web/192.0.2.22:80"); err != nil {
 			t.Error(err)
 		}
@@ -89,7 +90,7 @@ func TestPermissionToDrainIsCheckedWithoutAChange(t *testing.T) {
 				t.Errorf("%s, %s: the check returns %v, and the drain %v", token, key, check, err)
 			}
 		}
-		if a.store.Desired().Revision != revision {
+		if a.sys.Store.Desired().Revision != revision {
 			t.Error("the state has changed")
 		}
 	})

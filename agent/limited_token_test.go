@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/tokenfile"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 )
@@ -20,7 +21,7 @@ func TestLimitedTokenChangesOnlyItsRealServers(t *testing.T) {
 	if err := os.WriteFile(c.Auth.TokenFile, []byte(tokens), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	a := assembled(t, c, store.InMemory(), func(*dataplane) {})
+	a := assembled(t, c, store.InMemory(), func(*host.Host) {})
 	begin(t, a)
 	const web, servers = "/v1/virtual-servers/web", "/v1/virtual-servers/web/real-servers/"
 	service := func(port string) string {

@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -40,14 +41,15 @@ func (fullDirector) Measure(context.Context) (spec.Status, iter.Seq2[string, spe
 // The guide lists every metric that /metrics may have, and no other.
 func TestGuideToMetricsIsTrue(t *testing.T) {
 	t.Parallel()
-	a := assembled(t, memoryConfig(t), store.InMemory(), func(*dataplane) {})
+	a := assembled(t, memoryConfig(t), store.InMemory(), func(*host.Host) {})
 	t.Cleanup(func() { _ = a.Close() })
 	scraped := httptest.NewRecorder()
 	httpapi.MetricsHandler(fullDirector{}).ServeHTTP(scraped, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	metrics := firstGroups(`(?m)^# TYPE (lvs_\w+)`, scraped.Body.String())
 	counted := make(chan *prometheus.Desc, 100)
-	newCounters(a.checker, a.engine, a.store.Desired).Describe(counted)
-	servingMetrics{}.Describe(counted)
+	for _, c := range a.reporter.Collectors(nil) {
+		c.Describe(counted)
+	}
 	close(counted)
 	for desc := range counted {
 		metrics = append(metrics, firstGroups(`fqName: "(\w+)"`, desc.String())...)

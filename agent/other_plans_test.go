@@ -42,7 +42,7 @@ type announced struct{ token, workspace, result, edit string }
 
 func (a *servingAgent) announce(plans ...announced) {
 	a.t.Helper()
-	service := a.store.Desired().VirtualServers["web"]
+	service := a.sys.Store.Desired().VirtualServers["web"]
 	for i, p := range plans {
 		body := fmt.Sprintf(`{"kind":"virtual_server","key":"web","plan":"plan-%d","workspace":%q,"creates":%q,"edit":{%s}}`,
 			i, p.workspace, p.result, strings.NewReplacer("TAG", service.EditTag(), "@", "192.0.2.").Replace(p.edit))
@@ -198,7 +198,7 @@ func TestOnlyWritersClearNotesAndMissedChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newServingAgent(t)
 		a.announce(announced{"admin", "here", "", dropsVIP}, announced{"ci", "here", "", retiresWeb})
-		if err := a.partners.Tell(spec.Partners{"d2": "unix://" + filepath.Join(t.TempDir(), "down.sock")}); err != nil {
+		if err := a.sys.Partners.Tell(spec.Partners{"d2": "unix://" + filepath.Join(t.TempDir(), "down.sock")}); err != nil {
 			t.Fatal(err)
 		}
 		const missed = `{"remember":[{"kind":"real_server","key":"web/192.0.2.33:80","director":`

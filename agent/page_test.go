@@ -26,6 +26,8 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
@@ -89,9 +91,9 @@ func pair(t *testing.T, names ...string) (directors []*shown, servers *patients)
 		c := memoryConfig(t)
 		c.Name = name
 		d := &shown{table: ipvs.NewFake()}
-		d.Agent = assembled(t, c, store.InMemory(), func(p *dataplane) {
-			p.network, p.table, p.prober = network, d.table, servers
-			p.links.(*link.Memory).SetOwnAddress("eth0", netip.PrefixFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(11 + i)}), 24))
+		d.Agent = assembled(t, c, store.InMemory(), func(p *host.Host) {
+			p.Adverts, p.Table, p.Prober = network, d.table, servers
+			p.Links.(*link.Memory).SetOwnAddress("eth0", netip.PrefixFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(11 + i)}), 24))
 		})
 		ctx, stop := context.WithCancel(context.Background())
 		ended := make(chan struct{})
@@ -292,7 +294,7 @@ func traffic(t *testing.T, directors []*shown) {
 		for n := 0; ctx.Err() == nil; n++ {
 			for _, d := range directors {
 				totals := byDirector[d]
-				active := d.engine.Status()["frontend"].State == spec.InstanceActive
+				active := d.sys.Engine.Status()["frontend"].State == spec.InstanceActive
 				table, _, _ := d.table.Read(ctx)
 				for key, service := range table {
 					for i, address := range service.Order {
@@ -309,7 +311,7 @@ func traffic(t *testing.T, directors []*shown) {
 					}
 				}
 			}
-			sleep(ctx, 300*time.Millisecond)
+			housekeeping.Sleep(ctx, 300*time.Millisecond)
 		}
 	})
 	t.Cleanup(func() { stop(); counting.Wait() })
@@ -371,7 +373,7 @@ func TestPageShowsWhatHappens(t *testing.T) {
 	}
 	p.says("#services", "maintenance")
 	begun := time.Now()
-	if err := directors[0].engine.Failover(t.Context(), "frontend"); err != nil {
+	if err := directors[0].sys.Engine.Failover(t.Context(), "frontend"); err != nil {
 		t.Fatal(err)
 	}
 	p.says("#addresses", "lb1 was failed over manually")
@@ -457,7 +459,7 @@ func TestPageLetsInWhoHasAToken(t *testing.T) {
 	if err := os.WriteFile(c.Auth.TokenFile, []byte("a-secret-for-tests\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	a := assembled(t, c, store.InMemory(), func(*dataplane) {})
+	a := assembled(t, c, store.InMemory(), func(*host.Host) {})
 	begin(t, a)
 	api, err := client.New(client.Config{Endpoint: "http://" + a.Address().String(), Token: "a-secret-for-tests"})
 	if err != nil {

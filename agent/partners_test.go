@@ -10,6 +10,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
@@ -34,7 +35,7 @@ func installed(t *testing.T, name, join string) (a *Agent, dir string, terraform
 	if err != nil {
 		t.Fatal(err)
 	}
-	a = assembled(t, c, kept, func(*dataplane) {})
+	a = assembled(t, c, kept, func(*host.Host) {})
 	begin(t, a)
 	if join == "" {
 		join = dir
@@ -111,12 +112,12 @@ func TestPartnersOfTheFileComeFirst(t *testing.T) {
 	t.Parallel()
 	c := memoryConfig(t)
 	c.Partners.Endpoints = map[string]string{"d2": "https://192.0.2.12:8443"}
-	a := assembled(t, c, store.InMemory(), func(*dataplane) {})
+	a := assembled(t, c, store.InMemory(), func(*host.Host) {})
 	t.Cleanup(func() { _ = a.Close() })
-	if err := a.partners.Tell(spec.Partners{"d3": "https://192.0.2.13:8443"}); err != nil {
+	if err := a.sys.Partners.Tell(spec.Partners{"d3": "https://192.0.2.13:8443"}); err != nil {
 		t.Fatal(err)
 	}
-	if known := a.partners.known(); len(known) != 1 || known["d2"] == "" {
+	if known := a.sys.Partners.Known(); len(known) != 1 || known["d2"] == "" {
 		t.Errorf("it knows %v", known)
 	}
 }
@@ -124,16 +125,16 @@ func TestPartnersOfTheFileComeFirst(t *testing.T) {
 // Terraform may reach a director through a tunnel. For another director that address is its own machine.
 func TestNoDirectorIsSoughtOnItsPartnersLoopback(t *testing.T) {
 	t.Parallel()
-	a := assembled(t, memoryConfig(t), store.InMemory(), func(*dataplane) {})
+	a := assembled(t, memoryConfig(t), store.InMemory(), func(*host.Host) {})
 	t.Cleanup(func() { _ = a.Close() })
-	if _, err := a.partners.open("d2", "http://127.0.0.1:18443"); err != nil {
+	if _, err := a.sys.Partners.Open("d2", "http://127.0.0.1:18443"); err != nil {
 		t.Errorf("two agents on one machine: %v", err)
 	}
-	public := a.config
+	public := a.sys.Config
 	public.Listen = "192.0.2.11:8443"
-	a.reloaded.Store(&public)
+	a.sys.Reloaded.Store(&public)
 	for _, endpoint := range []string{"http://127.0.0.1:18443", "unix:///run/tunnel.sock", "https://localhost:18443"} {
-		if _, err := a.partners.open("d2", endpoint); err == nil || !strings.Contains(err.Error(), "set its address on this director") {
+		if _, err := a.sys.Partners.Open("d2", endpoint); err == nil || !strings.Contains(err.Error(), "set its address on this director") {
 			t.Errorf("%s: %v", endpoint, err)
 		}
 	}

@@ -19,6 +19,8 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/listener"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/pemfile"
@@ -29,7 +31,7 @@ import (
 func CheckStart(ctx context.Context, file string, c config.Config) (errs []error) {
 	check := func(user string) {
 		for _, err := range []error{
-			checkReadable(file), checkState(c), checkTokens(c), tlsFiles(c).Check(), checkAddress(c, c.Listen),
+			checkReadable(file), checkState(c), checkTokens(c), listener.TLSFiles(c).Check(), checkAddress(c, c.Listen),
 			checkAddress(c, c.MetricsListen),
 		} {
 			if err != nil {
@@ -122,7 +124,7 @@ func checkAddress(c config.Config, address string) error {
 	if errors.Is(err, syscall.EADDRINUSE) && isRunning(c) {
 		return nil
 	}
-	return explainListen(err)
+	return listener.Explain(err)
 }
 
 // isRunning reports whether an agent with this state serves.
@@ -160,3 +162,15 @@ func UncertifiedAddress(c config.Config) string {
 	return fmt.Sprintf("listen: the certificate %s is not valid for %s, so clients that use this address reject it: run lvs-agent renew",
 		c.TLS.CertFile, listen.Addr())
 }
+
+// CheckPrograms reports the program blocks of a configuration that cannot work on this machine, in the agent's service.
+func CheckPrograms(ctx context.Context, c config.Config) error {
+	if c.Dataplane == config.DataplaneMemory { // it runs none
+		return nil
+	}
+	return errors.Join(host.NewSandbox(c).GrantErrorsOfService(ctx)...)
+}
+
+// LocalEndpoint returns where root and the agent's user reach the API without a token, and also while its other
+// listener is closed.
+func LocalEndpoint(c config.Config) string { return listener.LocalEndpoint(c) }

@@ -21,23 +21,18 @@ const reloadTimeout = 10 * time.Second
 func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, reloadTimeout)
 	defer cancel()
-	if clients(c) != nil {
-		a.clientsListed.Store(true)
-	}
-	a.reloaded.Store(&c)
-	a.loadFailure.Store(nil)
-	errs := []error{a.clientsRemoved(c), a.balancer.SetDriftPolicy(ctx, drift.Policy(c.DriftPolicy))}
-	a.settings.SetDriftPolicy(drift.Policy(c.DriftPolicy))
-	a.rules.SetDriftPolicy(drift.Policy(c.DriftPolicy))
+	s, policy := a.sys, drift.Policy(c.DriftPolicy)
+	s.Reloaded.Store(&c)
+	s.LoadFailure.Store(nil)
 	truststore.Reload()
-	a.setPrograms(c)
-	if a.plane.files != nil {
-		a.plane.files.Allow(c.TrackedFiles)
+	err = errors.Join(s.Listeners.Reload(c), s.Balancer.SetDriftPolicy(ctx, policy))
+	s.Settings.SetDriftPolicy(policy)
+	s.Rules.SetDriftPolicy(policy)
+	s.Host.Reload(c)
+	for _, warning := range a.reporter.ProgramWarnings() {
+		a.reporter.LogWarning(warning)
 	}
-	for _, l := range a.listeners {
-		errs = append(errs, l.reload())
-	}
-	return slices.DeleteFunc(a.config.Changed(c), config.Reloadable), errors.Join(errs...)
+	return slices.DeleteFunc(s.Config.Changed(c), config.Reloadable), err
 }
 
 // ReloadFrom loads a configuration and applies it like Reload. Unusable program blocks are errors, too. If loading
@@ -48,12 +43,9 @@ func (a *Agent) ReloadFrom(ctx context.Context, load func() (config.Config, erro
 	if err != nil {
 		failure := fmt.Errorf("the previous configuration, including auth.clients and program grants, applies until "+
 			"the file is fixed and reloaded: %w", err)
-		a.loadFailure.Store(&failure)
+		a.sys.LoadFailure.Store(&failure)
 		return nil, failure
 	}
 	left, err = a.Reload(ctx, c)
-	if a.plane.programs != nil {
-		err = errors.Join(err, errors.Join(a.plane.programs.GrantErrors()...))
-	}
-	return left, err
+	return left, errors.Join(err, errors.Join(a.sys.Host.GrantErrors()...))
 }

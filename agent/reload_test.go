@@ -10,12 +10,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 )
 
 func TestReload_AppliesReloadableSettingsAndNamesTheRest(t *testing.T) {
 	t.Parallel()
-	a := assembled(t, memoryConfig(t), store.InMemory(), func(p *dataplane) { p.programs = newSandbox(config.Config{}) })
+	a := assembled(t, memoryConfig(t), store.InMemory(), func(p *host.Host) { p.UsePrograms(host.NewSandbox(config.Config{})) })
 	begin(t, a)
 	put := func(name string) int {
 		t.Helper()
@@ -34,7 +35,7 @@ func TestReload_AppliesReloadableSettingsAndNamesTheRest(t *testing.T) {
 	if got := put("first"); got != http.StatusCreated {
 		t.Fatal(got)
 	}
-	c := a.config
+	c := a.sys.Config
 	c.Limits.Objects, c.Limits.Connections, c.DriftPolicy, c.OnStop, c.Log.Level = 1, 20, config.DriftReport, config.OnStopRelease, "debug"
 	c.Programs = []config.Program{{Path: "/no/notify.sh", Place: "agent.hcl:7"}}
 	c.Listen, c.StateDir, c.TLS = "127.0.0.1:1", "/elsewhere", &config.TLS{MinimumVersion: config.TLS12}
@@ -48,7 +49,7 @@ func TestReload_AppliesReloadableSettingsAndNamesTheRest(t *testing.T) {
 	if got := put("second"); got != http.StatusInsufficientStorage {
 		t.Errorf("an object more than there may be now is answered %d", got)
 	}
-	if got := a.reloaded.Load().OnStop; got != config.OnStopRelease {
+	if got := a.sys.Reloaded.Load().OnStop; got != config.OnStopRelease {
 		t.Errorf("on_stop is %s", got)
 	}
 	const broken = `agent.hcl:7: program "/no/notify.sh": /no: does not exist on this director: put the program there`

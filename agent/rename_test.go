@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -19,7 +20,7 @@ func TestRename_LeavesTheKernelAndTheRoleAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		table := &slowTable{Fake: ipvs.NewFake(), begun: make(chan struct{}), goOn: make(chan struct{})}
 		s := store.InMemory()
-		r := run(t, withDataplane(t, s, func(p *dataplane) { p.table = table }))
+		r := run(t, withDataplane(t, s, func(p *host.Host) { p.Table = table }))
 		r.put(t, "/v1/virtual-servers/web", service)
 		r.put(t, "/v1/virtual-servers/web/real-servers/192.0.2.21:80", `{"weight":7}`)
 		r.put(t, "/v1/check-scripts/gateway", script)
@@ -31,28 +32,28 @@ func TestRename_LeavesTheKernelAndTheRoleAlone(t *testing.T) {
 		awaitEvent(t, r, func(e spec.Event) bool {
 			return e.Kind == spec.KindVRRPInstance && e.State != nil && e.State.To == string(spec.InstanceActive)
 		})
-		before, writes, since := table.String(), table.written.Load(), r.events.Status().Revision
+		before, writes, since := table.String(), table.written.Load(), r.sys.Events.Status().Revision
 		for _, path := range []string{"/v1/virtual-servers/web/rename?to=www", "/v1/vrrp-instances/web/rename?to=outside"} {
 			if status, answer := r.call(t, http.MethodPost, path, ""); status != http.StatusOK || !strings.Contains(answer, `"state":"`) {
 				t.Fatal(path, status, answer)
 			}
 		}
-		if err := r.balancer.Resync(t.Context()); err != nil {
+		if err := r.sys.Balancer.Resync(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if after := table.String(); after != before || table.written.Load() != writes {
 			t.Errorf("%d writes made of the table\n%s\nthis:\n%s", table.written.Load()-writes, before, after)
 		}
-		if is := r.engine.Status()["outside"]; is.State != spec.InstanceActive || is.BecameActive != 1 {
+		if is := r.sys.Engine.Status()["outside"]; is.State != spec.InstanceActive || is.BecameActive != 1 {
 			t.Errorf("the instance left its role: %+v", is)
 		}
-		if active, known, followed := r.balancer.Role("outside"); !active || !known || !followed {
+		if active, known, followed := r.sys.Balancer.Role("outside"); !active || !known || !followed {
 			t.Errorf("the virtual server does not know the role: %t, %t, %t", active, known, followed)
 		}
-		if up, known := r.balancer.Service("www"); !up || !known {
+		if up, known := r.sys.Balancer.Service("www"); !up || !known {
 			t.Errorf("the virtual server is up: %t, known: %t", up, known)
 		}
-		events, _, _ := r.events.Read(since)
+		events, _, _ := r.sys.Events.Read(since)
 		if i := slices.IndexFunc(events, func(e spec.Event) bool { return e.Type != spec.EventSpecChanged }); i >= 0 {
 			t.Errorf("an event says that something happened: %+v %+v", events[i], events[i].State)
 		}
@@ -70,7 +71,7 @@ func TestRename_LeavesTheKernelAndTheRoleAlone(t *testing.T) {
 func awaitEvent(t *testing.T, r *running, is func(spec.Event) bool) {
 	t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		if events, _, _ := r.events.Read(0); slices.ContainsFunc(events, is) {
+		if events, _, _ := r.sys.Events.Read(0); slices.ContainsFunc(events, is) {
 			return
 		}
 	}

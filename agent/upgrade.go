@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -69,10 +70,10 @@ func (a *Agent) Upgradable(p handover.Program, tell func(pid int)) {
 // goes on. Otherwise Run returns ErrHandedOver and leaves the kernel as it is.
 func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) {
 	switch {
-	case a.config.Dataplane == config.DataplaneMemory:
+	case a.sys.Config.Dataplane == config.DataplaneMemory:
 		return Upgraded{}, errNothingToHandOver
-	case a.store.Degraded() != nil:
-		return Upgraded{}, fmt.Errorf("there is no state to hand over: %w", a.store.Degraded())
+	case a.sys.Store.Degraded() != nil:
+		return Upgraded{}, fmt.Errorf("there is no state to hand over: %w", a.sys.Store.Degraded())
 	case a.program == nil:
 		return Upgraded{}, errors.New("no program is configured to replace this agent")
 	}
@@ -100,27 +101,17 @@ func (a *Agent) handOverAgain(ctx context.Context) {
 		return
 	}
 	for os.Getppid() == a.from.Parent() { // until then a new process would be that one's child, too
-		if !sleep(ctx, 10*time.Millisecond) {
+		if !housekeeping.Sleep(ctx, 10*time.Millisecond) {
 			return
 		}
 	}
-	a.log.Info("handing over again: the previous agent started this one as its child, and systemd does not wait for such a process when it stops the service")
+	a.sys.Log.Info("handing over again: the previous agent started this one as its child, and systemd does not wait for such a process when it stops the service")
 	for range handOverAgainAttempts {
-		if _, err := a.Upgrade(ctx); err == nil || !sleep(ctx, handOverAgainRetry) {
+		if _, err := a.Upgrade(ctx); err == nil || !housekeeping.Sleep(ctx, handOverAgainRetry) {
 			return
 		}
 	}
-	a.log.Warn("systemctl stop would kill this agent and leave its addresses behind: run lvs-agent upgrade again")
-}
-
-// sleep returns false when the context ends before the time is over.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	a.sys.Log.Warn("systemctl stop would kill this agent and leave its addresses behind: run lvs-agent upgrade again")
 }
 
 // awaitUpgrade returns when somebody has asked for an upgrade and the new process is prepared. It returns nil when the
@@ -131,7 +122,7 @@ func (a *Agent) awaitUpgrade(ctx context.Context) *upgrade {
 		case <-ctx.Done():
 			return nil
 		case u := <-a.upgrades:
-			a.log.Info("starting a new agent to replace this one", "program", a.program.Path)
+			a.sys.Log.Info("starting a new agent to replace this one", "program", a.program.Path)
 			next, err := a.startNext(ctx)
 			if err != nil {
 				a.upgradeFailed(u, err)
@@ -144,7 +135,7 @@ func (a *Agent) awaitUpgrade(ctx context.Context) *upgrade {
 }
 
 func (a *Agent) startNext(ctx context.Context) (*handover.Successor, error) {
-	next, err := handover.Start(*a.program, statePath(a.config), a.sockets.list())
+	next, err := handover.Start(*a.program, statePath(a.sys.Config), a.sys.Listeners.Sockets.List())
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +149,7 @@ func (a *Agent) startNext(ctx context.Context) (*handover.Successor, error) {
 // upgradeFailed tells whoever asked for the upgrade that this agent goes on.
 func (a *Agent) upgradeFailed(u upgrade, err error) {
 	err = fmt.Errorf("%w: the old agent keeps running", err)
-	a.log.Error("the upgrade failed", "error", err)
+	a.sys.Log.Error("the upgrade failed", "error", err)
 	u.outcome <- err
 }
 
@@ -172,7 +163,7 @@ func (a *Agent) handOver(ctx context.Context, u upgrade) (done bool) {
 		return false
 	}
 	*u.result = Upgraded{PID: u.next.PID(), Version: u.next.Version(), Final: true}
-	a.log.Info("another agent has taken over", "pid", u.result.PID, "version", u.result.Version)
+	a.sys.Log.Info("another agent has taken over", "pid", u.result.PID, "version", u.result.Version)
 	u.outcome <- nil
 	return true
 }
@@ -186,27 +177,27 @@ func (a *Agent) handOverParts(ctx context.Context, next *handover.Successor) (re
 			undo[len(undo)-1-i]()
 		}
 	}
-	a.announcer.Suspend(context.WithoutCancel(ctx))
-	undo = append(undo, a.announcer.Continue)
-	table, err := a.balancer.Suspend(ctx)
+	a.sys.Announcer.Suspend(context.WithoutCancel(ctx))
+	undo = append(undo, a.sys.Announcer.Continue)
+	table, err := a.sys.Balancer.Suspend(ctx)
 	if err != nil {
 		return resume, err
 	}
-	undo = append(undo, a.balancer.Continue)
-	a.settings.Suspend()
-	undo = append(undo, a.settings.Continue, a.rules.Suspend())
-	if err := a.store.Suspend(); err != nil {
+	undo = append(undo, a.sys.Balancer.Continue)
+	a.sys.Settings.Suspend()
+	undo = append(undo, a.sys.Settings.Continue, a.sys.Rules.Suspend())
+	if err := a.sys.Store.Suspend(); err != nil {
 		return resume, err
 	}
 	undo = append(undo, func() { a.takeBack(ctx) })
-	if err := next.Send(handover.State, findings{Checks: a.checker.Snapshot(), Table: table, Away: a.announcer.Away()}); err != nil {
+	if err := next.Send(handover.State, findings{Checks: a.sys.Checker.Snapshot(), Table: table, Away: a.sys.Announcer.Away()}); err != nil {
 		return resume, err
 	}
 	if err := next.Await(ctx, handover.Ready, readyTimeout); err != nil {
 		return resume, err
 	}
-	undo = append(undo, a.engine.Continue)
-	instances, err := a.engine.Suspend()
+	undo = append(undo, a.sys.Engine.Continue)
+	instances, err := a.sys.Engine.Suspend()
 	if err != nil {
 		return resume, err
 	}
@@ -224,16 +215,16 @@ func (a *Agent) handOverParts(ctx context.Context, next *handover.Successor) (re
 // logged.
 func (a *Agent) finishHandover(next *handover.Successor) {
 	a.handedOver.Store(true)
-	a.sockets.setUnlinkOnClose(false)
+	a.sys.Listeners.Sockets.SetUnlinkOnClose(false)
 	a.tellOfNext(next.PID())
 	var last history
-	last.Events, last.Revision = a.events.Snapshot()
-	last.Hooks = a.hooks.LastRevision()
+	last.Events, last.Revision = a.sys.Events.Snapshot()
+	last.Hooks = a.sys.Hooks.LastRevision()
 	if err := next.Send(handover.Rest, last); err != nil {
-		a.log.Warn("the events of this agent are lost", "error", err)
+		a.sys.Log.Warn("the events of this agent are lost", "error", err)
 	}
-	if err := a.store.RemoveCopy(); err != nil {
-		a.log.Warn("a copy of the state is left behind", "error", err)
+	if err := a.sys.Store.RemoveCopy(); err != nil {
+		a.sys.Log.Warn("a copy of the state is left behind", "error", err)
 	}
 	next.Release()
 }
@@ -245,11 +236,11 @@ func (a *Agent) endParts(parts *errgroup.Group) {
 	select {
 	case err := <-ended:
 		if err != nil {
-			a.log.Warn("shutdown of the old agent failed", "error", err)
+			a.sys.Log.Warn("shutdown of the old agent failed", "error", err)
 		}
-		a.log.Info("the old agent has stopped", "name", a.config.Name)
+		a.sys.Log.Info("the old agent has stopped", "name", a.sys.Config.Name)
 	case <-time.After(endTimeout):
-		a.log.Warn("the old agent is exiting although some of its components have not stopped")
+		a.sys.Log.Warn("the old agent is exiting although some of its components have not stopped")
 	}
 }
 
@@ -257,12 +248,12 @@ func (a *Agent) endParts(parts *errgroup.Group) {
 // succeeds.
 func (a *Agent) takeBack(ctx context.Context) {
 	for {
-		err := a.store.Continue()
+		err := a.sys.Store.Continue()
 		if err == nil {
-			a.balancer.Trigger() // the new agent may have begun to change the table
+			a.sys.Balancer.Trigger() // the new agent may have begun to change the table
 			return
 		}
-		a.log.Error("the state cannot be reopened yet; changes are rejected until then", "error", err)
+		a.sys.Log.Error("the state cannot be reopened yet; changes are rejected until then", "error", err)
 		select {
 		case <-ctx.Done():
 			return

@@ -16,7 +16,7 @@ import (
 func NewSuccessor(
 	ctx context.Context, c config.Config, version string, log *slog.Logger, from *handover.Predecessor,
 ) (_ *Agent, err error) {
-	a := &Agent{config: c, version: version, log: log, from: from, sockets: sockets{from: from}}
+	a := newAgent(c, version, log, from)
 	defer func() {
 		if err != nil {
 			from.Refuse(err)
@@ -26,7 +26,7 @@ func NewSuccessor(
 	if c.Dataplane == config.DataplaneMemory || from.StatePath() != statePath(c) {
 		return nil, fmt.Errorf("its state is %s, but this agent is configured with a different one (dataplane %q, state_dir %q): restart it to change them", from.StatePath(), c.Dataplane, c.StateDir)
 	}
-	if err := a.openListeners(); err != nil {
+	if err := a.sys.Listeners.Open(nil); err != nil {
 		return nil, err
 	}
 	a.openControl()
@@ -37,17 +37,17 @@ func NewSuccessor(
 	if err := from.Await(ctx, handover.State, &found); err != nil {
 		return nil, err
 	}
-	if err := a.open(a.openHostPlane); err != nil {
+	if err := a.open(a.openHost); err != nil {
 		return nil, err
 	}
-	if err := a.store.Degraded(); err != nil {
+	if err := a.sys.Store.Degraded(); err != nil {
 		return nil, err
 	}
-	a.checker.TakeOver(found.Checks)
-	a.balancer.TakeOver(found.Table)
-	a.settings.TakeOver()
-	a.announcer.TakeOver(found.Away)
-	a.awaiting = a.engine.PrepareTakeOver()
+	a.sys.Checker.TakeOver(found.Checks)
+	a.sys.Balancer.TakeOver(found.Table)
+	a.sys.Settings.TakeOver()
+	a.sys.Announcer.TakeOver(found.Away)
+	a.awaiting = a.sys.Engine.PrepareTakeOver()
 	return a, nil
 }
 
@@ -58,9 +58,9 @@ func (a *Agent) takeOver(ctx, working context.Context) error {
 	defer cancel(nil)
 	stop := context.AfterFunc(working, func() { cancel(context.Cause(working)) }) // a part has failed
 	defer stop()
-	err := errors.Join(a.applyAll(func() error { return a.balancer.Resync(working) }), a.settings.Resync(working))
+	err := errors.Join(a.applier.Start(func() error { return a.sys.Balancer.Resync(working) }), a.sys.Settings.Resync(working))
 	if err != nil {
-		a.log.Error("the stored state could not be fully applied; retrying", "error", err)
+		a.sys.Log.Error("the stored state could not be fully applied; retrying", "error", err)
 	}
 	select {
 	case <-a.awaiting:
@@ -74,22 +74,22 @@ func (a *Agent) takeOver(ctx, working context.Context) error {
 	if err := a.from.Await(ctx, handover.Instances, &instances); err != nil {
 		return err
 	}
-	applyAddresses, err := a.engine.TakeOver(instances)
+	applyAddresses, err := a.sys.Engine.TakeOver(instances)
 	if err != nil {
 		return err
 	}
 	// From here on there is no way back, whether the other agent hears of it or not.
 	unheard := a.from.Confirm(handover.Taken, "")
 	applyAddresses()
-	a.sockets.setUnlinkOnClose(true)
+	a.sys.Listeners.Sockets.SetUnlinkOnClose(true)
 	var before history
 	if err := errors.Join(unheard, a.from.Await(context.WithoutCancel(ctx), handover.Rest, &before)); err != nil {
-		a.log.Warn("earlier events are not available: event clients must resynchronize", "error", err)
+		a.sys.Log.Warn("earlier events are not available: event clients must resynchronize", "error", err)
 	} else {
-		a.events.Restore(before.Events, before.Revision)
-		a.hooks.ContinueAfter(before.Hooks)
+		a.sys.Events.Restore(before.Events, before.Revision)
+		a.sys.Hooks.ContinueAfter(before.Hooks)
 	}
-	a.log.Info("took over from another agent", "version", a.from.Version())
+	a.sys.Log.Info("took over from another agent", "version", a.from.Version())
 	_ = a.from.Close() // nobody is there any more
 	return nil
 }

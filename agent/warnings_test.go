@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,31 +14,35 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/listener"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/report"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func TestWarnings_EachAudienceSeesItsPartOfOneList(t *testing.T) {
 	t.Parallel()
-	a := assembled(t, memoryConfig(t), store.InMemory(), func(*dataplane) {})
+	a := assembled(t, memoryConfig(t), store.InMemory(), func(*host.Host) {})
 	t.Cleanup(func() { _ = a.Close() })
 	var log strings.Builder
-	a.log = slog.New(slog.NewTextHandler(&log, nil))
+	a.sys.Log = slog.New(slog.NewTextHandler(&log, nil))
 
 	// Cause one warning for each audience.
-	a.api.failed(errors.New("port in use"))
-	a.loadFailure.Store(new(errors.New("syntax error")))
+	_ = a.sys.Listeners.Close()
+	a.sys.Listeners = listener.New(a.sys.Config, nil, nil, nil, a.sys.Log)
+	_ = a.sys.Listeners.Open(func(string) (net.Listener, error) { return nil, errors.New("port in use") })
+	a.sys.LoadFailure.Store(new(errors.New("syntax error")))
 	dir := t.TempDir()
-	a.config.TLS = &config.TLS{ClientCAFile: filepath.Join(dir, "ca.pem")}
-	a.reloaded.Store(&a.config)
-	if err := os.WriteFile(filepath.Join(dir, authorityKey), nil, 0o600); err != nil {
+	a.sys.Config.TLS = &config.TLS{ClientCAFile: filepath.Join(dir, "ca.pem")}
+	if err := os.WriteFile(filepath.Join(dir, "ca-key.pem"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 
 	status := a.Status(t.Context())
 	once, cancel := context.WithCancel(t.Context())
 	cancel()
-	a.logWarnings(once)
+	a.reporter.LogWarnings(once)
 	var codes []spec.WarningCode
 	for _, w := range status.WarningDetails {
 		codes = append(codes, w.Code)
@@ -51,7 +56,7 @@ func TestWarnings_EachAudienceSeesItsPartOfOneList(t *testing.T) {
 	if diff := cmp.Diff(status.Warnings[:2], a.Warnings()); diff != "" {
 		t.Errorf("systemctl status (-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff(status.Warnings[:1], a.publicWarnings()); diff != "" {
+	if diff := cmp.Diff(status.Warnings[:1], a.reporter.Warnings(report.Public).Strings()); diff != "" {
 		t.Errorf("/readyz (-want +got):\n%s", diff)
 	}
 }

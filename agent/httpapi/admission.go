@@ -105,7 +105,7 @@ func (w *admittedWrite) changes(d spec.Desired) ([]spec.Change, error) {
 func (w *admittedWrite) release() {
 	if w.admission.Done != nil {
 		w.admission.Done()
-		w.api.snapshots.applied.Add(1)
+		w.api.snapshots.Invalidate()
 	}
 }
 

@@ -60,7 +60,7 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 		if err := partners.Tell(told); err != nil {
 			return nil, a.errorBeforeStore(err, "store the endpoints of the other directors")
 		}
-		a.snapshots.applied.Add(1)
+		a.snapshots.Invalidate()
 		a.writeAudit(ctx, "received the endpoints of the other directors", slog.String("audit", "partners"), slog.Any("partners", told))
 		return nil, nil
 	})

@@ -52,7 +52,7 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 		if err := of.Failover(ctx, in.Name); err != nil {
 			return nil, a.refuseFailover(err, k.Kind, in.Name)
 		}
-		a.snapshots.applied.Add(1)
+		a.snapshots.Invalidate()
 		a.audit(ctx, "failover", k.Kind, in.Name, "", "")
 		return k.get(ctx, a, in.Name)
 	})
@@ -67,7 +67,7 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 		if err := of.EndFailover(in.Name); err != nil {
 			return nil, a.refuseFailover(err, k.Kind, in.Name)
 		}
-		a.snapshots.applied.Add(1)
+		a.snapshots.Invalidate()
 		a.audit(ctx, "end failover", k.Kind, in.Name, "", "")
 		return nil, nil
 	})

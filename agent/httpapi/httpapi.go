@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -91,6 +92,8 @@ type Config struct {
 	Serving Serving
 	// Connections reads the kernel's connection table. If it is nil, the table is empty.
 	Connections func() iter.Seq[conntable.Entry]
+	// Snapshots is shared with the director's own readers. If it is nil, the API keeps its own.
+	Snapshots *snapshot.Cache
 	// History records who makes each change. It may be nil.
 	History History
 	// Tokens are the accepted bearer tokens. nil serves everybody whom the listener lets in.
@@ -130,7 +133,7 @@ type api struct {
 	dryRunWarnings func(v any) spec.Warnings // may be nil
 	log            *slog.Logger
 
-	snapshots snapshotCache
+	snapshots *snapshot.Cache
 }
 
 // Handler returns the routes of the API, with authentication.
@@ -153,12 +156,13 @@ func Routes(c Config) http.Handler {
 	c.applyDeprecated()
 	mux := http.NewServeMux()
 	a := &api{store: c.Store, history: c.History, director: c.Director, admit: c.Admit, routers: c.Routers, waiters: newWaiters(), events: c.Events,
-		partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects}
+		partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects, snapshots: c.snapshots()}
 	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a, c)
 	serveOpenAPI(mux, a, c)
 	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
-	return refuseWhileDegraded(c.Degraded, &bodyGuard{routes: mux, budget: newMemoryBudget(), maxServers: a.maxServers})
+	budget := newMemoryBudget()
+	return refuseWhileDegraded(c.Degraded, queueReads(budget, a.store, &bodyGuard{routes: mux, budget: budget, maxServers: a.maxServers}))
 }
 
 // register adds the operations. It has no other effect, because it runs again for the OpenAPI document.
@@ -235,7 +239,7 @@ func humaConfig(version string) huma.Config {
 
 // apply makes the director apply the stored object.
 func (a *api) apply(ctx context.Context, kind spec.Kind, key string) error {
-	defer a.snapshots.applied.Add(1)
+	defer a.snapshots.Invalidate()
 	return a.director.Apply(ctx, kind, key)
 }
 

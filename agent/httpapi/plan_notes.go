@@ -65,7 +65,7 @@ func registerPlanNoteList(h huma.API, a *api) {
 		}); err != nil {
 			return nil, a.errorBeforeStore(err, "delete plan notes")
 		}
-		a.snapshots.applied.Add(1)
+		a.snapshots.Invalidate()
 		a.writeAudit(ctx, "deleted plan notes", slog.String("audit", "clear plan notes"), slog.String("name", filter.Name))
 		return &out, nil
 	})
@@ -125,7 +125,7 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 		return changes, nil
 	})
 	if n.Unbound || n.Edit != nil || n.VIP != nil || n.Manages != "" {
-		a.snapshots.applied.Add(1) // snapshots show these notes
+		a.snapshots.Invalidate() // snapshots show these notes
 	}
 	return d, a.errorBeforeStore(err, fmt.Sprintf("store a plan note for %s %q", kind, key))
 }

@@ -73,8 +73,6 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 	}
 	if renamed {
 		a.audit(ctx, "rename", k.Kind, in.Name, in.Name, in.To)
-		// Other objects refer to the name, so everything is applied. The error is that of the object itself.
-		_ = a.apply(ctx, "", key)
 		if err := a.apply(ctx, k.Kind, key); err != nil {
 			return nil, a.errorAfterStore(err,
 				fmt.Sprintf("%s %q is renamed to %q, but the change could not be applied; the agent will retry", k.Kind, in.Name, key))

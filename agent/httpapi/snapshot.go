@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"sync/atomic"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -26,8 +26,9 @@ const (
 
 // snapshotInput is the input of the snapshot route.
 type snapshotInput struct {
-	IfNoneMatch string `header:"If-None-Match" doc:"the ETag of a snapshot: 304 if it is unchanged"`
-	Wait        string `query:"wait" example:"30s" doc:"with If-None-Match: how long to wait for the snapshot to change, at most 1m"`
+	IfNoneMatch  string `header:"If-None-Match" doc:"the ETag of a snapshot: 304 if it is unchanged"`
+	Wait         string `query:"wait" example:"30s" doc:"with If-None-Match: how long to wait for the snapshot to change, at most 1m"`
+	CacheControl string `header:"Cache-Control" example:"max-stale" doc:"max-stale is for polling: a large director then looks for changes by other programs less often, at least every 15s"`
 }
 
 // Resolve extends the write deadline of a request that waits.
@@ -58,16 +59,22 @@ func registerSnapshot(h huma.API, a *api) {
 		if err != nil {
 			return nil, err
 		}
-		s, known := a.snapshots.get(ctx, a, time.Now()), entityTags(in.IfNoneMatch)
-		if wait == 0 || !known.hasWeak(s.etag) {
-			return s.answer(ctx, known), nil
+		var s snapshot.Entry
+		if strings.Contains(in.CacheControl, "max-stale") {
+			s = a.snapshots.Recent(ctx)
+		} else {
+			s = a.snapshots.Current(ctx, time.Now())
+		}
+		known := entityTags(in.IfNoneMatch)
+		if wait == 0 || !known.hasWeak(s.ETag) {
+			return snapshotResponse(ctx, s, known), nil
 		}
 		leave, err := a.waiters.enter()
 		if err != nil {
 			return nil, err
 		}
 		defer leave()
-		return a.awaitChange(ctx, known, wait).answer(ctx, known), nil
+		return snapshotResponse(ctx, a.awaitChange(ctx, known, wait), known), nil
 	})
 }
 
@@ -84,7 +91,7 @@ func (in *snapshotInput) wait() (time.Duration, error) {
 }
 
 // awaitChange returns the first snapshot with another ETag, or the last one when the time is over.
-func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Duration) snapshot {
+func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Duration) snapshot.Entry {
 	ctx, done := UntilShutdown(ctx)
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, wait)
@@ -94,8 +101,8 @@ func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Durati
 	fresh := time.Now()
 	for {
 		happened := a.nextEvent()
-		s := a.snapshots.get(context.WithoutCancel(ctx), a, fresh)
-		if !tags.hasWeak(s.etag) {
+		s := a.snapshots.Current(ctx, fresh)
+		if !tags.hasWeak(s.ETag) {
 			return s
 		}
 		select {
@@ -119,74 +126,32 @@ func (a *api) nextEvent() <-chan struct{} {
 	return more
 }
 
-// snapshot is a snapshot with its ETag.
-type snapshot struct {
-	// begun is when the agent began to take it, and cost how long that took.
-	begun   time.Time
-	cost    time.Duration
-	version stateVersion
-	body    spec.Snapshot
-	etag    string
-	events  uint64
-}
-
-// stateVersion identifies a state by counters. They are cheap to read, and tell whether anything is known to have
-// changed.
-type stateVersion struct{ revision, events, applied uint64 }
-
-func (s snapshot) answer(ctx context.Context, tags entityTags) *snapshotOutput {
-	s.body.Unmanaged = spec.UnmanagedFor(callerOf(ctx).name, s.body.Unmanaged)
-	out := &snapshotOutput{Status: http.StatusOK, ETag: s.etag, EventRevision: strconv.FormatUint(s.events, 10),
-		Body: &s.body}
+// snapshotResponse returns a snapshot as the caller may see it, or 304.
+func snapshotResponse(ctx context.Context, s snapshot.Entry, tags entityTags) *snapshotOutput {
+	out := &snapshotOutput{Status: http.StatusNotModified, ETag: s.ETag, EventRevision: strconv.FormatUint(s.Events, 10)}
 	if limit := callerOf(ctx).limit; limit != nil {
 		out.TokenLimit = limit.String()
 	}
-	if tags.hasWeak(s.etag) {
-		out.Status, out.Body = http.StatusNotModified, nil
+	if !tags.hasWeak(s.ETag) {
+		out.Status, out.Body = http.StatusOK, new(*s.Body)
+		out.Body.Unmanaged = spec.UnmanagedFor(callerOf(ctx).name, s.Body.Unmanaged)
 	}
 	return out
 }
 
-const (
-	// minShareTime is how long a snapshot serves later requests while nothing is known to have changed.
-	minShareTime = 20 * time.Millisecond
-	// shareTimeFactor extends that time to a multiple of the snapshot's cost, up to snapshotPoll. So readers take at
-	// most a ninth of a core, however many they are.
-	shareTimeFactor = 8
-)
-
-// snapshotCache shares a snapshot between requests, because its cost grows with the number of objects.
-type snapshotCache struct {
-	// applied counts applied requests, so that the next snapshot shows what a client has just changed.
-	applied atomic.Uint64
-
-	mu   longlock.Mutex
-	last snapshot
-}
-
-// get returns a snapshot that was begun after fresh. An older one will do for a short time if nothing is known to have
-// changed since.
-func (t *snapshotCache) get(ctx context.Context, a *api, fresh time.Time) snapshot {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	now := stateVersion{revision: a.store.Desired().Revision, applied: t.applied.Load()}
-	if a.events != nil {
-		now.events = a.events.Status().Revision
+func (c Config) snapshots() *snapshot.Cache {
+	if c.Snapshots != nil {
+		return c.Snapshots
 	}
-	if now == t.last.version {
-		fresh = fresh.Add(-min(max(minShareTime, shareTimeFactor*t.last.cost), snapshotPoll))
+	cache := &snapshot.Cache{
+		Status:  func(ctx context.Context) spec.Status { return c.Director.Status(ctx) },
+		Desired: func() spec.Desired { return c.Store.Desired() },
 	}
-	if t.last.begun.Before(fresh) {
-		at := time.Now()
-		status := a.director.Status(ctx)
-		desired := a.store.Desired()
-		body := Snapshot(desired, status)
-		body.Unmanaged = desired.Unmanaged(at)
-		if a.partners != nil {
-			body.Partners = a.partners.Told()
-		}
-		t.last = snapshot{begun: at, version: now, body: body, etag: spec.ETag(body), events: status.Events.Revision}
-		t.last.cost = time.Since(at)
+	if c.Events != nil {
+		cache.Events = c.Events.Status
 	}
-	return t.last
+	if c.Partners != nil {
+		cache.Partners = c.Partners.Told
+	}
+	return cache
 }

@@ -31,7 +31,7 @@ func TestSnapshotIsSharedButNeverMissesAChange(t *testing.T) {
 		if n := taken(); n != 1 {
 			t.Errorf("one after a write of the same took %d", n)
 		}
-		time.Sleep(minShareTime + time.Millisecond)
+		time.Sleep(20*time.Millisecond + time.Millisecond)
 		if n := taken(); n != 1 {
 			t.Errorf("one that comes later took %d", n)
 		}

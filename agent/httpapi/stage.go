@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -34,6 +33,6 @@ func registerStage(h huma.API, a *api) {
 			return nil, a.errorBeforeStore(err, doing)
 		}
 		a.audit(ctx, "end stage", kind.Kind, in.Name, "", "")
-		return nil, a.errorAfterStore(errors.Join(a.apply(ctx, kind.Kind, in.Name), a.apply(ctx, "", "")), doing)
+		return nil, a.errorAfterStore(a.apply(ctx, kind.Kind, in.Name), doing)
 	})
 }

@@ -122,7 +122,9 @@ func (l *Live) picture() (*picture, <-chan struct{}) {
 	if changed != l.of {
 		l.of, l.drawn = changed, nil
 		if len(seen.Directors) > 0 {
-			seen.Serving = serving.Report(seen.Directors)
+			if seen.Serving == nil {
+				seen.Serving = serving.Report(seen.Directors)
+			}
 			l.drawn = draw(seen, l.memo, time.Now())
 		}
 	}

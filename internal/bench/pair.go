@@ -15,7 +15,7 @@ func NewPair(ctx context.Context, agent, dir string) (*fixture.Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	return fixture.NewPair(ctx, fixture.Config{Binary: agent, Dir: dir, Subnet: netip.MustParsePrefix("198.18.0.0/16")})
+	return fixture.NewPair(ctx, fixture.Config{Binary: agent, Dir: dir, Readers: true, Subnet: netip.MustParsePrefix("198.18.0.0/16")})
 }
 
 // Address1 is the address of the first director from NewPair.

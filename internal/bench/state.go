@@ -2,6 +2,8 @@ package bench
 
 import (
 	"errors"
+	"net/netip"
+	"strconv"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -24,4 +26,23 @@ func WriteState(file string, d spec.Desired) (err error) {
 		return changes, nil
 	})
 	return err
+}
+
+// Services returns virtual servers s1, s2… on ports 1, 2… of a VIP, each with the real servers that Server returns.
+func Services(vip netip.Addr, services, servers int) spec.Desired {
+	d := spec.Desired{VirtualServers: map[string]spec.VirtualServer{}, RealServers: spec.Servers[spec.RealServer]{}}
+	for port := 1; port <= services; port++ {
+		name, v := "s"+strconv.Itoa(port), spec.DefaultVirtualServer()
+		v.Address, v.Port, v.ForwardingMethod = vip, port, spec.DirectRouting
+		d.VirtualServers[name] = v
+		for n := range servers {
+			d.RealServers.Put(spec.ServerKey{VirtualServer: name, Address: Server(port, n)}, spec.RealServer{Weight: 1})
+		}
+	}
+	return d
+}
+
+// Server returns the address of a service's real server number n, from 0.
+func Server(port, n int) netip.AddrPort {
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{198, 18, 2, byte(n + 1)}), uint16(port))
 }

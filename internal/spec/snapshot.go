@@ -115,3 +115,14 @@ func (s *Snapshot) groupKeys() (keys []string) {
 	}
 	return keys
 }
+
+// Servers returns the number of real servers. The snapshot may be nil.
+func (s *Snapshot) Servers() (n int) {
+	if s == nil {
+		return 0
+	}
+	for _, service := range s.VirtualServers {
+		n += len(service.RealServers)
+	}
+	return n
+}

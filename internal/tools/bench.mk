@@ -2,7 +2,7 @@
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 # The page publishes a comparison only if three runs agree (bench.Runs): the new one and the two latest published ones.
-BENCHMARKS := vrrp tracker reboot ipvs check nftables api provider growth
+BENCHMARKS := vrrp tracker reboot ipvs check nftables api status provider growth
 
 # A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
 # changes the work tree.
@@ -53,14 +53,20 @@ bench-ipvs: needed build ## compare IPVS updates with ipvsadm and moby/ipvs in a
 bench-check: needed build ## compare health checks with keepalived: CPU, memory, delay and failure detection; BENCH='-parts growth -duration 10m'
 	@$(GO) build -o bin/bench-check ./internal/bench/cmd/bench-check && bin/bench-check $(BENCH)
 
+.PHONY: memory-agent
+memory-agent:
+	@$(GO) build -tags grpcnotrace,memoryipvs -o bin/lvs-agent-memoryipvs ./agent/cmd/lvs-agent
+
+.PHONY: bench-status
+bench-status: needed build memory-agent ## measure what the status page, /servedz, a scrape and status --cluster cost (as root); BENCH='-parts 1000'
+	@$(GO) build -o bin/ ./internal/bench/cmd/bench-status && bin/bench-status $(BENCH)
+
 .PHONY: bench-api
-bench-api: needed build ## measure API throughput on an active director and its effect on adverts (as root); BENCH='-duration 1m'
-	@$(GO) build -tags grpcnotrace,memoryipvs -o bin/lvs-agent-memoryipvs ./agent/cmd/lvs-agent && \
-	  $(GO) build -o bin/bench-api ./internal/bench/cmd/bench-api && bin/bench-api $(BENCH)
+bench-api: needed build memory-agent ## measure API throughput on an active director and its effect on adverts (as root); BENCH='-duration 1m'
+	@$(GO) build -o bin/bench-api ./internal/bench/cmd/bench-api && bin/bench-api $(BENCH)
 
 .PHONY: bench-provider
-bench-provider: terraform build ## time plans of 500 real servers and of a group of 5,000 and, as root, verified applies; BENCH='-parts group'
-	@$(GO) build -tags grpcnotrace,memoryipvs -o bin/lvs-agent-memoryipvs ./agent/cmd/lvs-agent
+bench-provider: terraform build memory-agent ## time plans of 500 real servers, of 500 services and of a group of 5,000 and, as root, verified applies; BENCH='-parts group'
 	@$(GO) build -o bin/ ./internal/bench/cmd/bench-provider ./internal/bench/cmd/bench-provider/terraform-provider-empty && \
 	  bin/bench-provider -terraform '$(TERRAFORM)' $(BENCH)
 

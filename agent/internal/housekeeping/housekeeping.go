@@ -2,7 +2,10 @@
 // more than most of these jobs do.
 package housekeeping
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // Interval is the period of the most frequent jobs. A job whose period is a multiple of it adds no wakeup.
 const Interval = 5 * time.Second
@@ -13,4 +16,14 @@ var epoch = time.Now()
 // Next returns a channel that receives at the next multiple of period since the process started.
 func Next(period time.Duration) <-chan time.Time {
 	return time.After(period - (time.Since(epoch)%period+period)%period)
+}
+
+// Sleep waits for a duration, and returns false if the context ends first.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }

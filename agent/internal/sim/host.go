@@ -15,9 +15,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	agenthost "github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/membgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
-	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
@@ -26,7 +27,7 @@ import (
 // stallStep is how often a stalled disk or thread looks whether its fault is over.
 const stallStep = 250 * time.Millisecond
 
-// host implements simhost.Host. It is a director from one boot until it loses power.
+// host implements agenthost.Simulation. It is a director from one boot until it loses power.
 type host struct {
 	director *director
 	world    *world
@@ -105,9 +106,11 @@ func (*host) Modules() (ipvs.Modules, error) {
 	return ipvs.Modules{"rr", "wrr", "lc", "wlc", "sed", "sh", "mh", "pe_sip"}, nil
 }
 
-func (h *host) Settings() (ipvssettings.IPVS, ipvssettings.Machine, string) {
-	return h.kernel.settings, h.kernel.sysctls, h.bootID
+func (h *host) Settings() agenthost.Settings {
+	return agenthost.Settings{IPVS: h.kernel.settings, Machine: h.kernel.sysctls, BootID: h.bootID}
 }
+
+func (*host) RouteProblem(netip.Addr, bool) link.RouteProblem { return link.RouteProblem{} }
 
 func (h *host) OpenSync(iface string, group netip.AddrPort) (connsync.Network, error) {
 	return h.kernel.connections.Open(iface, group)

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/simhost"
+	agenthost "github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
@@ -27,7 +27,7 @@ type links struct {
 	anycast, dropped []netip.Addr
 }
 
-func (h *host) Links(ledger link.Ledger) (simhost.Links, error) {
+func (h *host) Links(ledger link.Ledger) (agenthost.Links, error) {
 	memory, err := link.NewMemory(ledger)
 	if err != nil {
 		return nil, err

@@ -131,7 +131,7 @@ func (h *host) Probe(ctx context.Context, server netip.Addr, v spec.VIPPath) err
 }
 
 // Unforwardable fails if every server could be probed, and none responded.
-func (h *host) Unforwardable(ctx context.Context, d spec.Desired) (err error) {
+func (h *host) Unforwardable(ctx context.Context, d spec.Desired, _ bool) (err error) {
 	for key, server := range d.RealServers.All() {
 		service := d.VirtualServers[key.VirtualServer]
 		method := server.Method(&service)

@@ -47,7 +47,6 @@ func newDirector(changes ...spec.Change) *director {
 		Forwarding:      func(spec.Family, *spec.IPVSSettings) (bool, bool) { return true, true },
 		Dropped:         func(spec.Desired, string) string { return "" },
 		IsLocal:         func(a netip.Addr) bool { return a == st.VIP(11) },
-		Switch:          func(context.Context, string) { d.switches++ },
 	}
 	return d
 }
@@ -63,7 +62,9 @@ func (d *director) Update(decide func(spec.Desired) ([]spec.Change, error)) (spe
 	defer d.mu.Unlock()
 	changes, err := decide(d.state)
 	if err = cmp.Or(err, d.diskErr); err == nil {
+		stages := len(d.state.Stages)
 		d.state = st.With(d.state, changes...)
+		d.switches += max(0, stages-len(d.state.Stages))
 	}
 	return d.state, err
 }

@@ -128,7 +128,7 @@ func (a *serviceAdmission) done(ctx context.Context) {
 	if s == nil {
 		return
 	}
-	v.afterWrite(ctx, s.stored.name, s.staged)
+	v.afterWrite(s.stored.name, s.staged)
 	if s.plan.Awaits(s.stored.to) || s.expectsUnknown() { // another edit has begun
 		v.arrived.set(s.stored.name, false)
 	}

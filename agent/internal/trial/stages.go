@@ -95,7 +95,7 @@ func (v *Verifier) reviewOnce(ctx context.Context, name string, now time.Time) e
 	case stale:
 		return ErrStale
 	}
-	v.afterWrite(ctx, name, true)
+	v.afterWrite(name, true)
 	return nil
 }
 
@@ -112,14 +112,13 @@ func (v *Verifier) complete(ctx context.Context, stored spec.Desired, name strin
 	return trial.weight >= needed && v.tryPath(ctx, c, trial.passing) == nil && v.tryDirectRouting(ctx, c) == nil
 }
 
-// afterWrite logs the start or the end of a stage, and releases what an ended one held.
-func (v *Verifier) afterWrite(ctx context.Context, name string, wasStaged bool) {
+// afterWrite logs the start or the end of a stage.
+func (v *Verifier) afterWrite(name string, wasStaged bool) {
 	switch _, staged := v.Store.Desired().Stages[name]; {
 	case staged && !wasStaged:
 		v.Log.Info("change staged", "virtual_server", name)
 	case wasStaged && !staged:
 		v.arrived.set(name, false)
-		v.Switch(context.WithoutCancel(ctx), name)
 		v.Log.Info("staged change ended", "virtual_server", name)
 	}
 }

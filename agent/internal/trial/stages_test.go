@@ -13,7 +13,7 @@ import (
 func switched(want int) step {
 	return func(t *testing.T, d *director) {
 		if d.switches != want {
-			t.Errorf("the stored form was applied %d times, want %d", d.switches, want)
+			t.Errorf("%d stages have ended, want %d", d.switches, want)
 		}
 	}
 }

@@ -66,9 +66,7 @@ type Verifier struct {
 	Dropped func(d spec.Desired, service string) string
 	// IsLocal reports whether the host has an address.
 	IsLocal func(netip.Addr) bool
-	// Switch applies the stored state after the stage of a virtual server has ended.
-	Switch func(ctx context.Context, service string)
-	Log    *slog.Logger
+	Log     *slog.Logger
 
 	// Writes that only take servers out queue on removalLocks, so that they do not wait for the trials of other writes.
 	locks, removalLocks serviceLocks

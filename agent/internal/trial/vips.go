@@ -59,7 +59,7 @@ func (v *Verifier) admitVIPs(ctx context.Context, w Write) (Admission, error) {
 			defer unlock()
 			for _, name := range affected {
 				_, wasStaged := before.Stages[name]
-				v.afterWrite(ctx, name, wasStaged)
+				v.afterWrite(name, wasStaged)
 				if plan := staging.PlanOf(before, after, name, w.By); !plan.Awaits(after) {
 					v.reviewArrived(ctx, name) // it may have been waiting for its new VIP
 				}

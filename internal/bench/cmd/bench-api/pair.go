@@ -17,7 +17,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/fixture"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 const (
@@ -54,7 +53,7 @@ func newPair(ctx context.Context, s settings, dir string) (_ *pair, err error) {
 		*director.Director
 		priority int
 	}{{p.D1, activePriority}, {p.D2, backupPriority}} {
-		if err := bench.WriteState(filepath.Join(d.StateDir(), "state.db"), desired(s)); err != nil {
+		if err := bench.WriteState(filepath.Join(d.StateDir(), "state.db"), bench.Services(netip.MustParseAddr("198.18.1.1"), s.services, s.servers)); err != nil {
 			return nil, err
 		}
 		if err := d.Start(ctx); err != nil {
@@ -74,25 +73,6 @@ func newPair(ctx context.Context, s settings, dir string) (_ *pair, err error) {
 		}
 	}
 	return p, nil
-}
-
-// desired returns the desired state of the virtual servers and their real servers.
-func desired(s settings) spec.Desired {
-	d := spec.Desired{VirtualServers: map[string]spec.VirtualServer{}, RealServers: spec.Servers[spec.RealServer]{}}
-	for i := range s.services {
-		v := spec.DefaultVirtualServer()
-		v.Address, v.Port, v.ForwardingMethod = netip.MustParseAddr("198.18.1.1"), i+1, spec.DirectRouting
-		d.VirtualServers["s"+strconv.Itoa(i+1)] = v
-		for n := range s.servers {
-			d.RealServers.Put(spec.ServerKey{VirtualServer: "s" + strconv.Itoa(i+1), Address: server(i+1, n)},
-				spec.RealServer{Weight: 1})
-		}
-	}
-	return d
-}
-
-func server(port, n int) netip.AddrPort {
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{198, 18, 2, byte(n + 1)}), uint16(port))
 }
 
 func clientTLS(ca *lab.CA) (*tls.Config, error) {

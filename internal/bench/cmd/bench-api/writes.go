@@ -52,7 +52,7 @@ func (p *pair) write(ctx context.Context, s settings, rate float64) ([]time.Dura
 				}
 				service := n%s.services + 1
 				path := fmt.Sprintf("/v1/virtual-servers/s%d/real-servers/%s", service,
-					server(service, n/s.services%s.servers))
+					bench.Server(service, n/s.services%s.servers))
 				if _, err := c.do(c.request(http.MethodPut, path, `{"weight":`+strconv.Itoa(1+n%60000)+`}`, ""),
 					http.StatusOK); err != nil {
 					return err

@@ -18,11 +18,12 @@ type settings struct {
 	bin, terraform string
 	parts          *bench.Parts
 	servers, pool  int
+	services       int
 	times          int
 }
 
 // parts are the parts that can be measured, in that order.
-func parts() []string { return []string{"servers", "group", "verify"} }
+func parts() []string { return []string{"servers", "services", "group", "verify"} }
 
 func main() { bench.Main("bench-provider", run) }
 
@@ -38,7 +39,7 @@ func run(ctx context.Context) (status int, err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	return s.parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error {
 		return measure(ctx, s, filepath.Join(dir, part), r, map[string]func(context.Context, *cluster, *bench.Report) error{
-			"servers": measureServers, "group": measureGroup, "verify": measureVerification,
+			"servers": measureServers, "services": measureServices, "group": measureGroup, "verify": measureVerification,
 		}[part])
 	})
 }
@@ -61,18 +62,19 @@ func readFlags() (s settings, wanted []string, err error) {
 	flag.StringVar(&s.terraform, "terraform", "terraform", "Terraform's program, or OpenTofu's")
 	usual := parts()
 	if os.Geteuid() != 0 {
-		usual = usual[:2] // verify creates network namespaces
+		usual = usual[:3] // verify creates network namespaces
 	}
 	s.parts = bench.PartsFlag("provider", parts(), usual)
 	flag.IntVar(&s.servers, "servers", 500, "real servers of the parts servers and verify")
+	flag.IntVar(&s.services, "services", 500, "virtual servers of the part services")
 	flag.IntVar(&s.pool, "pool", 5000, "real servers of the part group")
 	flag.IntVar(&s.times, "times", 3, "how often a command is run")
 	flag.Parse()
 	if wanted, err = s.parts.Wanted(); err != nil {
 		return s, nil, err
 	}
-	if min(s.servers, s.pool, s.times) < 1 || max(s.servers, s.pool) > 60000 {
-		return s, nil, errors.New("-servers and -pool are 1 to 60000, -times 1 or more")
+	if min(s.servers, s.services, s.pool, s.times) < 1 || max(s.servers, s.services, s.pool) > 60000 {
+		return s, nil, errors.New("-servers, -services and -pool are 1 to 60000, -times 1 or more")
 	}
 	s.bin, err = filepath.Abs(s.bin)
 	return s, wanted, err

@@ -42,6 +42,19 @@ func measureServers(ctx context.Context, c *cluster, r *bench.Report) error {
 	if err != nil {
 		return err
 	}
+	what := fmt.Sprintf("%d real servers on two directors", c.servers)
+	add(r, what+": plan to create them", costs{created}, costs{createdEmpty}, bench.Bound{}, bench.Bound{})
+	r.Add("  requests to the directors", bench.Number, bench.Bound{}, bench.Ours(float64(asked)))
+	add(r, what+": apply", costs{applied}, costs{appliedEmpty}, bench.Bound{}, bench.Bound{})
+	if err := c.comparePlans(ctx, r, what, ours, empty); err != nil {
+		return err
+	}
+	_, err = ours.destroy(ctx)
+	return err
+}
+
+// comparePlans measures plans without changes.
+func (c *cluster) comparePlans(ctx context.Context, r *bench.Report, what string, ours, empty workspace) error {
 	c.requests()
 	var planned, peer costs
 	var requests int64
@@ -56,14 +69,9 @@ func measureServers(ctx context.Context, c *cluster, r *bench.Report) error {
 		}
 		planned, requests = append(planned, once), max(requests, c.requests())
 	}
-	what := fmt.Sprintf("%d real servers on two directors", c.servers)
-	add(r, what+": plan to create them", costs{created}, costs{createdEmpty}, bench.Bound{}, bench.Bound{})
-	r.Add("  requests to the directors", bench.Number, bench.Bound{}, bench.Ours(float64(asked)))
-	add(r, what+": apply", costs{applied}, costs{appliedEmpty}, bench.Bound{}, bench.Bound{})
 	add(r, what+": plan of no change", planned, peer, bench.Bound{}, bench.Bound{Times: 1.3})
 	r.Add("  requests to the directors", bench.Number, bench.Bound{Below: maxRequests + 1}, bench.Ours(float64(requests)))
-	_, err = ours.destroy(ctx)
-	return err
+	return nil
 }
 
 const service = `

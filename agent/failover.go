@@ -1,0 +1,105 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// routers gives the API the failover and the hold of VRRP instances, with its own errors.
+type routers struct{ *Agent }
+
+func (r routers) Failover(ctx context.Context, name string) error {
+	if reason := r.sys.Gate.AwaitSuccessor(ctx, name); reason != "" {
+		return &httpapi.Conflict{Reason: fmt.Sprintf("no other director is ready for VRRP instance %q, so it stays active here (%s); "+
+			"to hand it over anyway, stop the agent", name, reason)}
+	}
+	defer r.sys.PrepareHandover(ctx, func(instance string) bool { return instance == name })()
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return asConflict(r.sys.Engine.Failover(ctx, name), name)
+}
+
+func (r routers) EndFailover(name string) error {
+	return asConflict(r.sys.Engine.EndFailover(name), name)
+}
+
+func (r routers) Hold(name string, atMost time.Duration) error {
+	return asConflict(r.sys.Engine.Hold(name, atMost), name)
+}
+
+func (r routers) EndHold(name string) { r.sys.Engine.EndHold(name) }
+
+func asConflict(err error, name string) error {
+	switch {
+	case errors.Is(err, vrrp.ErrNobodyTookOver):
+		return &httpapi.Conflict{Reason: fmt.Sprintf("no director took over VRRP instance %q: no adverts arrived from another router, so it is active here again; check that another director has the instance and receives this director's adverts", name)}
+	case errors.Is(err, vrrp.ErrActive):
+		return &httpapi.Conflict{Reason: fmt.Sprintf("VRRP instance %q is active here, so it cannot be held back: hold the others and change this director last", name)}
+	case errors.Is(err, vrrp.ErrNotRunning):
+		return &httpapi.Conflict{Reason: fmt.Sprintf("VRRP instance %q is not running: try again", name)}
+	}
+	return err
+}
+
+// anycast gives the API the failover of anycast addresses.
+type anycast struct{ *Agent }
+
+// Failover implements httpapi.Failovers.
+func (a anycast) Failover(ctx context.Context, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, longestFailover)
+	defer cancel()
+	return a.sys.Announcer.FailoverIf(ctx, name, func(state spec.AnycastState) error {
+		if alone := lastOf(name, state, a.peers.Ask(ctx).Directors[1:]); alone != "" {
+			return &httpapi.Conflict{Reason: alone}
+		}
+		if lost := a.sys.Gate.Abandoned(ctx, name); lost != "" {
+			return &httpapi.Conflict{Reason: fmt.Sprintf("no other director would serve %s, so this one keeps anycast address %q; "+
+				"to withdraw it anyway, stop the agent", lost, name)}
+		}
+		return nil
+	})
+}
+
+// longestFailover is less than a request may take.
+const longestFailover = 90 * time.Second
+
+// EndFailover implements httpapi.Failovers.
+func (a anycast) EndFailover(name string) error {
+	a.sys.Announcer.EndFailover(name)
+	return nil
+}
+
+// lastOf says why an address would not be served as well without this director, which has it in that state, or "".
+func lastOf(name string, state spec.AnycastState, others []spec.ClusterDirector) string {
+	var why []string
+	for _, d := range others {
+		if d.Status == nil {
+			why = append(why, fmt.Sprintf("%s cannot be queried: %s", d.Name, d.Error))
+			continue
+		}
+		is, has := d.Status.AnycastAddresses[name]
+		switch {
+		case is.Failover && is.State.Serves():
+			why = append(why, d.Name+" is failing over at the same time")
+		case !is.Failover && (is.State == spec.AnycastAdvertised || is.State == state || has && !state.Serves()):
+			return ""
+		case !has:
+			why = append(why, d.Name+" does not have it")
+		default:
+			why = append(why, fmt.Sprintf("%s: %s, %s", d.Name, is.State, is.Reason))
+		}
+	}
+	if why == nil {
+		why = []string{"no other director is known here: run terraform apply, or set partners in agent.hcl"}
+	}
+	return fmt.Sprintf("no other director would serve anycast address %q as well as this one, so it keeps the address (%s); to withdraw it anyway, stop the agent",
+		name, strings.Join(why, "; "))
+}

@@ -1,0 +1,137 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/system"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// passed is what a pass has given to the components.
+type passed struct {
+	dirty
+	// followers are the virtual servers that follow the instances.
+	followers []string
+}
+
+// pass computes the running state, publishes it, and gives its dirty part to the components.
+func (a *Applier) pass(own dirty) (done passed, err error) {
+	a.passing.Lock()
+	defer a.passing.Unlock()
+	a.mu.Lock()
+	done.dirty = a.dirty.take(own)
+	withheld := a.withheld
+	a.mu.Unlock()
+	if done.isEmpty() {
+		return done, nil
+	}
+	d := without(staging.Effective(a.sys.Store.Desired()), withheld)
+	a.running.Store(&d)
+	if done.all {
+		err = a.setServices(d)
+		return done, errors.Join(err, a.setInstances(d))
+	}
+	if len(done.services) > 0 {
+		err = a.setServices(d, done.services.list()...)
+	}
+	if instances := done.instances.list(); len(instances) > 0 {
+		a.sys.Checker.SetInstances(d)
+		done.followers = a.sys.Balancer.SetInstances(d, instances...)
+		a.noteFollowers()
+		err = errors.Join(err, a.setInstances(d, instances...))
+	}
+	return done, err
+}
+
+// without returns a state that lacks some real servers.
+func without(d spec.Desired, servers []spec.ServerKey) spec.Desired {
+	if len(servers) > 0 {
+		d.RealServers, d.Drains = d.RealServers.Clone(), d.Drains.Clone()
+	}
+	for _, key := range servers {
+		d.RealServers.Delete(key)
+		d.Drains.Delete(key)
+	}
+	return d
+}
+
+// setServices passes on some virtual servers or, without names, everything but the VRRP instances and IPVS settings.
+func (a *Applier) setServices(d spec.Desired, changed ...string) error {
+	s := a.sys
+	// The rules and source NAT's sysctl come first: without its marks, a service's clients would reach the director's own sockets.
+	translated := s.Rules.Translates()
+	err := s.Rules.Set(d, changed...)
+	if s.Rules.Translates() != translated {
+		ctx, cancel := context.WithTimeout(context.Background(), system.FollowTimeout)
+		defer cancel()
+		s.Settings.SyncFollowers(ctx)
+	}
+	a.setSources(d, changed...)
+	s.Gate.NoteServices(d, len(changed) > 0)
+	if len(changed) == 0 { // before anything asks whether the connections are learned
+		var sync *spec.ConnectionSync
+		if d.IPVSSettings != nil && s.Host.Forwards {
+			sync = d.IPVSSettings.ConnectionSync
+		}
+		s.Learner.Set(sync)
+	}
+	s.Checker.Set(d, changed...)
+	s.Balancer.SetDesired(d, changed...)
+	s.Announcer.Set(d)
+	a.noteFollowers()
+	return err
+}
+
+// setInstances passes on some or all VRRP instances, and then the settings, which follow their roles and names.
+func (a *Applier) setInstances(d spec.Desired, changed ...string) error {
+	err := a.sys.Engine.Set(d.RunningInstances(), changed...)
+	a.sys.Settings.Set(d.IPVSSettings)
+	a.sys.Checker.Trigger() // the VIPs may have changed
+	return err
+}
+
+// noteFollowers wakes the settings if they depend on other followers now.
+func (a *Applier) noteFollowers() {
+	if f := a.sys.Followers(); f != a.following {
+		a.following = f
+		a.sys.Settings.Trigger()
+	}
+}
+
+// natSources finds the source NAT addresses of some services.
+type natSources struct {
+	services map[string]spec.VirtualServer
+	index    func() connsync.Sources
+}
+
+// setSources updates the source NAT addresses. Their index is built when the next sync message needs it.
+func (a *Applier) setSources(d spec.Desired, changed ...string) {
+	before := a.sources.Load()
+	if !a.sys.Rules.Translates() {
+		a.sources.Store(nil)
+		return
+	}
+	a.sources.Store(&natSources{d.VirtualServers, sync.OnceValue(func() connsync.Sources { return connsync.SourcesOf(d) })})
+	if len(changed) == 0 {
+		changed = d.SourceNATServices()
+	}
+	if before == nil || slices.ContainsFunc(changed, func(name string) bool {
+		was, is := before.services[name], d.VirtualServers[name]
+		return is.SourceNAT != nil && (was.SourceAddress() != is.SourceAddress() || was.Endpoint() != is.Endpoint() || !slices.Equal(was.Ports(), is.Ports()))
+	}) {
+		a.sys.Learner.Refetch()
+	}
+}
+
+// Sources returns the running source NAT addresses, or nil.
+func (a *Applier) Sources() connsync.Sources {
+	if sources := a.sources.Load(); sources != nil {
+		return sources.index()
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+package host
+
+import (
+	"context"
+	"iter"
+	"net"
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Memory returns a host that sends nothing and runs nothing. Every health check passes.
+func Memory(c config.Config, s *store.Store) (*Host, error) {
+	links, err := link.NewMemory(LinkLedgers(s).Addresses)
+	return &Host{
+		Network: noNetwork{}, Adverts: vrrp.NewMemoryNetwork(), Links: links, Table: ipvs.NewFake(),
+		Settings: Settings{IPVS: ipvs.NewFakeSettings(), Machine: ipvssettings.NewFakeMachine()},
+		Prober:   check.AlwaysHealthy{}, Notifier: hook.Discard{},
+
+		CheckCommand:     NewSandbox(c).CheckPolicy,
+		CheckProcess:     func() spec.FieldErrors { return nil },
+		CheckFile:        func(string) spec.FieldErrors { return nil },
+		CheckUnits:       func(context.Context) spec.FieldErrors { return nil },
+		IntervalWarnings: func(spec.VRRPInstance) spec.Warnings { return nil },
+		Reload:           func(config.Config) {},
+		GrantErrors:      func() []error { return nil },
+		Close:            func() error { return nil },
+		NewSpeaker:       func(func()) bgp.Speaker { return bgp.NewMemory() },
+	}, err
+}
+
+// noNetwork has no interfaces, and no objection to any address.
+type noNetwork struct{}
+
+func (noNetwork) Interfaces() (map[string]spec.NetworkInterface, error)   { return nil, nil }
+func (noNetwork) IsLocal(netip.Addr) bool                                 { return true }
+func (noNetwork) RouteProblem(netip.Addr, bool) link.RouteProblem         { return link.RouteProblem{} }
+func (noNetwork) Unforwardable(context.Context, spec.Desired, bool) error { return nil }
+func (noNetwork) AddressConflict(context.Context, spec.Desired) error     { return nil }
+
+// Simulation is a simulated host, from one boot to its shutdown. It has no netfilter and runs no hooks.
+type Simulation interface {
+	check.Prober
+	Network
+
+	// WriteToDisk runs a transaction of the state file when the disk is ready for it.
+	WriteToDisk(transaction func() error) error
+
+	Listen(address string) (net.Listener, error)
+	Dial(ctx context.Context, network, address string) (net.Conn, error)
+	OpenSync(iface string, group netip.AddrPort) (connsync.Network, error)
+
+	Links(link.Ledger) (Links, error)
+	Adverts() vrrp.Network
+	Speaker(changed func()) bgp.Speaker
+
+	Table() balance.Kernel
+	Modules() (ipvs.Modules, error)
+	Settings() Settings
+	Connections() iter.Seq[conntable.Entry]
+}
+
+// Simulated returns the host of a simulation.
+func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
+	h, err := Memory(c, store.InMemory())
+	if err != nil {
+		return nil, err
+	}
+	s.WrapWrites(sim.WriteToDisk)
+	h.Network, h.Forwards, h.Adverts, h.NewSpeaker, h.Prober = sim, true, sim.Adverts(), sim.Speaker, sim
+	h.Table, h.Modules, h.Settings, h.Connections = sim.Table(), sim.Modules, sim.Settings(), sim.Connections
+	h.Listen, h.Dial, h.OpenSync = sim.Listen, sim.Dial, sim.OpenSync
+	h.Facts = func() (f spec.Facts, err error) {
+		f.Interfaces, err = sim.Interfaces()
+		return f, err
+	}
+	h.Links, err = sim.Links(LinkLedgers(s).Addresses)
+	return h, err
+}

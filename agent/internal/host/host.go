@@ -1,0 +1,146 @@
+// Package host is everything outside the agent that it reads or changes: the kernel, the network and other programs.
+// [Kernel] is the real host, [Memory] a fake that needs no privileges, and [Simulated] a host in a simulated cluster. The
+// components are the same on all three.
+package host
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"log/slog"
+	"net"
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Host is what the components run on. Only the fields that say so may be nil.
+type Host struct {
+	Network
+	Adverts  vrrp.Network
+	Links    Links
+	Table    balance.Kernel
+	Settings Settings
+	Prober   check.Prober
+	Notifier hook.Notifier
+
+	// Forwards is false if no packet passes through the host, and Netfilter if it has no nftables and no firewall.
+	Forwards, Netfilter bool
+
+	// CheckCommand, CheckProcess, CheckFile and CheckUnits report why a kind of check script or hook cannot work here.
+	CheckCommand func(sandbox.Command) spec.FieldErrors
+	CheckProcess func() spec.FieldErrors
+	CheckFile    func(path string) spec.FieldErrors
+	CheckUnits   func(context.Context) spec.FieldErrors
+	// IntervalWarnings reports an advertisement interval that is too short for this host.
+	IntervalWarnings func(spec.VRRPInstance) spec.Warnings
+	// Reload applies the program blocks and tracked files of a configuration. GrantErrors returns the unusable blocks.
+	Reload      func(config.Config)
+	GrantErrors func() []error
+	Close       func() error
+
+	// The following are passed to components, which treat nil as absent.
+	Timestamps    *vrrp.Timestamps
+	WakeupLatency *vrrp.WakeupLatency
+	Starter       check.Starter
+	Files         *check.Files
+	Units         *check.Units
+	Facts         func() (spec.Facts, error)
+	Modules       func() (ipvs.Modules, error)
+	Connections   func() iter.Seq[conntable.Entry]
+	PrepareReset  func([]ipvs.Op) (reset func())
+
+	// NewSpeaker returns a BGP speaker, which calls changed when a session changes.
+	NewSpeaker func(changed func()) bgp.Speaker
+
+	// Listen, Dial and OpenSync replace the real sockets unless they are nil.
+	Listen   func(address string) (net.Listener, error)
+	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
+	OpenSync func(iface string, group netip.AddrPort) (connsync.Network, error)
+}
+
+// Network answers questions about the host's addresses, routes and neighbors.
+type Network interface {
+	Interfaces() (map[string]spec.NetworkInterface, error)
+	// IsLocal reports whether the host accepts packets to an address.
+	IsLocal(netip.Addr) bool
+	// RouteProblem returns why IPVS cannot send to a real server.
+	RouteProblem(server netip.Addr, direct bool) link.RouteProblem
+	// Unforwardable and AddressConflict probe the network. Package doctor describes them.
+	Unforwardable(ctx context.Context, d spec.Desired, translating bool) error
+	AddressConflict(context.Context, spec.Desired) error
+}
+
+// Links are the network interfaces of a host, simulated or not.
+type Links interface {
+	vrrp.Interfaces
+	vrrp.Addresses
+	vrrp.Routes
+	vrrp.Rules
+	vrrp.VirtualLinks
+	vrrp.PacketFilter
+	bgp.Routes
+	// SourceWhileDown is Source for an interface that may be down or without carrier.
+	SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error)
+	// Check reports why this host cannot have the instance. Interfaces and addresses that stored instances use may be
+	// missing for the moment.
+	Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstance) spec.FieldErrors
+}
+
+// Settings is where the IPVS settings are read and written.
+type Settings struct {
+	IPVS    ipvssettings.IPVS
+	Machine ipvssettings.Machine
+	BootID  string
+}
+
+// EndsConnections reports whether the kernel expires the connections of a removed real server.
+func (s Settings) EndsConnections() bool {
+	value, err := s.Machine.Sysctl("net.ipv4.vs.expire_nodest_conn")
+	return err == nil && value != 0
+}
+
+// Open returns the host that the configuration's dataplane selects.
+func Open(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
+	if c.Dataplane == config.DataplaneMemory {
+		return Memory(c, s)
+	}
+	return Kernel(c, s, log)
+}
+
+// LinkLedgers returns the records of what the agent has changed on network interfaces.
+func LinkLedgers(s *store.Store) link.Ledgers {
+	return link.Ledgers{
+		Addresses: store.LedgerOf[link.ClaimedAddress](s, "addresses"),
+		Links:     store.LedgerOf[spec.VirtualLink](s, "interfaces"),
+		Settings:  store.LedgerOf[link.Setting](s, "interface_settings"),
+	}
+}
+
+// WatchFirewall returns a watch of the host's firewall.
+func (h *Host) WatchFirewall(log *slog.Logger) *flows.Watch {
+	if !h.Netfilter {
+		return &flows.Watch{Rules: func() *firewall.Host { return nil }}
+	}
+	cache := &firewall.Cache{Run: sandbox.SystemOutput, Log: log}
+	return &flows.Watch{Rules: cache.Rules, Host: func() (flows.Director, error) {
+		interfaces, err := h.Interfaces()
+		routes, errRoutes := flows.ReadRoutes()
+		return flows.Director{Interfaces: interfaces, Routes: routes}, errors.Join(err, errRoutes)
+	}}
+}

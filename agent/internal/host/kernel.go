@@ -1,0 +1,117 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
+	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
+	"github.com/lvs-director/terraform-provider-lvs/agent/check"
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
+	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connreset"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/agent/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// kernelIPVS is how the kernel's IPVS is read and written.
+type kernelIPVS struct {
+	table    balance.Kernel
+	settings ipvssettings.IPVS
+	modules  func() (ipvs.Modules, error)
+	close    func() error
+}
+
+// Kernel returns this host, in the agent's network namespace.
+func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
+	links, err := link.NewKernel(LinkLedgers(s))
+	if err != nil {
+		return nil, fmt.Errorf("open the host's network interfaces: %w", err)
+	}
+	timestamps, err := openTimestamps(c)
+	if err != nil {
+		log.Warn("if the agent is killed, it will restart as backup", "error", err)
+	}
+	balancing := openIPVS()
+	settings, err := KernelSettings(balancing.settings)
+	if err != nil {
+		return nil, err
+	}
+	connector, err := check.NewConnector()
+	if err != nil {
+		return nil, err
+	}
+	latency, routes, vips := &vrrp.WakeupLatency{}, &link.ServerRoutes{}, &vipprobe.Prober{}
+	programs, files, units, resetter := NewSandbox(c), check.NewFiles(c.TrackedFiles), &check.Units{}, connreset.New(log)
+	h := &Host{
+		Network: kernelNetwork{routes}, Forwards: true, Netfilter: true,
+		Adverts: vrrp.RawNetwork{}, Timestamps: timestamps, WakeupLatency: latency, Links: links,
+		Table: balancing.table, Modules: balancing.modules, Settings: settings,
+		Connections: conntable.All, PrepareReset: resetter.Prepare,
+		Prober:  check.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units},
+		Starter: connector, Files: files, Units: units, Notifier: hook.NewNetwork(programs),
+
+		CheckCommand: programs.Check, CheckProcess: check.ProcessesVisible, CheckFile: files.Check, CheckUnits: units.Check,
+		IntervalWarnings: latency.IntervalWarnings,
+
+		NewSpeaker: func(changed func()) bgp.Speaker { return bgp.NewServer(log, changed) },
+		Reload:     func(c config.Config) { files.Allow(c.TrackedFiles) },
+		Facts: func() (spec.Facts, error) {
+			facts, err := link.Facts()
+			modules, unknown := balancing.modules()
+			facts.WakeUpJitter, facts.Schedulers = spec.Duration(latency.Worst()), balance.Schedulers(modules)
+			return facts, errors.Join(err, unknown)
+		},
+		Close: func() error {
+			routes.Close()
+			vips.Close()
+			resetter.Close()
+			return errors.Join(programs.Close(), links.Close(), balancing.close(), connector.Close(), files.Close(), units.Close())
+		},
+	}
+	h.UsePrograms(programs)
+	return h, nil
+}
+
+// KernelSettings returns the settings of this host.
+func KernelSettings(kernel ipvssettings.IPVS) (Settings, error) {
+	bootID, err := ipvssettings.LocalMachine{}.Identity()
+	if err != nil {
+		return Settings{}, fmt.Errorf("read the boot ID of this host: %w", err)
+	}
+	return Settings{IPVS: kernel, Machine: ipvssettings.LocalMachine{}, BootID: bootID}, nil
+}
+
+type kernelNetwork struct{ routes *link.ServerRoutes }
+
+func (kernelNetwork) Interfaces() (map[string]spec.NetworkInterface, error) {
+	return link.InterfaceFacts()
+}
+func (kernelNetwork) IsLocal(address netip.Addr) bool { return link.IsLocal(address) }
+
+func (n kernelNetwork) RouteProblem(server netip.Addr, direct bool) link.RouteProblem {
+	return n.routes.Problem(server, direct)
+}
+
+func (kernelNetwork) Unforwardable(ctx context.Context, d spec.Desired, translating bool) error {
+	return doctor.Unforwardable(ctx, withInterfaces(doctor.Director{Desired: d, Translating: translating}))
+}
+
+func (kernelNetwork) AddressConflict(ctx context.Context, d spec.Desired) error {
+	return doctor.AddressConflict(ctx, withInterfaces(doctor.Director{Desired: d}))
+}
+
+func withInterfaces(d doctor.Director) *doctor.Director {
+	d.Status.Facts.Interfaces, _ = link.InterfaceFacts() // without them, less can be probed
+	return &d
+}

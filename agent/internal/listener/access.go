@@ -1,0 +1,72 @@
+package listener
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// clients returns the scopes of client certificates by their names; nil if agent.hcl lists none.
+func clients(c config.Config) map[string]httpapi.Scope {
+	if c.Auth == nil || c.Auth.Clients == nil {
+		return nil
+	}
+	scopes := map[string]httpapi.Scope{}
+	for name, scope := range c.Auth.Clients {
+		scopes[name] = httpapi.Scope(scope)
+	}
+	return scopes
+}
+
+// clientScopes returns the scopes of client certificates as of the last reload.
+func (s *Set) clientScopes() map[string]httpapi.Scope {
+	c := *s.reloaded.Load()
+	if s.clientsRemoved(c) != nil {
+		return map[string]httpapi.Scope{}
+	}
+	return clients(c)
+}
+
+// clientsRemoved returns an error if a reloaded configuration has lost auth.clients. Without that setting every
+// certificate may write, which a reload of a truncated file must not bring about.
+func (s *Set) clientsRemoved(c config.Config) error {
+	if clients(c) != nil || clients(s.started) == nil && !s.clientsListed.Load() {
+		return nil
+	}
+	return errors.New(clientsRemovedWarning.String())
+}
+
+var clientsRemovedWarning = spec.Warning{
+	Code: spec.WarningClientsRemoved, Object: spec.Subject{Name: "auth.clients"},
+	Message: "auth.clients was removed, so the certificates that it listed are rejected",
+	Fix:     "restore it and reload, or run lvs-agent upgrade to give every certificate from the client CA write access",
+}
+
+// AccessWarnings returns where access control differs from what the files on disk specify.
+func (s *Set) AccessWarnings() (all spec.Warnings) {
+	c := *s.reloaded.Load()
+	if s.clientsRemoved(c) != nil {
+		all = append(all, clientsRemovedWarning)
+	}
+	for _, l := range s.all {
+		if err := l.fileErrors(); err != nil {
+			for line := range strings.SplitSeq(err.Error(), "\n") {
+				all = append(all, spec.Warning{Code: spec.WarningCredentialsUnusable, Object: spec.Subject{Name: l.address}, Message: line})
+			}
+		}
+	}
+	for _, name := range s.started.Changed(c) {
+		block, _, _ := strings.Cut(name, ".")
+		if !config.Reloadable(name) && slices.Contains([]string{"auth", "tls", "scripts"}, block) {
+			all = append(all, spec.Warning{
+				Code: spec.WarningSettingPending, Object: spec.Subject{Name: name},
+				Message: name + " has changed, but its previous value still applies", Fix: "run lvs-agent upgrade",
+			})
+		}
+	}
+	return all
+}

@@ -1,0 +1,140 @@
+package peers
+
+import (
+	"bytes"
+	"cmp"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
+	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Directory knows where the other directors are, and how to connect to them.
+type Directory struct {
+	store  *store.Store
+	config func() *config.Config
+	dial   client.DialFunc
+	log    *slog.Logger
+
+	told *store.Ledger[toldPartner]
+	// last is the content of told, so that no reader waits behind a write to a stalled disk.
+	last    atomic.Pointer[[]toldPartner]
+	telling longlock.Mutex
+
+	mu      sync.Mutex
+	clients map[string]kept
+}
+
+// toldPartner is another director as Terraform has named it.
+type toldPartner struct {
+	Name     string `json:"name"`
+	Endpoint string `json:"endpoint"`
+}
+
+// NewDirectory returns a Directory. current returns the latest configuration. dial may be nil.
+func NewDirectory(s *store.Store, current func() *config.Config, dial client.DialFunc, log *slog.Logger) *Directory {
+	return &Directory{store: s, config: current, dial: dial, log: log, clients: map[string]kept{}, told: store.LedgerOf[toldPartner](s, "partners")}
+}
+
+// Told returns the directors that Terraform has named. It is never nil.
+func (p *Directory) Told() spec.Partners {
+	if p.last.Load() == nil {
+		entries, err := p.told.Entries()
+		if err != nil {
+			p.log.Error("cannot read the stored endpoints of the other directors", "error", err)
+		}
+		p.last.CompareAndSwap(nil, &entries)
+	}
+	all := spec.Partners{}
+	for _, e := range *p.last.Load() {
+		all[e.Name] = e.Endpoint
+	}
+	return all
+}
+
+// Tell replaces the directors that Terraform has named.
+func (p *Directory) Tell(told spec.Partners) error {
+	var entries []toldPartner
+	for name, endpoint := range told {
+		entries = append(entries, toldPartner{name, endpoint})
+	}
+	slices.SortFunc(entries, func(a, b toldPartner) int { return cmp.Compare(a.Name, b.Name) })
+	p.telling.Lock()
+	defer p.telling.Unlock()
+	if err := p.told.Set(entries...); err != nil {
+		return err
+	}
+	p.last.Store(&entries)
+	// A director that has left the cluster never catches up.
+	return p.Forget(slices.DeleteFunc(p.store.Desired().MissedChanges(), func(m spec.MissedChange) bool {
+		return told[m.Director] != ""
+	}))
+}
+
+// Forget drops changes that other directors no longer lack, unless Terraform has replaced them since.
+func (p *Directory) Forget(settled []spec.MissedChange) error {
+	_, err := p.store.Update(func(d spec.Desired) ([]spec.Change, error) {
+		same := slices.DeleteFunc(slices.Clone(settled), func(m spec.MissedChange) bool { return !spec.Equal(d.Missed[m.ID()], m) })
+		return spec.MissedChanges{Forget: same}.Changes(d), nil
+	})
+	return err
+}
+
+// Known returns the directors in agent.hcl, or else those that Terraform has named.
+func (p *Directory) Known() spec.Partners { return partner.Known(p.config(), p.Told()) }
+
+// Open returns a client that can only read. It is the same one as long as the endpoint and the credentials are.
+func (p *Directory) Open(name, endpoint string) (Director, error) {
+	access, err := partner.ReadAccess(p.config(), name, endpoint)
+	if err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if k, known := p.clients[name]; known && k.uses(access) {
+		return k, nil
+	}
+	access.Dial = p.dial
+	c, err := client.New(access)
+	if err != nil {
+		return nil, err
+	}
+	p.clients[name] = kept{c, access, p} // the connections of its predecessor time out
+	return p.clients[name], nil
+}
+
+// Close closes the idle connections.
+func (p *Directory) Close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, k := range p.clients {
+		k.Close()
+	}
+}
+
+// kept is a client that its directory reuses.
+type kept struct {
+	*client.Client
+	access    client.Config
+	directory *Directory
+}
+
+func (k kept) uses(c client.Config) bool {
+	a := k.access
+	return a.Endpoint == c.Endpoint && a.UseProxy == c.UseProxy && a.SystemCAs == c.SystemCAs &&
+		bytes.Equal(a.CACert, c.CACert) && bytes.Equal(a.ClientCert, c.ClientCert)
+}
+
+func (k kept) discard() {
+	k.Close()
+	k.directory.mu.Lock()
+	defer k.directory.mu.Unlock()
+	delete(k.directory.clients, k.Name())
+}

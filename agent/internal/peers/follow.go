@@ -1,0 +1,144 @@
+package peers
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// lingering is how long the cluster is followed after the last one has left, who may be loading the page again.
+const lingering = 30 * time.Second
+
+// Follow keeps the picture fresh until leave is called.
+func (c *Reader) Follow() (leave func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lookers++
+	if c.stop == nil {
+		var ctx context.Context
+		ctx, c.stop = context.WithCancel(context.Background())
+		go c.follow(ctx)
+	}
+	return sync.OnceFunc(func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.lookers--
+		if c.linger != nil {
+			c.linger.Stop()
+		}
+		c.linger = time.AfterFunc(lingering, c.endUnwatched)
+	})
+}
+
+// endUnwatched ends the following unless somebody has come back.
+func (c *Reader) endUnwatched() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.lookers == 0 {
+		c.stopFollowing()
+	}
+}
+
+// stopFollowing requires c.mu.
+func (c *Reader) stopFollowing() {
+	if c.stop != nil {
+		c.stop()
+		c.stop = nil
+		clear(c.followers)
+		c.expirePicture()
+	}
+}
+
+// expirePicture must follow every change of the picture, because pages cache it until then. It requires c.mu.
+func (c *Reader) expirePicture() {
+	close(c.changed)
+	c.changed = make(chan struct{})
+}
+
+// Picture returns what is known of the cluster, and a channel that is closed when there is more. It has no directors
+// until each has responded or failed once, because a part of the cluster could look well.
+func (c *Reader) Picture() (picture spec.Cluster, changed <-chan struct{}) {
+	c.mu.Lock()
+	complete, changed := c.followers[""] != nil, c.changed
+	for _, name := range slices.Sorted(maps.Keys(c.followers)) {
+		seen := c.followers[name].seen
+		picture.Directors, complete = append(picture.Directors, seen), complete && seen.Name != ""
+	}
+	c.mu.Unlock()
+	if !complete {
+		return spec.Cluster{}, changed
+	}
+	picture.Serving = c.judge(picture.Directors)
+	return picture, changed
+}
+
+// partnersInterval is how often the list of partners is looked at.
+const partnersInterval = time.Second
+
+// follow follows this director and its partners, whoever these are at the time.
+func (c *Reader) follow(ctx context.Context) {
+	look := time.NewTicker(partnersInterval)
+	defer look.Stop()
+	ends := map[string]context.CancelFunc{}
+	endpoints := spec.Partners{}
+	begin := func(name, endpoint string) {
+		one, end := context.WithCancel(ctx)
+		ends[name], endpoints[name] = end, endpoint
+		f := &follower{member: func() *member { return c.member(name, endpoint) }, woken: make(chan struct{}, 1)}
+		c.mu.Lock()
+		if ctx.Err() == nil {
+			c.followers[name] = f
+			c.expirePicture()
+		}
+		c.mu.Unlock()
+		go f.run(one, func(seen spec.ClusterDirector) { c.publish(name, f, seen) })
+	}
+	for {
+		partners := c.config.Partners()
+		for name, end := range ends {
+			if endpoint, still := partners[name]; name != "" && (!still || endpoint != endpoints[name]) {
+				end()
+				delete(ends, name)
+				c.forget(name)
+			}
+		}
+		for name, endpoint := range partners {
+			if _, followed := ends[name]; !followed {
+				begin(name, endpoint)
+			}
+		}
+		if _, followed := ends[""]; !followed { // last, so that no picture lacks a partner
+			begin("", "")
+		}
+		select {
+		case <-ctx.Done():
+			for _, end := range ends {
+				end()
+			}
+			return
+		case <-look.C:
+		}
+	}
+}
+
+// publish notes what a director does, unless it is followed no more.
+func (c *Reader) publish(name string, f *follower, seen spec.ClusterDirector) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.followers[name] != f {
+		return
+	}
+	f.seen = seen
+	c.expirePicture()
+}
+
+func (c *Reader) forget(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.followers, name)
+	c.expirePicture()
+}

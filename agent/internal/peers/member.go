@@ -1,0 +1,159 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/share"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Freshness is how old a snapshot may be. Either way, it reflects every change that its director knows of.
+type Freshness int
+
+const (
+	// Current is for a decision, or for a caller who checks a change that it has just made.
+	Current Freshness = iota
+	// Recent is for polling. See snapshot.Cache.Recent.
+	Recent
+)
+
+// A Director has one of these methods, or its services cannot be judged.
+type (
+	poller interface {
+		PollSnapshot(ctx context.Context, known string, maxStale bool) (_ *spec.Snapshot, etag string, err error)
+	}
+	snapshotter interface {
+		Snapshot(ctx context.Context) (*spec.Snapshot, error)
+	}
+)
+
+// member is one director of the cluster.
+type member struct {
+	name, endpoint string
+	open           func() (Director, error)
+
+	status    share.Value[spec.ClusterDirector]
+	snapshots [Recent + 1]share.Value[spec.ClusterDirector]
+
+	mu   sync.Mutex
+	last *spec.Snapshot
+	etag string
+}
+
+// readAll returns the status and, if that could be read, the snapshot.
+func (m *member) readAll(ctx context.Context, f Freshness) spec.ClusterDirector {
+	status := m.readStatus(ctx)
+	if status.Status == nil {
+		return status
+	}
+	all := m.readSnapshot(ctx, f)
+	all.Name, all.Status = status.Name, status.Status
+	return all
+}
+
+func (m *member) readStatus(ctx context.Context) spec.ClusterDirector {
+	return m.read(ctx, &m.status, func(ctx context.Context, d Director, into *spec.ClusterDirector) (err error) {
+		if into.Status, err = d.Status(ctx); err == nil {
+			into.Name = into.Status.Name
+		}
+		return err
+	})
+}
+
+func (m *member) readSnapshot(ctx context.Context, f Freshness) spec.ClusterDirector {
+	return m.read(ctx, &m.snapshots[f], func(ctx context.Context, d Director, into *spec.ClusterDirector) (err error) {
+		switch d := d.(type) {
+		case poller:
+			into.Snapshot, err = m.poll(ctx, d, f)
+		case snapshotter:
+			into.Snapshot, err = d.Snapshot(ctx)
+		default:
+			into.NoAccess = true
+		}
+		if into.Snapshot != nil {
+			into.Name = into.Snapshot.Name
+		}
+		return err
+	})
+}
+
+func (m *member) poll(ctx context.Context, d poller, f Freshness) (*spec.Snapshot, error) {
+	m.mu.Lock()
+	last, known := m.last, m.etag
+	m.mu.Unlock()
+	s, etag, err := d.PollSnapshot(ctx, known, f == Recent)
+	switch {
+	case err != nil:
+		return nil, err
+	case s == nil:
+		return last, nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.last, m.etag = s, etag
+	return s, nil
+}
+
+// read shares one kind of request between callers.
+func (m *member) read(ctx context.Context, shared *share.Value[spec.ClusterDirector],
+	request func(context.Context, Director, *spec.ClusterDirector) error,
+) spec.ClusterDirector {
+	result, err := shared.Get(ctx, func() spec.ClusterDirector {
+		ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
+		defer cancel()
+		result := spec.ClusterDirector{Name: m.name, Endpoint: m.endpoint}
+		d, err := m.open()
+		if result.NoAccess = err != nil; err == nil {
+			err = request(ctx, d, &result)
+			release(d, err)
+		}
+		if err != nil {
+			result.Error, result.NoAccess = reason(err), result.NoAccess || isDenied(err)
+		}
+		return result
+	})
+	if err != nil {
+		return m.pending()
+	}
+	return result
+}
+
+func (m *member) pending() spec.ClusterDirector {
+	return spec.ClusterDirector{Name: m.name, Endpoint: m.endpoint, Error: "it has not responded yet"}
+}
+
+// reason says why a director cannot be asked, and how to mend that.
+func reason(err error) string {
+	if unreachable, is := errors.AsType[*client.UnreachableError](err); is {
+		return unreachable.Reason()
+	}
+	answer, is := errors.AsType[*client.Error](err)
+	switch {
+	case !is:
+		return err.Error()
+	case isDenied(err):
+		return "it does not accept this director's client certificate: upgrade lvs-agent there, and check that " +
+			"tls.client_ca_file in its agent.hcl names the CA that signed the certificate"
+	}
+	return answer.Reason()
+}
+
+func isDenied(err error) bool {
+	return client.IsStatus(err, http.StatusUnauthorized) || client.IsStatus(err, http.StatusForbidden)
+}
+
+// release ends the use of a director that Config.Open has returned. After an error, its connection may be dead.
+func release(d Director, err error) {
+	switch d := d.(type) {
+	case kept:
+		if err != nil {
+			d.discard()
+		}
+	case interface{ Close() }:
+		d.Close()
+	}
+}

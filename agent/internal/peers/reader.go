@@ -1,0 +1,158 @@
+// Package peers is the agent's only reader of the other directors. It keeps one client for each, shares concurrent reads,
+// and transfers a snapshot only when it has changed. It holds no lock during I/O.
+package peers
+
+import (
+	"context"
+	"iter"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// askTimeout bounds the wait for the slowest director.
+	askTimeout = 4 * time.Second
+	// retention is how long snapshots outlast their last use. It exceeds the usual scrape intervals.
+	retention = 2 * time.Minute
+)
+
+// Director responds to queries. A *client.Client is one.
+type Director interface {
+	Status(ctx context.Context) (*spec.Status, error)
+	// Events returns what happens after a revision, until the context ends or an error comes.
+	Events(ctx context.Context, since uint64) iter.Seq2[spec.Event, error]
+}
+
+// Config is what a Reader needs.
+type Config struct {
+	// Name is this director's name, and Self responds for it.
+	Name string
+	Self Director
+	// Partners returns the endpoints of the others, by name.
+	Partners func() spec.Partners
+	// Open returns the director at an endpoint. The error says why it cannot be queried.
+	Open func(name, endpoint string) (Director, error)
+}
+
+// Reader reads this director and the others. Its results are shared, so callers must not modify them.
+type Reader struct {
+	config Config
+
+	mu sync.Mutex
+	// members and followers are by name. This director has the name "".
+	members map[string]*member
+	// unused forgets the members and the verdict.
+	unused *time.Timer
+	// verdict is the judgment of judged, which has no statuses.
+	judged  []spec.ClusterDirector
+	verdict *spec.Serving
+
+	followers map[string]*follower
+	// lookers counts those who follow. stop ends the following, and linger calls it after the last one has left.
+	lookers int
+	stop    context.CancelFunc
+	linger  *time.Timer
+	// changed is closed with the next change of the picture.
+	changed chan struct{}
+
+	// survey is the one that started last, and finished the newest that is done. surveys counts them.
+	survey, finished *survey
+	surveys          uint64
+}
+
+// NewReader returns a Reader that queries nobody yet.
+func NewReader(c Config) *Reader {
+	return &Reader{config: c, members: map[string]*member{}, followers: map[string]*follower{}, changed: make(chan struct{})}
+}
+
+// Ask reads the status of all directors, and judges their services.
+func (c *Reader) Ask(ctx context.Context) spec.Cluster {
+	all := each(c.everyone(), func(m *member) spec.ClusterDirector { return m.readAll(ctx, Current) })
+	return spec.Cluster{Directors: all, Serving: c.judge(all)}
+}
+
+// Others returns the snapshots of the other directors by their configured names, with nil for one that cannot be read.
+func (c *Reader) Others(ctx context.Context, f Freshness) serving.Cluster {
+	members, others := c.everyone()[1:], serving.Cluster{}
+	for i, d := range each(members, func(m *member) spec.ClusterDirector { return m.readSnapshot(ctx, f) }) {
+		others[members[i].name] = d.Snapshot
+	}
+	return others
+}
+
+// each reads directors concurrently.
+func each(members []*member, read func(*member) spec.ClusterDirector) []spec.ClusterDirector {
+	all := make([]spec.ClusterDirector, len(members))
+	var reading sync.WaitGroup
+	for i, m := range members {
+		reading.Go(func() { all[i] = read(m) })
+	}
+	reading.Wait()
+	return all
+}
+
+// everyone returns this director, and then the others by name.
+func (c *Reader) everyone() []*member {
+	partners, all := c.config.Partners(), []*member{c.member("", "")}
+	for _, name := range slices.Sorted(maps.Keys(partners)) {
+		all = append(all, c.member(name, partners[name]))
+	}
+	return all
+}
+
+func (c *Reader) member(name, endpoint string) *member {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.unused == nil {
+		c.unused = time.AfterFunc(retention, c.forgetSnapshots)
+	}
+	c.unused.Reset(retention)
+	if m := c.members[name]; m != nil && m.endpoint == endpoint {
+		return m
+	}
+	m := &member{name: name, endpoint: endpoint, open: func() (Director, error) { return c.config.Open(name, endpoint) }}
+	if name == "" {
+		m.name, m.open = c.config.Name, func() (Director, error) { return c.config.Self, nil }
+	}
+	c.members[name] = m
+	return m
+}
+
+// judge returns the verdict on some directors. It reuses the last one if their snapshots are unchanged.
+func (c *Reader) judge(directors []spec.ClusterDirector) *spec.Serving {
+	directors = slices.Clone(directors)
+	for i := range directors {
+		directors[i].Status, directors[i].Events = nil, nil
+	}
+	c.mu.Lock()
+	judged, verdict := c.judged, c.verdict
+	c.mu.Unlock()
+	if slices.EqualFunc(judged, directors, func(a, b spec.ClusterDirector) bool {
+		return a.Snapshot == b.Snapshot && a.Name == b.Name && a.Endpoint == b.Endpoint && a.Error == b.Error
+	}) {
+		return verdict
+	}
+	verdict = serving.Report(directors)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.judged, c.verdict = directors, verdict
+	return verdict
+}
+
+func (c *Reader) forgetSnapshots() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.members, c.judged, c.verdict = map[string]*member{}, nil, nil
+}
+
+// Close ends the following at once.
+func (c *Reader) Close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stopFollowing()
+}

@@ -1,0 +1,125 @@
+package peers
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// Probes reuse a survey for shareOfTime times its own work, within these limits. That bounds the load of any number of them.
+	minReuse, maxReuse = 250 * time.Millisecond, 5 * time.Second
+	// probePatience is how long a probe waits for the partners. Monitors give up after a second or more.
+	probePatience = 500 * time.Millisecond
+	// maxStandIn is the age up to which the previous survey stands in for one that a slow partner delays.
+	maxStandIn = time.Minute
+)
+
+// survey is one judgment of all directors' snapshots.
+type survey struct {
+	// number orders surveys by their start.
+	number uint64
+	// early is closed when interim is set, and done when the other fields are.
+	early, done     chan struct{}
+	interim, report *spec.Serving
+	// complete means that every director responded.
+	complete     bool
+	ended, stale time.Time
+}
+
+// Serving returns the verdict on the cluster's services, once every director has responded or timed out. It always
+// starts a survey, because a caller may be checking a change that it has just made.
+func (c *Reader) Serving(ctx context.Context) (*spec.Serving, error) {
+	c.mu.Lock()
+	s := c.startSurvey(Current)
+	c.mu.Unlock()
+	select {
+	case <-s.done:
+		return s.report, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// Probe is Serving for monitors, which a dead partner must not delay. A partner that is late counts as unreachable, unless the
+// previous survey reached it: then that one is returned.
+func (c *Reader) Probe(ctx context.Context) (*spec.Serving, error) {
+	s, previous := c.currentSurvey()
+	select {
+	case <-s.early:
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	switch {
+	case s.isDone():
+		return s.report, nil
+	case previous != nil && previous.complete && time.Since(previous.ended) < maxStandIn:
+		return previous.report, nil
+	}
+	return s.interim, nil
+}
+
+func (s *survey) isDone() bool {
+	select {
+	case <-s.done:
+		return true
+	default:
+		return false
+	}
+}
+
+func (c *Reader) currentSurvey() (current, previous *survey) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.survey == nil || c.survey.isDone() && time.Now().After(c.survey.stale) {
+		c.startSurvey(Recent)
+	}
+	return c.survey, c.finished
+}
+
+// startSurvey requires c.mu.
+func (c *Reader) startSurvey(f Freshness) *survey {
+	c.surveys++
+	c.survey = &survey{number: c.surveys, early: make(chan struct{}), done: make(chan struct{})}
+	go c.conduct(c.survey, f)
+	return c.survey
+}
+
+func (c *Reader) conduct(s *survey, f Freshness) {
+	ctx := context.Background() // each read bounds its own time
+	type response struct {
+		at int
+		spec.ClusterDirector
+	}
+	begun, members := time.Now(), c.everyone()
+	all, responses := make([]spec.ClusterDirector, len(members)), make(chan response, len(members))
+	for i := 1; i < len(members); i++ {
+		all[i] = members[i].pending()
+		go func() { responses <- response{i, members[i].readSnapshot(ctx, f)} }()
+	}
+	all[0] = members[0].readSnapshot(ctx, f)
+	work, late := time.Since(begun), time.After(time.Until(begun.Add(probePatience)))
+	for pending := len(members) - 1; pending > 0; {
+		select {
+		case r := <-responses:
+			all[r.at], pending = r.ClusterDirector, pending-1
+		case <-late:
+			s.interim = c.judge(all)
+			close(s.early)
+		}
+	}
+	begun = time.Now()
+	s.report, s.ended = c.judge(all), time.Now()
+	s.complete = !slices.ContainsFunc(all, func(d spec.ClusterDirector) bool { return d.Snapshot == nil })
+	s.stale = s.ended.Add(min(max(minReuse, shareOfTime*(work+s.ended.Sub(begun))), maxReuse))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.finished == nil || c.finished.number < s.number {
+		c.finished = s
+	}
+	if close(s.done); s.interim == nil {
+		close(s.early)
+	}
+}

@@ -1,0 +1,99 @@
+// Package snapshot builds a director's snapshot and shares it between readers, because its cost grows with the number of objects.
+package snapshot
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// Current reuses a snapshot for costFactor times its cost, within these limits. So any number of readers take at most a
+	// ninth of a core.
+	minReuse, maxReuse = 20 * time.Millisecond, time.Second
+	costFactor         = 8
+
+	// Recent reuses a snapshot for this long per real server, up to maxRecent.
+	recentPerServer = 1500 * time.Microsecond
+	maxRecent       = 15 * time.Second
+)
+
+// Cache builds snapshots. It reuses one only while no commit, event or request has changed anything, so its age matters only
+// for what the agent has to look for: changes by other programs, and the text of reasons.
+type Cache struct {
+	Status  func(context.Context) spec.Status
+	Desired func() spec.Desired
+	// Events and Partners may be nil.
+	Events   func() spec.EventsStatus
+	Partners func() spec.Partners
+
+	invalidations atomic.Uint64
+
+	mu   longlock.Mutex
+	last Entry
+}
+
+// Entry is a snapshot. Equal snapshots in a row have the same Body, which readers must not modify.
+type Entry struct {
+	Body *spec.Snapshot
+	ETag string
+	// Events is the revision of the last event that the snapshot reflects.
+	Events uint64
+
+	begun   time.Time
+	cost    time.Duration
+	servers int
+	version version
+}
+
+// version identifies a state by counters that are cheap to read.
+type version struct{ revision, events, invalidations uint64 }
+
+// Invalidate reports a change that causes neither a revision nor an event. It does not block.
+func (c *Cache) Invalidate() { c.invalidations.Add(1) }
+
+// New returns a snapshot that was begun during the call.
+func (c *Cache) New(ctx context.Context) Entry { return c.get(ctx, time.Now(), nil) }
+
+// Current returns a snapshot that was begun after a time, or up to a second before.
+func (c *Cache) Current(ctx context.Context, since time.Time) Entry {
+	return c.get(ctx, since, func(e Entry) time.Duration { return min(max(minReuse, costFactor*e.cost), maxReuse) })
+}
+
+// Recent is Current for readers that poll. On a large director, its result is up to maxRecent old.
+func (c *Cache) Recent(ctx context.Context) Entry {
+	return c.get(ctx, time.Now(), func(e Entry) time.Duration {
+		return min(max(minReuse, time.Duration(e.servers)*recentPerServer), maxRecent)
+	})
+}
+
+func (c *Cache) get(ctx context.Context, since time.Time, reuse func(Entry) time.Duration) Entry {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := version{revision: c.Desired().Revision, invalidations: c.invalidations.Load()}
+	if c.Events != nil {
+		now.events = c.Events().Revision
+	}
+	unchanged := reuse != nil && c.last.Body != nil && now == c.last.version
+	if c.last.begun.After(since) || unchanged && since.Sub(c.last.begun) <= reuse(c.last) {
+		return c.last
+	}
+	e := Entry{begun: time.Now(), version: now}
+	status := c.Status(context.WithoutCancel(ctx)) // other readers share the result
+	desired := c.Desired()
+	body := spec.NewSnapshot(desired, status)
+	body.Unmanaged = desired.Unmanaged(e.begun)
+	if c.Partners != nil {
+		body.Partners = c.Partners()
+	}
+	e.Body, e.ETag, e.Events, e.servers = &body, spec.ETag(body), status.Events.Revision, body.Servers()
+	if e.ETag == c.last.ETag {
+		e.Body = c.last.Body
+	}
+	e.cost = time.Since(e.begun)
+	c.last = e
+	return e
+}

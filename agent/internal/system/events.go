@@ -1,0 +1,91 @@
+package system
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Publish publishes events, and logs those that are transitions: a line each, with the same keys whatever has changed.
+func (s *System) Publish(events ...spec.Event) {
+	s.Events.Publish(events...)
+	for _, e := range events {
+		message, level, details := transition(e)
+		if message == "" {
+			continue // whoever published it logs more, or less often
+		}
+		attrs := append(spec.LogAttrs(e.Kind, e.Name, e.Server), details...)
+		if e.Reason != "" {
+			attrs = append(attrs, slog.String("reason", e.Reason))
+		}
+		s.Log.LogAttrs(context.Background(), level, message, attrs...)
+	}
+}
+
+// transition returns the log line of an event, or no message.
+func transition(e spec.Event) (message string, level slog.Level, details []slog.Attr) {
+	switch e.Type {
+	case spec.EventStateChanged:
+		if e.State.From != "" {
+			details = append(details, slog.String("from", e.State.From))
+		}
+		details = append(details, slog.String("to", e.State.To))
+		if e.Kind == spec.KindVRRPInstance {
+			details = append(details, slog.Int("priority", e.State.EffectivePriority),
+				slog.String("active_router", e.State.ActiveRouter))
+		}
+		if outOfService(e.State.To) {
+			level = slog.LevelWarn
+		}
+		return "state changed", level, details
+	case spec.EventFailoverBegun:
+		return "failover started", level, nil
+	case spec.EventFailoverEnded:
+		return "failover ended", level, nil
+	case spec.EventFailOpenBegun:
+		return "failing open", slog.LevelWarn, nil
+	case spec.EventFailOpenEnded:
+		return "no longer failing open", level, nil
+	case spec.EventBackupsBegun:
+		return "backup servers in use", slog.LevelWarn, nil
+	case spec.EventBackupsEnded:
+		return "backup servers no longer in use", level, nil
+	case spec.EventDrainBegun:
+		return "drain started", level, []slog.Attr{slog.String("drain", string(e.Drain.Kind))}
+	case spec.EventDrainEnded:
+		return "drain ended", level, []slog.Attr{slog.String("drain", string(e.Drain.Kind)),
+			slog.Duration("took", max(0, time.Since(e.Drain.Since)).Round(time.Millisecond))}
+	case spec.EventLost:
+		return "some transitions were not logged", slog.LevelWarn, nil
+	}
+	return "", level, nil
+}
+
+// outOfService reports whether somebody should look at what is in a state.
+func outOfService(state string) bool {
+	return slices.Contains([]string{string(spec.InstanceFault), spec.ServiceDown, spec.ServiceDegraded, spec.ServerUnhealthy,
+		spec.Unhealthy.String(), string(spec.AnycastNoPeer), string(spec.AnycastLastResort)}, state)
+}
+
+// SpecChanges returns the events of one write to the store.
+func SpecChanges(d spec.Desired, changes []spec.Change) []spec.Event {
+	var events []spec.Event
+	for _, c := range changes {
+		if c.Kind == spec.KindOwnership || c.Kind == spec.KindPlanNote || c.Kind == spec.KindStage {
+			continue // the object is what it was
+		}
+		change := &spec.ObjectChange{Revision: d.Revision}
+		e := spec.Event{Type: spec.EventSpecChanged, Kind: c.Kind, Name: c.Key, Spec: change}
+		if key, err := spec.ParseServerKey(c.Key); err == nil && c.Kind == spec.KindRealServer {
+			e.Name, e.Server = key.VirtualServer, key.Address.String()
+		}
+		if c.Value != nil {
+			change.ETag = spec.ETag(c.Value)
+		}
+		events = append(events, e)
+	}
+	return events
+}
