@@ -231,7 +231,7 @@ func TestOnlyWhenActive_ChecksPauseWhileTheAddressIsElsewhere(t *testing.T) {
 		if status, answer := r.call(t, http.MethodDelete, "/v1/vrrp-instances/web", ""); status != http.StatusNoContent {
 			t.Fatalf("DELETE answered %d: %s", status, answer)
 		}
-		r.eventually(t, `"192.0.2.21:8080":{"healthy":true,"weight":7,"check":{"passed":true`)
+		r.eventually(t, `"192.0.2.21:8080":{"healthy":true,"weight":7,"check_phase":"running","check":{"passed":true`)
 	})
 }
 

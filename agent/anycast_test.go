@@ -9,7 +9,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
-	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Terraform waits for the state that is read of a single address.
@@ -28,38 +27,4 @@ func TestAnycastAddress_IsReadWithItsState(t *testing.T) {
 			}
 		}
 	})
-}
-
-// A director leaves an address to others if one of them serves it as well.
-func TestLastOf_NamesWhatKeepsTheOthers(t *testing.T) {
-	t.Parallel()
-	others := func(state spec.AnycastState) []spec.ClusterDirector {
-		has := &spec.Status{AnycastStatus: spec.AnycastStatus{AnycastAddresses: map[string]spec.AnycastAddressState{"web": {State: state, Reason: "so"}}}}
-		return []spec.ClusterDirector{{Name: "d2", Error: "no answer"}, {Name: "d3", Status: &spec.Status{}}, {Name: "d4", Status: has}}
-	}
-	away := others(spec.AnycastWithdrawn)
-	away[2].Status.AnycastAddresses["web"] = spec.AnycastAddressState{State: spec.AnycastWithdrawn, Failover: true, Reason: "left"}
-	leaving := others(spec.AnycastAdvertised)
-	leaving[2].Status.AnycastAddresses["web"] = spec.AnycastAddressState{State: spec.AnycastAdvertised, Failover: true}
-	for name, tt := range map[string]struct {
-		is     spec.AnycastState
-		others []spec.ClusterDirector
-		want   string // "" is that it may go
-	}{
-		"another one announces":               {spec.AnycastAdvertised, others(spec.AnycastAdvertised), ""},
-		"the others have left it to this one": {spec.AnycastWithdrawn, away, "d4: withdrawn, left"},
-		"the other one is about to leave":     {spec.AnycastAdvertised, leaving, "d4 is failing over at the same time"},
-		"none serves yet":                     {spec.AnycastWithdrawn, others(spec.AnycastNoPeer), ""},
-		"both are a last resort":              {spec.AnycastLastResort, others(spec.AnycastLastResort), ""},
-		"the others are a last resort":        {spec.AnycastAdvertised, others(spec.AnycastLastResort), "(d2 cannot be queried: no answer; d3 does not have it; d4: last_resort, so)"},
-		"no other one serves":                 {spec.AnycastLastResort, others(spec.AnycastWithdrawn), "d4: withdrawn, so"},
-		"no other one is known to exist":      {spec.AnycastAdvertised, nil, "no other director is known here"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			if got := lastOf("web", tt.is, tt.others); (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
-				t.Errorf("it says %q, want %q in it", got, tt.want)
-			}
-		})
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -117,6 +118,40 @@ func TestApply_EndsChecksUnderAFormerName(t *testing.T) {
 		}
 		if n := r.sys.Checker.Metrics().Series; n != 0 {
 			t.Errorf("%d checks of a server that is gone", n)
+		}
+	})
+}
+
+func TestCommitIsAppliedAlthoughNobodyAsks(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := runServing(t)
+		for _, c := range []struct {
+			change spec.Change
+			shows  string
+		}{
+			{spec.Change{Kind: spec.KindRealServer, Key: "web/192.0.2.21:8080", Value: spec.RealServer{Weight: 9}}, `"healthy":true,"weight":9`},
+			{spec.Change{Kind: spec.KindVRRPInstance, Key: "web"}, `"vrrp_instances":{}`},
+			{spec.Change{Kind: spec.KindCheckScript, Key: "gateway"}, `"check_scripts":{}`},
+		} {
+			if _, err := r.sys.Store.Update(func(spec.Desired) ([]spec.Change, error) { return []spec.Change{c.change}, nil }); err != nil {
+				t.Fatal(err)
+			}
+			r.eventually(t, c.shows)
+		}
+	})
+}
+
+func TestWithheldServerLeavesTheTableAndReturns(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := runServing(t)
+		for _, withheld := range [][]string{{"web/192.0.2.21:8080"}, nil} {
+			r.applier.Withhold(withheld)
+			time.Sleep(time.Second)
+			if _, table := r.call(t, http.MethodGet, "/v1/ipvs-table", ""); strings.Contains(table, "192.0.2.21:8080") != (withheld == nil) {
+				t.Errorf("with %v withheld, the table is %s", withheld, table)
+			}
 		}
 	})
 }

@@ -71,6 +71,8 @@ func (a *Agent) assemble() {
 		Scripts: s.Checker, Services: s.Balancer, LastResort: s.Balancer.LastResort,
 		StartupHold: c.StartupHold, LinkUpHold: c.LinkUpHold, Roles: s.SetRoles, Publish: s.Publish, Log: s.Log,
 		OnPreempting: func() { s.Gate.Trigger() },
+		OnElected:    func() { s.Holder.Trigger() },
+		HasPartners:  func() bool { return len(s.Partners.Known()) > 0 },
 		Changed: func() {
 			s.Settings.Trigger()
 			s.Checker.Trigger()
@@ -92,10 +94,7 @@ func (a *Agent) assemble() {
 		Speaker: h.NewSpeaker(func() { s.Announcer.Trigger() }), Routes: h.Links, Unheard: !h.Forwards,
 		Services: s.Balancer, LastResort: s.Balancer.LastResort, Recovered: s.Balancer.Recovered, Scripts: s.Checker,
 		Prepared: s.PreparedForOthers, StartupHold: c.StartupHold, Publish: s.Publish, Log: s.Log,
-		OnJoining: func() bool {
-			s.Gate.Trigger()
-			return len(s.Partners.Known()) > 0
-		},
+		OnJoining: s.AwaitsReadiness,
 	})
 	s.Hooks = hook.New(hook.Config{
 		Director: c.Name, Events: s.Events, Desired: s.Store.Desired, Store: store.NotificationsOf(s.Store),
@@ -141,8 +140,19 @@ func (a *Agent) assembleCluster() {
 		Instances: readiness.Candidates{Waiting: s.Engine.Preempting, SetReadiness: s.Engine.SetReadiness},
 		Addresses: readiness.Candidates{Waiting: s.Announcer.Joining, SetReadiness: s.Announcer.SetReadiness},
 	})
+	s.Holder = &readiness.Holder{
+		Gate: s.Gate, Partners: s.Partners.Known, Instances: s.Engine.Holding, Yield: s.Yield, StandIn: s.Announcer.StandIn,
+		Polled: readiness.Sources{
+			Others: func(ctx context.Context) serving.Cluster { return a.peers.Others(ctx, peers.Recent) }, Connections: s.Learner.State,
+			Self: func(ctx context.Context) *spec.Snapshot { return a.snapshots.Recent(ctx).Body },
+		},
+		Addresses: func() map[string]spec.AnycastAddressState {
+			_, addresses := s.Announcer.Status()
+			return addresses
+		},
+	}
 	s.Monitor = &readiness.Monitor{
-		Sources: sources, Partners: s.Partners.Known,
+		Sources: sources, Partners: s.Partners.Known, Withhold: a.applier.Withhold, Doubt: s.Holder.Doubt,
 		Remembers:       func() bool { return len(s.Store.Desired().Missed) > 0 },
 		Hold:            func(name string, atMost time.Duration) { _ = s.Engine.PreventSplitBrain(name, atMost) }, // an active instance keeps its role
 		Unauthenticated: s.Engine.Unauthenticated, Wake: s.Engine.UnauthenticatedHints(),

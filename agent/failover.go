@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
@@ -57,12 +56,9 @@ func (a anycast) Failover(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, longestFailover)
 	defer cancel()
 	return a.sys.Announcer.FailoverIf(ctx, name, func(state spec.AnycastState) error {
-		if alone := lastOf(name, state, a.peers.Ask(ctx).Directors[1:]); alone != "" {
-			return &httpapi.Conflict{Reason: alone}
-		}
-		if lost := a.sys.Gate.Abandoned(ctx, name); lost != "" {
-			return &httpapi.Conflict{Reason: fmt.Sprintf("no other director would serve %s, so this one keeps anycast address %q; "+
-				"to withdraw it anyway, stop the agent", lost, name)}
+		if reason := a.sys.Gate.WithdrawalObstacle(ctx, name, state); reason != "" {
+			return &httpapi.Conflict{Reason: fmt.Sprintf("no other director would serve anycast address %q as well as this one, "+
+				"so it keeps the address (%s); to withdraw it anyway, stop the agent", name, reason)}
 		}
 		return nil
 	})
@@ -75,31 +71,4 @@ const longestFailover = 90 * time.Second
 func (a anycast) EndFailover(name string) error {
 	a.sys.Announcer.EndFailover(name)
 	return nil
-}
-
-// lastOf says why an address would not be served as well without this director, which has it in that state, or "".
-func lastOf(name string, state spec.AnycastState, others []spec.ClusterDirector) string {
-	var why []string
-	for _, d := range others {
-		if d.Status == nil {
-			why = append(why, fmt.Sprintf("%s cannot be queried: %s", d.Name, d.Error))
-			continue
-		}
-		is, has := d.Status.AnycastAddresses[name]
-		switch {
-		case is.Failover && is.State.Serves():
-			why = append(why, d.Name+" is failing over at the same time")
-		case !is.Failover && (is.State == spec.AnycastAdvertised || is.State == state || has && !state.Serves()):
-			return ""
-		case !has:
-			why = append(why, d.Name+" does not have it")
-		default:
-			why = append(why, fmt.Sprintf("%s: %s, %s", d.Name, is.State, is.Reason))
-		}
-	}
-	if why == nil {
-		why = []string{"no other director is known here: run terraform apply, or set partners in agent.hcl"}
-	}
-	return fmt.Sprintf("no other director would serve anycast address %q as well as this one, so it keeps the address (%s); to withdraw it anyway, stop the agent",
-		name, strings.Join(why, "; "))
 }

@@ -50,6 +50,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	parts.Go(func() error { return a.applier.Run(working) })
 	parts.Go(func() error { return a.sys.Verifier.Run(working) })
 	parts.Go(func() error { return a.sys.Monitor.Run(working) })
+	parts.Go(func() error { return a.sys.Holder.Run(working) })
 	parts.Go(func() error { a.reporter.LogWarnings(working); return nil })
 
 	// Serve requests until the agent stops or another process is ready to take over. If that fails, serve again.

@@ -35,6 +35,18 @@ func (a *Announcer) SetReadiness(name, reason string) {
 	}
 }
 
+// Yield makes an announced address a last resort, until SetReadiness admits it again.
+func (a *Announcer) Yield(name, reason string) {
+	a.passing.Lock()
+	defer a.passing.Unlock()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.admitted[name] {
+		a.admitted[name], a.yielded[name], a.candidates[name] = false, true, candidate{time.Now(), reason}
+		a.wakeRun()
+	}
+}
+
 // admit holds back the first announcement of addresses until the director is ready. The caller holds passing.
 func (a *Announcer) admit(desired spec.Desired, verdicts map[string]verdict) (waits bool) {
 	admitted := map[string]bool{}
@@ -59,12 +71,13 @@ func (a *Announcer) admit(desired spec.Desired, verdicts map[string]verdict) (wa
 		a.candidates[name], waits = c, true
 		v = verdict{state: spec.AnycastWithdrawn, reason: "not ready to announce: " + c.reason, waits: true}
 		// A last resort takes no traffic from a working director, and routers switch to it without delay.
-		if address := desired.AnycastAddresses[name]; address.FailureAction() == spec.Prepend &&
+		if address := desired.AnycastAddresses[name]; a.yielded[name] || address.FailureAction() == spec.Prepend &&
 			(time.Since(c.since) >= longestWait || a.verdicts[name].state == spec.AnycastLastResort) {
 			v.state = spec.AnycastLastResort
 		}
 		verdicts[name] = v
 	}
+	maps.DeleteFunc(a.yielded, func(name string, _ bool) bool { _, waits := a.candidates[name]; return !waits })
 	a.admitted, a.inheritsRoutes = admitted, false
 	return waits
 }

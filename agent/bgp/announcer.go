@@ -75,6 +75,8 @@ type Announcer struct {
 	leaving bool
 	// away has the addresses that are left to other directors on request.
 	away map[string]bool
+	// standsIn has those of them that no other director announces.
+	standsIn map[string]bool
 	// deadline ends the wait for first checks. settled: nothing waits any more, so that sessions may begin: a router
 	// drops what this process does not announce at once.
 	deadline time.Time
@@ -89,9 +91,10 @@ type Announcer struct {
 	verdicts map[string]verdict
 	retained retention
 	trial    *peerTrial
-	// admitted has the addresses that need no SetReadiness. inheritsRoutes admits those of the next pass.
-	admitted       map[string]bool
-	inheritsRoutes bool
+	// admitted has the addresses that need no SetReadiness. inheritsRoutes admits those of the next pass. yielded has those
+	// that are a last resort until they are admitted again.
+	admitted, yielded map[string]bool
+	inheritsRoutes    bool
 
 	mu         longlock.Mutex
 	desired    spec.Desired
@@ -105,7 +108,8 @@ type Announcer struct {
 
 // NewAnnouncer returns an Announcer that does nothing before Begin.
 func NewAnnouncer(c Config) *Announcer {
-	return &Announcer{Config: c, wake: make(chan struct{}, 1), began: time.Now(), away: map[string]bool{}, returning: map[string]time.Time{},
+	return &Announcer{Config: c, wake: make(chan struct{}, 1), began: time.Now(), away: map[string]bool{}, standsIn: map[string]bool{}, yielded: map[string]bool{},
+		returning: map[string]time.Time{},
 		trialSlot: make(chan struct{}, 1), retained: newRetention(), candidates: map[string]candidate{}}
 }
 

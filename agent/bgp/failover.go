@@ -46,6 +46,16 @@ func (a *Announcer) leaveIf(name string, mayLeave func(spec.AnycastState) error)
 // EndFailover announces an address again.
 func (a *Announcer) EndFailover(name string) { a.setAway(name, false) }
 
+// StandIn says whether an address that is left to other directors has to be announced as a last resort.
+func (a *Announcer) StandIn(name string, needed bool) {
+	a.passing.Lock()
+	defer a.passing.Unlock()
+	if a.away[name] && a.standsIn[name] != needed {
+		a.standsIn[name] = needed
+		a.wakeRun()
+	}
+}
+
 // Away returns the addresses that are left to other directors.
 func (a *Announcer) Away() []string {
 	a.passing.Lock()
@@ -66,6 +76,7 @@ func (a *Announcer) TakeOver(away []string) {
 func (a *Announcer) setAway(name string, away bool) bool {
 	a.passing.Lock()
 	changes := a.away[name] != away
+	delete(a.standsIn, name)
 	if away {
 		a.away[name] = true
 	} else {

@@ -38,6 +38,8 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 		switch {
 		case a.leaving:
 			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: "the agent is stopping"}
+		case a.away[name] && a.standsIn[name] && failure == nil && unprepared == "" && unfit == "":
+			verdicts[name] = verdict{state: spec.AnycastLastResort, reason: "it was left to other directors, but none is known to advertise it"}
 		case a.away[name]:
 			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: "it is left to other directors until lvs-agent failover --undo " + name}
 		case failure != nil:
@@ -49,7 +51,7 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 			verdicts[name] = verdict{state: was, reason: unfit, waits: true}
 		case unfit == "":
 			verdicts[name] = a.advertise(desired, v)
-		case v.FailureAction() == spec.Prepend && !strings.HasPrefix(unfit, noService):
+		case v.FailureAction() == spec.Prepend && hasServices(desired, v):
 			verdicts[name] = verdict{state: spec.AnycastLastResort, reason: unfit}
 		default:
 			verdicts[name] = verdict{state: spec.AnycastWithdrawn, reason: unfit}
@@ -91,9 +93,6 @@ func (a *Announcer) unnoticed(peers map[string]spec.BGPPeer) (longest time.Durat
 // longestWait is after what time an address that still waits is in trouble.
 const longestWait = time.Minute
 
-// noService begins the reason of an address that nothing could be reached at.
-const noService = "no virtual server is at"
-
 // unfit says why an address cannot be served here, or "". waiting: first checks will tell.
 func (a *Announcer) unfit(desired spec.Desired, name string, scripts map[string]spec.CheckScriptStatus) (reason string, waiting bool) {
 	v := desired.AnycastAddresses[name]
@@ -102,7 +101,7 @@ func (a *Announcer) unfit(desired spec.Desired, name string, scripts map[string]
 	}
 	services, enough := requiredServices(desired, v)
 	if len(services) == 0 {
-		return fmt.Sprintf("%s %s", noService, v.Addresses[0]), false
+		return "no virtual server is at " + v.Addresses[0].String(), false
 	}
 	up, unknown := 0, 0
 	var down []string
@@ -132,7 +131,7 @@ func failingScript(names []string, scripts map[string]spec.CheckScriptStatus) (r
 	for _, name := range names {
 		switch script := scripts[name]; {
 		case script.Passing:
-		case script.Reason == "" || script.Reason == spec.NotCheckedYet:
+		case !script.Known():
 			reason, waiting = fmt.Sprintf("check script %s has not finished yet", name), true
 		default:
 			return fmt.Sprintf("check script %s fails: %s", name, script.Reason), false
@@ -165,6 +164,11 @@ func requiredServices(desired spec.Desired, v spec.AnycastAddress) (names []stri
 		return v.TrackVirtualServers, len(v.TrackVirtualServers)
 	}
 	return servicesAt(desired, v), 1
+}
+
+func hasServices(desired spec.Desired, v spec.AnycastAddress) bool {
+	names, _ := requiredServices(desired, v)
+	return len(names) > 0
 }
 
 func servicesAt(desired spec.Desired, v spec.AnycastAddress) (names []string) {

@@ -135,7 +135,14 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 	f := spec.CheckFacts{
 		At: t.last.at, Latency: spec.Duration(t.last.took), Passed: !t.last.at.IsZero() && t.last.err == nil,
 		Changed: t.changed, Flaps: t.flaps.recent(now), PassesNeeded: t.passesNeeded(now), LocalError: t.last.local,
-		Standby: t.last.standby,
+		Standby: t.last.standby, Phase: spec.CheckRunning,
+	}
+	switch {
+	case t.missingScript != "":
+	case t.paused:
+		f.Phase = spec.CheckPaused
+	case t.counter.health == spec.HealthUnknown && (t.run == nil || !t.inconclusive(t.last)):
+		f.Phase = spec.CheckPending
 	}
 	if t.last.err != nil {
 		f.Reason = t.last.err.Error()

@@ -53,6 +53,11 @@ type Config struct {
 	// OnPreempting, if set, makes an instance wait for SetReadiness before it takes the role from a working router. It is
 	// called when one begins to wait, and must not block.
 	OnPreempting func()
+	// OnElected, if set, is called when an instance becomes active, or stays active although another router was. It must not
+	// block.
+	OnElected func()
+	// HasPartners reports whether other directors are known, which may be active while this one starts. It may be nil.
+	HasPartners func() bool
 	// Roles is told of instances before their addresses are put on interfaces (true), and after they were taken off
 	// (false), which is when the new active router has announced them. Instances without addresses are told of alike.
 	// The addresses wait until it returns. It may be nil.
@@ -91,8 +96,12 @@ type Engine struct {
 	holds     holds
 	ports     map[interfaceFamily]*port
 	links     map[string]*linkUp // interfaces that had no carrier, and are not used yet
+	// listening has the interfaces on which the first instances listen for another station.
+	listening map[string]*linkUp
 	// retained: nothing is left of instances that are gone or have changed.
 	retained bool
+	// configured is set by the first Set.
+	configured bool
 	// filterErr is why packets could not be dropped, or nil.
 	filterErr error
 	// monitoredInterfaces are the interfaces of all addresses.
@@ -121,6 +130,8 @@ type instance struct {
 	claimErr error
 	// serviceResults are the last known results of tracked virtual servers.
 	serviceResults map[string]bool
+	// restored means that the instance was stored before the agent started, so another router may be active already.
+	restored bool
 	// holdUntil is the end of the startup hold. holdEnded: it is over, perhaps earlier.
 	holdUntil time.Time
 	holdEnded bool
@@ -158,6 +169,7 @@ func NewEngine(c Config) *Engine {
 		holds:               holds{{}, {}},
 		ports:               map[interfaceFamily]*port{},
 		links:               map[string]*linkUp{},
+		listening:           map[string]*linkUp{},
 		monitoredInterfaces: map[interfaceFamily]monitoredInterface{},
 		savedTrackResults:   map[trackedObject]*atomic.Int64{},
 	}
@@ -191,6 +203,7 @@ func (e *Engine) Set(instances map[string]spec.VRRPInstance, changed ...string) 
 	}
 	slices.Sort(changed)
 	before := e.replaceInstances(instances, changed)
+	e.configured = true
 	err := e.claim(changed)
 	if all {
 		e.updateInstances()
@@ -227,7 +240,7 @@ func (e *Engine) replaceInstances(next map[string]spec.VRRPInstance, changed []s
 		if inst, ok := e.instances[name]; ok {
 			inst.spec, inst.vips = v, placeVIPs(v)
 		} else if wanted {
-			e.instances[name] = &instance{spec: v, vips: placeVIPs(v)}
+			e.instances[name] = &instance{spec: v, vips: placeVIPs(v), restored: !e.configured && !e.preparing}
 		}
 	}
 	return before
@@ -470,10 +483,12 @@ func (e *Engine) reset() {
 		e.stopListening(on, i.announcements)
 	}
 	e.monitoredInterfaces = map[interfaceFamily]monitoredInterface{}
-	for _, l := range e.links {
-		l.giveUp()
+	for _, links := range []map[string]*linkUp{e.links, e.listening} {
+		for _, l := range links {
+			l.giveUp()
+		}
+		clear(links)
 	}
-	clear(e.links)
 	e.receiver, e.reconciler, e.prepared, e.suspended = nil, nil, nil, false
 }
 

@@ -3,6 +3,7 @@ package vrrp
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -22,6 +23,38 @@ var (
 // active. It returns ErrNobodyTookOver if no other router took over within twice Skew_Time. The failover goes on if ctx
 // ends.
 func (e *Engine) Failover(ctx context.Context, name string) error {
+	return e.resign(ctx, name, election.Failover{}, "")
+}
+
+// Yield is Failover for a director that serves worse than another one. The instance may preempt again afterward.
+func (e *Engine) Yield(ctx context.Context, name, reason string) error {
+	return e.resign(ctx, name, election.Yield{}, "yielding: "+reason)
+}
+
+// Holding returns the active instances, and how long ago each won an election or heard another active router.
+func (e *Engine) Holding() map[string]time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	all := map[string]time.Duration{}
+	for name, inst := range e.instances {
+		if inst.state().State == spec.InstanceActive {
+			all[name] = e.scheduler.Now() - time.Duration(inst.router.elected.Load())
+		}
+	}
+	return all
+}
+
+// noteElection records a step that decided who is active in favor of this router.
+func (r *virtualRouter) noteElection(now time.Duration, ev election.Event, becameActive bool) {
+	_, rival := ev.(election.Advert)
+	if becameActive || rival && now-time.Duration(r.elected.Load()) > time.Second { // a split brain may last
+		if r.elected.Store(int64(now)); r.onElected != nil {
+			r.onElected()
+		}
+	}
+}
+
+func (e *Engine) resign(ctx context.Context, name string, ev election.Event, reason string) error {
 	l, routers, h := e.running(name)
 	if len(routers) == 0 {
 		return ErrNotRunning
@@ -29,7 +62,8 @@ func (e *Engine) Failover(ctx context.Context, name string) error {
 	outcome := make(chan spec.InstanceState, len(routers))
 	l.Post(func() {
 		for _, r := range routers {
-			r.failover(l, outcome)
+			r.resigning = reason
+			r.resign(l, ev, outcome)
 		}
 	})
 	var failure error
@@ -75,11 +109,11 @@ func (e *Engine) running(name string) (*machineLoop, []*virtualRouter, *addressR
 	return e.loop, e.groupRouters(name), e.reconciler
 }
 
-// failover is called on the machine loop. The outcome gets the state at the end of the failover.
-func (r *virtualRouter) failover(l *machineLoop, outcome chan<- spec.InstanceState) {
+// resign is called on the machine loop. The outcome gets the state at the end of the failover.
+func (r *virtualRouter) resign(l *machineLoop, ev election.Event, outcome chan<- spec.InstanceState) {
 	r.outcomes = append(r.outcomes, outcome)
 	r.handingOver = r.handingOver || r.machine.State() == spec.InstanceActive
-	r.step(l, l.Now(), election.Failover{})
+	r.step(l, l.Now(), ev)
 }
 
 // reportFailoverOutcome tells callers of Engine.Failover when the failover has ended.

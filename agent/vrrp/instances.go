@@ -183,6 +183,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	if f.err != nil && inst.current != nil {
 		in.params.Primary = inst.current.params.Primary // to send priority 0 from, if possible
 	}
+	in.params.Unheard = f.err == nil && e.isUnheard(inst)
 	results := e.trackResults(inst)
 	in.plain = len(results)+len(in.routes)+len(in.rules) == 0 && in.virtualLink == "" && !dropsPackets(inst.spec)
 	in.hold = e.startupHold(inst)
@@ -321,7 +322,7 @@ func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 		e.addressesFailed,
 		e.lastAdvertOf(name, inst),
 	)
-	r.publish, r.onPreempting = e.Publish, e.OnPreempting
+	r.publish, r.onPreempting, r.onElected = e.Publish, e.OnPreempting, e.OnElected
 	r.authentication.hints = e.unauthenticated
 	return r
 }

@@ -35,6 +35,36 @@ func (e *Engine) linkUpHold(iface string, index int) error {
 	if l == nil || e.LinkUpHold == 0 || e.Interfaces.HardwareAddress(iface) == "" { // nobody else is on lo
 		return nil
 	}
+	if e.listened(l, iface, index) {
+		delete(e.links, iface)
+		return nil
+	}
+	return fmt.Errorf("interface %s has just come up and receives no traffic from other hosts: the switch may not be forwarding yet, "+
+		"so it waits until %s at the latest", iface, l.until.UTC().Format(time.RFC3339))
+}
+
+const unheardReason = "waiting for traffic from another host, because the switch may not be forwarding yet"
+
+// isUnheard reports whether a starting instance has to distrust silence. After a boot, the carrier comes up before the
+// agent can see it do so. The caller holds mu.
+func (e *Engine) isUnheard(inst *instance) bool {
+	v := inst.spec
+	if !inst.restored {
+		return false
+	}
+	hasRivals := !v.Preempt || e.HasPartners != nil && e.HasPartners()
+	index, err := e.Interfaces.Carrier(v.Interface)
+	if inst.restored = hasRivals && err == nil && e.LinkUpHold > 0 && e.Interfaces.HardwareAddress(v.Interface) != ""; inst.restored {
+		if e.listening[v.Interface] == nil {
+			e.listening[v.Interface] = &linkUp{}
+		}
+		inst.restored = !e.listened(e.listening[v.Interface], v.Interface, index)
+	}
+	return inst.restored
+}
+
+// listened reports whether another station has been heard, or LinkUpHold has passed since the first call.
+func (e *Engine) listened(l *linkUp, iface string, index int) bool {
 	if l.until.IsZero() {
 		l.until = time.Now().Add(e.LinkUpHold)
 		ctx, stop := context.WithDeadline(context.Background(), l.until)
@@ -49,10 +79,8 @@ func (e *Engine) linkUpHold(iface string, index int) error {
 	}
 	select {
 	case <-l.ended:
-		delete(e.links, iface)
-		return nil
+		return true
 	default:
-		return fmt.Errorf("interface %s has just come up and receives no traffic from other hosts: the switch may not be forwarding yet, "+
-			"so it waits until %s at the latest", iface, l.until.UTC().Format(time.RFC3339))
+		return false
 	}
 }

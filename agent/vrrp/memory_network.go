@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -16,6 +17,8 @@ type MemoryNetwork struct {
 	memory *socket.Memory
 	timers *realtime.Timers
 	host   string
+	// forwards may be nil.
+	forwards func() bool
 }
 
 // NewMemoryNetwork returns an empty network.
@@ -65,8 +68,16 @@ func (n *MemoryNetwork) Announcements(iface string, _ int, family spec.Family) (
 	return n.memory.OpenAnnouncements(n.host, iface, family), nil
 }
 
-// AwaitStation implements Network. Memory forwards at once.
-func (*MemoryNetwork) AwaitStation(context.Context, string, int) error { return nil }
+// SetForwarding lets forwards decide whether the switch port of this view forwards. Call it before an engine runs.
+func (n *MemoryNetwork) SetForwarding(forwards func() bool) { n.forwards = forwards }
+
+// AwaitStation implements Network. A port that forwards hears a station at once.
+func (n *MemoryNetwork) AwaitStation(ctx context.Context, _ string, _ int) error {
+	for n.forwards != nil && !n.forwards() && housekeeping.Sleep(ctx, 100*time.Millisecond) {
+		continue
+	}
+	return nil
+}
 
 // virtualMemoryConn sends through its parent.
 type virtualMemoryConn struct {

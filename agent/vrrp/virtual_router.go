@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"cmp"
 	"log/slog"
 	"net/netip"
 	"slices"
@@ -23,8 +24,8 @@ type virtualRouter struct {
 	vrid   uint8
 	// onAddressFailure is called when the addresses could not be put on the interface.
 	onAddressFailure func(*virtualRouter, error)
-	// onPreempting is Config.OnPreempting.
-	onPreempting func()
+	// onPreempting and onElected are those of Config.
+	onPreempting, onElected func()
 	// publish is called on other goroutines. It may be nil.
 	publish func(...spec.Event)
 
@@ -40,6 +41,8 @@ type virtualRouter struct {
 	fault                               string
 	hold                                string
 	limit                               rateLimit
+	// resigning is why the last Yield began, or "".
+	resigning string
 	// unready is why a preemption has to wait, or "".
 	unready string
 	// group is the sync group, or "". groupSize is the number of its members.
@@ -68,6 +71,8 @@ type virtualRouter struct {
 	mismatches        mismatchCounts
 	restoredAddresses atomic.Uint64 // missing addresses that were put back
 	evictedAddresses  atomic.Uint64 // addresses that were on an interface while not active, and were removed
+	// elected is when the router last became active, or heard another active one.
+	elected atomic.Int64
 	// preemptingSince is when the machine began to need a permit, or 0.
 	preemptingSince atomic.Int64
 	// repeater sends adverts while the router is suspended.
@@ -154,6 +159,9 @@ func (r *virtualRouter) stepMachine(l *machineLoop, now time.Duration, ev electi
 	before := r.state.Load()
 	from, changed := r.updateState()
 	after := r.state.Load()
+	if after.State == spec.InstanceActive {
+		r.noteElection(now, ev, changed)
+	}
 	if after.Failover && !before.Failover {
 		l.log(r.failoverEntry(spec.EventFailoverBegun))
 	}
@@ -447,8 +455,12 @@ func (r *virtualRouter) updateState() (from spec.InstanceState, changed bool) {
 	case spec.InstanceFault:
 		next.Reason = r.fault
 	case spec.InstanceBackup:
-		if next.Reason = r.hold; r.hold == "" {
-			next.Reason = r.unready
+		if next.Reason = cmp.Or(r.hold, r.unready); next.Reason == "" && r.machine.Unheard() {
+			next.Reason = unheardReason
+		}
+	case spec.InstanceInitialize:
+		if r.machine.FailingOver() {
+			next.Reason = r.resigning
 		}
 	}
 	switch {

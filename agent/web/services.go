@@ -158,7 +158,7 @@ func realServer(seen map[string]spec.RealServerStatus, directors int, holders []
 		switch {
 		case s.Drain != nil:
 			drain, drained = s.Drain, append(drained, director)
-		case s.Reason == spec.NotCheckedYet:
+		case s.Phase() == spec.CheckPending:
 			unchecked = append(unchecked, director)
 		case s.Standby:
 			standby = append(standby, director)

@@ -1,6 +1,7 @@
 package serving
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"maps"
@@ -26,12 +27,20 @@ func (c Cluster) current(director string) Answer {
 	if missed := c.Missed(director); missed != nil {
 		return no(Stale, "it has missed changes to "+spec.DescribeMissed(missed))
 	}
-	for _, w := range c[director].WarningDetails {
-		if w.Code == spec.WarningSyncBlocked {
-			return no(SyncBlocked, w.Message)
-		}
+	if problem := SyncProblem(c[director]); problem != "" {
+		return no(SyncBlocked, problem)
 	}
 	return yes()
+}
+
+// SyncProblem returns why a director does not share its connections with the others, or "".
+func SyncProblem(s *spec.Snapshot) string {
+	for _, w := range s.WarningDetails {
+		if w.Code == spec.WarningSyncBlocked {
+			return cmp.Or(w.Message, string(w.Code))
+		}
+	}
+	return ""
 }
 
 // Gap is something that a holder of a VIP has, and another director lacks.
@@ -70,11 +79,7 @@ func gapsBetween(own, holder *spec.Snapshot, services []string) iter.Seq[Gap] {
 		for _, name := range services {
 			servers := holder.VirtualServers[name].RealServers
 			for _, address := range slices.Sorted(maps.Keys(servers)) {
-				switch server, has := own.VirtualServers[name].RealServers[address]; {
-				case !has && !yield(lacks(spec.KindRealServer, name+"/"+address)):
-					return
-				case has && server.Status.Drain == nil && servers[address].Status.Drain != nil &&
-					!yield(Gap{"the drain of real server " + name + "/" + address, true}):
+				if _, has := own.VirtualServers[name].RealServers[address]; !has && !yield(lacks(spec.KindRealServer, name+"/"+address)) {
 					return
 				}
 			}

@@ -3,7 +3,6 @@ package serving
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -62,12 +61,12 @@ func (p *pool) add(address string, s spec.RealServerState, weighted bool) {
 	}
 	switch {
 	case s.Drain != nil || !weighted:
-	case strings.HasPrefix(s.Reason, spec.NotCheckedYet):
+	case s.Phase() == spec.CheckPending:
 		if p.unchecked++; !s.Healthy {
 			p.absent++
 		}
 	case s.Healthy:
-	case strings.HasPrefix(s.Reason, spec.NotCheckedHere):
+	case s.Phase() == spec.CheckPaused:
 		p.paused++
 	case s.Standby:
 		p.standby++

@@ -4,14 +4,13 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Lost returns a service on these VIPs that a takeover would stop or send to a fenced server, or "".
 func Lost(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
-	for _, name := range servicesOn(holder, vips) {
+	for _, name := range ServicesOn(holder, vips) {
 		_, fenced := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name])
 		if can := CanServe(candidate, name); fenced || CanServe(holder, name).Verdict == Yes && can.Verdict != Yes && can.Reason != ChecksPaused {
 			return name
@@ -26,7 +25,7 @@ func Rescued(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 	if Lost(holder, candidate, vips) != "" {
 		return ""
 	}
-	for _, name := range servicesOn(holder, vips) {
+	for _, name := range ServicesOn(holder, vips) {
 		current, _ := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name])
 		if current && CanServe(holder, name).Verdict == No && CanServe(candidate, name).Verdict == Yes {
 			return name
@@ -35,22 +34,48 @@ func Rescued(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 	return ""
 }
 
-// Unproven returns a real server on these VIPs that the candidate has in service without a passed check, and that the
-// holder's checks doubt too, or "". A server with initial_state = "up" is in service from the candidate's start.
-func Unproven(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
-	for _, name := range servicesOn(holder, vips) {
+// Unsettled describes how the candidate's health checks may not have given it the holder's pool yet, or returns "".
+func Unsettled(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
+	for _, name := range ServicesOn(holder, vips) {
 		here, there := candidate.VirtualServers[name], holder.VirtualServers[name]
+		if poolOf(here).absent > 0 {
+			return "the first health checks of virtual server " + name + " have not finished"
+		}
 		for _, address := range slices.Sorted(maps.Keys(here.RealServers)) {
 			own, other := here.RealServers[address].Status, there.RealServers[address]
-			check := there.Spec.Resolve(other.Spec).HealthCheck
-			reportsWeight := other.Status.Healthy && check != nil && check.Script != nil && check.Script.DynamicWeight
-			if own.Healthy && own.Weight > 0 && own.Reason != "" && !strings.HasPrefix(own.Reason, spec.NotCheckedHere) &&
-				other.Status.Reason != "" && !reportsWeight {
-				return name + "/" + address
+			switch {
+			case own.Phase() == spec.CheckPaused:
+			case own.Healthy && own.Weight > 0 && own.Reason != "" && other.Status.Reason != "" && !passes(there, other):
+				// With initial_state = "up", a server is in service from the candidate's start.
+				return "real server " + name + "/" + address + " is in service here, but has not passed its health check"
+			case own.IsTrouble() && passes(there, other) && other.Status.Weight > 0:
+				return "real server " + name + "/" + address + " has not passed its health check here yet"
 			}
 		}
 	}
 	return ""
+}
+
+// Unchecked reports whether a real server on these VIPs is out of service until its first health check finishes.
+func Unchecked(s *spec.Snapshot, vips []netip.Addr) bool {
+	return slices.ContainsFunc(ServicesOn(s, vips), func(name string) bool { return poolOf(s.VirtualServers[name]).absent > 0 })
+}
+
+// Proven reports whether a real server of a service has passed its latest health check on a director.
+func Proven(s *spec.Snapshot, name string) bool {
+	service := s.VirtualServers[name]
+	for _, server := range service.RealServers {
+		if server.Spec.Weight > 0 && server.Status.Drain == nil && passes(service, server) {
+			return true
+		}
+	}
+	return false
+}
+
+// passes reports whether a server's latest check passed. Only a script that reports a weight gives a reason then.
+func passes(service spec.VirtualServerSnapshot, server spec.Object[spec.RealServer, spec.RealServerState]) bool {
+	check := service.Spec.Resolve(server.Spec).HealthCheck
+	return server.Status.Healthy && (server.Status.Reason == "" || check != nil && check.Script != nil && check.Script.DynamicWeight)
 }
 
 // compareServers examines the servers that the candidate would use. current reports whether the holder's configuration
@@ -70,42 +95,8 @@ func compareServers(holder, candidate spec.VirtualServerSnapshot) (current, fenc
 	return current, fenced
 }
 
-// Abandoned names a VIP or a service that would be lost if a director withdrew an anycast address, or returns "". The
-// receiver has the other directors.
-func (c Cluster) Abandoned(leaving *spec.Snapshot, address string) string {
-	own := leaving.AnycastAddresses[address]
-	if !own.Status.State.Serves() {
-		return ""
-	}
-	for _, vip := range own.Spec.Addresses {
-		staying := slices.DeleteFunc(slices.Collect(maps.Values(c)), func(s *spec.Snapshot) bool { return !keepsAnnouncing(s, vip) })
-		if len(staying) == 0 {
-			return vip.String()
-		}
-		for _, name := range servicesOn(leaving, []netip.Addr{vip}) {
-			serves := func(s *spec.Snapshot) bool { return CanServe(s, name).Verdict == Yes }
-			if serves(leaving) && !slices.ContainsFunc(staying, serves) {
-				return "virtual server " + name
-			}
-		}
-	}
-	return ""
-}
-
-func keepsAnnouncing(s *spec.Snapshot, vip netip.Addr) bool {
-	if s == nil {
-		return false
-	}
-	for _, a := range s.AnycastAddresses {
-		if a.Status.State.Serves() && !a.Status.Failover && slices.Contains(a.Spec.Addresses, vip) {
-			return true
-		}
-	}
-	return false
-}
-
-// servicesOn returns the services of a director whose traffic moves with these VIPs.
-func servicesOn(s *spec.Snapshot, vips []netip.Addr) (names []string) {
+// ServicesOn returns the services of a director whose traffic moves with these VIPs.
+func ServicesOn(s *spec.Snapshot, vips []netip.Addr) (names []string) {
 	j := Cluster{"": s}.judge(CanServe)
 	for _, vip := range vips {
 		names = append(names, j.movingWith(spec.VirtualServer{Address: vip})...)

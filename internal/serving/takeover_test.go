@@ -2,6 +2,7 @@ package serving_test
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -41,19 +42,6 @@ func TestTakeoverLosesOrRescuesAService(t *testing.T) {
 	}
 }
 
-func TestWithdrawalAbandonsWhatNoOtherDirectorServes(t *testing.T) {
-	for other, want := range map[*spec.Snapshot]string{
-		director(spec.AnycastAdvertised, passing): "",
-		director(spec.AnycastAdvertised, failing): "virtual server web",
-		director(spec.AnycastWithdrawn, passing):  vip.String(),
-		nil:                                       vip.String(),
-	} {
-		if got := (serving.Cluster{"d2": other}).Abandoned(director(spec.AnycastAdvertised, passing), "any"); got != want {
-			t.Errorf("abandons %q, want %q", got, want)
-		}
-	}
-}
-
 func TestGapIsWhatOnlyTheHolderHas(t *testing.T) {
 	settings := spec.Change{Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey, Value: spec.IPVSSettings{}}
 	for name, c := range map[string]struct {
@@ -62,7 +50,6 @@ func TestGapIsWhatOnlyTheHolderHas(t *testing.T) {
 	}{
 		"equal":                   {changes{settings, st.Drain(1)}, changes{settings, st.Drain(1)}, ""},
 		"settings":                {changes{settings}, nil, "gap"},
-		"drain":                   {changes{st.Drain(1)}, nil, "gap intended"},
 		"drain and server":        {changes{st.Drain(1), st.Server(3)}, nil, "gap"},
 		"server for one director": {changes{st.Server(3), st.Owned(spec.KindRealServer, st.Key(3), spec.Ownership{Directors: "d1"})}, nil, "gap intended"},
 	} {
@@ -119,7 +106,7 @@ func TestRoleOfADirector(t *testing.T) {
 	}
 }
 
-func TestServerIsUnprovenIfNeitherDirectorHasSeenItPass(t *testing.T) {
+func TestPoolIsUnsettledUntilTheChecksAgree(t *testing.T) {
 	type state = spec.RealServerState
 	assumed, passed := state{Healthy: true, Weight: 1, Reason: spec.NotCheckedYet}, state{Healthy: true, Weight: 1}
 	weighed := state{Healthy: true, Weight: 1, Reason: "the script reports weight 1"}
@@ -129,20 +116,51 @@ func TestServerIsUnprovenIfNeitherDirectorHasSeenItPass(t *testing.T) {
 		check             string
 		want              bool
 	}{
-		"fails on the holder":       {failing, assumed, plain, true},
-		"has begun to fail there":   {weighed, assumed, plain, true},
-		"the same with a script":    {weighed, assumed, script, true},
-		"reason is only a weight":   {weighed, assumed, dynamic, false},
-		"dynamic weight and down":   {failing, assumed, dynamic, true},
-		"passes on the holder":      {passed, assumed, plain, false},
-		"passes on the candidate":   {failing, passed, plain, false},
-		"out of service":            {failing, state{Weight: 1, Reason: spec.NotCheckedYet}, plain, false},
-		"no weight":                 {failing, state{Healthy: true, Reason: spec.NotCheckedYet}, plain, false},
-		"checked only while active": {failing, state{Healthy: true, Weight: 1, Reason: spec.NotCheckedHere}, plain, false},
+		"fails on the holder":         {failing, assumed, plain, true},
+		"has begun to fail there":     {weighed, assumed, plain, true},
+		"the same with a script":      {weighed, assumed, script, true},
+		"reason is only a weight":     {weighed, assumed, dynamic, false},
+		"dynamic weight and down":     {failing, assumed, dynamic, true},
+		"passes on the holder":        {passed, assumed, plain, false},
+		"passes on the candidate":     {failing, passed, plain, false},
+		"out of service":              {failing, state{Weight: 1, Reason: spec.NotCheckedYet}, plain, true},
+		"fails on both":               {failing, failing, plain, false},
+		"fails only on the candidate": {passed, failing, plain, true},
+		"no weight":                   {failing, state{Healthy: true, Reason: spec.NotCheckedYet}, plain, false},
+		"checked only while active":   {failing, state{Healthy: true, Weight: 1, Reason: spec.NotCheckedHere}, plain, false},
 	} {
 		holder := with(director(spec.InstanceActive, c.holder), func(s *service) { s.Spec = st.Service(`"health_check":{` + c.check + `}`) })
-		if got := serving.Unproven(holder, director(spec.InstanceBackup, c.candidate), []netip.Addr{vip}); (got != "") != c.want {
+		if got := serving.Unsettled(holder, director(spec.InstanceBackup, c.candidate), []netip.Addr{vip}); (got != "") != c.want {
 			t.Errorf("%s: %q, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyMissedFencingWithholdsAServer(t *testing.T) {
+	const fenced = `"on_failure":"remove","drain_timeout":"0s"`
+	for name, c := range map[string]struct {
+		service string
+		change  spec.Change
+		kind    spec.Kind
+		key     string
+		want    []string
+	}{
+		"deleted":          {fenced, st.Delete(1), spec.KindRealServer, st.Key(1), []string{st.Key(1)}},
+		"weight 0":         {fenced, st.Weight(1, 0), spec.KindRealServer, st.Key(1), []string{st.Key(1)}},
+		"demoted":          {fenced, st.Server(1, `"backup":true`), spec.KindRealServer, st.Key(1), []string{st.Key(1)}},
+		"left its group":   {fenced, st.Delete(1), spec.KindRealServerGroup, "web", []string{st.Key(1)}},
+		"another weight":   {fenced, st.Weight(1, 5), spec.KindRealServer, st.Key(1), nil},
+		"not fenced":       {`"port":80`, st.Delete(1), spec.KindRealServer, st.Key(1), nil},
+		"without a record": {fenced, st.Delete(1), spec.KindCheckScript, "other", nil},
+	} {
+		before := st.State(st.Web(c.service))
+		if c.kind == spec.KindRealServerGroup {
+			before = st.With(before, st.Grouped())
+		}
+		own, keeper := st.Snapshot(before), st.Snapshot(st.With(before, c.change))
+		keeper.MissedChanges = []spec.MissedChange{{Director: "d1", Kind: c.kind, Key: c.key, ETag: own.ETagOf(c.kind, c.key)}}
+		if got := (serving.Cluster{"d1": own, "d2": keeper}).Fenced("d1"); !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
 }

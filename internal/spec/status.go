@@ -216,13 +216,38 @@ type RealServerState struct {
 	Reason  string `json:"reason,omitempty" doc:"human-readable result of the last check"`
 	Standby bool   `json:"standby,omitzero" doc:"it is not healthy only because its database has another role than the check selects"`
 	Backup  bool   `json:"backup,omitzero" doc:"it is a backup server, whose weight is 0 while the primary servers have their quorum"`
+	// CheckPhase is read with Phase.
+	CheckPhase CheckPhase `json:"check_phase,omitempty" enum:"pending,paused,running" doc:"pending until the first result of its health check, paused by only_when_active; omitted without a check"`
 	// Drain is left out while the server takes connections.
 	Drain *DrainState `json:"drain,omitzero" doc:"why it gets no new connections though it is healthy; omitted otherwise"`
 }
 
 // IsTrouble reports whether the server has failed its check. One that drains, is standby or awaits its first check has not.
 func (s RealServerState) IsTrouble() bool {
-	return !s.Healthy && !s.Standby && s.Drain == nil && s.Reason != NotCheckedYet
+	return !s.Healthy && !s.Standby && s.Drain == nil && s.Phase() != CheckPending
+}
+
+// CheckPhase says whether a health check has a current result.
+type CheckPhase string
+
+// The phases of a health check.
+const (
+	CheckPending CheckPhase = "pending"
+	CheckPaused  CheckPhase = "paused"
+	CheckRunning CheckPhase = "running"
+)
+
+// Phase returns the phase of the server's health check. Older agents report it only as the start of the reason.
+func (s RealServerState) Phase() CheckPhase {
+	switch {
+	case s.CheckPhase != "":
+		return s.CheckPhase
+	case strings.HasPrefix(s.Reason, NotCheckedYet):
+		return CheckPending
+	case strings.HasPrefix(s.Reason, NotCheckedHere):
+		return CheckPaused
+	}
+	return CheckRunning
 }
 
 // DrainState says that a server gets no new connections, on request.
@@ -276,15 +301,16 @@ func (s RealServerStatus) Leaving() string {
 
 // CheckFacts has the results of a check.
 type CheckFacts struct {
-	Passed       bool      `json:"passed" doc:"result of the last round; the health changes only after several consecutive results"`
-	Reason       string    `json:"reason,omitempty" doc:"why the last round failed"`
-	Standby      bool      `json:"standby,omitzero" doc:"the last round found a working database in another role"`
-	LocalError   bool      `json:"local_error,omitzero" doc:"the last round could not run because the director lacked a port, file descriptor, memory or process slot"`
-	At           time.Time `json:"at,omitzero" doc:"when the last round ended; omitted before the first"`
-	Latency      Duration  `json:"latency" doc:"how long the last round took"`
-	Changed      time.Time `json:"changed,omitzero" doc:"when the health last changed; omitted if it has not changed since the agent started"`
-	Flaps        int       `json:"flaps" doc:"how often it went from passing to failing in the last hour; at most 100 are counted"`
-	PassesNeeded int       `json:"passes_needed" doc:"consecutive passes needed to recover: rise, or more with flap_damping"`
+	Passed       bool       `json:"passed" doc:"result of the last round; the health changes only after several consecutive results"`
+	Reason       string     `json:"reason,omitempty" doc:"why the last round failed"`
+	Standby      bool       `json:"standby,omitzero" doc:"the last round found a working database in another role"`
+	LocalError   bool       `json:"local_error,omitzero" doc:"the last round could not run because the director lacked a port, file descriptor, memory or process slot"`
+	At           time.Time  `json:"at,omitzero" doc:"when the last round ended; omitted before the first"`
+	Latency      Duration   `json:"latency" doc:"how long the last round took"`
+	Changed      time.Time  `json:"changed,omitzero" doc:"when the health last changed; omitted if it has not changed since the agent started"`
+	Flaps        int        `json:"flaps" doc:"how often it went from passing to failing in the last hour; at most 100 are counted"`
+	Phase        CheckPhase `json:"-"`
+	PassesNeeded int        `json:"passes_needed" doc:"consecutive passes needed to recover: rise, or more with flap_damping"`
 }
 
 // NotCheckedYet is the reason of a server or script whose first check has not ended yet.

@@ -37,7 +37,7 @@ type Applier struct {
 
 	mu       sync.Mutex
 	dirty    dirty
-	withheld []spec.ServerKey
+	withheld []string
 }
 
 // New returns an Applier. The components get nothing before Start.
@@ -69,8 +69,8 @@ func (a *Applier) mark(d dirty) {
 	}
 }
 
-// Withhold keeps these real servers out of the running state, in place of those of the previous call.
-func (a *Applier) Withhold(servers []spec.ServerKey) {
+// Withhold keeps the real servers with these keys out of the running state, in place of those of the previous call.
+func (a *Applier) Withhold(servers []string) {
 	a.mu.Lock()
 	before := a.withheld
 	a.withheld = servers

@@ -49,11 +49,12 @@ func (a *Applier) pass(own dirty) (done passed, err error) {
 }
 
 // without returns a state that lacks some real servers.
-func without(d spec.Desired, servers []spec.ServerKey) spec.Desired {
+func without(d spec.Desired, servers []string) spec.Desired {
 	if len(servers) > 0 {
 		d.RealServers, d.Drains = d.RealServers.Clone(), d.Drains.Clone()
 	}
-	for _, key := range servers {
+	for _, text := range servers {
+		key, _ := spec.ParseServerKey(text) // an invalid key matches nothing
 		d.RealServers.Delete(key)
 		d.Drains.Delete(key)
 	}

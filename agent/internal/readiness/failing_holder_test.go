@@ -3,6 +3,7 @@ package readiness
 import (
 	"context"
 	"net/netip"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -153,23 +154,47 @@ func TestInstanceIsHeldUntilItReceivesAdverts(t *testing.T) {
 
 func TestAnycastFailoverAbandonsNothing(t *testing.T) {
 	t.Parallel()
-	serve := func(server *spec.RealServerState) *spec.Snapshot {
-		return announcing(director(spec.InstanceActive, 0, 0, server))
+	const advertised, lastResort, withdrawn = spec.AnycastAdvertised, spec.AnycastLastResort, spec.AnycastWithdrawn
+	in := func(state spec.AnycastState, failover bool, server *spec.RealServerState) *spec.Snapshot {
+		s := announcing(director(spec.InstanceActive, 0, 0, server))
+		a := s.AnycastAddresses["web"]
+		a.Status = spec.AnycastAddressState{State: state, Failover: failover, Reason: "so"}
+		s.AnycastAddresses["web"] = a
+		return s
 	}
-	renumbered := serve(healthy)
+	serve := func(server *spec.RealServerState) *spec.Snapshot { return in(advertised, false, server) }
+	renumbered, two := serve(healthy), serve(healthy)
 	renumbered.AnycastAddresses["web"].Spec.Addresses[0] = netip.MustParseAddr("192.0.2.101")
+	both := two.AnycastAddresses["web"]
+	both.Spec.Addresses = append(both.Spec.Addresses, netip.MustParseAddr("192.0.2.101"))
+	two.AnycastAddresses["web"] = both
 	for name, c := range map[string]struct {
 		own, other *spec.Snapshot
 		want       string
 	}{
-		"both serve":          {serve(healthy), serve(healthy), ""},
-		"neither serves":      {serve(failing), serve(failing), ""},
-		"service is missing":  {serve(healthy), serve(nil), "virtual server shop"},
-		"service fails there": {serve(healthy), serve(failing), "virtual server shop"},
-		"VIP is missing":      {serve(healthy), renumbered, "192.0.2.100"},
+		"both serve":               {serve(healthy), serve(healthy), ""},
+		"neither serves":           {serve(failing), serve(failing), ""},
+		"service is missing":       {serve(healthy), serve(nil), "d2: virtual server shop"},
+		"service fails there":      {serve(healthy), serve(failing), "d2: virtual server shop"},
+		"address is missing":       {serve(healthy), renumbered, "d2 does not have it"},
+		"one VIP is missing":       {two, serve(healthy), "d2 does not have 192.0.2.101"},
+		"unreachable":              {serve(healthy), nil, "d2 cannot be queried"},
+		"it has left":              {in(withdrawn, false, healthy), in(withdrawn, true, healthy), "d2: withdrawn, so"},
+		"it is about to leave":     {serve(healthy), in(advertised, true, healthy), "d2 is failing over at the same time"},
+		"none serves yet":          {in(withdrawn, false, healthy), in(spec.AnycastNoPeer, false, healthy), ""},
+		"both are a last resort":   {in(lastResort, false, failing), in(lastResort, false, failing), ""},
+		"only it is a last resort": {serve(healthy), in(lastResort, false, healthy), "d2: last_resort, so"},
+		"it has withdrawn":         {in(lastResort, false, failing), in(withdrawn, false, failing), "d2: withdrawn, so"},
 	} {
-		if got := New(Config{Sources: sourcesOf(c.own, c.other, connsync.State{})}).Abandoned(t.Context(), "web"); got != c.want {
-			t.Errorf("%s: abandons %q, want %q", name, got, c.want)
+		gate := New(Config{Sources: sourcesOf(c.own, c.other, connsync.State{})})
+		got := gate.WithdrawalObstacle(t.Context(), "web", c.own.AnycastAddresses["web"].Status.State)
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%s: the obstacle is %q, want %q", name, got, c.want)
 		}
+	}
+	alone := sourcesOf(serve(healthy), nil, connsync.State{})
+	alone.Others = func(context.Context) serving.Cluster { return nil }
+	if got := New(Config{Sources: alone}).WithdrawalObstacle(t.Context(), "web", advertised); !strings.Contains(got, "no other director is known") {
+		t.Errorf("without partners, the obstacle is %q", got)
 	}
 }

@@ -1,5 +1,5 @@
-// Package readiness decides when a director may take traffic from a working peer. It never delays a takeover from a failed
-// one. docs/decisions/readiness.md has the design.
+// Package readiness decides every voluntary move of a VIP by one ranking: preemption, yielding, failover and BGP
+// announcements. It never delays a takeover from a failed director. docs/decisions/readiness.md has the design.
 package readiness
 
 import (
@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -27,22 +25,6 @@ type Candidates struct {
 	SetReadiness func(name, reason string)
 }
 
-// Sources are where facts come from. All fields are required.
-type Sources struct {
-	// Self returns this director's snapshot, and Others those of the others, with nil for one that does not respond.
-	Self   func(context.Context) *spec.Snapshot
-	Others func(context.Context) serving.Cluster
-	// Connections returns the state of connection sync.
-	Connections func() connsync.State
-}
-
-func (s Sources) facts(ctx context.Context) facts {
-	asking, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	others := s.Others(asking)
-	return facts{others: others, own: s.Self(ctx), connections: s.Connections(), sinceFilled: maxBusy}
-}
-
 // Config is what a Gate needs. All fields are required.
 type Config struct {
 	Sources
@@ -56,7 +38,8 @@ type Gate struct {
 	Config
 	wake chan struct{}
 	// streaks belongs to Run.
-	streaks streaks
+	streaks   streaks
+	holdDowns holdDowns
 
 	mu sync.Mutex
 	// empty means that the director has no real server. filled is the last write of its first apply.
@@ -119,10 +102,13 @@ func (g *Gate) judge(ctx context.Context) (again time.Duration) {
 		return 0
 	}
 	f := g.facts(ctx)
-	f.sinceFilled, f.lasted, again = g.sinceFilled(), g.streaks.observe, maxPoll
-	reasons, blockedGroups := map[string]string{}, map[string]bool{}
+	f.sinceFilled, again = g.sinceFilled(), maxPoll
+	f.lasted = func(c condition) time.Duration { return g.streaks.observe(c, time.Now()) }
+	reasons, urgent, blockedGroups := map[string]string{}, map[string]bool{}, map[string]bool{}
 	for name, waited := range instances {
-		reasons[name] = f.obstacle(name, waited)
+		if reasons[name], urgent[name] = f.preemption(name, waited); reasons[name] == "" && !urgent[name] {
+			reasons[name] = g.holdDowns.reason(groupOf(f.own, spec.KindVRRPInstance.Named(name)))
+		}
 		if group := f.own.VRRPInstances[name].Spec.SyncGroup; group != "" && reasons[name] != "" {
 			blockedGroups[group] = true
 		}
@@ -130,14 +116,18 @@ func (g *Gate) judge(ctx context.Context) (again time.Duration) {
 	for name, waited := range instances {
 		reason := reasons[name]
 		moves := reason == "" && !blockedGroups[f.own.VRRPInstances[name].Spec.SyncGroup]
-		if moves && !f.holderIsFailing(name) && g.ExpectHandover() > 0 {
+		if moves && !urgent[name] && g.ExpectHandover() > 0 {
 			reason, again = "the active director is handing over its newest connections", minPoll
 		}
 		g.Instances.SetReadiness(name, reason)
 		again = min(again, max(minPoll, waited/10))
 	}
 	for name, waited := range addresses {
-		g.Addresses.SetReadiness(name, f.announcementObstacle(name, waited))
+		object, reason := spec.KindAnycastAddress.Named(name), f.announcementObstacle(name, waited)
+		if reason == "" && len(f.rank(object).holders()) > 0 {
+			reason = g.holdDowns.reason(object)
+		}
+		g.Addresses.SetReadiness(name, reason)
 		again = min(again, max(minPoll, waited/60)) // no protocol tells it that the other directors have failed
 	}
 	return again

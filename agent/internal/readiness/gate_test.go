@@ -14,16 +14,17 @@ import (
 
 func TestPreemptionWaitsForAHandoverOnlyIfTheWholeGroupIsReady(t *testing.T) {
 	t.Parallel()
+	const handover = 3500 * time.Millisecond
 	for name, c := range map[string]struct {
 		group          string
 		server         *spec.RealServerState
 		holderPriority int
-		handsOver      bool
+		waits          time.Duration
 	}{
-		"group is ready":              {"g", healthy, 100, true},
-		"another member waits":        {"g", failing, 100, false},
-		"an unrelated instance waits": {"", failing, 100, true},
-		"holder has lost priority":    {"g", healthy, 150, false},
+		"group is ready":              {"g", healthy, 100, handover},
+		"another member waits":        {"g", failing, 100, time.Minute},
+		"an unrelated instance waits": {"", failing, 100, handover},
+		"holder has lost priority":    {"g", healthy, 150, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			own, holder := director(spec.InstanceBackup, 150, 0, c.server), director(spec.InstanceActive, c.holderPriority, 0, healthy)
@@ -35,12 +36,16 @@ func TestPreemptionWaitsForAHandoverOnlyIfTheWholeGroupIsReady(t *testing.T) {
 			}
 			ctx, admit := context.WithTimeout(t.Context(), time.Minute)
 			defer admit()
-			const handover = 3500 * time.Millisecond
 			began := time.Now()
 			_ = New(Config{
-				Sources:        sourcesOf(own, holder, connsync.State{}),
-				ExpectHandover: func() time.Duration { return handover - time.Since(began) },
-				Addresses:      Candidates{Waiting: func() map[string]time.Duration { return nil }},
+				Sources: sourcesOf(own, holder, connsync.State{}),
+				ExpectHandover: func() time.Duration {
+					if c.waits != handover {
+						t.Errorf("%s: it announces a handover", name)
+					}
+					return handover - time.Since(began)
+				},
+				Addresses: Candidates{Waiting: func() map[string]time.Duration { return nil }},
 				Instances: Candidates{
 					Waiting: func() map[string]time.Duration { return map[string]time.Duration{"web": 0, "inside": 0} },
 					SetReadiness: func(name, reason string) {
@@ -50,7 +55,7 @@ func TestPreemptionWaitsForAHandoverOnlyIfTheWholeGroupIsReady(t *testing.T) {
 					},
 				},
 			}).Run(ctx)
-			if waited := time.Since(began); waited != map[bool]time.Duration{true: handover}[c.handsOver] {
+			if waited := time.Since(began); waited != c.waits {
 				t.Errorf("%s: admitted after %s", name, waited)
 			}
 		})

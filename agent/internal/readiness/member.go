@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -23,16 +22,6 @@ func memberOf(s *spec.Snapshot, v spec.VRRPInstance) (_ member, found bool) {
 	for _, other := range s.VRRPInstances {
 		if other.Spec.VirtualRouterID == v.VirtualRouterID && spec.SameVirtualRouter(v.VIPs(), other.Spec.VIPs()) {
 			return member{s, other}, true
-		}
-	}
-	return member{}, false
-}
-
-// holderOf returns the active member of v's virtual router among the other directors.
-func holderOf(others serving.Cluster, v spec.VRRPInstance) (_ member, found bool) {
-	for _, s := range others {
-		if m, found := memberOf(s, v); found && m.Status.State == spec.InstanceActive {
-			return m, true
 		}
 	}
 	return member{}, false

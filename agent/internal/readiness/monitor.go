@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -28,6 +29,9 @@ type Monitor struct {
 	Forget    func([]spec.MissedChange)
 	// Hold keeps a VRRP instance from becoming active.
 	Hold func(instance string, atMost time.Duration)
+	// Withhold keeps fenced real servers out of service, by their keys. Doubt is Holder.Doubt. Both may be nil.
+	Withhold func(servers []string)
+	Doubt    func()
 	// Unauthenticated returns the backup instances that receive only adverts that fail authentication. It may be nil.
 	Unauthenticated func() []string
 	// Wake receives when Unauthenticated may have a new result. It may be nil.
@@ -35,6 +39,8 @@ type Monitor struct {
 
 	// held has the instances that the last survey held back.
 	held []string
+	// fenced has the real servers that are withheld.
+	fenced []string
 	// unasked has the partners that have not responded since the agent started.
 	unasked spec.Partners
 
@@ -69,7 +75,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 	var asked time.Time
 	for open, last := time.Now(), [5]bool{}; ; {
 		questions := [5]bool{len(m.unasked) > 0, len(m.Missed()) > 0, m.Remembers(), m.Connections().Alone, len(m.unauthenticated()) > 0}
-		if questions != last || len(m.held) > 0 {
+		if questions != last || len(m.held) > 0 || len(m.fenced) > 0 {
 			open, last = time.Now(), questions
 		}
 		asking := (questions != [5]bool{} || len(m.held) > 0) && len(m.Partners()) > 0
@@ -99,6 +105,7 @@ func (m *Monitor) unauthenticated() []string {
 
 func (m *Monitor) survey(ctx context.Context) {
 	f := m.facts(ctx)
+	unasked := len(m.unasked)
 	maps.DeleteFunc(m.unasked, func(name, _ string) bool {
 		s, known := f.others[name]
 		return s != nil || !known
@@ -110,9 +117,21 @@ func (m *Monitor) survey(ctx context.Context) {
 	}
 	missed, silent := f.cluster().Missed(self), f.silentPeer()
 	m.holdDeafInstances(f, missed)
+	conclusive := missed != nil || !slices.Contains(slices.Collect(maps.Values(f.others)), nil) // an unreachable director may still remember
+	if conclusive {
+		m.fenced = f.cluster().Fenced(self)
+	}
+	// An apply may bring this director up to date while the others are away.
+	m.fenced = slices.DeleteFunc(m.fenced, func(key string) bool { return !conclusive && !stillMissed(f.own, m.Missed(), key) })
+	if m.Withhold != nil {
+		m.Withhold(slices.Clone(m.fenced))
+	}
+	if (missed != nil || len(m.unasked) < unasked) && m.Doubt != nil {
+		m.Doubt()
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if missed != nil || !slices.Contains(slices.Collect(maps.Values(f.others)), nil) { // an unreachable director may still remember
+	if conclusive {
 		m.missed = missed
 	}
 	m.silent, m.confirmed = silent, silent != "" && silent == m.silent
@@ -166,4 +185,9 @@ func (f facts) activeElsewhere(instance string) (active []member) {
 		}
 	}
 	return active
+}
+
+// stillMissed reports whether a director lacks a remembered change to a real server, its group or its virtual server.
+func stillMissed(own *spec.Snapshot, remembered []spec.MissedChange, server string) bool {
+	return slices.ContainsFunc(own.Missed(remembered), func(c spec.MissedChange) bool { return c.Key == server || strings.HasPrefix(server, c.Key+"/") })
 }

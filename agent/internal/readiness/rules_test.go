@@ -161,3 +161,8 @@ func TestPlannedFailoverNeedsASuccessorThatServes(t *testing.T) {
 		})
 	}
 }
+
+func (f facts) obstacle(instance string, waited time.Duration) string {
+	reason, _ := f.preemption(instance, waited)
+	return reason
+}

@@ -9,8 +9,8 @@ import (
 // condition is something that can be true of a candidate in consecutive rounds.
 type condition struct {
 	candidate spec.Subject
-	// outage is the service that only the candidate can serve. If it is "", the holder's API cannot be read.
-	outage string
+	// detail tells a candidate's conditions apart: it names a service or a director, or is "".
+	detail string
 }
 
 // streaks measures how long conditions have lasted without interruption. The zero value is ready to use.
@@ -19,11 +19,11 @@ type streaks struct{ previous, current map[condition]time.Time }
 // nextRound forgets the conditions that the last round did not observe.
 func (s *streaks) nextRound() { s.previous, s.current = s.current, map[condition]time.Time{} }
 
-// observe records that a condition is true in this round, and returns for how long it has been.
-func (s *streaks) observe(c condition) time.Duration {
+// observe records that a condition is true in the round that began at a time, and returns for how long it has been.
+func (s *streaks) observe(c condition, at time.Time) time.Duration {
 	since, known := s.previous[c]
 	if !known {
-		since = time.Now()
+		since = at
 	}
 	s.current[c] = since
 	return time.Since(since)

@@ -66,7 +66,7 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 			continue
 		}
 		if facts, ok := v.Checker.Facts(spec.ServerKey{VirtualServer: name, Address: address}); ok {
-			status.Check, status.Standby = new(facts), facts.Standby && !status.Healthy
+			status.Check, status.CheckPhase, status.Standby = new(facts), facts.Phase, facts.Standby && !status.Healthy
 			s.RealServers[server] = status
 		}
 	}

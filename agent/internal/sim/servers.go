@@ -14,6 +14,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/backend"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -82,6 +83,8 @@ func (h *host) reachServer(p path) error {
 	switch {
 	case w.servers[p.Server.Addr()] == nil || !w.answers(p.Server.Addr()):
 		return dropped(h.director.name + " forwards to " + p.Server.String() + ", which is down")
+	case h.director.has(edit.CutOff):
+		return dropped(h.director.name + " does not reach " + p.Server.String())
 	case p.Method == spec.NAT && w.arp.resolve(natGateway, w.directors) != h.director:
 		return dropped("the responses of " + p.Server.String() + " bypass " + h.director.name)
 	case p.Method != spec.NAT && !slices.Contains(serverVIPs, lastByte(p.Virtual.Addr())), p.tunnelPort != 0 && p.tunnelPort != guePort:

@@ -21,6 +21,13 @@ func parse(t *testing.T, text string) edit.Sequence {
 func TestSequencesBreakNoRule(t *testing.T) {
 	testmark.Long(t)
 	for name, text := range map[string]string{
+		"an active director that is cut off yields":            "pair/group/10: +cut-off:1,1s,60s; vrrp_instance.preempt=false; +cut-off:1,1s,60s",
+		"three directors settle on the one that serves":        "trio/group/10: +cut-off:1,1s,90s",
+		"the winner of a split brain hands over":               "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
+		"a director that missed a drain stays out":             "pair/group/10: +shutdown:1,0s,20s +drain:1,10s,60s",
+		"a director that missed a tracker hands over":          "pair/group/1: vrrp_instance.track_virtual_servers.inverse=true @dies:1",
+		"a withdrawn director stands in":                       "anycast/group/1: +failover:2,1s,30s +shutdown:1,8s,30s +shutdown:3,15s,20s",
+		"a boot behind a blocked port takes no VIP":            "pair/group/10: +shutdown:1,0s,10s +partition:1,8s,20s",
 		"a VIP move keeps new connections":                     "pair/group/10: merge-instances; split-instance",
 		"removing the active member keeps connections":         "pair/group/10: vrrp_instance.members.d1=",
 		"a director that boots with a full disk forwards":      "pair/group/10: virtual_server.forwarding_method=nat; +shutdown:1,0s,1s +disk-full:1,0s,40s",

@@ -170,7 +170,7 @@ func (w *world) answers(a netip.Addr) bool {
 		case d.caller():
 			return d.online()
 		case model.HostAddress(d.number):
-			return d.online() && !d.isolated.Load()
+			return d.online() && !d.isolated.Load() && !d.has(edit.CutOff)
 		}
 	}
 	return a == operator || w.servers[a] != nil && !w.servers[a].disconnected.Load()

@@ -13,6 +13,9 @@ import (
 func (s *System) Publish(events ...spec.Event) {
 	s.Events.Publish(events...)
 	for _, e := range events {
+		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {
+			s.Holder.Trigger()
+		}
 		message, level, details := transition(e)
 		if message == "" {
 			continue // whoever published it logs more, or less often

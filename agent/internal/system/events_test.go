@@ -9,13 +9,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/event"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func TestEachTransitionIsALineWithTheSameKeys(t *testing.T) {
 	t.Parallel()
 	var got bytes.Buffer
-	a := &System{Events: event.New(event.Capacity, 0), Log: slog.New(slog.NewTextHandler(&got, &slog.HandlerOptions{
+	a := &System{Holder: &readiness.Holder{}, Events: event.New(event.Capacity, 0), Log: slog.New(slog.NewTextHandler(&got, &slog.HandlerOptions{
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			if a.Key == slog.TimeKey {
 				return slog.Attr{}

@@ -58,6 +58,7 @@ type System struct {
 	Verifier *trial.Verifier
 	Partners *peers.Directory
 	Gate     *readiness.Gate
+	Holder   *readiness.Holder
 	Monitor  *readiness.Monitor
 }
 
@@ -98,4 +99,30 @@ func (s *System) FirewallNeeds(d spec.Desired) (flows.Director, bool) {
 		return flows.Director{}, false
 	}
 	return flows.Director{Desired: d, Partners: s.Partners.Known(), Tracks: s.Settings.KeepsConntrack(), Translates: s.Rules.Translates()}, true
+}
+
+// Yield implements readiness.Holder.Yield.
+func (s *System) Yield(ctx context.Context, object spec.Subject, reason string, urgent bool) {
+	log := s.Log.With(spec.LogAttrs(object.Kind, object.Name, "")[0])
+	log.Warn("yielding to another director", "reason", reason)
+	if object.Kind == spec.KindAnycastAddress {
+		s.Announcer.Yield(object.Name, reason)
+		s.Gate.Trigger()
+		return
+	}
+	defer s.PrepareHandover(ctx, func(instance string) bool { return !urgent && instance == object.Name })()
+	if err := s.Engine.Yield(ctx, object.Name, reason); err != nil && ctx.Err() == nil {
+		log.Warn("could not yield", "error", err)
+	}
+}
+
+// AwaitsReadiness reports whether a joining anycast address has to ask the gate. It must not call the announcer.
+func (s *System) AwaitsReadiness() bool {
+	s.Gate.Trigger()
+	for key := range s.Running().RealServers.All() {
+		if facts, checked := s.Checker.Facts(key); checked && facts.Phase == spec.CheckPending {
+			return true
+		}
+	}
+	return len(s.Partners.Known()) > 0
 }

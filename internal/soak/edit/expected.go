@@ -172,6 +172,9 @@ func (c Config) HMACKey() string { return c.get(instance + `.auth_hmac.keys.("1"
 // Sets reports whether the configuration sets an attribute, such as "virtual_server.web.follow".
 func (c Config) Sets(path string) bool { return c.has(path) }
 
+// Preempts reports whether the VRRP instance has preemption on.
+func (c Config) Preempts() bool { return c.get(instance+".preempt") != "false" }
+
 // SyncsConnections reports whether every director learns the connections of the others.
 func (c Config) SyncsConnections() bool {
 	return c.has(settings+".connection_sync") && len(c.directorsOf(settings)) == len(c.layout.Topology.Directors())

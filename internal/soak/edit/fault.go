@@ -30,6 +30,7 @@ const (
 	Wipe          FaultKind = "wipe"
 	Partition     FaultKind = "partition"
 	Unplug        FaultKind = "unplug"
+	CutOff        FaultKind = "cut-off"
 	Deaf          FaultKind = "deaf"
 	Mute          FaultKind = "mute"
 	APIDown       FaultKind = "api-down"
@@ -69,6 +70,7 @@ var faultTypes = []faultType{
 	{Wipe, "power", 0, Transition.isRight, "a director shuts down, and boots with an empty disk"},
 	{Partition, "cable", 0, Transition.isRight, "no packet passes to or from a director that has a carrier"},
 	{Unplug, "cable", 0, Transition.isRight, "a director loses its carrier"},
+	{CutOff, "cable", 0, func(t Transition) bool { return t.followsServers() && t.redundant() }, "a director reaches no real server"},
 	{Deaf, "cable", 0, Transition.elects, "a director receives no adverts"},
 	{Mute, "cable", 0, Transition.elects, "the adverts of a director are lost"},
 	{APIDown, "api", 0, Transition.isRight, "nobody can reach the API of a director"},

@@ -46,7 +46,7 @@ type episode struct {
 }
 
 // excuses is the traffic that any load balancer would lose to some faults: while the protocol detects a failure, and while
-// no director or no server could serve. The end of a fault excuses nothing.
+// no director or no server could serve. The end of a fault excuses nothing but the election that ends a partition.
 type excuses struct {
 	// unserved applies to every service, and withoutServers to the one of a label.
 	unserved       periods
@@ -56,12 +56,15 @@ type excuses struct {
 	forgotten   bool
 	// split is when directors cannot hear each other.
 	split periods
+	// usurped is when a director holds the VIP without its servers, until it can have handed over: after it has won the
+	// election that ends its partition, or has been cut off.
+	usurped periods
 }
 
 func (e excuses) cover(l loss) bool {
 	open, attempt := l.usage != fresh && l.usage != reused, period{l.at, l.at + time.Second}
 	switch {
-	case open && (e.forgotten || slices.Contains(e.lostServers, l.server)):
+	case e.usurped.overlap(attempt), open && (e.forgotten || slices.Contains(e.lostServers, l.server)):
 		return true
 	case l.usage == young && slices.Concat(e.unserved, e.split).overlap(period{l.at - youngAge, l.at + time.Second}):
 		return true // only a planned handover has the newest connections
@@ -96,6 +99,16 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 			leaves(0, repaired)
 		case edit.Crash, edit.Unplug, edit.Partition:
 			leaves(f.from+takeover, f.to)
+			if f.Kind == edit.Partition && topology != edit.Anycast && t.Prepared.ProxyInstance() == "" {
+				e.usurped = append(e.usurped, period{f.to, f.to + takeover})
+			}
+		case edit.CutOff:
+			noticed := min(f.from+detection+recovery, f.to+recovery)
+			if len(episodes) > 1 || !t.Edited.Equal(t.Prepared) { // the others may be unreadable, or no better
+				noticed = f.to + recovery
+			}
+			leaves(noticed, f.to)
+			e.usurped = append(e.usurped, period{f.from, noticed})
 		case edit.ProxyDies:
 			leaves(f.from+recovery, f.to)
 		case edit.ProxySick: // the apply may bring the check that notices it
@@ -112,6 +125,9 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 		case edit.Failover:
 			moved = true
 			e.unserved = append(e.unserved, whileOtherProxyFails(f, episodes, recovery)...)
+			if topology == edit.Anycast {
+				e.unserved = append(e.unserved, untilStandIn(f, episodes, slack)...)
+			}
 		case edit.ServerDies, edit.ServerFlaps, edit.DeleteServer, edit.Drain:
 			name, back := ServerName(serverOf(f.Fault, t).Addr()), f.to
 			switch f.Kind {
@@ -164,6 +180,23 @@ func whileOtherProxyFails(failover episode, episodes []episode, recovery time.Du
 		if both := (period{max(e.from, failover.from), min(e.to, failover.to)}); both.from <= both.to && e.Target != failover.Target &&
 			(e.Kind == edit.ProxyDies || e.Kind == edit.ProxySick) {
 			all = append(all, period{both.from, both.to + recovery})
+		}
+	}
+	return all
+}
+
+// standInTime is how long a director that has left an anycast address takes to notice that the last other one has gone too.
+const standInTime = 3 * time.Second
+
+// untilStandIn returns when routers may have no route, because the last director exits during the failover of another one.
+func untilStandIn(failover episode, episodes []episode, slack time.Duration) (all periods) {
+	if len(episodes) < 3 {
+		return nil
+	}
+	for _, e := range episodes {
+		if e.Target != failover.Target && (periods{failover.period}).overlap(e.period) &&
+			slices.Contains([]edit.FaultKind{edit.Shutdown, edit.Wipe, edit.Failover}, e.Kind) {
+			all = append(all, period{e.from, e.from + standInTime + slack})
 		}
 	}
 	return all

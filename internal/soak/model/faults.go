@@ -20,7 +20,7 @@ const flapPeriod = 4 * time.Second
 
 // obstacles are the faults that may fail a right edit. It has to succeed when they are over.
 var obstacles = []edit.FaultKind{
-	edit.Shutdown, edit.Crash, edit.Wipe, edit.Partition, edit.Unplug, edit.Deaf, edit.Mute, edit.APIDown, edit.DiskStall,
+	edit.Shutdown, edit.Crash, edit.Wipe, edit.Partition, edit.Unplug, edit.CutOff, edit.Deaf, edit.Mute, edit.APIDown, edit.DiskStall,
 	edit.DiskFull, edit.Freeze, edit.ServerDies, edit.ServerFlaps, edit.DeleteServer, edit.Drain,
 }
 

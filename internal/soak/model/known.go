@@ -45,9 +45,6 @@ type knownFailure struct {
 	example string
 }
 
-// unready matches what a client gets from a director that lacks servers or connections.
-var unready = regexp.MustCompile(`has no serv(er|ice)|write \S+ connection refused|has removed|standby server|does not know the connection`)
-
 // abandoned matches what a client gets while no director has the VIP.
 var abandoned = regexp.MustCompile(`does not accept|no running director`)
 
@@ -104,27 +101,6 @@ var knownFailures = []knownFailure{
 		example: "single/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name closed-port",
 	},
 	{
-		// After a split brain the higher priority wins at once, although that director lacks servers or connections. So it
-		// does in the first election of an instance that takes over a VIP, although that director has lost its services.
-		missing: "a ranking by which an active director that cannot serve yields",
-		rules:   []string{ruleServed, rulePortReuse, ruleSurvival, ruleRightEdits},
-		applies: func(s situation, detail string) bool {
-			return s.splits() && unready.MatchString(detail) ||
-				s.transition.MovesVIP() && s.step.Has(edit.Wipe) && strings.Contains(detail, "cannot serve virtual server")
-		},
-		example: "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
-	},
-	{
-		// A director that boots with the previous VIPs or trackers takes over without a handover.
-		missing: "a ranking that demotes a director which has missed an apply",
-		rules:   []string{ruleSurvival},
-		applies: func(s situation, detail string) bool {
-			absent := s.step.Event == edit.Dies || s.step.Event == edit.Down || s.step.Has(edit.Shutdown, edit.Crash)
-			return absent && s.transition.ChangesElection() && strings.Contains(detail, "the first was young")
-		},
-		example: "pair/group/1: vrrp_instance.track_virtual_servers.inverse=true @dies:1",
-	},
-	{
 		// Only the other directors remember a missed delete, so it is lost with their disks.
 		missing: "a comparison that finds destroyed objects without a record",
 		rules:   []string{ruleConvergence},
@@ -132,16 +108,6 @@ var knownFailures = []knownFailure{
 			return s.step.Has(edit.Wipe) && strings.Contains(s.output, "the object stays until the next apply")
 		},
 		example: "pair/servers/1: remove-service @saved +crash:1,5s,40s +wipe:2,30s,4s",
-	},
-	{
-		// An anycast failover lasts until it is undone, even if all other directors fail meanwhile.
-		missing: "a ranking by which a withdrawn director announces again",
-		rules:   []string{ruleServed, rulePortReuse, ruleSurvival},
-		applies: func(s situation, detail string) bool {
-			return s.transition.Prepared.Sets("anycast_address") && s.step.Has(edit.Failover) && len(s.step.Faults) > 2 &&
-				strings.Contains(detail, "leads to no running director")
-		},
-		example: "anycast/group/1: +failover:2,1s,30s +shutdown:1,8s,30s +shutdown:3,15s,20s",
 	},
 	{
 		// Directors hash a connection that is not synced yet to another server if the pool has just changed.

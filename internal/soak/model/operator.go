@@ -81,6 +81,11 @@ func (r *runner) takeOut(ctx context.Context, f edit.Fault, t edit.Transition) e
 			weighted := slices.ContainsFunc(rows, func(row string) bool {
 				return strings.HasPrefix(row, "TCP "+web.Endpoint.String()+" -> "+server+" ") && !strings.HasSuffix(row, " 0")
 			})
+			if holds, _ := d.Holds(web.Endpoint.Addr()); !accepted && weighted && holds && f.Kind == edit.Drain && r.couldLearnOf(f) {
+				defer func() {
+					errs[i] = ignoredError{fmt.Errorf("%s missed the drain of %s, and sends clients there", d.name, server)}
+				}()
+			}
 			if f.Kind == edit.Drain {
 				errs[i] = r.undo(ctx, d, path+suffix, renamed+suffix)
 			} else {
@@ -93,6 +98,15 @@ func (r *runner) takeOut(ctx context.Context, f edit.Fault, t edit.Transition) e
 	}
 	all.Wait()
 	return cmp.Or(errs...)
+}
+
+// couldLearnOf reports whether a drain's only company is one reboot, which ends well before it.
+func (r *runner) couldLearnOf(drain edit.Fault) bool {
+	const handover = 20 * time.Second
+	return len(r.step.Faults) == 2 && len(r.step.Edits) == 0 && r.topology != edit.Anycast && r.transition.Prepared.Preempts() &&
+		len(r.transition.Prepared.Carriers()) > 1 && slices.ContainsFunc(r.step.Faults, func(f edit.Fault) bool {
+		return (f.Kind == edit.Shutdown || f.Kind == edit.Crash) && f.At+f.Lasts+handover < drain.At+drain.Lasts
+	})
 }
 
 // object is any object of the API.

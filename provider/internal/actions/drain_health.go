@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -25,7 +24,7 @@ func awaitHealthy(ctx context.Context, d *cluster.Director, server string, wait 
 		}
 		s := object.Status
 		stale = cmp.Or(stale, s.Check)
-		if s.Check == nil || strings.HasPrefix(s.Reason, spec.NotCheckedHere) || s.Healthy && s.Check.Passed && !s.Check.At.Equal(stale.At) {
+		if s.Check == nil || s.Phase() == spec.CheckPaused || s.Healthy && s.Check.Passed && !s.Check.At.Equal(stale.At) {
 			return nil
 		}
 		select {

@@ -137,7 +137,7 @@ func (p *pool) becomesEmpty() bool {
 			drained = server.Status.Drain != nil
 		}
 		usable := server.Status.Healthy || service.Spec.FailOpen != nil
-		if weight > 0 && !drained && (usable || server.Status.Reason == spec.NotCheckedYet) {
+		if weight > 0 && !drained && (usable || server.Status.Phase() == spec.CheckPending) {
 			return false
 		}
 		had = had || usable && server.Spec.Weight > 0 && server.Status.Drain == nil

@@ -28,6 +28,10 @@ type GracefulShutdown struct{}
 // other router takes over within twice Skew_Time, it becomes active again.
 type Failover struct{}
 
+// Yield is a Failover after which the machine may preempt again. For a while, it lets every other backup go first when
+// the active router resigns, so that two unfit routers do not pass the role back and forth.
+type Yield struct{}
+
 // EndFailover allows the machine to preempt again after a Failover.
 type EndFailover struct{}
 
@@ -65,6 +69,8 @@ func (Shutdown) event() {}
 func (GracefulShutdown) event() {}
 
 func (Failover) event() {}
+
+func (Yield) event() {}
 
 func (EndFailover) event() {}
 

@@ -29,6 +29,10 @@ type Machine struct {
 	// failedOver: after a Failover the machine preempts nobody.
 	failedOver bool
 
+	// defersUntil is when the effect of a Yield ends.
+	defersUntil time.Duration
+	// heard: an advert has arrived since the machine was created.
+	heard bool
 	// ready: a backup would be active, but Hold or Grouped keeps it from that.
 	ready bool
 	// following: the last advert came from a router that this one does not preempt.
@@ -85,6 +89,9 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		m.gracefulShutdown(now)
 	case Failover:
 		m.failover(now)
+	case Yield:
+		m.defersUntil = now + deferral
+		m.resign(now)
 	case EndFailover:
 		m.failedOver = false
 	case GroupActivate:
@@ -150,8 +157,8 @@ func (m *Machine) timer(now time.Duration) {
 		if m.postpone(now) {
 			return
 		}
-		if m.heldBack() {
-			m.ready, m.following = true, false
+		if m.heldBack() || m.Unheard() {
+			m.ready, m.following = !m.Unheard(), false
 			m.deadline = now + m.params.ActiveDownInterval(m.activeInterval)
 			return
 		}
@@ -173,6 +180,7 @@ func (m *Machine) timer(now time.Duration) {
 }
 
 func (m *Machine) advert(now time.Duration, a Advert) {
+	m.heard = true
 	switch m.state {
 	case spec.InstanceBackup:
 		m.advertInBackup(now, a)
@@ -198,7 +206,11 @@ func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 	switch {
 	case a.Priority == packet.PriorityStop:
 		m.following, m.preemption, m.rival = false, Preemption{}, Rival{}
-		m.deadline = now + m.params.SkewTime(m.activeInterval)
+		p := m.params
+		if now < m.defersUntil {
+			p.Priority = 1
+		}
+		m.deadline = now + p.SkewTime(m.activeInterval)
 	case a.Priority >= m.params.Priority:
 		m.lowerHeard, m.rival.Highest = false, a.Priority // a drop that moved nothing excuses no later preemption
 		m.follow(now, a)
@@ -302,7 +314,7 @@ func (m *Machine) announceAgain(now time.Duration) {
 // toActive sends the advert before anything else, because that is what keeps other routers from taking over.
 func (m *Machine) toActive(now time.Duration) {
 	m.state, m.resuming, m.lowerHeard, m.failingOver, m.failedOver = spec.InstanceActive, false, false, false, false
-	m.activeRouter, m.activeInterval, m.rival = m.params.Primary, m.params.Interval, Rival{}
+	m.activeRouter, m.activeInterval, m.rival, m.defersUntil = m.params.Primary, m.params.Interval, Rival{}, 0
 	m.deadline, m.pending = now+m.params.Interval, true
 	m.nextAnswer, m.nextAnnouncement, m.announcementDue, m.tied = now, now+announceGap, false, false
 	m.send(m.params.Priority)
@@ -355,6 +367,13 @@ func (m *Machine) gracefulShutdown(now time.Duration) {
 
 func (m *Machine) failover(now time.Duration) {
 	m.failedOver = true
+	m.resign(now)
+}
+
+// deferral is longer than a successor takes to find that it has to yield too.
+const deferral = 2 * time.Minute
+
+func (m *Machine) resign(now time.Duration) {
 	if m.state == spec.InstanceActive {
 		m.failingOver = true
 		m.awaitSuccessor(now, successorTimeout(m.params.Interval))
@@ -378,6 +397,9 @@ func (m *Machine) configure(now time.Duration, p Parameters) {
 			m.activeInterval = p.Interval // no active router has set another one
 		}
 		m.deadline += p.ActiveDownInterval(m.activeInterval) - before
+		if old.Unheard && !p.Unheard && !m.heard {
+			m.deadline = now + p.ActiveDownInterval(m.activeInterval) // only now could an advert arrive
+		}
 		if p.Priority > old.Priority && !m.preemption.Begun {
 			m.rival.Highest = 0 // this router's gain causes the next preemption, whatever the other has just lost
 		}
@@ -439,6 +461,9 @@ func (m *Machine) FailedOver() bool { return m.failedOver }
 func (m *Machine) Ready() bool {
 	return m.state == spec.InstanceBackup && m.ready && !m.params.Hold
 }
+
+// Unheard reports whether a backup waits for a sign that its switch port forwards.
+func (m *Machine) Unheard() bool { return m.params.Unheard && !m.heard }
 
 // Following reports whether a backup accepts the active router and does not preempt it.
 func (m *Machine) Following() bool { return m.state == spec.InstanceBackup && m.following }

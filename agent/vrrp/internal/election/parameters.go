@@ -29,6 +29,8 @@ type Parameters struct {
 	FastPreempt bool
 	// Hold keeps a backup from becoming active, for example while the health of its real servers is unknown.
 	Hold bool
+	// Unheard means that the switch port may not be forwarding yet. Until an advert arrives, silence proves nothing.
+	Unheard bool
 	// Grouped: the instance has a sync group, so a backup becomes active by GroupActivate alone.
 	Grouped bool
 	// TieDelay is how long a router stays active beside another one of equal priority and greater address. It is 0

@@ -105,3 +105,46 @@ func TestPauseDelaysTheTimersOfABackup(t *testing.T) {
 		t.Errorf("the deadlines are %s and %s, want %s", s.Deadline, s.Preemption.RivalDown, after)
 	}
 }
+
+func TestSilenceCountsOnlyOnceThePortForwards(t *testing.T) {
+	t.Parallel()
+	forwarding := own(150)
+	forwarding.Preempt = false
+	blocked, down := forwarding, ActiveDownInterval(150, second)
+	blocked.Unheard = true
+	for name, c := range map[string]struct {
+		at   map[int][]Event
+		want time.Duration
+	}{
+		"port stays blocked":      {want: never},
+		"a station is heard":      {map[int][]Event{20: {Configure{forwarding}}}, 20*second + down},
+		"an advert follows":       {map[int][]Event{20: {Configure{forwarding}}, 22: {peer(100)}}, 22*second + down},
+		"an advert comes first":   {map[int][]Event{20: {peer(100)}, 21: {Configure{forwarding}}}, 20*second + down},
+		"the active router stops": {map[int][]Event{20: {peer(packet.PriorityStop), Configure{forwarding}}}, 20*second + SkewTime(150, second)},
+	} {
+		if got := takeoverTime(blocked, func(s int) []Event { return c.at[s] }); got != c.want {
+			t.Errorf("%s: active after %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestRouterThatYieldedLetsOtherBackupsGoFirst(t *testing.T) {
+	t.Parallel()
+	for resigns, priority := range map[time.Duration]uint8{10 * second: 1, deferral + 10*second: 150} {
+		m := NewMachine(gated(150))
+		m.Step(0, Startup{})
+		m.Step(4*second, Timer{})
+		m.Step(4*second, Yield{})
+		for now := 5 * second; now < resigns; now += second {
+			m.Step(now, peer(100))
+			m.Step(now, Timer{})
+		}
+		if m.FailedOver() || !m.AwaitsPermit() {
+			t.Fatalf("after a yield, it is %s and does not ask to preempt", m.State())
+		}
+		m.Step(resigns, peer(packet.PriorityStop))
+		if at, _ := m.Deadline(); at != resigns+SkewTime(priority, second) {
+			t.Errorf("the successor resigns at %s, and it takes over at %s", resigns, at)
+		}
+	}
+}

@@ -39,6 +39,9 @@ type MachineState struct {
 	AnnounceDue      bool               `json:"announce_due,omitzero"`
 	NeedsPermit      bool               `json:"needs_permit,omitzero"`
 	FastPreempt      bool               `json:"fast_preempt,omitzero"`
+	Unheard          bool               `json:"unheard,omitzero"`
+	Heard            bool               `json:"heard,omitzero"`
+	DefersUntil      spec.Duration      `json:"defers_until,omitzero"`
 	Preemption       Preemption         `json:"preemption,omitzero"`
 	Rival            Rival              `json:"rival,omitzero"`
 }
@@ -77,6 +80,9 @@ func (m *Machine) Snapshot() MachineState {
 		AnnounceDue:      m.announcementDue,
 		NeedsPermit:      p.NeedsPermit,
 		FastPreempt:      p.FastPreempt,
+		Unheard:          p.Unheard,
+		Heard:            m.heard,
+		DefersUntil:      spec.Duration(m.defersUntil),
 		Preemption:       m.preemption,
 		Rival:            m.rival,
 	}
@@ -97,6 +103,7 @@ func RestoreMachine(s MachineState) *Machine {
 			TieDelay:     s.TieDelay.Std(),
 			NeedsPermit:  s.NeedsPermit,
 			FastPreempt:  s.FastPreempt,
+			Unheard:      s.Unheard,
 		},
 		state:            s.State,
 		activeInterval:   s.ActiveInterval.Std(),
@@ -117,6 +124,8 @@ func RestoreMachine(s MachineState) *Machine {
 		nextAnswer:       s.NextAnswer.Std(),
 		nextAnnouncement: s.NextAnnouncement.Std(),
 		announcementDue:  s.AnnounceDue,
+		heard:            s.Heard,
+		defersUntil:      s.DefersUntil.Std(),
 		preemption:       s.Preemption,
 		rival:            s.Rival,
 	}

@@ -1,5 +1,5 @@
 // Command terraform-provider-empty is a provider that does nothing, so it costs what Terraform and the framework cost.
-// Its resource empty_real_server has the schema of lvs_real_server. bench-provider compares the two.
+// Its resources have the schemas of the real provider's. bench-provider compares the two.
 package main
 
 import (
@@ -43,22 +43,26 @@ func (emptyProvider) Configure(context.Context, provider.ConfigureRequest, *prov
 func (emptyProvider) DataSources(context.Context) []func() datasource.DataSource { return nil }
 
 func (emptyProvider) Resources(context.Context) []func() resource.Resource {
-	return []func() resource.Resource{func() resource.Resource { return emptyResource{} }}
+	var all []func() resource.Resource
+	for _, kind := range []string{"real_server", "virtual_server", "real_server_group"} {
+		all = append(all, func() resource.Resource { return emptyResource{kind} })
+	}
+	return all
 }
 
-type emptyResource struct{}
+type emptyResource struct{ kind string }
 
-func (emptyResource) Metadata(_ context.Context, _ resource.MetadataRequest, resp *resource.MetadataResponse) {
-	resp.TypeName = "empty_real_server"
+func (r emptyResource) Metadata(_ context.Context, _ resource.MetadataRequest, resp *resource.MetadataResponse) {
+	resp.TypeName = "empty_" + r.kind
 }
 
-// Schema returns the schema of lvs_real_server.
-func (emptyResource) Schema(ctx context.Context, req resource.SchemaRequest, resp *resource.SchemaResponse) {
+// Schema returns the schema of the real resource.
+func (r emptyResource) Schema(ctx context.Context, req resource.SchemaRequest, resp *resource.SchemaResponse) {
 	for _, newResource := range lvs.New("bench")().Resources(ctx) {
 		var named resource.MetadataResponse
 		model := newResource()
 		model.Metadata(ctx, resource.MetadataRequest{ProviderTypeName: "lvs"}, &named)
-		if named.TypeName == "lvs_real_server" {
+		if named.TypeName == "lvs_"+r.kind {
 			model.Schema(ctx, req, resp)
 		}
 	}

@@ -1,0 +1,61 @@
+package readiness
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// A hold-down starts at minHoldDown, and doubles for a yield that follows within calmFactor times the previous one.
+const (
+	minHoldDown, maxHoldDown = 15 * time.Second, 8 * time.Minute
+	calmFactor               = 4
+)
+
+// holdDowns damps VIPs that this director has yielded. Until a hold-down ends, the director neither takes them back from a
+// working holder nor yields them again. The zero value is ready to use.
+type holdDowns struct {
+	mu  sync.Mutex
+	all map[spec.Subject]holdDown
+}
+
+type holdDown struct {
+	since time.Time
+	lasts time.Duration
+}
+
+// begin starts a hold-down, and returns false if one is running.
+func (h *holdDowns) begin(group spec.Subject) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	maps.DeleteFunc(h.all, func(_ spec.Subject, d holdDown) bool { return time.Since(d.since) >= calmFactor*d.lasts })
+	last := h.all[group]
+	if time.Since(last.since) < last.lasts {
+		return false
+	}
+	if h.all == nil {
+		h.all = map[spec.Subject]holdDown{}
+	}
+	h.all[group] = holdDown{time.Now(), min(max(minHoldDown, 2*last.lasts), maxHoldDown)}
+	return true
+}
+
+// reason describes a running hold-down, or returns "".
+func (h *holdDowns) reason(group spec.Subject) string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if d := h.all[group]; time.Since(d.since) < d.lasts {
+		return "it has just yielded, and waits until " + d.since.Add(d.lasts).UTC().Format(time.RFC3339)
+	}
+	return ""
+}
+
+// groupOf returns what moves together with an object.
+func groupOf(s *spec.Snapshot, object spec.Subject) spec.Subject {
+	if group := s.VRRPInstances[object.Name].Spec.SyncGroup; group != "" && object.Kind == spec.KindVRRPInstance {
+		return spec.Subject{Name: group}
+	}
+	return object
+}

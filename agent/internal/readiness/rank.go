@@ -1,0 +1,140 @@
+package readiness
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// standing is a director's place in the ranking for some VIPs that move together.
+type standing struct {
+	name string
+	// member has no instance for an anycast address.
+	member
+	serving.Shortfall
+	// holds means that the director gets traffic, and eligible that it could be given the traffic now.
+	holds, eligible bool
+	// demoted means that an eligible director lacks less, and its trackers do no worse.
+	demoted bool
+}
+
+// ranking lists the reachable directors that have some VIPs, the best first. The order does not depend on who holds them.
+type ranking struct {
+	vips      []netip.Addr
+	standings []standing
+}
+
+// rank returns the ranking for one of this director's VRRP instances, with its sync group, or for an anycast address.
+func (f facts) rank(object spec.Subject) (r ranking) {
+	cluster, instance := f.cluster(), f.own.VRRPInstances[object.Name]
+	if r.vips = f.own.AnycastAddresses[object.Name].Spec.Addresses; object.Kind == spec.KindVRRPInstance {
+		r.vips = member{f.own, instance}.vips()
+	}
+	if f.shortfall == nil {
+		f.shortfall = cluster.Shortfalls()
+	}
+	for name, snapshot := range cluster {
+		s, found := standing{}, false
+		if object.Kind == spec.KindVRRPInstance {
+			s, found = standingInVRRP(snapshot, instance.Spec)
+		} else {
+			s, found = standingInBGP(snapshot, r.vips)
+		}
+		if found {
+			s.name, s.Shortfall = name, f.shortfall(name, r.vips)
+			r.standings = append(r.standings, s)
+		}
+	}
+	for i, s := range r.standings {
+		r.standings[i].demoted = slices.ContainsFunc(r.standings, s.isDemotedBy)
+	}
+	slices.SortFunc(r.standings, func(a, b standing) int {
+		return cmp.Or(cmp.Compare(a.demotion(), b.demotion()), cmp.Compare(b.Status.EffectivePriority, a.Status.EffectivePriority),
+			cmp.Compare(a.director.Name, b.director.Name), cmp.Compare(a.name, b.name))
+	})
+	return r
+}
+
+func standingInVRRP(s *spec.Snapshot, v spec.VRRPInstance) (standing, bool) {
+	m, found := memberOf(s, v)
+	holds := m.Status.State == spec.InstanceActive
+	return standing{member: m, holds: holds, eligible: holds || m.Status.State == spec.InstanceBackup && !m.Status.Failover}, found
+}
+
+func standingInBGP(s *spec.Snapshot, vips []netip.Addr) (_ standing, found bool) {
+	if s == nil {
+		return standing{}, false
+	}
+	for _, a := range s.AnycastAddresses {
+		if overlap(a.Spec.Addresses, vips) {
+			holds := a.Status.State == spec.AnycastAdvertised && !a.Status.Failover
+			return standing{member: member{director: s}, holds: holds, eligible: holds}, true
+		}
+	}
+	return standing{}, false
+}
+
+// lack orders shortfalls. A service that is not served outweighs a missed change.
+func (s standing) lack() int {
+	if s.Outdated != "" {
+		return 2*len(s.Services) + 1
+	}
+	return 2 * len(s.Services)
+}
+
+func (s standing) isDemotedBy(other standing) bool {
+	return other.eligible && other.lack() < s.lack() && !other.failsUnlike(s.member)
+}
+
+func (s standing) demotion() int {
+	if s.demoted {
+		return s.lack()
+	}
+	return 0
+}
+
+// trails returns what the director lacks and another one does not, or the zero value. A definite answer comes first.
+func (s standing) trails(other standing) (worst serving.Answer) {
+	if s.Outdated != "" && other.Outdated == "" {
+		return serving.Answer{Verdict: serving.No, Reason: serving.Stale, Detail: s.Outdated}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Services)) {
+		if _, shared := other.Services[name]; !shared && worst.Verdict != serving.No {
+			worst = s.Services[name]
+		}
+	}
+	return worst
+}
+
+// own returns this director's standing.
+func (r ranking) own() (_ standing, found bool) {
+	i := slices.IndexFunc(r.standings, func(s standing) bool { return s.name == self })
+	if i < 0 {
+		return standing{}, false
+	}
+	return r.standings[i], true
+}
+
+// others returns the other directors that match, the best first.
+func (r ranking) others(match func(standing) bool) []standing {
+	return slices.DeleteFunc(slices.Clone(r.standings), func(s standing) bool { return s.name == self || !match(s) })
+}
+
+func (r ranking) holders() []standing { return r.others(func(s standing) bool { return s.holds }) }
+
+// rescue returns a service that one director would restore by taking over from all of some others, and how long their checks
+// may take to notice a recovery that it happened to see first.
+func (r ranking) rescue(by standing, from ...standing) (service string, settle time.Duration) {
+	for _, holder := range from {
+		if service = serving.Rescued(holder.director, by.director, r.vips); service == "" {
+			return "", 0
+		}
+		settle = max(settle, recoveryTime(holder.director.VirtualServers[service]))
+	}
+	return service, min(settle, maxUncertain)
+}

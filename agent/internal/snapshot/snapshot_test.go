@@ -1,0 +1,46 @@
+package snapshot
+
+import (
+	"context"
+	"net/netip"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+)
+
+func TestPollingReusesASnapshotBySizeUntilSomethingIsKnownToChange(t *testing.T) {
+	for servers, reuse := range map[int]time.Duration{1: minReuse, 1000: 1500 * time.Millisecond, 20000: maxRecent} {
+		synctest.Test(t, func(t *testing.T) {
+			d := spec.Desired{VirtualServers: map[string]spec.VirtualServer{"web": {}}, RealServers: spec.Servers[spec.RealServer]{}}
+			for port := range servers {
+				d.RealServers.Put(spec.ServerKey{VirtualServer: "web", Address: netip.AddrPortFrom(spectest.VIP(1), uint16(port))}, spec.RealServer{})
+			}
+			var builds int
+			var events spec.EventsStatus
+			c := &Cache{
+				Status:  func(context.Context) spec.Status { builds++; return spec.Status{} },
+				Desired: func() spec.Desired { return d }, Events: func() spec.EventsStatus { return events },
+			}
+			first := c.Recent(t.Context())
+			for i, step := range []struct {
+				do     func()
+				builds bool
+			}{
+				{func() { time.Sleep(reuse) }, false}, {func() { time.Sleep(1) }, true}, {func() { events.Revision++ }, true},
+				{c.Invalidate, true}, {func() { c.New(t.Context()) }, true}, {func() {}, false},
+			} {
+				before := builds
+				step.do()
+				if got := c.Recent(t.Context()); builds > before != step.builds || got.Body != first.Body {
+					t.Errorf("%d servers, step %d: %d builds, the same body: %t", servers, i, builds-before, got.Body == first.Body)
+				}
+			}
+			if d.Revision++; c.Recent(t.Context()).ETag == first.ETag {
+				t.Error("a commit does not show")
+			}
+		})
+	}
+}
