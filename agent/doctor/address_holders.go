@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/vishvananda/netlink"
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
@@ -182,4 +183,23 @@ func ask(ctx context.Context, by resolution, interfaces map[int]net.Interface, q
 		}
 	}
 	return nil
+}
+
+// neighboursOn returns the MACs of the machines on an interface's network that the kernel knows.
+func neighboursOn(index int, family spec.Family) (map[netip.Addr]net.HardwareAddr, error) {
+	number := netlink.FAMILY_V4
+	if family == spec.IPv6 {
+		number = netlink.FAMILY_V6
+	}
+	found, err := netlink.NeighList(index, number)
+	if err != nil {
+		return nil, fmt.Errorf("list the neighbors: %w", err)
+	}
+	all := map[netip.Addr]net.HardwareAddr{}
+	for _, n := range found {
+		if a, ok := netip.AddrFromSlice(n.IP); ok && len(n.HardwareAddr) > 0 {
+			all[a.Unmap()] = n.HardwareAddr
+		}
+	}
+	return all, nil
 }

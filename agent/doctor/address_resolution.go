@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 
 	"github.com/mdlayher/arp"
 	"github.com/mdlayher/ethernet"
@@ -59,15 +60,16 @@ func (neighbourDiscovery) question(from net.Interface, address netip.Addr) (net.
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err := ndp.MarshalMessage(&ndp.NeighborSolicitation{
+	p, err := ndp.MarshalMessageChecksum(&ndp.NeighborSolicitation{
 		TargetAddress: address,
 		Options:       []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Source, Addr: from.HardwareAddr}},
-	})
+	}, source, group)
 	if err != nil {
 		return nil, nil, fmt.Errorf("build a neighbor solicitation for %s: %w", from.Name, err)
 	}
 	groupMAC := append(net.HardwareAddr{0x33, 0x33}, group.AsSlice()[12:]...) // RFC 2464 §7
-	return groupMAC, ipPacket(source, group, unix.IPPROTO_ICMPV6, ndpHopLimit, p, 2), nil
+	header := []byte{0x60, 0, 0, 0, 0, byte(len(p)), unix.IPPROTO_ICMPV6, ndpHopLimit}
+	return groupMAC, slices.Concat(header, source.AsSlice(), group.AsSlice(), p), nil
 }
 
 func linkLocal(i net.Interface) (netip.Addr, error) {

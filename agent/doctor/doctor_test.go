@@ -133,18 +133,16 @@ func write(t *testing.T, path, text string) {
 
 // Whatever arrives on the network is read without a fault.
 func FuzzAnyPacketIsRead(f *testing.F) {
-	from, to := netip.MustParseAddrPort("192.0.2.21:80"), netip.MustParseAddrPort("192.0.2.11:50000")
-	f.Add(tcpPacket(from, to, 7, tcpSYN|tcpACK))
-	f.Add(tcpPacket(netip.MustParseAddrPort("[2001:db8::21]:80"), netip.MustParseAddrPort("[2001:db8::11]:50000"), 7, tcpSYN|tcpACK))
+	advert := append([]byte{0x60, 0, 0, 0, 0, 24, 58, 255, 39: 0, 136, 47: 0}, netip.MustParseAddr("2001:db8::21").AsSlice()...)
+	if _, ok := (neighbourDiscovery{}).answer(advert); !ok {
+		f.Fatal("the seed is not a neighbor advertisement")
+	}
+	f.Add(advert)
 	f.Fuzz(func(t *testing.T, packet []byte) {
-		if a, ok := parseTCPAnswer(ipPayload(packet)); ok {
-			ipSource(packet)
-			if a.segmentSize < 0 || a.segmentSize > 0xffff {
-				t.Errorf("segment size %d", a.segmentSize)
-			}
-		}
 		for _, by := range []resolution{arpProbe{}, neighbourDiscovery{}} {
-			by.answer(packet)
+			if address, ok := by.answer(packet); ok && !address.IsValid() {
+				t.Errorf("%T accepts a reply without an address", by)
+			}
 		}
 	})
 }

@@ -97,3 +97,21 @@ func (s *packetSocket) receive(ctx context.Context, atMost time.Duration, take f
 func mac(link *unix.SockaddrLinklayer) string {
 	return net.HardwareAddr(link.Addr[:min(int(link.Halen), len(link.Addr))]).String()
 }
+
+// The lengths of IP headers without options.
+const (
+	ipv4Header = 20
+	ipv6Header = 40
+)
+
+// ipPayload returns what follows the IP header; nil if the packet ends before.
+func ipPayload(packet []byte) []byte {
+	if len(packet) < ipv4Header {
+		return nil
+	}
+	header := ipv6Header
+	if packet[0]>>4 == 4 {
+		header = int(packet[0]&0xf) * 4
+	}
+	return packet[min(header, len(packet)):]
+}

@@ -27,7 +27,7 @@ func serverLacksAddress() Cause {
 			named := map[missing]bool{}
 			var silent []string
 			for _, a := range answers {
-				at := a.at.Addr()
+				at := a.To.Addr()
 				f := spec.Warning{Object: spec.KindRealServer.Named(a.key.String())}
 				switch {
 				case a.method == spec.NAT:
@@ -35,13 +35,13 @@ func serverLacksAddress() Cause {
 				case !a.alive:
 					silent = append(silent, a.key.String())
 					continue
-				case a.router.IsValid():
-					f.Message = fmt.Sprintf("the server is behind the router %s, and direct routing cannot cross a router: packets to %s are routed back", a.router, at)
+				case a.method != spec.Tunnel && a.Router.IsValid():
+					f.Message = fmt.Sprintf("the server is behind the router %s, and direct routing cannot cross a router: packets to %s are routed back", a.Router, at)
 					f.Fix = "move the server to a network that the director is attached to, or use forwarding_method tunnel"
-				case a.refused && a.listens:
-					f.Message = fmt.Sprintf("the server has %s, but nothing listens there on port %d: connections are refused", at, a.at.Port())
+				case a.Refused && a.listens:
+					f.Message = fmt.Sprintf("the server has %s, but nothing listens there on port %d: connections are refused", at, a.To.Port())
 					f.Fix = "make the application listen on all addresses, or also on the VIP"
-				case a.answered || !a.asked():
+				case a.Answered || !a.asked:
 					continue
 				case d.isServer(at):
 					f.Message = fmt.Sprintf("the server does not respond on the VIP %s, which is another real server's own address", at)

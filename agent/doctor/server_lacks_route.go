@@ -16,7 +16,7 @@ func serverLacksRoute() Cause {
 			answers, err := d.answers()
 			for _, a := range answers {
 				switch {
-				case a.method != spec.NAT || !a.asked() || a.answered:
+				case a.method != spec.NAT || !a.asked || a.Answered:
 				case a.translated:
 					all = append(all, spec.Warning{
 						Object:  spec.KindRealServer.Named(a.key.String()),

@@ -25,19 +25,23 @@ func tunnelTooNarrow() Cause {
 			}
 			smallest, at := map[sizeOf]int{}, map[sizeOf]int{}
 			for _, a := range answers {
-				if a.method != spec.Tunnel || a.segmentSize == 0 {
+				if a.method != spec.Tunnel || a.SegmentSize == 0 {
 					continue
 				}
-				headers, firewall := ipv4Header+tcpHeader, "iptables"
-				if a.at.Addr().Is6() {
-					headers, firewall = ipv6Header+tcpHeader, "ip6tables"
+				firewall := "iptables"
+				if a.To.Addr().Is6() {
+					firewall = "ip6tables"
 				}
-				wrapping := tunnelHeader(a.key.Address.Addr(), a.tunnel)
-				fits := a.room - headers - wrapping
-				if a.segmentSize <= fits {
+				mtu, err := a.MTU()
+				if err != nil {
+					return nil, err
+				}
+				headers, wrapping := a.Overhead()
+				fits := mtu - headers - wrapping
+				if a.SegmentSize <= fits {
 					continue
 				}
-				one := sizeOf{a.key.Address.Addr(), spec.FamilyOf(a.at.Addr())}
+				one := sizeOf{a.key.Address.Addr(), spec.FamilyOf(a.To.Addr())}
 				if size, named := smallest[one]; !named {
 					at[one], all = len(all), append(all, spec.Warning{})
 				} else if size <= fits {
@@ -48,7 +52,7 @@ func tunnelTooNarrow() Cause {
 					Object: spec.KindRealServer.Named(a.key.String()),
 					Message: fmt.Sprintf("the server advertises an MSS of %d bytes, but only %d fit: the MTU of the path to it is %d, and "+
 						"the tunnel overhead is %d",
-						a.segmentSize, fits, a.room, wrapping),
+						a.SegmentSize, fits, mtu, wrapping),
 					Fix: fmt.Sprintf("on the server, run %s -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss %d, and make it persistent",
 						firewall, fits),
 				}

@@ -11,10 +11,11 @@ import (
 
 // A server that lacks the VIP may route the request to the active director, whose response would hide the fault. The hop
 // limits prevent that. A handshake gets one hop for a container on the server: IPVS would need a second one. An echo
-// request gets none, because the director itself would reply.
+// request gets none, because the director itself would reply. A server behind NAT is addressed directly.
 const (
 	handshakeHops = 2
 	echoHops      = 1
+	routedHops    = 64
 )
 
 const (
@@ -40,27 +41,29 @@ type request struct {
 
 func (r request) isHandshake() bool { return r.to.Port() != 0 }
 
-func (r request) packet() []byte {
+func (r request) packet(hops byte) []byte {
 	if r.isHandshake() {
-		// Some firewalls drop a SYN without a maximum segment size. This one is 1220.
-		return r.segment(r.token-1, flagSYN, 2, 4, 0x04, 0xc4)
+		// Some firewalls drop a SYN without a maximum segment size. This one is 1460, as from a client on Ethernet.
+		return r.inIP(unix.IPPROTO_TCP, hops, r.segment(r.token-1, flagSYN, 2, 4, 0x05, 0xb4))
 	}
 	vip := r.to.Addr()
 	message := binary.BigEndian.AppendUint32([]byte{byFamily[uint8](vip, echoRequest4, echoRequest6), 0, 0, 0}, r.token)
 	if vip.Is4() {
 		binary.BigEndian.PutUint16(message[2:], checksum(message))
-		return r.inIP(unix.IPPROTO_ICMP, echoHops, message)
+		return r.inIP(unix.IPPROTO_ICMP, hops, message)
 	}
 	binary.BigEndian.PutUint16(message[2:], r.transportChecksum(unix.IPPROTO_ICMPV6, message))
-	return r.inIP(unix.IPPROTO_ICMPV6, echoHops, message)
+	return r.inIP(unix.IPPROTO_ICMPV6, hops, message)
 }
 
 // reset aborts the handshake, so that the application never sees a connection.
-func (r request) reset() []byte { return r.segment(r.token, flagRST) }
+func (r request) reset(hops byte) []byte {
+	return r.inIP(unix.IPPROTO_TCP, hops, r.segment(r.token, flagRST))
+}
 
 // SYNACK returns a SYN-ACK segment that belongs to no handshake, without an IP header.
 func SYNACK(from, to netip.AddrPort) []byte {
-	return request{from: from, to: to}.segment(0, flagSYN|flagACK)[byFamily(to.Addr(), ipv4Header, ipv6Header):]
+	return request{from: from, to: to}.segment(0, flagSYN|flagACK)
 }
 
 func (r request) segment(sequence uint32, flags byte, options ...byte) []byte {
@@ -71,7 +74,7 @@ func (r request) segment(sequence uint32, flags byte, options ...byte) []byte {
 	s[12], s[13] = byte(len(s)/4)<<4, flags
 	binary.BigEndian.PutUint16(s[14:], 0xffff) // window
 	binary.BigEndian.PutUint16(s[16:], r.transportChecksum(unix.IPPROTO_TCP, s))
-	return r.inIP(unix.IPPROTO_TCP, handshakeHops, s)
+	return s
 }
 
 func (r request) addresses() []byte {
@@ -105,8 +108,9 @@ func checksum(data []byte) uint16 {
 
 // response is a SYN-ACK, a reset or an echo reply.
 type response struct {
-	to      request
-	refused bool
+	to          request
+	refused     bool
+	segmentSize int
 }
 
 // parseResponse reads an IP packet, which may be truncated after the transport header.
@@ -126,7 +130,8 @@ func parseResponse(packet []byte) (_ response, ok bool) {
 	switch {
 	case protocol == unix.IPPROTO_TCP && len(payload) >= tcpHeader:
 		flags := payload[13] & (flagSYN | flagRST | flagACK)
-		return response{refused: flags&flagRST != 0, to: request{
+		options := payload[tcpHeader:min(len(payload), max(tcpHeader, int(payload[12]>>4)*4))]
+		return response{refused: flags&flagRST != 0, segmentSize: segmentSize(options), to: request{
 			from:  netip.AddrPortFrom(director, binary.BigEndian.Uint16(payload[2:])),
 			to:    netip.AddrPortFrom(vip, binary.BigEndian.Uint16(payload)),
 			token: binary.BigEndian.Uint32(payload[8:]),
@@ -139,10 +144,28 @@ func parseResponse(packet []byte) (_ response, ok bool) {
 	return response{}, false
 }
 
-// maxHeaders is the most that parseResponse needs of a packet.
-const maxHeaders = 60 + tcpHeader
+// segmentSize returns the maximum segment size among TCP's options, or 0.
+func segmentSize(options []byte) int {
+	for len(options) > 1 && options[0] != 0 {
+		length := int(options[1])
+		switch {
+		case options[0] == 1: // padding
+			length = 1
+		case length < 2 || length > len(options):
+			return 0
+		case options[0] == 2 && length == 4:
+			return int(binary.BigEndian.Uint16(options[2:]))
+		}
+		options = options[length:]
+	}
+	return 0
+}
 
-// responseFilter passes the packets of a VIP's family whose token starts with tag. It runs for all client traffic.
+// maxHeaders is the most that parseResponse needs of a packet.
+const maxHeaders = 60 + 60
+
+// responseFilter passes the frames for this host of a VIP's family whose token starts with tag. It runs for all client
+// traffic.
 func responseFilter(vip netip.Addr, tag uint16) []bpf.Instruction {
 	headerLength, protocolAt := bpf.Instruction(bpf.LoadMemShift{Off: 0}), uint32(9)
 	if vip.Is6() {
@@ -153,12 +176,14 @@ func responseFilter(vip netip.Addr, tag uint16) []bpf.Instruction {
 		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
 		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.IPPROTO_TCP, SkipFalse: 4},
 		bpf.LoadIndirect{Off: 13, Size: 1},
-		bpf.JumpIf{Cond: bpf.JumpBitsSet, Val: flagSYN | flagRST, SkipFalse: 6},
+		bpf.JumpIf{Cond: bpf.JumpBitsSet, Val: flagSYN | flagRST, SkipFalse: 8},
 		bpf.LoadIndirect{Off: 8, Size: 2},
 		bpf.Jump{Skip: 2},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(byFamily[uint8](vip, unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6)), SkipFalse: 3},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(byFamily[uint8](vip, unix.IPPROTO_ICMP, unix.IPPROTO_ICMPV6)), SkipFalse: 5},
 		bpf.LoadIndirect{Off: 4, Size: 2},
-		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(tag), SkipFalse: 1},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(tag), SkipFalse: 3},
+		bpf.LoadExtension{Num: bpf.ExtType},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: unix.PACKET_OTHERHOST, SkipTrue: 1},
 		bpf.RetConstant{Val: maxHeaders},
 		bpf.RetConstant{Val: 0},
 	}

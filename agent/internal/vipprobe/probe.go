@@ -1,7 +1,7 @@
 // Package vipprobe sends a real server a packet for a VIP the way IPVS would, and waits for the response.
 //
 // It bypasses the director's IPVS and input firewall, and stores nothing in the kernel. It knows neither health nor the
-// director's role. See docs/decisions/health-checks.md.
+// director's role. Health checks and `doctor` both use it. See docs/decisions/health-checks.md.
 package vipprobe
 
 import (
@@ -25,48 +25,89 @@ const (
 // Prober probes VIPs. The zero value is ready for use, and opens no socket until then.
 type Prober struct{ ipv4, ipv6 packetSocket }
 
+// Request describes a TCP handshake, or an echo request if To has no port.
+type Request struct {
+	Server netip.Addr
+	// To is the destination of the packet: the VIP, or with NAT the server.
+	To     netip.AddrPort
+	Tunnel spec.TunnelOptions
+	// Client is the source of the packet with NAT, where the route back depends on it. The packet may then cross routers.
+	Client netip.Addr
+	// Virtual lists other VIPs. They are not used as the source, because the server may have them too.
+	Virtual map[netip.Addr]bool
+}
+
+// Result is the server's response, and the path that the request took.
+type Result struct {
+	Answered, Refused bool
+	// SegmentSize is the maximum segment size that the server advertised, or 0.
+	SegmentSize int
+	// Router is the next hop, unless the server is on an attached network.
+	Router netip.Addr
+
+	route route
+}
+
 // Probe returns nil if the server responds on the VIP, and a spec.VIPError if it refuses or is silent until the context
 // ends. It also returns nil if the server is this host, which gets the VIP with the active role, or if there is no route
 // to it, which the agent reports separately. Any other error is a problem of this host.
 func (p *Prober) Probe(ctx context.Context, server netip.Addr, path spec.VIPPath) error {
-	route, err := routeTo(server, path.VIP)
-	if errors.Is(err, errNotForwarded) {
+	result, err := p.Send(ctx, Request{Server: server, To: netip.AddrPortFrom(path.VIP, path.Port), Tunnel: path.Tunnel})
+	switch {
+	case errors.Is(err, errNotForwarded):
 		return nil
-	} else if err != nil {
-		return err
+	case err == nil && (result.Refused || !result.Answered):
+		return spec.VIPError{Path: path, Refused: result.Refused}
+	}
+	return err
+}
+
+// Send repeats a request until the server responds or the context ends. Silence is not an error.
+func (p *Prober) Send(ctx context.Context, req Request) (result Result, err error) {
+	if result.route, err = routeTo(req); err != nil {
+		return result, err
+	}
+	if result.route.nextHop != req.Server {
+		result.Router = result.route.nextHop
 	}
 	socket := &p.ipv4
-	if path.VIP.Is6() {
+	if req.To.Addr().Is6() {
 		socket = &p.ipv6
 	}
-	out, err := openSender(ctx, route, path.Tunnel, socket)
+	out, err := openSender(ctx, result.route, req, socket)
 	if err != nil {
-		return err
+		return result, err
 	}
 	defer out.close()
 
-	r := request{from: netip.AddrPortFrom(route.source, 0), to: netip.AddrPortFrom(path.VIP, path.Port)}
+	source, hops := result.route.source, byte(echoHops)
+	r := request{from: netip.AddrPortFrom(source, 0), to: req.To}
 	if r.isHandshake() {
-		port, release, err := reservePort(route.source)
+		port, release, err := reservePort(source)
 		if err != nil {
-			return err
+			return result, err
 		}
 		defer release()
-		r.from = netip.AddrPortFrom(route.source, port)
+		r.from, hops = netip.AddrPortFrom(source, port), handshakeHops
+	}
+	if req.Client.IsValid() {
+		hops = routedHops
 	}
 	responses, done, err := socket.expect(&r)
 	if err != nil {
-		return err
+		return result, err
 	}
 	defer done()
 	if r.isHandshake() { // also after silence: the response may have been lost
-		defer func() { _ = out.send(r.reset()) }()
+		defer func() { _ = out.send(r.reset(hops)) }()
 	}
-	return exchange(ctx, out, r.packet(), responses, path)
+	got, err := exchange(ctx, out, r.packet(hops), responses)
+	result.Answered, result.Refused, result.SegmentSize = got.to == r, got.refused, got.segmentSize
+	return result, err
 }
 
-// exchange repeats a packet until it gets a response or the context ends.
-func exchange(ctx context.Context, out sender, packet []byte, responses <-chan response, path spec.VIPPath) error {
+// exchange repeats a packet until it gets a response. It returns the zero value if the context ends first.
+func exchange(ctx context.Context, out sender, packet []byte, responses <-chan response) (response, error) {
 	interval := maxResendInterval
 	if deadline, ok := ctx.Deadline(); ok {
 		interval = min(interval, max(time.Millisecond, time.Until(deadline)/attempts))
@@ -75,17 +116,14 @@ func exchange(ctx context.Context, out sender, packet []byte, responses <-chan r
 	defer resend.Stop()
 	for {
 		if err := out.send(packet); err != nil {
-			return err
+			return response{}, err
 		}
 		select {
 		case r := <-responses:
-			if r.refused {
-				return spec.VIPError{Path: path, Refused: true}
-			}
-			return nil
+			return r, nil
 		case <-ctx.Done():
 			if len(responses) == 0 { // after a stall, both may be ready
-				return spec.VIPError{Path: path}
+				return response{}, nil
 			}
 		case <-resend.C:
 		}

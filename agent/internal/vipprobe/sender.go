@@ -20,17 +20,17 @@ type sender struct {
 
 // openSender returns a sender for the forwarding method. Direct routing uses the shared packet socket, because closing
 // one takes milliseconds.
-func openSender(ctx context.Context, r route, tunnel spec.TunnelOptions, shared *packetSocket) (sender, error) {
-	if tunnel != (spec.TunnelOptions{}) {
-		return openTunnel(r.server, tunnel)
+func openSender(ctx context.Context, r route, req Request, shared *packetSocket) (sender, error) {
+	if req.Tunnel != (spec.TunnelOptions{}) {
+		return openTunnel(req.Server, req.To.Addr(), req.Tunnel)
 	}
 	to, err := linkAddress(ctx, r)
 	return sender{send: func(packet []byte) error { return shared.send(packet, to) }, close: func() {}}, err
 }
 
 // openTunnel returns a sender that encapsulates as IPVS does. The kernel adds the outer IP header.
-func openTunnel(server netip.Addr, tunnel spec.TunnelOptions) (sender, error) {
-	inner := byFamily[uint8](server, unix.IPPROTO_IPIP, unix.IPPROTO_IPV6)
+func openTunnel(server, vip netip.Addr, tunnel spec.TunnelOptions) (sender, error) {
+	inner := byFamily[uint8](vip, unix.IPPROTO_IPIP, unix.IPPROTO_IPV6)
 	kind, protocol, wrap := unix.SOCK_RAW, int(inner), func(packet []byte) []byte { return packet }
 	switch tunnel.Type {
 	case spec.GUE:
@@ -38,7 +38,7 @@ func openTunnel(server netip.Addr, tunnel spec.TunnelOptions) (sender, error) {
 		wrap = func(packet []byte) []byte { return slices.Concat([]byte{0, inner, 0, 0}, packet) }
 	case spec.GRE:
 		protocol = unix.IPPROTO_GRE
-		wrap = func(packet []byte) []byte { return inGRE(packet, etherType(server), tunnel.Checksum == spec.Checksum) }
+		wrap = func(packet []byte) []byte { return inGRE(packet, etherType(vip), tunnel.Checksum == spec.Checksum) }
 	}
 	fd, err := unix.Socket(domainOf(server), kind|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, protocol)
 	if err != nil {
@@ -56,6 +56,24 @@ func openTunnel(server netip.Addr, tunnel spec.TunnelOptions) (sender, error) {
 		}
 	}
 	return s, nil
+}
+
+// Overhead returns the bytes that the IP and TCP headers take in a client's packet, and those that the tunnel adds.
+func (r Request) Overhead() (headers, tunnel int) {
+	tunnel = byFamily(r.Server, ipv4Header, ipv6Header)
+	switch r.Tunnel.Type {
+	case spec.GUE:
+		tunnel += 8 + 4
+		if r.Tunnel.Checksum == spec.RemoteChecksum {
+			tunnel += 4 + 4
+		}
+	case spec.GRE:
+		tunnel += 4
+		if r.Tunnel.Checksum == spec.Checksum {
+			tunnel += 4
+		}
+	}
+	return byFamily(r.To.Addr(), ipv4Header, ipv6Header) + tcpHeader, tunnel
 }
 
 // inGRE adds the header of RFC 2784.
