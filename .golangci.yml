@@ -84,6 +84,12 @@ linters:
             - &notify github.com/lvs-director/terraform-provider-lvs/provider/internal/notify$
             - &placement github.com/lvs-director/terraform-provider-lvs/provider/internal/placement$
           deny: *upward
+        provider-plan:
+          list-mode: lax
+          files: ["**/provider/internal/plan/**", "!$test"]
+          allow:
+            - &cluster github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster$
+          deny: *upward
         provider-layer-4:
           list-mode: lax
           files: ["**/provider/internal/{missed,ownership,rollout,unmanaged,vipmove}/**", "!$test"]
@@ -95,7 +101,8 @@ linters:
             - *healthcheck
             - *notify
             - *placement
-            - &cluster github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster$
+            - *cluster
+            - &plan github.com/lvs-director/terraform-provider-lvs/provider/internal/plan$
           deny: *upward
         provider-layer-5:
           list-mode: lax
@@ -109,6 +116,7 @@ linters:
             - *notify
             - *placement
             - *cluster
+            - *plan
             - &ownership github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership$
             - &rollout github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout$
           deny: *upward
@@ -124,6 +132,7 @@ linters:
             - *notify
             - *placement
             - *cluster
+            - *plan
             - *ownership
             - *rollout
             - &conflicts github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts$
@@ -145,6 +154,7 @@ linters:
             - *notify
             - *placement
             - *cluster
+            - *plan
             - *ownership
             - *rollout
             - *conflicts
@@ -168,6 +178,9 @@ linters:
           allow:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/grant
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/peers
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/share
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/staging
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable

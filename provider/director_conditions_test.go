@@ -33,7 +33,7 @@ type conditions struct {
 func (d *testDirector) intercept(api *httpapi.Config) {
 	own := *api
 	d.store, d.events, d.routers = own.Store.(*store.Store), own.Events.(*event.Log), own.Routers
-	api.Director, api.Partners = amendedDirector{own.Director, d}, nil
+	api.Director, api.Partners, api.Snapshots = amendedDirector{own.Director, d}, nil, nil
 	api.Routers, api.Anycast = assignedRoles{api.Director}, assignedRoles{api.Director}
 	api.SpecWarnings = func(v any) spec.Warnings { return slices.Concat(own.SpecWarnings(v), d.imposed().planWarnings) }
 	api.Table = func(ctx context.Context) (spec.IPVSTable, error) {

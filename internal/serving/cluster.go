@@ -29,6 +29,18 @@ func (c Cluster) Ready(director string, vip netip.Addr) Answer {
 // Redundant reports whether a service is served, and a second director with the same real servers is ready for it.
 func (c Cluster) Redundant(name string) Answer { return c.standbyJudge(CanServe).redundant(name) }
 
+// Judge is a Cluster whose Redundant shares its work between calls. It is not safe for concurrent use.
+type Judge struct {
+	Cluster
+	standby *judge
+}
+
+// NewJudge returns a Judge of snapshots that do not change.
+func (c Cluster) NewJudge() *Judge { return &Judge{c, c.standbyJudge(CanServe)} }
+
+// Redundant is Cluster.Redundant.
+func (j *Judge) Redundant(name string) Answer { return j.standby.redundant(name) }
+
 // SplitBrain names the directors that are all active for the VIP of a service. It is "" unless there are several.
 func (c Cluster) SplitBrain(name string) string {
 	v, _ := c.find(name)

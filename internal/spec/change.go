@@ -39,11 +39,19 @@ func (d Desired) With(changes ...Change) (Desired, error) {
 	return v.Desired, nil
 }
 
+// Set makes a change in place. Unlike With, it copies nothing, so the state must not be shared.
+func (d *Desired) Set(c Change) error {
+	v := version{Desired: *d}
+	err := v.change(c)
+	*d = v.Desired
+	return err
+}
+
 // version is a desired state while changes are made to it. It copies a map of the state before when it first writes to
 // it.
 type version struct {
 	Desired
-	// own has the maps that are copied already.
+	// own has the maps that are copied already. It is nil if none has to be.
 	own map[part]bool
 }
 
@@ -63,12 +71,15 @@ func (v *version) change(c Change) error {
 
 // writable returns a map that may be written to: a copy, unless the version has copied it before.
 func writable[M ~map[K]V, K comparable, V any](v *version, m M, of part) M {
-	if v.own[of] {
-		return m
+	copied := v.own == nil || v.own[of]
+	if !copied {
+		v.own[of] = true
 	}
-	v.own[of] = true
-	if m == nil {
+	switch {
+	case m == nil:
 		return M{}
+	case copied:
+		return m
 	}
 	return maps.Clone(m)
 }

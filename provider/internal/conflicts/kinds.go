@@ -10,57 +10,56 @@ import (
 
 // VirtualServer has the rules for virtual servers.
 var VirtualServer = Rules[spec.VirtualServer]{
-	onAdd: func(p *Plan, o Object[spec.VirtualServer]) spec.FieldErrors {
-		v := o.Spec("")
+	onAdd: func(p view, o Object[spec.VirtualServer]) spec.FieldErrors {
 		return slices.Concat(
-			p.services.add(o.ID.Key, plannedService{v, o.Directors}),
-			p.sync.addVirtualServer(o),
-			p.names.add(o.ID.Kind, o.ID.Key, o.Directors),
-			p.addFollower(o.ID.Key, follower{v.Follow, o.Directors}),
-			o.refersTo(p, "/follow", spec.KindVRRPInstance, v.Follow),
+			endpointConflicts(p, o),
+			serviceSyncConflicts(p, o),
+			lookalike(p, o, func(d spec.Desired) map[string]spec.VirtualServer { return d.VirtualServers }),
+			o.refersTo(p, "/follow", spec.KindVRRPInstance, o.Spec("").Follow),
 		)
 	},
+	afterAdd: (*Plan).checkFollow,
 	deferred: concernsOwnedServer,
 }
 
 // RealServer has the rules for single real servers.
 var RealServer = Rules[spec.RealServer]{
-	onAdd: func(p *Plan, o Object[spec.RealServer]) spec.FieldErrors {
-		return append(p.sync.addRealServer(o), addServers(p, o)...)
+	onAdd: func(p view, o Object[spec.RealServer]) spec.FieldErrors {
+		return append(serverSyncConflicts(p, o), addServers(p, o)...)
 	},
-	fit: func(p *Plan, o Object[spec.RealServer]) (spec.FieldErrors, bool) {
+	fit: func(p view, o Object[spec.RealServer]) (spec.FieldErrors, bool) {
 		key, err := spec.ParseServerKey(o.ID.Key)
 		if err != nil {
 			return nil, false // its address is not known yet
 		}
-		return p.services.fit(key.VirtualServer, o.Directors, func(v spec.VirtualServer) spec.FieldErrors {
+		return p.fit(key.VirtualServer, o.Directors, func(v spec.VirtualServer) spec.FieldErrors {
 			return v.Admit(key.Address, o.Spec(""))
 		})
 	},
-	warn: func(p *Plan, s *spec.Snapshot, o Object[spec.RealServer]) spec.Warnings {
+	warn: func(p view, s *spec.Snapshot, o Object[spec.RealServer]) spec.Warnings {
 		service, address, _ := strings.Cut(o.ID.Key, "/")
-		return p.services.loopWarnings(s, service, "/address", map[string]spec.RealServer{address: o.Spec("")})
+		return p.loopWarnings(s, service, "/address", map[string]spec.RealServer{address: o.Spec("")})
 	},
 }
 
 // RealServerGroup has the rules for groups of real servers.
 var RealServerGroup = Rules[spec.RealServerGroup]{
 	onAdd: addServers[spec.RealServerGroup],
-	fit: func(p *Plan, o Object[spec.RealServerGroup]) (spec.FieldErrors, bool) {
-		return p.services.fit(o.ID.Key, o.Directors, func(v spec.VirtualServer) spec.FieldErrors {
+	fit: func(p view, o Object[spec.RealServerGroup]) (spec.FieldErrors, bool) {
+		return p.fit(o.ID.Key, o.Directors, func(v spec.VirtualServer) spec.FieldErrors {
 			planned := spec.Desired{VirtualServers: map[string]spec.VirtualServer{o.ID.Key: v}}
 			return planned.FitRealServerGroup(o.ID.Key, o.Spec("")).Conflicts
 		})
 	},
-	warn: func(p *Plan, s *spec.Snapshot, o Object[spec.RealServerGroup]) spec.Warnings {
-		return p.services.loopWarnings(s, o.ID.Key, "/servers", o.Spec("").Servers)
+	warn: func(p view, s *spec.Snapshot, o Object[spec.RealServerGroup]) spec.Warnings {
+		return p.loopWarnings(s, o.ID.Key, "/servers", o.Spec("").Servers)
 	},
 }
 
 // IPVSSettings has the rules for the IPVS settings.
 var IPVSSettings = Rules[spec.IPVSSettings]{
-	onAdd: func(p *Plan, o Object[spec.IPVSSettings]) spec.FieldErrors {
-		errs := p.sync.addSettings(o)
+	onAdd: func(p view, o Object[spec.IPVSSettings]) spec.FieldErrors {
+		errs := settingsSyncConflicts(p, o)
 		if v := o.Spec("").ConnectionSync; v != nil {
 			errs = append(errs, o.refersTo(p, "/connection_sync", spec.KindVRRPInstance, v.Follow)...)
 		}
@@ -70,17 +69,16 @@ var IPVSSettings = Rules[spec.IPVSSettings]{
 
 // VRRPInstance has the rules for VRRP instances.
 var VRRPInstance = Rules[spec.VRRPInstance]{
-	onAdd: func(p *Plan, o Object[spec.VRRPInstance]) spec.FieldErrors {
-		p.follows.addInstance(o.ID.Key, o.Directors)
+	onAdd: func(p view, o Object[spec.VRRPInstance]) spec.FieldErrors {
 		tracked := slices.Sorted(maps.Keys(o.Spec("").TrackVirtualServers))
-		return append(p.instances.add(o), o.refersTo(p, "/track_virtual_servers", spec.KindVirtualServer, tracked...)...)
+		return append(instanceConflicts(p, o), o.refersTo(p, "/track_virtual_servers", spec.KindVirtualServer, tracked...)...)
 	},
 	onRemove: (*Plan).removeInstance,
 }
 
 // AnycastAddress has the rules for anycast addresses.
 var AnycastAddress = Rules[spec.AnycastAddress]{
-	onAdd: func(p *Plan, o Object[spec.AnycastAddress]) spec.FieldErrors {
+	onAdd: func(p view, o Object[spec.AnycastAddress]) spec.FieldErrors {
 		v := o.Spec("")
 		return append(o.refersTo(p, "/peers", spec.KindBGPPeer, v.Peers...),
 			o.refersTo(p, "/track_virtual_servers", spec.KindVirtualServer, v.TrackVirtualServers...)...)
@@ -89,12 +87,12 @@ var AnycastAddress = Rules[spec.AnycastAddress]{
 
 // BGPPeer has the rules for BGP peers.
 var BGPPeer = Rules[spec.BGPPeer]{
-	onAdd: func(p *Plan, o Object[spec.BGPPeer]) spec.FieldErrors { return p.anycast.addRouterID(o) },
+	onAdd: routerIDConflicts,
 }
 
 // CheckScript has the rules for check scripts.
 var CheckScript = Rules[spec.CheckScript]{
-	onAdd: func(p *Plan, o Object[spec.CheckScript]) spec.FieldErrors {
-		return p.names.add(o.ID.Kind, o.ID.Key, o.Directors)
+	onAdd: func(p view, o Object[spec.CheckScript]) spec.FieldErrors {
+		return lookalike(p, o, func(d spec.Desired) map[string]spec.CheckScript { return d.CheckScripts })
 	},
 }

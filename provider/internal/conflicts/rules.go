@@ -12,23 +12,41 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
-// Plan holds the objects that Terraform has planned so far.
+// Plan checks objects against the planned state, and adds them to it.
 type Plan struct {
+	state     *plan.State
 	transfers *ownership.Transfers
-	services  plannedServices
-	instances plannedInstances
-	names     plannedNames
-	sync      plannedSync
-	anycast   plannedAnycast
-	follows   plannedFollows
-	renames   plannedRenames
+	// The state's lock guards the index.
+	index index
 }
 
-// NewPlan returns an empty plan. transfers tells a moved object from a deleted one.
-func NewPlan(transfers *ownership.Transfers) *Plan {
-	return &Plan{transfers: transfers}
+// index answers questions for which the planned state would have to be searched.
+type index struct {
+	// byEndpoint has the names of the services, by director and endpoint.
+	byEndpoint          map[string]string
+	withAdditionalPorts []string
+	// serverResources has the type name of the resources that hold a service's real servers.
+	serverResources map[string]string
+	// referrers has the first object that refers to a name.
+	referrers map[cluster.ObjectID]string
+}
+
+// view is the planned state while its lock is held.
+type view struct {
+	plan.Directors
+	*index
+}
+
+func (p *Plan) with(use func(view)) {
+	p.state.Update(func(all plan.Directors) { use(view{all, &p.index}) })
+}
+
+// NewPlan returns a Plan. transfers tells a moved object from a deleted one.
+func NewPlan(state *plan.State, transfers *ownership.Transfers) *Plan {
+	return &Plan{state, transfers, index{byEndpoint: map[string]string{}, serverResources: map[string]string{}, referrers: map[cluster.ObjectID]string{}}}
 }
 
 // Object is an object that exists after the plan.
@@ -45,19 +63,43 @@ type Object[Spec any] struct {
 
 // Rules are the rules for one kind of object. The zero value has only those that apply to every kind.
 type Rules[Spec any] struct {
-	onAdd    func(*Plan, Object[Spec]) spec.FieldErrors
+	// onAdd runs before the object is added, and afterAdd without the lock.
+	onAdd    func(view, Object[Spec]) spec.FieldErrors
+	afterAdd func(*Plan, Object[Spec]) spec.FieldErrors
 	onRemove func(p *Plan, key string, directors []string) spec.FieldErrors
-	fit      func(*Plan, Object[Spec]) (errs spec.FieldErrors, decided bool)
-	warn     func(*Plan, *spec.Snapshot, Object[Spec]) spec.Warnings
+	fit      func(view, Object[Spec]) (errs spec.FieldErrors, decided bool)
+	warn     func(view, *spec.Snapshot, Object[Spec]) spec.Warnings
 	deferred func(s *spec.Snapshot, key string, conflict spec.FieldError) bool
 }
 
 // Add records an object, and reports its conflicts with those planned before.
 func (r Rules[Spec]) Add(p *Plan, o Object[Spec]) (errs spec.FieldErrors) {
-	if r.onAdd != nil {
-		errs = r.onAdd(p, o)
+	p.with(func(v view) {
+		if r.onAdd != nil {
+			errs = r.onAdd(v, o)
+		}
+		errs = append(errs, anycastConflicts(v, o)...)
+		for _, name := range o.Directors {
+			d := v.On(name)
+			d.Planned[o.ID] = true
+			_ = d.After.Set(spec.Change{Kind: o.ID.Kind, Key: o.ID.Key, Value: o.Spec(name)}) // validation reports an invalid key
+		}
+		errs = append(errs, v.abandonedName(o.ID, o.Directors)...)
+	})
+	if r.afterAdd != nil {
+		errs = append(errs, r.afterAdd(p, o)...)
 	}
-	return slices.Concat(errs, addToAnycast(&p.anycast, o), p.renames.addObject(o.ID))
+	return errs
+}
+
+// onAny returns the errors of the first director that has any.
+func (v view) onAny(directors []string, check func(director string, after spec.Desired) spec.FieldErrors) spec.FieldErrors {
+	for _, name := range directors {
+		if errs := check(name, v.On(name).After); len(errs) > 0 {
+			return errs
+		}
+	}
+	return nil
 }
 
 // Remove records that these directors lose an object, and reports planned objects that still need it.
@@ -74,15 +116,17 @@ func (r Rules[Spec]) Check(p *Plan, o Object[Spec]) (errs spec.FieldErrors, deci
 	if r.fit == nil {
 		return nil, false
 	}
-	return r.fit(p, o)
+	p.with(func(v view) { errs, decided = r.fit(v, o) })
+	return errs, decided
 }
 
 // Warnings returns what the director with this snapshot will warn of once the plan is applied.
-func (r Rules[Spec]) Warnings(p *Plan, s *spec.Snapshot, o Object[Spec]) spec.Warnings {
+func (r Rules[Spec]) Warnings(p *Plan, s *spec.Snapshot, o Object[Spec]) (all spec.Warnings) {
 	if r.warn == nil {
 		return nil
 	}
-	return r.warn(p, s, o)
+	p.with(func(v view) { all = r.warn(v, s, o) })
+	return all
 }
 
 // DropDeferred removes from the error of a dry run the conflicts that resources planned later will check. It returns

@@ -8,6 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
 type planStep func(*Plan) spec.FieldErrors
@@ -41,7 +42,7 @@ func TestConflictIsFoundInEitherOrder(t *testing.T) {
 	anycast.Addresses = []netip.Addr{netip.MustParseAddr("192.0.2.100")}
 	instance := addInstance("web", 51, "192.0.2.100/24")
 	renameInstance := func(p *Plan) spec.FieldErrors {
-		p.AddRename(cluster.ObjectID{Kind: spec.KindVRRPInstance, Key: "old"}, "web")
+		p.state.SetName("", cluster.ObjectID{Kind: spec.KindVRRPInstance, Key: "old"}, plan.Name{Key: "web"})
 		return instance(p)
 	}
 	deleteInstance := func(p *Plan) spec.FieldErrors { return VRRPInstance.Remove(p, "old", []string{"d1"}) }
@@ -66,7 +67,8 @@ func TestConflictIsFoundInEitherOrder(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for i, order := range [][2]planStep{{test.a, test.b}, {test.b, test.a}} {
-				p := NewPlan(ownership.NewTransfers(&cluster.Cluster{}))
+				state := &plan.State{}
+				p := NewPlan(state, ownership.NewTransfers(&cluster.Cluster{}, state))
 				if errs := order[0](p); len(errs) > 0 {
 					t.Fatalf("order %d: the first object is rejected: %v", i, errs)
 				}

@@ -1,109 +1,77 @@
 package conflicts
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
-
-// plannedServices records the virtual servers of the current plan. A real server that refers to one is planned after
-// it. It has to fit the planned service, and a director only knows the present one.
-type plannedServices struct {
-	mu     sync.Mutex
-	byName map[string]plannedService
-	// byEndpoint has the names of the services, by director and endpoint.
-	byEndpoint          map[string]string
-	withAdditionalPorts []string
-	serverResources     map[string]string // type name of the resource that the real servers have, by service
-}
 
 type plannedService struct {
 	spec      spec.VirtualServer
 	directors []string
 }
 
-// add records a virtual server, and reports another one that is planned for the same address and port.
-func (p *plannedServices) add(name string, s plannedService) spec.FieldErrors {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.byName == nil {
-		p.byName, p.byEndpoint = map[string]plannedService{}, map[string]string{}
+// service returns a planned virtual server. A real server that refers to one is planned after it, and has to fit this form.
+func (v view) service(name string) (s plannedService, planned bool) {
+	if s.directors = v.Having(plan.Service(name)); len(s.directors) > 0 {
+		s.spec, planned = v.On(s.directors[0]).After.VirtualServers[name]
 	}
-	p.byName[name] = s
-	for _, director := range s.directors {
-		at := director + " " + s.spec.Endpoint()
-		if other, taken := p.byEndpoint[at]; taken && other != name {
+	return s, planned
+}
+
+// endpointConflicts reports another virtual server that is planned for the same address and port.
+func endpointConflicts(v view, o Object[spec.VirtualServer]) (errs spec.FieldErrors) {
+	name, service := o.ID.Key, o.Spec("")
+	for _, director := range o.Directors {
+		at := director + " " + service.Endpoint()
+		if other, taken := v.byEndpoint[at]; taken && other != name {
 			pointer := "/address"
-			if s.spec.FirewallMark != 0 {
+			if service.FirewallMark != 0 {
 				pointer = "/firewall_mark"
 			}
 			return spec.FieldErrors{{Pointer: pointer,
 				Detail: fmt.Sprintf("%s is also served by virtual server %q of this configuration: a service can have "+
-					"only one owner", s.spec.Endpoint(), other)}}
+					"only one owner", service.Endpoint(), other)}}
 		}
-		p.byEndpoint[at] = name
+		v.byEndpoint[at] = name
 	}
-	return p.portConflicts(name, s)
-}
-
-// portConflicts reports the ports that another planned service on the same directors has too. The caller holds mu.
-func (p *plannedServices) portConflicts(name string, s plannedService) (errs spec.FieldErrors) {
-	others := p.withAdditionalPorts
-	if s.spec.HasAdditionalPorts() {
-		others, p.withAdditionalPorts = slices.Sorted(maps.Keys(p.byName)), append(p.withAdditionalPorts, name)
+	others := v.withAdditionalPorts
+	if service.HasAdditionalPorts() {
+		others, v.withAdditionalPorts = slices.Compact(slices.Sorted(maps.Values(v.byEndpoint))), append(v.withAdditionalPorts, name)
 	}
 	for _, other := range others {
-		if o := p.byName[other]; other != name && len(cluster.Without(s.directors, o.directors)) < len(s.directors) {
-			errs = append(errs, s.spec.PortConflict(&o.spec, fmt.Sprintf("virtual server %q of this configuration", other))...)
+		if s, _ := v.service(other); other != name && len(cluster.Without(o.Directors, s.directors)) < len(o.Directors) {
+			errs = append(errs, service.PortConflict(&s.spec, fmt.Sprintf("virtual server %q of this configuration", other))...)
 		}
 	}
 	return errs
 }
 
-func (p *plannedServices) get(name string) (plannedService, bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s, ok := p.byName[name]
-	return s, ok
-}
-
-// setServerResource records which resource type has the real servers of a virtual server. It reports a conflict if both
-// types do.
-func (p *plannedServices) setServerResource(service, resource string) spec.FieldErrors {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.serverResources == nil {
-		p.serverResources = map[string]string{}
-	}
-	if owner, owned := p.serverResources[service]; owned && owner != resource {
-		return spec.FieldErrors{{Pointer: "/virtual_server", Detail: fmt.Sprintf(
+// addServers records a resource that has real servers of a virtual server, and reports one of the other type.
+func addServers[Spec any](v view, o Object[Spec]) (errs spec.FieldErrors) {
+	service := cluster.NameIn(o.ID.Key)
+	if v.serverResources[service] = cmp.Or(v.serverResources[service], o.TypeName); v.serverResources[service] != o.TypeName {
+		errs = spec.FieldErrors{{Pointer: "/virtual_server", Detail: fmt.Sprintf(
 			"virtual server %q has both lvs_real_server and lvs_real_server_group resources: a group owns all real "+
 				"servers, so use only one of the two", service)}}
 	}
-	p.serverResources[service] = resource
-	return nil
-}
-
-// addServers records a resource that has real servers of a virtual server.
-func addServers[Spec any](p *Plan, o Object[Spec]) spec.FieldErrors {
-	service := cluster.NameIn(o.ID.Key)
-	return append(p.services.setServerResource(service, o.TypeName),
-		o.refersTo(p, "/virtual_server", spec.KindVirtualServer, service)...)
+	return append(errs, o.refersTo(v, "/virtual_server", spec.KindVirtualServer, service)...)
 }
 
 // fit checks real servers on these directors against their planned service. decided is false if the plan does not have
 // the service yet.
-func (p *plannedServices) fit(name string, directors []string,
+func (v view) fit(name string, directors []string,
 	admit func(spec.VirtualServer) spec.FieldErrors,
 ) (errs spec.FieldErrors, decided bool) {
-	service, ok := p.get(name)
+	service, ok := v.service(name)
 	if !ok {
 		return nil, false
 	}
@@ -125,10 +93,10 @@ func concernsOwnedServer(s *spec.Snapshot, service string, conflict spec.FieldEr
 
 // loopWarnings warns of planned real servers that are a director of their virtual server, unless that follows a VRRP
 // instance. Later plans pass on the director's own warning.
-func (p *plannedServices) loopWarnings(s *spec.Snapshot, service, pointer string,
+func (v view) loopWarnings(s *spec.Snapshot, service, pointer string,
 	servers map[string]spec.RealServer,
 ) (warnings spec.Warnings) {
-	planned, ok := p.get(service)
+	planned, ok := v.service(service)
 	if !ok || len(planned.directors) < 2 {
 		return nil
 	}

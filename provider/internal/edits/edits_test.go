@@ -13,6 +13,7 @@ import (
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
+	state "github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
 // resource plans one resource on director d1.
@@ -119,7 +120,7 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 			planned(AnycastAddress, Change[spec.AnycastAddress]{Key: "a", Spec: &spec.AnycastAddress{Addresses: []netip.Addr{st.VIP(100)}}})}, "compound vip+ vip-"},
 	}, func(t *testing.T, c test) {
 		for first := range c.plan {
-			var p Plan
+			p := Plan{State: &state.State{}}
 			cluster, directors := clusterstub.New(t, st.Snapshot(st.State(c.given...)))
 			for _, plan := range slices.Concat(c.plan[first:], c.plan[:first]) {
 				if err := plan(t.Context(), &p, cluster); err != nil {
@@ -134,7 +135,7 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 }
 
 func TestServersOfARenamedServiceBelongToItsEdit(t *testing.T) {
-	var p Plan
+	p := Plan{State: &state.State{}}
 	c, directors := clusterstub.New(t, st.Snapshot(st.State(st.Delete(2))))
 	rename := planned(VirtualServer, Change[spec.VirtualServer]{Key: "web", PlannedKey: "shop", Spec: new(st.Service())})
 	err := errors.Join(rename(t.Context(), &p, c), destroy(1)(t.Context(), &p, c), unknown("shop/")(t.Context(), &p, c))
@@ -144,7 +145,7 @@ func TestServersOfARenamedServiceBelongToItsEdit(t *testing.T) {
 }
 
 func TestCompoundEditIncludesWhatAFailedNoteHad(t *testing.T) {
-	var p Plan
+	p := Plan{State: &state.State{}}
 	c, directors := clusterstub.New(t, st.Snapshot(st.State(st.Server(5))))
 	directors[0].RejectWrites(true)
 	for _, simple := range []resource{web(check), destroy(1), put(3)} {
@@ -172,7 +173,7 @@ func TestLargeEditIsSplitAndOlderAgentsGetNone(t *testing.T) {
 		s := st.Snapshot(st.State())
 		s.PlanNotes = current
 		c, directors := clusterstub.New(t, s)
-		err := planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: &large})(t.Context(), &Plan{}, c)
+		err := planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: &large})(t.Context(), &Plan{State: &state.State{}}, c)
 		if got := len(strings.Fields(announced(t, directors[0]))); got != want || err != nil {
 			t.Errorf("%d servers announced, want %d: %v", got, want, err)
 		}

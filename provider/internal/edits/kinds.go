@@ -7,12 +7,13 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
 // VirtualServer is the Recorder of virtual servers.
 func VirtualServer(d *Director, c Change[spec.VirtualServer]) {
 	if c.Spec != nil {
-		d.presentNames[c.PlannedKey] = c.Key
+		d.state.SetName(d.name, plan.Service(c.Key), plan.Name{Key: c.PlannedKey})
 	}
 	s := d.edit(c.Key)
 	if s == nil {
@@ -109,7 +110,7 @@ func (record Recorder[Spec]) After(deletes []spec.MissedChange) Recorder[Spec] {
 // probably a typo, and Terraform destroys them before their create fails.
 func (d *Director) guardMove(from *service, plannedKey string) {
 	to := cluster.NameIn(plannedKey)
-	if _, exists := d.snapshot.VirtualServers[to]; to != "" && !exists && d.presentNames[to] == "" {
+	if _, exists := d.snapshot.VirtualServers[to]; to != "" && !exists && d.state.PresentName(d.name, plan.Service(to)).Key == "" {
 		from.edit.AddsUnknown = true
 		from.resources++
 	}

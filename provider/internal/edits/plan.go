@@ -11,22 +11,26 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
-// Plan collects the edits of one Terraform plan. The zero value is empty.
+// Plan collects the edits of one Terraform plan.
 type Plan struct {
+	State *plan.State
+
 	mu        sync.Mutex
 	directors map[*cluster.Director]*Director
 }
 
 // Director has the edits that the plan makes on one director.
 type Director struct {
+	name  string
+	state *plan.State
+
 	mu       longlock.Mutex
 	snapshot *spec.Snapshot
 	// services are those that exist before the plan, by their present name.
 	services map[string]*service
-	// presentNames has the present name of each virtual server that the plan writes.
-	presentNames map[string]string
 	// touched are the services that may have something new to announce.
 	touched map[string]*service
 	// addedVIPs has the zero address if the plan adds VIPs that it does not know yet.
@@ -84,7 +88,7 @@ func (p *Plan) of(d *cluster.Director, s *spec.Snapshot) *Director {
 		p.directors = map[*cluster.Director]*Director{}
 	}
 	if p.directors[d] == nil {
-		p.directors[d] = &Director{snapshot: s, services: map[string]*service{}, presentNames: map[string]string{},
+		p.directors[d] = &Director{name: d.Name, state: p.State, snapshot: s, services: map[string]*service{},
 			touched: map[string]*service{}, addedVIPs: map[netip.Addr]bool{}}
 	}
 	return p.directors[d]
@@ -92,8 +96,8 @@ func (p *Plan) of(d *cluster.Director, s *spec.Snapshot) *Director {
 
 // edit returns the record of a virtual server that one more resource changes, or nil if it has nothing to lose.
 func (d *Director) edit(name string) *service {
-	if former, ok := d.presentNames[name]; ok {
-		name = former
+	if former := d.state.PresentName(d.name, plan.Service(name)); former.Key != "" && !former.Succeeds {
+		name = former.Key
 	}
 	present := d.snapshot.VirtualServers[name]
 	if len(present.RealServers) == 0 && present.Status.StagedUntil.IsZero() {

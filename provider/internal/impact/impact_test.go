@@ -14,6 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
 // resource plans one resource on all directors.
@@ -64,8 +65,8 @@ func drain(n byte, drains bool) resource {
 func warnings(t *testing.T, p *Plan, gap time.Duration, resources ...resource) string {
 	var running sync.WaitGroup
 	snapshots, results := p.Cluster().CurrentSnapshots(t.Context()), make([]diag.Diagnostics, len(resources))
-	for i, plan := range resources {
-		running.Go(func() { results[i] = plan(t.Context(), p, snapshots) })
+	for i, planOne := range resources {
+		running.Go(func() { results[i] = planOne(t.Context(), p, snapshots) })
 		time.Sleep(gap)
 	}
 	running.Wait()
@@ -81,35 +82,35 @@ const (
 	soon           = 100 * time.Millisecond
 )
 
-type plan = []resource
+type changes = []resource
 
 func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 	const warns = "Virtual Server web Loses Its Last Server"
 	type given = []spec.Change
 	type test struct {
 		given given
-		plan  plan
+		plan  changes
 		want  string
 	}
 	clusterstub.Run(t, map[string]test{
-		"one stays":                         {nil, plan{destroy(one)}, ""},
-		"all destroyed":                     {nil, plan{service("web", "web"), destroy(one), destroy(two)}, warns},
-		"weight 0":                          {nil, plan{servers("web", both, `{"@1":{"weight":0},"@2":{"weight":0}}`, true)}, warns},
-		"unusable servers stay":             {given{st.Server(90), st.Drain(2), st.Weight(3, 0)}, plan{destroy(one)}, warns},
-		"fails open":                        {given{st.Web(`"fail_open":{}`), st.Server(90)}, plan{destroy(both)}, ""},
-		"already down":                      {given{st.Drain(1), st.Weight(2, 0), st.Server(90)}, plan{destroy(one)}, ""},
-		"replacement is planned later":      {nil, plan{destroy(both), create(`{"@3":{}}`)}, ""},
-		"replacement without weight":        {nil, plan{destroy(both), create(`{"@3":{"weight":0}}`)}, warns},
-		"unknown replacement":               {nil, plan{destroy(both), servers("web", "", "{}", false)}, ""},
-		"another resource takes over":       {nil, plan{destroy(both), create(one)}, ""},
-		"service is destroyed":              {nil, plan{destroy(both), service("web", "")}, ""},
-		"service is renamed":                {nil, plan{service("web", "shop"), servers("shop", both, both, true)}, ""},
-		"service passes on without servers": {nil, plan{service("web", ""), service("", "shop"), destroy(both)}, warns},
-		"drains":                            {nil, plan{drain(1, true), drain(2, true), drain(2, true)}, warns},
-		"drain moves on":                    {given{st.Drain(1)}, plan{drain(1, false), drain(2, true)}, ""},
+		"one stays":                         {nil, changes{destroy(one)}, ""},
+		"all destroyed":                     {nil, changes{service("web", "web"), destroy(one), destroy(two)}, warns},
+		"weight 0":                          {nil, changes{servers("web", both, `{"@1":{"weight":0},"@2":{"weight":0}}`, true)}, warns},
+		"unusable servers stay":             {given{st.Server(90), st.Drain(2), st.Weight(3, 0)}, changes{destroy(one)}, warns},
+		"fails open":                        {given{st.Web(`"fail_open":{}`), st.Server(90)}, changes{destroy(both)}, ""},
+		"already down":                      {given{st.Drain(1), st.Weight(2, 0), st.Server(90)}, changes{destroy(one)}, ""},
+		"replacement is planned later":      {nil, changes{destroy(both), create(`{"@3":{}}`)}, ""},
+		"replacement without weight":        {nil, changes{destroy(both), create(`{"@3":{"weight":0}}`)}, warns},
+		"unknown replacement":               {nil, changes{destroy(both), servers("web", "", "{}", false)}, ""},
+		"another resource takes over":       {nil, changes{destroy(both), create(one)}, ""},
+		"service is destroyed":              {nil, changes{destroy(both), service("web", "")}, ""},
+		"service is renamed":                {nil, changes{service("web", "shop"), servers("shop", both, both, true)}, ""},
+		"service passes on without servers": {nil, changes{service("web", ""), service("", "shop"), destroy(both)}, warns},
+		"drains":                            {nil, changes{drain(1, true), drain(2, true), drain(2, true)}, warns},
+		"drain moves on":                    {given{st.Drain(1)}, changes{drain(1, false), drain(2, true)}, ""},
 	}, func(t *testing.T, c test) {
 		cluster, _ := clusterstub.New(t, st.Snapshot(st.State(c.given...), "vi"))
-		p := NewPlan(cluster)
+		p := NewPlan(cluster, &plan.State{})
 		p.Refreshed()
 		if got := warnings(t, p, soon, c.plan...); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
@@ -122,19 +123,19 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 		service            string
 		bothActive, synced bool
 		gap                time.Duration
-		plan               plan
+		plan               changes
 		want               string
 	}
 	clusterstub.Run(t, map[string]test{
-		"pair":                 {plan: plan{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
-		"two active":           {bothActive: true, plan: plan{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections"},
-		"two active with sync": {bothActive: true, synced: true, plan: plan{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
-		"UDP flows":            {service: `"protocol":"udp"`, plan: plan{destroy(one)}, want: "Server web/10.0.0.1:80 With 11 Connections"},
-		"no connections":       {plan: plan{destroy(`{"@3":{}}`)}},
-		"taken over":           {plan: plan{destroy(one), create(one)}},
-		"unknown update":       {plan: plan{servers("web", both, "{}", false)}},
-		"one warning for all":  {plan: plan{destroy(one), destroy(two)}, want: "2 Servers With 2 Connections"},
-		"slow plan": {gap: time.Minute, plan: plan{destroy(one), destroy(`{"@2":{},"@3":{}}`)},
+		"pair":                 {plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
+		"two active":           {bothActive: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections"},
+		"two active with sync": {bothActive: true, synced: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
+		"UDP flows":            {service: `"protocol":"udp"`, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 11 Connections"},
+		"no connections":       {plan: changes{destroy(`{"@3":{}}`)}},
+		"taken over":           {plan: changes{destroy(one), create(one)}},
+		"unknown update":       {plan: changes{servers("web", both, "{}", false)}},
+		"one warning for all":  {plan: changes{destroy(one), destroy(two)}, want: "2 Servers With 2 Connections"},
+		"slow plan": {gap: time.Minute, plan: changes{destroy(one), destroy(`{"@2":{},"@3":{}}`)},
 			want: "Server web/10.0.0.1:80 With 1 Connection; 2 More Servers (3 in Total) With 1 Connection"},
 	}, func(t *testing.T, c test) {
 		d := st.State(st.Web(c.service), st.Server(3))
@@ -148,7 +149,7 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 		for _, director := range directors {
 			clusterstub.Respond(t, director, "status", status)
 		}
-		if got := warnings(t, NewPlan(cluster), cmp.Or(c.gap, soon), c.plan...); got != c.want {
+		if got := warnings(t, NewPlan(cluster, &plan.State{}), cmp.Or(c.gap, soon), c.plan...); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
 		}
 	})

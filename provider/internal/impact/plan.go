@@ -9,6 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
 // Plan collects the changes that one plan makes to the real servers of each service.
@@ -17,11 +18,10 @@ import (
 // waits until the plan goes quiet, and reports for all. Resources that come later, as with -parallelism=1, add lines.
 type Plan struct {
 	cluster *cluster.Cluster
+	state   *plan.State
 
-	mu    longlock.Mutex
-	pools map[poolID]*pool
-	// names has the name that each planned service has on a director now.
-	names    map[poolID]string
+	mu       longlock.Mutex
+	pools    map[poolID]*pool
 	statuses map[string]*spec.Status
 	// drained and emptied are the servers and services that were reported.
 	drained, emptied map[string]bool
@@ -38,8 +38,8 @@ const (
 )
 
 // NewPlan returns a plan without changes.
-func NewPlan(c *cluster.Cluster) *Plan {
-	return &Plan{cluster: c, pools: map[poolID]*pool{}, names: map[poolID]string{}, statuses: map[string]*spec.Status{},
+func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
+	return &Plan{cluster: c, pools: map[poolID]*pool{}, state: state, statuses: map[string]*spec.Status{},
 		drained: map[string]bool{}, emptied: map[string]bool{}, quiet: firstQuiet}
 }
 

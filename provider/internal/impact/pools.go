@@ -12,6 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
 type poolID struct{ director, service string }
@@ -33,7 +34,7 @@ type pool struct {
 }
 
 func (p *Plan) pool(director string, s *spec.Snapshot, service string) *pool {
-	id := poolID{director, cmp.Or(p.names[poolID{director, service}], service)}
+	id := poolID{director, cmp.Or(p.state.PresentName(director, plan.Service(service)).Key, service)}
 	if p.pools[id] == nil {
 		p.pools[id] = &pool{snapshot: s, name: id.service,
 			released: map[string]uint64{}, weights: map[string]int{}, maintenance: map[string]bool{}}
@@ -53,7 +54,7 @@ func (p *Plan) AddService(c Change[spec.VirtualServer]) {
 			if !existed {
 				before.Key = serviceAt(s, after.Identity()) // a new resource may take a service over under a new name
 			}
-			p.names[poolID{director, c.Key}] = before.Key
+			p.state.SetName(director, plan.Service(cmp.Or(before.Key, c.Key)), plan.Name{Key: c.Key, Succeeds: !existed})
 			p.pool(director, s, c.Key).kept = true
 		}
 	}

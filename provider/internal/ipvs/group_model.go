@@ -22,6 +22,10 @@ type realServerGroupModel struct {
 	lifecycle.TimeoutsModel
 	VirtualServer types.String `tfsdk:"virtual_server"`
 	Servers       serversValue `tfsdk:"servers"`
+
+	// decoded is the spec of decodedFrom. A plan asks for it several times.
+	decoded     spec.RealServerGroup
+	decodedFrom *types.Dynamic
 }
 
 func (m *realServerGroupModel) SetName(name string) { m.VirtualServer = types.StringValue(name) }
@@ -29,8 +33,11 @@ func (m *realServerGroupModel) SetName(name string) { m.VirtualServer = types.St
 func (m *realServerGroupModel) Key() string { return m.VirtualServer.ValueString() }
 
 func (m *realServerGroupModel) ToSpec(string) spec.RealServerGroup {
-	v, _ := decodeServers(m.Servers.Dynamic) // validate reports its errors
-	return v
+	if m.decodedFrom == nil || !m.decodedFrom.Equal(m.Servers.Dynamic) {
+		m.decoded, _ = decodeServers(m.Servers.Dynamic) // validate reports its errors
+		m.decodedFrom = new(m.Servers.Dynamic)
+	}
+	return spec.RealServerGroup{Servers: maps.Clone(m.decoded.Servers)}
 }
 
 func (m *realServerGroupModel) FromSpecs(actual map[string]spec.RealServerGroup) {

@@ -9,13 +9,13 @@ import (
 )
 
 // serviceOutage reports a service that is not served, is below its quorum, or has no standby that can serve it.
-func serviceOutage(c serving.Cluster, name string) (condition string, _ spec.Warning) {
+func serviceOutage(c *serving.Judge, name string) (condition string, _ spec.Warning) {
 	if w, found := c.MultiplePrimaries(name); found {
 		return "Has Multiple Primaries", w
 	}
 	answer := c.Served(name)
 	if answer.Verdict == serving.Unknown {
-		answer = failureOnAll(c, name)
+		answer = failureOnAll(c.Cluster, name)
 	}
 	switch {
 	case answer.Reason == serving.BelowQuorum:
@@ -33,7 +33,7 @@ func serviceOutage(c serving.Cluster, name string) (condition string, _ spec.War
 }
 
 // redundancyWarning reports a served service that a failover would hurt. It omits what the plan itself shows and repairs.
-func redundancyWarning(c serving.Cluster, name string) (condition string, _ spec.Warning) {
+func redundancyWarning(c *serving.Judge, name string) (condition string, _ spec.Warning) {
 	subject := spec.KindVirtualServer.Named(name)
 	if active := c.SplitBrain(name); active != "" {
 		return "Has a Split " +

@@ -42,7 +42,7 @@ type Kind[Spec, State any] struct {
 	Failure func(s *spec.Snapshot, key string) (why, consequence string)
 	// Outage judges an object across its directors. condition completes the summary of the warning, as in "Is Down",
 	// and is empty if there is nothing to report. Outage may be nil.
-	Outage func(c serving.Cluster, key string) (condition string, w spec.Warning)
+	Outage func(j *serving.Judge, key string) (condition string, w spec.Warning)
 	// Alternative is the type name of the resource that may have made the same object, or "".
 	Alternative string
 	// UpdateOptions are sent with every update, to make the resource the owner of the object.

@@ -196,7 +196,10 @@ func (r *clusterResource[Spec, State, M]) addOutageWarning(ctx context.Context, 
 			snapshots[name] = nil // a partial rename: the object is there, under another key
 		}
 	}
-	if condition, w := r.kind.Outage(snapshots, m.Key()); condition != "" {
+	var condition string
+	var w spec.Warning
+	r.judge.use(snapshots, func(j *serving.Judge) { condition, w = r.kind.Outage(j, m.Key()) })
+	if condition != "" {
 		for _, shown := range r.kind.render(m, spec.Warnings{w}) {
 			// Terraform folds warnings with equal summaries, so the summary names the object.
 			diags.AddWarning(r.kind.Title+" "+m.Key()+" "+condition, shown.Detail)

@@ -52,7 +52,7 @@ func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, pr
 		if strings.TrimPrefix(prior.Key(), before) != strings.TrimPrefix(plan.Key(), after) {
 			return false // another object of the same parent
 		}
-		if r.conflicts.IsRenamed(cluster.ObjectID{Kind: parent, Key: before}, after) {
+		if r.state.RenamedTo(cluster.ObjectID{Kind: parent, Key: before}) == after {
 			return true
 		}
 		// An earlier apply may have renamed the parent. One director proves that, so the plan does not depend on which
@@ -109,10 +109,9 @@ func (r *clusterResource[Spec, State, M]) planRename(ctx context.Context, resp *
 	if prior.Key() != plan.Key() {
 		r.checkNameIsFree(ctx, resp, prior, plan, directors, o)
 	}
-	r.conflicts.AddRename(r.kind.id(prior.Key()), plan.Key())
+	r.setName(r.kind.id(prior.Key()), plan.Key())
 	for _, d := range directors {
 		former := r.kind.id(d.KeyOf(r.kind.id(plan.Key())))
-		r.conflicts.AddRename(former, plan.Key())
 		if former.Key != plan.Key() {
 			r.sendNotes(ctx, resp, plan, d, r.transfers.AddRename(d.Name, former, plan.Key())...)
 		}

@@ -1,12 +1,17 @@
 package lifecycle
 
 import (
+	"maps"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/missed"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/unmanaged"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
 )
@@ -15,6 +20,7 @@ import (
 // apply, and presents one resource at a time, so anything that concerns two resources is collected here.
 type Run struct {
 	cluster      *cluster.Cluster
+	state        *plan.State
 	transfers    *ownership.Transfers
 	conflicts    *conflicts.Plan
 	edits        edits.Plan
@@ -25,13 +31,37 @@ type Run struct {
 	moves        vipmove.Apply
 	tripped      trippedDirectors
 	unmanaged    unmanaged.Reporter
+	judge        sharedJudge
 }
 
 // NewRun returns the data that the provider configures its resources with.
 func NewRun(c *cluster.Cluster) *Run {
-	transfers := ownership.NewTransfers(c)
-	return &Run{cluster: c, transfers: transfers, conflicts: conflicts.NewPlan(transfers), impact: impact.NewPlan(c), missed: missed.NewLog(c)}
+	state := &plan.State{}
+	transfers := ownership.NewTransfers(c, state)
+	return &Run{cluster: c, state: state, transfers: transfers, conflicts: conflicts.NewPlan(state, transfers), edits: edits.Plan{State: state},
+		impact: impact.NewPlan(c, state), missed: missed.NewLog(c)}
 }
 
 // Impact returns what the plan costs clients. Actions add to it too.
 func (r *Run) Impact() *impact.Plan { return r.impact }
+
+// sharedJudge lets the resources of a plan share one judgment of the snapshots, because a service's redundancy depends on
+// all others on its VIP.
+type sharedJudge struct {
+	mu    sync.Mutex
+	judge *serving.Judge
+}
+
+func (s *sharedJudge) use(snapshots serving.Cluster, use func(*serving.Judge)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.judge == nil || !maps.Equal(s.judge.Cluster, snapshots) {
+		s.judge = snapshots.NewJudge()
+	}
+	use(s.judge)
+}
+
+// setName records the name that a resource has in Terraform's state, and after the plan.
+func (r *Run) setName(prior cluster.ObjectID, name string) {
+	r.state.SetName("", prior, plan.Name{Key: name})
+}

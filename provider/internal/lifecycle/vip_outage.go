@@ -6,8 +6,8 @@ import (
 )
 
 // VIPOutage returns the Outage of a kind that holds VIPs. It omits what other warnings or the plan itself show.
-func VIPOutage(kind spec.Kind, failure failureFunc) func(serving.Cluster, string) (string, spec.Warning) {
-	return func(c serving.Cluster, name string) (string, spec.Warning) {
+func VIPOutage(kind spec.Kind, failure failureFunc) func(*serving.Judge, string) (string, spec.Warning) {
+	return func(c *serving.Judge, name string) (string, spec.Warning) {
 		verdict := c.VIP(kind.Named(name))
 		for _, w := range verdict.Problems {
 			switch reason := verdict.Redundant.Reason; {
@@ -15,7 +15,7 @@ func VIPOutage(kind spec.Kind, failure failureFunc) func(serving.Cluster, string
 				return "Has a Split Brain", w
 			case w.Code == spec.WarningMultiplePrimaries:
 				return "Has Multiple Primaries", w
-			case w.Code == spec.WarningNotServed && !failsEverywhere(c, kind.Named(name), failure):
+			case w.Code == spec.WarningNotServed && !failsEverywhere(c.Cluster, kind.Named(name), failure):
 				return "Is Down", w
 			case w.Code == spec.WarningNotRedundant && reason != serving.Stale && reason != serving.NotConfigured:
 				return "Is Not Redundant", w

@@ -6,33 +6,24 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
 // directorTransfers holds the transfers at one director.
 type directorTransfers struct {
-	// leaving has the objects whose resources the plan destroys, with their owners.
-	leaving map[cluster.ObjectID]formerOwner
-	// wanted has the objects that exist after the plan. singles lists the real servers among them by virtual server.
-	wanted  map[cluster.ObjectID]Heir
+	*plan.Director
+	// singles lists the wanted real servers by virtual server.
 	singles map[string][]cluster.ObjectID
 	// matched has the transfers that were found, and transferred the objects at both of their ends.
 	matched     map[transfer]bool
 	transferred map[cluster.ObjectID]bool
-	// formerNames and newNames have the names of virtual servers before and after the plan, by endpoint. renamedTo
-	// leads from the former name to the new one.
-	formerNames, newNames, renamedTo map[string]string
+	// formerNames and newNames have the names of virtual servers before and after the plan, by endpoint.
+	formerNames, newNames map[string]string
 }
 
 type transfer struct {
 	from cluster.ObjectID
 	to   Heir
-}
-
-// formerOwner is the owner that gives an object away.
-type formerOwner struct {
-	id string
-	// grouped says that the object is a real server and the owner has the whole group.
-	grouped bool
 }
 
 // detectRename finds out whether the virtual server of an endpoint gets another name. It returns the leaving objects
@@ -42,13 +33,13 @@ func (e *directorTransfers) detectRename(endpoint string) []cluster.ObjectID {
 	if before == "" || after == "" || before == after {
 		return nil
 	}
-	e.renamedTo[before] = after
+	e.SetName(plan.Service(before), plan.Name{Key: after, Succeeds: true})
 	return e.leavingWith(before)
 }
 
 // leavingWith returns the leaving objects of a virtual server.
 func (e *directorTransfers) leavingWith(service string) (ids []cluster.ObjectID) {
-	for id := range e.leaving {
+	for id := range e.Leaving {
 		if id.Key == service || strings.HasPrefix(id.Key, service+"/") {
 			ids = append(ids, id)
 		}
@@ -60,10 +51,8 @@ func (e *directorTransfers) leavingWith(service string) (ids []cluster.ObjectID)
 func (e *directorTransfers) predecessors(id cluster.ObjectID) (ids []cluster.ObjectID) {
 	service, rest, _ := strings.Cut(id.Key, "/")
 	names := []string{service}
-	for before, after := range e.renamedTo {
-		if after == service {
-			names = append(names, before)
-		}
+	if before := e.PresentName(plan.Service(service)).Key; before != "" && before != service {
+		names = append(names, before)
 	}
 	for _, name := range names {
 		ids = append(ids, cluster.ObjectID{Kind: id.Kind, Key: cluster.JoinKey(name, rest)})
@@ -71,7 +60,7 @@ func (e *directorTransfers) predecessors(id cluster.ObjectID) (ids []cluster.Obj
 		case spec.KindRealServer:
 			ids = append(ids, cluster.ObjectID{Kind: spec.KindRealServerGroup, Key: name})
 		case spec.KindRealServerGroup:
-			for other := range e.leaving {
+			for other := range e.Leaving {
 				if other.Kind == spec.KindRealServer && strings.HasPrefix(other.Key, name+"/") {
 					ids = append(ids, other)
 				}
@@ -89,14 +78,14 @@ func (e *directorTransfers) successors(id cluster.ObjectID) []cluster.ObjectID {
 	}
 	service, rest, _ := strings.Cut(id.Key, "/")
 	names := []string{service}
-	if after, renamed := e.renamedTo[service]; renamed {
+	if after := e.PlannedName(plan.Service(service)).Key; after != "" {
 		heirs, names = append(heirs, cluster.ObjectID{Kind: id.Kind, Key: cluster.JoinKey(after, rest)}), append(names, after)
 	}
 	for _, name := range names {
 		switch {
 		case id.Kind == spec.KindRealServerGroup:
 			heirs = append(heirs, e.singles[name]...)
-		case id.Kind == spec.KindRealServer && !e.leaving[id].grouped:
+		case id.Kind == spec.KindRealServer && !e.Leaving[id].Grouped:
 			heirs = append(heirs, cluster.ObjectID{Kind: spec.KindRealServerGroup, Key: name})
 		}
 	}
@@ -106,19 +95,19 @@ func (e *directorTransfers) successors(id cluster.ObjectID) []cluster.ObjectID {
 // match returns the new transfers of a leaving object. A group has one for each single server that replaces it, since
 // any of them may be created first.
 func (e *directorTransfers) match(id cluster.ObjectID) (found []spec.PlanNoteRequest) {
-	from, leaves := e.leaving[id]
+	from, leaves := e.Leaving[id]
 	if !leaves {
 		return nil
 	}
 	for _, next := range e.successors(id) {
-		to, wanted := e.wanted[next]
+		to, wanted := e.Wanted[next]
 		if !wanted || e.matched[transfer{id, to}] {
 			continue
 		}
 		e.matched[transfer{id, to}], e.transferred[id], e.transferred[next] = true, true, true
-		intent := spec.PlanIntent{Destroys: true, Owner: from.id, Keeps: true, Creates: to.Creates,
+		intent := spec.PlanIntent{Destroys: true, Owner: from.ID, Keeps: true, Creates: to.Creates,
 			Ungroup: id.Kind == spec.KindRealServerGroup && next.Kind != id.Kind}
-		if next.Kind == id.Kind && !from.grouped {
+		if next.Kind == id.Kind && !from.Grouped {
 			intent.To = to.ID // a resource of another kind always writes the object, even after an import
 		}
 		found = append(found, NewNote(id, intent))

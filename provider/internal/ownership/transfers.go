@@ -2,11 +2,11 @@ package ownership
 
 import (
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
 // Transfers finds the objects that the current plan takes from one resource and gives to another: a for_each key
@@ -15,7 +15,9 @@ import (
 type Transfers struct {
 	cluster *cluster.Cluster
 
-	mu         sync.Mutex
+	// The state's lock guards the other fields.
+	state *plan.State
+
 	byDirector map[string]*directorTransfers
 	// changed is closed and replaced whenever another transfer is found.
 	changed chan struct{}
@@ -23,18 +25,15 @@ type Transfers struct {
 	deadline time.Time
 }
 
-// Heir is the resource that has an object after the plan: one in the state, or one that the apply creates.
-type Heir struct {
-	ID      string
-	Creates spec.Fingerprint
-}
+// Heir is the resource that has an object after the plan.
+type Heir = plan.Heir
 
 // maxTransferWait is how long a plan waits in all for resources that give objects away.
 const maxTransferWait = time.Second
 
 // NewTransfers returns the transfers of a plan that has not begun.
-func NewTransfers(c *cluster.Cluster) *Transfers {
-	return &Transfers{cluster: c, byDirector: map[string]*directorTransfers{},
+func NewTransfers(c *cluster.Cluster, state *plan.State) *Transfers {
+	return &Transfers{cluster: c, state: state, byDirector: map[string]*directorTransfers{},
 		changed: make(chan struct{})}
 }
 
@@ -44,11 +43,11 @@ func (p *Transfers) AddLeaving(director string, id cluster.ObjectID, owner, endp
 	servers []string,
 ) []spec.PlanNoteRequest {
 	return p.update(director, func(e *directorTransfers) []cluster.ObjectID {
-		e.leaving[id] = formerOwner{id: owner}
+		e.Leaving[id] = plan.FormerOwner{ID: owner}
 		ids := []cluster.ObjectID{id}
 		for _, key := range servers {
 			if server := (cluster.ObjectID{Kind: spec.KindRealServer, Key: key}); server != id {
-				e.leaving[server] = formerOwner{owner, true}
+				e.Leaving[server] = plan.FormerOwner{ID: owner, Grouped: true}
 				ids = append(ids, server)
 			}
 		}
@@ -63,7 +62,7 @@ func (p *Transfers) AddLeaving(director string, id cluster.ObjectID, owner, endp
 // AddWanted records that an object exists on a director after the plan. It returns the transfers that this completes.
 func (p *Transfers) AddWanted(director string, id cluster.ObjectID, by Heir, endpoint string) []spec.PlanNoteRequest {
 	return p.update(director, func(e *directorTransfers) []cluster.ObjectID {
-		e.wanted[id] = by
+		e.Wanted[id] = by
 		if id.Kind == spec.KindRealServer {
 			e.singles[cluster.NameIn(id.Key)] = append(e.singles[cluster.NameIn(id.Key)], id)
 		}
@@ -76,11 +75,9 @@ func (p *Transfers) AddWanted(director string, id cluster.ObjectID, by Heir, end
 }
 
 // WantedBy reports whether the resource with this ID was planned to keep an object.
-func (p *Transfers) WantedBy(director string, id cluster.ObjectID, resource string) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	e := p.byDirector[director]
-	return e != nil && resource != "" && e.wanted[id].ID == resource
+func (p *Transfers) WantedBy(director string, id cluster.ObjectID, resource string) (wanted bool) {
+	p.state.Update(func(all plan.Directors) { wanted = resource != "" && all.On(director).Wanted[id].ID == resource })
+	return wanted
 }
 
 // AddTransferred records a transfer that needs no matching.
@@ -91,38 +88,33 @@ func (p *Transfers) AddTransferred(director string, id cluster.ObjectID) {
 	})
 }
 
-func (p *Transfers) update(director string,
-	change func(*directorTransfers) []cluster.ObjectID,
-) (found []spec.PlanNoteRequest) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	e, ok := p.byDirector[director]
-	if !ok {
-		e = &directorTransfers{
-			leaving: map[cluster.ObjectID]formerOwner{}, wanted: map[cluster.ObjectID]Heir{}, singles: map[string][]cluster.ObjectID{},
-			matched: map[transfer]bool{}, transferred: map[cluster.ObjectID]bool{},
-			formerNames: map[string]string{}, newNames: map[string]string{}, renamedTo: map[string]string{},
+func (p *Transfers) update(director string, change func(*directorTransfers) []cluster.ObjectID) (found []spec.PlanNoteRequest) {
+	p.state.Update(func(all plan.Directors) {
+		if p.byDirector[director] == nil {
+			p.byDirector[director] = &directorTransfers{
+				Director: all.On(director), singles: map[string][]cluster.ObjectID{}, matched: map[transfer]bool{},
+				transferred: map[cluster.ObjectID]bool{}, formerNames: map[string]string{}, newNames: map[string]string{},
+			}
 		}
-		p.byDirector[director] = e
-	}
-	for _, id := range change(e) {
-		found = append(found, e.match(id)...)
-	}
-	if found != nil {
-		close(p.changed)
-		p.changed = make(chan struct{})
-	}
+		e := p.byDirector[director]
+		for _, id := range change(e) {
+			found = append(found, e.match(id)...)
+		}
+		if found != nil {
+			close(p.changed)
+			p.changed = make(chan struct{})
+		}
+	})
 	return found
 }
 
 // AddRename records that an object is renamed in place, and returns the transfers that this completes. Only the real
 // servers of a virtual server can be affected, because their keys contain its name.
 func (p *Transfers) AddRename(director string, former cluster.ObjectID, name string) []spec.PlanNoteRequest {
-	if former.Kind != spec.KindVirtualServer {
-		return nil
-	}
 	return p.update(director, func(e *directorTransfers) []cluster.ObjectID {
-		e.renamedTo[former.Key] = name
+		if e.SetName(former, plan.Name{Key: name}); former.Kind != spec.KindVirtualServer {
+			return nil
+		}
 		return e.leavingWith(former.Key)
 	})
 }
@@ -131,24 +123,24 @@ func (p *Transfers) AddRename(director string, former cluster.ObjectID, name str
 // later, so it waits for a moment. With one slot (-parallelism=1) that resource cannot be planned meanwhile, which is
 // why the wait is short.
 func (p *Transfers) AwaitTransfer(director string, ids ...cluster.ObjectID) bool {
-	p.mu.Lock()
-	if p.deadline.IsZero() {
-		p.deadline = time.Now().Add(maxTransferWait)
-	}
-	timeout := time.After(time.Until(p.deadline))
-	p.mu.Unlock()
 	for {
-		p.mu.Lock()
-		passed, news := p.byDirector[director] != nil && slices.ContainsFunc(ids, func(id cluster.ObjectID) bool {
-			return p.byDirector[director].transferred[id]
-		}), p.changed
-		p.mu.Unlock()
+		var passed bool
+		var news <-chan struct{}
+		var deadline time.Time
+		p.state.Update(func(plan.Directors) {
+			if p.deadline.IsZero() {
+				p.deadline = time.Now().Add(maxTransferWait)
+			}
+			e := p.byDirector[director]
+			passed = e != nil && slices.ContainsFunc(ids, func(id cluster.ObjectID) bool { return e.transferred[id] })
+			news, deadline = p.changed, p.deadline
+		})
 		if passed {
 			return true
 		}
 		select {
 		case <-news:
-		case <-timeout:
+		case <-time.After(time.Until(deadline)):
 			return false
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/clusterstub"
+	planned "github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
 func server(key string) cluster.ObjectID {
@@ -41,7 +42,7 @@ func TestTransfersAreFoundInEveryOrder(t *testing.T) {
 	}
 	keep := func(id cluster.ObjectID, endpoint, by string) resource {
 		return func(p *Transfers) []spec.PlanNoteRequest {
-			return p.AddWanted("d1", id, Heir{by, spec.Fingerprint(id.Key)}, endpoint)
+			return p.AddWanted("d1", id, Heir{ID: by, Creates: spec.Fingerprint(id.Key)}, endpoint)
 		}
 	}
 	create := func(id cluster.ObjectID) resource { return keep(id, "", "") }
@@ -66,7 +67,7 @@ func TestTransfersAreFoundInEveryOrder(t *testing.T) {
 	} {
 		for first := range c.plan {
 			var notes []spec.PlanNoteRequest
-			p := NewTransfers(nil)
+			p := NewTransfers(nil, &planned.State{})
 			for _, plan := range slices.Concat(c.plan[first:], c.plan[:first]) {
 				notes = append(notes, plan(p)...)
 			}
@@ -98,7 +99,7 @@ func TestCreateOfAnExistingObjectNeedsATransfer(t *testing.T) {
 		"one server stays single":     {created: group("web"), destroyed: one},
 		"all servers join the group":  {given: given{released(server(st.Key(2)))}, created: group("web"), destroyed: one, want: true},
 	}, func(t *testing.T, c test) {
-		p, began := NewTransfers(&cluster.Cluster{}), time.Now()
+		p, began := NewTransfers(&cluster.Cluster{}, &planned.State{}), time.Now()
 		p.AddWanted("d1", c.created, Heir{}, "")
 		defer time.AfterFunc(100*time.Millisecond, func() { p.AddLeaving("d1", c.destroyed, "old", "", nil) }).Stop()
 		if got := p.MayCreate(&cluster.Director{Name: "d1"}, st.Snapshot(st.State(c.given...)), c.created); got != c.want || time.Since(began) > time.Second {
@@ -143,7 +144,7 @@ func TestOlderAgentGetsOnlyTransfers(t *testing.T) {
 		s := ownedBy(c.owner)
 		s.PlanNotes = c.current
 		cluster, directors := clusterstub.New(t, s)
-		p, got := NewTransfers(cluster), ""
+		p, got := NewTransfers(cluster, &planned.State{}), ""
 		err := p.SendNote(t.Context(), cluster.Directors["d1"], NewNote(service("web"), st.Decode[spec.PlanIntent](c.intent)))
 		for _, w := range directors[0].Writes() {
 			got += w.Path
@@ -155,7 +156,7 @@ func TestOlderAgentGetsOnlyTransfers(t *testing.T) {
 }
 
 func TestWantedBy(t *testing.T) {
-	p := NewTransfers(nil)
+	p := NewTransfers(nil, &planned.State{})
 	p.AddWanted("d1", service("web"), Heir{ID: "a"}, "")
 	for query, want := range map[[3]string]bool{{"d1", "web", "a"}: true, {"d1", "web", "b"}: false, {"d2", "web", "a"}: false, {"d1", "shop", ""}: false} {
 		if got := p.WantedBy(query[0], service(query[1]), query[2]); got != want {

@@ -3,33 +3,39 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 )
 
-// servicesWithGroups has virtual servers with a group of ten real servers each. %[1]s is the provider's name.
-const servicesWithGroups = `
-resource "%[1]s_virtual_server" "web" {
-  count             = %[2]d
-  name              = "web${count.index}"
+// servicesWithGroups returns virtual servers with a group of ten real servers each. They do not use count, because
+// Terraform's own time for references to it grows quadratically.
+func servicesWithGroups(provider string, services int) string {
+	var text strings.Builder
+	for port := 1; port <= services; port++ {
+		fmt.Fprintf(&text, `
+resource "%[1]s_virtual_server" "web%[2]d" {
+  name              = "web%[2]d"
   address           = "192.0.2.100"
-  port              = count.index + 1
+  port              = %[2]d
   forwarding_method = "dr"
 }
-resource "%[1]s_real_server_group" "web" {
-  count          = %[2]d
-  virtual_server = %[1]s_virtual_server.web[count.index].name
-  servers        = { for i in range(10) : "10.0.0.${i + 1}:${count.index + 1}" => { weight = 1 } }
+resource "%[1]s_real_server_group" "web%[2]d" {
+  virtual_server = %[1]s_virtual_server.web%[2]d.name
+  servers        = { for i in range(10) : "10.0.0.${i + 1}:%[2]d" => { weight = 1 } }
 }
-`
+`, provider, port)
+	}
+	return text.String()
+}
 
 // measureServices plans many virtual servers that need no change, and does the same with the empty provider.
 func measureServices(ctx context.Context, c *cluster, r *bench.Report) error {
-	ours, err := c.workspace("lvs", c.providerBlock()+fmt.Sprintf(servicesWithGroups, "lvs", c.services))
+	ours, err := c.workspace("lvs", c.providerBlock()+servicesWithGroups("lvs", c.services))
 	if err != nil {
 		return err
 	}
-	empty, err := c.workspace("empty", fmt.Sprintf(servicesWithGroups, "empty", c.services))
+	empty, err := c.workspace("empty", servicesWithGroups("empty", c.services))
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,99 @@
+package conflicts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
+)
+
+// This file has the rules for objects that refer to others by name.
+
+// abandonedName reports an object that refers to a name which a planned one loses.
+func (v view) abandonedName(id cluster.ObjectID, directors []string) spec.FieldErrors {
+	for _, director := range append([]string{""}, directors...) {
+		name := v.On(director).PresentName(id)
+		former := cluster.ObjectID{Kind: id.Kind, Key: name.Key}
+		if from := v.referrers[former]; from != "" && !name.Succeeds && len(v.Having(former)) == 0 {
+			return spec.FieldErrors{{Pointer: "/name", Detail: fmt.Sprintf("%s still refers to %q by a literal name: use "+
+				"%s there, so that it follows the rename", from, former.Key, referenceTo(former.Kind))}}
+		}
+	}
+	return nil
+}
+
+// refersTo records the names that an attribute of an object refers to, and reports those that the plan changes.
+func (o Object[Spec]) refersTo(v view, pointer string, kind spec.Kind, names ...string) (errs spec.FieldErrors) {
+	for _, name := range names {
+		to := cluster.ObjectID{Kind: kind, Key: name}
+		if name == "" {
+			continue
+		}
+		v.referrers[to] = cmp.Or(v.referrers[to], o.TypeName+" "+o.ID.Key)
+		if renamed := v.RenamedTo(to); renamed != "" && len(v.Having(to)) == 0 {
+			errs = append(errs, spec.FieldError{Pointer: pointer, Detail: fmt.Sprintf("this plan renames %s %q to %q: use %s here, so "+
+				"that it follows the rename", kind, name, renamed, referenceTo(kind))})
+		}
+	}
+	return errs
+}
+
+func referenceTo(kind spec.Kind) string { return "lvs_" + string(kind) + ".….name" }
+
+func instanceID(name string) cluster.ObjectID {
+	return cluster.ObjectID{Kind: spec.KindVRRPInstance, Key: name}
+}
+
+// checkFollow reports that a planned virtual server does not find the instance that it follows.
+func (p *Plan) checkFollow(o Object[spec.VirtualServer]) spec.FieldErrors {
+	instance := o.Spec("").Follow
+	var having, deleted []string
+	p.with(func(v view) {
+		having = v.Having(instanceID(instance))
+		deleted = slices.DeleteFunc(slices.Clone(o.Directors), func(d string) bool { return !v.On(d).Removed[instanceID(instance)] })
+	})
+	switch absent := cluster.Without(o.Directors, having); {
+	case len(having) > 0 && len(absent) > 0:
+		return spec.FieldErrors{{Pointer: "/directors", Detail: fmt.Sprintf(
+			"VRRP instance %q, which the virtual server follows, is not on %s: set directors = "+
+				"lvs_vrrp_instance.….directors, using the name of that resource", instance, diagnostic.JoinNames(absent))}}
+	case len(having) == 0 && !p.staysElsewhere(instance, deleted):
+		return spec.FieldErrors{{Pointer: "/follow", Detail: followsDeleted(instance)}}
+	}
+	return nil
+}
+
+func followsDeleted(instance string) string {
+	return fmt.Sprintf("this plan deletes VRRP instance %q, so no director would serve the virtual server: follow "+
+		"another instance by reference (lvs_vrrp_instance.….name), or remove follow", instance)
+}
+
+// removeInstance reports virtual servers that still follow an instance which the plan deletes.
+func (p *Plan) removeInstance(name string, directors []string) spec.FieldErrors {
+	var followers []string
+	p.with(func(v view) {
+		for _, director := range directors {
+			v.On(director).Removed[instanceID(name)] = true
+			for service, planned := range v.On(director).After.VirtualServers {
+				if planned.Follow == name {
+					followers = append(followers, service)
+				}
+			}
+		}
+	})
+	if slices.Sort(followers); len(followers) == 0 || p.staysElsewhere(name, directors) {
+		return nil
+	}
+	return spec.FieldErrors{{Pointer: "/name",
+		Detail: fmt.Sprintf("virtual server %s: %s", diagnostic.JoinNames(slices.Compact(followers)), followsDeleted(name))}}
+}
+
+// staysElsewhere reports whether the instance passes to another resource of the same plan, and so is not deleted.
+func (p *Plan) staysElsewhere(instance string, directors []string) bool {
+	return !slices.ContainsFunc(directors, func(d string) bool {
+		return !p.transfers.AwaitTransfer(d, instanceID(instance))
+	})
+}
