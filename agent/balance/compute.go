@@ -65,10 +65,11 @@ func addServers(
 		if pool.forces(server, state) {
 			health = spec.Healthy
 		}
-		if health == spec.Healthy && pool.excludes(&v, server) {
+		_, drained := drains[address]
+		finishes := (drained || server.Weight == 0) && !v.Fences(server) // on request, whatever takes its place
+		if health == spec.Healthy && !finishes && pool.excludes(&v, server) {
 			health = spec.Unhealthy // its connections end as those of an unhealthy server
 		}
-		_, drained := drains[address]
 		destination := destination(&v, server)
 		switch {
 		case health == spec.HealthUnknown:
