@@ -111,8 +111,11 @@ func prefixed[V any](prefix string, m map[string]V) (keys []string) {
 }
 
 // pending returns an error while a director has an instance that takes no part in elections, a session that is not up,
-// or a staged change.
+// drift or a staged change.
 func pending(s spec.Snapshot) error {
+	if len(s.Drift) > 0 {
+		return fmt.Errorf("the kernel of %s differs: %+v", s.Name, s.Drift[0])
+	}
 	for name, service := range s.VirtualServers {
 		if !service.Status.StagedUntil.IsZero() {
 			return fmt.Errorf("virtual server %s on %s is staged", name, s.Name)

@@ -104,7 +104,8 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 			}
 		case edit.CutOff:
 			noticed := min(f.from+detection+recovery, f.to+recovery)
-			if len(episodes) > 1 || !t.Edited.Equal(t.Prepared) { // the others may be unreadable, or no better
+			if len(episodes) > 1 || !t.Edited.Equal(t.Prepared) || len(t.Prepared.Targets()) > 1 {
+				// The others may be unreadable or no better, or a service may have no health check.
 				noticed = f.to + recovery
 			}
 			leaves(noticed, f.to)
