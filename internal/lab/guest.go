@@ -36,6 +36,8 @@ type Guest struct {
 	// Stock boots the distribution's kernel under QEMU instead, for what the user-mode kernel lacks: nftables for IP. It
 	// takes about ten seconds longer, and the guest may not see later changes to files outside of MakeFolder.
 	Stock bool
+	// CountInstructions makes the clock of a busy Stock guest advance by 1 ns per instruction, whatever the host's load.
+	CountInstructions bool
 }
 
 // In the command's environment when it runs inside a guest.

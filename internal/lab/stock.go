@@ -28,7 +28,7 @@ func (g Guest) startStock(ctx context.Context, work string, serial *os.File) (ex
 	if err != nil {
 		return nil, nil, err
 	}
-	cmd, err := qemu.Machine{Kernel: dir, Work: work, Memory: g.memory(), Serial: serial}.Command(ctx)
+	cmd, err := qemu.Machine{Kernel: dir, Work: work, Memory: g.memory(), Serial: serial, CountInstructions: g.CountInstructions}.Command(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

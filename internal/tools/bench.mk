@@ -2,7 +2,7 @@
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 # The page publishes a comparison only if three runs agree (bench.Runs): the new one and the two latest published ones.
-BENCHMARKS := vrrp tracker reboot ipvs check nftables api status provider growth
+BENCHMARKS := vrrp tracker reboot ipvs check nftables datapath api status provider growth
 
 # A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
 # changes the work tree.
@@ -44,6 +44,10 @@ bench-tracker: needed build $(TOOLS)/kernel ## compare the failover after a trac
 .PHONY: bench-nftables
 bench-nftables: needed build $(TOOLS)/kernel ## time a change to one source NAT service among 10 and among 1,000
 	@$(GO) build -o bin/ ./internal/bench/cmd/bench-nftables && bin/bench-nftables $(BENCH)
+
+.PHONY: bench-datapath
+bench-datapath: needed build $(TOOLS)/kernel ## count the instructions per connection and per packet, against IPVS set up by ipvsadm; BENCH='-parts dr'
+	@$(GO) build -o bin/ ./internal/bench/cmd/bench-datapath && bin/bench-datapath $(BENCH)
 
 .PHONY: bench-ipvs
 bench-ipvs: needed build ## compare IPVS updates with ipvsadm and moby/ipvs in a guest: full write, resync, cold start and memory; BENCH='-parts table'

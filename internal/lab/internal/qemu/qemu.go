@@ -29,6 +29,8 @@ type Machine struct {
 	Memory string
 	// Serial is a connected socket for the first serial port.
 	Serial *os.File
+	// CountInstructions advances the guest's clock by 1 ns per instruction.
+	CountInstructions bool
 }
 
 // Command returns the emulator's command, which prints the guest's console. The guest has no network device.
@@ -51,6 +53,9 @@ func (m Machine) Command(ctx context.Context) (*exec.Cmd, error) {
 		"-chardev", "socket,id=channel,fd=3", "-serial", "chardev:channel", "-serial", "stdio",
 		"-virtfs", share("root", "/"), "-virtfs", share("work", m.Work), "-kernel", images[0], "-initrd", initrd,
 		"-append", "console=ttyS1 quiet panic=-1 mitigations=off no_timer_check init_on_alloc=0 norandmaps") // QEMU translates code again at each new address
+	if m.CountInstructions {
+		cmd.Args = append(cmd.Args, "-icount", "shift=0")
+	}
 	cmd.ExtraFiles = []*os.File{m.Serial}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	return cmd, nil
