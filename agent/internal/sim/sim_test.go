@@ -22,6 +22,8 @@ func TestSequencesBreakNoRule(t *testing.T) {
 	testmark.Long(t)
 	for name, text := range map[string]string{
 		"an active director that is cut off yields":              "pair/group/10: +cut-off:1,1s,60s; vrrp_instance.preempt=false; +cut-off:1,1s,60s",
+		"a skipped delete stays part of its plan":                "pair/servers/10: new-check-and-servers +shutdown:2,5.986s,31.064s +api-down:1,27.887s,46.803s",
+		"a plan ends if the active director misses its note":     "pair/servers/10: new-check-and-servers +shutdown:2,5.986s,31.064s +api-down:1,15s,105s",
 		"three directors settle on the one that serves":          "trio/group/10: +cut-off:1,1s,90s",
 		"the winner of a split brain hands over":                 "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
 		"a director that missed a drain stays out":               "pair/group/10: +shutdown:1,0s,20s +drain:1,10s,60s",

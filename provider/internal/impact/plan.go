@@ -53,6 +53,13 @@ func (p *Plan) Refreshed() {
 	p.refreshed = true
 }
 
+// IsRefreshed reports whether Refreshed was called.
+func (p *Plan) IsRefreshed() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.refreshed
+}
+
 // touch locks the plan and notes that Terraform is still planning. It returns the unlock function.
 func (p *Plan) touch() func() {
 	p.mu.Lock()

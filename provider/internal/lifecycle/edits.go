@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -11,6 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/missed"
 )
 
 // planEdit records that the plan writes or deletes an object. plannedKey is the key that its resource has afterward,
@@ -31,12 +33,25 @@ func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *re
 		switch err := cmp.Or(recorder.Record(ctx, &r.edits, r.cluster, d, change), r.planMoves(ctx, d, change)); {
 		case err == nil, client.IsStatus(err, http.StatusNotFound), !r.cluster.Verify:
 		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning:
+			r.rejectLostNote(ctx, resp, d, m, err)
 		case errors.As(err, new(edits.OptionalNoteError)):
 			warnOfMissingNote(resp, err)
 		default:
 			r.addErrors(&resp.Diagnostics, resp.Plan.Schema.Type(), m, "Plan", map[string]error{d.Name: err})
 			return
 		}
+	}
+}
+
+// rejectLostNote ends a plan if a director with traffic responded to the refresh, and then missed a note that it needs.
+// The apply could not tell, unlike in rejectUnplannedDelete. An apply plans again without a refresh, and only repeats notes.
+func (r *clusterResource[Spec, State, M]) rejectLostNote(ctx context.Context, resp *resource.ModifyPlanResponse, d *cluster.Director, m M, lost error) {
+	if !r.impact.IsRefreshed() || errors.As(lost, new(edits.OptionalNoteError)) {
+		return
+	}
+	if s, err := d.Snapshot(ctx); err == nil && missed.CarriesTraffic(s, r.kind.id(m.Key())) {
+		resp.Diagnostics.AddError(r.unableTo("Plan"), fmt.Sprintf("Director %s has traffic and stopped responding during the plan, so it "+
+			"could not apply this edit safely: %v. Plan again.", d.Name, lost))
 	}
 }
 

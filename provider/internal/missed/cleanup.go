@@ -95,9 +95,10 @@ func (l *Log) cleanUp(ctx context.Context, diags *diag.Diagnostics, d *cluster.D
 			checked = true
 			awaitFirstChecks(ctx, d)
 		}
-		options := client.DeleteOptions{IfMatch: m.ETag}
-		if slices.ContainsFunc(slices.Collect(maps.Values(l.keepers)), func(keeper *spec.Snapshot) bool { return awaitsHeir(keeper, m) }) {
-			options.Plan, options.Origin = spec.AnyPlan, l.cluster.Origin // the notes of the failed apply keep it here too
+		// A delete that this apply has skipped is still part of its plan, whose other writes may be yet to come.
+		options := client.DeleteOptions{IfMatch: m.ETag, Verify: l.recorded[m.ID()] && l.cluster.Verify}
+		if l.recorded[m.ID()] || slices.ContainsFunc(slices.Collect(maps.Values(l.keepers)), func(keeper *spec.Snapshot) bool { return awaitsHeir(keeper, m) }) {
+			options.Plan, options.Origin = spec.AnyPlan, l.cluster.Origin // the plan's notes keep it here too
 		}
 		if err := catchup.Delete(ctx, d.Client, s, m, options); err != nil {
 			l.spared[m.ID()] = true

@@ -30,6 +30,8 @@ type Log struct {
 	changes map[string]spec.MissedChange
 	// spared has the missed deletes that this apply does not make, and swept the directors whose old changes are forgotten.
 	spared, swept map[string]bool
+	// recorded has the changes that this apply has skipped.
+	recorded map[string]bool
 	// listed has the directors whose Leftovers were returned.
 	listed map[string]bool
 	// planned is set once a resource has put the missed deletes into the plan.
@@ -42,7 +44,7 @@ type Log struct {
 func NewLog(c *cluster.Cluster) *Log {
 	return &Log{
 		cluster: c, keepers: map[string]*spec.Snapshot{}, changes: map[string]spec.MissedChange{},
-		spared: map[string]bool{}, swept: map[string]bool{}, listed: map[string]bool{},
+		spared: map[string]bool{}, swept: map[string]bool{}, listed: map[string]bool{}, recorded: map[string]bool{},
 	}
 }
 
@@ -84,7 +86,7 @@ func (l *Log) Record(ctx context.Context, m spec.MissedChange, result string) (r
 		l.forget(ctx, m)
 		return true
 	}
-	l.changes[m.ID()] = m
+	l.changes[m.ID()], l.recorded[m.ID()] = m, true
 	remembered, err := l.send(ctx, m.Director, spec.MissedChanges{Remember: []spec.MissedChange{m}})
 	if !remembered && err == nil {
 		err = errors.New("no other director is reachable and recent enough to record it")
