@@ -172,8 +172,8 @@ linters:
               desc: nothing imports provider
         parts:
           # The parts of the agent know the vocabulary, balance and ipvssettings the kernel's IPVS that they
-          # fill and set, and check and hook the sandbox that they run programs in; only agent.go and the
-          # command know them all. Any part may use the pure rules of ownership.
+          # fill and set, and check and hook the sandbox that they run programs in; only the packages that
+          # connect them know them all. Any part may use the pure rules of ownership.
           list-mode: lax
           allow:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/ownership
@@ -184,6 +184,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/staging
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/mobyipvs
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/nlbatch
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys

@@ -142,6 +142,9 @@ func (a *Agent) assembleCluster() {
 	})
 	s.Holder = &readiness.Holder{
 		Gate: s.Gate, Partners: s.Partners.Known, Instances: s.Engine.Holding, Yield: s.Yield, StandIn: s.Announcer.StandIn,
+		Prepare: func(ctx context.Context, object spec.Subject) func() {
+			return s.PrepareHandover(ctx, func(instance string) bool { return object == spec.KindVRRPInstance.Named(instance) })
+		},
 		Polled: readiness.Sources{
 			Others: func(ctx context.Context) serving.Cluster { return a.peers.Others(ctx, peers.Recent) }, Connections: s.Learner.State,
 			Self: func(ctx context.Context) *spec.Snapshot { return a.snapshots.Recent(ctx).Body },

@@ -28,7 +28,7 @@ const (
 type snapshotInput struct {
 	IfNoneMatch  string `header:"If-None-Match" doc:"the ETag of a snapshot: 304 if it is unchanged"`
 	Wait         string `query:"wait" example:"30s" doc:"with If-None-Match: how long to wait for the snapshot to change, at most 1m"`
-	CacheControl string `header:"Cache-Control" example:"max-stale" doc:"max-stale is for polling: a large director then looks for changes by other programs less often, at least every 15s"`
+	CacheControl string `header:"Cache-Control" example:"max-stale" doc:"max-stale is for polling: a large director then looks for changes by other programs less often, at least every 30s"`
 }
 
 // Resolve extends the write deadline of a request that waits.

@@ -1,6 +1,10 @@
 package spec
 
-import "strings"
+import (
+	"maps"
+	"reflect"
+	"strings"
+)
 
 // NewSnapshot combines a director's desired state and status.
 func NewSnapshot(d Desired, s Status) Snapshot {
@@ -42,13 +46,31 @@ func scriptEntry(v CheckScript, s CheckScriptStatus) Object[CheckScript, CheckSc
 }
 
 func (s *Snapshot) addServers(d Desired, status Status) {
+	var last Object[RealServer, RealServerState] // most servers have the same spec, and so the same ETag
 	for name, service := range s.VirtualServers {
 		states := status.VirtualServers[name].RealServers
 		for address, v := range d.RealServers[name] {
+			if last.ETag == "" || last.Spec != v {
+				last = NewObject(v, RealServerState{})
+			}
 			server := address.String()
-			service.RealServers[server] = NewObject(v, states[server].RealServerState)
+			last.Status = states[server].RealServerState
+			service.RealServers[server] = last
 		}
 	}
+}
+
+// Same reports whether two results of NewSnapshot are known to be equal. It costs much less than comparing their ETags.
+func (s Snapshot) Same(other Snapshot) bool {
+	same := maps.EqualFunc(s.VirtualServers, other.VirtualServers, func(a, b VirtualServerSnapshot) bool {
+		same := maps.EqualFunc(a.RealServers, b.RealServers, func(a, b Object[RealServer, RealServerState]) bool {
+			return a.ETag == b.ETag && a.Status == b.Status
+		})
+		a.RealServers, b.RealServers = nil, nil
+		return same && reflect.DeepEqual(a, b)
+	})
+	s.VirtualServers, other.VirtualServers = nil, nil
+	return same && reflect.DeepEqual(s, other)
 }
 
 func (s *Snapshot) addGroups(d Desired, _ Status) {

@@ -128,7 +128,7 @@ func (s *session) copyTranslations(ctx context.Context) {
 		q.outgoing, q.incoming = nil, nil
 		s.mu.Unlock()
 		s.importEntries(context.WithoutCancel(ctx), incoming)
-		for _, message := range kernelMessages(outgoing, s.syncID) {
+		for _, message := range kernelMessages(latest(outgoing), s.syncID) {
 			c := control{kind: translated, from: s.id, records: message[messageHeader:]}
 			var err error
 			if c.sourcePorts, err = s.sourcePorts(context.WithoutCancel(ctx), c.records); c.sourcePorts != nil {
@@ -137,6 +137,20 @@ func (s *session) copyTranslations(ctx context.Context) {
 			s.noteConntrackError(err)
 		}
 	}
+}
+
+// latest keeps the last record of each connection. A short connection has one for each of its states.
+func latest(records []record) (kept []record) {
+	last := make(map[key]int, len(records))
+	for i, r := range records {
+		last[r.key()] = i
+	}
+	for i, r := range records {
+		if last[r.key()] == i {
+			kept = append(kept, r)
+		}
+	}
+	return kept
 }
 
 func (s *session) importEntries(ctx context.Context, entries []conntrack.Entry) {

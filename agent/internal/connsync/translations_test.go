@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"net/netip"
+	"reflect"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -50,6 +51,18 @@ func (f *fakeConntrack) with(do func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	do()
+}
+
+func TestOnlyTheLastRecordOfAConnectionIsTranslated(t *testing.T) {
+	t.Parallel()
+	of := func(n int, state string) record {
+		e := entry(n, state)
+		return recordOf(e, Destination{Server: e.Server, Method: spec.NAT})
+	}
+	got := latest([]record{of(1, "ESTABLISHED"), of(2, "ESTABLISHED"), of(1, "FIN_WAIT")})
+	if want := []record{of(2, "ESTABLISHED"), of(1, "FIN_WAIT")}; !reflect.DeepEqual(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
 }
 
 func TestSourcePortsReachPresentAndLaterPeers(t *testing.T) {

@@ -19,7 +19,7 @@ const (
 	// eventShare is the same for questions that an event causes.
 	eventShare = 3
 	// Counters are read after this long for each real server: with traffic, and while they stand still.
-	busyPerServer, idlePerServer = 500 * time.Microsecond, 4 * time.Millisecond
+	busyPerServer, idlePerServer = 500 * time.Microsecond, 6 * time.Millisecond
 	// retryInterval is the time between two attempts to reach a director.
 	retryInterval = time.Second
 	// keptEvents is how many of a director's latest events are kept.

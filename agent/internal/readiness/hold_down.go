@@ -14,20 +14,21 @@ const (
 	calmFactor               = 4
 )
 
-// holdDowns damps VIPs that this director has yielded. Until a hold-down ends, the director neither takes them back from a
-// working holder nor yields them again. The zero value is ready to use.
+// holdDowns damps VIPs that this director has yielded. Until a hold-down ends, the director does not yield them again.
+// If it could not serve, it does not take them back from a working holder either. The zero value is ready to use.
 type holdDowns struct {
 	mu  sync.Mutex
 	all map[spec.Subject]holdDown
 }
 
 type holdDown struct {
-	since time.Time
-	lasts time.Duration
+	since  time.Time
+	lasts  time.Duration
+	failed bool
 }
 
 // begin starts a hold-down, and returns false if one is running.
-func (h *holdDowns) begin(group spec.Subject) bool {
+func (h *holdDowns) begin(group spec.Subject, failed bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	maps.DeleteFunc(h.all, func(_ spec.Subject, d holdDown) bool { return time.Since(d.since) >= calmFactor*d.lasts })
@@ -38,15 +39,15 @@ func (h *holdDowns) begin(group spec.Subject) bool {
 	if h.all == nil {
 		h.all = map[spec.Subject]holdDown{}
 	}
-	h.all[group] = holdDown{time.Now(), min(max(minHoldDown, 2*last.lasts), maxHoldDown)}
+	h.all[group] = holdDown{time.Now(), min(max(minHoldDown, 2*last.lasts), maxHoldDown), failed}
 	return true
 }
 
-// reason describes a running hold-down, or returns "".
+// reason describes a hold-down that keeps the director from taking the VIPs back, or returns "".
 func (h *holdDowns) reason(group spec.Subject) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if d := h.all[group]; time.Since(d.since) < d.lasts {
+	if d := h.all[group]; d.failed && time.Since(d.since) < d.lasts {
 		return "it has just yielded, and waits until " + d.since.Add(d.lasts).UTC().Format(time.RFC3339)
 	}
 	return ""

@@ -17,8 +17,10 @@ import (
 const (
 	// electionWindow is how long a director compares itself with the others after an election.
 	electionWindow = 10 * time.Second
-	// reviewInterval is how often a holder looks for failures that cause no event, such as a new firewall rule.
-	reviewInterval = 12 * housekeeping.Interval
+	// reviewInterval is how often a holder looks for failures that cause no event, such as a new firewall rule. A review
+	// builds a snapshot, so the interval grows by itself for every serversPerReview real servers.
+	reviewInterval   = 12 * housekeeping.Interval
+	serversPerReview = 2000
 	// standInPoll is how often a director that has left an anycast address checks that another one announces it.
 	standInPoll = 500 * time.Millisecond
 )
@@ -35,8 +37,10 @@ type Holder struct {
 	Instances func() map[string]time.Duration
 	// Addresses returns the states of the anycast addresses.
 	Addresses func() map[string]spec.AnycastAddressState
-	// Yield hands an instance or an anycast address over. Unless it is urgent, it first hands over the newest connections.
-	Yield func(ctx context.Context, object spec.Subject, reason string, urgent bool)
+	// Prepare returns when an object can move without the loss of a connection. That stays so until done is called.
+	Prepare func(context.Context, spec.Subject) (done func())
+	// Yield hands an instance or an anycast address over.
+	Yield func(ctx context.Context, object spec.Subject, reason string)
 	// StandIn says whether an anycast address that was left to the others has to be announced.
 	StandIn func(address string, needed bool)
 
@@ -44,9 +48,10 @@ type Holder struct {
 	initWake sync.Once
 	// doubted is when Doubt was last called, in Unix nanoseconds.
 	doubted atomic.Int64
-	// streaks and outdated belong to Run. outdated means that the last round found a missed change.
+	// The rest belongs to Run. outdated means that the last round found a missed change.
 	streaks  streaks
 	outdated bool
+	servers  int
 }
 
 func (h *Holder) woken() chan struct{} {
@@ -75,7 +80,7 @@ func (h *Holder) Run(ctx context.Context) error {
 		if again := h.review(ctx); again > 0 {
 			next = time.After(again)
 		} else {
-			next = housekeeping.Next(reviewInterval)
+			next = housekeeping.Next(reviewInterval * time.Duration(1+h.servers/serversPerReview))
 		}
 		// Among many services, some change all the time.
 		pause := time.After(minPoll)
@@ -111,6 +116,7 @@ func (h *Holder) review(ctx context.Context) (again time.Duration) {
 		return 0
 	}
 	own := h.Polled.Self(ctx)
+	h.servers = own.Servers()
 	troubled := serving.Troubled(own)
 	maps.DeleteFunc(held, func(object spec.Subject, since time.Duration) bool {
 		return !doubts && since >= electionWindow && !isAway(own, object) && !slices.ContainsFunc(vipsOfObject(own, object), troubled)
@@ -140,8 +146,8 @@ func (h *Holder) review(ctx context.Context) (again time.Duration) {
 		}
 		h.outdated = h.outdated || m.outdated
 		switch {
-		case m.reason != "" && m.wait <= 0 && h.Gate.holdDowns.begin(groupOf(f.own, object)):
-			moves.Go(func() { h.Yield(ctx, object, m.reason, m.urgent) })
+		case m.reason != "" && m.wait <= 0 && h.Gate.holdDowns.begin(groupOf(f.own, object), m.urgent):
+			moves.Go(func() { h.yield(ctx, object, m) })
 		case m.wait > 0:
 			again = min(again, max(minPoll, m.wait))
 		}
@@ -150,6 +156,17 @@ func (h *Holder) review(ctx context.Context) (again time.Duration) {
 		}
 	}
 	return again
+}
+
+// yield makes a move. An apply may update this director while a move that is not urgent is being prepared.
+func (h *Holder) yield(ctx context.Context, object spec.Subject, m move) {
+	if !m.urgent {
+		defer h.Prepare(ctx, object)()
+		if own, _ := h.Gate.facts(ctx).rank(object).own(); own.Outdated == "" {
+			return
+		}
+	}
+	h.Yield(ctx, object, m.reason)
 }
 
 func isAway(s *spec.Snapshot, object spec.Subject) bool {

@@ -42,7 +42,8 @@ func runHolder(t *testing.T, own *spec.Snapshot, election time.Duration, other f
 			Addresses: func() map[string]spec.AnycastAddressState {
 				return map[string]spec.AnycastAddressState{"web": own.AnycastAddresses["web"].Status}
 			},
-			Yield:   func(context.Context, spec.Subject, string, bool) { run.yields = append(run.yields, time.Since(began)) },
+			Prepare: func(context.Context, spec.Subject) func() { return func() {} },
+			Yield:   func(context.Context, spec.Subject, string) { run.yields = append(run.yields, time.Since(began)) },
 			StandIn: func(_ string, needed bool) { run.standIn = needed },
 		}).Run(ctx)
 	})
@@ -161,7 +162,12 @@ func TestYieldedInstancePreemptsAfterItsHoldDown(t *testing.T) {
 				SetReadiness: func(_, why string) { reason = why },
 			},
 		})
-		g.holdDowns.begin(web)
+		g.holdDowns.begin(web, false)
+		if g.judge(t.Context()); reason != "" {
+			t.Errorf("it was only outdated, and waits: %s", reason)
+		}
+		time.Sleep(calmFactor * minHoldDown)
+		g.holdDowns.begin(web, true)
 		if g.judge(t.Context()); !strings.Contains(reason, "just yielded") {
 			t.Errorf("right after a yield, the reason is %q", reason)
 		}
@@ -170,6 +176,20 @@ func TestYieldedInstancePreemptsAfterItsHoldDown(t *testing.T) {
 			t.Errorf("it still waits: %s", reason)
 		}
 	})
+}
+
+func TestHolderStaysIfAnApplyReachesItDuringTheHandover(t *testing.T) {
+	t.Parallel()
+	own, other := director(spec.InstanceActive, 150, 0, healthy), backupDirector(100, healthy)
+	other.MissedChanges = missedUpdate("d1", own)
+	h := Holder{
+		Gate:    New(Config{Sources: sourcesOf(own, other, connsync.State{})}),
+		Prepare: func(context.Context, spec.Subject) func() { other.MissedChanges = nil; return func() {} },
+		Yield:   func(context.Context, spec.Subject, string) { t.Error("it yields") },
+	}
+	if h.yield(t.Context(), web, move{reason: "outdated"}); other.MissedChanges != nil {
+		t.Error("it does not hand over its connections first")
+	}
 }
 
 func TestHealthyHolderReadsNobody(t *testing.T) {

@@ -17,8 +17,8 @@ const (
 	costFactor         = 8
 
 	// Recent reuses a snapshot for this long per real server, up to maxRecent.
-	recentPerServer = 1500 * time.Microsecond
-	maxRecent       = 15 * time.Second
+	recentPerServer = 3 * time.Millisecond
+	maxRecent       = 30 * time.Second
 )
 
 // Cache builds snapshots. It reuses one only while no commit, event or request has changed anything, so its age matters only
@@ -89,7 +89,10 @@ func (c *Cache) get(ctx context.Context, since time.Time, reuse func(Entry) time
 	if c.Partners != nil {
 		body.Partners = c.Partners()
 	}
-	e.Body, e.ETag, e.Events, e.servers = &body, spec.ETag(body), status.Events.Revision, body.Servers()
+	e.Body, e.ETag, e.Events, e.servers = &body, c.last.ETag, status.Events.Revision, body.Servers()
+	if c.last.Body == nil || !body.Same(*c.last.Body) {
+		e.ETag = spec.ETag(body)
+	}
 	if e.ETag == c.last.ETag {
 		e.Body = c.last.Body
 	}

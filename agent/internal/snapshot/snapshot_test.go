@@ -2,7 +2,9 @@ package snapshot
 
 import (
 	"context"
+	"maps"
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,7 +14,7 @@ import (
 )
 
 func TestPollingReusesASnapshotBySizeUntilSomethingIsKnownToChange(t *testing.T) {
-	for servers, reuse := range map[int]time.Duration{1: minReuse, 1000: 1500 * time.Millisecond, 20000: maxRecent} {
+	for servers, reuse := range map[int]time.Duration{1: minReuse, 1000: 3 * time.Second, 20000: maxRecent} {
 		synctest.Test(t, func(t *testing.T) {
 			d := spec.Desired{VirtualServers: map[string]spec.VirtualServer{"web": {}}, RealServers: spec.Servers[spec.RealServer]{}}
 			for port := range servers {
@@ -29,7 +31,7 @@ func TestPollingReusesASnapshotBySizeUntilSomethingIsKnownToChange(t *testing.T)
 				do     func()
 				builds bool
 			}{
-				{func() { time.Sleep(reuse) }, false}, {func() { time.Sleep(1) }, true}, {func() { events.Revision++ }, true},
+				{func() { time.Sleep(reuse) }, false}, {func() { time.Sleep(time.Nanosecond) }, true}, {func() { events.Revision++ }, true},
 				{c.Invalidate, true}, {func() { c.New(t.Context()) }, true}, {func() {}, false},
 			} {
 				before := builds
@@ -42,5 +44,29 @@ func TestPollingReusesASnapshotBySizeUntilSomethingIsKnownToChange(t *testing.T)
 				t.Error("a commit does not show")
 			}
 		})
+	}
+}
+
+func TestEachChangeOfTheStatusChangesTheETag(t *testing.T) {
+	d := spectest.State()
+	server := spectest.Snapshot(d).VirtualServers["web"].RealServers
+	address := slices.Sorted(maps.Keys(server))[0]
+	var status spec.Status
+	c := &Cache{Status: func(context.Context) spec.Status { return status }, Desired: func() spec.Desired { return d }}
+	for name, service := range map[string]spec.VirtualServerStatus{
+		"nothing":        {},
+		"healthy server": {RealServers: map[string]spec.RealServerStatus{address: {RealServerState: spec.RealServerState{Healthy: true}}}},
+		"reason":         {RealServers: map[string]spec.RealServerStatus{address: {RealServerState: spec.RealServerState{Reason: "refused"}}}},
+		"warning":        {WarningFields: spec.Warnings{{Code: spec.WarningForwardingLoop, Message: "loops"}}.Fields()},
+	} {
+		for _, version := range []string{"1", "2", "1"} { // the next service differs from the last only in itself
+			status = spec.Status{Version: version, VirtualServers: map[string]spec.VirtualServerStatus{"web": service}}
+			time.Sleep(time.Millisecond)
+			e := c.New(t.Context())
+			want := spec.NewSnapshot(d, status)
+			if want.Unmanaged = e.Body.Unmanaged; e.ETag != spec.ETag(want) {
+				t.Errorf("%s, version %s: the ETag is not that of the status", name, version)
+			}
+		}
 	}
 }

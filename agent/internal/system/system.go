@@ -102,7 +102,7 @@ func (s *System) FirewallNeeds(d spec.Desired) (flows.Director, bool) {
 }
 
 // Yield implements readiness.Holder.Yield.
-func (s *System) Yield(ctx context.Context, object spec.Subject, reason string, urgent bool) {
+func (s *System) Yield(ctx context.Context, object spec.Subject, reason string) {
 	log := s.Log.With(spec.LogAttrs(object.Kind, object.Name, "")[0])
 	log.Warn("yielding to another director", "reason", reason)
 	if object.Kind == spec.KindAnycastAddress {
@@ -110,7 +110,6 @@ func (s *System) Yield(ctx context.Context, object spec.Subject, reason string, 
 		s.Gate.Trigger()
 		return
 	}
-	defer s.PrepareHandover(ctx, func(instance string) bool { return !urgent && instance == object.Name })()
 	if err := s.Engine.Yield(ctx, object.Name, reason); err != nil && ctx.Err() == nil {
 		log.Warn("could not yield", "error", err)
 	}

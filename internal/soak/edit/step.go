@@ -72,6 +72,9 @@ func (t Transition) SeparatesPeers() bool {
 		func(attribute string) bool { return t.changes(instance + "." + attribute) })
 }
 
+// ChangesAuth reports whether the edits change how adverts are signed.
+func (t Transition) ChangesAuth() bool { return t.changes(instance + ".auth_hmac") }
+
 // ChangesSync reports whether the edits change the settings of connection sync.
 func (t Transition) ChangesSync() bool { return t.changes(settings + ".connection_sync") }
 

@@ -83,6 +83,13 @@ var knownFailures = []knownFailure{
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",
 	},
 	{
+		// A move ends after all stages of the new instance's update, and a key rotation has several. Both holders serve meanwhile.
+		missing: "a VIP move that ends between the stages of a key rotation",
+		rules:   []string{ruleOneHolder},
+		applies: func(s situation, _ string) bool { return s.transition.MovesVIP() && s.transition.ChangesAuth() },
+		example: "pair/group/1: merge-instances vrrp_instance.auth_hmac.active_key=2",
+	},
+	{
 		// Directors with different sync settings share no connections until the next apply.
 		missing: "a rollback of an apply that fails on one director",
 		rules:   []string{ruleSurvival},

@@ -85,7 +85,11 @@ func measure(ctx context.Context, r *bench.Report, s setup, runs int) (err error
 				counts[i].Values = append(counts[i].Values, count)
 			}
 		}
-		r.Add(fmt.Sprintf("%s: instructions per %s", s, w.unit), bench.Number, bench.Bound{Times: bound}, counts...)
+		limit := bench.Bound{Times: bound}
+		if s.method == sourceNAT && s.sync && w.connections > 1 {
+			limit = bench.Bound{} // only the agent copies conntrack entries, without which a failover breaks these connections
+		}
+		r.Add(fmt.Sprintf("%s: instructions per %s", s, w.unit), bench.Number, limit, counts...)
 	}
 	return errors.Join(pairs[0].checkSync(ctx), pairs[1].checkSync(ctx))
 }

@@ -17,13 +17,16 @@ const (
 	// warmUp excludes the first, complete response from a continuous load.
 	warmUp = 5 * time.Second
 	// pause keeps a request from reusing the results of the previous one, as far as a monitor's interval would.
-	pause       = 2 * time.Second
-	repeats     = 5
+	pause   = 2 * time.Second
+	repeats = 5
+	// settle outlasts the comparisons that follow an election.
+	settle      = 10 * time.Second
 	concurrency = 20
 )
 
 func (p *pair) measure(ctx context.Context, r *bench.Report, duration time.Duration) error {
 	what := fmt.Sprintf("%d services of %d servers", p.services, serversPerService)
+	time.Sleep(settle)
 	idle, err := p.load(ctx, duration, func(ctx context.Context) error { <-ctx.Done(); return nil })
 	if err != nil {
 		return err
