@@ -725,7 +725,7 @@ func TestScriptHealth(t *testing.T) {
 		want := map[string]spec.CheckScriptStatus{
 			"gateway": {
 				CheckScriptState: spec.CheckScriptState{Reason: "not checked yet"},
-				Check:            spec.CheckFacts{PassesNeeded: 2},
+				Check:            spec.CheckFacts{PassesNeeded: 2, Phase: spec.CheckPending},
 			},
 		}
 		if diff := cmp.Diff(want, b.Scripts()); diff != "" {
@@ -748,6 +748,7 @@ func TestScriptHealth(t *testing.T) {
 				Changed:      at,
 				Flaps:        1,
 				PassesNeeded: 2,
+				Phase:        spec.CheckRunning,
 			},
 		}}
 		if diff := cmp.Diff(want, b.Scripts()); diff != "" {

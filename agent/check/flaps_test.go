@@ -106,7 +106,7 @@ func TestFactsDescribeTheLastRounds(t *testing.T) {
 		if _, ok := b.Facts(key(two)); ok {
 			b.t.Error("there are facts about a server that nobody knows")
 		}
-		want := spec.CheckFacts{PassesNeeded: 2}
+		want := spec.CheckFacts{PassesNeeded: 2, Phase: spec.CheckPending}
 		if got, ok := b.Facts(key(one)); !ok || got != want {
 			b.t.Errorf("before the first round: %+v", got)
 		}
@@ -123,6 +123,7 @@ func TestFactsDescribeTheLastRounds(t *testing.T) {
 			Changed:      begin.Add(5100 * time.Millisecond),
 			Flaps:        1,
 			PassesNeeded: 2,
+			Phase:        spec.CheckRunning,
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			b.t.Errorf("facts (-want +got):\n%s", diff)

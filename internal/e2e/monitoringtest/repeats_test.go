@@ -15,7 +15,7 @@ var repeats = map[string]string{
 	"drift is not repaired":       "sync has stopped",
 
 	"all servers have weight 0": "all servers are drained",
-	"all servers are dead":      "only the active director loses its servers",
+	"all servers are dead":      "the active director loses its servers, and cannot yield",
 	"the partner is empty":      "the partner has other servers",
 }
 

@@ -52,8 +52,9 @@ func situations() []situation {
 		{"all servers have weight 0", calls("d1 d2", put, web+"/real-servers/192.0.2.21:80 "+web+"/real-servers/192.0.2.22:80", `{"weight":0}`),
 			false, notServed, down, outageAlert},
 		{"all servers are dead", onPair(unplugged(rs1, rs2)), false, notServed, down, outageAlert},
-		{"only the active director loses its servers", cutOff(d1), false, notServed, down, outageAlert},
-		{"the service is deleted from the kernel", deletedFromKernel, false, notServed, down, outageAlert},
+		{"the active director loses its servers, and cannot yield", withoutSuccessor(cutOff(d1)), false, notServed, down, outageAlert},
+		{"the service is deleted from the kernel", withoutSuccessor(deletedFromKernel), false, notServed, down, outageAlert},
+		{"only the active director loses its servers", cutOff(d1), true, notRedundant, "Is Not Redundant", standbyAlert},
 		{"the partner is empty", calls("d2", deleteCall, instance+" "+web+"?cascade=true", ""), true, notRedundant, "missing", standbyAlert},
 		{"the partner has other servers", calls("d2", deleteCall, web+"/real-servers/192.0.2.22:80", ""), true, notRedundant, "missing", standbyAlert},
 		{"only the backup loses its servers", cutOff(d2), true, notRedundant, "Is Not Redundant", standbyAlert},
@@ -90,6 +91,23 @@ func reversible(do, undo maker) maker {
 	return func(t *testing.T, p *managedPair) func() {
 		do(t, p)
 		return func() { undo(t, p) }
+	}
+}
+
+// withoutSuccessor fails the backup over first, so that the active director keeps the VIP.
+func withoutSuccessor(cause maker) maker {
+	return func(t *testing.T, p *managedPair) func() {
+		p.D2.MustCall(t, post, instance+"/failover", "")
+		undo := cause(t, p)
+		return func() {
+			if undo != nil {
+				undo()
+			} else {
+				p.apply(t)
+			}
+			p.settle(t)
+			p.D2.MustCall(t, deleteCall, instance+"/failover", "")
+		}
 	}
 }
 

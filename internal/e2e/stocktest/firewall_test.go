@@ -54,11 +54,15 @@ func TestStatusReportsAForwardChainThatDropsResponses(t *testing.T) {
 	run(t, s.D2.Host, "nft", "delete table inet closed")
 	want(serving.OK, serving.OK)
 
+	const failover = "/v1/vrrp-instances/web/failover"
+	s.D2.MustCall(t, http.MethodPost, failover, "") // so that d1 cannot yield
 	run(t, s.D1.Host, "nft", closed)
 	want(serving.NotForwarded, serving.NotForwarded)
 	if said, err := s.command(t, s.D2, "status", "--check"); err == nil || !strings.Contains(said+err.Error(), "chain inet closed forward") {
 		t.Errorf("status does not name the chain (%v):\n%s", err, said)
 	}
+	s.D2.MustCall(t, http.MethodDelete, failover, "")
+	want(serving.OK, serving.NotForwarded)
 	run(t, s.D1.Host, "nft", "delete table inet closed")
 	want(serving.OK, serving.OK)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
@@ -23,9 +24,13 @@ type realServerGroupModel struct {
 	VirtualServer types.String `tfsdk:"virtual_server"`
 	Servers       serversValue `tfsdk:"servers"`
 
-	// decoded is the spec of decodedFrom. A plan asks for it several times.
-	decoded     spec.RealServerGroup
-	decodedFrom *types.Dynamic
+	// decoded caches ToSpec, which is called several times, and concurrently for the directors.
+	decoded atomic.Pointer[decodedServers]
+}
+
+type decodedServers struct {
+	from  types.Dynamic
+	group spec.RealServerGroup
 }
 
 func (m *realServerGroupModel) SetName(name string) { m.VirtualServer = types.StringValue(name) }
@@ -33,11 +38,13 @@ func (m *realServerGroupModel) SetName(name string) { m.VirtualServer = types.St
 func (m *realServerGroupModel) Key() string { return m.VirtualServer.ValueString() }
 
 func (m *realServerGroupModel) ToSpec(string) spec.RealServerGroup {
-	if m.decodedFrom == nil || !m.decodedFrom.Equal(m.Servers.Dynamic) {
-		m.decoded, _ = decodeServers(m.Servers.Dynamic) // validate reports its errors
-		m.decodedFrom = new(m.Servers.Dynamic)
+	last := m.decoded.Load()
+	if last == nil || !last.from.Equal(m.Servers.Dynamic) {
+		last = &decodedServers{from: m.Servers.Dynamic}
+		last.group, _ = decodeServers(last.from) // validate reports its errors
+		m.decoded.Store(last)
 	}
-	return spec.RealServerGroup{Servers: maps.Clone(m.decoded.Servers)}
+	return spec.RealServerGroup{Servers: maps.Clone(last.group.Servers)}
 }
 
 func (m *realServerGroupModel) FromSpecs(actual map[string]spec.RealServerGroup) {
