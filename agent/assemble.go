@@ -103,7 +103,7 @@ func (a *Agent) assemble() {
 	s.Learner = connsync.New(connsync.Config{
 		Open: h.OpenSync, Table: func(yield func(conntable.Entry) bool) { h.Connections()(yield) }, Conntrack: &a.translations,
 		Remote: s.RemoteServices, Prepared: s.PreparedToLearn, Sources: a.applier.Sources, Log: s.Log,
-		Servers: func() connsync.Servers { return connsync.ServersOf(s.Running()) },
+		Servers: a.applier.Servers,
 		Changed: func() {
 			s.Gate.Trigger()
 			s.Announcer.Trigger()

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/system"
@@ -26,7 +27,7 @@ type Applier struct {
 	sys  *system.System
 	wake chan struct{}
 
-	running atomic.Pointer[spec.Desired]
+	running atomic.Pointer[runningState]
 	// sources is nil while no service has source NAT.
 	sources atomic.Pointer[natSources]
 	started atomic.Bool
@@ -43,12 +44,25 @@ type Applier struct {
 // New returns an Applier. The components get nothing before Start.
 func New(s *system.System) *Applier {
 	a := &Applier{sys: s, wake: make(chan struct{}, 1)}
-	a.running.Store(new(staging.Effective(s.Store.Desired())))
+	a.publish(staging.Effective(s.Store.Desired()))
 	return a
 }
 
+// runningState has an index of its real servers, which is built on first use.
+type runningState struct {
+	spec.Desired
+	servers func() connsync.Servers
+}
+
+func (a *Applier) publish(d spec.Desired) {
+	a.running.Store(&runningState{d, sync.OnceValue(func() connsync.Servers { return connsync.ServersOf(d) })})
+}
+
 // Running returns the state that the components implement.
-func (a *Applier) Running() spec.Desired { return *a.running.Load() }
+func (a *Applier) Running() spec.Desired { return a.running.Load().Desired }
+
+// Servers returns the lookup of the running real servers.
+func (a *Applier) Servers() connsync.Servers { return a.running.Load().servers() }
 
 // Started reports whether the stored state has been applied once.
 func (a *Applier) Started() bool { return a.started.Load() }

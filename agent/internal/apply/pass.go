@@ -31,7 +31,7 @@ func (a *Applier) pass(own dirty) (done passed, err error) {
 		return done, nil
 	}
 	d := without(staging.Effective(a.sys.Store.Desired()), withheld)
-	a.running.Store(&d)
+	a.publish(d)
 	if done.all {
 		err = a.setServices(d)
 		return done, errors.Join(err, a.setInstances(d))

@@ -33,7 +33,8 @@ type Config struct {
 	Open func(iface string, group netip.AddrPort) (Network, error)
 	// Table has the kernel's connections.
 	Table iter.Seq[conntable.Entry]
-	// Servers and Remote return ServersOf and RemoteServices for the present configuration.
+	// Servers and Remote return ServersOf and RemoteServices for the present configuration. Servers is called for each
+	// new connection during a handover.
 	Servers func() Servers
 	Remote  func() []netip.AddrPort
 	// Sources returns SourcesOf for the present configuration, and has to be cheap. Conntrack is used only with sources.

@@ -2,6 +2,7 @@ package connsync
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -44,7 +45,10 @@ func (s *session) reportOpenings(ctx context.Context) {
 			time.Sleep(repeatInterval)
 		}
 	})
-	if err := s.network.WatchOpenings(ctx, current(s.Servers), r.report); ctx.Err() == nil {
+	current := func(protocol byte, virtual, server netip.AddrPort) (Destination, bool) { // an apply may run meanwhile
+		return s.Servers()(protocol, virtual, server)
+	}
+	if err := s.network.WatchOpenings(ctx, current, r.report); ctx.Err() == nil {
 		s.Log.Warn("cannot report new connections; a failover may break those of its last seconds", "error", err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -22,19 +21,6 @@ type Destination struct {
 
 // Servers looks up the real server of a connection. The port of server is the one in the forwarded packets.
 type Servers func(protocol byte, virtual, server netip.AddrPort) (_ Destination, found bool)
-
-// current returns a lookup that finds servers which an apply adds later. It is not safe for concurrent use.
-func current(read func() Servers) Servers {
-	const maxAge = 50 * time.Millisecond // a host that routes other traffic has a miss for each SYN
-	lookup, at := read(), time.Now()
-	return func(protocol byte, virtual, server netip.AddrPort) (Destination, bool) {
-		if d, found := lookup(protocol, virtual, server); found || time.Since(at) < maxAge {
-			return d, found
-		}
-		lookup, at = read(), time.Now()
-		return lookup(protocol, virtual, server)
-	}
-}
 
 // ServersOf returns the lookup for a configuration. A connection does not show its firewall mark, so the first such
 // service with the server counts.

@@ -38,7 +38,8 @@ func forwardingEdits(s scope) {
 	s.wrong(`forwarding_method="nat"`, onVRRP, tagged("no-ip-forward"), with(`tunnel=`), inheritedForwarding,
 		when(isWithoutNAT), given("/"+settings+".sysctls.ip_forward=false"))
 	s.wrong(`forwarding_method="nat"`, onVRRP, tagged("no-return-route"), with(`tunnel=`), inheritedForwarding, when(isPlainDR), when(isWithoutNAT),
-		given("/"+settings+".sysctls.ip_forward=true; /"+settings+".sysctls.conntrack=; /"+instance+".excluded_addresses="))
+		when(func(c Config) bool { return !c.has(instance + ".excluded_addresses") }), // a released gateway stays in ARP caches
+		given("/"+settings+".sysctls.ip_forward=true; /"+settings+".sysctls.conntrack="))
 	s.wrong(`forwarding_method="nat"`, on(Anycast), tagged("anycast"), inheritedForwarding)
 
 	tunnel := s.and(with(`forwarding_method="tunnel"; tunnel=`)).in("tunnel")
