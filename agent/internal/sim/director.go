@@ -126,7 +126,9 @@ func (d *director) ShutDown() error {
 	case err := <-h.exit:
 		d.world.note(fmt.Sprint(d.name, " has exited: ", err))
 	case <-time.After(stopTimeout):
-		return fmt.Errorf("the agent of %s did not stop", d.name)
+		if !d.has(edit.DiskStall) { // no process exits during a write, so systemd gives up on it
+			return fmt.Errorf("the agent of %s did not stop", d.name)
+		}
 	}
 	return d.Crash()
 }
