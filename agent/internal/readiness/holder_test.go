@@ -86,6 +86,11 @@ func TestHolderYieldsOnlyToADirectorThatServesBetter(t *testing.T) {
 		"the other is held":         {failing, healthy, editOther(func(v *instanceObject) { v.Status.Reason = "held back" }), time.Hour, never},
 		"both are active":           {failing, healthy, editOther(func(v *instanceObject) { v.Status.State = spec.InstanceActive }), time.Hour, never},
 		"the other's tracker fails": {failing, healthy, func(_, other *spec.Snapshot) { losePriority(other) }, time.Hour, never},
+		"it lacks the service of a VIP that moves": {nil, healthy, func(_, other *spec.Snapshot) {
+			previous := other.VRRPInstances["web"]
+			previous.Spec.VirtualRouterID, previous.Status.State = 50, spec.InstanceActive
+			other.VRRPInstances["previous"] = previous
+		}, 0, 0},
 		"it is the owner": {failing, healthy, func(own, _ *spec.Snapshot) {
 			editInstance(own, func(v *instanceObject) { v.Spec.Priority, v.Status.EffectivePriority = 255, 255 })
 		}, time.Hour, never},

@@ -3,6 +3,7 @@ package readiness
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -58,6 +59,14 @@ func (r ranking) outage(own, successor standing) (reason string, settle time.Dur
 	}
 	if service, settle := r.rescue(successor, own); service != "" && serving.Proven(successor.director, service) {
 		return own.Services[service].Detail, settle
+	}
+	if successor.Status.State == spec.InstanceBackup && slices.ContainsFunc(r.vips, func(vip netip.Addr) bool { return serving.Holds(successor.director, vip) }) {
+		// The VIP is moving from another instance, through which the successor still serves it.
+		for _, name := range slices.Sorted(maps.Keys(own.Services)) {
+			if lack := own.Services[name]; lack.Reason == serving.NotConfigured || lack.Reason == serving.NoServers {
+				return lack.Detail, 0
+			}
+		}
 	}
 	if local := own.Services[serving.OwnService]; local.Reason == serving.NotForwarded {
 		return local.Detail, fillPause
