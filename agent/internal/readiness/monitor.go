@@ -159,32 +159,46 @@ func (m *Monitor) holdDeafInstances(f facts, missed []spec.MissedChange) {
 	}
 }
 
-// isDeaf reports whether other directors hold VIPs of an instance that accepts none of their adverts. The instance would
-// take the silence for a failure, and cause a split brain.
+// isDeaf reports whether an instance accepts no advert of its claimants. It would take the silence for a failure, and cause a
+// split brain.
 func (f facts) isDeaf(instance string) bool {
-	own, active := f.own.VRRPInstances[instance], f.activeElsewhere(instance)
-	return len(active) > 0 && !slices.ContainsFunc(active, func(other member) bool {
+	own, others := f.own.VRRPInstances[instance], f.claimants(instance)
+	return len(others) > 0 && !slices.ContainsFunc(others, func(other member) bool {
 		// Interfaces on one network may have different names.
 		received := own.Status.ActiveRouter != "" && own.Status.ActiveRouter == other.Status.ActiveRouter
 		return own.Spec.Hears(&other.Spec) && (received || own.Spec.Interface == other.Spec.Interface)
 	})
 }
 
-// activeElsewhere returns the active instances of other directors that hold a VIP of an instance.
-func (f facts) activeElsewhere(instance string) (active []member) {
+// claimants returns the other directors' instances that hold an instance's VIPs. If none does and this director is stale,
+// they are the current ones that are about to.
+func (f facts) claimants(instance string) []member {
+	if active := f.activeElsewhere(instance); len(active) > 0 || f.cluster().Missed(self) == nil {
+		return active
+	}
+	return f.elsewhere(instance, func(director string, is spec.VRRPInstanceState) bool {
+		return is.State == spec.InstanceBackup && !is.Failover && is.Reason == "" && f.cluster().Missed(director) == nil
+	})
+}
+
+func (f facts) activeElsewhere(instance string) []member {
+	return f.elsewhere(instance, func(_ string, is spec.VRRPInstanceState) bool { return is.State == spec.InstanceActive })
+}
+
+// elsewhere returns the matching instances of other directors that have the VIPs of an instance.
+func (f facts) elsewhere(instance string, match func(director string, is spec.VRRPInstanceState) bool) (found []member) {
 	own, exists := f.own.VRRPInstances[instance]
-	for _, s := range f.others {
+	for director, s := range f.others {
 		if s == nil || !exists {
 			continue
 		}
 		for _, other := range s.VRRPInstances {
-			if other.Status.State == spec.InstanceActive && len(own.Spec.VIPs()) > 0 &&
-				spec.SameVirtualRouter(own.Spec.VIPs(), other.Spec.VIPs()) {
-				active = append(active, member{s, other})
+			if len(own.Spec.VIPs()) > 0 && spec.SameVirtualRouter(own.Spec.VIPs(), other.Spec.VIPs()) && match(director, other.Status) {
+				found = append(found, member{s, other})
 			}
 		}
 	}
-	return active
+	return found
 }
 
 // stillMissed reports whether a director lacks a remembered change to a real server, its group or its virtual server.
