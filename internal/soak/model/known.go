@@ -100,10 +100,12 @@ var knownFailures = []knownFailure{
 	},
 	{
 		// A new name together with a new address or ID is a destroy and a create, and a create has no form to regress from.
+		// So are new resources for the real servers of a mistyped service. The plan warns that the old one loses them.
 		missing: "a rollback of a replacement that does not serve",
 		rules:   []string{ruleMistakes, ruleServed, rulePortReuse, ruleSurvival, ruleStatus},
 		applies: func(s situation, _ string) bool {
-			return s.transition.Class != edit.Right && strings.Contains(s.output, "The name changes together with")
+			mistyped := strings.Contains(s.output, "Loses Its Last Server") && strings.Contains(s.output, "does not exist on this director")
+			return s.transition.Class != edit.Right && (mistyped || strings.Contains(s.output, "The name changes together with"))
 		},
 		example: "single/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name closed-port",
 	},
@@ -158,7 +160,8 @@ var knownFailures = []knownFailure{
 	},
 	{
 		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there. A
-		// new server joins the others once its health check passes, even if forwarded packets do not reach it.
+		// new server joins the others once its health check passes, even if forwarded packets do not reach it. A tracked service's
+		// only server can fail again during the election that follows its recovery.
 		missing: "a witness on the clients' path",
 		rules:   []string{ruleStatus, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
@@ -167,7 +170,8 @@ var knownFailures = []knownFailure{
 				return true
 			}
 			split := s.splits() || separated.MatchString(s.output)
-			return split && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
+			flaps := s.step.Has(edit.ServerFlaps) && s.transition.Edited.Sets("vrrp_instance.web.track_virtual_servers")
+			return (split || flaps) && len(s.step.Faults) > 1 && strings.Contains(detail, "is served, but no request has been")
 		},
 		example: "pair/servers/1: +mute:1,14.314s,24.388s +mute:2,8.234s,1m27.749s",
 	},
