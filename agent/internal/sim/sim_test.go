@@ -28,6 +28,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a director with a stalled disk hands over and shuts down":   "proxy/group/1: +disk-stall:1,10.688s,1m29.806s +wipe:1,10.449s,3.788s",
 		"an empty director yields a VIP that moves":                  "pair/servers/1: split-instance @saved +wipe:2,2.112s,1.655s",
 		"a stale director waits for an election that it cannot hear": "master-master/servers/1: add-service; vrrp_instance.virtual_router_id=62 +shutdown:2,3.202s,20.444s",
+		"a director leaves while the anycast address changes":        "anycast/group/1: new-anycast-vip anycast_address.directors=d2_d3",
 		"three directors settle on the one that serves":              "trio/group/10: +cut-off:1,1s,90s",
 		"the winner of a split brain hands over":                     "pair/group/10: virtual_server.health_check.rise=2; +partition:1,0s,20s",
 		"a director that missed a drain stays out":                   "pair/group/10: +shutdown:1,0s,20s +drain:1,10s,60s",

@@ -61,7 +61,17 @@ func addressRollout(ctx context.Context, c rollout.Change[spec.AnycastAddress]) 
 	for _, d := range sortedBy(c.Keep, func(d *cluster.Director) int { return -stake(routesOf(now[d.Name], d.KeyOf(c.ID))) }) {
 		plan.Steps = append(plan.Steps, rollout.Step{Directors: []*cluster.Director{d}})
 	}
-	drop := dropStep(c, routesOf)
+	drop := dropStep(c, func(s *spec.Snapshot, key string) []route {
+		routes, current := routesOf(s, key), s.AnycastAddresses[key].Spec
+		if len(routes) == 0 || len(current.Renumbered(c.Want(""))) == 0 {
+			return routes
+		}
+		var renumbered []route // the remaining directors already have the new addresses
+		for _, vip := range c.Want("").Addresses {
+			renumbered = append(renumbered, route{vip: vip, lastResort: routes[0].lastResort})
+		}
+		return renumbered
+	})
 	// Terraform may remove the director's virtual servers next, so wait until the routers have converged.
 	drop.After = func(ctx context.Context, d *cluster.Director) error {
 		if s := now[d.Name]; s != nil {
