@@ -2,17 +2,40 @@
 package cluster
 
 import (
+	"context"
+	"iter"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/peers"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Director responds to queries. A *client.Client is one.
-type Director = peers.Director
+type Director interface {
+	Status(ctx context.Context) (*spec.Status, error)
+	// Events returns what happens after a revision, until the context ends or an error comes.
+	Events(ctx context.Context, since uint64) iter.Seq2[spec.Event, error]
+}
 
 // Config is what a Cluster needs.
-type Config = peers.Config
+type Config struct {
+	// Name is this director's name, and Self responds for it.
+	Name string
+	Self Director
+	// Partners returns the endpoints of the others, by name.
+	Partners func() spec.Partners
+	// Open returns the director at an endpoint. The error says why it cannot be queried.
+	Open func(name, endpoint string) (Director, error)
+}
+
+type reader = peers.Reader
 
 // Cluster is this director and the others.
-type Cluster = peers.Reader
+type Cluster struct{ *reader }
 
 // New returns a Cluster that queries nobody yet.
-func New(c Config) *Cluster { return peers.NewReader(c) }
+func New(c Config) *Cluster {
+	return &Cluster{peers.NewReader(peers.Config{
+		Name: c.Name, Self: c.Self, Partners: c.Partners,
+		Open: func(name, endpoint string) (peers.Director, error) { return c.Open(name, endpoint) },
+	})}
+}
