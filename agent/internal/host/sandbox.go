@@ -6,7 +6,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// NewSandbox returns what runs programs, with the rights that the agent's file gives them.
+// NewSandbox returns the sandbox for scripts and hooks, with the privileges from agent.hcl.
 func NewSandbox(c config.Config) *sandbox.Sandbox {
 	return sandbox.New(sandbox.Config{
 		Directory: c.Scripts.Directory, User: c.Scripts.User, AllowInline: c.Scripts.AllowInline,
@@ -18,7 +18,7 @@ func NewSandbox(c config.Config) *sandbox.Sandbox {
 	})
 }
 
-// grants are the program blocks of the agent's file.
+// grants are the program blocks of agent.hcl.
 func grants(c config.Config) []sandbox.Grant {
 	all := make([]sandbox.Grant, len(c.Programs))
 	for i, p := range c.Programs {

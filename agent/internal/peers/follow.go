@@ -34,7 +34,7 @@ func (c *Reader) Follow() (leave func()) {
 	})
 }
 
-// endUnwatched ends the following unless somebody has come back.
+// endUnwatched stops following unless a reader has returned.
 func (c *Reader) endUnwatched() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -79,7 +79,7 @@ func (c *Reader) Picture() (picture spec.Cluster, changed <-chan struct{}) {
 // partnersInterval is how often the list of partners is looked at.
 const partnersInterval = time.Second
 
-// follow follows this director and its partners, whoever these are at the time.
+// follow follows this director and its current partners.
 func (c *Reader) follow(ctx context.Context) {
 	look := time.NewTicker(partnersInterval)
 	defer look.Stop()

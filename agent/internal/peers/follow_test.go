@@ -144,7 +144,7 @@ func TestFollowersSeeWhatHappensAndWhoIsThere(t *testing.T) {
 		leave()
 		want(lingering-time.Second, "d1 ", "d2 failover,death")
 		if c.Follow()(); !isFollowed() {
-			t.Error("it was followed anew for somebody who came back at once")
+			t.Error("following restarted for a reader that returned immediately")
 		}
 		want(2 * lingering)
 		if isFollowed() {

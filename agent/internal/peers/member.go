@@ -126,7 +126,7 @@ func (m *member) pending() spec.ClusterDirector {
 	return spec.ClusterDirector{Name: m.name, Endpoint: m.endpoint, Error: "it has not responded yet"}
 }
 
-// reason says why a director cannot be asked, and how to mend that.
+// reason says why a director cannot be queried, and how to fix that.
 func reason(err error) string {
 	if unreachable, is := errors.AsType[*client.UnreachableError](err); is {
 		return unreachable.Reason()
