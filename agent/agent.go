@@ -22,6 +22,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/admit"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/apply"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntrack"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/listener"
@@ -42,6 +43,7 @@ type Agent struct {
 	reporter  *report.Reporter
 	snapshots *snapshot.Cache
 	peers     *peers.Reader
+	writes    *confirm.Writes
 	// translations are the conntrack entries that the learner copies.
 	translations conntrack.Table
 

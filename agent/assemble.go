@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"net/http"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/apply"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
@@ -23,6 +25,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/system"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
@@ -50,9 +53,12 @@ func (a *Agent) assemble() {
 	s.Events = event.New(event.Capacity, revision)
 	a.applier = apply.New(s)
 	s.Running = a.applier.Running
+	observed := system.Observed{System: s, Network: h.Network, Invalidate: func() { a.snapshots.Invalidate() }}
+	s.Witness, a.writes = witness.New(observed, a.witnesses, h.Balances), confirm.New(observed)
 	s.Store.OnStored(func(d spec.Desired, changes []spec.Change) {
 		a.applier.Committed(changes)
 		s.Events.Publish(system.SpecChanges(d, changes)...)
+		s.Witness.Trigger()
 	})
 
 	s.Checker = check.New(check.Config{
@@ -76,6 +82,7 @@ func (a *Agent) assemble() {
 		Changed: func() {
 			s.Settings.Trigger()
 			s.Checker.Trigger()
+			s.Witness.Trigger()
 		},
 	})
 	settings := settingsConfig(s, h.Settings)
@@ -159,10 +166,33 @@ func (a *Agent) assembleCluster() {
 		Remembers:       func() bool { return len(s.Store.Desired().Missed) > 0 },
 		Hold:            func(name string, atMost time.Duration) { _ = s.Engine.PreventSplitBrain(name, atMost) }, // an active instance keeps its role
 		Unauthenticated: s.Engine.Unauthenticated, Wake: s.Engine.UnauthenticatedHints(),
+		Received: func(instance string) uint64 {
+			status, _ := s.Engine.InstanceStatus(instance)
+			return status.AdvertsReceived
+		},
 		Forget: func(settled []spec.MissedChange) {
 			if err := s.Partners.Forget(settled); err != nil {
 				s.Log.Warn("cannot store that another director has caught up", "error", err)
 			}
+		},
+	}
+}
+
+// witnesses reports whether this director sends probes to other directors' VIPs, and asks for them.
+func (a *Agent) witnesses() bool { return a.sys.Host.Forwards && !a.sys.Reloaded.Load().NoWitness }
+
+func (a *Agent) newProber() *witness.Prober {
+	s := a.sys
+	return &witness.Prober{
+		Enabled: a.witnesses, Handshakes: s.Host.Handshakes,
+		States: func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
+		Carrier: func(iface string) error {
+			_, err := s.Host.Links.Carrier(iface)
+			return err
+		},
+		Addresses: func() []netip.Addr {
+			interfaces, _ := s.Host.Interfaces() // without them, it takes itself for no real server
+			return s.Running().OwnAddresses(interfaces)
 		},
 	}
 }
@@ -173,8 +203,9 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 	api := httpapi.Config{
 		Store: s.Store, History: s.Store, Degraded: s.Store.Degraded(), Events: s.Events, Snapshots: a.snapshots,
 		Director: a, Routers: routers{a}, Anycast: anycast{a}, Admit: a.admitter.Admit, SpecWarnings: a.admitter.DryRunWarnings,
+		Writes: a.writes, Witness: a.newProber().Probe,
 		Facts: s.Host.Facts, Connections: s.Host.Connections, Table: s.Balancer.Table,
-		Partners: partners{s.Partners, a.peers}, Serving: a.peers, Collectors: collectors, Version: s.Version, Log: s.Log,
+		Partners: partners{s.Partners, a.peers, s.Witness}, Serving: a.peers, Collectors: collectors, Version: s.Version, Log: s.Log,
 		Warnings:   func() []string { return a.reporter.Warnings(report.Public).Strings() },
 		MaxObjects: func() int { return s.Reloaded.Load().Limits.Objects },
 	}
@@ -189,7 +220,13 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 // partners implements httpapi.Partners.
 type partners struct {
 	*peers.Directory
-	reader *peers.Reader
+	reader  *peers.Reader
+	witness *witness.Witness
+}
+
+func (p partners) Tell(told spec.Partners) error {
+	defer p.witness.Trigger()
+	return p.Directory.Tell(told)
 }
 
 func (p partners) Cluster(ctx context.Context) spec.Cluster { return p.reader.Ask(ctx) }

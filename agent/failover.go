@@ -31,7 +31,12 @@ func (r routers) EndFailover(name string) error {
 }
 
 func (r routers) Hold(name string, atMost time.Duration) error {
-	return asConflict(r.sys.Engine.Hold(name, atMost), name)
+	err := r.sys.Engine.Hold(name, atMost)
+	if err == nil { // if the hold is about to expire and no advert arrives, the monitor has to extend it
+		interval := r.sys.Store.Desired().VRRPInstances[name].AdvertisementInterval.Std()
+		time.AfterFunc(max(0, atMost/2-2*interval), func() { r.sys.Monitor.ExpectAdverts(name, 2*interval) })
+	}
+	return asConflict(err, name)
 }
 
 func (r routers) EndHold(name string) { r.sys.Engine.EndHold(name) }

@@ -51,6 +51,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	parts.Go(func() error { return a.sys.Verifier.Run(working) })
 	parts.Go(func() error { return a.sys.Monitor.Run(working) })
 	parts.Go(func() error { return a.sys.Holder.Run(working) })
+	parts.Go(func() error { return a.sys.Witness.Run(working) })
 	parts.Go(func() error { a.reporter.LogWarnings(working); return nil })
 
 	// Serve requests until the agent stops or another process is ready to take over. If that fails, serve again.

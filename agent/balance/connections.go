@@ -3,6 +3,9 @@ package balance
 import (
 	"context"
 	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Connections returns the number of active and inactive connections of each real server of a virtual server. Unlike the
@@ -23,4 +26,38 @@ func (b *Balancer) Connections(ctx context.Context, name string) (map[netip.Addr
 		counts[address] = uint64(server.Connections.Active) + uint64(server.Connections.Inactive)
 	}
 	return counts, err
+}
+
+// trafficReader is a Kernel that can read the counters of services without their real servers.
+type trafficReader interface {
+	ReadTraffic(context.Context, ...ipvs.ServiceKey) (ipvs.Stats, error)
+}
+
+// Scheduled returns how many connections each of these virtual servers has received. The kernel updates the numbers every
+// two seconds. A service that its table lacks has no entry.
+func (b *Balancer) Scheduled(ctx context.Context, services map[string]spec.VirtualServer) (map[string]uint64, error) {
+	var keys []ipvs.ServiceKey
+	for _, v := range services {
+		keys = append(keys, serviceKey(v))
+	}
+	var stats ipvs.Stats
+	var err error
+	if reader, ok := b.kernel.(trafficReader); ok {
+		stats, err = reader.ReadTraffic(ctx, keys...)
+	} else {
+		_, stats, err = b.kernel.ReadServices(ctx, keys...)
+	}
+	counts := map[string]uint64{}
+	for name, v := range services {
+		if service, exists := stats[serviceKey(v)]; exists {
+			counts[name] = service.Traffic.Total.Connections
+		}
+	}
+	return counts, err
+}
+
+// Compare is Resync for these virtual servers, for a caller that does not wait.
+func (b *Balancer) Compare(virtualServers ...string) {
+	b.request(request{changed: named(virtualServers...), retry: named(virtualServers...)})
+	b.wakeRun()
 }

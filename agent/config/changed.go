@@ -23,6 +23,7 @@ func (c Config) Changed(other Config) []string {
 	compare("resync_interval", c.ResyncInterval == other.ResyncInterval)
 	compare("startup_hold", c.StartupHold == other.StartupHold)
 	compare("link_up_hold", c.LinkUpHold == other.LinkUpHold)
+	compare("witness", c.NoWitness == other.NoWitness)
 	tls, otherTLS := or(c.TLS, TLS{}), or(other.TLS, TLS{})
 	compare("tls.cert_file", tls.CertFile == otherTLS.CertFile)
 	compare("tls.key_file", tls.KeyFile == otherTLS.KeyFile)
@@ -71,7 +72,7 @@ func byPath(programs []Program, setting func(Program) any) map[string]any {
 func Reloadable(name string) bool {
 	return slices.Contains([]string{
 		"drift_policy", "on_stop", "auth.clients", "program.user", "program.capabilities", "program.arguments",
-		"program.allow", "tracked_files",
+		"program.allow", "tracked_files", "witness",
 		"partners.endpoints", "partners.cert_file", "partners.ca_file", "partners.use_proxy", "limits.objects", "limits.connections", "log.level",
 	}, name)
 }

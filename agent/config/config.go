@@ -86,6 +86,8 @@ type Config struct {
 	// LinkUpHold is how long an interface whose link has come up waits at most, before VRRP uses it, for a frame of
 	// another station; 0 does not wait.
 	LinkUpHold time.Duration
+	// NoWitness is witness = false: the director neither probes the VIPs of others nor asks them to probe its own.
+	NoWitness bool
 
 	TLS     *TLS
 	Auth    *Auth
@@ -194,6 +196,7 @@ type file struct {
 	ResyncInterval *string `hcl:"resync_interval"`
 	StartupHold    *string `hcl:"startup_hold"`
 	LinkUpHold     *string `hcl:"link_up_hold"`
+	Witness        *bool   `hcl:"witness"`
 
 	TrackedFiles []string `hcl:"tracked_files,optional"`
 
@@ -275,6 +278,7 @@ func (f file) config() (Config, error) {
 		ResyncInterval: DefaultResyncInterval,
 		StartupHold:    DefaultStartupHold,
 		LinkUpHold:     DefaultLinkUpHold,
+		NoWitness:      !or(f.Witness, true),
 		TLS:            f.TLS,
 		Auth:           f.Auth,
 		TrackedFiles:   f.TrackedFiles,

@@ -49,7 +49,7 @@ func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide dec
 		if err = ctx.Err(); err == nil {
 			admission, err = a.admit(ctx, w)
 		}
-		return admission, a.rejection(w, err)
+		return admission, a.rejection(w.Kind.Named(w.Key), err)
 	}}
 	if write.admission, err = write.admit(); err != nil {
 		cancel()
@@ -105,6 +105,7 @@ func (w *admittedWrite) changes(d spec.Desired) ([]spec.Change, error) {
 func (w *admittedWrite) release() {
 	if w.admission.Done != nil {
 		w.admission.Done()
+		w.admission.Done = nil
 		w.api.snapshots.Invalidate()
 	}
 }
@@ -115,17 +116,17 @@ func (w *admittedWrite) done() {
 }
 
 // rejection returns the response to a write that was not admitted.
-func (a *api) rejection(w trial.Write, err error) error {
+func (a *api) rejection(object spec.Subject, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = &spec.Regression{Reason: fmt.Sprintf("the change could not be verified within %s", trialTimeout)}
 	}
 	regression, ok := errors.AsType[*spec.Regression](err)
 	if !ok {
-		return a.errorBeforeStore(err, fmt.Sprintf("verify %s %q", w.Kind, w.Key))
+		return a.errorBeforeStore(err, fmt.Sprintf("verify %s %q", object.Kind, object.Name))
 	}
-	a.log.Info("change rejected", "kind", string(w.Kind), "name", w.Key, "reason", regression.Reason)
+	a.log.Info("change rejected", "kind", string(object.Kind), "name", object.Name, "reason", regression.Reason)
 	p := newProblem(http.StatusConflict, abbreviate(regression.Reason), nil)
 	p.Type, p.RetryFor, p.Starting = spec.ProblemRegression, spec.Duration(regression.RetryFor), regression.Starting
-	p.TripsTracker = regression.TripsTracker
+	p.TripsTracker, p.RolledBack = regression.TripsTracker, regression.RolledBack
 	return p
 }

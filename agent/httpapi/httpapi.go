@@ -21,6 +21,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
@@ -68,6 +69,10 @@ type Config struct {
 	Director Director
 	// Admit decides about each write before it is stored. If it is nil, all are stored unverified.
 	Admit func(context.Context, trial.Write) (trial.Admission, error)
+	// Writes confirms verified writes or rolls them back. It may be nil.
+	Writes *confirm.Writes
+	// Witness probes the VIPs of other directors. It may be nil.
+	Witness func(context.Context, spec.WitnessRequest) spec.WitnessReport
 	// Routers controls the VRRP instances. It may be nil.
 	Routers Routers
 	// Anycast leaves anycast addresses to other directors. It may be nil.
@@ -124,6 +129,7 @@ type api struct {
 	director   Director
 	admit      func(context.Context, trial.Write) (trial.Admission, error) // may be nil
 	routers    Routers                                                     // may be nil
+	writes     *confirm.Writes                                             // may be nil
 	waiters    waiters
 	maxObjects func() int // may be nil; 0 means no limit
 	// capacity is used within Store.Update alone.
@@ -155,7 +161,7 @@ func AuthenticateReloadable(routes http.Handler, tokens *Tokens, clients func() 
 func Routes(c Config) http.Handler {
 	c.applyDeprecated()
 	mux := http.NewServeMux()
-	a := &api{store: c.Store, history: c.History, director: c.Director, admit: c.Admit, routers: c.Routers, waiters: newWaiters(), events: c.Events,
+	a := &api{store: c.Store, history: c.History, director: c.Director, admit: c.Admit, writes: c.Writes, routers: c.Routers, waiters: newWaiters(), events: c.Events,
 		partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects, snapshots: c.snapshots()}
 	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a, c)
 	serveOpenAPI(mux, a, c)
@@ -195,6 +201,12 @@ func register(h huma.API, a *api, c Config) {
 	}
 	if c.Serving != nil {
 		registerServing(h, c.Serving)
+	}
+	if c.Writes != nil {
+		registerUndo(h, a)
+	}
+	if c.Witness != nil {
+		registerWitness(h, c.Witness)
 	}
 	if c.History != nil {
 		registerHistory(h, c.History)

@@ -1,12 +1,14 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/failpoint"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -25,6 +27,8 @@ type pendingPut[Spec, State any] struct {
 	former     string // ETag of the object before the change
 	secrets    map[string]spec.SecretFate
 	unresolved spec.FieldErrors
+	// provisional is nil unless the write is verified.
+	provisional *confirm.Write
 }
 
 // put stores and applies an object, and returns it as it was read back. It also applies an unchanged object, which
@@ -36,11 +40,20 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	if err := p.validate(ctx, a, body); err != nil {
 		return nil, err
 	}
+	if a.writes != nil && r.verify && !r.dryRun {
+		a.writes.Await(ctx, k.Kind.Named(key))
+	}
 	write, err := a.admitted(ctx, trial.Write{Kind: k.Kind, Key: key}, r, p.decide)
 	if err != nil {
 		return nil, err
 	}
 	defer write.done()
+	if p.provisional, err = p.begin(ctx, a); err != nil {
+		return nil, err
+	}
+	if p.provisional != nil {
+		defer p.provisional.End()
+	}
 	if err := a.beginHold(key, r); err != nil {
 		return nil, err
 	}
@@ -52,9 +65,8 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	if err := p.store(ctx, a, write); err != nil {
 		return nil, err
 	}
-	if err := a.apply(ctx, k.Kind, key); err != nil {
-		return nil, a.errorAfterStore(err,
-			fmt.Sprintf("%s %q is stored but could not be applied; the agent will retry", k.Kind, key))
+	if err := p.apply(ctx, a, write); err != nil {
+		return nil, err
 	}
 	if r.hold == "" {
 		a.endHold(k.Kind, key)
@@ -64,7 +76,28 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	if p.creates {
 		status = http.StatusCreated
 	}
-	return k.answer(a.director.StatusOf(ctx, k.Kind, key), status, key, p.value), nil
+	answer := k.answer(a.director.StatusOf(ctx, k.Kind, key), status, key, p.value)
+	if p.provisional != nil && p.provisional.Unverified() != "" {
+		answer.Body.SetWarnings(spec.Warnings{{Code: spec.WarningUnconfirmed, Object: k.Kind.Named(key),
+			Message: "no witness has confirmed that clients can still connect: " + p.provisional.Unverified()}})
+	}
+	return answer, nil
+}
+
+// apply applies the stored object, and has a verified one confirmed.
+func (p *pendingPut[Spec, State]) apply(ctx context.Context, a *api, write *admittedWrite) error {
+	applying := ctx
+	if p.provisional != nil { // it must be confirmed even if the client has disconnected
+		applying = context.WithoutCancel(ctx)
+	}
+	err := a.errorAfterStore(a.apply(applying, p.kind.Kind, p.key),
+		fmt.Sprintf("%s %q is stored but could not be applied; the agent will retry", p.kind.Kind, p.key))
+	if p.provisional == nil {
+		return err
+	}
+	write.release() // this may end a stage
+	p.provisional.Stored()
+	return cmp.Or(p.confirm(ctx, a, p.provisional), err)
 }
 
 // validate decodes the object, and checks it by itself and against the host.
@@ -166,7 +199,9 @@ func (p *pendingPut[Spec, State]) decide(d spec.Desired) (_ []spec.Change, err e
 func (p *pendingPut[Spec, State]) store(ctx context.Context, a *api, write *admittedWrite) error {
 	kind, held, changed := p.kind.Kind, p.request.hold != "", false
 	err := write.store(ctx, func(d spec.Desired, changes []spec.Change) error {
-		changed = len(changes) > 0
+		if changed = len(changes) > 0; p.provisional != nil {
+			p.provisional.Storing(d, changes)
+		}
 		return a.checkCapacity(d, changes)
 	})
 	if err != nil {

@@ -103,6 +103,20 @@ func (k *Kernel) ReadServices(ctx context.Context, keys ...ServiceKey) (table Ta
 	return table, stats, nil
 }
 
+// ReadTraffic returns the counters of those of these services that the table has. It does not read their real servers.
+func (k *Kernel) ReadTraffic(ctx context.Context, keys ...ServiceKey) (stats Stats, err error) {
+	err = k.read(ctx, func(ctx context.Context) error {
+		stats = Stats{}
+		for _, key := range keys {
+			if _, err := k.socket.readOptions(ctx, key, Table{}, stats); err != nil {
+				return fmt.Errorf("read the counters of %s: %w", key, err)
+			}
+		}
+		return nil
+	})
+	return stats, err
+}
+
 // Apply carries the operations out, in order and many in one send. One that fails does not stop the others; the errors
 // are joined, each an *Error. An object to add that is there already is edited, and one to delete that is gone already
 // is no error. Writes is the number of messages sent that change something.

@@ -46,20 +46,25 @@ func (c *socket) readTable(ctx context.Context, expected []ServiceKey) (table Ta
 	return table, stats, nil
 }
 
-// readService reads one service, if it is there.
+// readService puts a service into the table, if the kernel has it.
 func (c *socket) readService(ctx context.Context, key ServiceKey, table Table, stats Stats) error {
-	message, err := c.get(ctx, commandGetService, func(e *encoder) { e.nested(attrService, func() { e.key(key) }) })
-	if errors.Is(err, syscall.ESRCH) {
-		delete(c.read, key)
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if err := addService(message, table, stats); err != nil {
+	if exists, err := c.readOptions(ctx, key, table, stats); err != nil || !exists {
 		return err
 	}
 	return c.readDestinations(ctx, key, table, stats)
+}
+
+// readOptions is readService without the destinations.
+func (c *socket) readOptions(ctx context.Context, key ServiceKey, table Table, stats Stats) (exists bool, _ error) {
+	message, err := c.get(ctx, commandGetService, func(e *encoder) { e.nested(attrService, func() { e.key(key) }) })
+	if errors.Is(err, syscall.ESRCH) {
+		delete(c.read, key)
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	return true, addService(message, table, stats)
 }
 
 // addService puts an answer to IPVS_CMD_GET_SERVICE into the table.

@@ -67,6 +67,9 @@ const (
 	TwoHolders Reason = "split_brain"
 	// TrackerFails means that a tracker which proves the local service fails.
 	TrackerFails Reason = spec.ReasonTrackerFails
+	// PathFails and Intercepted mean that a witness cannot connect, or reaches something other than the virtual server.
+	PathFails   Reason = spec.ReasonPathFails
+	Intercepted Reason = spec.ReasonIntercepted
 	// NoStandby means that there is no second director.
 	NoStandby Reason = "no_standby"
 )
@@ -85,6 +88,8 @@ const (
 	HeldElsewhere Reason = "held_elsewhere"
 	// TrackerUnproven means that a director is in fault because of a tracker that may only express a preference.
 	TrackerUnproven Reason = spec.ReasonTrackerUnproven
+	// PathLossy means that only some of a witness's connections succeed.
+	PathLossy Reason = spec.ReasonPathLossy
 	// Unreachable means that the answer depends on a director without a snapshot.
 	Unreachable Reason = "unreachable"
 )

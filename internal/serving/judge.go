@@ -55,7 +55,7 @@ func (j *judge) served(name string) Answer {
 	if len(having) > 0 && located && best.carries() {
 		answer := yes()
 		for _, d := range strongest {
-			answer = answer.and(j.serves(d, name))
+			answer = answer.and(j.serves(d, name)).and(witnessed(j.servicePath(d, name), d))
 		}
 		return answer
 	}

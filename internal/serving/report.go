@@ -62,6 +62,7 @@ func Report(directors []spec.ClusterDirector) *spec.Serving {
 	if len(elsewhere) > 0 {
 		report.Notes = append(report.Notes, fmt.Sprintf("whether clients reach %s: %s", spec.FirstFew(elsewhere), detail))
 	}
+	report.Notes = append(report.Notes, unverifiedNotes(report)...)
 	return report
 }
 
@@ -83,7 +84,7 @@ func (c Cluster) vipObjects() []spec.Subject {
 }
 
 func addVIP(report *spec.Serving, object spec.Subject, verdict VIPVerdict) {
-	v := spec.ServiceVerdict{Served: verdict.Served.forAPI()}
+	v := spec.ServiceVerdict{Served: verdict.Served.forAPI(), Path: verdict.Path}
 	if verdict.Redundant.Verdict != "" {
 		v.Redundant = new(verdict.Redundant.forAPI())
 	}
@@ -123,6 +124,7 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 		served.Verdict = Unknown // a director that this one does not know may have taken over
 	}
 	standby := j.canServe(j.Cluster[first], name).on(first)
+	verdict.Path = j.servicePath(first, name)
 	switch verdict.Served = served.forAPI(); {
 	case served.Verdict == No:
 		add(spec.WarningNotServed, "it is not served: "+served.String(), fixFor(served))
@@ -167,6 +169,10 @@ func fixFor(a Answer) string {
 	switch a.Reason {
 	case NotConfigured, NoStandby, Differs, Stale:
 		return fixDifference
+	case PathFails:
+		return "run lvs-agent doctor on that director"
+	case Intercepted:
+		return "look for a DNAT or redirect rule on that director, and remove it or exclude the VIP from it"
 	case NoWeight:
 		return "end a drain with lvs-agent drain --cluster --undo, or give a server weight"
 	}

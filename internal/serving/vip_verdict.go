@@ -26,6 +26,7 @@ type member struct {
 	scripts []string
 	// activeRouter is the router that a VRRP backup follows.
 	activeRouter netip.Addr
+	path         spec.Answer
 }
 
 // VIPVerdict is the judgment of a VRRP instance or an anycast address.
@@ -33,6 +34,8 @@ type VIPVerdict struct {
 	Served Answer
 	// Redundant is the zero value if only one director should have the VIP.
 	Redundant Answer
+	// Path is what the witness of the active director has seen.
+	Path spec.Answer
 	// Problems are in the order of spec.ServingProblems. Advice changes no exit status.
 	Problems, Advice spec.Warnings
 }
@@ -112,7 +115,7 @@ func (v vip) memberOn(s, reference *spec.Snapshot) (_ member, found bool) {
 		return named && i.VirtualRouterID == id || shares(i.VIPs()) // two pairs may each have an instance of one name
 	})
 	i := s.VRRPInstances[name]
-	m := member{claim: instanceClaim(name, i.Status), scripts: slices.Sorted(maps.Keys(i.Spec.TrackScripts))}
+	m := member{claim: instanceClaim(name, i.Status), path: i.Status.Path, scripts: slices.Sorted(maps.Keys(i.Spec.TrackScripts))}
 	if i.Status.State == spec.InstanceBackup {
 		m.activeRouter, _ = netip.ParseAddr(i.Status.ActiveRouter) // empty before the first advert
 	}
@@ -154,7 +157,7 @@ func (v vip) served() Answer {
 	}
 	answer, holders := yes(), []string{}
 	for _, m := range strongest {
-		answer, holders = answer.and(m.service().on(m.director)), append(holders, m.director)
+		answer, holders = answer.and(m.service().on(m.director)).and(witnessed(m.path, m.director)), append(holders, m.director)
 	}
 	if slices.Sort(holders); len(holders) > 1 && v.subject.Kind == spec.KindVRRPInstance {
 		return no(TwoHolders, "it is active on "+spec.FirstFew(holders))
@@ -228,7 +231,7 @@ func (v vip) couldServe(m member) Answer {
 }
 
 func (v vip) judge() VIPVerdict {
-	verdict := VIPVerdict{Served: v.served(), Redundant: v.redundant()}
+	verdict := VIPVerdict{Served: v.served(), Redundant: v.redundant(), Path: v.strongestMembers()[0].path}
 	warning := func(code spec.WarningCode, message, fix string) spec.Warnings {
 		return spec.Warnings{{Code: code, Object: v.subject, Message: message, Fix: fix}}
 	}

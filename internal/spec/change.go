@@ -27,6 +27,15 @@ func DecodeChange(kind Kind, key string, data []byte) (Change, error) {
 	return Change{Kind: kind, Key: key, Value: value}, err
 }
 
+// Restoring returns the change that gives an object or record the value that it has in this state, or deletes it.
+func (d Desired) Restoring(kind Kind, key string) Change {
+	c := Change{Kind: kind, Key: key}
+	if value, exists := kind.storage().get(&d, key); exists {
+		c.Value = value
+	}
+	return c
+}
+
 // With returns the desired state after the changes. It does not change the receiver, and shares with it all maps that
 // stay the same. So a changed real server costs a copy of its virtual server's map, and not of all.
 func (d Desired) With(changes ...Change) (Desired, error) {

@@ -9,7 +9,7 @@ type Event struct {
 	// counting. It is not the revision of the desired state.
 	Revision uint64    `json:"revision" doc:"sequence number of the event, which increases by one, also across restarts"`
 	Time     time.Time `json:"time" doc:"when it happened"`
-	Type     EventType `json:"type" enum:"agent_started,spec_changed,state_changed,failover_begun,failover_ended,drain_begun,drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,oddity_seen,drift_noticed,drift_repaired,events_lost"`
+	Type     EventType `json:"type" enum:"agent_started,spec_changed,state_changed,failover_begun,failover_ended,drain_begun,drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,path_failed,path_restored,rolled_back,oddity_seen,drift_noticed,drift_repaired,events_lost"`
 	Kind     Kind      `json:"kind,omitempty" doc:"kind of the affected object"`
 	Name     string    `json:"name,omitempty" doc:"name of the object; for a real server, that of its virtual server; for agent_started, that of the director"`
 	Server   string    `json:"server,omitempty" doc:"address:port of the real server"`
@@ -47,6 +47,11 @@ const (
 	// EventBackupsBegun and EventBackupsEnded: a virtual server starts and stops sending traffic to backup servers.
 	EventBackupsBegun EventType = "backups_begun"
 	EventBackupsEnded EventType = "backups_ended"
+	// EventPathFailed and EventPathRestored: a witness stops and starts reaching a virtual server or a VIP's service ports.
+	EventPathFailed   EventType = "path_failed"
+	EventPathRestored EventType = "path_restored"
+	// EventRolledBack: a write stopped traffic, and the director restored the object.
+	EventRolledBack EventType = "rolled_back"
 	// EventOdditySeen: another router's configuration is at odds with ours. Once a minute at most for
 	// each instance and oddity.
 	EventOdditySeen EventType = "oddity_seen"

@@ -58,6 +58,12 @@ func (e Event) describe() string {
 		return "backup servers in use"
 	case e.Type == EventBackupsEnded:
 		return "backup servers no longer in use"
+	case e.Type == EventPathFailed:
+		return "clients cannot connect"
+	case e.Type == EventPathRestored:
+		return "the witness no longer fails"
+	case e.Type == EventRolledBack:
+		return "change rolled back"
 	}
 	return string(e.Type)
 }

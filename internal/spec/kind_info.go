@@ -169,3 +169,24 @@ func (n namedKind[Spec, State, Entry]) allConditions(s Status) map[string]Condit
 	}
 	return all
 }
+
+// Unresolved returns the references of a stored object to objects that do not exist.
+func (d Desired) Unresolved(object Subject) FieldErrors {
+	switch v := d.Restoring(object.Kind, object.Name).Value.(type) {
+	case VRRPInstance:
+		return d.FitVRRPInstance(object.Name, v).Unresolved
+	case VirtualServer:
+		return d.FitVirtualServer(object.Name, v).Unresolved
+	case IPVSSettings:
+		return d.FitIPVSSettings(v).Unresolved
+	}
+	var all FieldErrors
+	if service, _, _ := strings.Cut(object.Name, "/"); object.Kind == KindRealServer || object.Kind == KindRealServerGroup {
+		for address, server := range d.RealServers[service] {
+			if server.HealthCheck != nil {
+				all = append(all, d.fitServer(ServerKey{service, address}, server).Unresolved...)
+			}
+		}
+	}
+	return all
+}

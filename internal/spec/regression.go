@@ -6,7 +6,7 @@ import "time"
 const ProblemRegression = "urn:lvs:regression"
 
 // Regression is the error of a verified write that would stop traffic which the director can serve now. Nothing of the
-// write is stored.
+// write remains stored.
 type Regression struct {
 	Reason string
 	// RetryFor is how long repeating the write is worthwhile, because servers may still be starting.
@@ -15,6 +15,8 @@ type Regression struct {
 	TripsTracker bool
 	// Starting means that only new servers fail, so that a client may use its own timeout instead of RetryFor.
 	Starting bool
+	// RolledBack means that the write was in effect for a moment. Directors without traffic cannot see such a regression.
+	RolledBack bool
 }
 
 // Error returns the reason.

@@ -31,6 +31,7 @@ func JudgedKinds() []Kind { return []Kind{KindVirtualServer, KindVRRPInstance, K
 type ServiceVerdict struct {
 	Served    Answer  `json:"served"`
 	Redundant *Answer `json:"redundant,omitzero" doc:"omitted if only one director should have the service"`
+	Path      Answer  `json:"path,omitzero" doc:"whether a witness can connect as a client would; omitted if no director reports on that"`
 	// Problems has the codes of all of the service's problems. A VIP omits those that its virtual servers have.
 	Problems []WarningCode `json:"problems,omitempty"`
 }

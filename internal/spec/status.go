@@ -15,7 +15,7 @@ type Object[Spec, State any] struct {
 	ETag   string `json:"etag" doc:"strong entity tag of the canonical spec, quotes included"`
 	// Unresolved is answered by a dry run alone.
 	Unresolved FieldErrors `json:"unresolved,omitempty" doc:"dry run: references to objects that do not exist yet"`
-	// Warnings and WarningDetails are set in a dry run and in a snapshot. Use SetWarnings and WarningsOf.
+	// Warnings and WarningDetails are set in a dry run, a verified write and a snapshot. Use SetWarnings and WarningsOf.
 	Warnings       FieldErrors `json:"warnings,omitempty" doc:"warning_details as text"`
 	WarningDetails Warnings    `json:"warning_details,omitempty" doc:"dry run: likely mistakes in the request; snapshot: problems of the running object"`
 	// Secrets are answered by a dry run alone.
@@ -121,6 +121,7 @@ type VRRPInstanceState struct {
 	SyncGroup         string        `json:"sync_group,omitempty" enum:"complete,incomplete" doc:"incomplete while the instance is the only member of its sync group, which then has no effect"`
 	Failover          bool          `json:"failover,omitzero" doc:"it failed over on request, and does not preempt until the other router leaves or the failover is deleted"`
 	LocalService      Answer        `json:"local_service,omitzero" doc:"why this director does not serve the VIPs, or may not, according to its trackers, hooks and firewall; omitted if nothing is wrong"`
+	Path              Answer        `json:"path,omitzero" doc:"on the active director: whether another director can connect to the service ports"`
 }
 
 // States of a sync group.
@@ -158,6 +159,7 @@ type VirtualServerState struct {
 	AddressMissing bool   `json:"address_missing,omitzero" doc:"no VRRP instance or anycast address has the VIP, and nothing else has put it on this host"`
 	NoRoute        string `json:"no_route,omitempty" doc:"why IPVS has no route to any of the healthy real servers"`
 	NotForwarded   string `json:"not_forwarded,omitempty" doc:"why this director does not forward the traffic: its firewall drops it, or source NAT or additional ports do not work"`
+	Path           Answer `json:"path,omitzero" doc:"on the director that has the VIP: whether another director can connect to the service"`
 
 	StagedUntil    time.Time        `json:"staged_until,omitzero" doc:"set while a change is incomplete: the status describes the previous configuration, which serves until this time at most"`
 	StagedEndpoint string           `json:"staged_endpoint,omitempty" doc:"with staged_until: where the previous configuration serves, such as tcp:192.0.2.100:80"`
@@ -385,4 +387,5 @@ type Problem struct {
 	TripsTracker bool        `json:"trips_tracker,omitzero" doc:"for a regression: a tracker would fail on this director, which the header Trackers-May-Fail permits"`
 	RetryFor     Duration    `json:"retry_for,omitzero" doc:"for a regression: how long to keep repeating the write, because new servers may still be starting"`
 	Starting     bool        `json:"starting,omitzero" doc:"for a regression: only new servers fail, so a client may use its own timeout instead of retry_for"`
+	RolledBack   bool        `json:"rolled_back,omitzero" doc:"for a regression: it showed only under traffic, so directors that accepted the write earlier should undo it"`
 }

@@ -7,16 +7,16 @@ import (
 
 // storage accesses the field of Desired that holds one kind. Keys and values are those of Change.
 type storage interface {
+	get(d *Desired, key string) (value any, ok bool)
 	apply(v *version, c Change) error
 	// clone replaces the field with a writable copy.
 	clone(d *Desired)
 	decode(data []byte) (value any, err error)
 }
 
-// objectStorage is the storage of API objects, which can also be looked up and listed.
+// objectStorage is the storage of API objects, which can also be listed.
 type objectStorage interface {
 	storage
-	get(d *Desired, key string) (value any, ok bool)
 	keys(d *Desired) []string
 	count(d *Desired) int
 }
@@ -68,6 +68,12 @@ func (byServer[V]) decode(data []byte) (any, error) { return decodeAs[V](data) }
 type byScope[M ~map[string]map[string]V, V any] struct {
 	field func(*Desired) *M
 	split func(key string) (scope, rest string)
+}
+
+func (s byScope[M, V]) get(d *Desired, key string) (any, bool) {
+	scope, rest := s.split(key)
+	v, ok := (*s.field(d))[scope][rest]
+	return v, ok
 }
 
 func (s byScope[M, V]) apply(v *version, c Change) (err error) {

@@ -69,6 +69,9 @@ const (
 	WarningObjectLimit       WarningCode = "object_limit"
 )
 
+// WarningUnconfirmed is in the response to a verified write that had no witness.
+const WarningUnconfirmed WarningCode = "unconfirmed"
+
 // Codes of warnings that clients derive from the state of an object.
 const (
 	WarningInstanceFault        WarningCode = "instance_fault"

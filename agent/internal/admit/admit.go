@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
@@ -20,12 +22,39 @@ type Admitter struct{ *system.System }
 // NewVerifier returns the verifier for System.Verifier. flush returns when all commits are applied.
 func (a *Admitter) NewVerifier(flush func(context.Context)) *trial.Verifier {
 	return &trial.Verifier{
-		Store: flushingStore{a.Store, flush}, Checks: a.Checker, Services: a.Balancer, Instances: a.Engine, Links: a.Host.Links,
+		Store: flushingStore{a.Store, flush}, Checks: a.Checker, Services: services{a.Balancer, a.Host}, Instances: a.Engine, Links: a.Host.Links,
 		AddressConflict: a.Host.AddressConflict, IsLocal: a.Host.IsLocal, Forwarding: a.forwarding, Dropped: a.dropped, Log: a.Log,
 		Unforwardable: func(ctx context.Context, d spec.Desired) error {
 			return a.Host.Unforwardable(ctx, d, a.Rules.Translates())
 		},
 	}
+}
+
+// services omits the connections that were reset, which get no more packets. A witness leaves some on an idle service.
+type services struct {
+	*balance.Balancer
+	host *host.Host
+}
+
+// resetSample is how many entries of the connection table are searched for them.
+const resetSample = 3000
+
+func (s services) Connections(ctx context.Context, name string) (map[netip.AddrPort]uint64, error) {
+	counts, err := s.Balancer.Connections(ctx, name)
+	status, _ := s.ServiceStatus(name)
+	if err != nil || s.host.Connections == nil {
+		return counts, err
+	}
+	endpoint, read := netip.AddrPortFrom(status.Identity.Address, uint16(status.Identity.Port)), 0
+	for e := range s.host.Connections() {
+		if read++; read > resetSample {
+			break
+		}
+		if e.State == "CLOSE" && e.Virtual == endpoint && counts[e.Server] > 0 {
+			counts[e.Server]--
+		}
+	}
+	return counts, nil
 }
 
 // flushingStore waits until an update is applied, because a response may report the end of a stage.

@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -50,6 +51,14 @@ func (noNetwork) RouteProblem(netip.Addr, bool) link.RouteProblem         { retu
 func (noNetwork) Unforwardable(context.Context, spec.Desired, bool) error { return nil }
 func (noNetwork) AddressConflict(context.Context, spec.Desired) error     { return nil }
 
+func (noNetwork) NextHop(_, _ netip.Addr) (vipprobe.Hop, bool) { return vipprobe.Hop{}, false }
+func (noNetwork) Responds(context.Context, vipprobe.Hop) bool  { return true }
+func (noNetwork) Sockets() []Socket                            { return nil }
+
+func (noNetwork) Handshakes(context.Context, netip.AddrPort, int, map[netip.Addr]bool) spec.Handshakes {
+	return spec.Unusable("it has no network")
+}
+
 // Simulation is a simulated host, from one boot to its shutdown. It has no netfilter and runs no hooks.
 type Simulation interface {
 	check.Prober
@@ -81,7 +90,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	s.WrapWrites(sim.WriteToDisk)
 	h.Network, h.Forwards, h.Adverts, h.NewSpeaker, h.Prober = sim, true, sim.Adverts(), sim.Speaker, sim
 	h.Table, h.Modules, h.Settings, h.Connections = sim.Table(), sim.Modules, sim.Settings(), sim.Connections
-	h.Listen, h.Dial, h.OpenSync = sim.Listen, sim.Dial, sim.OpenSync
+	h.Listen, h.Dial, h.OpenSync, h.Balances = sim.Listen, sim.Dial, sim.OpenSync, true
 	h.Facts = func() (f spec.Facts, err error) {
 		f.Interfaces, err = sim.Interfaces()
 		return f, err

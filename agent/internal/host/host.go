@@ -20,6 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall/flows"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
@@ -41,6 +42,8 @@ type Host struct {
 
 	// Forwards is false if no packet passes through the host, and Netfilter if it has no nftables and no firewall.
 	Forwards, Netfilter bool
+	// Balances is false if the IPVS table has no effect on packets.
+	Balances bool
 
 	// CheckCommand, CheckProcess, CheckFile and CheckUnits report why a kind of check script or hook cannot work here.
 	CheckCommand func(sandbox.Command) spec.FieldErrors
@@ -84,6 +87,11 @@ type Network interface {
 	// Unforwardable and AddressConflict probe the network. Package doctor describes them.
 	Unforwardable(ctx context.Context, d spec.Desired, translating bool) error
 	AddressConflict(context.Context, spec.Desired) error
+	// Handshakes and NextHop are those of package vipprobe, and Responds is its Hop.Responds.
+	Handshakes(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) spec.Handshakes
+	NextHop(from, to netip.Addr) (_ vipprobe.Hop, leaves bool)
+	Responds(context.Context, vipprobe.Hop) bool
+	Sockets() []Socket
 }
 
 // Links are the network interfaces of a host, simulated or not.

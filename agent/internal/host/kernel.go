@@ -30,6 +30,7 @@ type kernelIPVS struct {
 	settings ipvssettings.IPVS
 	modules  func() (ipvs.Modules, error)
 	close    func() error
+	inMemory bool
 }
 
 // Kernel returns this host, in the agent's network namespace.
@@ -54,7 +55,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	latency, routes, vips := &vrrp.WakeupLatency{}, &link.ServerRoutes{}, &vipprobe.Prober{}
 	programs, files, units, resetter := NewSandbox(c), check.NewFiles(c.TrackedFiles), &check.Units{}, connreset.New(log)
 	h := &Host{
-		Network: kernelNetwork{routes}, Forwards: true, Netfilter: true,
+		Network: kernelNetwork{routes, vips}, Forwards: true, Balances: !balancing.inMemory, Netfilter: true,
 		Adverts: vrrp.RawNetwork{}, Timestamps: timestamps, WakeupLatency: latency, Links: links,
 		Table: balancing.table, Modules: balancing.modules, Settings: settings,
 		Connections: conntable.All, PrepareReset: resetter.Prepare,
@@ -92,7 +93,16 @@ func KernelSettings(kernel ipvssettings.IPVS) (Settings, error) {
 	return Settings{IPVS: kernel, Machine: ipvssettings.LocalMachine{}, BootID: bootID}, nil
 }
 
-type kernelNetwork struct{ routes *link.ServerRoutes }
+type kernelNetwork struct {
+	routes *link.ServerRoutes
+	*vipprobe.Prober
+}
+
+func (kernelNetwork) NextHop(from, to netip.Addr) (vipprobe.Hop, bool) {
+	return vipprobe.NextHop(from, to)
+}
+
+func (kernelNetwork) Responds(ctx context.Context, h vipprobe.Hop) bool { return h.Responds(ctx) }
 
 func (kernelNetwork) Interfaces() (map[string]spec.NetworkInterface, error) {
 	return link.InterfaceFacts()

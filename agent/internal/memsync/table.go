@@ -29,6 +29,7 @@ const (
 	Established State = iota
 	Handshake
 	Closed
+	Reset
 )
 
 // Conn is an entry of the connection table.
@@ -56,6 +57,8 @@ func (c Conn) timeout(t ipvs.Timeouts) time.Duration {
 		return time.Minute
 	case c.State == Closed:
 		return t.TCPFin
+	case c.State == Reset:
+		return 10 * time.Second
 	}
 	return t.TCP
 }
@@ -67,7 +70,7 @@ func (c Conn) stateName() string {
 	case c.Protocol == spec.UDP:
 		return "UDP"
 	}
-	return [...]string{Established: "ESTABLISHED", Handshake: "SYN_RECV", Closed: "FIN_WAIT"}[c.State]
+	return [...]string{Established: "ESTABLISHED", Handshake: "SYN_RECV", Closed: "FIN_WAIT", Reset: "CLOSE"}[c.State]
 }
 
 type entry struct {

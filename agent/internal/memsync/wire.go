@@ -21,7 +21,7 @@ var (
 	protocolNumbers = map[spec.Protocol]uint8{spec.TCP: unix.IPPROTO_TCP, spec.UDP: unix.IPPROTO_UDP, spec.SCTP: unix.IPPROTO_SCTP}
 	methodNumbers   = map[spec.ForwardingMethod]uint32{spec.NAT: 0, spec.Tunnel: 2, spec.DirectRouting: 3}
 	stateNumbers    = map[spec.Protocol]map[State]uint16{
-		spec.TCP:  {Established: 1, Handshake: 3, Closed: 4},
+		spec.TCP:  {Established: 1, Handshake: 3, Closed: 4, Reset: 6},
 		spec.SCTP: {Established: 8, Handshake: 2, Closed: 13},
 	}
 )

@@ -3,7 +3,10 @@ package peers
 import (
 	"bytes"
 	"cmp"
+	"context"
+	"errors"
 	"log/slog"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -137,4 +140,23 @@ func (k kept) discard() {
 	k.directory.mu.Lock()
 	defer k.directory.mu.Unlock()
 	delete(k.directory.clients, k.Name())
+}
+
+// Witness asks another director to connect to endpoints that this one holds. The error is a reason for an operator.
+func (p *Directory) Witness(ctx context.Context, name string, r spec.WitnessRequest) (spec.WitnessReport, error) {
+	d, err := p.Open(name, p.Known()[name])
+	if err != nil {
+		return spec.WitnessReport{}, err
+	}
+	report, err := d.(kept).Witness(ctx, r)
+	release(d, err)
+	switch {
+	case client.IsStatus(err, http.StatusNotFound):
+		return report, errors.New("its agent is too old")
+	case client.IsUnreachable(err):
+		return report, errors.New("it cannot be reached")
+	case err != nil:
+		return report, errors.New(reason(err))
+	}
+	return report, nil
 }

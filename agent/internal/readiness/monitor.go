@@ -36,6 +36,8 @@ type Monitor struct {
 	Unauthenticated func() []string
 	// Wake receives when Unauthenticated may have a new result. It may be nil.
 	Wake <-chan struct{}
+	// Received returns how many adverts an instance has accepted. Only ExpectAdverts needs it.
+	Received func(instance string) uint64
 
 	// held has the instances that the last survey held back.
 	held []string
@@ -49,6 +51,54 @@ type Monitor struct {
 	// silent is a director that is not heard on the sync group, and confirmed says that two surveys have found that.
 	silent    string
 	confirmed bool
+	// unheard has the instances that wait for an advert, with the number that they had received before.
+	unheard map[string]uint64
+	alert   chan struct{}
+}
+
+// ExpectAdverts says that a change may have separated a backup from the active director, for example through a firewall. If
+// it accepts no advert in time, it is held back for as long as another director is active.
+func (m *Monitor) ExpectAdverts(instance string, within time.Duration) {
+	before := m.Received(instance)
+	time.AfterFunc(within, func() {
+		if m.Received(instance) != before {
+			return
+		}
+		alert := m.alerts()
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.unheard[instance] = before
+		select {
+		case alert <- struct{}{}:
+		default:
+		}
+	})
+}
+
+func (m *Monitor) alerts() chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.alert == nil {
+		m.alert, m.unheard = make(chan struct{}, 1), map[string]uint64{}
+	}
+	return m.alert
+}
+
+// stillUnheard returns the backups that have accepted no advert since ExpectAdverts, and forgets the others.
+func (m *Monitor) stillUnheard(own *spec.Snapshot) (instances []string) {
+	m.mu.Lock()
+	unheard := maps.Clone(m.unheard)
+	m.mu.Unlock()
+	for instance, before := range unheard {
+		if own.VRRPInstances[instance].Status.State == spec.InstanceBackup && m.Received(instance) == before {
+			instances = append(instances, instance)
+			continue
+		}
+		m.mu.Lock()
+		delete(m.unheard, instance)
+		m.mu.Unlock()
+	}
+	return instances
 }
 
 // Missed returns the changes that this director lacked at the last survey.
@@ -91,6 +141,8 @@ func (m *Monitor) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-m.Wake:
+		case <-m.alerts():
+			m.survey(ctx)
 		case <-next:
 		}
 	}
@@ -147,7 +199,8 @@ func (m *Monitor) holdDeafInstances(f facts, missed []spec.MissedChange) {
 		}
 	}
 	deaf := slices.DeleteFunc(suspects, func(instance string) bool { return !f.isDeaf(instance) })
-	for _, instance := range m.unauthenticated() { // the API tells a director with a wrong clock from a replay
+	// The API tells a director with a wrong clock from a replay, and blocked adverts from a failure.
+	for _, instance := range append(m.unauthenticated(), m.stillUnheard(f.own)...) {
 		if len(f.activeElsewhere(instance)) > 0 {
 			deaf = append(deaf, instance)
 		}

@@ -41,6 +41,7 @@ func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.Vir
 	if !v.bypassed() {
 		warn(&s, v.stored.LoopWarnings(name, v.host.Addresses)...)
 	}
+	s.Path = v.Witness.Path(spec.KindVirtualServer.Named(name))
 	s.AddressMissing = !v.isPresent(s.Identity.Address)
 	return s
 }

@@ -25,6 +25,9 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 			v.VirtualAddresses = append(v.VirtualAddresses, excluded.Address)
 		}
 		v.LocalService = host.Instance(name, v.VRRPInstanceState)
+		if v.State == spec.InstanceActive {
+			v.Path = r.Witness.Path(spec.KindVRRPInstance.Named(name))
+		}
 		s.VRRPInstances[name] = v
 	}
 	for name, v := range s.AnycastAddresses {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -29,6 +30,8 @@ type connection struct {
 	world  *world
 	key    memsync.Key
 	server string
+	// via is where a witness sends its packets, or nil.
+	via *director
 }
 
 func (w *world) Connect(port uint16, endpoints ...netip.AddrPort) (_ model.Connection, err error) {
@@ -74,7 +77,7 @@ func (c *connection) send(kind segment) (string, error) {
 	w, vip := c.world, c.key.Virtual.Addr()
 	w.forwarding.Lock()
 	defer w.forwarding.Unlock()
-	h := w.nextHop(c.key).reach()
+	h := cmp.Or(c.via, w.nextHop(c.key)).reach()
 	switch {
 	case h == nil:
 		return "", dropped(vip.String() + " leads to no running director")
@@ -94,6 +97,8 @@ func (c *connection) send(kind segment) (string, error) {
 	}
 	server := model.ServerName(p.Server.Addr())
 	switch err = h.deliver(p); {
+	case c.via != nil:
+		p.State = memsync.Reset
 	case kind == fin:
 		p.State = memsync.Closed
 	case kind == syn && err != nil:

@@ -73,7 +73,7 @@ func (k *kernel) reschedules(table ipvs.Table, c memsync.Conn) bool {
 	mode := k.sysctl("net.ipv4.vs.conn_reuse_mode")
 	d, _ := destinationOf(table, c)
 	return d.Weight == 0 && k.sysctl("net.ipv4.vs.expire_nodest_conn") != 0 ||
-		c.State == memsync.Closed && (mode&2 != 0 || mode != 0 && c.Method == spec.NAT)
+		c.State == memsync.Reset && mode != 0 || c.State == memsync.Closed && (mode&2 != 0 || mode != 0 && c.Method == spec.NAT)
 }
 
 // schedule returns a new entry, which has no server if no service matches.

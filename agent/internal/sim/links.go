@@ -190,6 +190,19 @@ func (c *arpCache) learn(vip netip.Addr, d *director) (changed bool) {
 	return changed
 }
 
+// peek returns the director that a witness's own cache leads to: one that has the VIP, and preferably the clients'.
+func (c *arpCache) peek(vip netip.Addr, directors []*director) *director {
+	c.mu.Lock()
+	cached := c.entries[vip].director
+	c.mu.Unlock()
+	for _, d := range append([]*director{cached}, directors...) {
+		if h := d.reach(); h != nil && h.links.holds(vip) {
+			return d
+		}
+	}
+	return nil
+}
+
 // resolve returns the cached director. After the timeout it asks that one, and then all. It may return nil.
 func (c *arpCache) resolve(vip netip.Addr, directors []*director) *director {
 	c.mu.Lock()

@@ -56,6 +56,12 @@ func transition(e spec.Event) (message string, level slog.Level, details []slog.
 		return "backup servers in use", slog.LevelWarn, nil
 	case spec.EventBackupsEnded:
 		return "backup servers no longer in use", level, nil
+	case spec.EventPathFailed:
+		return "clients cannot connect", slog.LevelError, nil
+	case spec.EventPathRestored:
+		return "the witness no longer fails", level, nil
+	case spec.EventRolledBack:
+		return "change rolled back", slog.LevelWarn, nil
 	case spec.EventDrainBegun:
 		return "drain started", level, []slog.Attr{slog.String("drain", string(e.Drain.Kind))}
 	case spec.EventDrainEnded:

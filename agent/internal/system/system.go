@@ -21,6 +21,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/readiness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/trial"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
@@ -60,6 +61,7 @@ type System struct {
 	Gate     *readiness.Gate
 	Holder   *readiness.Holder
 	Monitor  *readiness.Monitor
+	Witness  *witness.Witness
 }
 
 // HealthChanged wakes the components that act on the health of some virtual servers' real servers, or else of a check script.

@@ -28,8 +28,16 @@ type packetSocket struct {
 	fd      int      // of file
 	tag     uint16
 	idle    *time.Timer
-	waiting map[request]chan response
+	waiting map[ticket]chan response
 }
+
+// ticket matches a response to its request. It omits the responder, whose address NAT may have failed to translate.
+type ticket struct {
+	from  netip.AddrPort
+	token uint32
+}
+
+func (r request) ticket() ticket { return ticket{r.from, r.token} }
 
 // expect gives a request its token, and returns the channel for its response. The caller must call done.
 func (s *packetSocket) expect(req *request) (responses <-chan response, done func(), err error) {
@@ -40,10 +48,10 @@ func (s *packetSocket) expect(req *request) (responses <-chan response, done fun
 			return nil, nil, err
 		}
 	}
-	for taken := true; taken; _, taken = s.waiting[*req] {
+	for taken := true; taken; _, taken = s.waiting[req.ticket()] {
 		req.token = uint32(s.tag)<<16 | rand.Uint32N(1<<16) // #nosec G404 -- it only tells probes apart
 	}
-	key, result := *req, make(chan response, 1)
+	key, result := req.ticket(), make(chan response, 1)
 	s.waiting[key] = result
 	return result, func() {
 		s.mu.Lock()
@@ -70,7 +78,7 @@ func (s *packetSocket) open(vip netip.Addr) error {
 		_ = unix.Close(fd)
 		return err
 	}
-	s.fd, s.file, s.waiting = fd, os.NewFile(uintptr(fd), "packet socket"), map[request]chan response{}
+	s.fd, s.file, s.waiting = fd, os.NewFile(uintptr(fd), "packet socket"), map[ticket]chan response{}
 	s.idle = time.AfterFunc(idleTimeout, s.closeIfIdle)
 	go s.read(s.file)
 	return nil
@@ -98,7 +106,7 @@ func (s *packetSocket) deliver(got response) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	select {
-	case s.waiting[got.to] <- got:
+	case s.waiting[got.to.ticket()] <- got:
 	default: // late, or a duplicate
 	}
 }

@@ -1,7 +1,7 @@
 // Package vipprobe sends a real server a packet for a VIP the way IPVS would, and waits for the response.
 //
 // It bypasses the director's IPVS and input firewall, and stores nothing in the kernel. It knows neither health nor the
-// director's role. Health checks and `doctor` both use it. See docs/decisions/health-checks.md.
+// director's role. Health checks, `doctor` and the witness use it. See docs/decisions/health-checks.md.
 package vipprobe
 
 import (
@@ -70,10 +70,7 @@ func (p *Prober) Send(ctx context.Context, req Request) (result Result, err erro
 	if result.route.nextHop != req.Server {
 		result.Router = result.route.nextHop
 	}
-	socket := &p.ipv4
-	if req.To.Addr().Is6() {
-		socket = &p.ipv6
-	}
+	socket := p.socketFor(req.To.Addr())
 	out, err := openSender(ctx, result.route, req, socket)
 	if err != nil {
 		return result, err
@@ -93,17 +90,29 @@ func (p *Prober) Send(ctx context.Context, req Request) (result Result, err erro
 	if req.Client.IsValid() {
 		hops = routedHops
 	}
-	responses, done, err := socket.expect(&r)
+	got, err := socket.ask(ctx, out, r, hops)
+	result.Answered, result.Refused, result.SegmentSize = got.to.to == r.to, got.refused && got.to.to == r.to, got.segmentSize
+	return result, err
+}
+
+func (p *Prober) socketFor(a netip.Addr) *packetSocket {
+	if a.Is6() {
+		return &p.ipv6
+	}
+	return &p.ipv4
+}
+
+// ask makes one request, and resets it if it is a handshake.
+func (s *packetSocket) ask(ctx context.Context, out sender, r request, hops byte) (response, error) {
+	responses, done, err := s.expect(&r)
 	if err != nil {
-		return result, err
+		return response{}, err
 	}
 	defer done()
 	if r.isHandshake() { // also after silence: the response may have been lost
 		defer func() { _ = out.send(r.reset(hops)) }()
 	}
-	got, err := exchange(ctx, out, r.packet(hops), responses)
-	result.Answered, result.Refused, result.SegmentSize = got.to == r, got.refused, got.segmentSize
-	return result, err
+	return exchange(ctx, out, r.packet(hops), responses)
 }
 
 // exchange repeats a packet until it gets a response. It returns the zero value if the context ends first.

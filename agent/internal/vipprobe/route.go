@@ -36,14 +36,7 @@ func routeTo(req Request) (route, error) {
 	case len(found) == 0, found[0].Type == unix.RTN_LOCAL:
 		return route{}, errNotForwarded
 	}
-	r := route{server: server, nextHop: server, link: found[0].LinkIndex, mtu: found[0].MTU}
-	gateway := found[0].Gw
-	if via, ok := found[0].Via.(*netlink.Via); ok {
-		gateway = via.Addr
-	}
-	if hop, ok := netip.AddrFromSlice(gateway); ok {
-		r.nextHop = hop.Unmap()
-	}
+	r := route{server: server, nextHop: nextHopOf(found[0], server), link: found[0].LinkIndex, mtu: found[0].MTU}
 	switch source, _ := netip.AddrFromSlice(found[0].Src); {
 	case req.Client.IsValid():
 		r.source = req.Client

@@ -68,7 +68,7 @@ func (t Transition) ChangesElection() bool {
 
 // SeparatesPeers reports whether directors with and without the edits may drop each other's adverts.
 func (t Transition) SeparatesPeers() bool {
-	return slices.ContainsFunc([]string{"virtual_router_id", "version", "auth_pass_wo", "auth_pass_wo_version", "auth_hmac", "unicast"},
+	return t.Prepared.get("local.vip") != t.Edited.get("local.vip") || slices.ContainsFunc([]string{"virtual_router_id", "version", "auth_pass_wo", "auth_pass_wo_version", "auth_hmac", "unicast"},
 		func(attribute string) bool { return t.changes(instance + "." + attribute) })
 }
 

@@ -115,10 +115,11 @@ func (r *clusterResource[Spec, State, M]) putTo(w *write[Spec], m M, want func(d
 		options.Directors = names
 	}
 	return func(ctx context.Context, d *cluster.Director) (Spec, error) {
-		v, err := r.kind.put(ctx, d, m.Key(), want(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, w.options(d, options))))
+		v, warnings, err := r.kind.put(ctx, d, m.Key(), want(d.Name), r.putOptions(ctx, d, m.Key(), o, r.withElsewhere(ctx, d, m, w.options(d, options))))
 		if err != nil {
 			return v, err
 		}
+		w.warnings.Store(d.Name, warnings)
 		return v, r.restoreMaintenance(ctx, d, m)
 	}
 }

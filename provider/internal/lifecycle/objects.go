@@ -83,17 +83,30 @@ func (k Kind[Spec, State]) readDraining(ctx context.Context, d *cluster.Director
 // first.
 func (k Kind[Spec, State]) put(ctx context.Context, d *cluster.Director, key string, v Spec,
 	o client.PutOptions,
-) (Spec, error) {
+) (Spec, spec.Warnings, error) {
 	if err := k.rename(ctx, d, key, o); err != nil {
-		return v, err
+		return v, nil, err
 	}
 	object, err := k.collection(d.Client).Put(ctx, key, v, o)
 	if err != nil {
-		return v, err
+		return v, nil, err
 	}
 	d.RecordWrite(k.id(key), object.Spec)
 	d.TellPartners(ctx)
-	return object.Spec, nil
+	return object.Spec, object.WarningDetails, nil
+}
+
+// undo reverses this apply's write of an object.
+func (k Kind[Spec, State]) undo(ctx context.Context, d *cluster.Director, key string, origin client.Origin) error {
+	if err := k.collection(d.Client).Undo(ctx, key, origin); err != nil {
+		return err
+	}
+	if object, err := k.collection(d.Client).Get(ctx, key); err == nil {
+		d.RecordWrite(k.id(key), object.Spec)
+	} else if client.IsStatus(err, http.StatusNotFound) {
+		d.RecordWrite(k.id(key), nil)
+	}
+	return nil
 }
 
 // delete deletes an object, or returns why the director kept it. A missing one is a success.

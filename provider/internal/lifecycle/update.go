@@ -74,6 +74,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 		result.Removed[name] = cluster.Outcome[spec.KeptReason]{Err: err}
 	}
 	resp.Diagnostics.Append(result.Warnings...)
+	r.warnOfUnconfirmed(&resp.Diagnostics, w, m)
 	written, removed := result.Written, result.Removed
 	failed := written.Errs()
 	r.addErrors(&resp.Diagnostics, schemaType, m, "Update", failed)
@@ -147,6 +148,9 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, w *write[
 		},
 		Delete: func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
 			return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Cascade: true, Plan: spec.AnyPlan})
+		},
+		Undo: func(ctx context.Context, d *cluster.Director) error {
+			return r.kind.undo(ctx, d, m.Key(), r.cluster.Origin)
 		},
 	})
 }

@@ -3,10 +3,12 @@ package lifecycle
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
 )
@@ -18,6 +20,8 @@ type write[Spec any] struct {
 	move *vipmove.Write
 	// tripping names the directors on which a tracker may fail.
 	tripping []string
+	// warnings has the spec.Warnings of each director's last response.
+	warnings sync.Map
 }
 
 // beginWrite prepares a create or an update. The caller calls move.End.
@@ -36,4 +40,16 @@ func (r *clusterResource[Spec, State, M]) beginWrite(ctx context.Context, diags 
 func (w *write[Spec]) options(d *cluster.Director, o client.PutOptions) client.PutOptions {
 	o.SharedVIPs, o.TrackersMayFail = w.move.Takes, slices.Contains(w.tripping, d.Name)
 	return o
+}
+
+// warnOfUnconfirmed says that a change had no witness. Only resources that can suppress the warning show it.
+func (r *clusterResource[Spec, State, M]) warnOfUnconfirmed(diags *diag.Diagnostics, w *write[Spec], m M) {
+	if _, suppressible := r.kind.Suppressible[spec.WarningUnconfirmed]; !suppressible || len(m.Placement().DirectorNames()) < 2 {
+		return
+	}
+	for _, warnings := range w.warnings.Range {
+		for _, shown := range r.kind.render(m, warnings.(spec.Warnings)) {
+			diags.AddWarning(r.kind.Title+" "+m.Key()+" Is Unconfirmed", shown.Detail)
+		}
+	}
 }

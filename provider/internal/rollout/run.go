@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -49,6 +50,8 @@ type Stage int
 type Writer[Spec any] struct {
 	Put    func(ctx context.Context, d *cluster.Director, step Step) (Spec, error)
 	Delete func(context.Context, *cluster.Director) (spec.KeptReason, error)
+	// Undo reverses the last Put of this rollout. It may be nil.
+	Undo func(context.Context, *cluster.Director) error
 }
 
 // Result says how far a rollout got. A director that it did not reach has no outcome.
@@ -58,13 +61,15 @@ type Result[Spec any] struct {
 	Warnings diag.Diagnostics
 }
 
-// Run runs the steps of a plan until one fails.
+// Run runs the steps of a plan until one fails. It then restores the directors that it has changed, if the change has stopped
+// traffic, or if it has left VRRP peers separated.
 func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] {
 	if plan.Uninterruptible {
 		ctx = context.WithoutCancel(ctx)
 	}
 	result := Result[Spec]{Written: cluster.Outcomes[Spec]{}, Removed: cluster.Outcomes[spec.KeptReason]{}, Warnings: plan.Warnings}
 	holds := map[string]time.Duration{}
+	var attempted []*cluster.Director
 	for _, step := range plan.Steps {
 		if step.Deletes {
 			maps.Copy(result.Removed, runStep(ctx, step, w.Delete))
@@ -74,7 +79,12 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 			}))
 		}
 		for _, d := range step.Directors {
-			holds[d.Name] = step.Hold
+			if !step.Deletes && !slices.Contains(attempted, d) {
+				attempted = append(attempted, d)
+			}
+			if step.Deletes || step.Hold > 0 || result.Written[d.Name].Err == nil {
+				holds[d.Name] = step.Hold
+			}
 		}
 		if len(result.Written.Errs())+len(result.Removed.Errs()) > 0 {
 			break
@@ -83,7 +93,13 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 	if plan.Report != nil {
 		result.Warnings.Append(plan.Report()...)
 	}
-	maps.DeleteFunc(holds, func(name string, hold time.Duration) bool { return hold == 0 || result.Written[name].Err != nil })
+	maps.DeleteFunc(holds, func(_ string, hold time.Duration) bool { return hold == 0 })
+	if w.Undo != nil && (len(holds) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(result.Written.Errs())), client.IsRolledBack)) {
+		for _, name := range result.restore(context.WithoutCancel(ctx), attempted, holds, w.Undo) {
+			delete(holds, name)
+		}
+	}
+	maps.DeleteFunc(holds, func(name string, _ time.Duration) bool { return result.Written[name].Err != nil })
 	if held := slices.Sorted(maps.Keys(holds)); held != nil {
 		result.Warnings.AddWarning("Backups Are Held Back",
 			fmt.Sprintf("%s: the change was applied there but not on the active director, whose adverts are now dropped. "+
@@ -91,6 +107,31 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 				"causing a split brain.", diagnostic.JoinNames(held), holds[held[0]].Round(time.Second)))
 	}
 	return result
+}
+
+// restore undoes the writes, the last one first, and returns the directors that have their previous form again. If a
+// director keeps the change, so do the held ones, which would otherwise be separated from it.
+func (r *Result[Spec]) restore(ctx context.Context, attempted []*cluster.Director, holds map[string]time.Duration,
+	undo func(context.Context, *cluster.Director) error,
+) (restored []string) {
+	var kept []string
+	for _, d := range slices.Backward(attempted) {
+		failure := r.Written[d.Name].Err
+		switch {
+		case client.IsRolledBack(failure), client.IsUnreachable(failure), holds[d.Name] > 0 && kept != nil:
+		case undo(ctx, d) == nil:
+			if restored = append(restored, d.Name); failure == nil {
+				delete(r.Written, d.Name)
+			}
+		case failure == nil:
+			kept = append(kept, d.Name)
+		}
+	}
+	if kept != nil {
+		r.Warnings.AddWarning("Change Remains on Some Directors", fmt.Sprintf("%s could not be restored. Correct the "+
+			"configuration and apply again before a failover.", diagnostic.JoinNames(slices.Sorted(slices.Values(kept)))))
+	}
+	return restored
 }
 
 func runStep[T any](ctx context.Context, step Step, change func(context.Context, *cluster.Director) (T, error)) cluster.Outcomes[T] {

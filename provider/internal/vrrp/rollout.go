@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -24,6 +26,8 @@ const (
 	electionMargin = 5 * time.Second
 	// electionPoll is how often a director is asked whether it is active.
 	electionPoll = 200 * time.Millisecond
+	// advertPoll is how often a backup is asked whether it has received an advert.
+	advertPoll = 50 * time.Millisecond
 )
 
 // planRollout plans the update of an instance.
@@ -69,8 +73,8 @@ func needsHold(before, after map[string]spec.VRRPInstance, backups []*cluster.Di
 }
 
 // planWithHold plans a change that separates the active director from its backups until all have it. The backups get
-// it first, with a hold that prevents a split brain. The hold ends once the active director has the change and is
-// active again. If the provider dies, the hold expires on the directors.
+// it first, with a hold that prevents a split brain. The hold ends once the active director has the change, is active
+// again, and is heard. If the provider dies, the hold lasts until it expires and the backup hears that director.
 func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.Director) rollout.Plan {
 	batches := rollout.ActiveLast(idle, active)
 	backups, last := slices.Concat(batches[:len(batches)-1]...), batches[len(batches)-1]
@@ -80,20 +84,46 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 
 	var mu sync.Mutex
 	var problems diag.Diagnostics
+	var advertises atomic.Bool
 	return rollout.Plan{Uninterruptible: true, Report: func() diag.Diagnostics { return problems }, Steps: []rollout.Step{
 		{Directors: backups, Hold: 2*election + holdMargin},
 		c.DropStep(),
 		{Directors: last, After: func(ctx context.Context, d *cluster.Director) error {
 			if slices.Contains(active, d) {
 				state := awaitActive(ctx, d, c.ID.Key, election+electionMargin)
+				advertises.Store(advertises.Load() || state.State == spec.InstanceActive)
 				mu.Lock()
 				defer mu.Unlock()
 				problems.Append(notActive(d.Name, c.ID.Key, state, c.Cluster.Verify)...)
 			}
 			return nil // if it is not active by now, the backups have to take part
 		}},
-		{Directors: backups},
+		{Directors: backups, Before: func(ctx context.Context, d *cluster.Director) error {
+			if !c.Cluster.Verify || !advertises.Load() {
+				return nil
+			}
+			return awaitAdvert(ctx, d, c.ID.Key, 3*v.AdvertisementInterval.Std()+time.Second)
+		}},
 	}}
+}
+
+// awaitAdvert returns an error if a backup accepts no advert in time, so that it would become active too.
+func awaitAdvert(ctx context.Context, d *cluster.Director, name string, limit time.Duration) error {
+	var first *spec.VRRPInstanceStatus
+	for deadline := time.Now().Add(limit); ; time.Sleep(advertPoll) {
+		object, err := d.Client.VRRPInstances().Get(ctx, name)
+		if err != nil {
+			return nil //nolint:nilerr // the write that follows reports it
+		}
+		s := object.Status
+		switch first = cmp.Or(first, &s); {
+		case s.State != spec.InstanceBackup, s.AdvertsReceived != first.AdvertsReceived:
+			return nil
+		case time.Now().After(deadline):
+			return fmt.Errorf("with this change it receives no adverts from the active director, which would cause a split brain (%s)",
+				cmp.Or(strings.Join(s.Warnings, "; "), "check that the firewalls and the network pass IP protocol 112 between the directors"))
+		}
+	}
 }
 
 // awaitActive waits until a director is active in an instance, fails to respond, or the limit is reached. It returns

@@ -81,6 +81,7 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningWeightWithoutPreempt: "a tracker has a weight, and `preempt` is `false`",
 	spec.WarningLoneSyncGroup:        "no other instance is in the `sync_group`",
 	spec.WarningNotRedundant:         "no second director can serve the VIPs",
+	spec.WarningUnconfirmed:          "no witness can confirm a change",
 	spec.WarningNotServed:            "the VIPs are not served",
 	spec.WarningUnicastPeerRouted:    "a unicast peer is in another subnet, and `unicast_minimum_ttl` is unset",
 	spec.WarningOtherRouters:         "another router's adverts do not match this instance",

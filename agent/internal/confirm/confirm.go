@@ -1,0 +1,231 @@
+// Package confirm keeps a verified write provisional until traffic has shown that it does no harm, and rolls it back
+// otherwise. docs/decisions/witness.md has the design.
+package confirm
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/witness"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// retention is how long a client may undo a write, and how long a rollback stops the rest of its apply.
+const retention = 10 * time.Minute
+
+// Director is what Writes needs from this director.
+type Director interface {
+	Routes
+	Desired() spec.Desired
+	// Before and Lost are those of witness.Witness.
+	Before(context.Context, witness.Scope, witness.Baseline) (_ witness.Baseline, unverified string)
+	Lost(context.Context, witness.Baseline) string
+	// Traffic returns a sample of the flows that leave this host, and the endpoints on which its programs have clients.
+	Traffic() (_ []Flow, busy []netip.AddrPort)
+	// IsActive reports whether this director is active in a VRRP instance. AwaitElection returns when it is again, or has lost.
+	IsActive(instance string) bool
+	AwaitElection(ctx context.Context, instance string)
+	// AwaitServers gives new servers a moment to enter the IPVS table.
+	AwaitServers(context.Context, []spec.ServerKey)
+	Publish(...spec.Event)
+}
+
+// Writes has the recent verified writes of a director. It is in memory only.
+type Writes struct {
+	director Director
+
+	mu      sync.Mutex
+	pending map[*Write]bool
+	records map[spec.Subject]*record
+	// failed has the evidence of each rollback.
+	failed map[runScope]string
+}
+
+// runScope is the writes of one apply to a virtual server, or to the rest of the host.
+type runScope struct{ run, service string }
+
+// New returns a Writes without any.
+func New(d Director) *Writes {
+	return &Writes{director: d, pending: map[*Write]bool{}, records: map[spec.Subject]*record{}, failed: map[runScope]string{}}
+}
+
+// Write is one verified write, from before its transaction until it is confirmed or rolled back.
+type Write struct {
+	writes *Writes
+	object spec.Subject
+	run    string
+	effect effect
+	// wasActive means that this director held the changed VRRP instance.
+	wasActive  bool
+	baseline   witness.Baseline
+	hops       hops
+	unverified string
+	// before is the state inside the transaction, and record is nil if the write changed nothing.
+	before spec.Desired
+	record *record
+	ended  chan struct{}
+}
+
+// Await returns when an object has no unconfirmed write. A retry would otherwise succeed because it changes nothing.
+func (all *Writes) Await(ctx context.Context, object spec.Subject) {
+	for _, w := range all.unconfirmed() {
+		if w.object == object {
+			select {
+			case <-w.ended:
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
+func (all *Writes) unconfirmed() []*Write {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return slices.Collect(maps.Keys(all.pending))
+}
+
+// Begin observes the traffic that some changes may affect. run identifies their apply, and may be "". The caller calls End.
+func (all *Writes) Begin(ctx context.Context, object spec.Subject, run string, changes []spec.Change) (*Write, error) {
+	d := all.director.Desired()
+	w := &Write{writes: all, object: object, run: run, effect: effectOf(d, changes), ended: make(chan struct{})}
+	if !w.effect.needsConfirmation() {
+		return w, nil
+	}
+	all.mu.Lock()
+	earlier := all.failed[w.scope()]
+	all.mu.Unlock()
+	if earlier != "" { // each further attempt could cost traffic again
+		return nil, &spec.Regression{RolledBack: true, Reason: "the change was not made, because a related one in this apply was rolled back: " + earlier}
+	}
+	scope, inherited := witness.Scope{Service: w.effect.service}, witness.Baseline{}
+	if w.effect.hostWide {
+		var flows []Flow
+		flows, scope.Busy = all.director.Traffic()
+		scope.After, _ = d.With(changes...) // the transaction reports invalid changes
+		w.hops, w.wasActive = hopsOf(all.director, flows), all.director.IsActive(w.effect.instance)
+	}
+	for _, other := range all.unconfirmed() {
+		maps.Copy(inherited, other.baseline)
+	}
+	w.baseline, w.unverified = all.director.Before(ctx, scope, inherited)
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.pending[w] = true
+	return w, nil
+}
+
+func (w *Write) scope() runScope { return runScope{w.run, w.effect.service} }
+
+// Storing is called inside the write's transaction, possibly more than once.
+func (w *Write) Storing(before spec.Desired, changes []spec.Change) {
+	if w.before, w.record = before, nil; len(changes) > 0 {
+		w.record, w.effect.final = newRecord(w.run, before, changes), effectOf(before, changes).final
+	}
+}
+
+// Stored is called once the write is on disk and its stage has been reviewed. From then on a client can undo it.
+func (w *Write) Stored() {
+	all, object, r := w.writes, w.object, w.record
+	if r == nil {
+		return
+	}
+	r.addEndOfStage(w.before, all.director.Desired(), w.effect.service)
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if delete(all.records, object); w.effect.final {
+		return
+	}
+	all.records[object] = r
+	time.AfterFunc(retention, func() {
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		if all.records[object] == r {
+			delete(all.records, object)
+		}
+	})
+}
+
+// Unverified returns why no witness could confirm the write although this director has its traffic, or "".
+func (w *Write) Unverified() string { return w.unverified }
+
+// Confirm returns nil if the applied write does no harm that can be seen. Otherwise it calls restore with the decision that
+// reverses it, and returns a *spec.Regression. It continues if the client disconnects.
+func (w *Write) Confirm(ctx context.Context, restore func(context.Context, func(spec.Desired) []spec.Change) error) error {
+	if w.record == nil || !w.effect.needsConfirmation() {
+		return nil
+	}
+	ctx, all := context.WithoutCancel(ctx), w.writes
+	evidence := w.harm(ctx)
+	if evidence == "" {
+		return nil
+	}
+	if err := restore(ctx, w.record.inverse); err != nil {
+		return fmt.Errorf("the change stops traffic (%s), and could not be rolled back: %w", evidence, err)
+	}
+	w.noteRollback(evidence)
+	event := spec.Event{Type: spec.EventRolledBack, Kind: w.object.Kind, Name: w.object.Name, Reason: evidence}
+	if event.Kind == spec.KindRealServer {
+		event.Name, event.Server, _ = strings.Cut(event.Name, "/")
+	}
+	all.director.Publish(event)
+	regression := &spec.Regression{RolledBack: true, Reason: "the change stopped traffic, and was rolled back: " + evidence}
+	if w.harm(ctx) != "" {
+		regression.Reason += ". The failure continues, so it may have another cause: check lvs-agent status --cluster"
+	}
+	return regression
+}
+
+// harm returns the evidence against the present state, or "".
+func (w *Write) harm(ctx context.Context) string {
+	d := w.writes.director
+	if len(w.baseline) > 0 {
+		if w.wasActive {
+			d.AwaitElection(ctx, w.effect.instance)
+		}
+		d.AwaitServers(ctx, w.effect.added)
+	}
+	if evidence := w.hops.cutOff(ctx, d); evidence != "" {
+		return evidence
+	}
+	return d.Lost(ctx, w.baseline)
+}
+
+func (w *Write) noteRollback(evidence string) {
+	all, scope := w.writes, w.scope()
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if delete(all.records, w.object); w.run == "" {
+		return
+	}
+	all.failed[scope] = evidence
+	time.AfterFunc(retention, func() {
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		delete(all.failed, scope)
+	})
+}
+
+// End ends the write, whatever its result.
+func (w *Write) End() {
+	w.writes.mu.Lock()
+	defer w.writes.mu.Unlock()
+	delete(w.writes.pending, w)
+	close(w.ended)
+}
+
+// Inverse returns the decision that reverses the last verified write of an object, if this apply made it.
+func (all *Writes) Inverse(object spec.Subject, run string) (_ func(spec.Desired) []spec.Change, found bool) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	r := all.records[object]
+	if r == nil || r.run != run {
+		return nil, false
+	}
+	return r.inverse, true
+}

@@ -1,0 +1,86 @@
+package confirm
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe"
+)
+
+const (
+	// flowSample bounds the flows whose routes are compared.
+	flowSample = 64
+	// resolveTimeout covers two ARP or neighbor solicitations.
+	resolveTimeout = 1500 * time.Millisecond
+)
+
+// Flow is traffic that this host sends. From is unset if the kernel chooses the source.
+type Flow struct{ From, To netip.Addr }
+
+// Routes looks at the host's routes. It is the witness for remote clients, whose path another director does not share.
+type Routes interface {
+	NextHop(from, to netip.Addr) (_ vipprobe.Hop, leaves bool)
+	Responds(context.Context, vipprobe.Hop) bool
+}
+
+// hops has the next hop of each flow before a write.
+type hops map[Flow]vipprobe.Hop
+
+// hopsOf samples some flows. It takes one for each network at first, so that many neighbors do not hide a remote client.
+func hopsOf(routes Routes, flows []Flow) hops {
+	all, networks := hops{}, map[Flow]bool{}
+	for _, f := range flows {
+		network, _ := f.To.Prefix(f.To.BitLen() * 3 / 4) // the length is valid
+		if key := (Flow{f.From, network.Addr()}); len(networks) < flowSample && !networks[key] && f.To.IsGlobalUnicast() {
+			networks[key] = true
+			if hop, leaves := routes.NextHop(f.From, f.To); leaves && hop != (vipprobe.Hop{}) {
+				all[f] = hop
+			}
+		}
+	}
+	return all
+}
+
+// cutOff returns how a write has rerouted flows to next hops of which none responds, or "".
+func (before hops) cutOff(ctx context.Context, routes Routes) (evidence string) {
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
+	defer cancel()
+	var probes sync.WaitGroup
+	var responds atomic.Bool
+	for _, f := range slices.SortedFunc(maps.Keys(before), func(a, b Flow) int { return cmp.Or(b.To.Compare(a.To), b.From.Compare(a.From)) }) {
+		hop, leaves := routes.NextHop(f.From, f.To)
+		if !leaves || hop == before[f] {
+			continue
+		}
+		evidence = describeReroute(f.To, before[f], hop)
+		probes.Go(func() {
+			if routes.Responds(ctx, hop) {
+				responds.Store(true)
+				cancel()
+			}
+		})
+	}
+	if probes.Wait(); responds.Load() {
+		return ""
+	}
+	return evidence
+}
+
+func describeReroute(to netip.Addr, before, after vipprobe.Hop) string {
+	switch {
+	case after == vipprobe.Hop{}:
+		return fmt.Sprintf("it removes the route to %s, which has traffic", to)
+	case after.Neighbor != to:
+		return fmt.Sprintf("it routes %s, which has traffic, through %s, which does not respond", to, after.Neighbor)
+	case before.Neighbor != to:
+		return fmt.Sprintf("%s has traffic through %s, and the change makes it a neighbor that does not respond (check the prefix lengths)", to, before.Neighbor)
+	}
+	return fmt.Sprintf("it moves %s, which has traffic, to an interface where it does not respond", to)
+}

@@ -1,0 +1,149 @@
+package witness
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// tightCapacity is the sum of a service's upper thresholds below which a probe's entry in the connection table could turn a
+// client away.
+const tightCapacity = 100
+
+// target is an endpoint that this director holds.
+type target struct {
+	endpoint netip.AddrPort
+	// object is a virtual server, or the VRRP instance on whose VIP a program of the director listens.
+	object spec.Subject
+	// unfit is why no witness can probe it, or "".
+	unfit string
+	// declared means that service_ports names the port, so that a refusal is an outage even if it has never been open.
+	declared bool
+	// audited means that the service has to be in the kernel's table.
+	audited bool
+}
+
+func (t target) isService() bool   { return t.object.Kind == spec.KindVirtualServer }
+func (t target) needsRounds() bool { return t.unfit == "" || t.audited }
+
+// targets returns what this director holds, in the order of the endpoints.
+func (w *Witness) targets(d spec.Desired) (all []target) {
+	if !w.enabled() {
+		return nil
+	}
+	states := w.director.States()
+	all = targetsOf(d, func(instance string) bool { return states[instance] == spec.InstanceActive })
+	if !w.balances {
+		all = slices.DeleteFunc(all, target.isService)
+	}
+	if len(all) > 0 && len(w.director.Partners()) == 0 {
+		for i := range all {
+			all[i].unfit = "no other director is known"
+		}
+	}
+	slices.SortFunc(all, func(a, b target) int {
+		return cmp.Or(a.endpoint.Compare(b.endpoint), cmp.Compare(a.object.Name, b.object.Name))
+	})
+	return all
+}
+
+// targetsOf returns the targets of the selected VRRP instances, and of all anycast addresses.
+func targetsOf(d spec.Desired, selected func(instance string) bool) (all []target) {
+	held, anycast, balanced := map[netip.Addr]bool{}, map[netip.Addr]bool{}, map[netip.AddrPort]bool{}
+	var instances []string
+	for name, instance := range d.VRRPInstances {
+		if selected(name) {
+			instances = append(instances, name)
+			for _, vip := range instance.VIPs() {
+				held[vip] = true
+			}
+		}
+	}
+	for _, a := range d.AnycastAddresses {
+		for _, vip := range a.Addresses {
+			anycast[vip] = true
+		}
+	}
+	if len(instances)+len(anycast) == 0 {
+		return nil
+	}
+	for name, v := range d.VirtualServers {
+		t := target{endpoint: endpointOf(v), object: spec.KindVirtualServer.Named(name), audited: true}
+		switch {
+		case v.Follow != "" && !selected(v.Follow), v.Address.IsValid() && !held[v.Address] && !anycast[v.Address]:
+			continue
+		case anycast[v.Address]:
+			t.unfit = "every director has an anycast address"
+		case v.Protocol != spec.TCP || v.Port == 0:
+			t.unfit = "a witness needs a TCP port"
+		default:
+			balanced[t.endpoint] = true
+		}
+		all = append(all, t)
+	}
+	for _, name := range instances {
+		all = append(all, localTargets(d, name, balanced)...)
+	}
+	return all
+}
+
+// localTargets returns the endpoints on which the director's own programs serve the VIPs of an instance.
+func localTargets(d spec.Desired, name string, balanced map[netip.AddrPort]bool) (all []target) {
+	instance, object := d.VRRPInstances[name], spec.KindVRRPInstance.Named(name)
+	vips := slices.DeleteFunc(instance.VIPs(), netip.Addr.IsLinkLocalUnicast)
+	for _, port := range d.ServicePortsOf(name) {
+		for _, vip := range vips {
+			if endpoint := netip.AddrPortFrom(vip, uint16(port.Port)); port.Protocol == spec.TCP && !balanced[endpoint] {
+				all = append(all, target{endpoint: endpoint, object: object, declared: len(instance.ServicePorts) > 0})
+			}
+		}
+	}
+	if all == nil && len(vips) > 0 && len(d.VirtualServers) == 0 {
+		return []target{{object: object, unfit: "a witness needs a TCP port in service_ports"}}
+	}
+	return all
+}
+
+func endpointOf(v spec.VirtualServer) netip.AddrPort {
+	return netip.AddrPortFrom(v.Address, uint16(v.Port))
+}
+
+// endpointsOf returns the endpoints that this director would hold if all of its instances were active.
+func endpointsOf(d spec.Desired) map[netip.AddrPort]bool {
+	all := map[netip.AddrPort]bool{}
+	for _, t := range targetsOf(d, func(string) bool { return true }) {
+		all[t.endpoint] = true
+	}
+	return all
+}
+
+// harm returns what a probe of a virtual server would do to its clients now, or "".
+func (w *Witness) harm(ctx context.Context, d spec.Desired, service string) string {
+	var quiesced bool
+	var capacity, load uint64
+	serving := map[netip.AddrPort]bool{}
+	for address, server := range d.RealServers[service] {
+		if _, drained := d.Drains[service][address]; drained || server.Weight == 0 {
+			quiesced = true
+		} else if capacity < tightCapacity && !server.Backup {
+			capacity, serving[address] = capacity+uint64(cmp.Or(server.UpperThreshold, tightCapacity)), true
+		}
+	}
+	if quiesced && d.VirtualServers[service].Persistence != nil && !w.director.LeavesQuiesced() {
+		return "with persistence, probes could stay on a server that has weight 0; expire_quiescent_template prevents that"
+	}
+	if capacity >= tightCapacity || capacity == 0 {
+		return ""
+	}
+	connections, _ := w.director.Connections(ctx, service) // without them, it counts as idle
+	for address := range serving {
+		load += connections[address]
+	}
+	if load < capacity {
+		return "a probe would count toward a low upper_threshold"
+	}
+	return ""
+}

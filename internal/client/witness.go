@@ -1,0 +1,36 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Witness has the director connect to endpoints that another one holds. An older agent responds with status 404.
+func (c *Client) Witness(ctx context.Context, r spec.WitnessRequest) (report spec.WitnessReport, err error) {
+	endpoints := make([]string, len(r.Endpoints))
+	for i, endpoint := range r.Endpoints {
+		endpoints[i] = endpoint.String()
+	}
+	query := url.Values{"endpoints": {strings.Join(endpoints, ",")}, "handshakes": {strconv.Itoa(r.Handshakes)}}
+	err = c.call(ctx, "probe the VIPs", request{method: http.MethodGet, path: []string{"v1", "witness"}, query: query}, &report)
+	return report, err
+}
+
+// Undo reverses the verified write of an object that this apply has made. The error has status 404 if there is none.
+func (c Collection[Spec, State]) Undo(ctx context.Context, key string, origin Origin) error {
+	r := request{method: http.MethodPost, path: []string{"v1", "undo"}, header: origin.header(),
+		query: url.Values{"kind": {string(c.kind.Kind)}, "key": {key}}}
+	return c.client.call(ctx, c.op("undo the change of", key), r, nil)
+}
+
+// IsRolledBack reports whether a director has rolled a write back because it stopped traffic.
+func IsRolledBack(err error) bool {
+	answer, ok := errors.AsType[*Error](err)
+	return ok && answer.Problem.RolledBack
+}
