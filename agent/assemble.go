@@ -53,7 +53,11 @@ func (a *Agent) assemble() {
 	s.Events = event.New(event.Capacity, revision)
 	a.applier = apply.New(s)
 	s.Running = a.applier.Running
-	observed := system.Observed{System: s, Network: h.Network, Invalidate: func() { a.snapshots.Invalidate() }}
+	observed := system.Observed{System: s, Network: h.Network, Invalidate: func() { a.snapshots.Invalidate() },
+		LocalService: func(name string) spec.Answer {
+			return a.reporter.StatusOf(context.Background(), spec.KindVRRPInstance, name).VRRPInstances[name].LocalService
+		},
+	}
 	s.Witness, a.writes = witness.New(observed, a.witnesses, h.Balances), confirm.New(observed)
 	s.Store.OnStored(func(d spec.Desired, changes []spec.Change) {
 		a.applier.Committed(changes)
@@ -66,7 +70,7 @@ func (a *Agent) assemble() {
 		Changed: s.HealthChanged, Presence: s, Publish: s.Publish, Log: s.Log,
 	})
 	s.Balancer = balance.New(balance.Config{
-		Kernel: h.Table, Modules: h.Modules, EndsConnections: h.Settings.EndsConnections, PrepareReset: h.PrepareReset,
+		Kernel: h.Table, Modules: h.Modules, EndsConnections: h.Settings.EndsConnections, PrepareReset: h.PrepareReset, Expiring: s.Expiring,
 		Checks: s.Checker, Weights: s.Checker.Weight, Drains: drains{s.Store},
 		Ledger: store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices), Places: store.LedgerOf[balance.Place](s.Store, ledgerPlaces),
 		DriftPolicy: drift.Policy(c.DriftPolicy), ResyncInterval: c.ResyncInterval, Publish: s.TableChanged, Log: s.Log,

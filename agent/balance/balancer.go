@@ -61,6 +61,9 @@ type Config struct {
 	// It may be nil.
 	PrepareReset func(removals []ipvs.Op) (reset func())
 
+	// Expiring calls remove so that the kernel ends the connections of the servers that it removes, whatever EndsConnections
+	// says. It may be nil.
+	Expiring func(remove func())
 	// Health is used if Checks is nil.
 	//
 	// Deprecated: Use Checks.
@@ -82,6 +85,7 @@ type Balancer struct {
 
 	endsConnections func() bool
 	prepareReset    func([]ipvs.Op) func()
+	expiring        func(remove func())
 	places          places
 
 	// passing holds a token while a pass goes on. Whoever put it there owns the fields that follow.
@@ -150,7 +154,7 @@ func New(c Config) *Balancer {
 	b := &Balancer{
 		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, drains: &boundedDrains{disk: c.Drains}, log: c.Log,
 		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, endsConnections: c.EndsConnections,
-		places: places{disk: c.Places}, prepareReset: c.PrepareReset,
+		places: places{disk: c.Places}, prepareReset: c.PrepareReset, expiring: c.Expiring,
 
 		passing: make(chan struct{}, 1), policy: c.DriftPolicy,
 		ownership: ownership{ledger: c.Ledger}, adopted: map[ipvs.ServiceKey]time.Time{}, retiring: retiring{},

@@ -33,8 +33,8 @@ type drainState struct {
 
 // nextDrains returns how the removals are after one more look at the kernel's table. A drain ends with the last
 // connection or at its deadline. It ends at once for a server that is not in the table, after a reboot for example, and
-// for one that weight 0 would not keep clients away from.
-func (s states) nextDrains(desired spec.Desired, r reading) spec.Servers[drainState] {
+// for one that weight 0 would not keep clients away from. It also ends when such clients would go to a server that has failed.
+func (s states) nextDrains(desired spec.Desired, health func(spec.ServerKey) spec.Health, r reading) spec.Servers[drainState] {
 	next := spec.Servers[drainState]{}
 	for key, d := range desired.Drains.All() {
 		if !d.Removes() {
@@ -49,7 +49,7 @@ func (s states) nextDrains(desired spec.Desired, r reading) spec.Servers[drainSt
 		if there && destination.Weight == 0 && drain.quiesced.IsZero() {
 			drain.quiesced = r.at
 		}
-		if !served || !there || !v.CanDrain() || !r.at.Before(drain.deadline) {
+		if !served || !there || !v.CanDrain() || !r.at.Before(drain.deadline) || v.KeepsClientsOn(*d.Server) && health(key) == spec.Unhealthy {
 			drain.ended = true
 		} else if !drain.quiesced.IsZero() {
 			connections := r.stats[serviceKey(v)].Destinations[key.Address].Connections
@@ -107,7 +107,7 @@ func (b *Balancer) drainEnded(desired spec.Desired) bool {
 		return false
 	}
 	now := reading{table: b.observed.table, stats: b.observed.stats, at: time.Now()}
-	for key, drain := range before.nextDrains(desired, now).All() {
+	for key, drain := range before.nextDrains(desired, b.health, now).All() {
 		if was, _ := before.drains.Get(key); drain.ended && !was.ended {
 			return true
 		}

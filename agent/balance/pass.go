@@ -140,7 +140,7 @@ func (b *Balancer) widen(r *request, desired spec.Desired) {
 	if r.wholeTable || failed || unknown || retires && !time.Now().Before(expiry) {
 		r.wholeTable, r.changed = true, scope{all: true}
 	}
-	r.retry = named(slices.Collect(maps.Keys(b.observed.degraded))...)
+	r.retry.add(named(slices.Collect(maps.Keys(b.observed.degraded))...))
 	r.changed.add(r.retry)
 	r.changed.add(r.undo)
 	r.changed.add(b.draining(desired))

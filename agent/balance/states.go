@@ -52,7 +52,7 @@ type reading struct {
 // have ended, and neither does taking over what somebody else set up.
 func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Health, r reading) states {
 	next := states{
-		drains:     s.nextDrains(desired, r),
+		drains:     s.nextDrains(desired, health, r),
 		servers:    make(spec.Servers[serverState], len(desired.VirtualServers)),
 		services:   make(map[string]poolState, len(desired.VirtualServers)),
 		slowStarts: spec.Servers[slowStart]{},

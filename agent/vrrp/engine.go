@@ -219,6 +219,15 @@ func (e *Engine) Set(instances map[string]spec.VRRPInstance, changed ...string) 
 	return err
 }
 
+// Settle returns when the addresses, routes and rules of the last Set are in the kernel.
+func (e *Engine) Settle() {
+	if l, _, addresses := e.running(""); l != nil {
+		l.Flush()
+		addresses.reconcileNow()
+		l.Flush() // a failure becomes a fault
+	}
+}
+
 // replaceInstances replaces instances by those of the next configuration. It returns what they were before, without
 // those that are new. The caller holds mu.
 func (e *Engine) replaceInstances(next map[string]spec.VRRPInstance, changed []string) (before []spec.VRRPInstance) {

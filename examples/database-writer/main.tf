@@ -32,7 +32,10 @@ module "db" {
   require_vip = true
 }
 
-# Reset the connections of a former writer once it has failed its check, so that clients reconnect.
 resource "lvs_ipvs_settings" "all" {
+  # Open connections survive a failover of the directors.
+  connection_sync = { interface = "eth0", sync_id = 51 }
+
+  # Reset the connections of a former writer once it has failed its check, so that clients reconnect.
   sysctls = { expire_nodest_conn = true }
 }

@@ -50,7 +50,10 @@ resource "lvs_real_server" "shop" {
   port           = 0 # keep the original destination port
 }
 
-# Move clients that reuse their source port, such as NFS and busy proxies, off a failed server.
 resource "lvs_ipvs_settings" "all" {
+  # Open connections survive a failover.
+  connection_sync = { interface = "eth0", sync_id = 51 }
+
+  # Clients that reuse their source port, such as NFS and busy proxies, leave a failed server.
   sysctls = { expire_nodest_conn = true }
 }

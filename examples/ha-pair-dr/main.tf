@@ -71,7 +71,10 @@ resource "lvs_real_server" "web" {
   weight         = each.value.weight
 }
 
-# Move clients that reuse their source port, such as NFS and busy proxies, off a failed server.
 resource "lvs_ipvs_settings" "all" {
+  # Open connections survive a failover.
+  connection_sync = { interface = var.interface, sync_id = var.virtual_router_id }
+
+  # Clients that reuse their source port, such as NFS and busy proxies, leave a failed server.
   sysctls = { expire_nodest_conn = true }
 }

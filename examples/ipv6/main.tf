@@ -42,7 +42,10 @@ resource "lvs_real_server" "web" {
   port           = 80
 }
 
-# Move clients that reuse their source port, such as NFS and busy proxies, off a failed server.
 resource "lvs_ipvs_settings" "all" {
+  # Open connections survive a failover.
+  connection_sync = { interface = "eth0", sync_id = 51, group = "ff02::51" }
+
+  # Clients that reuse their source port, such as NFS and busy proxies, leave a failed server.
   sysctls = { expire_nodest_conn = true }
 }

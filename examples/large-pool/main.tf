@@ -42,6 +42,7 @@ resource "lvs_vrrp_instance" "inside" {
 }
 
 resource "lvs_ipvs_settings" "nat" {
+  connection_sync = { interface = "eth1", sync_id = 52 } # open connections survive a failover
   sysctls = {
     ip_forward         = true
     expire_nodest_conn = true # move clients that reuse their source port off a failed server

@@ -18,6 +18,9 @@ provider "lvs" {
 module "dns" {
   source = "../modules/dns"
 
+  # Connection sync, and a check that each server has the VIP.
+  recommended = true
+
   virtual_router_id = 51
   virtual_address   = "192.0.2.100/24"
   priorities        = { for name, d in var.directors : name => d.priority }
@@ -26,7 +29,4 @@ module "dns" {
 
   # If every server fails its check, suspect the check and keep sending traffic.
   fail_open = {}
-
-  # A server that has lost the VIP fails the check.
-  require_vip = true
 }

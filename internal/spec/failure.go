@@ -77,6 +77,12 @@ func (v *VirtualServer) FailureAction(server RealServer) (action FailureAction, 
 	return Quiesce, "a server with weight 0 gets no new connections and can finish its open ones"
 }
 
+// KeepsClientsOn reports whether clients would still be sent to a server with weight 0, so that it has to leave the table
+// when it fails.
+func (v *VirtualServer) KeepsClientsOn(server RealServer) bool {
+	return v.Protocol == UDP && !v.OnePacket || v.Persistence != nil && v.Resolve(server).OnFailure != Quiesce
+}
+
 // Fences reports whether a server must never get traffic unless it is known to be healthy, like a database writer that
 // may have been demoted. The configuration requests this with on_failure = "remove" and drain_timeout = "0s".
 func (v *VirtualServer) Fences(server RealServer) bool {

@@ -43,7 +43,7 @@ type VRRPInstance struct {
 	TrackScripts          map[string]Track                `json:"track_scripts,omitempty" doc:"check scripts that adjust the priority, by name"`
 	TrackInterfaces       map[string]Track                `json:"track_interfaces,omitempty" doc:"network interfaces that adjust the priority, by name; one passes while it is up and has a carrier"`
 	TrackVirtualServers   map[string]Track                `json:"track_virtual_servers,omitempty" doc:"virtual servers that adjust the priority, by name; one passes while its state is up"`
-	ServicePorts          []string                        `json:"service_ports,omitempty" doc:"ports on which programs of the director serve the VIPs, such as 443 or 53/udp, for the firewall checks of status and doctor; defaults to the ports of the probes that prove the service"`
+	ServicePorts          []string                        `json:"service_ports,omitempty" doc:"ports on which programs of the director serve the VIPs, such as 443 or 53/udp, for the witness and the firewall checks; defaults to the ports of the probes that prove the service"`
 	Notify                map[string]Hook                 `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
 }
 

@@ -66,7 +66,16 @@ const (
 	WarningSecretRemoved     WarningCode = "secret_removed"
 	WarningIntervalTooShort  WarningCode = "interval_too_short"
 	WarningUnicastPeerRouted WarningCode = "unicast_peer_routed"
+	WarningPrefixTooShort    WarningCode = "prefix_too_short"
 	WarningObjectLimit       WarningCode = "object_limit"
+)
+
+// Codes of advice on what a pair is not protected against.
+const (
+	WarningNoConnectionSync WarningCode = "no_connection_sync"
+	WarningNoHealthCheck    WarningCode = "no_health_check"
+	WarningNoTracker        WarningCode = "no_tracker"
+	WarningPortReuse        WarningCode = "port_reuse"
 )
 
 // WarningUnconfirmed is in the response to a verified write that had no witness.

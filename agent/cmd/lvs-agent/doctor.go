@@ -31,6 +31,7 @@ const isIll exitStatus = 1
 func doctorCommand() *cobra.Command {
 	var p patient
 	var asJSON bool
+	var meant []string
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Diagnose common problems and suggest fixes",
@@ -44,6 +45,7 @@ func doctorCommand() *cobra.Command {
 				return errors.New("doctor captures packets and reads the agent's files: run it as root")
 			}
 			report := doctor.Examine(cmd.Context(), p.look)
+			report.Advice = slices.DeleteFunc(report.Advice, func(f doctor.Finding) bool { return slices.Contains(meant, string(f.Code)) })
 			if asJSON {
 				data, err := spec.Encode(report)
 				if err != nil {
@@ -62,6 +64,7 @@ func doctorCommand() *cobra.Command {
 	cmd.Flags().StringVar(&p.file, "config", defaultConfigFile, "path to the configuration file")
 	cmd.Flags().StringArrayVar(&p.partners, "partner", nil,
 		"compare with the director at https://ADDRESS:PORT instead of the known directors; authenticates with LVS_TOKEN, the token file or reader.pem")
+	cmd.Flags().StringSliceVar(&meant, "meant", nil, "codes of the advice to omit, such as no_connection_sync")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }

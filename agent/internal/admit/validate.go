@@ -41,11 +41,13 @@ func (a *Admitter) DryRunWarnings(object any) spec.Warnings {
 		return nil
 	}
 	all := a.Host.IntervalWarnings(v)
+	interfaces, _ := a.Host.Interfaces() // without addresses, nothing is reported
 	if v.Unicasts() {
-		interfaces, _ := a.Host.Interfaces() // without addresses, nothing is reported
 		all = append(all, v.RoutedPeerWarnings(interfaces[v.Interface].Addresses)...)
 	}
-	return all
+	return append(all, v.PrefixWarnings(func(iface string) []netip.Prefix {
+		return slices.DeleteFunc(slices.Clone(interfaces[iface].Addresses), func(p netip.Prefix) bool { return a.Running().SourceOf(p.Addr()) != nil })
+	})...)
 }
 
 func (a *Admitter) checkScript(ctx context.Context, v spec.CheckScript) spec.FieldErrors {

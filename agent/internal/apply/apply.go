@@ -32,9 +32,11 @@ type Applier struct {
 	sources atomic.Pointer[natSources]
 	started atomic.Bool
 
-	// passing is held while the components get a state. It guards following, the last result of System.Followers.
+	// passing is held while the components get a state. It guards the next two fields. following is the last result of
+	// System.Followers.
 	passing   longlock.Mutex
 	following ipvssettings.Followers
+	draining  drainChecks
 
 	mu       sync.Mutex
 	dirty    dirty
@@ -43,7 +45,7 @@ type Applier struct {
 
 // New returns an Applier. The components get nothing before Start.
 func New(s *system.System) *Applier {
-	a := &Applier{sys: s, wake: make(chan struct{}, 1)}
+	a := &Applier{sys: s, wake: make(chan struct{}, 1), draining: drainChecks{}}
 	a.publish(staging.Effective(s.Store.Desired()))
 	return a
 }

@@ -31,6 +31,7 @@ func (a *Applier) pass(own dirty) (done passed, err error) {
 		return done, nil
 	}
 	d := without(staging.Effective(a.sys.Store.Desired()), withheld)
+	a.draining.update(a.Running(), d)
 	a.publish(d)
 	if done.all {
 		err = a.setServices(d)
@@ -81,7 +82,7 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 		}
 		s.Learner.Set(sync)
 	}
-	s.Checker.Set(d, changed...)
+	s.Checker.Set(a.draining.addTo(d), changed...)
 	s.Balancer.SetDesired(d, changed...)
 	s.Announcer.Set(d)
 	a.noteFollowers()

@@ -28,11 +28,13 @@ type Director interface {
 	Lost(context.Context, witness.Baseline) string
 	// Traffic returns a sample of the flows that leave this host, and the endpoints on which its programs have clients.
 	Traffic() (_ []Flow, busy []netip.AddrPort)
-	// IsActive reports whether this director is active in a VRRP instance. AwaitElection returns when it is again, or has lost.
-	IsActive(instance string) bool
+	// Instance returns the state of a VRRP instance. AwaitElection returns when it is active again, or has lost.
+	Instance(name string) spec.VRRPInstanceState
 	AwaitElection(ctx context.Context, instance string)
-	// AwaitServers gives new servers a moment to enter the IPVS table.
-	AwaitServers(context.Context, []spec.ServerKey)
+	// Settle returns when the addresses, routes and rules of the VRRP instances are in the kernel.
+	Settle()
+	// TryServers gives new servers a moment to enter the IPVS table, and returns why one that has does not respond, or "".
+	TryServers(context.Context, []spec.ServerKey) string
 	Publish(...spec.Event)
 }
 
@@ -61,8 +63,8 @@ type Write struct {
 	object spec.Subject
 	run    string
 	effect effect
-	// wasActive means that this director held the changed VRRP instance.
-	wasActive  bool
+	// role is the previous state of the changed VRRP instance.
+	role       spec.InstanceState
 	baseline   witness.Baseline
 	hops       hops
 	unverified string
@@ -108,7 +110,7 @@ func (all *Writes) Begin(ctx context.Context, object spec.Subject, run string, c
 		var flows []Flow
 		flows, scope.Busy = all.director.Traffic()
 		scope.After, _ = d.With(changes...) // the transaction reports invalid changes
-		w.hops, w.wasActive = hopsOf(all.director, flows), all.director.IsActive(w.effect.instance)
+		w.hops, w.role = hopsOf(all.director, flows), all.director.Instance(w.effect.instance).State
 	}
 	for _, other := range all.unconfirmed() {
 		maps.Copy(inherited, other.baseline)
@@ -174,7 +176,7 @@ func (w *Write) Confirm(ctx context.Context, restore func(context.Context, func(
 		event.Name, event.Server, _ = strings.Cut(event.Name, "/")
 	}
 	all.director.Publish(event)
-	regression := &spec.Regression{RolledBack: true, Reason: "the change stopped traffic, and was rolled back: " + evidence}
+	regression := &spec.Regression{RolledBack: true, Reason: "the change was rolled back: " + evidence}
 	if w.harm(ctx) != "" {
 		regression.Reason += ". The failure continues, so it may have another cause: check lvs-agent status --cluster"
 	}
@@ -184,16 +186,30 @@ func (w *Write) Confirm(ctx context.Context, restore func(context.Context, func(
 // harm returns the evidence against the present state, or "".
 func (w *Write) harm(ctx context.Context) string {
 	d := w.writes.director
+	if w.effect.instance != "" {
+		d.Settle()
+	}
 	if len(w.baseline) > 0 {
-		if w.wasActive {
+		if w.role == spec.InstanceActive {
 			d.AwaitElection(ctx, w.effect.instance)
+			d.Settle()
 		}
-		d.AwaitServers(ctx, w.effect.added)
+		if evidence := d.TryServers(ctx, w.effect.added); evidence != "" {
+			return evidence
+		}
 	}
 	if evidence := w.hops.cutOff(ctx, d); evidence != "" {
 		return evidence
 	}
-	return d.Lost(ctx, w.baseline)
+	if evidence := d.Lost(ctx, w.baseline); evidence != "" {
+		return evidence
+	}
+	// A tracker's fault is the business of the trial, and may be intended.
+	tookPart := w.role == spec.InstanceActive || w.role == spec.InstanceBackup
+	if is := d.Instance(w.effect.instance); tookPart && is.State == spec.InstanceFault && is.LocalService.Verdict == "" {
+		return "the VRRP instance went into fault: " + is.Reason
+	}
+	return ""
 }
 
 func (w *Write) noteRollback(evidence string) {

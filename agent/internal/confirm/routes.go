@@ -22,7 +22,11 @@ const (
 )
 
 // Flow is traffic that this host sends. From is unset if the kernel chooses the source.
-type Flow struct{ From, To netip.Addr }
+type Flow struct {
+	From, To netip.Addr
+	// Server means that To is a real server. A route that rejects any other host is an access restriction, which stands.
+	Server bool
+}
 
 // Routes looks at the host's routes. It is the witness for remote clients, whose path another director does not share.
 type Routes interface {
@@ -33,16 +37,24 @@ type Routes interface {
 // hops has the next hop of each flow before a write.
 type hops map[Flow]vipprobe.Hop
 
-// hopsOf samples some flows. It takes one for each network at first, so that many neighbors do not hide a remote client.
+// hopsOf samples some flows. It begins with one for each network, so that many neighbors do not hide a remote client.
 func hopsOf(routes Routes, flows []Flow) hops {
-	all, networks := hops{}, map[Flow]bool{}
+	var first, rest []Flow
+	networks := map[Flow]bool{}
 	for _, f := range flows {
 		network, _ := f.To.Prefix(f.To.BitLen() * 3 / 4) // the length is valid
-		if key := (Flow{f.From, network.Addr()}); len(networks) < flowSample && !networks[key] && f.To.IsGlobalUnicast() {
-			networks[key] = true
-			if hop, leaves := routes.NextHop(f.From, f.To); leaves && hop != (vipprobe.Hop{}) {
-				all[f] = hop
-			}
+		switch key := (Flow{f.From, network.Addr(), f.Server}); {
+		case !f.To.IsGlobalUnicast():
+		case !networks[key]:
+			networks[key], first = true, append(first, f)
+		case len(rest) < flowSample && !slices.Contains(rest, f):
+			rest = append(rest, f)
+		}
+	}
+	all, sample := hops{}, append(first, rest...)
+	for _, f := range sample[:min(len(sample), flowSample)] {
+		if hop, leaves := routes.NextHop(f.From, f.To); leaves && hop.Neighbor.IsValid() {
+			all[f] = hop
 		}
 	}
 	return all
@@ -56,7 +68,7 @@ func (before hops) cutOff(ctx context.Context, routes Routes) (evidence string) 
 	var responds atomic.Bool
 	for _, f := range slices.SortedFunc(maps.Keys(before), func(a, b Flow) int { return cmp.Or(b.To.Compare(a.To), b.From.Compare(a.From)) }) {
 		hop, leaves := routes.NextHop(f.From, f.To)
-		if !leaves || hop == before[f] {
+		if !leaves || hop == before[f] || hop.Rejected && !f.Server {
 			continue
 		}
 		evidence = describeReroute(f.To, before[f], hop)
@@ -75,7 +87,7 @@ func (before hops) cutOff(ctx context.Context, routes Routes) (evidence string) 
 
 func describeReroute(to netip.Addr, before, after vipprobe.Hop) string {
 	switch {
-	case after == vipprobe.Hop{}:
+	case !after.Neighbor.IsValid():
 		return fmt.Sprintf("it removes the route to %s, which has traffic", to)
 	case after.Neighbor != to:
 		return fmt.Sprintf("it routes %s, which has traffic, through %s, which does not respond", to, after.Neighbor)

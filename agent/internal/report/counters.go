@@ -145,5 +145,9 @@ func (c checkCounters) collect(ch chan<- prometheus.Metric) {
 func (r *Reporter) Collectors(probe func(context.Context) (*spec.Serving, error)) []prometheus.Collector {
 	return []prometheus.Collector{
 		newCounters(r.Checker, r.Engine, r.Store.Desired, r.Balancer.Metrics, r.Settings.Metrics, r.Rules.Metrics), servingMetrics{probe},
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "lvs_witness_handshakes_total",
+			Help: "Answered handshakes that other directors have made with this director's VIPs. IPVS counts them as connections.",
+		}, func() float64 { return float64(r.Witness.Probes()) }),
 	}
 }

@@ -76,6 +76,22 @@ func (s *System) HealthChanged(virtualServers ...string) {
 	}
 }
 
+// Expiring implements balance.Config.Expiring. Since Linux 5.9, removing a server while expire_nodest_conn is on expires its
+// connections. A configuration that sets the sysctl is respected.
+func (s *System) Expiring(remove func()) {
+	const key = "net.ipv4.vs.expire_nodest_conn"
+	v, machine := s.Running().IPVSSettings, s.Host.Settings.Machine
+	if (v == nil || v.Sysctls == nil || v.Sysctls.ExpireNodestConn == nil) && machine.SetSysctl(key, 1) == nil {
+		defer func() {
+			if err := machine.SetSysctl(key, 0); err != nil {
+				s.Log.Warn("cannot restore "+key, "error", err)
+			}
+			s.Settings.Trigger() // a concurrent apply may have set it
+		}()
+	}
+	remove()
+}
+
 // TableChanged publishes the balancer's events, and wakes the announcer, which may be waiting for the kernel's table.
 func (s *System) TableChanged(events ...spec.Event) {
 	s.Publish(events...)

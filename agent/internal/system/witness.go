@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
@@ -22,6 +24,8 @@ const (
 	// maxElectionWait bounds the wait of a write that restarts a VRRP instance.
 	maxElectionWait = 10 * time.Second
 	waitPoll        = 10 * time.Millisecond
+	// serverSample is how many new servers of a write are probed.
+	serverSample = 16
 	// clientSample is how many entries of the connection table are searched for clients.
 	clientSample = 3000
 )
@@ -32,6 +36,8 @@ type Observed struct {
 	host.Network
 	// Invalidate reports a change of the snapshot that causes no event.
 	Invalidate func()
+	// LocalService returns what the trackers say of a VRRP instance.
+	LocalService func(instance string) spec.Answer
 }
 
 // Running implements witness.Director.
@@ -145,25 +151,31 @@ func (o Observed) Traffic() (flows []confirm.Flow, busy []netip.AddrPort) {
 	if len(d.VirtualServers) == 0 || o.Host.Connections == nil {
 		return flows, busy
 	}
+	for key := range d.RealServers.All() {
+		if flows = append(flows, confirm.Flow{To: key.Address.Addr(), Server: true}); len(flows) >= len(sockets)+clientSample {
+			break
+		}
+	}
 	services, read := d.IndexServices(), 0
 	for e := range o.Host.Connections() {
 		if read++; read > clientSample {
 			break
 		}
 		name, _ := services.Find(spec.Protocol(strings.ToLower(e.Protocol)), e.Virtual)
-		if service, server := d.VirtualServers[name], d.RealServers[name][e.Server]; e.Local && !e.IsTemplate() {
-			if flows = append(flows, confirm.Flow{To: e.Server.Addr()}); server.Method(&service) == spec.NAT {
-				flows = append(flows, confirm.Flow{To: e.Client.Addr()})
-			}
+		if service, server := d.VirtualServers[name], d.RealServers[name][e.Server]; e.Local && !e.IsTemplate() && server.Method(&service) == spec.NAT {
+			flows = append(flows, confirm.Flow{To: e.Client.Addr()})
 		}
 	}
 	return flows, busy
 }
 
-// IsActive implements confirm.Director.
-func (o Observed) IsActive(instance string) bool {
-	status, _ := o.Engine.InstanceStatus(instance)
-	return status.State == spec.InstanceActive
+// Instance implements confirm.Director.
+func (o Observed) Instance(name string) spec.VRRPInstanceState {
+	status, _ := o.Engine.InstanceStatus(name)
+	if status.State == spec.InstanceFault {
+		status.LocalService = o.LocalService(name)
+	}
+	return status.VRRPInstanceState
 }
 
 // AwaitElection implements confirm.Director.
@@ -174,10 +186,14 @@ func (o Observed) AwaitElection(ctx context.Context, instance string) {
 	})
 }
 
-// AwaitServers implements confirm.Director.
-func (o Observed) AwaitServers(ctx context.Context, added []spec.ServerKey) {
+// Settle implements confirm.Director.
+func (o Observed) Settle() { o.Engine.Settle() }
+
+// TryServers implements confirm.Director. A least-connection scheduler may keep a witness away from a server that does not
+// respond, so the servers are probed directly. Silence counts only if an established server does better.
+func (o Observed) TryServers(ctx context.Context, added []spec.ServerKey) (evidence string) {
 	if len(added) == 0 {
-		return
+		return ""
 	}
 	await(ctx, newServerWait, func() bool {
 		return !slices.ContainsFunc(added, func(key spec.ServerKey) bool {
@@ -185,8 +201,39 @@ func (o Observed) AwaitServers(ctx context.Context, added []spec.ServerKey) {
 			return checked && facts.Phase == spec.CheckPending
 		})
 	})
-	o.Balancer.Trigger(added[0].VirtualServer)
+	name, d := added[0].VirtualServer, o.Running()
+	o.Balancer.Trigger(name)
 	_ = o.Balancer.SyncServices(ctx) // it has logged what failed
+	service := d.VirtualServers[name]
+	inService := func(key spec.ServerKey) bool {
+		status, _ := o.Balancer.ServerStatus(key)
+		server, exists := d.RealServers.Get(key)
+		return exists && status.RealServers[key.Address.String()].Weight > 0 && server.Method(&service) != spec.NAT
+	}
+	probe := func(key spec.ServerKey) error {
+		only := d.Of(name)
+		only.RealServers[name] = map[netip.AddrPort]spec.RealServer{key.Address: d.RealServers[name][key.Address]}
+		return o.Unforwardable(ctx, only, o.Rules.Translates())
+	}
+	var probes errgroup.Group
+	for _, key := range added[:min(len(added), serverSample)] {
+		if inService(key) {
+			probes.Go(func() error { return probe(key) })
+		}
+	}
+	failure := probes.Wait()
+	if failure == nil {
+		return ""
+	}
+	for _, key := range d.ServersOf(name) {
+		if !slices.Contains(added, key) && inService(key) {
+			if probe(key) == nil {
+				return failure.Error()
+			}
+			break
+		}
+	}
+	return ""
 }
 
 func await(ctx context.Context, limit time.Duration, done func() bool) {

@@ -14,10 +14,12 @@ type Hop struct {
 	Link int
 	// Neighbor is the gateway, or the destination itself on an attached network.
 	Neighbor netip.Addr
+	// Rejected means that a blackhole, prohibit or unreachable route matches.
+	Rejected bool
 }
 
-// NextHop looks up the route from an address of this host, which may be unset. It returns false for a flow that does not
-// leave the host: its source is gone, its destination is local, or a route rejects it on purpose.
+// NextHop looks up the route from an address of this host, which may be unset. It returns false if the source is gone, or the
+// destination is local.
 func NextHop(from, to netip.Addr) (_ Hop, leaves bool) {
 	if from.IsValid() {
 		if own, err := netlink.RouteGet(from.AsSlice()); err != nil || len(own) == 0 || own[0].Type != unix.RTN_LOCAL {
@@ -26,14 +28,14 @@ func NextHop(from, to netip.Addr) (_ Hop, leaves bool) {
 	}
 	found, err := netlink.RouteGetWithOptions(to.AsSlice(), &netlink.RouteGetOptions{SrcAddr: from.AsSlice()})
 	if err != nil || len(found) == 0 {
-		return Hop{}, errors.Is(err, unix.ENETUNREACH)
+		return Hop{Rejected: !errors.Is(err, unix.ENETUNREACH)}, true
 	}
-	return Hop{found[0].LinkIndex, nextHopOf(found[0], to)}, found[0].Type == unix.RTN_UNICAST
+	return Hop{Link: found[0].LinkIndex, Neighbor: nextHopOf(found[0], to)}, found[0].Type == unix.RTN_UNICAST
 }
 
 // Responds reports whether the neighbor has a link-layer address before the context ends.
 func (h Hop) Responds(ctx context.Context) bool {
-	if h == (Hop{}) {
+	if !h.Neighbor.IsValid() {
 		return false
 	}
 	_, err := route{link: h.Link, nextHop: h.Neighbor}.resolve(ctx)

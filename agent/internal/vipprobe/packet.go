@@ -24,6 +24,7 @@ const (
 	tcpHeader  = 20
 	icmpHeader = 8
 
+	flagFIN = 0x01
 	flagSYN = 0x02
 	flagRST = 0x04
 	flagACK = 0x10
@@ -44,7 +45,7 @@ func (r request) isHandshake() bool { return r.to.Port() != 0 }
 func (r request) packet(hops byte) []byte {
 	if r.isHandshake() {
 		// Some firewalls drop a SYN without a maximum segment size. This one is 1460, as from a client on Ethernet.
-		return r.inIP(unix.IPPROTO_TCP, hops, r.segment(r.token-1, flagSYN, 2, 4, 0x05, 0xb4))
+		return r.inIP(unix.IPPROTO_TCP, hops, r.segment(r.token-1, 0, flagSYN, 2, 4, 0x05, 0xb4))
 	}
 	vip := r.to.Addr()
 	message := binary.BigEndian.AppendUint32([]byte{byFamily[uint8](vip, echoRequest4, echoRequest6), 0, 0, 0}, r.token)
@@ -58,19 +59,28 @@ func (r request) packet(hops byte) []byte {
 
 // reset aborts the handshake, so that the application never sees a connection.
 func (r request) reset(hops byte) []byte {
-	return r.inIP(unix.IPPROTO_TCP, hops, r.segment(r.token, flagRST))
+	return r.inIP(unix.IPPROTO_TCP, hops, r.segment(r.token, 0, flagRST))
+}
+
+// release returns the packets that close a reset handshake's entry in an IPVS table. IPVS counts SYN_RECV as active, and
+// ignores a reset in that state but not after a FIN. This one acknowledges less than the server's SYN, so conntrack accepts
+// it, and it cannot complete the handshake.
+func (r request) release(got response, hops byte) [][]byte {
+	const behind = 1000
+	return [][]byte{r.inIP(unix.IPPROTO_TCP, hops, r.segment(r.token, got.sequence-behind, flagFIN|flagACK)), r.reset(hops)}
 }
 
 // SYNACK returns a SYN-ACK segment that belongs to no handshake, without an IP header.
 func SYNACK(from, to netip.AddrPort) []byte {
-	return request{from: from, to: to}.segment(0, flagSYN|flagACK)
+	return request{from: from, to: to}.segment(0, 0, flagSYN|flagACK)
 }
 
-func (r request) segment(sequence uint32, flags byte, options ...byte) []byte {
+func (r request) segment(sequence, acknowledgment uint32, flags byte, options ...byte) []byte {
 	s := append(make([]byte, tcpHeader), options...)
 	binary.BigEndian.PutUint16(s, r.from.Port())
 	binary.BigEndian.PutUint16(s[2:], r.to.Port())
 	binary.BigEndian.PutUint32(s[4:], sequence)
+	binary.BigEndian.PutUint32(s[8:], acknowledgment)
 	s[12], s[13] = byte(len(s)/4)<<4, flags
 	binary.BigEndian.PutUint16(s[14:], 0xffff) // window
 	binary.BigEndian.PutUint16(s[16:], r.transportChecksum(unix.IPPROTO_TCP, s))
@@ -111,6 +121,7 @@ type response struct {
 	to          request
 	refused     bool
 	segmentSize int
+	sequence    uint32
 }
 
 // parseResponse reads an IP packet, which may be truncated after the transport header.
@@ -131,7 +142,7 @@ func parseResponse(packet []byte) (_ response, ok bool) {
 	case protocol == unix.IPPROTO_TCP && len(payload) >= tcpHeader:
 		flags := payload[13] & (flagSYN | flagRST | flagACK)
 		options := payload[tcpHeader:min(len(payload), max(tcpHeader, int(payload[12]>>4)*4))]
-		return response{refused: flags&flagRST != 0, segmentSize: segmentSize(options), to: request{
+		return response{refused: flags&flagRST != 0, segmentSize: segmentSize(options), sequence: binary.BigEndian.Uint32(payload[4:]), to: request{
 			from:  netip.AddrPortFrom(director, binary.BigEndian.Uint16(payload[2:])),
 			to:    netip.AddrPortFrom(vip, binary.BigEndian.Uint16(payload)),
 			token: binary.BigEndian.Uint32(payload[8:]),

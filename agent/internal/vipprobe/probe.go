@@ -90,7 +90,7 @@ func (p *Prober) Send(ctx context.Context, req Request) (result Result, err erro
 	if req.Client.IsValid() {
 		hops = routedHops
 	}
-	got, err := socket.ask(ctx, out, r, hops)
+	got, err := socket.ask(ctx, out, r, hops, false)
 	result.Answered, result.Refused, result.SegmentSize = got.to.to == r.to, got.refused && got.to.to == r.to, got.segmentSize
 	return result, err
 }
@@ -102,13 +102,20 @@ func (p *Prober) socketFor(a netip.Addr) *packetSocket {
 	return &p.ipv4
 }
 
-// ask makes one request, and resets it if it is a handshake.
-func (s *packetSocket) ask(ctx context.Context, out sender, r request, hops byte) (response, error) {
+// ask makes one request, and resets it if it is a handshake. balanced means that it may pass through another host's IPVS.
+func (s *packetSocket) ask(ctx context.Context, out sender, r request, hops byte, balanced bool) (got response, _ error) {
 	responses, done, err := s.expect(&r)
 	if err != nil {
 		return response{}, err
 	}
 	defer done()
+	if balanced {
+		defer func() {
+			for _, packet := range r.release(got, hops) {
+				_ = out.send(packet) // the entry also expires by itself
+			}
+		}()
+	}
 	if r.isHandshake() { // also after silence: the response may have been lost
 		defer func() { _ = out.send(r.reset(hops)) }()
 	}

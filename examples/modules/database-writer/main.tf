@@ -10,6 +10,10 @@ terraform {
   }
 }
 
+locals {
+  track_service_weight = var.recommended && var.track_service_weight == 0 ? -60 : var.track_service_weight
+}
+
 resource "lvs_vrrp_instance" "this" {
   name              = var.name
   virtual_router_id = var.virtual_router_id
@@ -18,7 +22,7 @@ resource "lvs_vrrp_instance" "this" {
   members           = { for name, priority in var.priorities : name => { priority = priority } }
 
   # With track_service_weight, fail over if this director cannot reach any real server.
-  track_virtual_servers = var.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = var.track_service_weight } }
+  track_virtual_servers = local.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = local.track_service_weight } }
 }
 
 resource "lvs_virtual_server" "this" {
@@ -38,7 +42,7 @@ resource "lvs_virtual_server" "this" {
     http     = var.writer_check.script == null ? { path = var.writer_check.path, port = var.writer_check.port } : null
     script   = var.writer_check.script == null ? null : { name = var.writer_check.script }
 
-    require_vip = var.require_vip
+    require_vip = var.require_vip || var.recommended && var.forwarding_method != "nat"
   }
 }
 
@@ -46,4 +50,13 @@ resource "lvs_real_server_group" "this" {
   virtual_server = lvs_virtual_server.this.name
   directors      = lvs_virtual_server.this.directors
   servers        = { for i, server in var.servers : server => { weight = length(var.servers) - i } }
+}
+
+resource "lvs_ipvs_settings" "this" {
+  count     = var.recommended && var.settings ? 1 : 0
+  directors = keys(var.priorities)
+
+  # Open connections survive a failover, and clients that reuse their source port leave a failed server.
+  connection_sync = { interface = var.interface, sync_id = var.virtual_router_id }
+  sysctls         = { expire_nodest_conn = true }
 }

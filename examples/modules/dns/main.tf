@@ -36,7 +36,7 @@ resource "lvs_virtual_server" "this" {
   health_check = {
     dns = { name = var.question.name, type = var.question.type, protocol = each.key }
 
-    require_vip = var.require_vip
+    require_vip = var.require_vip || var.recommended && var.forwarding_method != "nat"
   }
 }
 
@@ -45,4 +45,13 @@ resource "lvs_real_server_group" "this" {
   virtual_server = each.value.name
   servers        = { for address in var.name_servers : "${address}:53" => {} }
   directors      = each.value.directors
+}
+
+resource "lvs_ipvs_settings" "this" {
+  count     = var.recommended && var.settings ? 1 : 0
+  directors = keys(var.priorities)
+
+  # Open connections survive a failover, and clients that reuse their source port leave a failed server.
+  connection_sync = { interface = var.interface, sync_id = var.virtual_router_id }
+  sysctls         = { expire_nodest_conn = true }
 }

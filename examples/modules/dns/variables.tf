@@ -63,3 +63,15 @@ variable "require_vip" {
   type        = bool
   default     = false
 }
+
+variable "recommended" {
+  description = "Turns on connection sync, expire_nodest_conn and require_vip (except with nat)."
+  type        = bool
+  default     = false
+}
+
+variable "settings" {
+  description = "Whether `recommended` creates lvs_ipvs_settings. A director has one, so use false in a second module."
+  type        = bool
+  default     = true
+}

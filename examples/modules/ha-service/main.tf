@@ -9,6 +9,11 @@ terraform {
   }
 }
 
+locals {
+  requires_vip = var.recommended && var.forwarding_method != "nat" && var.health_check != null
+  health_check = [var.health_check, merge({ require_vip = true }, var.health_check)][local.requires_vip ? 1 : 0]
+}
+
 resource "lvs_vrrp_instance" "this" {
   name                   = var.name
   virtual_router_id      = var.virtual_router_id
@@ -28,7 +33,7 @@ resource "lvs_virtual_server" "this" {
   protocol          = var.protocol
   scheduler         = var.scheduler
   forwarding_method = var.forwarding_method
-  health_check      = provider::lvs::strict("lvs_virtual_server.health_check", var.health_check)
+  health_check      = provider::lvs::strict("lvs_virtual_server.health_check", local.health_check)
   fail_open         = var.fail_open
   drain_timeout     = var.drain_timeout
   persistence       = var.persistence
@@ -41,4 +46,13 @@ resource "lvs_real_server_group" "this" {
   virtual_server = lvs_virtual_server.this.name
   servers        = var.servers
   directors      = lvs_virtual_server.this.directors
+}
+
+resource "lvs_ipvs_settings" "this" {
+  count     = var.recommended && var.settings ? 1 : 0
+  directors = keys(var.priorities)
+
+  # Open connections survive a failover, and clients that reuse their source port leave a failed server.
+  connection_sync = { interface = var.interface, sync_id = var.virtual_router_id }
+  sysctls         = { expire_nodest_conn = true }
 }

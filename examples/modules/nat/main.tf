@@ -10,6 +10,10 @@ terraform {
   }
 }
 
+locals {
+  track_service_weight = var.recommended && var.track_service_weight == 0 ? -60 : var.track_service_weight
+}
+
 # Two VRRP instances in a sync group, so that the VIP and the real servers' gateway fail over together.
 resource "lvs_vrrp_instance" "this" {
   for_each          = { outside = var.outside, inside = var.inside }
@@ -21,7 +25,7 @@ resource "lvs_vrrp_instance" "this" {
   members           = { for name, priority in var.priorities : name => { priority = priority } }
 
   # With track_service_weight, fail over if this director cannot reach any real server.
-  track_virtual_servers = var.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = var.track_service_weight } }
+  track_virtual_servers = local.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = local.track_service_weight } }
 }
 
 resource "lvs_ipvs_settings" "this" {
@@ -30,7 +34,7 @@ resource "lvs_ipvs_settings" "this" {
 
   # With connection sync, established connections survive a failover.
   connection_sync = { interface = var.inside.interface, sync_id = var.inside.virtual_router_id }
-  sysctls         = { ip_forward = true, expire_nodest_conn = var.expire_nodest_conn }
+  sysctls         = { ip_forward = true, expire_nodest_conn = var.recommended && var.expire_nodest_conn == null ? true : var.expire_nodest_conn }
 }
 
 resource "lvs_virtual_server" "this" {

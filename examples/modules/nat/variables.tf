@@ -71,3 +71,9 @@ variable "expire_nodest_conn" {
   type        = bool
   default     = null
 }
+
+variable "recommended" {
+  description = "Turns on expire_nodest_conn and a track_service_weight of -60."
+  type        = bool
+  default     = false
+}

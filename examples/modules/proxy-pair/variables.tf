@@ -43,7 +43,7 @@ variable "health_path" {
 }
 
 variable "service_ports" {
-  description = "Ports that clients use, which the host firewall must pass. Defaults to health_port if that is 80."
+  description = "Ports that clients use. The backup probes them, and the host firewall must pass them. Defaults to health_port if that is 80."
   type        = list(string)
   default     = null
 }

@@ -10,6 +10,8 @@ terraform {
 }
 
 locals {
+  track_service_weight = var.recommended && var.track_service_weight == 0 ? -60 : var.track_service_weight
+
   # A service without an address uses the first VIP.
   address = { for name, service in var.services : name => coalesce(service.address, split("/", var.virtual_addresses[0])[0]) }
 }
@@ -22,7 +24,7 @@ resource "lvs_vrrp_instance" "this" {
   members           = { for name, priority in var.priorities : name => { priority = priority } }
 
   # With track_service_weight, fail over if this director cannot reach any real server of a service.
-  track_virtual_servers = var.track_service_weight == 0 ? null : { for service in lvs_virtual_server.this : service.name => { weight = var.track_service_weight } }
+  track_virtual_servers = local.track_service_weight == 0 ? null : { for service in lvs_virtual_server.this : service.name => { weight = local.track_service_weight } }
 }
 
 resource "lvs_virtual_server" "this" {
@@ -43,7 +45,7 @@ resource "lvs_virtual_server" "this" {
     http     = each.value.http_path == null ? null : { path = each.value.http_path }
     ping     = each.value.protocol == "tcp" ? null : {}
 
-    require_vip = var.require_vip
+    require_vip = var.require_vip || var.recommended && var.forwarding_method != "nat"
   }
 }
 
@@ -52,4 +54,13 @@ resource "lvs_real_server_group" "this" {
   virtual_server = lvs_virtual_server.this[each.key].name
   servers        = { for server in each.value.servers : server => {} }
   directors      = lvs_virtual_server.this[each.key].directors
+}
+
+resource "lvs_ipvs_settings" "this" {
+  count     = var.recommended && var.settings ? 1 : 0
+  directors = keys(var.priorities)
+
+  # Open connections survive a failover, and clients that reuse their source port leave a failed server.
+  connection_sync = { interface = var.interface, sync_id = var.virtual_router_id }
+  sysctls         = { expire_nodest_conn = true }
 }

@@ -56,3 +56,15 @@ variable "require_vip" {
   type        = bool
   default     = false
 }
+
+variable "recommended" {
+  description = "Turns on connection sync, expire_nodest_conn, require_vip (except with nat) and a track_service_weight of -60."
+  type        = bool
+  default     = false
+}
+
+variable "settings" {
+  description = "Whether `recommended` creates lvs_ipvs_settings. A director has one, so use false in a second module."
+  type        = bool
+  default     = true
+}

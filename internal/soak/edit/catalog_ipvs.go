@@ -53,6 +53,9 @@ func serverEdits(all scope) {
 	s.right(`description="rack 4"`)
 	s.right(`upper_threshold=50000`, onVRRP)
 	s.right(`lower_threshold=30000`, onVRRP, with(`upper_threshold=40000`))
+	s.wrong(`upper_threshold=1`, witnessed, on(Pair, MasterMaster, Trio), with(`lower_threshold=`), when(func(c Config) bool {
+		return isPlainDR(c) && c.grouped() && len(c.Carriers()) > 1 && len(c.webServers()) == 2 && !c.has(service+".persistence")
+	}))
 	s.wrong(`upper_threshold=50000`, on(Anycast), tagged("anycast"))
 	s.right(`port=8081`, natReady, given(`forwarding_method="nat"; tunnel=`))
 	s.wrong(`port=81`, prepared(Config.resetChecks))

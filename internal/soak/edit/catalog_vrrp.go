@@ -23,6 +23,8 @@ func vrrpEdits(all scope) {
 	s.wrong(`virtual_addresses.1="192.0.2.1/24"`) // the client's
 	s.wrong(`excluded_addresses.0.address="192.0.2.98/24"`, natReady, inheritedForwarding,
 		given("virtual_addresses.1=; /"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
+	s.wrong(`accept_mode=false`, witnessed, tagged("proxy"), on(Proxy), given(`service_ports=[80]`),
+		when(func(c Config) bool { return len(c.Carriers()) == 2 }))
 	s.right(`service_ports=[80]`)
 	s.wrong(`service_ports=["http"]`)
 	s.right(`priority=120`, on(Single))

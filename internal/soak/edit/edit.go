@@ -25,6 +25,8 @@ type edit struct {
 	prefix string // of relative paths
 	path   string // of the attribute that the edit generates; empty for an edit of several resources
 	forced bool   // a protocol may force an interruption
+	// witnessed is set for a mistake that only traffic shows. It needs a second director, and so a step without faults.
+	witnessed bool
 
 	conditions []func(Config) bool
 	// Preparations get an apply of their own. In a pair, the resets of both edits precede the changes of both.
@@ -75,6 +77,8 @@ func generates(path string) option { return func(e *edit) { e.path = path } }
 func family(name string) option { return func(e *edit) { e.family = name } }
 
 func forced(e *edit) { e.forced = true }
+
+func witnessed(e *edit) { e.witnessed, e.forced = true, true }
 
 func assigner(prefix, assignments string) func(Config) {
 	return func(c Config) { c.assign(prefix, assignments) }

@@ -126,7 +126,7 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 	t.Class = Right
 	for _, name := range s.Edits {
 		e, found := find(name)
-		if !found || !e.appliesTo(c) || t.Class != Right {
+		if !found || !e.appliesTo(c) || t.Class != Right || e.witnessed && (len(s.Edits) > 1 || len(s.Faults) > 0 || s.Event != "") {
 			return t, false
 		}
 		edits = append(edits, e)

@@ -121,6 +121,8 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 			leaves(min(max(f.from, checked), f.to)+recovery, f.to)
 		case edit.Freeze:
 			leaves(0, f.to)
+		case edit.APIDown: // a director that has missed the apply yields, which keeps connections only with connection sync
+			moved = moved || !t.Edited.Equal(t.Prepared)
 		case edit.Deaf, edit.Mute:
 			moved, absent[contested] = true, append(absent[contested], period{f.from, f.to + takeover})
 		case edit.Failover:

@@ -89,6 +89,9 @@ var (
 // interruptionMargin is how much longer than announced an interruption may last.
 const interruptionMargin = 3 * time.Second
 
+// rollbackTime is the most that a mistake may cost if only traffic can show it.
+const rollbackTime = 5 * time.Second
+
 func rightEditsSucceed(o observation) error {
 	if o.apply.Err != nil && (o.class == edit.Right || o.class == edit.Request) {
 		return errors.New(o.apply.firstError())
@@ -151,6 +154,9 @@ func oneDirectorHolds(o observation) error {
 func (o observation) announced() time.Duration {
 	if !o.forced {
 		return 0
+	}
+	if o.class == edit.Mistake && strings.Contains(o.apply.Output, "rolled back") {
+		return rollbackTime
 	}
 	if announcesRisk.MatchString(o.plan) {
 		return interruptionMargin

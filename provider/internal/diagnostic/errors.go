@@ -22,6 +22,8 @@ func FromErrors(schemaType attr.Type, pointer func(director, field string) strin
 		err := failed[director]
 		answer, ok := errors.AsType[*client.Error](err)
 		switch {
+		case client.IsRolledBack(err):
+			c.Add(director, path.Empty(), answer.Reason()+rollbackHint)
 		case client.IsRegression(err):
 			c.Add(director, path.Empty(), answer.Reason()+regressionHint)
 		case ok && len(answer.Problem.Errors) > 0:
@@ -44,6 +46,8 @@ func FromErrors(schemaType attr.Type, pointer func(director, field string) strin
 const VerifyHint = "To apply it anyway, set verify_changes = false in the provider, or LVS_VERIFY_CHANGES=false."
 
 const regressionHint = "\n\nThe director rejected this change, so traffic is not affected. " + VerifyHint
+
+const rollbackHint = "\n\nThe previous configuration is in effect again. " + VerifyHint
 
 // OnUnreachableHint follows the error about an unreachable director.
 const OnUnreachableHint = ` To continue without it, set on_unreachable = "warn" in the provider, or LVS_ON_UNREACHABLE=warn.`

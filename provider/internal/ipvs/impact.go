@@ -51,6 +51,10 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 				fmt.Sprintf("The service moves from %s to %s, and clients have to reconnect there.", from, after.Endpoint()))
 		case reroutes(method, after.ForwardingMethod) && len(present.RealServers) > 0:
 			diags.Append(rerouteWarning(before.Key))
+		case after.Protocol == spec.UDP && !before.Spec.OnePacket && len(present.RealServers) > 0 &&
+			(method != after.ForwardingMethod || after.OnePacket || before.Spec.Scheduler != after.Scheduler):
+			diags.AddWarning(name+" Keeps Its Existing Flows", "UDP clients with a fixed source port keep their server and "+
+				"forwarding method until they pause for the UDP timeout, 5 minutes by default.")
 		case before.Spec.SourceNAT != nil && (after.SourceAddress() != before.Spec.SourceAddress() || !c.Known("source_nat")):
 			diags.AddWarning(name+" May Break Its Open Connections", fmt.Sprintf("They keep the source NAT address %s, so they "+
 				"break when that address leaves, at the next failover, or when no service has source NAT any more.", before.Spec.SourceAddress()))
@@ -60,7 +64,7 @@ func serviceWarnings(c impact.Change[spec.VirtualServer]) (diags diag.Diagnostic
 }
 
 func groupImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
-	return append(p.AddServers(ctx, c, c.Known("servers")), rerouteWarnings(c)...)
+	return slices.Concat(p.AddServers(ctx, c, c.Known("servers")), rerouteWarnings(c), stayingClients(c))
 }
 
 // serverImpact treats a real server as a group of one.
@@ -77,7 +81,7 @@ func serverImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.Real
 	for director, v := range c.After {
 		group.After[director] = groupOf(c.Key, v)
 	}
-	return append(p.AddServers(ctx, group, c.Known("address", "port", "weight")), rerouteWarnings(group)...)
+	return slices.Concat(p.AddServers(ctx, group, c.Known("address", "port", "weight")), rerouteWarnings(group), stayingClients(group))
 }
 
 // reroutes reports a switch to or from direct routing. Open connections keep their forwarding method, and IPVS loses
@@ -105,4 +109,36 @@ func rerouteWarning(service string) diag.Diagnostic {
 	return diag.NewWarningDiagnostic("Virtual Server "+service+" May Be Interrupted",
 		`Switching a real server from forwarding_method = "dr" can break its open connections. Switching one to "dr" while it `+
 			"has connections can cut it off, so a verified apply rejects that. Switch each server at weight 0, once its connections are gone.")
+}
+
+// stayingClients warns if weight 0 will not move a server's existing clients.
+func stayingClients(c impact.Change[spec.RealServerGroup]) diag.Diagnostics {
+	if !c.Known("servers", "weight") {
+		return nil
+	}
+	for _, director := range slices.Sorted(maps.Keys(c.Before)) {
+		s, name := c.Snapshots[director], cluster.NameIn(c.Before[director].Key)
+		service := s.VirtualServers[name].Spec
+		for address, server := range c.Before[director].Spec.Servers {
+			if after, stays := c.After[director].Servers[address]; !stays || server.Weight == 0 || after.Weight > 0 || service.Fences(server) {
+				continue
+			}
+			if why := whyClientsStay(s, service); why != "" {
+				return diag.Diagnostics{diag.NewWarningDiagnostic("Virtual Server "+name+" Keeps Clients on a Server With Weight 0", why)}
+			}
+		}
+	}
+	return nil
+}
+
+func whyClientsStay(s *spec.Snapshot, service spec.VirtualServer) string {
+	const remove = "To move them, remove the server"
+	switch {
+	case service.Protocol == spec.UDP && !service.OnePacket:
+		return "UDP clients with a fixed source port stay until they pause for the UDP timeout, 5 minutes by default. " + remove + "."
+	case service.Persistence == nil, s.IPVSSettings != nil && s.IPVSSettings.Status.Sysctls["net.ipv4.vs.expire_quiescent_template"] != 0:
+		return ""
+	}
+	return fmt.Sprintf("Persistent clients stay until they pause for %s. %s, or set sysctls.expire_quiescent_template = true in "+
+		"lvs_ipvs_settings.", service.Persistence.Timeout, remove)
 }

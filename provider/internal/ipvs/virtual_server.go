@@ -4,6 +4,7 @@ package ipvs
 import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
@@ -20,6 +21,7 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 	k.Warnings = virtualServerWarnings
 	k.Outage = serviceOutage
 	k.Impact = serviceImpact
+	k.Advice = serving.Unprotected
 	k.Suppressible = suppressible
 	k.Rollout = planServiceRollout
 	k.Naming = lifecycle.Naming[spec.VirtualServer]{

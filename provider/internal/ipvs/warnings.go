@@ -76,6 +76,7 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningAddressElsewhere: "no VRRP instance has the VIP",
 	spec.WarningNotRedundant:     "no second director can serve it",
 	spec.WarningUnconfirmed:      "no witness can confirm a change",
+	spec.WarningNoHealthCheck:    "a real server has no health check",
 	spec.WarningServiceDown:      "the service is down",
 	spec.WarningTCPCheckOfMySQL:  "a `tcp` check connects to port 3306",
 }

@@ -19,6 +19,7 @@ func ipvsSettingsKind() lifecycle.Kind[spec.IPVSSettings, spec.IPVSSettingsState
 	k := lifecycle.NewKind(spec.IPVSSettingsKind)
 	k.Identity = lifecycle.Singleton("IPVS settings", spec.IPVSSettingsKey)
 	k.Suppressible = suppressible
+	k.Impact = settingsImpact
 	k.Rules = conflicts.IPVSSettings
 	k.Rollout = rollout.BackupsFirst[spec.IPVSSettings](rollout.CarriesAnything)
 	return k

@@ -118,6 +118,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		shown = m.Ignorable().refresh(ctx, &resp.Diagnostics, resp.Private, shown, actual)
 		r.followRename(m, seen.Values())
 		r.addOutageWarning(ctx, &resp.Diagnostics, m, targets, seen)
+		r.addAdvice(ctx, &resp.Diagnostics, m, targets)
 		r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
 	}
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -36,7 +37,7 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 	}
 	if len(c.After) == 0 {
 		if gone := vips(before); gone != nil {
-			warn("Releases "+diagnostic.JoinNames(gone), releaseEffect)
+			warn("Releases "+diagnostic.JoinNames(gone), "%s%s", releaseEffect, stoppedServices(c.Snapshots[active], gone))
 		}
 		return diags
 	}
@@ -76,6 +77,20 @@ func instanceImpact(_ context.Context, _ *impact.Plan, c change) (diags diag.Dia
 		warn("Releases "+diagnostic.JoinNames(gone), releaseEffect)
 	}
 	return diags
+}
+
+// stoppedServices names the virtual servers that are served on some VIPs.
+func stoppedServices(s *spec.Snapshot, vips []string) string {
+	var served []string
+	for _, name := range slices.Sorted(maps.Keys(s.VirtualServers)) {
+		if slices.Contains(vips, s.VirtualServers[name].Spec.Address.String()) && serving.CanServe(s, name).Verdict == serving.Yes {
+			served = append(served, name)
+		}
+	}
+	if served == nil {
+		return ""
+	}
+	return " That stops virtual server " + spec.FirstFew(served) + "."
 }
 
 func stateOn(c change, director string) spec.VRRPInstanceState {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
@@ -25,6 +26,7 @@ func sameVirtualRouter(a, b spec.VRRPInstance) bool {
 func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k := lifecycle.NewKind(spec.VRRPInstanceKind)
 	k.Warnings = instanceWarnings
+	k.Advice = serving.Unprotected
 	k.Suppressible = suppressible
 	k.Failure = instanceFailure
 	k.Outage = lifecycle.VIPOutage(spec.KindVRRPInstance, k.Failure)

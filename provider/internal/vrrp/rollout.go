@@ -120,7 +120,7 @@ func awaitAdvert(ctx context.Context, d *cluster.Director, name string, limit ti
 		case s.State != spec.InstanceBackup, s.AdvertsReceived != first.AdvertsReceived:
 			return nil
 		case time.Now().After(deadline):
-			return fmt.Errorf("with this change it receives no adverts from the active director, which would cause a split brain (%s)",
+			return fmt.Errorf("with this change, %s receives no adverts from the active director, which would cause a split brain (%s)", d.Name,
 				cmp.Or(strings.Join(s.Warnings, "; "), "check that the firewalls and the network pass IP protocol 112 between the directors"))
 		}
 	}

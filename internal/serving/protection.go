@@ -1,0 +1,57 @@
+package serving
+
+import (
+	"fmt"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Unprotected returns what a failure would still cost the clients of a VRRP instance or a virtual server, with the line that
+// prevents it. It is advice for directors that share a VIP, and never a problem.
+func Unprotected(s *spec.Snapshot, object spec.Subject) spec.Warnings {
+	if object.Kind == spec.KindVirtualServer {
+		return unprotectedService(s.VirtualServers[object.Name]).About(object)
+	}
+	instance, exists := s.VRRPInstances[object.Name]
+	if !exists {
+		return nil
+	}
+	return unprotectedInstance(s, object.Name, instance.Spec).About(object)
+}
+
+func unprotectedService(service spec.VirtualServerSnapshot) spec.Warnings {
+	for _, server := range service.RealServers {
+		if len(service.RealServers) > 1 && service.Spec.Resolve(server.Spec).HealthCheck == nil {
+			return spec.Warnings{{Code: spec.WarningNoHealthCheck, Message: "a real server that fails keeps its share of the clients",
+				Fix: "set health_check in lvs_virtual_server, such as health_check = { tcp = {} }"}}
+		}
+	}
+	return nil
+}
+
+func unprotectedInstance(s *spec.Snapshot, name string, v spec.VRRPInstance) (all spec.Warnings) {
+	if len(s.VirtualServers) == 0 && len(v.TrackScripts)+len(v.TrackInterfaces) == 0 {
+		return spec.Warnings{{Code: spec.WarningNoTracker, Message: "the VIPs stay on a director whose own service has failed",
+			Fix: "add an lvs_check_script for that service, and name it in track_scripts"}}
+	}
+	var balances, connects bool
+	for _, service := range s.VirtualServers {
+		if is := service.Spec; is.Follow == name || includes(v, is.Address) || !is.Address.IsValid() && is.Follow == "" {
+			balances, connects = balances || !is.OnePacket, connects || is.Protocol != spec.UDP
+		}
+	}
+	var settings spec.IPVSSettings
+	if s.IPVSSettings != nil {
+		settings = s.IPVSSettings.Spec
+	}
+	if connects && settings.ConnectionSync == nil {
+		all = append(all, spec.Warning{Code: spec.WarningNoConnectionSync, Message: "open connections break at a failover",
+			Fix: fmt.Sprintf("set connection_sync = { interface = %q, sync_id = %d } in lvs_ipvs_settings", v.Interface, v.VirtualRouterID)})
+	}
+	if balances && (settings.Sysctls == nil || settings.Sysctls.ExpireNodestConn == nil) {
+		all = append(all, spec.Warning{Code: spec.WarningPortReuse,
+			Message: "clients that reuse their source port, such as NFS and busy proxies, stay on a failed real server for minutes",
+			Fix:     "set sysctls = { expire_nodest_conn = true } in lvs_ipvs_settings"})
+	}
+	return all
+}
