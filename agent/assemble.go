@@ -62,7 +62,6 @@ func (a *Agent) assemble() {
 	s.Store.OnStored(func(d spec.Desired, changes []spec.Change) {
 		a.applier.Committed(changes)
 		s.Events.Publish(system.SpecChanges(d, changes)...)
-		s.Witness.Trigger()
 	})
 
 	s.Checker = check.New(check.Config{

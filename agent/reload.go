@@ -23,6 +23,7 @@ func (a *Agent) Reload(ctx context.Context, c config.Config) (left []string, err
 	defer cancel()
 	s, policy := a.sys, drift.Policy(c.DriftPolicy)
 	s.Reloaded.Store(&c)
+	s.Witness.Trigger()
 	s.LoadFailure.Store(nil)
 	truststore.Reload()
 	err = errors.Join(s.Listeners.Reload(c), s.Balancer.SetDriftPolicy(ctx, policy))

@@ -103,9 +103,10 @@ func keepServing(t *testing.T, directors map[string]*testDirector, servers ...in
 	})
 }
 
+// wantNoWarning accepts advice, which does not depend on the change.
 func wantNoWarning(t *testing.T, output string) {
 	t.Helper()
-	if strings.Count(output, "Warning: ") != strings.Count(output, "Warning: Provider development overrides") {
+	if strings.Count(output, "Warning: ") != strings.Count(output, "Warning: Provider development overrides")+strings.Count(output, adviceSummary) {
 		t.Errorf("unexpected warning:\n%s", output)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/statecheck"
 	"github.com/hashicorp/terraform-plugin-testing/terraform"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
@@ -100,6 +101,10 @@ func TestDirectorThatDiesAfterPreflightIsAnErrorWithOnUnreachableWarn(t *testing
 	eachKind(t, func(t *testing.T, o objectCase, d1, d2 *testDirector, block string) {
 		block = strings.Replace(block, "provider \"lvs\" {", "provider \"lvs\" {\n  on_unreachable = \"warn\"", 1)
 		update := block + strings.Replace(o.config, o.update[0], o.update[1], 1)
+		first, second := placement.InSync, placement.Drifted
+		if o.kind == spec.KindVRRPInstance { // its update separates the directors, so it is undone
+			second = first
+		}
 		runSteps(t,
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUpOnWrites) }, Config: block + o.config,
 				ExpectError: errorWith("On d2: no response from")},
@@ -112,8 +117,8 @@ func TestDirectorThatDiesAfterPreflightIsAnErrorWithOnUnreachableWarn(t *testing
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUpOnWrites) }, Config: update,
 				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update, ConfigPlanChecks: planChecks(
-				valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, placement.InSync},
-				valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, placement.Drifted},
+				valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, first},
+				valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, second},
 			)},
 			resource.TestStep{Config: update, ConfigPlanChecks: noChanges()},
 		)

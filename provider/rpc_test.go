@@ -54,11 +54,11 @@ func (r rpc) noErrors(diags []*tfprotov6.Diagnostic) {
 	}
 }
 
-// exceptOutages drops the warnings that an agent causes for a service or an anycast address without real servers.
+// exceptOutages drops the warnings that an agent causes for a service or an anycast address without real servers, and advice.
 func exceptOutages(diags []*tfprotov6.Diagnostic) []*tfprotov6.Diagnostic {
 	return slices.DeleteFunc(diags, func(d *tfprotov6.Diagnostic) bool {
 		return d.Severity == tfprotov6.DiagnosticSeverityWarning &&
-			(strings.Contains(d.Detail, "there are no real servers") || strings.Contains(d.Detail, "no virtual server is at"))
+			(strings.HasSuffix(d.Summary, adviceSummary) || strings.Contains(d.Detail, "there are no real servers") || strings.Contains(d.Detail, "no virtual server is at"))
 	})
 }
 

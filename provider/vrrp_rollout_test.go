@@ -150,7 +150,7 @@ func inOrder(these ...func()) func() {
 	}
 }
 
-func TestHalfDoneChangeThatStopsAdvertsWarnsOfTwoActiveDirectors(t *testing.T) {
+func TestHalfDoneChangeThatStopsAdvertsIsUndoneOrWarnedOf(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	makeActive(directors, "d1")
@@ -169,6 +169,15 @@ func TestHalfDoneChangeThatStopsAdvertsWarnsOfTwoActiveDirectors(t *testing.T) {
 	apply()
 	config("52")
 	directors["d1"].setFault(hangUpOnWrites)
+	if output := apply(); !strings.Contains(output, "On d1: no response") || directors["d2"].store.Desired().VRRPInstances["web"].VirtualRouterID != 51 {
+		t.Errorf("the backup was not restored: %s", output)
+	}
+	directors["d2"].setFault(func(w http.ResponseWriter, r *http.Request) bool { // an older agent
+		if r.URL.Path == "/v1/undo" {
+			http.NotFound(w, r)
+		}
+		return r.URL.Path == "/v1/undo"
+	})
 	if output := apply(); !strings.Contains(output, "d2: the change was applied there but not on the active director") ||
 		!strings.Contains(output, "Apply again within 38s") {
 		t.Errorf("an active director that fails: %s", output)

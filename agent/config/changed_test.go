@@ -42,8 +42,8 @@ func TestChangedNamesEverySetting(t *testing.T) {
 		t.Errorf("named (-want +got):\n%s", diff)
 	}
 	// A field that is added belongs into the file above, and into Changed.
-	if n := reflect.TypeFor[Config]().NumField(); n != 18 {
-		t.Errorf("a configuration has %d fields, of which 18 are compared", n)
+	if n := reflect.TypeFor[Config]().NumField(); n != 19 {
+		t.Errorf("a configuration has %d fields, of which 19 are compared", n)
 	}
 	for _, name := range got {
 		if Reloadable(name) && TakesRestart(name) {

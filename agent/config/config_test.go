@@ -19,6 +19,7 @@ on_stop         = "keep"
 resync_interval = "10s"
 startup_hold    = "7s"
 link_up_hold    = "8s"
+witness         = false
 tracked_files   = ["/etc/lvs-agent/maintenance"]
 
 tls {
@@ -61,7 +62,7 @@ func TestParseReadsEveryOption(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c.Name != "d1" || c.ResyncInterval != 10*time.Second || c.StartupHold != 7*time.Second || c.LinkUpHold != 8*time.Second || c.TLS.ClientCAFile == "" ||
+	if c.Name != "d1" || c.ResyncInterval != 10*time.Second || c.StartupHold != 7*time.Second || c.LinkUpHold != 8*time.Second || !c.NoWitness || c.TLS.ClientCAFile == "" ||
 		c.Auth.TokenFile == "" || c.Scripts.User != "lvs-check" || !c.Scripts.AllowInline || c.Scripts.Limits != (ScriptLimits{5 * time.Second, 1 << 30, 100}) || c.MetricsListen != "127.0.0.1:9750" || c.Limits != (Limits{Objects: 2000, Connections: 64}) || len(c.Programs) != 1 {
 		t.Errorf("read %+v", c)
 	}
@@ -137,7 +138,7 @@ func TestParseFillsInDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.Listen != DefaultListen || c.Name == "" || c.Dataplane != DataplaneKernel || c.DriftPolicy != DriftRepair ||
-		c.OnStop != OnStopKeep || c.ResyncInterval != DefaultResyncInterval || c.StartupHold != 5*time.Second || c.LinkUpHold != 30*time.Second || c.Scripts.Directory != DefaultScripts ||
+		c.OnStop != OnStopKeep || c.ResyncInterval != DefaultResyncInterval || c.StartupHold != 5*time.Second || c.LinkUpHold != 30*time.Second || c.NoWitness || c.Scripts.Directory != DefaultScripts ||
 		c.Limits != (Limits{Objects: 100_000, Connections: 512}) || c.Scripts.Limits != (ScriptLimits{time.Minute, 512 << 20, 4096}) {
 		t.Errorf("read %+v", c)
 	}

@@ -38,7 +38,7 @@ func registerUndo(h huma.API, a *api) {
 		if !found {
 			return nil, newProblem(http.StatusNotFound, fmt.Sprintf("%q has no write that this request can undo", abbreviate(object.String())), nil)
 		}
-		if err := a.restore(ctx, object, inverse); err != nil {
+		if err := a.restore(ctx, object, withinLimit(ctx, restoring(object, inverse))); err != nil {
 			return nil, a.errorBeforeStore(err, "undo the change of "+object.String())
 		}
 		if v, exists := a.store.Desired().VRRPInstances[in.Key]; exists && object.Kind == spec.KindVRRPInstance && a.routers != nil {
@@ -48,9 +48,9 @@ func registerUndo(h huma.API, a *api) {
 	})
 }
 
-// restore stores and applies the previous form of an object.
-func (a *api) restore(ctx context.Context, object spec.Subject, inverse func(spec.Desired) []spec.Change) error {
-	_, err := a.update(ctx, withinLimit(ctx, func(d spec.Desired) ([]spec.Change, error) {
+// restoring returns the decision that reverses a write, unless the previous form refers to an object that is gone.
+func restoring(object spec.Subject, inverse func(spec.Desired) []spec.Change) decision {
+	return func(d spec.Desired) ([]spec.Change, error) {
 		changes := inverse(d)
 		after, err := d.With(changes...)
 		if err != nil {
@@ -60,8 +60,12 @@ func (a *api) restore(ctx context.Context, object spec.Subject, inverse func(spe
 			return nil, invalidFields(http.StatusConflict, unresolved)
 		}
 		return changes, nil
-	}))
-	if err != nil {
+	}
+}
+
+// restore stores and applies the previous form of an object.
+func (a *api) restore(ctx context.Context, object spec.Subject, decide decision) error {
+	if _, err := a.update(ctx, decide); err != nil {
 		return err
 	}
 	a.audit(ctx, "undo", object.Kind, object.Name, "", "")
@@ -83,6 +87,6 @@ func (p *pendingPut[Spec, State]) begin(ctx context.Context, a *api) (*confirm.W
 func (p *pendingPut[Spec, State]) confirm(ctx context.Context, a *api, w *confirm.Write) error {
 	object := p.kind.Kind.Named(p.key)
 	return a.rejection(object, w.Confirm(ctx, func(ctx context.Context, inverse func(spec.Desired) []spec.Change) error {
-		return a.restore(ctx, object, inverse)
+		return a.restore(ctx, object, restoring(object, inverse))
 	}))
 }

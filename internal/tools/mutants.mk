@@ -3,7 +3,7 @@
 # As package:floor. The floor is the percentage of mutants that the package's own short tests must kill. Raise it with the score.
 MUTATED := \
   agent/internal/grant:96 agent/internal/ownership:97 agent/internal/readiness:87 agent/internal/staging:90 \
-  agent/internal/trial:90 agent/vrrp/internal/election:88 internal/serving:86 \
+  agent/internal/confirm:80 agent/internal/witness:80 agent/internal/trial:90 agent/vrrp/internal/election:88 internal/serving:86 \
   provider/internal/edits:90 provider/internal/impact:88 provider/internal/missed:92 provider/internal/ownership:92 \
   provider/internal/rollout:90 provider/internal/vipmove:85
 

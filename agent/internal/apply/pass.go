@@ -33,6 +33,7 @@ func (a *Applier) pass(own dirty) (done passed, err error) {
 	d := without(staging.Effective(a.sys.Store.Desired()), withheld)
 	a.draining.update(a.Running(), d)
 	a.publish(d)
+	defer a.sys.Witness.Trigger()
 	if done.all {
 		err = a.setServices(d)
 		return done, errors.Join(err, a.setInstances(d))

@@ -168,7 +168,7 @@ func (w *Write) Confirm(ctx context.Context, restore func(context.Context, func(
 		return nil
 	}
 	if err := restore(ctx, w.record.inverse); err != nil {
-		return fmt.Errorf("the change stops traffic (%s), and could not be rolled back: %w", evidence, err)
+		return fmt.Errorf("the change stops traffic (%s), and could not be rolled back: %s", evidence, err.Error())
 	}
 	w.noteRollback(evidence)
 	event := spec.Event{Type: spec.EventRolledBack, Kind: w.object.Kind, Name: w.object.Name, Reason: evidence}
@@ -240,7 +240,7 @@ func (all *Writes) Inverse(object spec.Subject, run string) (_ func(spec.Desired
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	r := all.records[object]
-	if r == nil || r.run != run {
+	if r == nil || r.run != run || run == "" {
 		return nil, false
 	}
 	return r.inverse, true

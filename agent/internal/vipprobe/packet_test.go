@@ -10,7 +10,7 @@ import (
 // synACK returns the response to a handshake with token 0.
 func synACK(to request, options ...byte) []byte {
 	back := request{from: to.to, to: to.from}
-	return back.inIP(unix.IPPROTO_TCP, routedHops, back.segment(7, flagSYN|flagACK, options...))
+	return back.inIP(unix.IPPROTO_TCP, routedHops, back.segment(7, 0, flagSYN|flagACK, options...))
 }
 
 func handshakes() []request {
@@ -34,7 +34,7 @@ func TestResponseHasTheSegmentSize(t *testing.T) {
 		"option past the size": {[]byte{1, 1, 2, 4}, 0},
 	} {
 		for _, r := range handshakes() {
-			if got, ok := parseResponse(synACK(r, c.options...)); !ok || got != (response{to: r, segmentSize: c.want}) {
+			if got, ok := parseResponse(synACK(r, c.options...)); !ok || got != (response{to: r, sequence: 7, segmentSize: c.want}) {
 				t.Errorf("%s: %+v, %v; want size %d for %+v", name, got, ok, c.want, r)
 			}
 		}

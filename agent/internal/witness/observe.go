@@ -122,13 +122,17 @@ func (w *Witness) findInterceptions(targets []target, results map[netip.AddrPort
 	if len(targets) == 0 {
 		return
 	}
-	// Matching only the port tolerates a router that translates the witness's address.
-	ports, read := map[uint16]bool{}, 0
+	// A router may translate the witness's address, and a rule on this host the endpoint.
+	type portTo struct {
+		port     uint16
+		endpoint netip.AddrPort
+	}
+	clients, ports, read := map[netip.AddrPort]bool{}, map[portTo]bool{}, 0
 	for e := range w.director.Table() {
 		if read++; read > tableSample {
 			break
 		}
-		ports[e.Client.Port()] = true
+		clients[e.Client], ports[portTo{e.Client.Port(), e.Virtual}] = true, true
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -138,8 +142,9 @@ func (w *Witness) findInterceptions(targets []target, results map[netip.AddrPort
 		if r.stalls++; count != r.scheduled || !known {
 			r.scheduled, r.stalls = count, 0
 		}
-		// A counter of 0 may be one that the kernel does not update (run_estimation).
-		seen.intercepted = !ports[seen.Client.Port()] && (read <= tableSample || count > 0 && r.stalls >= maxStalls)
+		// An empty table may be an unreadable one, and a counter of 0 one that the kernel does not update (run_estimation).
+		conclusive := read <= tableSample && (read > 0 || r.stalls > 0) || count > 0 && r.stalls >= maxStalls
+		seen.intercepted = conclusive && !clients[seen.Client] && !ports[portTo{seen.Client.Port(), t.endpoint}]
 		results[t.endpoint] = seen
 	}
 }

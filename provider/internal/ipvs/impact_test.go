@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
 
@@ -35,6 +36,31 @@ func TestImpactOfAStagedServiceIsRelativeToWhatServes(t *testing.T) {
 		}
 		if strings.Join(got, "; ") != test.want {
 			t.Errorf("%s: warnings %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestPlanSaysIfClientsStayOnAServerWithWeight0(t *testing.T) {
+	for options, want := range map[string]string{
+		`"protocol":"tcp"`:                   "",
+		`"protocol":"udp"`:                   "UDP clients",
+		`"protocol":"udp","one_packet":true`: "",
+		`"persistence":{}`:                   "Persistent clients stay until they pause for 5m",
+		`"persistence":{},"on_failure":"remove","drain_timeout":"0s"`: "",
+	} {
+		group := func(weight int) spec.RealServerGroup {
+			return spec.RealServerGroup{Servers: map[string]spec.RealServer{"10.0.0.1:80": {Weight: weight}}}
+		}
+		c := impact.Change[spec.RealServerGroup]{
+			Known: func(...string) bool { return true }, Snapshots: map[string]*spec.Snapshot{"d1": spectest.Snapshot(spectest.State(spectest.Web(options)))},
+			Before: map[string]impact.Present[spec.RealServerGroup]{"d1": {Key: "web", Spec: group(1)}},
+			After:  map[string]spec.RealServerGroup{"d1": group(0)},
+		}
+		if got := stayingClients(c); got.HasError() || (len(got) == 0) != (want == "") || want != "" && !strings.HasPrefix(got[0].Detail(), want) {
+			t.Errorf("%s: %v, want %q", options, got, want)
+		}
+		if c.After["d1"] = group(2); stayingClients(c) != nil {
+			t.Errorf("%s: a higher weight is warned of", options)
 		}
 	}
 }

@@ -118,7 +118,6 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		shown = m.Ignorable().refresh(ctx, &resp.Diagnostics, resp.Private, shown, actual)
 		r.followRename(m, seen.Values())
 		r.addOutageWarning(ctx, &resp.Diagnostics, m, targets, seen)
-		r.addAdvice(ctx, &resp.Diagnostics, m, targets)
 		r.setIdentity(ctx, &resp.Diagnostics, resp.Identity, m.Key())
 	}
 
@@ -138,6 +137,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		}
 	}
 	if !imported && len(actual) > 0 {
+		r.addAdvice(ctx, &resp.Diagnostics, m, targets)
 		r.showMissed(ctx, &resp.Diagnostics, m, targets, statuses)
 		r.showStalePlacement(ctx, m, o, statuses)
 		r.showUnmanaged(ctx, &resp.Diagnostics, m, targets, statuses)

@@ -3,6 +3,8 @@ package rollout
 import (
 	"context"
 	"errors"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster/clustertest"
@@ -116,6 +119,46 @@ func TestDirectorsWithTrafficAreChangedLast(t *testing.T) {
 		}
 		if got := strings.Join(steps, " "); got != want {
 			t.Errorf("traffic on %q: steps %q, want %q", carrying, got, want)
+		}
+	}
+}
+
+func TestRolloutRestoresTheDirectorsThatItHasChanged(t *testing.T) {
+	t.Parallel()
+	d := startDirectors(t, "backup", "active")
+	rolledBack := &client.Error{Problem: spec.Problem{RolledBack: true}}
+	plain := []Step{{Directors: d[:1]}, {Directors: d[1:]}}
+	held := []Step{{Directors: d[:1], Hold: time.Minute}, {Directors: d[1:]}, {Directors: d[:1], Before: func(context.Context, *cluster.Director) error {
+		return errors.New("no adverts")
+	}}}
+	for name, test := range map[string]struct {
+		steps   []Step
+		failure error
+		// stuck is the director whose undo fails. want has the undo calls, the directors that keep the change, and the warnings.
+		stuck, want string
+	}{
+		"a rollback":              {plain, rolledBack, "", "[backup] [] []"},
+		"another failure":         {plain, errors.New("disk full"), "", "[] [backup] []"},
+		"an older backup":         {plain, rolledBack, "backup", "[backup] [backup] [Change Remains on Some Directors]"},
+		"no adverts":              {held, nil, "", "[active backup] [] []"},
+		"the active one is gone":  {held, &client.UnreachableError{}, "", "[backup] [] []"},
+		"the active one keeps it": {held, nil, "active", "[active] [active] [Change Remains on Some Directors]"},
+	} {
+		var undone, warnings []string
+		result := Run(t.Context(), Plan{Steps: test.steps}, Writer[int]{
+			Put: func(_ context.Context, to *cluster.Director, _ Step) (int, error) {
+				return 0, map[string]error{"active": test.failure}[to.Name]
+			},
+			Undo: func(_ context.Context, on *cluster.Director) error {
+				undone = append(undone, on.Name)
+				return map[string]error{test.stuck: errors.New("not found")}[on.Name]
+			},
+		})
+		for _, w := range result.Warnings {
+			warnings = append(warnings, w.Summary())
+		}
+		if got := fmt.Sprint(undone, slices.Sorted(maps.Keys(result.Written.Values())), warnings); got != test.want || len(result.Written.Errs()) != 1 {
+			t.Errorf("%s: %s with the errors %v, want %s", name, got, result.Written.Errs(), test.want)
 		}
 	}
 }

@@ -85,8 +85,14 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 	var mu sync.Mutex
 	var problems diag.Diagnostics
 	var advertises atomic.Bool
+	var heard sync.Map // has the backups that received adverts before the change
 	return rollout.Plan{Uninterruptible: true, Report: func() diag.Diagnostics { return problems }, Steps: []rollout.Step{
-		{Directors: backups, Hold: 2*election + holdMargin},
+		{Directors: backups, Hold: 2*election + holdMargin, Before: func(ctx context.Context, d *cluster.Director) error {
+			if object, err := d.Client.VRRPInstances().Get(ctx, d.KeyOf(c.ID)); err == nil && object.Status.AdvertsReceived > 0 {
+				heard.Store(d, true)
+			}
+			return nil
+		}},
 		c.DropStep(),
 		{Directors: last, After: func(ctx context.Context, d *cluster.Director) error {
 			if slices.Contains(active, d) {
@@ -99,7 +105,7 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 			return nil // if it is not active by now, the backups have to take part
 		}},
 		{Directors: backups, Before: func(ctx context.Context, d *cluster.Director) error {
-			if !c.Cluster.Verify || !advertises.Load() {
+			if _, did := heard.Load(d); !did || !c.Cluster.Verify || !advertises.Load() {
 				return nil
 			}
 			return awaitAdvert(ctx, d, c.ID.Key, 3*v.AdvertisementInterval.Std()+time.Second)

@@ -1,0 +1,69 @@
+package serving_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/spectest"
+)
+
+func TestUnprotected(t *testing.T) {
+	checked, unchecked := st.Web(`"health_check":{"tcp":{}}`), st.Service()
+	unchecked.HealthCheck = nil
+	settings := func(options string) spec.Change {
+		return spec.Change{Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey, Value: st.Decode[spec.IPVSSettings](options)}
+	}
+	for name, test := range map[string]struct {
+		desired spec.Desired
+		want    string
+	}{
+		"nothing set":       {st.State(spec.Change{Kind: spec.KindVirtualServer, Key: "web", Value: unchecked}), "[no_connection_sync port_reuse no_health_check]"},
+		"everything set":    {st.State(checked, settings(`"connection_sync":{"interface":"eth0"},"sysctls":{"expire_nodest_conn":true}`)), "[]"},
+		"a deliberate no":   {st.State(checked, settings(`"sysctls":{"expire_nodest_conn":false}`)), "[no_connection_sync]"},
+		"one server of UDP": {st.State(st.Web(`"protocol":"udp"`), st.Delete(2)), "[port_reuse]"},
+		"another VIP":       {st.State(checked, st.Instance("vi", 101)), "[]"},
+		"a bare VIP":        {st.With(spec.Desired{}, st.Instance("vi", 100)), "[no_tracker]"},
+		"a tracked VIP":     {st.With(spec.Desired{}, st.Instance("vi", 100, `"track_interfaces":{"eth1":{}}`)), "[]"},
+	} {
+		s, codes := st.Snapshot(test.desired, "vi"), []spec.WarningCode{}
+		for _, object := range []spec.Subject{spec.KindVRRPInstance.Named("vi"), spec.KindVirtualServer.Named("web")} {
+			for _, w := range serving.Unprotected(s, object) {
+				codes = append(codes, w.Code)
+			}
+		}
+		if got := fmt.Sprint(codes); got != test.want {
+			t.Errorf("%s: %s, want %s", name, got, test.want)
+		}
+	}
+}
+
+func TestWitnessDecidesWhetherClientsAreServedButNotWhoCanServe(t *testing.T) {
+	for want, path := range map[string]spec.Answer{
+		"yes ok 0":             {Verdict: spec.VerdictYes, Reason: spec.ReasonWitnessed},
+		"yes ok 1":             {Verdict: spec.VerdictUnknown, Reason: spec.ReasonUnverified},
+		"no path_fails 0":      {Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails},
+		"unknown path_lossy 0": {Verdict: spec.VerdictNo, Reason: spec.ReasonPathLossy},
+	} {
+		balanced, local := st.Snapshot(st.State(), "vi"), st.Snapshot(st.With(spec.Desired{}, st.Instance("vi", 100)), "vi")
+		service, instance := balanced.VirtualServers["web"], local.VRRPInstances["vi"]
+		service.RealServers["10.0.0.1:80"] = spec.NewObject(spec.RealServer{Weight: 1}, spec.RealServerState{Healthy: true, Weight: 1})
+		service.Status.Path, instance.Status.Path = path, path
+		balanced.VirtualServers["web"], local.VRRPInstances["vi"] = service, instance
+		for _, s := range []*spec.Snapshot{balanced, local} {
+			report := serving.Report([]spec.ClusterDirector{{Name: "d1", Snapshot: s}})
+			v, isService := report.Services["web"]
+			if !isService {
+				v = report.VRRPInstances["vi"]
+			}
+			if got := fmt.Sprint(v.Served.Verdict, " ", v.Served.Reason, " ", len(report.Notes)); got != want || v.Path != path ||
+				(report.Problems == nil) != (v.Served.Verdict == spec.VerdictYes) {
+				t.Errorf("%s with the problems %v, want %s", got, report.Problems, want)
+			}
+		}
+		if can := serving.CanServe(balanced, "web"); can.Verdict != serving.Yes {
+			t.Errorf("%s: the director cannot serve: %s", want, can)
+		}
+	}
+}
