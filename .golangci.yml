@@ -183,6 +183,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/snapshot
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/staging
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/trial
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/vipprobe
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/mobyipvs

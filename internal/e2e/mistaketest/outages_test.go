@@ -95,7 +95,7 @@ func TestClientsLeaveARemovedServer(t *testing.T) {
 		s.base = strings.Replace(s.base, "{net}21", "{net}22", 1)
 		s.mustApply(t)
 		lab.Eventually(t, "rs1 has left the table", func() bool { table, _ := s.D1.Table(t.Context()); return !strings.Contains(table, "10.77.0.21") })
-		if !answers(700, "rs2") && !answers(700, "rs2") {
+		if answers(700, "rs2"); !answers(700, "rs2") { // the kernel expires connections asynchronously
 			t.Error("the client stays on the removed server")
 		}
 		if value, _ := s.D1.Host.Output(t.Context(), "sysctl", "-n", "net.ipv4.vs.expire_nodest_conn"); strings.TrimSpace(value) != "0" {

@@ -68,9 +68,9 @@ var knownFailures = []knownFailure{
 	},
 	{
 		// A director that misses a change of the protocol becomes active, too. The apply warns of the skipped director. If the
-		// active director fails to take such a change, the changed backups neither take over during their hold nor stay
-		// backup after it. A VIP move that stops halfway leaves the VIP in both instances until the next apply.
-		missing: "a rollback of changes that separate VRRP peers",
+		// active director fails during such a change, the held backups take over only once the provider has restored them.
+		// A VIP move that stops halfway leaves the VIP in both instances until the next apply.
+		missing: "an atomic change of VRRP peers",
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
 			moves := s.transition.MovesVIP() || strings.Contains(s.output, "so Terraform replaces the instance")
@@ -142,7 +142,7 @@ var knownFailures = []knownFailure{
 	{
 		// A mistake reaches a server at weight 0. The kernel does not report how its remaining connections are forwarded, so
 		// the correction has to wait until they are gone.
-		missing: "a witness that confirms a switch to direct routing",
+		missing: "the forwarding method of each open connection",
 		rules:   []string{ruleRightEdits},
 		applies: func(_ situation, detail string) bool {
 			return strings.HasPrefix(detail, "correction: Unable to Update Real Server") && strings.Contains(detail, "switches to direct routing")
@@ -160,9 +160,9 @@ var knownFailures = []knownFailure{
 	},
 	{
 		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there. A
-		// new server joins the others once its health check passes, even if forwarded packets do not reach it. A tracked service's
-		// only server can fail again during the election that follows its recovery.
-		missing: "a witness on the clients' path",
+		// backup's own ARP cache does not show that. Without a witness, a new server joins even if forwarded packets do not reach
+		// it. A tracked service's only server can fail again during the election that follows its recovery.
+		missing: "a witness outside the directors",
 		rules:   []string{ruleStatus, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
 			if s.step.Has(edit.Mute, edit.Deaf) && strings.Contains(detail, "does not accept") ||
