@@ -79,7 +79,7 @@ func (k objectKind[Spec, State]) put(ctx context.Context, a *api, key string, bo
 	answer := k.answer(a.director.StatusOf(ctx, k.Kind, key), status, key, p.value)
 	if p.provisional != nil && p.provisional.Unverified() != "" {
 		answer.Body.SetWarnings(spec.Warnings{{Code: spec.WarningUnconfirmed, Object: k.Kind.Named(key),
-			Message: "no witness has confirmed that clients can still connect: " + p.provisional.Unverified()}})
+			Message: "the path of clients is unverified, so check that they can still connect: " + p.provisional.Unverified()}})
 	}
 	return answer, nil
 }

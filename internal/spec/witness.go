@@ -31,6 +31,7 @@ type Handshakes struct {
 	Answered int              `json:"answered" doc:"number of handshakes that got a SYN-ACK"`
 	Client   netip.AddrPort   `json:"client,omitzero" doc:"source of the handshakes"`
 	Reason   string           `json:"reason,omitempty" doc:"why it is unusable"`
+	OneWay   bool             `json:"one_way,omitempty" doc:"a nat server responded directly, so the return path of routed clients was not tested"`
 }
 
 // HandshakeOutcome is how a handshake ended.

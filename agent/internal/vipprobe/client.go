@@ -35,11 +35,11 @@ func (p *Prober) Handshakes(ctx context.Context, to netip.AddrPort, count int, v
 			return result
 		case err != nil:
 			return spec.Unusable(err.Error())
-		case got.to.to != to:
-			return spec.Unusable("it shares a network with the nat servers, so their responses bypass the director")
 		case got.refused:
 			result.Outcome = spec.HandshakeRefused
 			return result
+		case got.to.to != to:
+			result.OneWay = true
 		}
 	}
 	result.Outcome = spec.HandshakeAnswered

@@ -35,7 +35,7 @@ type Scope struct {
 }
 
 // Before probes the endpoints that a write may affect. A write that is still unconfirmed may have broken some of them, so
-// its baseline is inherited. unverified is why the service, or else some endpoint, has no witness.
+// its baseline is inherited. unverified is why the service, or else some endpoint, has no complete witness.
 func (w *Witness) Before(ctx context.Context, s Scope, inherited Baseline) (_ Baseline, unverified string) {
 	baseline := Baseline{}
 	targets := slices.DeleteFunc(w.affected(s), func(t target) bool {
@@ -60,17 +60,18 @@ func (w *Witness) Before(ctx context.Context, s Scope, inherited Baseline) (_ Ba
 	results := w.observe(ctx, targets, spec.MaxHandshakes, true)
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	var gap string
 	for _, t := range targets {
 		switch seen := results[t.endpoint]; {
 		case seen.Answered > 0:
-			baseline[t.endpoint] = reach{t, seen.witness, seen.succeeded()}
+			baseline[t.endpoint], gap = reach{t, seen.witness, seen.succeeded()}, cmp.Or(gap, seen.gap())
 			w.recordOf(t).proven[seen.witness] = w.recordOf(t).proven[seen.witness] || seen.succeeded()
 		case !seen.failed():
 			unverified = cmp.Or(unverified, seen.Reason)
 		}
 	}
 	if len(baseline) > 0 {
-		return baseline, ""
+		return baseline, gap
 	}
 	return baseline, unverified
 }

@@ -20,6 +20,7 @@ func TestOnlyARegressionIsLost(t *testing.T) {
 		"silence":                {before: answered, after: silent, want: "connections from d2 to 192.0.2.100:80 get no response"},
 		"refusal":                {before: answered, after: refused, want: "connections from d2 to 192.0.2.100:80 are refused"},
 		"a server is lost":       {before: answered, after: lossy, want: "some connections from d2 to 192.0.2.100:80 get no response"},
+		"one-armed NAT":          {before: oneWay, after: silent, want: "connections from d2 to 192.0.2.100:80 get no response"},
 		"an earlier outage":      {before: silent, after: silent},
 		"an earlier loss":        {before: lossy, after: lossy},
 		"the rest is lost":       {before: lossy, after: silent, want: "connections from d2 to 192.0.2.100:80 get no response"},

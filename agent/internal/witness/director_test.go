@@ -23,6 +23,7 @@ var (
 	client   = netip.MustParseAddrPort("192.0.2.12:40000")
 
 	answered = spec.Handshakes{Outcome: spec.HandshakeAnswered, Answered: 1, Client: client}
+	oneWay   = spec.Handshakes{Outcome: spec.HandshakeAnswered, Answered: 1, Client: client, OneWay: true}
 	silent   = spec.Handshakes{Outcome: spec.HandshakeSilent}
 	refused  = spec.Handshakes{Outcome: spec.HandshakeRefused}
 	lossy    = spec.Handshakes{Outcome: spec.HandshakeSilent, Answered: 1}

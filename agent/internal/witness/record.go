@@ -30,6 +30,14 @@ func (o observation) failed() bool {
 	return o.Outcome == spec.HandshakeRefused || o.Outcome == spec.HandshakeSilent || o.intercepted
 }
 
+// gap returns what answered handshakes have not tested, or "".
+func (o observation) gap() string {
+	if !o.OneWay {
+		return ""
+	}
+	return o.witness + " reaches the nat servers, but shares their network, so it cannot test the return path"
+}
+
 // describe explains a failure. partial means that other handshakes were answered.
 func (o observation) describe(endpoint netip.AddrPort, partial bool) string {
 	subject, result := "connections", "get no response"
@@ -73,6 +81,8 @@ func (r *record) add(t target, seen observation, excused bool, now time.Time) (b
 	failures := r.failures
 	r.failures, r.neverOpen, r.blocked = 0, false, false
 	switch {
+	case seen.succeeded() && seen.OneWay:
+		r.proven[seen.witness], r.path = true, unverified(seen.gap())
 	case seen.succeeded():
 		r.proven[seen.witness], r.path = true, spec.Answer{Verdict: spec.VerdictYes, Reason: spec.ReasonWitnessed}
 	case !seen.failed():

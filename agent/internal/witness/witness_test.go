@@ -36,6 +36,10 @@ func TestPathAfterAChangeOfTheNetwork(t *testing.T) {
 		"a large table without counters": {
 			first: func(f *fakeDirector) { f.others, f.bypassed = 2*tableSample, true }, want: spec.ReasonWitnessed,
 		},
+		"one-armed NAT": {first: func(f *fakeDirector) { f.results["d2"] = oneWay }, want: spec.ReasonUnverified},
+		"one-armed NAT fails": {
+			first: func(f *fakeDirector) { f.results["d2"] = oneWay }, then: func(f *fakeDirector) { f.results["d2"] = silent }, want: spec.ReasonPathFails,
+		},
 		"a third director stands in": {
 			first: func(f *fakeDirector) { f.partners["d3"], f.results["d3"], f.results["d2"] = "", answered, silent },
 			then:  func(f *fakeDirector) { f.results["d3"] = silent }, want: spec.ReasonPathFails,

@@ -49,6 +49,7 @@ func TestMistakesWithIPVS(t *testing.T) {
 			blockedUnicast,
 		)
 		t.Run("Terraform is killed", func(t *testing.T) { s.killDuring(t, thresholds) })
+		t.Run("Terraform is killed before a backup hears adverts", s.killWhileHeld)
 		t.Run("a correct edit", func(t *testing.T) {
 			s.client.Reset()
 			if output := s.mustApply(t, "weight = 1", "weight = 2", "# service", `scheduler = "wrr"`); strings.Contains(output, "Unconfirmed") || s.client.Failures() > 0 {
@@ -99,11 +100,14 @@ func TestOneArmedNATIsUnverifiedWithoutAnAlarm(t *testing.T) {
 		all, web := s.verdict(t)
 		return web.Path.Reason == spec.ReasonUnverified && all.Problems == nil && len(all.Notes) == 1
 	})
-	if output := s.mustApply(t, "# service", `scheduler = "rr"`); !strings.Contains(output, "Virtual Server web Is Unconfirmed") {
+	if output := s.mustApply(t, "# service", `scheduler = "rr"`); !strings.Contains(output, "cannot test the return path") {
 		t.Errorf("the apply does not say that it had no witness: %s", output)
 	}
 	s.mustApply(t)
-	s.try(t, mistake{name: "a short prefix cuts off nat clients", edit: []string{"{vip}/{bits}", "{vip}/{short}"}, want: "check the prefix lengths"})
+	s.try(t,
+		mistake{name: "a short prefix cuts off nat clients", edit: []string{"{vip}/{bits}", "{vip}/{short}"}, want: "check the prefix lengths"},
+		mistake{name: "upper_threshold = 1", edit: thresholds, want: "rolled back"},
+	)
 	output, err := s.terraform.Run(t.Context(), "plan", "-destroy", "-target", "lvs_ipvs_settings.all")
 	if !strings.Contains(output, "IPVS Settings Stop Virtual Server web") {
 		t.Errorf("plan: %v: %s", err, output)
@@ -168,6 +172,28 @@ func (s *site) killDuring(t *testing.T, edit []string) {
 	if changes, plan, err := s.terraform.HasChanges(t.Context()); !changes {
 		t.Errorf("the plan does not show that d2 still has the mistake: %v\n%s", err, plan)
 	}
+	s.mustApply(t)
+	s.awaitWell(t)
+}
+
+// killWhileHeld leaves the backup with a transport on which it hears nothing, as an apply does that is killed after its first write.
+func (s *site) killWhileHeld(t *testing.T) {
+	const path, hold = "/v1/vrrp-instances/web", 4 * time.Second
+	s.run(t, blockedUnicast.prepare)
+	s.client.Reset()
+	s.D2.MustCall(t, http.MethodPut, path+"?hold="+hold.String(), s.family.Replace(`{"virtual_router_id": 51, "interface": "eth0",
+		"virtual_addresses": [{first}"{vip}/{bits}"], "unicast_source": "{net}12", "unicast_peers": ["{net}11"]}`))
+	for began := time.Now(); time.Since(began) < 3*hold; time.Sleep(200 * time.Millisecond) {
+		if state := s.D2.MustCall(t, http.MethodGet, path, ""); strings.Contains(state, `"state":"active"`) {
+			t.Fatalf("both directors are active after %s", time.Since(began))
+		}
+	}
+	all, _ := s.verdict(t)
+	if all.Problems == nil || s.client.Failures() > 0 {
+		t.Errorf("%d requests failed, and the status has the problems %v", s.client.Failures(), all.Problems)
+	}
+	t.Logf("RESULT lost %d requests: %s", s.client.Failures(), all.Troubles())
+	s.run(t, blockedUnicast.restore)
 	s.mustApply(t)
 	s.awaitWell(t)
 }

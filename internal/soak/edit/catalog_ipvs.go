@@ -61,7 +61,7 @@ func serverEdits(all scope) {
 	s.wrong(`port=81`, prepared(Config.resetChecks))
 	s.wrong(`port=81`, tagged("nat"), natReady, prepared(Config.resetChecks), given(`forwarding_method="nat"; tunnel=`))
 	s.each(Request, `weight=0`, untracked)
-	s.right(`directors=local.directors`, ungrouped)
+	s.right(`directors=local.directors; meant=["unconfirmed"]`, ungrouped)
 	s.right(`virtual_server="${lvs_virtual_server.web.name}"`, ungrouped, does(toggle("local.service", `"web"`, `"shop"`)))
 	s.wrong(`virtual_server="wbe"`, ungrouped)
 
@@ -72,7 +72,7 @@ func serverEdits(all scope) {
 
 	g := all.in(group, family("servers"), when(Config.grouped))
 	timeoutEdits(g.in("timeouts"))
-	g.right(`directors=local.directors`)
+	g.right(`directors=local.directors; meant=["unconfirmed"]`)
 	g.right(`virtual_server="${lvs_virtual_server.web.name}"`, does(toggle("local.service", `"web"`, `"shop"`)))
 	g.wrong(`virtual_server="wbe"`)
 

@@ -35,6 +35,7 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 		return desiredOf(s).FitRealServerGroup(key, v)
 	}
 	k.Warnings = realServerGroupWarnings
+	k.Suppressible = suppressibleOfServers
 	k.Rules = conflicts.RealServerGroup
 	k.Edits = edits.RealServerGroup
 	k.Rollout = verifierFirst(groupChecks)

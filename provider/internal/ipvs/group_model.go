@@ -20,6 +20,7 @@ import (
 type realServerGroupModel struct {
 	lifecycle.Defaults[spec.RealServerGroup]
 	placement.Model
+	lifecycle.MeantModel
 	lifecycle.TimeoutsModel
 	VirtualServer types.String `tfsdk:"virtual_server"`
 	Servers       serversValue `tfsdk:"servers"`
@@ -84,6 +85,7 @@ func realServerGroupSchema(ctx context.Context) schema.Schema {
 					"[`lvs_real_server`](real_server.md), with the same defaults: " + serverAttributeNames() + ". " +
 					"Servers that are removed from the map are drained.",
 			},
+			"meant":           suppressibleOfServers.Attribute(),
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),

@@ -50,6 +50,7 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 		return beside.FitRealServer(k, v)
 	}
 	k.Warnings = realServerWarnings
+	k.Suppressible = suppressibleOfServers
 	k.Rules = conflicts.RealServer
 	k.Edits = edits.RealServer
 	k.Rollout = verifierFirst(serverChecks)

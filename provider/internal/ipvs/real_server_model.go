@@ -26,6 +26,7 @@ import (
 type realServerModel struct {
 	lifecycle.Defaults[spec.RealServer]
 	placement.Model
+	lifecycle.MeantModel
 	lifecycle.TimeoutsModel
 	VirtualServer    types.String         `tfsdk:"virtual_server"`
 	Address          iptypes.IPAddress    `tfsdk:"address"`
@@ -156,6 +157,7 @@ func realServerSchema(ctx context.Context) schema.Schema {
 					"not rewrite the port, so it must match the service's port, or be `0` for a service with a " +
 					"`firewall_mark` or port `0`.",
 			},
+			"meant":           suppressibleOfServers.Attribute(),
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx),
 			"directors":       placement.DirectorsAttribute(),
 			"director_status": placement.StatusAttribute(),

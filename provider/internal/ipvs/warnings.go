@@ -81,6 +81,9 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningTCPCheckOfMySQL:  "a `tcp` check connects to port 3306",
 }
 
+// suppressibleOfServers lists the codes that lvs_real_server and lvs_real_server_group accept in meant.
+var suppressibleOfServers = lifecycle.Suppressible{spec.WarningUnconfirmed: suppressible[spec.WarningUnconfirmed]}
+
 // ConfigWarnings reports a health check that gets the directors blocked.
 func (m *virtualServerModel) ConfigWarnings() spec.Warnings {
 	if v := m.ToSpec(""); v.HealthCheck != nil && v.HealthCheck.AbortsMySQLHandshake(v.Port) {

@@ -44,12 +44,12 @@ func (w *write[Spec]) options(d *cluster.Director, o client.PutOptions) client.P
 
 // warnOfUnconfirmed says that a change had no witness. Only resources that can suppress the warning show it.
 func (r *clusterResource[Spec, State, M]) warnOfUnconfirmed(diags *diag.Diagnostics, w *write[Spec], m M) {
-	if _, suppressible := r.kind.Suppressible[spec.WarningUnconfirmed]; !suppressible || len(m.Placement().DirectorNames()) < 2 {
+	if _, suppressible := r.kind.Suppressible[spec.WarningUnconfirmed]; !suppressible {
 		return
 	}
 	for _, warnings := range w.warnings.Range {
 		for _, shown := range r.kind.render(m, warnings.(spec.Warnings)) {
-			diags.AddWarning(r.kind.Title+" "+m.Key()+" Is Unconfirmed", shown.Detail)
+			diags.AddWarning("Change Is Unconfirmed", shown.Detail) // Terraform groups equal summaries
 		}
 	}
 }

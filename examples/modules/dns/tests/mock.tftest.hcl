@@ -40,3 +40,21 @@ run "requires_the_vip" {
     error_message = "The health check must require the VIP."
   }
 }
+
+run "recommended" {
+  command = plan
+
+  variables {
+    recommended = true
+  }
+
+  assert {
+    condition     = lvs_ipvs_settings.this[0].connection_sync.interface == "eth0" && lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
+    error_message = "Connections must be synchronized, and must leave a failed server."
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this["udp"].health_check.require_vip
+    error_message = "The check must test the VIP."
+  }
+}

@@ -40,3 +40,21 @@ run "a_second_module_leaves_the_settings" {
     error_message = "With settings = false, the module must not create lvs_ipvs_settings."
   }
 }
+
+run "recommended" {
+  command = plan
+
+  variables {
+    recommended = true
+  }
+
+  assert {
+    condition     = lvs_ipvs_settings.this.sysctls.expire_nodest_conn
+    error_message = "Connections must leave a failed server."
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this["outside"].track_virtual_servers["web"].weight == -60
+    error_message = "A director's priority must drop while its service is down."
+  }
+}
