@@ -90,7 +90,7 @@ func TestChangeThatStopsAdvertsEndsAtTheFirstFailure(t *testing.T) {
 		text  string
 	}{
 		"at the backup":         {"d2", []string{"d2"}, "On d2: no response"},
-		"at the active one":     {"d1", []string{"d2", "d1"}, "On d1: no response"},
+		"at the active one":     {"d1", []string{"d2", "d1", "d2"}, "On d1: no response"}, // the backup is restored
 		"where the roles moved": {"", []string{"d2"}, "On d2: it is active here"},
 	} {
 		t.Run(name, func(t *testing.T) {

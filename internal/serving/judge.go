@@ -55,7 +55,11 @@ func (j *judge) served(name string) Answer {
 	if len(having) > 0 && located && best.carries() {
 		answer := yes()
 		for _, d := range strongest {
-			answer = answer.and(j.serves(d, name)).and(witnessed(j.servicePath(d, name), d))
+			answer = answer.and(j.serves(d, name))
+			// In a split brain, what seems to intercept the probes is the other active director.
+			if path := j.servicePath(d, name); len(strongest) == 1 || path.Reason != spec.ReasonIntercepted {
+				answer = answer.and(witnessed(path, d))
+			}
 		}
 		return answer
 	}

@@ -189,11 +189,11 @@ func (w *Write) harm(ctx context.Context) string {
 	if w.effect.instance != "" {
 		d.Settle()
 	}
-	if len(w.baseline) > 0 {
-		if w.role == spec.InstanceActive {
-			d.AwaitElection(ctx, w.effect.instance)
-			d.Settle()
-		}
+	if len(w.baseline) > 0 && w.role == spec.InstanceActive {
+		d.AwaitElection(ctx, w.effect.instance)
+		d.Settle()
+	}
+	if len(w.baseline) > 0 || w.unverified != "" { // this director has the traffic
 		if evidence := d.TryServers(ctx, w.effect.added); evidence != "" {
 			return evidence
 		}

@@ -94,10 +94,21 @@ func (o Observed) AwaitElection(ctx context.Context, instance string) {
 // Settle implements confirm.Director.
 func (o Observed) Settle() { o.Engine.Settle() }
 
-// TryServers implements confirm.Director. A least-connection scheduler may keep a witness away from a server that does not
-// respond, so the servers are probed directly. Silence counts only if an established server does better.
+// TryServers implements confirm.Director. There may be no witness, or a least-connection scheduler may keep it away from a server
+// that does not respond, so the servers are probed directly. Silence counts only if an established server does better.
 func (o Observed) TryServers(ctx context.Context, added []spec.ServerKey) (evidence string) {
 	if len(added) == 0 {
+		return ""
+	}
+	name, d := added[0].VirtualServer, o.Running()
+	inService := func(key spec.ServerKey) bool {
+		status, _ := o.Balancer.ServerStatus(key)
+		_, exists := d.RealServers.Get(key)
+		return exists && status.RealServers[key.Address.String()].Weight > 0
+	}
+	servers := d.ServersOf(name)
+	control := slices.IndexFunc(servers, func(key spec.ServerKey) bool { return !slices.Contains(added, key) && inService(key) })
+	if control < 0 {
 		return ""
 	}
 	await(ctx, newServerWait, func() bool {
@@ -106,15 +117,8 @@ func (o Observed) TryServers(ctx context.Context, added []spec.ServerKey) (evide
 			return checked && facts.Phase == spec.CheckPending
 		})
 	})
-	name, d := added[0].VirtualServer, o.Running()
 	o.Balancer.Trigger(name)
 	_ = o.Balancer.SyncServices(ctx) // it has logged what failed
-	service := d.VirtualServers[name]
-	inService := func(key spec.ServerKey) bool {
-		status, _ := o.Balancer.ServerStatus(key)
-		server, exists := d.RealServers.Get(key)
-		return exists && status.RealServers[key.Address.String()].Weight > 0 && server.Method(&service) != spec.NAT
-	}
 	probe := func(key spec.ServerKey) error {
 		only := d.Of(name)
 		only.RealServers[name] = map[netip.AddrPort]spec.RealServer{key.Address: d.RealServers[name][key.Address]}
@@ -126,17 +130,8 @@ func (o Observed) TryServers(ctx context.Context, added []spec.ServerKey) (evide
 			probes.Go(func() error { return probe(key) })
 		}
 	}
-	failure := probes.Wait()
-	if failure == nil {
-		return ""
-	}
-	for _, key := range d.ServersOf(name) {
-		if !slices.Contains(added, key) && inService(key) {
-			if probe(key) == nil {
-				return failure.Error()
-			}
-			break
-		}
+	if failure := probes.Wait(); failure != nil && probe(servers[control]) == nil {
+		return failure.Error()
 	}
 	return ""
 }

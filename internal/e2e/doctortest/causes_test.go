@@ -49,7 +49,10 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 			if got := adviceOf(report); got != "local_clients" {
 				t.Errorf("the advice is %q, want that for any pair with dr", got)
 			}
-			report.Advice = nil
+			if len(report.Unseen) != 1 || !strings.Contains(report.Unseen[0].Reason, "unverified: no other director is known") {
+				t.Errorf("not checked: %q, want only the witness, which this pair lacks", report.Unseen)
+			}
+			report.Advice, report.Unseen = nil, nil
 			if diff := cmp.Diff(doctor.Report{Director: d.Host.Name(), Findings: []doctor.Finding{}}, report); diff != "" {
 				t.Errorf("a healthy director has (-want +got):\n%s", diff)
 			}
@@ -143,10 +146,10 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 }
 
 // elsewhere are causes that have their own tests: followDoctor and managedFirewalls in servicetest, foreignTable,
-// statefulFirewall, localClients, and the situations of monitoringtest. serving_advice only passes on the agent's verdict.
+// statefulFirewall, localClients, advise in mistaketest, and the situations of monitoringtest. serving_advice only passes on the agent's verdict.
 func elsewhere() []string {
 	return []string{"addresses_taken", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed", "firewall_tracking", "serving",
-		"local_clients", "serving_advice"}
+		"local_clients", "serving_advice", "unprotected"}
 }
 
 func TestEveryCauseHasALab(t *testing.T) {

@@ -3,6 +3,8 @@ package mistaketest
 import (
 	"context"
 	"net/http"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +27,8 @@ func inInstance(line string) []string { return []string{"# instance", line} }
 var (
 	thresholds = []string{"weight = 1", "weight = 1, upper_threshold = 1"}
 
+	serverWithoutVIP = mistake{name: "a new server lacks the VIP", edit: []string{"# servers", `"{[}{net}23{]}:80" = {}`}, want: "rolled back"}
+
 	blockedUnicast = mistake{
 		name: "unicast behind a multicast-only firewall", want: "receives no adverts",
 		edit: []string{"# instance", "unicast = true", "priority = 150", `priority = 150, unicast_address = "{net}11"`,
@@ -38,7 +42,7 @@ func TestMistakesWithIPVS(t *testing.T) {
 		s := newSite(t, family, instance+service)
 		s.try(t,
 			mistake{name: "upper_threshold = 1", edit: thresholds, want: "rolled back"},
-			mistake{name: "a new server lacks the VIP", edit: []string{"# servers", `"{[}{net}23{]}:80" = {}`}, want: "rolled back"},
+			serverWithoutVIP,
 			mistake{name: "a virtual route hides one server", want: "rolled back",
 				edit: inInstance(`virtual_routes = [{ destination = "{net}22/{host}", via = "{net}250" }]`)},
 			mistake{name: "a virtual rule sends a server to an empty table", want: "rolled back",
@@ -56,6 +60,14 @@ func TestMistakesWithIPVS(t *testing.T) {
 				t.Errorf("%d requests failed; the apply printed %s", s.client.Failures(), output)
 			}
 			s.mustApply(t)
+		})
+		t.Run("without a witness", func(t *testing.T) {
+			s.base = strings.ReplaceAll(s.base, "weight = 1", "weight = 1, upper_threshold = 49") // too low for probes
+			s.mustApply(t)
+			s.try(t, serverWithoutVIP)
+			s.base = instance + service
+			s.mustApply(t)
+			s.awaitWell(t)
 		})
 		s.suffer(t, outagesWithIPVS...)
 		t.Run("the plan of a destroy", func(t *testing.T) {
@@ -81,6 +93,7 @@ func TestMistakesWithoutIPVS(t *testing.T) {
 					virtual_routes = [{ destination = "{net}0/{bits}", type = "blackhole", table = 9 }, { destination = "{clients}", type = "blackhole", table = 9 }]`)},
 		)
 		s.suffer(t, outagesWithoutIPVS...)
+		t.Run("advice", s.advise)
 		s.base = instance
 		s.mustApply(t)
 		s.try(t, mistake{name: "accept_mode = false without service_ports", edit: inInstance("accept_mode = false"), want: "rolled back"})
@@ -196,4 +209,15 @@ func (s *site) killWhileHeld(t *testing.T) {
 	s.run(t, blockedUnicast.restore)
 	s.mustApply(t)
 	s.awaitWell(t)
+}
+
+// advise checks that doctor recommends a tracker, with exit status 0, and that its advice can be suppressed.
+func (s *site) advise(t *testing.T) {
+	doctor := []string{lab.Program("lvs-agent"), "doctor", "--config", filepath.Join(s.Agent.Dir, "d1", "agent.hcl")}
+	for _, flags := range [][]string{nil, {"--meant", string(spec.WarningNoTracker)}} {
+		output, err := s.D1.Host.Output(t.Context(), slices.Concat(doctor, flags)...)
+		if err != nil || strings.Contains(output, "track_scripts") != (flags == nil) {
+			t.Errorf("doctor %s: %v: %s", flags, err, output)
+		}
+	}
 }

@@ -212,3 +212,10 @@ func (c Config) directorsOf(path string) []string {
 }
 
 func list(names []string) string { return `["` + strings.Join(names, `", "`) + `"]` }
+
+// AddsServingServer reports whether a server of the web service gets its first weight.
+func AddsServingServer(from, to Config) bool {
+	return slices.ContainsFunc(to.webServers(), func(s Server) bool {
+		return s.Weight != "0" && !slices.ContainsFunc(from.webServers(), func(old Server) bool { return old.Address == s.Address && old.Weight != "0" })
+	})
+}

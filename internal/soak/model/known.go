@@ -160,13 +160,12 @@ var knownFailures = []knownFailure{
 	},
 	{
 		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there. A
-		// backup's own ARP cache does not show that. Without a witness, a new server joins even if forwarded packets do not reach
-		// it. A tracked service's only server can fail again during the election that follows its recovery.
+		// backup's own ARP cache does not show that. A tracked service's only server can fail again during the election that
+		// follows its recovery.
 		missing: "a witness outside the directors",
 		rules:   []string{ruleStatus, ruleServed, rulePortReuse, ruleSurvival},
 		applies: func(s situation, detail string) bool {
-			if s.step.Has(edit.Mute, edit.Deaf) && strings.Contains(detail, "does not accept") ||
-				s.transition.Class == edit.Mistake && len(s.transition.NewServers()) > 0 && strings.Contains(detail, "ignores packets") {
+			if s.step.Has(edit.Mute, edit.Deaf) && strings.Contains(detail, "does not accept") {
 				return true
 			}
 			split := s.splits() || separated.MatchString(s.output)

@@ -18,6 +18,8 @@ type observation struct {
 	class edit.Class
 	// forced reports that a protocol may force an interruption. A plan cannot excuse any other.
 	forced bool
+	// joins reports that a server joins working ones, which a director can probe only after the write.
+	joins bool
 	// plan is the output of the saved plan, if there was one.
 	plan string
 	// apply is the result of the apply, or of the plan if that failed.
@@ -152,11 +154,11 @@ func oneDirectorHolds(o observation) error {
 
 // announced returns how long the edited service may be interrupted.
 func (o observation) announced() time.Duration {
+	if o.class == edit.Mistake && (o.forced || o.joins) && strings.Contains(o.apply.Output, "rolled back") {
+		return rollbackTime
+	}
 	if !o.forced {
 		return 0
-	}
-	if o.class == edit.Mistake && strings.Contains(o.apply.Output, "rolled back") {
-		return rollbackTime
 	}
 	if announcesRisk.MatchString(o.plan) {
 		return interruptionMargin

@@ -75,6 +75,7 @@ func (r *runner) apply(ctx context.Context, c change) (wrote bool, err error) {
 		return false, err
 	}
 	o := observe(c.class, c.forced, c.from, c.lasting)
+	o.joins = edit.AddsServingServer(c.from, c.to)
 	// An apply prints the warnings of its plan only at the end, so an announcement has to come from a separate plan.
 	saved := o.forced || c.class == edit.Request || c.step.Event == edit.Saved || c.step.Event == edit.Dies
 	if saved {

@@ -26,6 +26,8 @@ type Plan struct {
 	Warnings        diag.Diagnostics
 	// Report returns the problems that did not stop the steps. It may be nil.
 	Report func() diag.Diagnostics
+	// Hears reports whether a held director receives adverts, so that the active one must have the change. Holds require it.
+	Hears func(context.Context, *cluster.Director) bool
 }
 
 // Step changes some directors in parallel. The next step starts when all of them have succeeded.
@@ -95,7 +97,7 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 	}
 	maps.DeleteFunc(holds, func(_ string, hold time.Duration) bool { return hold == 0 })
 	if w.Undo != nil && (len(holds) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(result.Written.Errs())), client.IsRolledBack)) {
-		for _, name := range result.restore(context.WithoutCancel(ctx), attempted, holds, w.Undo) {
+		for _, name := range result.restore(context.WithoutCancel(ctx), attempted, holds, w.Undo, plan.Hears) {
 			delete(holds, name)
 		}
 	}
@@ -110,15 +112,20 @@ func Run[Spec any](ctx context.Context, plan Plan, w Writer[Spec]) Result[Spec] 
 }
 
 // restore undoes the writes, the last one first, and returns the directors that have their previous form again. If a
-// director keeps the change, so do the held ones, which would otherwise be separated from it.
+// director keeps the change, so do the held ones, which would otherwise be separated from it. One that did not respond may have it.
 func (r *Result[Spec]) restore(ctx context.Context, attempted []*cluster.Director, holds map[string]time.Duration,
-	undo func(context.Context, *cluster.Director) error,
+	undo func(context.Context, *cluster.Director) error, hears func(context.Context, *cluster.Director) bool,
 ) (restored []string) {
 	var kept []string
+	var uncertain bool
 	for _, d := range slices.Backward(attempted) {
 		failure := r.Written[d.Name].Err
 		switch {
-		case client.IsRolledBack(failure), client.IsUnreachable(failure), holds[d.Name] > 0 && kept != nil:
+		case client.IsRolledBack(failure), holds[d.Name] > 0 && kept != nil:
+		case client.IsUnreachable(failure):
+			uncertain = uncertain || holds[d.Name] == 0
+		case holds[d.Name] > 0 && uncertain && hears(ctx, d):
+			delete(holds, d.Name)
 		case undo(ctx, d) == nil:
 			if restored = append(restored, d.Name); failure == nil {
 				delete(r.Written, d.Name)

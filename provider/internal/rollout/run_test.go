@@ -134,7 +134,8 @@ func TestRolloutRestoresTheDirectorsThatItHasChanged(t *testing.T) {
 	for name, test := range map[string]struct {
 		steps   []Step
 		failure error
-		// stuck is the director whose undo fails. want has the undo calls, the directors that keep the change, and the warnings.
+		// stuck is the director whose undo fails, or "heard" if the backup receives adverts.
+		// want has the undo calls, the directors that keep the change, and the warnings.
 		stuck, want string
 	}{
 		"a rollback":              {plain, rolledBack, "", "[backup] [] []"},
@@ -142,10 +143,12 @@ func TestRolloutRestoresTheDirectorsThatItHasChanged(t *testing.T) {
 		"an older backup":         {plain, rolledBack, "backup", "[backup] [backup] [Change Remains on Some Directors]"},
 		"no adverts":              {held, nil, "", "[active backup] [] []"},
 		"the active one is gone":  {held, &client.UnreachableError{}, "", "[backup] [] []"},
+		"its response was lost":   {held, &client.UnreachableError{}, "heard", "[] [backup] []"},
 		"the active one keeps it": {held, nil, "active", "[active] [active] [Change Remains on Some Directors]"},
 	} {
 		var undone, warnings []string
-		result := Run(t.Context(), Plan{Steps: test.steps}, Writer[int]{
+		hears := func(context.Context, *cluster.Director) bool { return test.stuck == "heard" }
+		result := Run(t.Context(), Plan{Steps: test.steps, Hears: hears}, Writer[int]{
 			Put: func(_ context.Context, to *cluster.Director, _ Step) (int, error) {
 				return 0, map[string]error{"active": test.failure}[to.Name]
 			},

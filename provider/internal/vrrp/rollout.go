@@ -86,7 +86,12 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 	var problems diag.Diagnostics
 	var advertises atomic.Bool
 	var heard sync.Map // has the backups that received adverts before the change
-	return rollout.Plan{Uninterruptible: true, Report: func() diag.Diagnostics { return problems }, Steps: []rollout.Step{
+	advertLimit := 3*v.AdvertisementInterval.Std() + time.Second
+	hears := func(ctx context.Context, d *cluster.Director) bool {
+		received, _ := awaitAdvert(ctx, d, c.ID.Key, election+advertLimit)
+		return received
+	}
+	return rollout.Plan{Uninterruptible: true, Hears: hears, Report: func() diag.Diagnostics { return problems }, Steps: []rollout.Step{
 		{Directors: backups, Hold: 2*election + holdMargin, Before: func(ctx context.Context, d *cluster.Director) error {
 			if object, err := d.Client.VRRPInstances().Get(ctx, d.KeyOf(c.ID)); err == nil && object.Status.AdvertsReceived > 0 {
 				heard.Store(d, true)
@@ -108,25 +113,26 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 			if _, did := heard.Load(d); !did || !c.Cluster.Verify || !advertises.Load() {
 				return nil
 			}
-			return awaitAdvert(ctx, d, c.ID.Key, 3*v.AdvertisementInterval.Std()+time.Second)
+			_, err := awaitAdvert(ctx, d, c.ID.Key, advertLimit)
+			return err
 		}},
 	}}
 }
 
 // awaitAdvert returns an error if a backup accepts no advert in time, so that it would become active too.
-func awaitAdvert(ctx context.Context, d *cluster.Director, name string, limit time.Duration) error {
+func awaitAdvert(ctx context.Context, d *cluster.Director, name string, limit time.Duration) (received bool, _ error) {
 	var first *spec.VRRPInstanceStatus
 	for deadline := time.Now().Add(limit); ; time.Sleep(advertPoll) {
 		object, err := d.Client.VRRPInstances().Get(ctx, name)
 		if err != nil {
-			return nil //nolint:nilerr // the write that follows reports it
+			return false, nil //nolint:nilerr // the write that follows reports it
 		}
 		s := object.Status
 		switch first = cmp.Or(first, &s); {
 		case s.State != spec.InstanceBackup, s.AdvertsReceived != first.AdvertsReceived:
-			return nil
+			return s.State == spec.InstanceBackup, nil
 		case time.Now().After(deadline):
-			return fmt.Errorf("with this change, %s receives no adverts from the active director, which would cause a split brain (%s)", d.Name,
+			return false, fmt.Errorf("with this change, %s receives no adverts from the active director, which would cause a split brain (%s)", d.Name,
 				cmp.Or(strings.Join(s.Warnings, "; "), "check that the firewalls and the network pass IP protocol 112 between the directors"))
 		}
 	}
