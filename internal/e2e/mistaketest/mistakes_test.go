@@ -62,7 +62,8 @@ func TestMistakesWithIPVS(t *testing.T) {
 			s.mustApply(t)
 		})
 		t.Run("without a witness", func(t *testing.T) {
-			s.base = strings.ReplaceAll(s.base, "weight = 1", "weight = 1, upper_threshold = 49") // too low for probes
+			// The witness pauses while persistence could keep it on a server with weight 0.
+			s.base = strings.NewReplacer(`22{]}:80" = { weight = 1`, `22{]}:80" = { weight = 0`, "# service", `persistence = { timeout = "1s" }`).Replace(s.base)
 			s.mustApply(t)
 			s.try(t, serverWithoutVIP)
 			s.base = instance + service
