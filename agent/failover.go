@@ -19,6 +19,7 @@ func (r routers) Failover(ctx context.Context, name string) error {
 		return &httpapi.Conflict{Reason: fmt.Sprintf("no other director is ready for VRRP instance %q, so it stays active here (%s); "+
 			"to hand it over anyway, stop the agent", name, reason)}
 	}
+	r.sys.Learner.AwaitSuccessor(ctx)
 	defer r.sys.PrepareHandover(ctx, func(instance string) bool { return instance == name })()
 	if err := ctx.Err(); err != nil {
 		return err

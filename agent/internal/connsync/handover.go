@@ -51,6 +51,20 @@ func (l *Learner) awaitPeers(ctx context.Context) {
 	l.mu.Lock()
 	deadline := l.leftPeers.Add(2 * Discovery)
 	l.mu.Unlock()
+	l.awaitHello(ctx, deadline)
+}
+
+// AwaitSuccessor returns when a peer is heard, or should have been. One whose link has just come up is ready before its first hello.
+func (l *Learner) AwaitSuccessor(ctx context.Context) {
+	l.mu.Lock()
+	syncs := l.session != nil
+	l.mu.Unlock()
+	if syncs {
+		l.awaitHello(ctx, time.Now().Add(Discovery))
+	}
+}
+
+func (l *Learner) awaitHello(ctx context.Context, deadline time.Time) {
 	for waiting := true; waiting && time.Now().Before(deadline) && l.State().Alone; {
 		waiting = sleep(ctx, Discovery/20)
 	}
