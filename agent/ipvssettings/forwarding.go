@@ -1,7 +1,10 @@
 package ipvssettings
 
 import (
+	"slices"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
 // Forwarding reports whether the host forwards packets of an address family now, and whether it would with these
@@ -22,6 +25,15 @@ func (r *Reconciler) Forwarding(family spec.Family, v *spec.IPVSSettings) (now, 
 func (r *Reconciler) Forwards(family spec.Family) bool {
 	value, err := r.Machine.Sysctl(forwardingField(family).key())
 	return err != nil || value != 0
+}
+
+// ForwardsFrom reports whether the host forwards the packets of an address family that arrive on one of these interfaces. IPv4
+// can be enabled for each one.
+func (r *Reconciler) ForwardsFrom(family spec.Family, interfaces []string) bool {
+	return r.Forwards(family) || family == spec.IPv4 && slices.ContainsFunc(interfaces, func(name string) bool {
+		value, _ := r.Machine.Sysctl(sysctl.IPv4Conf(name, "forwarding").String()) // an interface may be gone
+		return value != 0
+	})
 }
 
 // KeepsConntrack reports whether IPVS keeps the conntrack entries of new connections.

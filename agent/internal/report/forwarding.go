@@ -100,6 +100,30 @@ func (v *serviceView) lacksSource(vip, source netip.Addr) bool {
 	return source != vip && !v.Host.IsLocal(source) && (v.Host.IsLocal(vip) || v.running.SourceOf(vip) != nil && v.running.SourceOf(source) == nil)
 }
 
+// pathOf returns the witness's verdict. If that lacks the return path of nat servers, the host's settings may still rule it out.
+func (v *serviceView) pathOf(name string) spec.Answer {
+	path, service := v.Witness.Path(spec.KindVirtualServer.Named(name)), v.running.VirtualServers[name]
+	if path.Verdict != spec.VerdictUnknown || len(v.running.RealServers[name]) == 0 {
+		return path
+	}
+	for at, server := range v.running.RealServers[name] {
+		if server.Method(&service) != spec.NAT || v.forwardsAny(service.AddressFamily()) || v.Host.IsLocal(at.Addr()) {
+			return path
+		}
+	}
+	return spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonPathFails, Detail: "IP forwarding is off, so the responses of nat servers reach no client"}
+}
+
+func (v *serviceView) forwardsAny(family spec.Family) bool {
+	if _, known := v.forwards[family]; !known {
+		if v.forwards[family] = v.Settings.Forwards(family); !v.forwards[family] {
+			interfaces, err := v.Host.Interfaces()
+			v.forwards[family] = err != nil || v.Settings.ForwardsFrom(family, slices.Collect(maps.Keys(interfaces)))
+		}
+	}
+	return v.forwards[family]
+}
+
 // addFirewallProblem reports traffic that the host's firewall drops.
 func (v *serviceView) addFirewallProblem(name string, s *spec.VirtualServerStatus) {
 	director, filtered := v.firewall()

@@ -20,12 +20,14 @@ type serviceView struct {
 	starting map[string]spec.Warning
 	states   func() map[string]spec.InstanceState
 	firewall func() (flows.Director, bool)
+	// forwards caches whether any interface forwards an address family.
+	forwards map[spec.Family]bool
 	// present caches whether a VIP is on this host, or managed by the agent.
 	present map[netip.Addr]bool
 }
 
 func (r *Reporter) newServiceView(host spec.Status) *serviceView {
-	v := &serviceView{Reporter: r, stored: r.Store.Desired(), running: r.Running(), host: host, present: map[netip.Addr]bool{},
+	v := &serviceView{Reporter: r, stored: r.Store.Desired(), running: r.Running(), host: host, present: map[netip.Addr]bool{}, forwards: map[spec.Family]bool{},
 		starting: r.Verifier.StartupWarnings(time.Now()), states: sync.OnceValue(r.Engine.States)}
 	v.firewall = sync.OnceValues(func() (flows.Director, bool) { return r.FirewallNeeds(v.running) })
 	return v
@@ -41,7 +43,7 @@ func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.Vir
 	if !v.bypassed() {
 		warn(&s, v.stored.LoopWarnings(name, v.host.Addresses)...)
 	}
-	s.Path = v.Witness.Path(spec.KindVirtualServer.Named(name))
+	s.Path = v.pathOf(name)
 	s.AddressMissing = !v.isPresent(s.Identity.Address)
 	return s
 }

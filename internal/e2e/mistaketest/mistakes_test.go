@@ -126,6 +126,18 @@ func TestOneArmedNATIsUnverifiedWithoutAnAlarm(t *testing.T) {
 	if !strings.Contains(output, "IPVS Settings Stop Virtual Server web") {
 		t.Errorf("plan: %v: %s", err, output)
 	}
+	s.base = strings.Replace(s.base, "sysctls = { ip_forward = true }", "", 1)
+	s.terraform.Setenv("LVS_VERIFY_CHANGES", "false")
+	s.mustApply(t)
+	lab.Eventually(t, "the status reports that forwarding is off", func() bool {
+		_, web := s.verdict(t)
+		return web.Served.Reason == spec.ReasonPathFails
+	})
+	s.run(t, "d1: sysctl -qw net.ipv4.conf.eth0.forwarding=1")
+	lab.Eventually(t, "one forwarding interface suffices", func() bool {
+		_, web := s.verdict(t)
+		return web.Served.Verdict == spec.VerdictYes
+	})
 }
 
 // try checks that each mistake fails its apply, and that every director and the state are as before.

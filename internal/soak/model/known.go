@@ -68,7 +68,7 @@ var knownFailures = []knownFailure{
 	},
 	{
 		// A director that misses a change of the protocol becomes active, too. The apply warns of the skipped director. If the
-		// active director fails during such a change, the held backups take over only once the provider has restored them.
+		// active director fails during such a change, the held backups take over only once the provider has noticed it.
 		// A VIP move that stops halfway leaves the VIP in both instances until the next apply.
 		missing: "an atomic change of VRRP peers",
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
@@ -77,7 +77,8 @@ var knownFailures = []knownFailure{
 			stops := s.step.Has(obstacles...) || s.step.Event == edit.Killed || s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")
 			return moves && stops ||
 				strings.Contains(s.output, "Backups Are Held Back") ||
-				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe) && abandoned.MatchString(detail) ||
+				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe, edit.Partition, edit.Unplug) &&
+					abandoned.MatchString(detail) ||
 				separated.MatchString(s.output) && (s.skippedRunning || s.restartsSeveral() || strings.Contains(detail, "has no service"))
 		},
 		example: "pair/group/10: vrrp_instance.virtual_router_id=62 +api-down:2,0s,40s",

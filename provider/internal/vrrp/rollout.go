@@ -26,6 +26,8 @@ const (
 	electionMargin = 5 * time.Second
 	// electionPoll is how often a director is asked whether it is active.
 	electionPoll = 200 * time.Millisecond
+	// holderTimeout is how long a director whose adverts do not arrive has to confirm that it is active.
+	holderTimeout = 2 * time.Second
 	// advertPoll is how often a backup is asked whether it has received an advert.
 	advertPoll = 50 * time.Millisecond
 )
@@ -114,7 +116,12 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 				return nil
 			}
 			_, err := awaitAdvert(ctx, d, c.ID.Key, advertLimit)
-			return err
+			if err != nil && slices.ContainsFunc(active, func(holder *cluster.Director) bool {
+				return awaitActive(ctx, holder, c.ID.Key, holderTimeout).State == spec.InstanceActive
+			}) {
+				return err
+			}
+			return nil // a holder that has failed meanwhile needs its backup
 		}},
 	}}
 }
