@@ -65,15 +65,15 @@ func selectSequences() (func(seed uint64) []edit.Sequence, error) {
 
 // campaign adds up the reports of its sequences.
 type campaign struct {
-	t                                        *testing.T
-	start                                    time.Duration
-	seeds, edits, faults, requests, failures int
-	known                                    map[string]int // by missing mechanism
+	t                                                 *testing.T
+	start                                             time.Duration
+	seeds, edits, correct, faults, requests, failures int
+	known                                             map[string]int // by missing mechanism
 }
 
 func (c *campaign) run(seed uint64, s edit.Sequence) {
 	report, log := simulate(c.t, seed, model.Job{Sequence: s})
-	c.requests += report.Requests
+	c.requests, c.correct = c.requests+report.Requests, c.correct+report.Correct
 	for _, step := range report.Ran {
 		c.edits, c.faults = c.edits+min(1, len(step.Edits)), c.faults+len(step.Faults)
 	}
@@ -126,6 +126,6 @@ func (c *campaign) summarize() {
 	for _, missing := range slices.Sorted(maps.Keys(c.known)) {
 		fmt.Printf("%d known violations for lack of %s\n", c.known[missing], missing)
 	}
-	fmt.Printf("%d seeds from %d: %d edits, %d faults, %d requests, %d failed sequences in %.0fs of CPU time\n",
-		c.seeds, *firstSeed, c.edits, c.faults, c.requests, c.failures, (cpuTime() - c.start).Seconds())
+	fmt.Printf("%d seeds from %d: %d edits (%d correct and undisturbed), %d faults, %d requests, %d failed sequences in %.0fs of CPU time\n",
+		c.seeds, *firstSeed, c.edits, c.correct, c.faults, c.requests, c.failures, (cpuTime() - c.start).Seconds())
 }

@@ -27,6 +27,8 @@ type Violation struct {
 type Report struct {
 	// Ran lists the steps that ran, without those that did not apply to the configuration.
 	Ran []edit.Step
+	// Correct counts the correct edits among them that had no fault or event. A rollback of one is a violation.
+	Correct int
 	// Next is the index of the first step that was not reached.
 	Next int
 	// Changes counts the judged changes, and Requests the client's requests during them.
@@ -105,6 +107,9 @@ func (r *runner) runSteps(ctx context.Context, j Job, progress io.Writer) error 
 		start, known := time.Now(), len(r.report.Violations)
 		err := r.runStep(ctx, step, current, t)
 		current, r.report.Ran = t.Final, append(r.report.Ran, step)
+		if t.Class == edit.Right && len(step.Edits) > 0 && len(step.Faults) == 0 && step.Event == "" {
+			r.report.Correct++
+		}
 		printOutcome(progress, fmt.Sprintf("%5.1fs %-7s %s: %s", time.Since(start).Seconds(), t.Class, j.Sequence.Layout, step),
 			r.report.Violations[known:])
 		if err != nil || len(r.report.Violations) > 0 && !j.KeepGoing {

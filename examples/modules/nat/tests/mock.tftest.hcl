@@ -49,7 +49,7 @@ run "recommended" {
   }
 
   assert {
-    condition     = lvs_ipvs_settings.this.sysctls.expire_nodest_conn
+    condition     = lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
     error_message = "Connections must leave a failed server."
   }
 
