@@ -79,3 +79,35 @@ func TestBaselineHasBusyPortsAndWhatAnUnconfirmedWriteHad(t *testing.T) {
 		}
 	})
 }
+
+func TestBaselineHasTheNewServicePortsOfAnActiveInstance(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*fakeDirector)
+		want   int
+	}{
+		"active":            {func(*fakeDirector) {}, 1},
+		"a single director": {func(f *fakeDirector) { f.partners = nil }, 0},
+		"backup":            {func(f *fakeDirector) { f.backup = true }, 0},
+	} {
+		f := newDirector(withoutService())
+		test.change(f)
+		w := New(f, func() bool { return true }, true)
+		baseline, _ := w.Before(t.Context(), Scope{After: withoutService(`"service_ports":["80","53/udp"]`)}, nil)
+		if len(baseline) != test.want {
+			t.Errorf("%s: the baseline is %v, want %d endpoints", name, baseline, test.want)
+		}
+	}
+}
+
+func TestBaselineProvesOnlyAWitnessThatSucceeds(t *testing.T) {
+	for proven, before := range map[bool]spec.Handshakes{true: answered, false: lossy} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newDirector(st.State())
+			f.results["d2"] = before
+			w := New(f, func() bool { return true }, true)
+			if w.Before(t.Context(), Scope{Service: "web"}, nil); w.records[endpoint].proven["d2"] != proven {
+				t.Errorf("after %+v, d2 is proven: %t", before, !proven)
+			}
+		})
+	}
+}

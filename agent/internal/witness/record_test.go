@@ -1,0 +1,45 @@
+package witness
+
+import (
+	"testing"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+func TestWorstEndpointDecidesUnlessItWasNeverOpen(t *testing.T) {
+	path := func(verdict, reason string) spec.Answer { return spec.Answer{Verdict: verdict, Reason: reason} }
+	ascending := []record{
+		{},
+		{path: unverified("why")},
+		{path: path(spec.VerdictNo, "never open"), neverOpen: true},
+		{path: path(spec.VerdictYes, spec.ReasonWitnessed)},
+		{path: path(spec.VerdictNo, spec.ReasonPathFails)},
+	}
+	for i, low := range ascending {
+		for _, high := range ascending[i+1:] {
+			if first, last := pathOf([]record{high, low}), pathOf([]record{low, high}); first != high.path || last != high.path {
+				t.Errorf("%+v and %+v give %+v and %+v", low.path, high.path, first, last)
+			}
+		}
+	}
+}
+
+func TestAlarmNeedsBothTheRoundsAndTheTime(t *testing.T) {
+	for _, test := range []struct {
+		rounds int
+		lasts  time.Duration
+		alarm  bool
+	}{{alarmRounds, alarmDelay, true}, {alarmRounds - 1, time.Minute, false}, {alarmRounds, alarmDelay - time.Millisecond, false}} {
+		r, began := record{proven: map[string]bool{"d2": true}}, time.Now()
+		for round := 1; round <= test.rounds; round++ {
+			at := map[bool]time.Time{false: began, true: began.Add(test.lasts)}[round == test.rounds]
+			if begins := r.add(target{}, observation{Handshakes: silent, witness: "d2"}, false, at); begins != (round == 1) {
+				t.Errorf("round %d begins the failure: %t", round, begins)
+			}
+		}
+		if (r.path.Verdict == spec.VerdictNo) != test.alarm {
+			t.Errorf("%d rounds in %s: %+v", test.rounds, test.lasts, r.path)
+		}
+	}
+}
