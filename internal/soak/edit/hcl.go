@@ -34,7 +34,7 @@ func (c Config) foldIntoGroup() {
 	c.set(group+".servers", "")
 	for _, server := range c.resources("real_server") {
 		key := c.serverAddress(server)
-		c.assign(server, "address=; port=; virtual_server=; directors=; timeouts=")
+		c.assign(server, "address=; port=; virtual_server=; directors=; meant=; timeouts=")
 		c.move(server, fmt.Sprintf("%s.servers.(%q)", group, key))
 	}
 	if !c.has(group + ".servers") {

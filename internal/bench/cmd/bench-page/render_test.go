@@ -53,8 +53,9 @@ func TestReadmeHasNoTypedMeasurement(t *testing.T) {
 	t.Parallel()
 	before, after, _ := aroundBlock(read(t, publishedPaths(root).readme))
 	measurement := regexp.MustCompile(`\d ?([µm]?s\b|[KMG]B|%|×)|of a core|(milli)?seconds|keepalived: \d`)
+	limits := strings.NewReplacer("rolled back within 5 s", "", "reports an outage within 10 s", "") // the guarantee is no measurement
 	for line := range strings.Lines(before + after) {
-		if measurement.MatchString(line) {
+		if measurement.MatchString(limits.Replace(line)) {
 			t.Errorf("measurement outside the generated block: %s", line)
 		}
 	}
