@@ -25,7 +25,8 @@ func vrrpEdits(all scope) {
 		given("virtual_addresses.1=; /"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
 	s.wrong(`accept_mode=false`, witnessed, tagged("proxy"), on(Proxy), given(`service_ports=[80]`),
 		when(func(c Config) bool { return len(c.Carriers()) == 2 }))
-	s.right(`service_ports=[80]`)
+	s.right(`service_ports=[80]`, on(Proxy)) // elsewhere nothing listens once the virtual server has left the port
+	s.right(`service_ports=["53/udp"]`)
 	s.wrong(`service_ports=["http"]`)
 	s.right(`priority=120`, on(Single))
 	s.right(`members.d2.priority=90`, onPairs, preferD1)
