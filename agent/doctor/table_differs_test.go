@@ -52,6 +52,9 @@ func TestCompareTable_ReportsOnlyWhatTheAgentDoesNot(t *testing.T) {
 			}}}
 		}
 		d := Director{Desired: desired, Status: *status(test.before)}
+		earlier := d.Status.VirtualServers["web"]
+		earlier.Path.Verdict = spec.VerdictUnknown // which makes no difference
+		d.Status.VirtualServers["web"] = earlier
 		found := d.compareTable(test.table, status(test.after))
 		if (len(found) > 0) != (test.want != "") || len(found) > 0 && !strings.HasSuffix(found[0].Message, test.want) {
 			t.Errorf("%s: found %v, want %q", name, found, test.want)

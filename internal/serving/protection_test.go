@@ -67,3 +67,20 @@ func TestWitnessDecidesWhetherClientsAreServedButNotWhoCanServe(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondActiveDirectorIsNoInterception(t *testing.T) {
+	for want, active := range map[string][]string{spec.ReasonIntercepted: nil, "ok": {"vi"}} {
+		directors := []spec.ClusterDirector{{Name: "d1", Snapshot: st.Snapshot(st.State(), "vi")}, {Name: "d2", Snapshot: st.Snapshot(st.State(), active...)}}
+		for i, d := range directors {
+			service := d.Snapshot.VirtualServers["web"]
+			service.RealServers["10.0.0.1:80"] = spec.NewObject(spec.RealServer{Weight: 1}, spec.RealServerState{Healthy: true, Weight: 1})
+			if i == 0 {
+				service.Status.Path = spec.Answer{Verdict: spec.VerdictNo, Reason: spec.ReasonIntercepted}
+			}
+			d.Snapshot.VirtualServers["web"] = service
+		}
+		if got := serving.Report(directors).Services["web"].Served; got.Reason != want {
+			t.Errorf("d2 is active in %v: %+v, want %s", active, got, want)
+		}
+	}
+}

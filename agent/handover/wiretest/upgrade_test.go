@@ -122,7 +122,8 @@ func TestUpgrade_IsInvisibleToKeepalivedAndClients(t *testing.T) {
 		t.Errorf("keepalived took over:\n%s", log)
 	}
 	after := d.status()
-	if got, want := after.VRRPInstances["web"], before.VRRPInstances["web"]; got.VRRPInstanceState != want.VRRPInstanceState {
+	got, want := after.VRRPInstances["web"], before.VRRPInstances["web"]
+	if want.Path = got.Path; got.VRRPInstanceState != want.VRRPInstanceState { // each process asks its witness anew
 		t.Errorf("%+v became %+v", want, got)
 	}
 	if got := len(after.CheckScripts); got != asked[1] {

@@ -23,7 +23,6 @@ func TestSequencesBreakNoRule(t *testing.T) {
 	for name, text := range map[string]string{
 		"a threshold that stops traffic is rolled back":                "pair/group/10: real_server.upper_threshold=1",
 		"a single director rolls back a server that cannot respond":    "single/servers/1: blue-green real_server.forwarding_method=nat,no-return-route",
-		"a split brain is no interception":                             "trio/servers/1: new-vip +mute:1,217ms,1m5.708s",
 		"a failover waits for a successor whose link has just come up": "pair/group/10: +unplug:1,3s,9.6s +failover:2,10.875s,10s",
 		"accept_mode under a proxy is rolled back":                     "proxy/group/1: vrrp_instance.accept_mode=false,proxy",
 		"an active director that is cut off yields":                    "pair/group/10: +cut-off:1,1s,60s; vrrp_instance.preempt=false; +cut-off:1,1s,60s",

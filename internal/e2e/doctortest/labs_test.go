@@ -33,7 +33,8 @@ func causes() []cause {
 	}
 	return []cause{
 		{name: "agent_down", make: deadAgent, on: d1, where: []string{"lvs-agent"}},
-		{name: "forwarding_off", make: nat, on: d1, where: []string{"net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding"}},
+		{name: "forwarding_off", make: natWithoutForwarding, on: d1, where: []string{"net.ipv4.ip_forward", "net.ipv6.conf.all.forwarding"},
+			verdict: []spec.WarningCode{spec.WarningNotServed}},
 		{name: "server_lacks_route", make: natWithoutRoute, on: d1, where: []string{"back4/192.0.2.22:80", "back6/[2001:db8::22]:80"}},
 		{name: "send_redirects", make: redirectingNAT, on: d1, where: []string{"net.ipv4.conf.eth0.send_redirects"}},
 		{name: "udp_flows_stay", make: udp, on: d1, where: []string{"net.ipv4.vs.expire_nodest_conn"}},
@@ -97,6 +98,13 @@ func nat(t *testing.T, p *pair) (undo func()) {
 	undo4 := service(t, p, "nat4", `{"address":"192.0.2.100","port":81,"forwarding_method":"nat"}`, "192.0.2.21:80")
 	undo6 := service(t, p, "nat6", `{"address":"2001:db8::100","port":81,"forwarding_method":"nat"}`, "[2001:db8::21]:80")
 	return func() { undo4(); undo6() }
+}
+
+func natWithoutForwarding(t *testing.T, p *pair) (undo func()) {
+	t.Helper()
+	undo = nat(t, p)
+	lab.Eventually(t, "the status reports both services", func() bool { return strings.Count(status(t, p.D1), spec.ReasonPathFails) == 2 })
+	return undo
 }
 
 func redirectingNAT(t *testing.T, p *pair) (undo func()) {
