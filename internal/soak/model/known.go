@@ -48,6 +48,9 @@ type knownFailure struct {
 // abandoned matches what a client gets while no director has the VIP.
 var abandoned = regexp.MustCompile(`does not accept|no running director`)
 
+// briefRefusal matches the loss of one or two requests to a VIP whose service is not in the table yet.
+var briefRefusal = regexp.MustCompile(`^\w+: [12] failed .* has no service`)
+
 // separated matches the warnings about a change that a skipped director's adverts no longer fit.
 var separated = regexp.MustCompile(`Two Directors May Be Active|VRRP Instance \S+ Is Down for`)
 
@@ -69,6 +72,7 @@ var knownFailures = []knownFailure{
 	{
 		// A director that misses a change of the protocol becomes active, too. The apply warns of the skipped director. If the
 		// active director fails during such a change, the held backups take over only once the provider has noticed it.
+		// In a split brain, the two holders change a VIP milliseconds apart.
 		// A VIP move that stops halfway leaves the VIP in both instances until the next apply.
 		missing: "an atomic change of VRRP peers",
 		rules:   []string{ruleOneHolder, ruleServed, rulePortReuse, ruleSurvival},
@@ -77,6 +81,7 @@ var knownFailures = []knownFailure{
 			stops := s.step.Has(obstacles...) || s.step.Event == edit.Killed || s.transition.Class != edit.Right && strings.Contains(s.output, "Error: ")
 			return moves && stops ||
 				strings.Contains(s.output, "Backups Are Held Back") ||
+				s.transition.SeparatesPeers() && s.splits() && briefRefusal.MatchString(detail) ||
 				s.transition.SeparatesPeers() && s.step.Has(edit.Freeze, edit.Crash, edit.Shutdown, edit.Wipe, edit.Partition, edit.Unplug) &&
 					abandoned.MatchString(detail) ||
 				separated.MatchString(s.output) && (s.skippedRunning || s.restartsSeveral() || strings.Contains(detail, "has no service"))
