@@ -25,6 +25,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a single director rolls back a server that cannot respond":    "single/servers/1: blue-green real_server.forwarding_method=nat,no-return-route",
 		"a failover waits for a successor whose link has just come up": "pair/group/10: +unplug:1,3s,9.6s +failover:2,10.875s,10s",
 		"a split brain is no interception":                             "trio/servers/1: new-vip +mute:1,217ms,1m5.708s",
+		"a holder keeps the change of a backup that is gone":           "proxy/group/1: vrrp_instance.auth_pass_wo=first +shutdown:2,10.333s,1m24.698s",
 		"accept_mode under a proxy is rolled back":                     "proxy/group/1: vrrp_instance.accept_mode=false,proxy",
 		"an active director that is cut off yields":                    "pair/group/10: +cut-off:1,1s,60s; vrrp_instance.preempt=false; +cut-off:1,1s,60s",
 		"a skipped delete stays part of its plan":                      "pair/servers/10: new-check-and-servers +shutdown:2,5.986s,31.064s +api-down:1,27.887s,46.803s",

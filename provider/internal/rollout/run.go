@@ -118,6 +118,10 @@ func (r *Result[Spec]) restore(ctx context.Context, attempted []*cluster.Directo
 ) (restored []string) {
 	var kept []string
 	var uncertain bool
+	// A held director that is gone returns with the change, so the active one has to keep it.
+	stranded := slices.ContainsFunc(attempted, func(d *cluster.Director) bool {
+		return holds[d.Name] > 0 && client.IsUnreachable(r.Written[d.Name].Err)
+	})
 	for _, d := range slices.Backward(attempted) {
 		failure := r.Written[d.Name].Err
 		switch {
@@ -126,6 +130,8 @@ func (r *Result[Spec]) restore(ctx context.Context, attempted []*cluster.Directo
 			uncertain = uncertain || holds[d.Name] == 0
 		case holds[d.Name] > 0 && uncertain && hears(ctx, d):
 			delete(holds, d.Name)
+		case stranded && holds[d.Name] == 0 && failure == nil:
+			kept = append(kept, d.Name)
 		case undo(ctx, d) == nil:
 			if restored = append(restored, d.Name); failure == nil {
 				delete(r.Written, d.Name)
