@@ -9,9 +9,8 @@ before:
     - go mod verify
     - make packages PACKAGE_VERSION={{ .Version }}
 
-# In lower case: Terraform reads the names of archives so, and would not find another version.
 snapshot:
-  version_template: "{{ incpatch .Version }}-snapshot.{{ .ShortCommit }}"
+  version_template: "{{ .Env.SNAPSHOT_VERSION }}"
 
 builds:
   - id: provider

@@ -6,6 +6,7 @@ PACKAGE_FORMATS ?= deb rpm
 PACKAGES        ?= bin/packages
 
 packages release release-check release-sample: export SOURCE_DATE_EPOCH ?= $(shell internal/tools/source-version epoch)
+release-check release-sample: export SNAPSHOT_VERSION = $(firstword $(subst +, ,$(PACKAGE_VERSION)))
 
 .PHONY: packages
 packages: $(TOOLS)/nfpm ## build the agent's deb and rpm packages for amd64 and arm64 in bin/packages/

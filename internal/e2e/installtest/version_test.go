@@ -10,6 +10,7 @@ import (
 const smallProject = `
 mkdir -p origin/{agent,provider,internal}; cd origin
 cp "$CHECKOUT"/{GNUmakefile,LICENSE,.gitignore} .; cp -r "$CHECKOUT/internal/tools" internal/
+echo 0.4.0 >internal/tools/next-version
 touch go.sum agent/file provider/file
 echo 'module example' >go.mod
 echo 'package main; var version string; func main() { println(version) }' >main.go
@@ -19,8 +20,8 @@ git init -q; git commit -qm empty --allow-empty; git add .; git commit -qm sourc
 func TestVersionsOfASourceTree(t *testing.T) {
 	t.Parallel()
 	const (
-		inArchive = `0\.0\.20200102030405 1577934245 0\.0\.0\+20200102030405`
-		commit    = `\.g[0-9a-f]{7}`
+		inArchive = `0\.3\.20200102030405 1577934245 0\.4\.0-dev\.20200102030405`
+		commit    = `\+g[0-9a-f]{7}`
 		unpack    = `mkdir src; git -C ~/origin archive HEAD | tar -xC src; cd src`
 	)
 	for name, c := range map[string]struct{ script, want string }{
@@ -29,9 +30,14 @@ func TestVersionsOfASourceTree(t *testing.T) {
 		"archive":                 {unpack, inArchive},
 		"archive in a repository": {`cd origin; git tag v9.0.0; ` + unpack, inArchive},
 		"tag":                     {`cd origin; git tag v1.2.0`, `1\.2\.0 1577934245 1\.2\.0`},
-		"after a tag":             {`cd origin; git tag v1.2.0 HEAD~`, `0\.0\.20200102030405 1577934245 1\.2\.0\+20200102030405` + commit},
+		"after a tag":             {`cd origin; git tag v1.2.0 HEAD~`, `1\.2\.20200102030405 1577934245 1\.3\.0-dev\.20200102030405` + commit},
 		"modified tag": {`cd origin; git tag v1.2.0; touch -d 2100-01-01T00:00:00Z provider/new.go`,
-			`0\.0\.21000101000000 4102444800 1\.2\.0\+21000101000000` + commit},
+			`1\.2\.21000101000000 4102444800 1\.3\.0-dev\.21000101000000` + commit + `\.dirty`},
+		"after an earlier tag": {`cd origin; git tag v0.3.0 HEAD~`, inArchive + commit},
+		"before a major release": {`cd origin; printf '1.0.0\r\n' >internal/tools/next-version; git commit -qam next`,
+			`0\.20200102030405\.0 1577934245 1\.0\.0-dev\.20200102030405` + commit},
+		"before a patch release": {`cd origin; echo 0.4.1 >internal/tools/next-version; git commit -qam next`,
+			`0\.4\.1-dev\.20200102030405 1577934245 0\.4\.1-dev\.20200102030405` + commit},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
