@@ -49,17 +49,17 @@ func TestUpdateThatFailsOnOneDirectorIsFinishedByTheNext(t *testing.T) {
 				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{
 				PreConfig: func() {
-					if diff := cmp.Diff(drift.JSONTree(o.updated), drift.JSONTree(o.desired(d1))); diff != "" {
+					want := o.updated
+					if o.isUndone() {
+						want = o.desired(d2)
+					}
+					if diff := cmp.Diff(drift.JSONTree(want), drift.JSONTree(o.desired(d1))); diff != "" {
 						t.Errorf("d1 (-want +got):\n%s", diff)
 					}
 					d2.setFault(nil)
 				},
-				Config: update,
-				ConfigPlanChecks: planChecks(
-					plancheck.ExpectResourceAction(o.address, plancheck.ResourceActionUpdate),
-					valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, placement.InSync},
-					valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, placement.Drifted},
-				),
+				Config:           update,
+				ConfigPlanChecks: o.afterUpdateFailedOnD2(),
 			},
 			resource.TestStep{Config: update, ConfigPlanChecks: noChanges()},
 		)

@@ -148,8 +148,7 @@ func TestDirectorThatAnswersAWriteWithGarbageIsFinishedByTheNext(t *testing.T) {
 			resource.TestStep{PreConfig: func() { d2.setFault(garbage) }, Config: update,
 				ExpectError: errorWith("On d2: the response is not from lvs-agent")},
 			resource.TestStep{PreConfig: func() { d2.setFault(nil) }, Config: update,
-				ConfigPlanChecks: planChecks(valueBeforePlan{o.address, []string{"director_status", "d2", "state"},
-					placement.Drifted})},
+				ConfigPlanChecks: o.afterUpdateFailedOnD2()},
 			resource.TestStep{Config: update, ConfigPlanChecks: noChanges()},
 		)
 	})

@@ -21,6 +21,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
 // objectCase is a resource of one kind, and changes of it by Terraform and by somebody else.
@@ -36,6 +37,22 @@ type objectCase struct {
 	attribute string // the attribute that shows it if it is on all
 	importID  string
 	needs     []spec.Change
+}
+
+// isUndone reports whether the update is undone if it fails on d2. A new VRID on only one director would cause a split brain.
+func (o objectCase) isUndone() bool { return o.kind == spec.KindVRRPInstance }
+
+// afterUpdateFailedOnD2 checks the plan that follows such an update.
+func (o objectCase) afterUpdateFailedOnD2() resource.ConfigPlanChecks {
+	d2 := placement.Drifted
+	if o.isUndone() {
+		d2 = placement.InSync
+	}
+	return planChecks(
+		plancheck.ExpectResourceAction(o.address, plancheck.ResourceActionUpdate),
+		valueBeforePlan{o.address, []string{"director_status", "d1", "state"}, placement.InSync},
+		valueBeforePlan{o.address, []string{"director_status", "d2", "state"}, d2},
+	)
 }
 
 func objectCases() map[string]objectCase {

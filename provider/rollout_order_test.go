@@ -3,6 +3,7 @@ package provider
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -119,8 +120,12 @@ func TestActiveDirectorIsNotTouchedWhenTheBackupFails(t *testing.T) {
 			},
 			resource.TestStep{
 				PreConfig: func() {
-					if got := writeOrder(t, d1.log); len(got) != 1 || got[0] != "d2" {
-						t.Errorf("written to %v, want d2 alone", got)
+					want := []string{"d2 PUT "}
+					if o.isUndone() {
+						want = append(want, "d2 POST /v1/undo")
+					}
+					if got := d1.log.takeWrites(); !slices.EqualFunc(got, want, strings.HasPrefix) {
+						t.Errorf("the writes are %q, want %q", got, want)
 					}
 					d2.setFault(nil)
 				},

@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/plancheck"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
 // stallOnWrites does not answer requests that change something, for longer than a test waits.
@@ -52,8 +51,7 @@ func TestApplyEndsAtItsTimeoutWhenADirectorStalls(t *testing.T) {
 				ExpectError: errorWith("On d2: no response from")},
 			resource.TestStep{
 				PreConfig: func() { d2.setFault(nil) }, Config: update,
-				ConfigPlanChecks: planChecks(valueBeforePlan{o.address, []string{"director_status", "d2", "state"},
-					placement.Drifted}),
+				ConfigPlanChecks: o.afterUpdateFailedOnD2(),
 			},
 			resource.TestStep{PreConfig: func() { d2.setFault(stallOnWrites) }, Config: update, Destroy: true,
 				ExpectError: errorWith("The operation took longer than 5s")},
