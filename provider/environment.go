@@ -11,31 +11,26 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// fillFromEnvironment sets what the provider block leaves out. An empty variable counts as none.
+func variableOf(attribute string) string { return "LVS_" + strings.ToUpper(attribute) }
+
+// fillFromEnvironment sets the attributes that the provider block omits. An empty variable counts as none.
 func (m *providerModel) fillFromEnvironment(lookup func(string) (string, bool)) error {
 	fill := func(v *types.String, name string) {
 		if text, _ := lookup(name); v.IsNull() && text != "" {
 			*v = types.StringValue(text)
 		}
 	}
-	fill(&m.Token, "LVS_TOKEN")
+	fill(&m.WaitForDirectors, "LVS_WAIT_FOR_DIRECTORS")
 	fill(&m.OnUnreachable, "LVS_ON_UNREACHABLE")
 	fill(&m.OnUnmanaged, "LVS_ON_UNMANAGED")
-	for _, twin := range []struct {
-		name      string
-		file, pem *types.String
-	}{
-		{"LVS_CA_CERT", &m.CACertFile, &m.CACertPEM},
-		{"LVS_CLIENT_CERT", &m.ClientCertFile, &m.ClientCertPEM},
-		{"LVS_CLIENT_KEY", &m.ClientKeyFile, &m.ClientKeyPEM},
-	} {
-		if !twin.file.IsNull() || !twin.pem.IsNull() {
+	for _, c := range m.credentials() {
+		if !c.isNull() {
 			continue
 		}
-		fill(twin.file, twin.name+"_FILE")
-		fill(twin.pem, twin.name+"_PEM")
-		if !twin.file.IsNull() && !twin.pem.IsNull() {
-			return fmt.Errorf("%[1]s_FILE and %[1]s_PEM are both set: unset one of them", twin.name)
+		fill(c.file, variableOf(c.fileAttribute))
+		fill(c.text, variableOf(c.textAttribute))
+		if !c.file.IsNull() && !c.text.IsNull() {
+			return fmt.Errorf("%s and %s are both set: unset one of them", variableOf(c.fileAttribute), variableOf(c.textAttribute))
 		}
 	}
 	fillBool := func(v *types.Bool, name string) error {

@@ -10,7 +10,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
@@ -66,6 +65,8 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 	const each = " Can be overridden for each director in `directors`."
 	director := accessAttributes("")
 	director["endpoint"] = schema.StringAttribute{Required: true, MarkdownDescription: endpointDescription}
+	director["host_id"] = schema.StringAttribute{Optional: true, MarkdownDescription: "ID of the VM resource, if this configuration " +
+		"[creates the host](guides/new-hosts.md). An apply that creates or replaces the host then waits for its agent and configures it."}
 	attributes := accessAttributes(each)
 	maps.Copy(attributes, map[string]schema.Attribute{
 		"endpoint": schema.StringAttribute{
@@ -85,6 +86,12 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 			MarkdownDescription: "What a plan or apply does when a director is unreachable: `error` fails, and `warn` " +
 				"continues without the director. Defaults to the environment variable `LVS_ON_UNREACHABLE`, or else to " +
 				"`error`.",
+		},
+		"wait_for_directors": schema.StringAttribute{
+			Optional: true,
+			MarkdownDescription: "How long an apply waits for a new director to boot, such as `5m`. A plan skips such a director. " +
+				"Refreshing an existing object never waits. Defaults to the environment variable `LVS_WAIT_FOR_DIRECTORS`, or else " +
+				"to `10m` if a director has a `host_id`, and to `0s` otherwise.",
 		},
 		"on_unmanaged": schema.StringAttribute{
 			Optional:   true,
@@ -126,6 +133,8 @@ func accessAttributes(scope string) map[string]schema.Attribute {
 	return map[string]schema.Attribute{
 		"token": schema.StringAttribute{Optional: true, Sensitive: true,
 			MarkdownDescription: said("Bearer token for the agent's API.", "LVS_TOKEN")},
+		"token_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("Path of a file with the token. "+
+			"Conflicts with `token`.", "LVS_TOKEN_FILE")},
 		"ca_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("Path of a PEM file with the CA "+
 			"certificates for verifying the agent's certificate. If no CA is configured, the system trust store is used.",
 			"LVS_CA_CERT_FILE")},
@@ -166,11 +175,13 @@ func (*lvsProvider) ValidateConfig(ctx context.Context, req provider.ValidateCon
 	case value != cluster.UnreachableIsError && value != cluster.UnreachableIsWarning:
 		wrong(path.Root("on_unreachable"), summary, `Use "error" or "warn".`)
 	}
+	if _, err := m.wait(); err != nil {
+		wrong(path.Root("wait_for_directors"), summary, err.Error())
+	}
 	check := func(at path.Path, a access) {
-		for _, twin := range a.certificates() {
-			if !twin.file.IsNull() && !twin.pem.IsNull() {
-				wrong(at.AtName(twin.name+"_file"), summary, twin.name+"_file and "+twin.name+"_pem are both set: "+
-					"remove one.")
+		for _, c := range a.credentials() {
+			if !c.file.IsNull() && !c.text.IsNull() {
+				wrong(at.AtName(c.fileAttribute), summary, c.fileAttribute+" and "+c.textAttribute+" are both set: remove one.")
 			}
 		}
 		if a.Endpoint.IsNull() || a.Endpoint.IsUnknown() {
@@ -201,7 +212,7 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 	if resp.Diagnostics.HasError() || m.Directors.IsUnknown() || m.OnUnreachable.IsUnknown() || m.AdoptExisting.IsUnknown() {
 		return // resources plan unknown values then
 	}
-	c, err := m.cluster(p.lookupEnv, os.ReadFile, client.Config{Timeout: p.callTimeout, Observe: logExchange, Dial: p.dial,
+	c, err := m.cluster(p.lookupEnv, readCredential, client.Config{Timeout: p.callTimeout, Observe: logExchange, Dial: p.dial,
 		UserAgent: "terraform-provider-lvs/" + p.version})
 	if err != nil {
 		resp.Diagnostics.AddError("Unable to Configure Provider", err.Error())

@@ -2,7 +2,7 @@ package provider
 
 import (
 	"fmt"
-	"strings"
+	"time"
 
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
@@ -16,81 +16,47 @@ const defaultDirector = "default"
 
 type providerModel struct {
 	access
-	Directors     types.Map    `tfsdk:"directors"`
-	OnUnreachable types.String `tfsdk:"on_unreachable"`
-	OnUnmanaged   types.String `tfsdk:"on_unmanaged"`
-	AdoptExisting types.Bool   `tfsdk:"adopt_existing"`
-	VerifyChanges types.Bool   `tfsdk:"verify_changes"`
+	Directors        types.Map    `tfsdk:"directors"`
+	OnUnreachable    types.String `tfsdk:"on_unreachable"`
+	OnUnmanaged      types.String `tfsdk:"on_unmanaged"`
+	AdoptExisting    types.Bool   `tfsdk:"adopt_existing"`
+	VerifyChanges    types.Bool   `tfsdk:"verify_changes"`
+	WaitForDirectors types.String `tfsdk:"wait_for_directors"`
 }
 
-// access is the address and the credentials of a director. Those in the provider block itself are the defaults of all.
-type access struct {
-	Endpoint       types.String `tfsdk:"endpoint"`
-	Token          types.String `tfsdk:"token"`
-	CACertFile     types.String `tfsdk:"ca_cert_file"`
-	CACertPEM      types.String `tfsdk:"ca_cert_pem"`
-	ClientCertFile types.String `tfsdk:"client_cert_file"`
-	ClientCertPEM  types.String `tfsdk:"client_cert_pem"`
-	ClientKeyFile  types.String `tfsdk:"client_key_file"`
-	ClientKeyPEM   types.String `tfsdk:"client_key_pem"`
-}
+// defaultWait is how long an apply waits for a host that Terraform creates.
+const defaultWait = 10 * time.Minute
 
-// fileOrPEM is a certificate or a key that is given as a file or as PEM text.
-type fileOrPEM struct {
-	name      string
-	file, pem types.String
-}
-
-func (a access) certificates() []fileOrPEM {
-	return []fileOrPEM{
-		{"ca_cert", a.CACertFile, a.CACertPEM},
-		{"client_cert", a.ClientCertFile, a.ClientCertPEM},
-		{"client_key", a.ClientKeyFile, a.ClientKeyPEM},
+// wait returns the value of wait_for_directors.
+func (m providerModel) wait() (time.Duration, error) {
+	if m.WaitForDirectors.IsUnknown() {
+		return defaultWait, nil
 	}
-}
-
-// read returns the PEM text, or nothing if neither is given.
-func (t fileOrPEM) read(readFile func(string) ([]byte, error)) ([]byte, error) {
-	if t.file.IsNull() {
-		return []byte(t.pem.ValueString()), nil
-	}
-	data, err := readFile(t.file.ValueString())
-	if err != nil {
-		return nil, fmt.Errorf("%s_file (LVS_%s_FILE): %w", t.name, strings.ToUpper(t.name), err)
-	}
-	return data, nil
-}
-
-// IsUnknown reports whether a director's access depends on an unknown value. What its own entry lacks comes from common.
-func (a access) isUnknown(common access) bool {
-	token := a.Token
-	if token.IsNull() {
-		token = common.Token
-	}
-	if a.Endpoint.IsUnknown() || token.IsUnknown() {
-		return true
-	}
-	for i, own := range a.certificates() {
-		if own.isNull() {
-			own = common.certificates()[i]
+	if m.WaitForDirectors.IsNull() {
+		for name := range m.Directors.Elements() {
+			if !m.directorAttribute(name, "host_id").IsNull() {
+				return defaultWait, nil
+			}
 		}
-		if own.file.IsUnknown() || own.pem.IsUnknown() {
-			return true
-		}
+		return 0, nil
 	}
-	return false
+	limit, err := time.ParseDuration(m.WaitForDirectors.ValueString())
+	if err != nil || limit < 0 {
+		return 0, fmt.Errorf(`wait_for_directors (LVS_WAIT_FOR_DIRECTORS) is %s: use a duration such as "10m"`, m.WaitForDirectors)
+	}
+	return limit, nil
 }
 
-func (t fileOrPEM) isNull() bool { return t.file.IsNull() && t.pem.IsNull() }
+func (m providerModel) directorAttribute(name, field string) types.String {
+	v, _ := attribute.Entry(m.Directors, name).Attributes()[field].(types.String)
+	return v
+}
 
 // director returns the entry of a director.
 func (m providerModel) director(name string) access {
-	of := func(field string) types.String {
-		v, _ := attribute.Entry(m.Directors, name).Attributes()[field].(types.String)
-		return v
-	}
+	of := func(field string) types.String { return m.directorAttribute(name, field) }
 	return access{
-		Endpoint: of("endpoint"), Token: of("token"),
+		Endpoint: of("endpoint"), Token: of("token"), TokenFile: of("token_file"),
 		CACertFile: of("ca_cert_file"), CACertPEM: of("ca_cert_pem"),
 		ClientCertFile: of("client_cert_file"), ClientCertPEM: of("client_cert_pem"),
 		ClientKeyFile: of("client_key_file"), ClientKeyPEM: of("client_key_pem"),
@@ -122,22 +88,20 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 	if err != nil {
 		return nil, err
 	}
+	if c.Wait, err = m.wait(); err != nil {
+		return nil, err
+	}
 	for name, own := range entries {
-		if attribute.Entry(m.Directors, name).IsUnknown() || own.isUnknown(m.access) {
-			c.Directors[name] = cluster.NewUndeterminedDirector(name)
-			continue
-		}
-		config, err := own.config(name, m.access, readFile)
-		if err != nil {
-			return nil, fmt.Errorf("director %s: %w", name, err)
-		}
-		config.Timeout, config.UserAgent, config.Observe = settings.Timeout, settings.UserAgent, settings.Observe
-		config.UseProxy, config.Dial = true, settings.Dial
-		one, err := client.New(config)
+		d, err := m.connect(name, own, readFile, settings)
 		if err != nil {
 			return nil, err
 		}
-		c.Directors[name] = cluster.NewDirector(one)
+		hostID := m.directorAttribute(name, "host_id")
+		if present := d; hostID.IsUnknown() {
+			d = cluster.NewUndeterminedDirector(name)
+			d.Replaced = present
+		}
+		d.HasHostID, c.Directors[name] = !hostID.IsNull(), d
 	}
 	if len(entries) > 1 || len(m.Directors.Elements()) > 0 { // a lone endpoint says nothing of others
 		c.Introduce()
@@ -145,22 +109,19 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 	return c, nil
 }
 
-// config returns the client's configuration for a director. Values that its own entry lacks come from common.
-func (a access) config(name string, common access, readFile func(string) ([]byte, error)) (client.Config, error) {
-	c := client.Config{Name: name, Endpoint: a.Endpoint.ValueString(), Token: a.Token.ValueString()}
-	if a.Token.IsNull() {
-		c.Token = common.Token.ValueString()
+func (m providerModel) connect(name string, own access, readFile func(string) ([]byte, error), settings client.Config) (*cluster.Director, error) {
+	if attribute.Entry(m.Directors, name).IsUnknown() || own.isUnknown(m.access) {
+		return cluster.NewUndeterminedDirector(name), nil
 	}
-	for i, into := range []*[]byte{&c.CACert, &c.ClientCert, &c.ClientKey} {
-		source := a.certificates()[i]
-		if source.isNull() {
-			source = common.certificates()[i]
-		}
-		data, err := source.read(readFile)
-		if err != nil {
-			return client.Config{}, err
-		}
-		*into = data
+	config, err := own.config(name, m.access, readFile)
+	if err != nil {
+		return nil, fmt.Errorf("director %s: %w", name, err)
 	}
-	return c, nil
+	config.Timeout, config.UserAgent, config.Observe = settings.Timeout, settings.UserAgent, settings.Observe
+	config.UseProxy, config.Dial = true, settings.Dial
+	one, err := client.New(config)
+	if err != nil {
+		return nil, err
+	}
+	return cluster.NewDirector(one), nil
 }

@@ -22,8 +22,11 @@ func TestInvalidProviderBlockIsAnError(t *testing.T) {
 		``: "no director is configured: set endpoint =",
 		`endpoint  = "https://192.0.2.11:8443"
   directors = { d1 = { endpoint = "https://192.0.2.12:8443" } }`: "endpoint and directors are both set",
-		`directors = {}`:          "No directors are configured",
-		`endpoint = "192.0.2.11"`: "does not begin with https://",
+		`wait_for_directors = "600"`:          `is "600": use a duration`,
+		`wait_for_directors = "-1s"`:          `is "-1s": use a duration`,
+		"token = \"a\"\n  token_file = \"b\"": "token_file and token are both set",
+		`directors = {}`:                      "No directors are configured",
+		`endpoint = "192.0.2.11"`:             "does not begin with https://",
 		`endpoint = "http://192.0.2.11:80"`: "http:// is for " +
 			"loopback only, use https://192.0.2.11:80",
 		`directors = { d1 = { endpoint = "http://192.0.2.11:80" } }`:       "http:// is for loopback only",
@@ -45,8 +48,7 @@ func TestInvalidProviderBlockIsAnError(t *testing.T) {
 
 func TestDirectorIsConfiguredByItsEntryAndTheBlock(t *testing.T) {
 	t.Parallel()
-	null := types.StringNull()
-	none := access{null, null, null, null, null, null, null, null}
+	var none access
 	readFile := func(name string) ([]byte, error) {
 		if name == "missing" {
 			return nil, errors.New("no such file")
@@ -81,14 +83,16 @@ func TestDirectorIsConfiguredByItsEntryAndTheBlock(t *testing.T) {
 func TestEverySettingHasAnEnvironmentVariable(t *testing.T) {
 	t.Parallel()
 	texts := map[string]func(*providerModel) *types.String{
-		"token":            func(m *providerModel) *types.String { return &m.Token },
-		"ca_cert_file":     func(m *providerModel) *types.String { return &m.CACertFile },
-		"ca_cert_pem":      func(m *providerModel) *types.String { return &m.CACertPEM },
-		"client_cert_file": func(m *providerModel) *types.String { return &m.ClientCertFile },
-		"client_cert_pem":  func(m *providerModel) *types.String { return &m.ClientCertPEM },
-		"client_key_file":  func(m *providerModel) *types.String { return &m.ClientKeyFile },
-		"client_key_pem":   func(m *providerModel) *types.String { return &m.ClientKeyPEM },
-		"on_unreachable":   func(m *providerModel) *types.String { return &m.OnUnreachable },
+		"token":              func(m *providerModel) *types.String { return &m.Token },
+		"token_file":         func(m *providerModel) *types.String { return &m.TokenFile },
+		"wait_for_directors": func(m *providerModel) *types.String { return &m.WaitForDirectors },
+		"ca_cert_file":       func(m *providerModel) *types.String { return &m.CACertFile },
+		"ca_cert_pem":        func(m *providerModel) *types.String { return &m.CACertPEM },
+		"client_cert_file":   func(m *providerModel) *types.String { return &m.ClientCertFile },
+		"client_cert_pem":    func(m *providerModel) *types.String { return &m.ClientCertPEM },
+		"client_key_file":    func(m *providerModel) *types.String { return &m.ClientKeyFile },
+		"client_key_pem":     func(m *providerModel) *types.String { return &m.ClientKeyPEM },
+		"on_unreachable":     func(m *providerModel) *types.String { return &m.OnUnreachable },
 	}
 	for name, of := range texts {
 		var left, given providerModel

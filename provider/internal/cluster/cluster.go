@@ -37,6 +37,8 @@ type Cluster struct {
 	OnUnreachable UnreachablePolicy
 	OnUnmanaged   UnmanagedPolicy
 	AdoptExisting bool
+	// Wait is how long an apply waits for new directors.
+	Wait time.Duration
 	// Verify has the directors try each change before they store it.
 	Verify bool
 	Origin client.Origin

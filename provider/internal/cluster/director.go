@@ -15,6 +15,10 @@ import (
 type Director struct {
 	Name   string
 	Client *client.Client // nil while its endpoint or credentials are unknown
+	// HasHostID is set if Terraform manages the director's host.
+	HasHostID bool
+	// Replaced is set if the plan creates or replaces that host. It reaches the present one, if any.
+	Replaced *Director
 	// Partners are the others of the cluster; nil where Terraform knows no cluster. told is done once it knows them.
 	Partners spec.Partners
 	told     longlock.Once
@@ -30,6 +34,9 @@ type Director struct {
 	// etag and readAt are the ETag and the time of the last snapshot.
 	etag   string
 	readAt time.Time
+	// awaitedSince is when Await began, and notReady why it gave up.
+	awaitedSince time.Time
+	notReady     *NotReadyError
 	// written holds what this provider instance has written since the snapshot: a spec, or nil for a deleted object.
 	written map[ObjectID]any
 	// names has the keys of objects that are to get another one, by that.

@@ -18,6 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
@@ -37,6 +38,9 @@ func (r *clusterResource[Spec, State, M]) Create(ctx context.Context, req resour
 	defer end()
 	schemaType := req.Plan.Schema.Type()
 	targets, _ := r.cluster.Find(m.Placement().DirectorNames())
+	if !r.awaitNewDirectors(ctx, &resp.Diagnostics, targets, &placement.Model{}) {
+		return
+	}
 	key := m.Key()
 	w := r.beginWrite(ctx, &resp.Diagnostics, "Create", m, targets)
 	defer w.move.End()

@@ -43,6 +43,9 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 	targets, _ := r.cluster.Find(m.Placement().DirectorNames())
 	targets = append(targets, r.renamedDirectors(ctx, m, o)...)
 	r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, m, nil, o)
+	if !r.awaitNewDirectors(ctx, &resp.Diagnostics, targets, m.Placement()) {
+		return
+	}
 
 	// Delete it on all that answer.
 	down := r.unreachableDirectors(ctx, targets)
@@ -81,7 +84,7 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 // would not keep the object in service for its replacement.
 func (r *clusterResource[Spec, State, M]) rejectUnplannedDelete(ctx context.Context, diags *diag.Diagnostics, m M, targets []*cluster.Director) {
 	for _, d := range targets {
-		if status := m.Placement().StatusOn(d.Name); !r.cluster.Verify || status == nil || status.State != placement.Unreachable {
+		if status := m.Placement().StatusOn(d.Name); !r.cluster.Verify || status == nil || status.State != placement.Unreachable && status.State != placement.Pending {
 			continue
 		}
 		if s := r.cluster.CurrentSnapshots(ctx)[d.Name]; s != nil && missed.CarriesTraffic(s, r.kind.id(m.Key())) {

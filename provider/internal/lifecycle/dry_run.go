@@ -59,6 +59,9 @@ func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *reso
 		"")
 	conflict, other := splitConflicts(results.Errs())
 	r.addErrors(&resp.Diagnostics, schemaType, plan, "Plan", r.warnOfUnreachable(&resp.Diagnostics, other, "the change was not checked there"))
+	if !existed && r.cluster.OnUnreachable == cluster.UnreachableIsError && slices.ContainsFunc(slices.Collect(maps.Values(other)), client.MayBeStarting) {
+		r.cluster.SuggestWaiting(&resp.Diagnostics)
+	}
 	if !decided {
 		diagnostic.FromErrors(schemaType, plan.ConfigPointer, conflict).AddWarnings(&resp.Diagnostics, r.kind.Title+
 			" Conflicts With Another Object", r.conflictHint())

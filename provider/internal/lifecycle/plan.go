@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/resource"
@@ -59,13 +60,17 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	}
 	targets, _ := r.cluster.Find(names)
 	plan.Placement().SetDirectors(names)
+	before := &placement.Model{}
 	if existed {
+		before = prior.Placement()
+		r.rejectReplacingAll(ctx, &resp.Diagnostics, before)
 		r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, prior, names, ownership.Read(ctx, req.Private))
 	}
 
 	// Plan the object as in sync everywhere. A director that does not answer keeps its status, so that it alone makes
 	// no difference.
 	down := r.unreachableDirectors(ctx, targets)
+	maps.Copy(down, r.bootingDirectors(ctx, &resp.Diagnostics, targets, before))
 	r.cluster.AddDirectorWarnings(&resp.Diagnostics, targets)
 	if a := config.Ignorable(); a != nil {
 		r.ignored.planned(r.kind.id(config.Key()), *a.Value)
@@ -77,7 +82,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		switch err := down[name]; {
 		case cluster.IsUndetermined(err):
 			expected[name] = nil // the apply writes there, whatever it has
-		case err != nil && existed && prior.Placement().StatusOn(name).NeedsRepair():
+		case err != nil && before.StatusOn(name).NeedsRepair():
 			expected[name] = nil // it failed after the refresh, and the repair is still part of the plan
 		case err != nil && existed, ignores && r.isAsPlanned(ctx, plan, name):
 			expected[name] = prior.Placement().StatusOn(name)

@@ -65,6 +65,9 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	for name, err := range seen.Errs() {
 		if cluster.IsUndetermined(err) {
 			statuses[name] = &placement.Status{State: placement.Unreachable} // so that the apply finds something to do there
+			if r.cluster.Wait > 0 {
+				statuses[name].State = placement.Pending
+			}
 			continue
 		}
 		if !client.IsUnreachable(err) || r.cluster.OnUnreachable == cluster.UnreachableIsError {

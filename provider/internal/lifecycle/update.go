@@ -38,6 +38,9 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	schemaType := req.Plan.Schema.Type()
 	names, before := m.Placement().DirectorNames(), prior.Placement().DirectorNames()
 	targets, _ := r.cluster.Find(names)
+	if !r.awaitNewDirectors(ctx, &resp.Diagnostics, targets, prior.Placement()) {
+		return
+	}
 	o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
 	for _, d := range r.renamedDirectors(ctx, prior, o) {
 		before = append(before, d.Name)

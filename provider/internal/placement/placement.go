@@ -28,6 +28,7 @@ const (
 	Missing     = "missing"
 	Unreachable = "unreachable"
 	NotApplied  = "not_applied"
+	Pending     = "pending"
 )
 
 // Status is the status of an object on one director.
@@ -37,7 +38,7 @@ type Status struct{ State, Drift string }
 func (c *Status) NeedsRepair() bool { return c != nil && (c.State == Drifted || c.State == Missing) }
 
 // WasRead reports whether the last refresh reached the director. The status may be nil.
-func (c *Status) WasRead() bool { return c != nil && c.State != Unreachable && c.State != NotApplied }
+func (c *Status) WasRead() bool { return c != nil && c.State == InSync || c.NeedsRepair() }
 
 // WithDrift adds to the drift of an object that the director has. It leaves any other status as it is.
 func (c *Status) WithDrift(text string) *Status {
@@ -71,7 +72,7 @@ func StatusAttribute() schema.Attribute {
 			"state": schema.StringAttribute{
 				Computed: true,
 				MarkdownDescription: "`in_sync`, `drifted`, `missing`, `unreachable` (the director did not respond to " +
-					"the last refresh) or `not_applied` (it did not respond during the apply).",
+					"the last refresh), `not_applied` (it did not respond during the apply) or `pending` (the apply waits for its new host).",
 			},
 			"drift": schema.StringAttribute{
 				Computed:            true,

@@ -1,0 +1,43 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"slices"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestAwaitReportsTheFurthestStage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		byMinute := []error{&net.DNSError{IsNotFound: true}, syscall.EHOSTUNREACH, syscall.ECONNREFUSED, syscall.EHOSTUNREACH}
+		c := dialed(t, Config{Endpoint: "https://d1.invalid", Dial: func(context.Context, string, string) (net.Conn, error) {
+			return nil, &net.OpError{Op: "dial", Err: byMinute[time.Since(began)/time.Minute]}
+		}})
+		const limit = 200 * time.Second
+		ctx, cancel := context.WithTimeout(t.Context(), limit)
+		defer cancel()
+		var seen []Stage
+		stage, err := c.Await(ctx, func(s Stage) { seen = append(seen, s) })
+		if stage != StageHostUp || !errors.Is(err, syscall.ECONNREFUSED) || time.Since(began) != limit ||
+			!slices.Equal(seen, []Stage{StageUnresolved, StageSilent, StageHostUp}) {
+			t.Errorf("after %s: %q, %v; progress: %q", time.Since(began), stage, err, seen)
+		}
+	})
+}
+
+func TestAwaitDoesNotRetryARejectedToken(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	_, err := newClient(t, answer(http.StatusUnauthorized, problemJSON, "{}")).Await(ctx, func(Stage) {})
+	if !IsStatus(err, http.StatusUnauthorized) || ctx.Err() != nil {
+		t.Errorf("%v, %v", err, ctx.Err())
+	}
+}

@@ -1,0 +1,80 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/terraform-plugin-log/tflog"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+)
+
+// NotReadyError means that a new director did not come up.
+type NotReadyError struct {
+	Director string
+	Stage    client.Stage
+	Waited   time.Duration
+	Err      error
+}
+
+var stageAdvice = map[client.Stage]string{
+	client.StageUnresolved: "Check its endpoint and DNS record.",
+	client.StageSilent:     "Check on its console that it has booted and has this address, and that firewalls allow the API port.",
+	client.StageHostUp: "If cloud-init installs the agent, /var/log/cloud-init-output.log on the host shows the failed step. " +
+		"Also check journalctl -u lvs-agent and the host's firewall.",
+	client.StageListening: "Check journalctl -u lvs-agent on the host.",
+}
+
+func (e *NotReadyError) Error() string {
+	text := fmt.Sprintf("Director %s is not ready after %s: %s.\n\n%v", e.Director, e.Waited.Round(time.Second), e.Stage, e.Err)
+	if client.MayBeStarting(e.Err) {
+		text += "\n\n" + stageAdvice[e.Stage] + " If it only needs more time, apply again or raise wait_for_directors."
+	}
+	return text
+}
+
+// Await waits for the agent of a new director. All resources share one deadline and its result.
+func (d *Director) Await(ctx context.Context, limit time.Duration) error {
+	if _, err := d.Snapshot(ctx); !client.MayBeStarting(err) {
+		return nil // the write reports any other error
+	}
+	d.mu.Lock()
+	if d.awaitedSince.IsZero() {
+		d.awaitedSince = time.Now()
+	}
+	since, failed := d.awaitedSince, d.notReady
+	d.mu.Unlock()
+	if failed != nil {
+		return failed
+	}
+
+	bounded, cancel := context.WithDeadline(ctx, since.Add(limit))
+	defer cancel()
+	stage, err := d.Client.Await(bounded, func(s client.Stage) {
+		tflog.Info(ctx, fmt.Sprintf("director %s after %s of %s: %s", d.Name, time.Since(since).Round(time.Second), limit, s))
+	})
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err == nil {
+		d.hasRead = d.hasRead && d.readErr == nil // discard the shared failure
+		return nil
+	}
+	failed = &NotReadyError{d.Name, stage, time.Since(since), err}
+	if ctx.Err() == nil { // a resource's own timeout does not apply to the others
+		d.notReady = failed
+	}
+	return failed
+}
+
+// IsMember reports whether a reachable director already has this one as a partner.
+func (c *Cluster) IsMember(ctx context.Context, name string) bool {
+	others, _ := c.Find(Without(c.DirectorNames(), []string{name}))
+	for _, s := range Snapshots(ctx, others).Values() {
+		if s.Partners[name] != "" {
+			return true
+		}
+	}
+	return false
+}
