@@ -114,15 +114,26 @@ func readBundle(path string) (b bundle, err error) {
 // FromBundle sets up a director in dir, and returns what to tell the operator. It may be repeated: an installed director
 // gets only newer certificates, and keeps its agent.hcl. It keeps its tokens too, unless the CA changes.
 func FromBundle(ctx context.Context, dir, path string) (report string, renewed []Renewed, err error) {
+	return Director{Dir: dir}.InstallBundle(ctx, path)
+}
+
+// InstallBundle is FromBundle for d.Dir. A bundle that was issued before its host had an address listens on d.Address.
+func (d Director) InstallBundle(ctx context.Context, path string) (report string, renewed []Renewed, err error) {
 	b, err := readBundle(path)
 	if err != nil {
 		return "", nil, err
 	}
-	d := Director{Dir: dir, Name: b.Name, Address: b.Address}
+	if b.Address.Addr().IsUnspecified() {
+		b.Address = netip.AddrPortFrom(d.Address.Addr(), b.Address.Port())
+	}
+	if !b.Address.IsValid() {
+		return "", nil, fmt.Errorf("%s has no address, and neither has this host: configure its network first", path)
+	}
+	d.Name, d.Address = b.Name, b.Address
 	for _, name := range bundledFiles {
 		d.bundled = append(d.bundled, file{name, []byte(b.Files[name])})
 	}
-	installed, err := readCertificate(filepath.Join(dir, serverFile))
+	installed, err := readCertificate(filepath.Join(d.Dir, serverFile))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return d.NextSteps(), nil, d.Make(ctx)
@@ -130,11 +141,11 @@ func FromBundle(ctx context.Context, dir, path string) (report string, renewed [
 		return "", nil, err
 	case installed.Subject.CommonName != b.Name:
 		return "", nil, fmt.Errorf("nothing was changed: this is director %s, and %s is the bundle of %s", installed.Subject.CommonName, path, b.Name)
-	case installed.NotBefore.After(b.server.NotBefore) && !trusts(dir, b.server):
+	case installed.NotBefore.After(b.server.NotBefore) && !trusts(d.Dir, b.server):
 		return "", nil, fmt.Errorf("nothing was changed: %s is from an earlier CA: issue a new bundle with the current one", path)
 	case installed.NotBefore.After(b.server.NotBefore), bytes.Equal(installed.Raw, b.server.Raw):
 		return "unchanged: director " + b.Name + " is up to date\n", nil, nil
 	}
-	renewed, err = replaceCredentials(dir, d.bundled)
+	renewed, err = replaceCredentials(d.Dir, d.bundled)
 	return "", renewed, err
 }

@@ -13,10 +13,8 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -55,6 +53,8 @@ type Director struct {
 	// Join is what makes it a member of a cluster: the code of an Invitation, or the folder of the first director. It is ""
 	// for a new cluster.
 	Join string
+	// Starts means that the caller starts the service, so NextSteps omits that.
+	Starts bool
 	// bundled are the files of a Bundle, which replace Join.
 	bundled []file
 }
@@ -169,7 +169,7 @@ func (d Director) files(ctx context.Context, now time.Time) (files []file, err e
 	case d.bundled != nil:
 		files = slices.Clone(d.bundled)
 	case isCode:
-		files, err = code.join(ctx, d.Name, d.addresses())
+		files, err = code.join(ctx, d.Name, d.Address, d.addresses())
 	default:
 		files, err = d.sign(now)
 	}
@@ -279,64 +279,4 @@ func (d Director) stateDir() string {
 		return "/var/lib/lvs-agent"
 	}
 	return filepath.Join(d.Dir, stateFolder)
-}
-
-// NextSteps returns what was made, and what to do after Make. That comes last.
-func (d Director) NextSteps() string {
-	dir, err := filepath.Abs(d.Dir)
-	if err != nil {
-		dir = d.Dir
-	}
-	d.Dir = dir
-	path := func(name string) string { return filepath.Join(dir, name) }
-	var text strings.Builder
-	fmt.Fprintf(&text, "Created the files in %s for director %s, which listens on %s.\n\n", dir, d.Name, d.Address)
-	entry := fmt.Sprintf("%s = { endpoint = \"https://%s\" }", hclKey(d.Name), d.Address)
-	if !d.isFirst() {
-		fmt.Fprintf(&text, "Add it to the directors in the Terraform provider block:\n\n    %s\n\n", entry)
-	} else {
-		fmt.Fprintf(&text, `Copy the three files below to the host that runs Terraform, and configure the provider:
-
-provider "lvs" {
-  directors = {
-    %s
-  }
-  ca_cert_file     = %q
-  client_cert_file = %q
-  client_key_file  = %q
-}
-
-`, entry, path(caFile), path(clientFile), path(clientKeyFile))
-	}
-	fmt.Fprintf(&text, "Next:\n\n%s", d.commands())
-	return text.String()
-}
-
-var hclIdentifier = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
-
-// hclKey quotes a name that Terraform would otherwise take for a reference, a number or a keyword.
-func hclKey(name string) string {
-	if hclIdentifier.MatchString(name) && !slices.Contains([]string{"for", "null", "true", "false"}, name) {
-		return name
-	}
-	return strconv.Quote(name)
-}
-
-// commands returns those that start the director, and let the next one join.
-func (d Director) commands() string {
-	_, _, service := d.serviceIDs()
-	admit, start := "lvs-agent admit", "systemctl enable --now lvs-agent"
-	switch {
-	case service:
-	case d.isDefaultFolder(): // there is no package
-		start = fmt.Sprintf("systemd-sysusers\n    cd %s && chown %s: %s\n    %s", d.Dir, serviceUser,
-			strings.Join(AgentFiles(), " "), start)
-	default:
-		start = "lvs-agent run --config " + filepath.Join(d.Dir, ConfigFile)
-		admit += " --dir " + d.Dir
-	}
-	if !d.isFirst() {
-		return fmt.Sprintf("    %s\n", start)
-	}
-	return fmt.Sprintf("    %s\n    %s    # lets another director join\n", start, admit)
 }

@@ -40,8 +40,9 @@ type Invitation struct {
 	listener net.Listener
 
 	mu     sync.Mutex
-	guest  string        // the director that has used the code
-	joined chan struct{} // closed when there is one
+	guest  string         // the director that has used the code
+	listen netip.AddrPort // its API
+	joined chan struct{}  // closed when there is one
 }
 
 // joinRequest is what a joining director sends.
@@ -52,6 +53,8 @@ type joinRequest struct {
 	CertificateRequest []byte `json:"certificate_request"`
 	// ReaderRequest is for the certificate with which the director asks the others.
 	ReaderRequest []byte `json:"reader_request,omitempty"`
+	// Listen is the address of the new director's API. Renewals and older agents omit it.
+	Listen netip.AddrPort `json:"listen,omitzero"`
 }
 
 // joinAnswer has the contents of the new director's files, in PEM but for the tokens.
@@ -125,6 +128,13 @@ func (i *Invitation) Wait(ctx context.Context) (name string, err error) {
 	return i.guest, nil
 }
 
+// Guest returns the name and address of the director that has joined. The address is unset if it did not report one.
+func (i *Invitation) Guest() Director {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return Director{Name: i.guest, Address: i.listen}
+}
+
 // ServeHTTP answers joining directors, and admits the first that can be.
 func (i *Invitation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var request joinRequest
@@ -142,7 +152,7 @@ func (i *Invitation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err := json.MarshalWrite(w, answer); err != nil {
 		return // it does not know that it was admitted, and can ask again
 	}
-	i.guest = name
+	i.guest, i.listen = name, request.Listen
 	close(i.joined)
 }
 

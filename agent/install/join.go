@@ -27,7 +27,7 @@ var errStranger = errors.New("the certificate does not match the join code")
 
 // join asks the first director for the certificates of another one, and returns that one's files. The private keys are
 // made here.
-func (c code) join(ctx context.Context, name string, addresses []netip.Addr) ([]file, error) {
+func (c code) join(ctx context.Context, name string, listen netip.AddrPort, addresses []netip.Addr) ([]file, error) {
 	key, secret, err := newKey()
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func (c code) join(ctx context.Context, name string, addresses []netip.Addr) ([]
 		return nil, err
 	}
 	answer, err := c.send(ctx, joinRequest{
-		Secret: c.secret[:], Clock: time.Now(), CertificateRequest: request, ReaderRequest: readerRequest,
+		Secret: c.secret[:], Clock: time.Now(), CertificateRequest: request, ReaderRequest: readerRequest, Listen: listen,
 	})
 	if err != nil {
 		return nil, err

@@ -62,7 +62,7 @@ func (r Renewal) ByCode(ctx context.Context, text string) ([]Renewed, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err := c.join(ctx, old.Subject.CommonName, r.addresses(old))
+	files, err := c.join(ctx, old.Subject.CommonName, netip.AddrPort{}, r.addresses(old))
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,9 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/partner"
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 const (
@@ -20,13 +23,15 @@ const (
 	admitPort = 8444
 	// admitTimeout is how long a code is valid.
 	admitTimeout = 10 * time.Minute
+	// joinCheckTimeout is how long the agent of a director that has joined may take to start.
+	joinCheckTimeout = time.Minute
 )
 
 // errCodeEnded is the end of a code that nobody has used.
 var errCodeEnded = errors.New("no director joined within ten minutes, and the join code has expired: run lvs-agent admit again")
 
 func admitCommand() *cobra.Command {
-	var dir, ca, address string
+	a := admission{joinCommand: "lvs-agent init"}
 	cmd := &cobra.Command{
 		Use:   "admit",
 		Short: "Issue a join code and wait for a new director to join",
@@ -35,46 +40,74 @@ func admitCommand() *cobra.Command {
 			"service cannot read.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			hideKeysIn(cmd, dir)
-			c, err := config.Load(filepath.Join(dir, install.ConfigFile))
-			if err != nil {
-				return err
-			}
-			if address == "" {
-				address = reachable(c)
-			}
-			at, err := parseAddress("--address", address, admitPort)
-			if err != nil {
-				return err
-			}
-			invitation, err := install.Invite(dir, cmp.Or(ca, dir), c.Name, at)
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(cmd.OutOrStdout(), "On the new director, as root, within ten minutes:\n\n    lvs-agent init --join '%s'\n\n",
-				invitation.Code())
-			ctx, cancel := context.WithTimeoutCause(cmd.Context(), admitTimeout, errCodeEnded)
-			defer cancel()
-			name, err := invitation.Wait(ctx)
-			if errors.Is(err, context.Canceled) {
-				return errors.New("interrupted: the join code is no longer valid")
-			}
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(cmd.OutOrStdout(), "Issued a certificate to %s.\n", name)
-			return nil
+			_, err := a.run(cmd)
+			return err
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", filepath.Dir(defaultConfigFile), "configuration directory created by init")
-	cmd.Flags().StringVar(&ca, "ca", "", "directory containing ca.pem and ca-key.pem (default: the value of --dir)")
+	cmd.Flags().StringVar(&a.dir, "dir", filepath.Dir(defaultConfigFile), "configuration directory created by init")
+	cmd.Flags().StringVar(&a.ca, "ca", "", "directory containing ca.pem and ca-key.pem (default: the value of --dir)")
 	cmd.Flags().StringVar(
-		&address,
+		&a.address,
 		"address",
 		"",
 		fmt.Sprintf("ADDRESS or ADDRESS:PORT that the new director connects to (default: the agent's address, port %d)", admitPort),
 	)
 	return cmd
+}
+
+// admission lets one director join.
+type admission struct {
+	dir, ca, address string
+	// joinCommand is the command for the new director, without --join.
+	joinCommand string
+}
+
+func (a admission) run(cmd *cobra.Command) (guest install.Director, err error) {
+	hideKeysIn(cmd, a.dir)
+	c, err := config.Load(filepath.Join(a.dir, install.ConfigFile))
+	if err != nil {
+		return guest, err
+	}
+	at, err := parseAddress("--address", cmp.Or(a.address, reachable(c)), admitPort)
+	if err != nil {
+		return guest, err
+	}
+	invitation, err := install.Invite(a.dir, cmp.Or(a.ca, a.dir), c.Name, at)
+	if err != nil {
+		return guest, err
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "On the new director, as root, within ten minutes:\n\n    %s --join '%s'\n\n", a.joinCommand, invitation.Code())
+	ctx, cancel := context.WithTimeoutCause(cmd.Context(), admitTimeout, errCodeEnded)
+	defer cancel()
+	name, err := invitation.Wait(ctx)
+	if errors.Is(err, context.Canceled) {
+		return guest, errors.New("interrupted: the join code is no longer valid")
+	}
+	if err != nil {
+		return guest, err
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "Issued a certificate to %s.\n", spec.Printable(name))
+	return invitation.Guest(), nil
+}
+
+// checkJoin waits until a new director accepts the credentials of the director in dir.
+func checkJoin(ctx context.Context, dir string, guest install.Director) error {
+	c, err := config.Load(filepath.Join(dir, install.ConfigFile))
+	if err != nil {
+		return err
+	}
+	api, err := partner.Reader(&c, guest.Name, "https://"+guest.Address.String())
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	ctx, cancel := context.WithTimeout(ctx, joinCheckTimeout)
+	defer cancel()
+	if _, err := api.Await(ctx, func(client.Stage) {}); err != nil {
+		return fmt.Errorf("%w\n%s has its certificate and need not join again. Start its agent, and allow TCP port %d in its firewall",
+			err, guest.Name, guest.Address.Port())
+	}
+	return nil
 }
 
 // reachable returns the agent's address, or "" if only this machine reaches it there.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/install"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // apiPort is the default port of the agent.
@@ -17,6 +19,7 @@ const apiPort = 8443
 func initCommand() *cobra.Command {
 	var d install.Director
 	var address, bundle string
+	var admits bool
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Set up a new director: create its CA, certificates, token and agent.hcl",
@@ -26,13 +29,16 @@ func initCommand() *cobra.Command {
 			"Existing files are never overwritten, and new files are readable only by their owner.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if cmd.Flags().Changed("bundle") { // an empty variable must not create a CA here
-				report, renewed, err := install.FromBundle(cmd.Context(), d.Dir, bundle)
-				if err == nil {
-					fmt.Fprint(cmd.OutOrStdout(), report)
-					printRenewed(cmd, renewed)
+			if admits && !d.Starts {
+				return errors.New("--admit requires --start: to join directors without starting them, run lvs-agent admit afterward")
+			}
+			if d.Starts {
+				if err := canStartService(d.Dir); err != nil {
+					return err
 				}
-				return err
+			}
+			if cmd.Flags().Changed("bundle") { // an empty variable must not create a CA here
+				return installBundle(cmd, d, bundle)
 			}
 			if err := checkHostName(d.Name); err != nil {
 				return err
@@ -44,8 +50,11 @@ func initCommand() *cobra.Command {
 			if err := d.Make(cmd.Context()); err != nil {
 				return err
 			}
+			if admits {
+				return startPair(cmd, d)
+			}
 			fmt.Fprint(cmd.OutOrStdout(), d.NextSteps())
-			return nil
+			return startIfRequested(cmd, d)
 		},
 	}
 	host, _ := os.Hostname() // without a host name the flag is required
@@ -64,10 +73,43 @@ func initCommand() *cobra.Command {
 		"join code from lvs-agent admit on the first director, or a copy of that director's directory, including the CA",
 	)
 	cmd.Flags().StringVar(&bundle, "bundle", "", "install or update the director from a bundle written by lvs-agent ca issue; safe to repeat")
-	for _, flag := range []string{"join", "name", "address"} {
+	cmd.Flags().BoolVar(&d.Starts, "start", false, "enable and start the systemd service")
+	cmd.Flags().BoolVar(&admits, "admit", false, "with --start, wait for a second director to join, and check that its agent responds")
+	cmd.MarkFlagsMutuallyExclusive("admit", "join")
+	for _, flag := range []string{"join", "name", "address", "admit"} {
 		cmd.MarkFlagsMutuallyExclusive("bundle", flag)
 	}
 	return cmd
+}
+
+func installBundle(cmd *cobra.Command, d install.Director, bundle string) error {
+	d.Address, _ = parseAddress("--address", "", apiPort) // most bundles have an address
+	report, renewed, err := d.InstallBundle(cmd.Context(), bundle)
+	if err != nil {
+		return err
+	}
+	fmt.Fprint(cmd.OutOrStdout(), report)
+	printRenewed(cmd, renewed)
+	return startIfRequested(cmd, d)
+}
+
+// startPair starts the first director, admits the second one, and prints the provider block for both.
+func startPair(cmd *cobra.Command, d install.Director) error {
+	out := cmd.OutOrStdout()
+	fmt.Fprintf(out, "Created director %s at %s.\n", d.Name, d.Address)
+	if err := startIfRequested(cmd, d); err != nil {
+		return err
+	}
+	guest, err := admission{dir: d.Dir, joinCommand: "lvs-agent init --start"}.run(cmd)
+	if err != nil || !guest.Address.IsValid() {
+		fmt.Fprint(out, "\n", d.NextSteps())
+		return err
+	}
+	if err = checkJoin(cmd.Context(), d.Dir, guest); err == nil {
+		fmt.Fprintf(out, "%s has joined, and responds at %s.\n", spec.Printable(guest.Name), guest.Address)
+	}
+	fmt.Fprint(out, "\n", d.TerraformSteps(guest))
+	return err
 }
 
 func checkHostName(name string) error {

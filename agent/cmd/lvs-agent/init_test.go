@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
+	"github.com/lvs-director/terraform-provider-lvs/agent/install"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 )
 
@@ -70,7 +72,7 @@ func TestInitCreatesTwoDirectorsForOneClient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`d1 = { endpoint = "https://127.0.0.1:8443" }`, `client_cert_file = "` + filepath.Join(first, "client.pem") + `"`} {
+	for _, want := range []string{`d1 = { endpoint = "https://127.0.0.1:8443" }`, "scp root@127.0.0.1:" + first + "/{ca.pem,token} "} {
 		if !strings.Contains(printed, want) {
 			t.Errorf("no %s in\n%s", want, printed)
 		}
@@ -197,11 +199,13 @@ func TestInitRejectsInvalidFlags(t *testing.T) {
 		words []string
 		want  string
 	}{
-		"half a code":            {[]string{"--dir", t.TempDir(), "--name", "d1", "--join", "192.0.2.11:8444/abc"}, "the join code is incomplete"},
-		"a name":                 {[]string{"--dir", t.TempDir(), "--name", "d 1"}, "is not a valid host name"},
-		"an address":             {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "d1.example"}, "use a form such as 192.0.2.11"},
-		"every address":          {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "0.0.0.0:8443"}, "use a form such as 192.0.2.11"},
-		"a cluster that is none": {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "192.0.2.11", "--join", t.TempDir()}, "read the CA"},
+		"half a code":                {[]string{"--dir", t.TempDir(), "--name", "d1", "--join", "192.0.2.11:8444/abc"}, "the join code is incomplete"},
+		"start in another directory": {[]string{"--dir", t.TempDir(), "--start"}, "the service reads /etc/lvs-agent"},
+		"admit without start":        {[]string{"--dir", t.TempDir(), "--admit"}, "--admit requires --start"},
+		"a name":                     {[]string{"--dir", t.TempDir(), "--name", "d 1"}, "is not a valid host name"},
+		"an address":                 {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "d1.example"}, "use a form such as 192.0.2.11"},
+		"every address":              {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "0.0.0.0:8443"}, "use a form such as 192.0.2.11"},
+		"a cluster that is none":     {[]string{"--dir", t.TempDir(), "--name", "d1", "--address", "192.0.2.11", "--join", t.TempDir()}, "read the CA"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -210,5 +214,35 @@ func TestInitRejectsInvalidFlags(t *testing.T) {
 				t.Errorf("error %v, want one with %q", err, tt.want)
 			}
 		})
+	}
+}
+
+func TestJoinCheckRejectsADirectorOfAnotherCluster(t *testing.T) {
+	t.Parallel()
+	first := filepath.Join(t.TempDir(), "d1")
+	if _, err := command(t, "init", "--dir", first, "--name", "d1", "--address", "127.0.0.1"); err != nil {
+		t.Fatal(err)
+	}
+	for _, join := range []string{first, ""} {
+		dir := filepath.Join(t.TempDir(), "d2")
+		if _, err := command(t, "init", "--dir", dir, "--name", "d2", "--address", "127.0.0.1", "--join", join); err != nil {
+			t.Fatal(err)
+		}
+		guest := install.Director{Name: "d2", Address: netip.MustParseAddrPort(strings.TrimPrefix(serve(t, dir), "https://"))}
+		if err := checkJoin(t.Context(), first, guest); (err == nil) != (join == first) {
+			t.Errorf("--join %q: %v", join, err)
+		}
+	}
+}
+
+func TestDocsShowTheProviderBlockThatInitPrints(t *testing.T) {
+	t.Parallel()
+	printed := install.Director{Dir: "/etc/lvs-agent", Name: "d1", Address: netip.MustParseAddrPort("192.0.2.11:8443")}.
+		TerraformSteps(install.Director{Name: "d2", Address: netip.MustParseAddrPort("192.0.2.12:8443")})
+	_, block, _ := strings.Cut(printed, "\nprovider ")
+	for _, page := range []string{"README.md", "docs/index.md", "docs/guides/getting-started.md"} {
+		if block == "" || !bytes.Contains(read(t, "../../..", page), []byte(block)) {
+			t.Errorf("%s lacks the provider block of\n%s", page, printed)
+		}
 	}
 }

@@ -1,0 +1,94 @@
+package install
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// credentialsDir is where the Terraform host keeps the token. `make install` creates it, and it is outside any checkout.
+const credentialsDir = "~/.terraform.d/" // #nosec G101 -- a path
+
+// NextSteps describes what Make has created, and what to do next.
+func (d Director) NextSteps() string {
+	d = d.absolute()
+	text := fmt.Sprintf("Created the files in %s for director %s, which listens on %s.\n\n", d.Dir, d.Name, d.Address)
+	if d.isFirst() {
+		text += d.TerraformSteps()
+	} else {
+		text += fmt.Sprintf("Its entry in the directors of the Terraform provider block is:\n\n%s", d.providerEntry())
+	}
+	if commands := d.commands(); commands != nil {
+		text += "\nNext:\n\n    " + strings.Join(commands, "\n    ") + "\n"
+	}
+	return text
+}
+
+// TerraformSteps describes how to connect Terraform to the first director and the others.
+func (d Director) TerraformSteps(others ...Director) string {
+	var entries strings.Builder
+	for _, member := range append([]Director{d}, others...) {
+		entries.WriteString(member.providerEntry())
+	}
+	host := d.Address.Addr().String()
+	if d.Address.Addr().Is6() {
+		host = "'[" + host + "]'"
+	}
+	return fmt.Sprintf(`On the host that runs Terraform, copy the credentials:
+
+    scp root@%s:%s/{%s,%s} %s
+
+Then configure the provider:
+
+provider "lvs" {
+  directors = {
+%s  }
+  ca_cert_file = %q
+  token_file   = %q
+}
+`, host, d.absolute().Dir, caFile, tokenFile, credentialsDir, &entries, credentialsDir+caFile, credentialsDir+tokenFile)
+}
+
+func (d Director) absolute() Director {
+	if dir, err := filepath.Abs(d.Dir); err == nil {
+		d.Dir = dir
+	}
+	return d
+}
+
+func (d Director) providerEntry() string {
+	return fmt.Sprintf("    %s = { endpoint = \"https://%s\" }\n", hclKey(d.Name), d.Address)
+}
+
+var hclIdentifier = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
+
+// hclKey quotes a name that Terraform would otherwise take for a reference, a number or a keyword.
+func hclKey(name string) string {
+	if hclIdentifier.MatchString(name) && !slices.Contains([]string{"for", "null", "true", "false"}, name) {
+		return name
+	}
+	return strconv.Quote(name)
+}
+
+// commands returns the commands that start the director and admit the next one.
+func (d Director) commands() (all []string) {
+	const enable = "systemctl enable --now lvs-agent"
+	admit := "lvs-agent admit"
+	switch _, _, service := d.serviceIDs(); {
+	case d.Starts:
+	case service:
+		all = []string{enable}
+	case d.isDefaultFolder(): // there is no package
+		all = []string{"systemd-sysusers", fmt.Sprintf("cd %s && chown %s: %s", d.Dir, serviceUser, strings.Join(AgentFiles(), " ")), enable}
+	default:
+		all = []string{"lvs-agent run --config " + filepath.Join(d.Dir, ConfigFile)}
+		admit += " --dir " + d.Dir
+	}
+	if d.isFirst() {
+		all = append(all, admit+"    # lets another director join")
+	}
+	return all
+}
