@@ -4,7 +4,7 @@ SHELL       := /usr/bin/env bash
 .SHELLFLAGS := -eu -o pipefail -c
 MAKEFLAGS   += --no-print-directory
 
-VERSION   ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+VERSION   ?= $(shell internal/tools/source-version package)
 GO        ?= go
 TOOLS     := $(CURDIR)/bin/tools
 REPORT    := $(CURDIR)/bin/test
@@ -59,7 +59,7 @@ test: setup ## run the short unit and acceptance tests, the linters, a minute of
 .PHONY: setup
 setup:
 	@$(MAKE) -s build testrun tfplugindocs & status=0; \
-	  $(MAKE) -s needed terraform tofu golangci-lint $(addprefix $(TOOLS)/,frr bird prometheus kernel) || status=$$?; \
+	  $(MAKE) -s needed terraform tofu golangci-lint $(addprefix $(TOOLS)/,frr bird prometheus kernel providers) || status=$$?; \
 	  wait $$! && exit $$status
 
 .PHONY: checks

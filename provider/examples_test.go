@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tfcore"
 )
@@ -59,13 +60,22 @@ func newWorkspace(t *testing.T, provider, example, block string) workspace {
 		}
 	}
 	settings := fmt.Sprintf("disable_checkpoint = true\nprovider_installation {\n  dev_overrides {\n    "+
-		"\"lvs-director/lvs\" = %q\n  }\n}\n", provider)
+		"\"lvs-director/lvs\" = %q\n%s  }\n}\n", provider, tlsOverride())
 	w.write(t, "cli.tfrc", settings)
 	if block != "" {
 		w.override(t, block)
 	}
 	w.env = append(os.Environ(), "TF_CLI_CONFIG_FILE="+filepath.Join(w.dir, "cli.tfrc"))
 	return w
+}
+
+// tlsOverride returns the dev_overrides entry for hashicorp/tls, if make has installed it.
+func tlsOverride() string {
+	dir, err := director.TLSProvider("..")
+	if err != nil {
+		return "" // the few tests that need it fail with Terraform's error
+	}
+	return fmt.Sprintf("    \"hashicorp/tls\" = %q\n", dir)
 }
 
 // terraformWorkspace is newWorkspace with the provider of this tree.

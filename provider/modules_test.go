@@ -129,7 +129,7 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 				testmark.Full(t, "TestModulesPassTheirOwnTests", "TestExamplesOfModulesWorkByCopyAndPaste/all")
 			}
 			t.Parallel()
-			w := newWorkspace(t, provider, "", providerBlock(newDirectors(t, "d1", "d2"), "ca_cert_file = null"))
+			w := newWorkspace(t, provider, "", providerBlock(newDirectors(t, "d1", "d2"), "ca_cert_file = null", "token_file = null"))
 			w.write(t, "main.tf", copied(t, git, name))
 			w.must(t, "get")
 			w.must(t, "apply", "-auto-approve")

@@ -7,17 +7,11 @@ terraform {
   }
 }
 
-variable "token" {
-  description = "API token with the write scope."
-  type        = string
-  sensitive   = true
-}
-
 provider "lvs" {
   directors = {
     d1 = { endpoint = "https://192.0.2.11:8443" }
     d2 = { endpoint = "https://192.0.2.12:8443" }
   }
-  token        = var.token
-  ca_cert_file = "/etc/lvs-agent/ca.pem"
+  ca_cert_file = "~/.terraform.d/ca.pem"
+  token_file   = "~/.terraform.d/token"
 }

@@ -75,8 +75,8 @@ LAB_ENV  = export GOFLAGS='$(GOFLAGS) -count=1' TERRAFORM='$(TERRAFORM)' TOFU='$
 testrun: gotestsum
 	@$(GO) build -o bin/ ./internal/testrun
 unit-tools: testrun $(TOOLS)/frr $(TOOLS)/bird
-acc-tools: testrun terraform tofu build
-lab-tools: needed unit-tools terraform $(TOOLS)/prometheus $(TOOLS)/kernel build
+acc-tools: testrun terraform tofu $(TOOLS)/providers build
+lab-tools: needed unit-tools terraform $(TOOLS)/providers $(TOOLS)/prometheus $(TOOLS)/kernel build
 
 # compile PATTERNS,EXCLUDED,FLAGS fills the build cache, so that a suite only has to link.
 define compile

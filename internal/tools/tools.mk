@@ -37,6 +37,16 @@ conda-terraform:
 terraform: conda-terraform
 	@[ -n '$(TERRAFORM)' ] || { echo 'missing: Terraform 1.11 or later (https://developer.hashicorp.com/terraform/install) or OpenTofu, in PATH or as TERRAFORM=/path/of/it' >&2; exit 1; }
 
+# A filesystem mirror with hashicorp/tls, which the cloud-init module uses. It comes from conda-forge or else the registry.
+TLS_PROVIDER_VERSION := 4.1.0
+$(TOOLS)/providers: | terraform
+	@mkdir -p $(TOOLS) && download="$$(mktemp -d -p $(TOOLS))" && cd "$$download" && \
+	  if command -v micromamba >/dev/null && \
+	    micromamba create -y -q -p "$$download/conda" --override-channels -c conda-forge --no-deps terraform-provider-tls=$(TLS_PROVIDER_VERSION) >/dev/null; \
+	  then cp -rL conda/plugins $@; else \
+	    printf 'terraform {\n required_providers {\n tls = "$(TLS_PROVIDER_VERSION)"\n}\n}\n' >main.tf && \
+	    '$(TERRAFORM)' init >/dev/null && cp -rL .terraform/providers $@; fi && rm -r "$$download"
+
 .PHONY: golangci-lint tfplugindocs gotestsum
 golangci-lint tfplugindocs gotestsum: %: $(TOOLS)/%
 

@@ -403,6 +403,8 @@ func TestEveryExampleIsTested(t *testing.T) {
 		"functions": "provider",
 		"guides":    "provider", "modules": "provider, and by those that use them",
 		"migrate-from-keepalived": "by servicetest",
+		"getting-started":         "by servicetest",
+		"new-hosts":               "by servicetest",
 		"proxy-pair":              "by servicetest",
 		"monitoring":              "by make alerts",
 		"source-nat":              "by stocktest",

@@ -130,7 +130,7 @@ func newBothRoles(t *testing.T) *bothRoles {
 	network := lab.Start(t)
 	b := &bothRoles{migration{pair: bootPair(t, network, nil)}, netip.AddrPortFrom(virtualAddress, 7)}
 	defer b.logJournals(t)
-	b.install(t)
+	b.joinAgents(t)
 	for _, m := range b.running {
 		for file, text := range map[string]string{"/srv/server": server, "/etc/systemd/system/server@.service": serverUnit} {
 			if err := m.WriteFile(t.Context(), file, strings.NewReader(text), 0o644); err != nil {

@@ -5,8 +5,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -17,7 +18,21 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-const gettingStarted = "../../../templates/guides/getting-started.md.tmpl"
+const (
+	gettingStarted  = "../../../templates/guides/getting-started.md.tmpl"
+	tutorialExample = "../../../examples/getting-started"
+)
+
+func TestGettingStartedTakesEightCommands(t *testing.T) {
+	t.Parallel()
+	var all []guideCommand
+	for _, step := range guideSteps(t, gettingStarted) {
+		all = append(all, step.commands...)
+	}
+	if n := 1 + slices.IndexFunc(all, func(c guideCommand) bool { return c.line == "terraform apply" }); n == 0 || n > 8 {
+		t.Errorf("the first apply is command %d: %v", n, all)
+	}
+}
 
 // The test runs the commands of the guide, line by line, on two machines that have nothing but the package. The guide ends
 // with the loss of the active one.
@@ -38,21 +53,28 @@ func TestGettingStartedEndsWithAServiceThatSurvives(t *testing.T) {
 // followGettingStarted runs the commands of the guide, and waits until the client is served.
 func (p *pair) followGettingStarted(t *testing.T, network *lab.Network) {
 	t.Helper()
-	for _, m := range p.running {
-		installFile(t, m, packageWith(t, "1.0.0", "", ""), fmt.Sprintf("/root/lvs-agent_1.0.0_%s.deb", runtime.GOARCH), 0o644)
-	}
 	p.startClient(t, network)
 
-	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), "../../../examples/ha-pair-dr", p.running...)
+	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), tutorialExample, p.running...)
+	web := filepath.Join(g.shell.Dir(), "web.tf")
+	must(t, os.Remove(web))
 	admitted := make(chan error, 1)
 	join := ""
 	for _, step := range guideSteps(t, gettingStarted) {
 		t.Log(step.title)
+		if strings.HasSuffix(step.title, "Balance a service") {
+			copyFile(t, tutorialExample+"/web.tf", web)
+		}
 		for _, c := range step.commands {
 			began := time.Now()
 			switch {
-			case c.line == "lvs-agent admit": // which waits for the next command
-				join = admit(t, p.d1, admitted)
+			case strings.Contains(c.line, "scp bin/packages/"): // the VMs have no SSH
+				for _, m := range p.running {
+					installFile(t, m, packageWith(t, "1.0.0", "", ""), "/root/lvs-agent.deb", 0o644)
+				}
+			case strings.HasSuffix(c.line, "--admit"): // which waits for the next command
+				c.prints = "d2 has joined, and responds at 192.0.2.12:8443."
+				join = admit(t, p.d1, c, admitted)
 			case join != "":
 				if shown, _, _ := strings.Cut(c.line, "…"); !strings.HasPrefix(join, shown) {
 					t.Fatalf("the guide has %s, and admit prints %s", c.line, join)
@@ -63,7 +85,7 @@ func (p *pair) followGettingStarted(t *testing.T, network *lab.Network) {
 					t.Fatal(err)
 				}
 			default:
-				g.run(t, c)
+				t.Log(g.run(t, c))
 			}
 			t.Logf("%5.1f s: %s %s", time.Since(began).Seconds(), c.prompt, c.line)
 		}
@@ -126,14 +148,16 @@ func (p *pair) waitForBothServers(t *testing.T) {
 	}
 }
 
-// admit starts lvs-agent admit, and returns the line that it prints for the new director. ended gets its result.
-func admit(t *testing.T, m *machine.Machine, ended chan<- error) (line string) {
+// admit starts a command that admits a director, and returns the line that it prints for the new director. ended gets its result.
+func admit(t *testing.T, m *machine.Machine, c guideCommand, ended chan<- error) (line string) {
 	t.Helper()
 	printed, out := io.Pipe()
 	go func() {
-		status, err := m.Run(t.Context(), machine.Command{Argv: []string{"lvs-agent", "admit"}, Stdout: out, Stderr: out})
-		if err == nil && status != 0 {
-			err = fmt.Errorf("lvs-agent admit: exit status %d", status)
+		var all lab.LogBuffer
+		both := io.MultiWriter(out, &all)
+		status, err := m.Run(t.Context(), machine.Command{Argv: strings.Fields(c.line), Stdout: both, Stderr: both})
+		if err == nil && (status != 0 || !strings.Contains(all.String(), c.prints)) {
+			err = fmt.Errorf("%s: exit status %d:\n%s", c.line, status, all.String())
 		}
 		_ = out.Close()
 		ended <- err

@@ -28,12 +28,8 @@ type guide struct {
 // newGuide returns a guide for these directors. The machine with Terraform has a copy of the folder, and works in it.
 func newGuide(t *testing.T, admin *lab.Host, folder string, directors ...*machine.Machine) guide {
 	t.Helper()
-	terraform, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	programs := t.TempDir()
-	for name, file := range map[string]string{"terraform": terraform, "lvs-agent": lab.Program("lvs-agent")} {
+	for name, file := range map[string]string{"terraform": terraformBinary(t), "lvs-agent": lab.Program("lvs-agent")} {
 		if err := os.Symlink(file, filepath.Join(programs, name)); err != nil {
 			t.Fatal(err)
 		}
@@ -42,12 +38,23 @@ func newGuide(t *testing.T, admin *lab.Host, folder string, directors ...*machin
 	for _, d := range directors {
 		g.machines[d.Name()] = d
 	}
-	if g.shell, err = director.InstallTerraform(admin, "sh", lab.Program("terraform-provider-lvs"), folder, t.TempDir(), nil); err != nil {
+	var err error
+	if g.shell, err = director.InstallTerraform(admin, "bash", lab.Program("terraform-provider-lvs"), folder, t.TempDir(), nil); err != nil {
 		t.Fatal(err)
 	}
 	g.shell.Setenv("PATH", programs+":"+os.Getenv("PATH"))
 	g.shell.Setenv("TF_CLI_ARGS_apply", "-auto-approve -no-color")
+	home := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(home, ".terraform.d"), 0o700)) // as after make install
+	g.shell.Setenv("HOME", home)
 	return g
+}
+
+func terraformBinary(t *testing.T) string {
+	t.Helper()
+	path, err := exec.LookPath(cmp.Or(os.Getenv("TERRAFORM"), "terraform"))
+	must(t, err)
+	return path
 }
 
 // guideStep is a section of the page with commands.
@@ -110,7 +117,7 @@ func (g *guide) run(t *testing.T, c guideCommand) (output string) {
 			g.set = append(g.set, line)
 		}
 	} else {
-		output, err = g.machines[strings.TrimSuffix(c.prompt, "#")].Output(ctx, "sh", "-ec", "cd /root\n"+c.line)
+		output, err = g.machines[strings.TrimSuffix(c.prompt, "#")].Output(ctx, "sh", "-ec", "cd /root\n"+strings.Replace(c.line, "apt install", "apt install --yes", 1))
 	}
 	if (err != nil) != strings.HasPrefix(c.prints, "Error:") {
 		t.Fatalf("%s: %v\n%s", c.line, err, output)
@@ -135,7 +142,7 @@ func (g *guide) copied(t *testing.T, line string) string {
 		if from == nil {
 			t.Fatalf("%s: there is no %s", line, file[1])
 		}
-		archive := shell(t, from, fmt.Sprintf("cd $(dirname %[1]s) && tar -cz $(basename %[1]s) | base64", file[2]))
+		archive := shell(t, from, fmt.Sprintf("cd %s && bash -c 'tar -cz %s' | base64", filepath.Dir(file[2]), filepath.Base(file[2])))
 		extract := "tar -xz -C " + to
 		if strings.Contains(line, " -r ") { // a folder gets the new name
 			extract = fmt.Sprintf("mkdir %s && tar -xz --strip-components=1 -C %[1]s", to)

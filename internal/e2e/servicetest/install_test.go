@@ -1,6 +1,7 @@
 package servicetest
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -38,4 +39,17 @@ func shell(t *testing.T, m *machine.Machine, script string) string {
 		t.Fatalf("%v\n%s", err, output)
 	}
 	return output
+}
+
+func copyFile(t *testing.T, from, to string) {
+	t.Helper()
+	data, err := os.ReadFile(from)
+	must(t, err, os.WriteFile(to, data, 0o600))
+}
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
 }

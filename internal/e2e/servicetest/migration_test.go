@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -72,26 +71,9 @@ func newMigration(t *testing.T) *migration {
 		})
 	}
 	m.startClients(t, network)
-	m.guide = newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), m.install(t), m.running...)
-	return m
-}
-
-// install installs the agent on both directors as the guide "Getting started" says, and starts none. It returns a folder
-// with what the machine with Terraform needs of them.
-func (m *migration) install(t *testing.T) (folder string) {
-	t.Helper()
 	m.joinAgents(t)
-	folder = t.TempDir()
-	for _, name := range []string{"ca.pem", "token"} {
-		text, err := m.d1.ReadFile(t.Context(), "/etc/lvs-agent/"+name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(folder, name), text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return folder
+	m.guide = newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), t.TempDir(), m.running...)
+	return m
 }
 
 func startMigrationServers(t *testing.T, network *lab.Network) {

@@ -3,6 +3,7 @@ package servicetest
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -94,13 +95,18 @@ func (p *pair) install(t *testing.T, releasedProgram, releasedTree string) {
 // joinAgents installs and initializes the agents, and starts none.
 func (p *pair) joinAgents(t *testing.T) {
 	t.Helper()
+	p.joinAgentsOf(t, packageWith(t, "1.0.0", "", ""))
+}
+
+func (p *pair) joinAgentsOf(t *testing.T, deb string) {
+	t.Helper()
 	for _, d := range p.running {
-		installFile(t, d, packageWith(t, "1.0.0", "", ""), "/root/lvs-agent.deb", 0o644)
+		installFile(t, d, deb, "/root/lvs-agent.deb", 0o644)
 		shell(t, d, "dpkg --install /root/lvs-agent.deb")
 	}
 	shell(t, p.d1, "lvs-agent init")
 	admitted := make(chan error, 1)
-	shell(t, p.d2, admit(t, p.d1, admitted))
+	shell(t, p.d2, admit(t, p.d1, guideCommand{line: "lvs-agent admit"}, admitted))
 	if err := <-admitted; err != nil {
 		t.Fatal(err)
 	}
@@ -113,6 +119,19 @@ func (*pair) eventually(t *testing.T, what string, is func() bool) {
 		if time.Now().After(deadline) {
 			t.Fatalf("after %s it is not so that %s", recoveryTimeout, what)
 		}
+	}
+}
+
+func (p *pair) waitForHolder(t *testing.T, name string) {
+	t.Helper()
+	p.eventually(t, "only "+name+" has the VIP", func() bool { return slices.Equal(p.holders(t), []string{name}) })
+}
+
+// waitUntilWell waits until no director reports a problem.
+func (p *pair) waitUntilWell(t *testing.T) {
+	t.Helper()
+	for _, m := range p.running {
+		shell(t, m, "for _ in $(seq 60); do lvs-agent status --cluster --check >/dev/null && exit; sleep 1; done; lvs-agent status --cluster --check")
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -169,7 +168,7 @@ func (p *proxyPair) waitForAnswersFrom(t *testing.T, name string) {
 			t.Fatalf("no responses from %s, only %v: %v", name, p.client.Answers(), err)
 		}
 	}
-	p.eventually(t, "only "+name+" has the VIP", func() bool { return slices.Equal(p.holders(t), []string{name}) })
+	p.waitForHolder(t, name)
 }
 
 // switchToKeepalived gives keepalived the equivalent checks. The guests' kernel has no process events, which its

@@ -5,56 +5,78 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// releasedCommit is the released version, from which users upgrade.
-const releasedCommit = "6bde822"
+const (
+	firstRelease    = "0.1.0"
+	previousRelease = "0.3.0"
+	repository      = "../../.."
+)
+
+var releaseCommits = map[string]string{"0.1.0": "6bde822", "0.2.0": "7a2eca3", "0.3.0": "7154154a"}
 
 // `make lab-build` runs this first, so that no compiler runs alongside the VMs.
 func TestPackageAndReleasedAgentBuild(t *testing.T) {
 	releasedTree(t)
-	if _, err := builtPackage(); err != nil {
-		t.Fatal(err)
+	_, err := builtPackage()
+	must(t, err)
+	releasedPackage(t, previousRelease)
+	if os.Getenv("LVS_ALL_CASES") != "" {
+		releasedPackage(t, "0.2.0")
 	}
 }
 
-// releasedTree returns the program of the released version, and a folder with its source. They are made once in each
-// clone, from the history. In a clone without that commit it returns the current version instead.
+// releasedTree returns the agent of the first release and its source directory. In a clone without that commit, it returns
+// the current ones.
 func releasedTree(t *testing.T) (program, tree string) {
 	t.Helper()
-	const root = "../../.."
-	dir, err := filepath.Abs(root + "/bin/released-" + releasedCommit)
-	if err != nil {
-		t.Fatal(err)
-	}
-	program = filepath.Join(dir, "lvs-agent")
-	if _, err := os.Stat(program); err == nil {
-		return program, dir
-	}
-	if err := exec.CommandContext(t.Context(), "git", "-C", root, "cat-file", "-e", releasedCommit+
-		"^{commit}").Run(); err != nil {
+	program = buildRelease(t, firstRelease, "lvs-agent", `CGO_ENABLED=0 go build -ldflags="-w -X main.version=$RELEASE" ./agent/cmd/lvs-agent`)
+	if program == "" {
 		t.Run("released version", func(t *testing.T) {
-			testmark.Unavailable(t, "commit "+releasedCommit+" in the Git history; upgrading from the current version instead")
+			testmark.Unavailable(t, "release "+firstRelease+" in the Git history; upgrading from the current version instead")
 		})
-		return lab.Program("lvs-agent"), root
+		return lab.Program("lvs-agent"), repository
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
+	return program, filepath.Dir(program)
+}
+
+// releasedPackage returns the Debian package of a release, built by that release's Makefile.
+func releasedPackage(t *testing.T, release string) string {
+	t.Helper()
+	_, err := builtPackage() // which installs nfpm
+	must(t, err)
+	deb := buildRelease(t, release, fmt.Sprintf("bin/packages/lvs-agent_%s_%s.deb", release, runtime.GOARCH),
+		`make packages -o "$ROOT/bin/tools/nfpm" TOOLS="$ROOT/bin/tools" PACKAGE_VERSION="$RELEASE" PACKAGE_FORMATS=deb PACKAGE_ARCHS=`+runtime.GOARCH)
+	if deb == "" {
+		testmark.Unavailable(t, "release "+release+" in the Git history")
 	}
-	for _, c := range []struct{ in, line string }{
-		{root, fmt.Sprintf("git archive %s go.mod go.sum agent internal | tar -x -C '%s'", releasedCommit, dir)},
-		{dir, "CGO_ENABLED=0 go build -ldflags='-w -X main.version=" + releasedCommit +
-			"' -o lvs-agent ./agent/cmd/lvs-agent"},
-	} {
-		cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", c.line)
-		cmd.Dir = c.in
-		if output, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("build the released version: %v\n%s", err, output)
-		}
+	return deb
+}
+
+// buildRelease runs a script in a release's source, once per clone. It returns the product's path, or "" without the history.
+func buildRelease(t *testing.T, release, product, script string) string {
+	t.Helper()
+	root, err := filepath.Abs(repository)
+	must(t, err)
+	dir, commit := filepath.Join(root, "bin", "released-"+release), releaseCommits[release]
+	product = filepath.Join(dir, product)
+	if _, err := os.Stat(product); err == nil {
+		return product
 	}
-	return program, dir
+	if exec.CommandContext(t.Context(), "git", "-C", root, "cat-file", "-e", commit+"^{commit}").Run() != nil {
+		return ""
+	}
+	must(t, os.MkdirAll(dir, 0o755))
+	// #nosec G204 -- the test's own script
+	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", `git -C "$ROOT" archive `+commit+" | tar -x\n"+script)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "ROOT="+root, "RELEASE="+release, "MAKEFLAGS=")
+	if output, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("build release %s: %v\n%s", release, err, output)
+	}
+	return product
 }

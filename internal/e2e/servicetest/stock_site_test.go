@@ -37,13 +37,6 @@ var (
 	rangeService = netip.AddrPortFrom(ipv6Service.Addr(), 30005)
 )
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (s *stockSite) addHosts(t *testing.T, network *lab.Network) {
 	t.Helper()
 	outside, address := lab.Start(t), netip.MustParseAddr

@@ -25,6 +25,8 @@ type Terraform struct {
 // providerVersion is what the built provider is installed as.
 const providerVersion = "0.0.1"
 
+var registries = []string{"registry.terraform.io", "registry.opentofu.org"}
+
 // InstallTerraform copies the files of a configuration to a folder of its own below dir, with the folder
 // "modules" beside it if there is one, and installs the provider. The binary is terraform or tofu.
 // Variables become TF_VAR_….
@@ -32,7 +34,7 @@ func InstallTerraform(h *lab.Host, binary, provider, configuration, dir string,
 	variables map[string]string,
 ) (*Terraform, error) {
 	mirror := filepath.Join(dir, "mirror")
-	for _, registry := range []string{"registry.terraform.io", "registry.opentofu.org"} {
+	for _, registry := range registries {
 		folder := filepath.Join(mirror, registry, "lvs-director", "lvs", providerVersion, runtime.GOOS+"_"+
 			runtime.GOARCH)
 		if err := os.MkdirAll(folder, 0o755); err != nil {
@@ -83,6 +85,28 @@ func newTerraform(h *lab.Host, binary, configuration, dir, installation string,
 		t.env = append(t.env, "TF_VAR_"+name+"="+value)
 	}
 	return t, nil
+}
+
+// TLSProvider returns the directory with the binary of hashicorp/tls in the repository at root.
+func TLSProvider(root string) (string, error) {
+	found, _ := filepath.Glob(filepath.Join(root, "bin/tools/providers/*/hashicorp/tls/*", runtime.GOOS+"_"+runtime.GOARCH))
+	if len(found) == 0 {
+		return "", errors.New("the hashicorp/tls provider is missing: run make setup")
+	}
+	return filepath.Abs(found[0])
+}
+
+// AddTLSProvider adds hashicorp/tls to the mirror of InstallTerraform.
+func (t *Terraform) AddTLSProvider(root string) error {
+	dir, err := TLSProvider(root)
+	if err != nil {
+		return err
+	}
+	version := filepath.Dir(dir)
+	for _, registry := range registries {
+		err = errors.Join(err, os.CopyFS(filepath.Join(t.dir, "../mirror", registry, "hashicorp/tls", filepath.Base(version)), os.DirFS(version)))
+	}
+	return err
 }
 
 // Dir returns the working directory, which holds the configuration and the state.

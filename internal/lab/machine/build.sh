@@ -5,6 +5,7 @@ export PATH="$PATH:/usr/sbin:/sbin"
 
 # What a director has beyond what every Debian does.
 packages=apt,systemd,systemd-sysv,dbus,udev,kmod,iproute2,iputils-ping,ipvsadm,procps,psmisc,curl,usr-is-merged,keepalived,haproxy,nginx-light
+packages+=,cloud-init,netplan.io
 
 . /etc/os-release
 apt-get indextargets --format "deb \$(REPO_URI) \$(RELEASE) \$(COMPONENT)" 'Created-By: Packages' 'Identifier: Packages' |
@@ -19,6 +20,18 @@ cp lab.service root/etc/systemd/system/
 systemctl --quiet --root="$PWD/root" enable lab.service systemd-networkd.service
 # Tests enable these. Otherwise every boot would wait for all networks.
 systemctl --quiet --root="$PWD/root" disable {keepalived,haproxy,nginx}.service
+
+# cloud-init runs only if the kernel command line enables it. It reads a local seed, and queries no metadata service.
+cat >root/etc/cloud/cloud.cfg.d/99_lab.cfg <<'END'
+datasource_list: [NoCloud]
+system_info: {network: {renderers: [netplan]}}
+locale: false
+resize_rootfs: false
+growpart: {mode: "off"}
+ssh_genkeytypes: []
+END
+mkdir -p root/etc/systemd/system/cloud-init-local.service.d
+printf '[Unit]\nAfter=lab.service\n' >root/etc/systemd/system/cloud-init-local.service.d/lab.conf
 
 # A disk does not outlive its test. So packages are installed without waiting for it.
 echo force-unsafe-io >root/etc/dpkg/dpkg.cfg.d/lab

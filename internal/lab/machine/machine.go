@@ -28,13 +28,14 @@ import (
 // systemd-networkd manages its interfaces, eth0 and, where it was plugged into more networks, eth1 and so on. It takes
 // commands from its first second to its last, also while its cables are out.
 type Machine struct {
-	name    string
-	network *lab.Network
-	dir     string // its disk, and share
-	share   string // what passes between it and the lab; its /run/lab
-	memory  string
-	bare    bool   // without a disk
-	stock   *Stock // nil for user-mode Linux
+	name      string
+	network   *lab.Network
+	dir       string // its disk, and share
+	share     string // what passes between it and the lab; its /run/lab
+	memory    string
+	bare      bool   // without a disk
+	stock     *Stock // nil for user-mode Linux
+	cloudInit bool
 
 	mu     sync.Mutex
 	cables []*cable
@@ -202,9 +203,13 @@ func (m *Machine) disk(ctx context.Context) (words []string, err error) {
 	if err := os.Symlink(image, backing); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, err
 	}
+	cloudInit := "cloud-init=disabled"
+	if m.cloudInit {
+		cloudInit = "cloud-init=enabled"
+	}
 	return []string{
 		"ubd0=" + filepath.Join(m.dir, "disk") + "," + backing, "root=/dev/ubda", "rootfstype=ext4",
-		"init=/lib/systemd/systemd", "systemd.hostname=" + m.name, "lab.share=" + m.share,
+		"init=/lib/systemd/systemd", "systemd.hostname=" + m.name, "lab.share=" + m.share, cloudInit,
 	}, nil
 }
 

@@ -27,6 +27,9 @@ func (m *Machine) setup() []byte {
 			script.WriteString(configure(fmt.Sprintf("eth%d", i), c.addresses))
 		}
 	}
+	if m.cloudInit {
+		script.WriteString(installSeed)
+	}
 	return []byte(script.String())
 }
 

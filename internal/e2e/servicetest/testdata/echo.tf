@@ -1,0 +1,20 @@
+resource "lvs_virtual_server" "echo" {
+  name              = "echo"
+  address           = "192.0.2.100"
+  port              = 7
+  scheduler         = "rr"
+  forwarding_method = "dr"
+  health_check      = { tcp = {} }
+}
+
+resource "lvs_real_server" "echo" {
+  for_each       = toset(["192.0.2.21", "192.0.2.22"])
+  virtual_server = lvs_virtual_server.echo.name
+  address        = each.value
+  port           = 7
+}
+
+resource "lvs_ipvs_settings" "all" {
+  connection_sync = { interface = "eth0", sync_id = 51 }
+  sysctls         = { expire_nodest_conn = true }
+}
