@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -113,6 +114,13 @@ provider "lvs" {
 		t.Errorf("the new host has %+v", got)
 	}
 	w.must(t, "plan", "-detailed-exitcode")
+
+	// After a timeout, the next apply resumes the wait.
+	replacement.setFault(hangUp)
+	impatient := workspace{dir: w.dir, env: append(slices.Clone(w.env), "LVS_WAIT_FOR_DIRECTORS=1s")}
+	impatient.wantError(t, "Director d1 is not ready", "apply", "-auto-approve", first)
+	replacement.bootsAfter(destroyed)
+	w.must(t, "apply", "-auto-approve")
 
 	w.wantError(t, "The host_id of d1 and d2 changes", "plan", first, second)
 	directors["d2"].setFault(hangUp)

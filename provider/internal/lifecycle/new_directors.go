@@ -29,6 +29,20 @@ func (r *Run) newDirectors(ctx context.Context, targets []*cluster.Director, pri
 	})
 }
 
+// statusOfNewHost returns the refreshed status on a director whose new host cannot be read yet, and nil for any other error. The
+// status gives the apply an update to perform there.
+func (r *Run) statusOfNewHost(err error, before *placement.Status) *placement.Status {
+	stillBooting := before != nil && before.State == placement.Pending && client.MayBeStarting(err) &&
+		r.cluster.OnUnreachable == cluster.UnreachableIsError
+	switch {
+	case r.cluster.Wait > 0 && (stillBooting || cluster.IsUndetermined(err)):
+		return &placement.Status{State: placement.Pending}
+	case cluster.IsUndetermined(err):
+		return &placement.Status{State: placement.Unreachable}
+	}
+	return nil
+}
+
 // bootingDirectors returns the new directors that do not respond yet. A plan treats them like those with an unknown endpoint.
 func (r *Run) bootingDirectors(ctx context.Context, diags *diag.Diagnostics, targets []*cluster.Director, prior *placement.Model) map[string]error {
 	booting := map[string]error{}

@@ -63,11 +63,8 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	// Separate failures from directors that on_unreachable allows to be absent.
 	statuses, failed := map[string]*placement.Status{}, map[string]error{}
 	for name, err := range seen.Errs() {
-		if cluster.IsUndetermined(err) {
-			statuses[name] = &placement.Status{State: placement.Unreachable} // so that the apply finds something to do there
-			if r.cluster.Wait > 0 {
-				statuses[name].State = placement.Pending
-			}
+		if status := r.statusOfNewHost(err, m.Placement().StatusOn(name)); status != nil {
+			statuses[name] = status
 			continue
 		}
 		if !client.IsUnreachable(err) || r.cluster.OnUnreachable == cluster.UnreachableIsError {
@@ -84,7 +81,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(statuses)) {
-		if cluster.IsUndetermined(seen[name].Err) {
+		if !client.IsUnreachable(seen[name].Err) {
 			continue
 		}
 		resp.Diagnostics.AddWarning("Director Unreachable",
