@@ -521,9 +521,9 @@ func TestLaterRoundsAreSpreadOverTheInterval(t *testing.T) {
 				switch {
 				case i == 0 && at > time.Second:
 					t.Errorf("%s is first checked after %s", s, at)
-				case i == 1 && (at < 30*time.Second || at > 91*time.Second):
-					t.Errorf("%s is checked again after %s", s, at)
-				case i > 1 && (at-times[i-1]-time.Minute).Abs() > earlyStart:
+				case i > 0 && (at-times[i-1] < 30*time.Second-batchStart || at-times[i-1] > time.Minute+earlyStart):
+					t.Errorf("%s is checked again after %s", s, at-times[i-1])
+				case i > 2 && (at-times[i-1]-time.Minute).Abs() > earlyStart:
 					t.Errorf("%s is checked %s after the time before", s, at-times[i-1])
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -257,7 +258,7 @@ func (c *Checker) finishRound(s *series, r result, stopped bool) {
 	first := s.last.at.IsZero()
 	if first {
 		c.firstOver = c.firstOver.Add(-firstStep)
-		s.needsJitter = true
+		s.offset = time.Duration(math.Mod(1.5-c.jitter(), 1) * float64(s.round.interval))
 	}
 	var changes healthChanges
 	if len(s.targets) > 0 && !stopped {
@@ -286,13 +287,22 @@ func (c *Checker) scheduleNext(s *series, now time.Time) {
 	case s.round.retryInterval > 0 && s.round.timeout >= gap && now.Sub(s.lastDue) >= gap:
 		s.due = now.Add(gap) // the round was allowed to outlast the interval, so none was skipped
 	default:
-		if s.needsJitter {
-			// From now on the rounds are at a random point of the interval.
-			s.needsJitter, gap = false, time.Duration((0.5+c.jitter())*float64(gap))
-		}
+		gap -= s.shift(now)
 		c.counts.skipped += uint64(s.schedule(now, gap)) // #nosec G115 -- not negative
 	}
 	c.waiting.add(s)
+}
+
+// shift returns how much earlier the next round starts. A gap is never longer than the interval, which would delay the detection
+// of a failure, nor shorter than half of it, which would weaken rise and fall.
+func (s *series) shift(now time.Time) time.Duration {
+	step := s.offset
+	if step > s.round.interval/2 {
+		step /= 2
+	}
+	step = max(0, min(step, s.lastDue.Add(s.round.interval).Sub(now)))
+	s.offset -= step
+	return step
 }
 
 // advance makes the next round of a waiting series start within a delay.
@@ -399,8 +409,8 @@ type series struct {
 	end func(cause error)
 	// needsTimeout: Run has to cancel the current round at its timeout.
 	needsTimeout bool
-	// needsJitter: only the first round and its retries have run, which start together with those of other series.
-	needsJitter bool
+	// offset is how much earlier the rounds still have to move to reach their random phase.
+	offset time.Duration
 	// stuck: the current round hangs, and no longer counts towards the limit.
 	stuck bool
 	last  result
