@@ -54,13 +54,16 @@ func (l *Learner) awaitPeers(ctx context.Context) {
 	l.awaitHello(ctx, deadline)
 }
 
-// AwaitSuccessor returns when a peer is heard, or should have been. One whose link has just come up is ready before its first hello.
+// AwaitSuccessor returns when a peer is heard, or should have been. One whose link has just come up is ready before its first
+// hello, and may even appear during the failover, so the handover is prepared without it.
 func (l *Learner) AwaitSuccessor(ctx context.Context) {
 	l.mu.Lock()
-	syncs := l.session != nil
+	s := l.session
 	l.mu.Unlock()
-	if syncs {
-		l.awaitHello(ctx, time.Now().Add(Discovery))
+	if s != nil && s.state().Alone {
+		s.expectHandover()
+		l.awaitHello(ctx, time.Now().Add(HandoverLead))
+		s.expectHandover()
 	}
 }
 

@@ -82,6 +82,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a compound edit hides no mistyped VIP":                        "pair/group/10: blue-green virtual_server.address=192.0.2.200",
 		"a failing backup does not prevent weight 0":                   "pair/servers/10: new-check-and-servers; add-backup; real_server.weight=0 @saved",
 		"a merge deletes the old instance on a leaving member":         "pair/group/1: remove-all-servers; merge-instances vrrp_instance.members.d1=",
+		"a backup returns during a failover":                           "pair/group/1: +failover:1,10.691s,5.024s +unplug:2,9.971s,4.825s",
 		"a director that missed the plan keeps its servers":            "pair/group/1: out-of-group +crash:1,439ms,35s +api-down:2,988ms,24s",
 	} {
 		t.Run(name, func(t *testing.T) {
