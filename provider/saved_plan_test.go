@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 const warnOfUnreachable = `on_unreachable = "warn"`
@@ -48,4 +50,26 @@ func TestDirectorReturnsWithoutTheServiceOfANewServer(t *testing.T) {
 	w.applyAfter(t, directors["d2"], nil)
 	w.must(t, "apply", "-auto-approve")
 	wantBothServing(t, "after the next apply", directors)
+}
+
+func TestBackupThatMissedThePlanKeepsAServerThatMoves(t *testing.T) {
+	t.Parallel()
+	directors := newDirectors(t, "d1", "d2")
+	d1, d2 := directors["d1"], directors["d2"]
+	routeTrafficTo(objectCase{kind: spec.KindRealServer}, d1, d1, d2)
+	w := terraformWorkspace(t, "", "")
+	config := providerBlock(directors, warnOfUnreachable) + serviceOnNewHosts
+	w.write(t, "main.tf", config)
+	w.must(t, "apply", "-auto-approve")
+
+	d2.setFault(hangUp)
+	w.write(t, "main.tf", replaceOnce(t, config, `"lvs_real_server" "test"`, `"lvs_real_server" "moved"`))
+	w.must(t, "plan", "-out=saved")
+	d2.setFault(nil)
+	output, _ := w.terraform(t, "apply", "saved") // d2 rejects the create if that precedes the destroy
+	if is := d2.store.Desired().OwnershipOf(spec.KindRealServer, "web/192.0.2.21:80"); !is.Released && !is.TakenOver {
+		t.Fatalf("d2 did not keep the server for the new resource: %+v\n%s", is, output)
+	}
+	w.must(t, "apply", "-auto-approve")
+	w.must(t, "plan", "-detailed-exitcode")
 }

@@ -85,7 +85,7 @@ func (p *pair) followGettingStarted(t *testing.T, network *lab.Network) {
 					t.Fatal(err)
 				}
 			default:
-				t.Log(g.run(t, c))
+				g.run(t, c)
 			}
 			t.Logf("%5.1f s: %s %s", time.Since(began).Seconds(), c.prompt, c.line)
 		}

@@ -58,7 +58,8 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 	if resp.Diagnostics.HasError() {
 		return
 	}
-	removed := cluster.InParallel(ctx, targets, func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
+	release := len(move.Keeps) > 0
+	remove := func(ctx context.Context, d *cluster.Director) (spec.KeptReason, error) {
 		o, err := o, down[d.Name]
 		if err == nil && o.ID == "" && plan != "" {
 			o, err = r.taintedOwner(ctx, d, m.Key(), plan, recreated)
@@ -66,8 +67,13 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 		if err != nil {
 			return "", err
 		}
-		return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Plan: plan, Release: len(move.Keeps) > 0})
-	})
+		return r.destroy(ctx, d, m.Key(), o, client.DeleteOptions{Plan: plan, Release: release})
+	}
+	// A director that missed the plan has no note of a transfer, so it follows the others.
+	unplanned := unplannedDirectors(m.Placement(), targets)
+	removed := cluster.InParallel(ctx, slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return slices.Contains(unplanned, d) }), remove)
+	release = release || slices.Contains(slices.Collect(maps.Values(removed.Values())), spec.KeptTransferred)
+	maps.Copy(removed, cluster.InParallel(ctx, unplanned, remove))
 	r.warnOfKept(&resp.Diagnostics, m.Key(), "Was Not Deleted", removed.Values())
 	failed := r.skipDeletes(ctx, &resp.Diagnostics, m, o, removed.Errs())
 	r.missed.Written(ctx, slices.Collect(maps.Keys(removed.Values())), r.kind.id(m.Key()))
@@ -83,15 +89,23 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 // rejectUnplannedDelete protects a director with traffic that was unreachable during the plan. It has no plan notes, so it
 // would not keep the object in service for its replacement.
 func (r *clusterResource[Spec, State, M]) rejectUnplannedDelete(ctx context.Context, diags *diag.Diagnostics, m M, targets []*cluster.Director) {
-	for _, d := range targets {
-		if status := m.Placement().StatusOn(d.Name); !r.cluster.Verify || status == nil || status.State != placement.Unreachable && status.State != placement.Pending {
-			continue
-		}
+	if !r.cluster.Verify {
+		return
+	}
+	for _, d := range unplannedDirectors(m.Placement(), targets) {
 		if s := r.cluster.CurrentSnapshots(ctx)[d.Name]; s != nil && missed.CarriesTraffic(s, r.kind.id(m.Key())) {
 			diags.AddError(r.unableTo("Delete"), fmt.Sprintf("Director %s has traffic, but was unreachable at the last refresh, so it does "+
 				"not know whether the plan replaces %s %q. The object is unchanged. Plan and apply again.", d.Name, r.kind.specKind(), m.Key()))
 		}
 	}
+}
+
+// unplannedDirectors returns the targets that the last refresh did not reach.
+func unplannedDirectors(p *placement.Model, targets []*cluster.Director) []*cluster.Director {
+	return slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool {
+		status := p.StatusOn(d.Name)
+		return status == nil || status.State != placement.Unreachable && status.State != placement.Pending
+	})
 }
 
 // keptExplanations says why a destroy leaves an object in service, and how to delete it.
