@@ -10,8 +10,8 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// parseAddress reads ADDRESS or ADDRESS:PORT from a flag. "" is the machine's first address.
-func parseAddress(flag, text string, port uint16) (netip.AddrPort, error) {
+// parseAddress reads ADDRESS or ADDRESS:PORT from --address. "" is the host's first address.
+func parseAddress(text string, port uint16) (netip.AddrPort, error) {
 	if text == "" {
 		all, err := machineAddresses()
 		if err != nil {
@@ -27,8 +27,8 @@ func parseAddress(flag, text string, port uint16) (netip.AddrPort, error) {
 	}
 	if err != nil || both.Addr().IsUnspecified() {
 		return netip.AddrPort{}, fmt.Errorf(
-			"%s: %q is not an address that other hosts can reach: use a form such as 192.0.2.11 or [2001:db8::1]:%d",
-			flag, text, port,
+			"--address: %q is not an address that other hosts can reach: use a form such as 192.0.2.11 or [2001:db8::1]:%d",
+			text, port,
 		)
 	}
 	return both, nil

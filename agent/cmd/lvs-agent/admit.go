@@ -68,7 +68,7 @@ func (a admission) run(cmd *cobra.Command) (guest install.Director, err error) {
 	if err != nil {
 		return guest, err
 	}
-	at, err := parseAddress("--address", cmp.Or(a.address, reachable(c)), admitPort)
+	at, err := parseAddress(cmp.Or(a.address, reachable(c)), admitPort)
 	if err != nil {
 		return guest, err
 	}

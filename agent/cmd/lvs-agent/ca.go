@@ -77,7 +77,7 @@ func outcome(written bool) string {
 
 func parseAddresses(texts []string) (all []netip.AddrPort, err error) {
 	for _, text := range texts {
-		address, err := parseAddress("--address", text, apiPort)
+		address, err := parseAddress(text, apiPort)
 		if err != nil {
 			return nil, err
 		}

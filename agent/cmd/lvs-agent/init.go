@@ -43,7 +43,7 @@ func initCommand() *cobra.Command {
 			if err := checkHostName(d.Name); err != nil {
 				return err
 			}
-			if d.Address, err = parseAddress("--address", address, apiPort); err != nil {
+			if d.Address, err = parseAddress(address, apiPort); err != nil {
 				return err
 			}
 			d.Others, _ = machineAddresses() // without any there is --address
@@ -83,7 +83,7 @@ func initCommand() *cobra.Command {
 }
 
 func installBundle(cmd *cobra.Command, d install.Director, bundle string) error {
-	d.Address, _ = parseAddress("--address", "", apiPort) // most bundles have an address
+	d.Address, _ = parseAddress("", apiPort) // most bundles have an address
 	report, renewed, err := d.InstallBundle(cmd.Context(), bundle)
 	if err != nil {
 		return err
