@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
 	"github.com/hashicorp/terraform-plugin-framework-validators/listvalidator"
-	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
@@ -37,8 +36,8 @@ type anycastAddressModel struct {
 	TrackScripts        types.Set            `tfsdk:"track_scripts"`
 	Notify              types.Map            `tfsdk:"notify"`
 
-	// hookSecrets has the secrets of the configuration's notify. They are null in a plan and a state.
-	hookSecrets map[string]spec.Secret
+	// configNotify has the secrets of the configuration's notify. They are null in a plan and a state.
+	configNotify types.Map
 }
 
 func (m *anycastAddressModel) SetName(name string) { m.Name = types.StringValue(name) }
@@ -46,7 +45,7 @@ func (m *anycastAddressModel) SetName(name string) { m.Name = types.StringValue(
 func (m *anycastAddressModel) Key() string { return m.Name.ValueString() }
 
 func (m *anycastAddressModel) CopyWriteOnly(config *anycastAddressModel) {
-	m.hookSecrets = notify.Secrets(config.Notify)
+	m.configNotify = config.Notify
 }
 
 func (m *anycastAddressModel) ToSpec(string) spec.AnycastAddress {
@@ -60,7 +59,7 @@ func (m *anycastAddressModel) ToSpec(string) spec.AnycastAddress {
 	v.OnFailure = attribute.StringOr[spec.AdvertiseFailure](m.OnFailure, "")
 	v.WithdrawDelay = attribute.DurationOr(m.WithdrawDelay, v.WithdrawDelay, v.WithdrawDelay)
 	v.TrackVirtualServers, v.TrackScripts = attribute.StringSet(m.TrackVirtualServers), attribute.StringSet(m.TrackScripts)
-	v.Notify = notify.Spec(m.Notify, m.hookSecrets)
+	v.Notify = notify.Spec(m.Notify, m.configNotify)
 	return v
 }
 
@@ -68,11 +67,7 @@ func (m *anycastAddressModel) FromSpecs(actual map[string]spec.AnycastAddress) {
 	before := m.ToSpec("")
 	v := drift.MergeAgreed(before, actual)
 	if !slices.Equal(v.Addresses, before.Addresses) || m.Addresses.IsNull() {
-		addresses := make([]attr.Value, len(v.Addresses))
-		for i, a := range v.Addresses {
-			addresses[i] = iptypes.NewIPAddressValue(a.String())
-		}
-		m.Addresses = types.ListValueMust(iptypes.IPAddressType{}, addresses)
+		m.Addresses = attribute.TextList(v.Addresses, iptypes.NewIPAddressValue)
 	}
 	m.AdvertiseBy = types.StringValue(string(v.AdvertiseBy))
 	m.Peers, m.Communities = attribute.StringSetOrNull(v.Peers, m.Peers), attribute.StringSetOrNull(v.Communities, m.Communities)

@@ -60,12 +60,7 @@ func (m *bgpPeerModel) ToSpec(director string) spec.BGPPeer {
 	v.TTLSecurity = attribute.BoolOr(m.TTLSecurity, false)
 	v.RemoteAS, v.LocalAS = int64(attribute.IntOr(m.RemoteAS, 1)), int64(attribute.IntOr(m.LocalAS, 1))
 	v.HoldTime = attribute.DurationOr(m.HoldTime, v.HoldTime, v.HoldTime)
-	if o := m.BFD; !o.IsNull() {
-		bfd := spec.DefaultBFD()
-		bfd.Interval = attribute.DurationOr(attribute.Get[timetypes.GoDuration](o, "interval"), bfd.Interval, bfd.Interval)
-		bfd.Multiplier = attribute.IntOr(attribute.Get[types.Int64](o, "multiplier"), bfd.Multiplier)
-		v.BFD = &bfd
-	}
+	v.BFD = bfdObject.ReadPresent(m.BFD, types.Object{})
 	v.GracefulRestart = attribute.DurationOr(m.GracefulRestart, 0, 0)
 	v.Password, v.PasswordVersion = m.password, attribute.IntOr(m.PasswordWOVersion, 0)
 	v.SourceAddress, v.RouterID = addressOn(m.SourceAddresses, director), addressOn(m.RouterIDs, director)
@@ -96,12 +91,7 @@ func (m *bgpPeerModel) FromSpecs(actual map[string]spec.BGPPeer) {
 	}
 	m.RemoteAS, m.LocalAS = types.Int64Value(v.RemoteAS), types.Int64Value(v.LocalAS)
 	m.HoldTime = attribute.DurationValue(v.HoldTime)
-	m.BFD = types.ObjectNull(bfdType().AttrTypes)
-	if v.BFD != nil {
-		m.BFD = types.ObjectValueMust(bfdType().AttrTypes, map[string]attr.Value{
-			"interval": attribute.DurationValue(v.BFD.Interval), "multiplier": types.Int64Value(int64(v.BFD.Multiplier)),
-		})
-	}
+	m.BFD = bfdObject.Value(v.BFD, m.BFD)
 	m.GracefulRestart = timetypes.NewGoDurationNull()
 	if v.GracefulRestart != 0 {
 		m.GracefulRestart = attribute.DurationValue(v.GracefulRestart)
@@ -145,10 +135,6 @@ func (m *bgpPeerModel) DirectorsToValidate() []string {
 
 func (m *bgpPeerModel) Validate(director string) spec.FieldErrors {
 	v := m.ToSpec(director)
-	if m.BFD.IsUnknown() {
-		bfd := spec.DefaultBFD()
-		v.BFD = &bfd
-	}
 	return append(spec.ValidateName(m.Key()), v.Validate()...)
 }
 
@@ -234,18 +220,15 @@ func directorAddressesAttribute(description string) schema.Attribute {
 	}
 }
 
-var bfdType = attribute.NestedType(bfdAttribute)
+var bfdObject = attribute.NewObject(spec.DefaultBFD, func(v *spec.BFD) attribute.Fields {
+	return attribute.Fields{
+		"interval": attribute.DurationField(&v.Interval, "Interval between BFD packets: `10ms` to `10s`."),
+		"multiplier": attribute.IntField(&v.Multiplier, "Number of missed packets after which the session is declared down, 2 to "+
+			"50."),
+	}
+})
 
 func bfdAttribute() schema.Attribute {
-	d := spec.DefaultBFD()
-	return schema.SingleNestedAttribute{
-		Optional: true,
-		MarkdownDescription: "Enables Bidirectional Forwarding Detection (RFC 5880), so that both sides detect a path " +
-			"failure without waiting for `hold_time`. BFD must also be enabled on the router. `{}` uses the defaults.",
-		Attributes: map[string]schema.Attribute{
-			"interval": attribute.Duration(d.Interval, "Interval between BFD packets: `10ms` to `10s`."),
-			"multiplier": attribute.Int(d.Multiplier, "Number of missed packets after which the session is declared "+
-				"down, 2 to 50."),
-		},
-	}
+	return bfdObject.Single("Enables Bidirectional Forwarding Detection (RFC 5880), so that both sides detect a path failure " +
+		"without waiting for `hold_time`. BFD must also be enabled on the router. `{}` uses the defaults.")
 }

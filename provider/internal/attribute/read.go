@@ -1,6 +1,7 @@
 package attribute
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -17,15 +18,16 @@ import (
 )
 
 // Get returns an attribute of an object as a T, or the zero T, which is null.
-func Get[T attr.Value](object types.Object, name string) T {
-	v, _ := object.Attributes()[name].(T)
+func Get[T attr.Value](object types.Object, name string) T { return as[T](object.Attributes()[name]) }
+
+func as[T attr.Value](value attr.Value) T {
+	v, _ := value.(T)
 	return v
 }
 
 // Entry returns an element of a map of objects.
 func Entry(m types.Map, key string) types.Object {
-	v, _ := m.Elements()[key].(types.Object)
-	return v
+	return as[types.Object](m.Elements()[key])
 }
 
 // IntOr returns a number, or fallback if it is null or unknown. Validation drops errors at an unknown value, and the
@@ -59,11 +61,16 @@ func DurationOr(v timetypes.GoDuration, fallback, open spec.Duration) spec.Durat
 	if v.IsNull() {
 		return fallback
 	}
+	return *cmp.Or(parseDuration(v), &open)
+}
+
+// parseDuration returns nil if the duration is null, unknown or invalid, which its type reports.
+func parseDuration(v timetypes.GoDuration) *spec.Duration {
 	d, err := time.ParseDuration(v.ValueString())
-	if v.IsUnknown() || err != nil {
-		return open
+	if err != nil {
+		return nil
 	}
-	return spec.Duration(d)
+	return new(spec.Duration(d))
 }
 
 // StringOf returns the string in a value of any string type; "" if it is unknown.
@@ -81,19 +88,13 @@ func StringOf(v attr.Value) string {
 
 // ParseAddress returns an address, or the zero address if it is null, unknown or invalid.
 func ParseAddress(v iptypes.IPAddress) netip.Addr {
-	a, err := netip.ParseAddr(v.ValueString())
-	if err != nil {
-		return netip.Addr{}
-	}
+	a, _ := netip.ParseAddr(v.ValueString())
 	return a
 }
 
 // ParsePrefix returns a prefix, or the zero prefix if it is null, unknown or invalid.
 func ParsePrefix(v cidrtypes.IPPrefix) netip.Prefix {
-	p, err := netip.ParsePrefix(v.ValueString())
-	if err != nil {
-		return netip.Prefix{} // unknown, or invalid, which its type reports
-	}
+	p, _ := netip.ParsePrefix(v.ValueString()) // its type reports an invalid one
 	return p
 }
 
@@ -150,8 +151,7 @@ func DurationPointer(v timetypes.GoDuration, open spec.Duration) *spec.Duration 
 // ElementOf returns an object of a list, or null if the list is shorter.
 func ElementOf(list types.List, i int) types.Object {
 	if all := list.Elements(); i < len(all) {
-		o, _ := all[i].(types.Object)
-		return o
+		return as[types.Object](all[i])
 	}
 	return types.Object{}
 }

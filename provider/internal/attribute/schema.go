@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
@@ -101,6 +102,16 @@ func Duration(def spec.Duration, description string) schema.Attribute {
 // OptionalBool is a boolean without a default: the director leaves an omitted one alone.
 func OptionalBool(description string) schema.Attribute {
 	return schema.BoolAttribute{Optional: true, MarkdownDescription: description}
+}
+
+// OptionalAddress is an IP address without a default.
+func OptionalAddress(description string) schema.StringAttribute {
+	return schema.StringAttribute{
+		CustomType:          iptypes.IPAddressType{},
+		Optional:            true,
+		PlanModifiers:       []planmodifier.String{UseStateForEqualAddress()},
+		MarkdownDescription: description,
+	}
 }
 
 // OptionalDuration is a duration without a default.

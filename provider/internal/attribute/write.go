@@ -1,8 +1,11 @@
 package attribute
 
 import (
+	"context"
+	"fmt"
 	"net/netip"
 
+	"github.com/hashicorp/terraform-plugin-framework-nettypes/cidrtypes"
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
 	"github.com/hashicorp/terraform-plugin-framework/attr"
@@ -44,12 +47,29 @@ func AddressOrNull(a netip.Addr) iptypes.IPAddress {
 	return iptypes.NewIPAddressValue(a.String())
 }
 
-// ListOrNull returns a list of objects. An empty one is null if prior is null.
-func ListOrNull(of types.ObjectType, elements []attr.Value, prior types.List) types.List {
-	if len(elements) == 0 && prior.IsNull() {
-		return types.ListNull(of)
+// prefixOrNull returns a prefix, or null for the zero prefix.
+func prefixOrNull(p netip.Prefix) cidrtypes.IPPrefix {
+	if !p.IsValid() {
+		return cidrtypes.NewIPPrefixNull()
 	}
-	return types.ListValueMust(of, elements)
+	return cidrtypes.NewIPPrefixValue(p.String())
+}
+
+// durationOrNull returns a duration. 0s is null, unless it is 0s in prior.
+func durationOrNull(d spec.Duration, prior timetypes.GoDuration) timetypes.GoDuration {
+	if d == 0 && DurationOr(prior, 1, 1) != 0 {
+		return timetypes.NewGoDurationNull()
+	}
+	return DurationValue(d)
+}
+
+// TextList returns a list of the text form of each value. newValue is the constructor of the element type.
+func TextList[T fmt.Stringer, V attr.Value](all []T, newValue func(string) V) types.List {
+	elements := make([]attr.Value, len(all))
+	for i, v := range all {
+		elements[i] = newValue(v.String())
+	}
+	return types.ListValueMust(newValue("").Type(context.Background()), elements)
 }
 
 // IntPointerValue returns a number, or null for nil.
@@ -83,21 +103,16 @@ func StringSetValue(all []string) types.Set {
 }
 
 // IntValue returns a number. 0 is null if it is null in prior.
-func IntValue(n int, prior types.Int64) types.Int64 {
+func IntValue[T int | int64](n T, prior types.Int64) types.Int64 {
 	if n == 0 && prior.IsNull() {
 		return prior
 	}
 	return types.Int64Value(int64(n))
 }
 
-// StringValue returns a string. "" is null, unless the attribute is "" in prior.
-func StringValue[T ~string](v T, prior types.Object, name string) types.String {
-	return StringOrNull(v, Get[types.String](prior, name))
-}
-
-// TrueValue returns a boolean whose default is false. False is null, unless the attribute is false in prior.
-func TrueValue(v bool, prior types.Object, name string) types.Bool {
-	if had := Get[types.Bool](prior, name); !v && (had.IsNull() || had.IsUnknown() || had.ValueBool()) {
+// boolOrNull returns a boolean. False is null, unless it is false in prior.
+func boolOrNull(v bool, prior types.Bool) types.Bool {
+	if !v && BoolOr(prior, true) {
 		return types.BoolNull()
 	}
 	return types.BoolValue(v)
@@ -115,9 +130,9 @@ func StringListValue(all []string, prior types.List) types.List {
 	return types.ListValueMust(types.StringType, texts)
 }
 
-// StringMapValue returns a map of strings. An empty one is null if the attribute is null in prior.
-func StringMapValue(v map[string]string, prior types.Object, name string) types.Map {
-	if had := Get[types.Map](prior, name); len(v) == 0 && had.IsNull() {
+// stringMapValue returns a map of strings. An empty one is null if prior is null.
+func stringMapValue(v map[string]string, prior types.Map) types.Map {
+	if len(v) == 0 && prior.IsNull() {
 		return types.MapNull(types.StringType)
 	}
 	values := make(map[string]attr.Value, len(v))

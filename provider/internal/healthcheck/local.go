@@ -33,12 +33,9 @@ func (m *LocalProbes) byName() map[string]*types.Object {
 // LocalAttributes returns the schema of LocalProbes: that of health_check, with the defaults of a director.
 func LocalAttributes() map[string]schema.Attribute {
 	all := map[string]schema.Attribute{}
-	for name, p := range probes {
-		a, isNested := p.schema().(schema.SingleNestedAttribute)
-		address, isProbe := a.Attributes["address"].(schema.StringAttribute)
-		if !isNested || !isProbe {
-			continue
-		}
+	for name, f := range probeFields(&spec.Probes{}) {
+		a := f.Schema.(schema.SingleNestedAttribute)
+		address := a.Attributes["address"].(schema.StringAttribute)
 		a.Attributes = maps.Clone(a.Attributes)
 		address.MarkdownDescription = "Destination IP address. Required."
 		if port, connects := a.Attributes["port"].(schema.Int64Attribute); connects {
@@ -53,19 +50,18 @@ func LocalAttributes() map[string]schema.Attribute {
 
 // ProbesSpec reads the probes. config has the write-only values.
 func (m *LocalProbes) ProbesSpec(config LocalProbes) spec.Probes {
-	var v spec.HealthCheck
-	secrets := config.byName()
-	for name, given := range m.byName() {
-		if !given.IsNull() {
-			probes[name].toSpec(&v, *given, *secrets[name])
-		}
+	var v spec.Probes
+	values, secrets := m.byName(), config.byName()
+	for name, f := range probeFields(&v) {
+		f.Read(*values[name], *secrets[name])
 	}
-	return v.Probes
+	return v
 }
 
 // SetProbes sets the attributes.
 func (m *LocalProbes) SetProbes(p spec.Probes) {
-	for name, o := range m.byName() {
-		*o = probes[name].fromSpec(&spec.HealthCheck{Probes: p}, *o)
+	values := m.byName()
+	for name, f := range probeFields(&p) {
+		*values[name] = f.Value(*values[name]).(types.Object)
 	}
 }

@@ -79,7 +79,7 @@ func (m *realServerModel) ToSpec(director string) spec.RealServer {
 	v.SlowStart = attribute.DurationPointer(m.SlowStart, 0)
 	v.OnFailure = attribute.StringOr[spec.FailureAction](m.OnFailure, "")
 	v.ForwardingMethod = attribute.StringOr[spec.ForwardingMethod](m.ForwardingMethod, "")
-	v.Tunnel = tunnelSpec(m.Tunnel)
+	v.Tunnel = tunnelObject.ReadKnown(m.Tunnel)
 	v.UpperThreshold = attribute.IntOr(m.UpperThreshold, v.UpperThreshold)
 	v.LowerThreshold = attribute.IntOr(m.LowerThreshold, v.LowerThreshold)
 	return v
@@ -98,7 +98,7 @@ func (m *realServerModel) FromSpecs(actual map[string]spec.RealServer) {
 	m.SlowStart = attribute.DurationPointerValue(v.SlowStart)
 	m.OnFailure = attribute.StringOrNull(v.OnFailure, m.OnFailure)
 	m.ForwardingMethod = attribute.StringOrNull(v.ForwardingMethod, m.ForwardingMethod)
-	m.Tunnel = tunnelValue(v.Tunnel, m.Tunnel)
+	m.Tunnel = tunnelObject.Value(v.Tunnel, m.Tunnel)
 	m.UpperThreshold = types.Int64Value(int64(v.UpperThreshold))
 	m.LowerThreshold = types.Int64Value(int64(v.LowerThreshold))
 }
@@ -189,7 +189,7 @@ func serverAttributes() map[string]schema.Attribute {
 			MarkdownDescription: "Forwarding method for this server: " + attribute.CodeList(spec.ForwardingMethods()) + ". " +
 				"Defaults to the virtual server's setting.",
 		},
-		"tunnel": tunnelAttribute("Encapsulation for this server with the `tunnel` forwarding method. Defaults to the " +
+		"tunnel": tunnelObject.Single("Encapsulation for this server with the `tunnel` forwarding method. Defaults to the " +
 			"virtual server's setting."),
 		"upper_threshold": attribute.Int(d.UpperThreshold, "Connection count at which the server stops receiving new "+
 			"connections, 0 to 2147483647. 0 means no limit. The limit does not apply to clients that persistence has "+

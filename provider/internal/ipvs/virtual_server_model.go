@@ -6,7 +6,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
-	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/setdefault"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
@@ -49,10 +48,10 @@ type virtualServerModel struct {
 	Follow           types.String         `tfsdk:"follow"`
 	Notify           types.Map            `tfsdk:"notify"`
 
-	// configHealthCheck is the health_check of the configuration, and hookSecrets has the secrets of its notify.
+	// configHealthCheck is the health_check of the configuration, and configNotify has the secrets of its notify.
 	// Both are null in a plan and a state.
 	configHealthCheck types.Object
-	hookSecrets       map[string]spec.Secret
+	configNotify      types.Map
 }
 
 func (m *virtualServerModel) SetName(name string) { m.Name = types.StringValue(name) }
@@ -61,7 +60,7 @@ func (m *virtualServerModel) Key() string { return m.Name.ValueString() }
 
 // CopyWriteOnly copies the values that Terraform passes in the configuration alone.
 func (m *virtualServerModel) CopyWriteOnly(config *virtualServerModel) {
-	m.configHealthCheck, m.hookSecrets = config.HealthCheck, notify.Secrets(config.Notify)
+	m.configHealthCheck, m.configNotify = config.HealthCheck, config.Notify
 }
 
 func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
@@ -75,9 +74,9 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v.Scheduler = attribute.StringOr(m.Scheduler, v.Scheduler)
 	v.SchedulerFlags = attribute.StringSet(m.SchedulerFlags)
 	v.ForwardingMethod = attribute.StringOr[spec.ForwardingMethod](m.ForwardingMethod, "")
-	v.Tunnel = tunnelSpec(m.Tunnel)
-	v.SourceNAT = sourceNATSpec(m.SourceNAT)
-	v.Persistence = persistenceSpec(m.Persistence)
+	v.Tunnel = tunnelObject.ReadKnown(m.Tunnel)
+	v.SourceNAT = sourceNATObject.ReadKnown(m.SourceNAT)
+	v.Persistence = persistenceObject.ReadPresent(m.Persistence, types.Object{})
 	v.OnePacket = attribute.BoolOr(m.OnePacket, false)
 	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
 	v.InitialState = attribute.StringOr(m.InitialState, v.InitialState)
@@ -85,10 +84,10 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v.SlowStart = attribute.DurationOr(m.SlowStart, v.SlowStart, v.SlowStart)
 	v.OnFailure = attribute.StringOr[spec.FailureAction](m.OnFailure, "")
 	v.Quorum = quorumSpec(m.Quorum)
-	v.FailOpen = failOpenSpec(m.FailOpen)
-	v.SorryServer = sorryServerSpec(m.SorryServer)
+	v.FailOpen = failOpenObject.ReadKnown(m.FailOpen)
+	v.SorryServer = sorryServerObject.ReadKnown(m.SorryServer)
 	v.Follow = attribute.StringOr(m.Follow, "")
-	v.Notify = notify.Spec(m.Notify, m.hookSecrets)
+	v.Notify = notify.Spec(m.Notify, m.configNotify)
 	return v
 }
 
@@ -103,18 +102,18 @@ func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
 	m.Scheduler = types.StringValue(v.Scheduler)
 	m.SchedulerFlags = attribute.StringSetValue(v.SchedulerFlags)
 	m.ForwardingMethod = types.StringValue(string(v.ForwardingMethod))
-	m.Tunnel = tunnelValue(v.Tunnel, m.Tunnel)
-	m.SourceNAT = sourceNATValue(v.SourceNAT)
-	m.Persistence = persistenceValue(v.Persistence, m.Persistence)
+	m.Tunnel = tunnelObject.Value(v.Tunnel, m.Tunnel)
+	m.SourceNAT = sourceNATObject.Value(v.SourceNAT, m.SourceNAT)
+	m.Persistence = persistenceObject.Value(v.Persistence, m.Persistence)
 	m.OnePacket = types.BoolValue(v.OnePacket)
 	m.HealthCheck = healthcheck.Value(v.HealthCheck, m.HealthCheck)
 	m.InitialState = types.StringValue(string(v.InitialState))
 	m.DrainTimeout = attribute.DurationValue(v.DrainTimeout)
 	m.SlowStart = attribute.DurationValue(v.SlowStart)
 	m.OnFailure = attribute.StringOrNull(v.OnFailure, m.OnFailure)
-	m.Quorum = quorumValue(v.Quorum)
-	m.FailOpen = failOpenValue(v.FailOpen)
-	m.SorryServer = sorryServerValue(v.SorryServer, m.SorryServer)
+	m.Quorum = quorumObject.Value(&v.Quorum, m.Quorum)
+	m.FailOpen = failOpenObject.Value(v.FailOpen, m.FailOpen)
+	m.SorryServer = sorryServerObject.Value(v.SorryServer, m.SorryServer)
 	m.Follow = attribute.StringOrNull(v.Follow, m.Follow)
 	m.Notify = notify.Value(v.Notify, m.Notify)
 }
@@ -153,13 +152,8 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"name": attribute.MutableName("virtual server", "Renaming is done in place and keeps real servers and "+
 				"connections. Changing `address`, `port`, `protocol` or `firewall_mark` in the same apply forces "+
 				"replacement."),
-			"address": schema.StringAttribute{
-				CustomType:    iptypes.IPAddressType{},
-				Optional:      true,
-				PlanModifiers: []planmodifier.String{attribute.UseStateForEqualAddress()},
-				MarkdownDescription: "Virtual IP address (VIP) of the service, without a prefix length. It usually " +
-					"belongs to a VRRP instance (`lvs_vrrp_instance`). Required unless `firewall_mark` is set.",
-			},
+			"address": attribute.OptionalAddress("Virtual IP address (VIP) of the service, without a prefix length. It usually belongs to a VRRP " +
+				"instance (`lvs_vrrp_instance`). Required unless `firewall_mark` is set."),
 			"port": schema.Int64Attribute{
 				Optional: true,
 				MarkdownDescription: "Port of the service, 1 to 65535. Required with `address`. Port `0` requires " +
@@ -205,7 +199,7 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 					"a different setup on the real servers. `dr` and `tunnel` do not rewrite the port, so real servers " +
 					"must use the service's port. A real server can override the method.",
 			},
-			"tunnel":      tunnelAttribute("Encapsulation for the `tunnel` forwarding method. Defaults to IP-in-IP."),
+			"tunnel":      tunnelObject.Single("Encapsulation for the `tunnel` forwarding method. Defaults to IP-in-IP."),
 			"source_nat":  sourceNATAttribute(),
 			"persistence": persistenceAttribute(),
 			"one_packet": attribute.Bool(false, "Whether to schedule each packet independently, without tracking "+

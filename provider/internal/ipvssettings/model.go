@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
@@ -33,24 +32,22 @@ func (m *settingsModel) Key() string { return spec.IPVSSettingsKey }
 
 // ToSpec returns the settings for a director, with the interface that it may have of its own.
 func (m *settingsModel) ToSpec(director string) spec.IPVSSettings {
-	v := spec.IPVSSettings{ConnectionSync: connectionSyncSpec(m.ConnectionSync),
-		Timeouts: ipvsTimeoutsSpec(m.ConnectionTimeouts), Sysctls: ipvsSysctlsSpec(m.Sysctls)}
+	v := spec.IPVSSettings{Timeouts: timeoutsObject.ReadKnown(m.ConnectionTimeouts), Sysctls: sysctlsObject.ReadKnown(m.Sysctls)}
 	if m.hasFormerTimeouts() {
-		v.Timeouts = ipvsTimeoutsSpec(m.Timeouts)
+		v.Timeouts = timeoutsObject.ReadKnown(m.Timeouts)
 	}
-	if own, ok := m.interfaces()[director]; ok && v.ConnectionSync != nil {
-		v.ConnectionSync.Interface = own
+	if s := connectionSyncObject.ReadKnown(m.ConnectionSync); s != nil {
+		v.ConnectionSync = &s.ConnectionSync
+		if own, ok := s.interfaces[director]; ok {
+			v.ConnectionSync.Interface = own
+		}
 	}
 	return v
 }
 
 // interfaces returns the interfaces of directors that differ from the common one, by director.
 func (m *settingsModel) interfaces() map[string]string {
-	own := map[string]string{}
-	for name, v := range attribute.Get[types.Map](m.ConnectionSync, "interfaces").Elements() {
-		own[name] = attribute.StringOf(v)
-	}
-	return own
+	return connectionSyncObject.Read(m.ConnectionSync).interfaces
 }
 
 // FromSpecs sets the attributes from the values that all directors agree on, and the interfaces of single directors.
@@ -72,9 +69,9 @@ func (m *settingsModel) FromSpecs(actual map[string]spec.IPVSSettings) {
 	if m.hasFormerTimeouts() {
 		m.Timeouts = formerTimeoutsValue(v.Timeouts, m.Timeouts)
 	} else {
-		m.ConnectionTimeouts = ipvsTimeoutsValue(v.Timeouts)
+		m.ConnectionTimeouts = timeoutsObject.Value(v.Timeouts, m.ConnectionTimeouts)
 	}
-	m.Sysctls = ipvsSysctlsValue(v.Sysctls)
+	m.Sysctls = sysctlsObject.Value(v.Sysctls, m.Sysctls)
 }
 
 // DirectorsToValidate returns any director, and those with an interface of their own.
@@ -89,7 +86,7 @@ func (m *settingsModel) Validate(director string) spec.FieldErrors {
 
 // ConfigWarnings reports a setting that another one takes the effect from (ip_vs_in in the kernel's ip_vs_core.c).
 func (m *settingsModel) ConfigWarnings() spec.Warnings {
-	v := ipvsSysctlsSpec(m.Sysctls)
+	v := sysctlsObject.ReadKnown(m.Sysctls)
 	if v == nil || v.ConnReuseMode == nil || *v.ConnReuseMode != 0 || v.ExpireNodestConn == nil || !*v.ExpireNodestConn {
 		return nil
 	}

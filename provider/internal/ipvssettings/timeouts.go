@@ -1,6 +1,7 @@
 package ipvssettings
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -9,7 +10,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
 	"github.com/hashicorp/terraform-plugin-framework-validators/objectvalidator"
 	"github.com/hashicorp/terraform-plugin-framework-validators/stringvalidator"
-	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
@@ -42,62 +42,23 @@ func (m *settingsModel) OperationTimeouts() (timeouts.Value, string) {
 	return timeouts.Value{Object: m.Timeouts}, "timeouts"
 }
 
-var ipvsTimeoutsType = attribute.NestedType(connectionTimeoutsAttribute)
-
-// ipvsTimeoutsSpec reads the attribute; nil if it is null or unknown.
-func ipvsTimeoutsSpec(o types.Object) *spec.IPVSTimeouts {
-	if o.IsNull() || o.IsUnknown() {
-		return nil
+var timeoutsObject = attribute.NewObject(nil, func(v *spec.IPVSTimeouts) attribute.Fields {
+	return attribute.Fields{
+		"tcp":     attribute.DurationPointerField(&v.TCP, "Timeout of an established TCP connection. The kernel default is `15m`."),
+		"tcp_fin": attribute.DurationPointerField(&v.TCPFin, "Timeout of a TCP connection after a FIN. The kernel default is `2m`."),
+		"udp":     attribute.DurationPointerField(&v.UDP, "Timeout of a UDP flow. The kernel default is `5m`."),
 	}
-	return &spec.IPVSTimeouts{
-		TCP: optionalDuration(o, "tcp"), TCPFin: optionalDuration(o, "tcp_fin"), UDP: optionalDuration(o, "udp"),
-	}
-}
-
-// optionalDuration reads a duration of an object; nil if it is null, unknown or invalid, which its type reports.
-func optionalDuration(o types.Object, name string) *spec.Duration {
-	const none = spec.Duration(-1)
-	d := attribute.DurationOr(attribute.Get[timetypes.GoDuration](o, name), none, none)
-	if d == none {
-		return nil
-	}
-	return &d
-}
-
-func ipvsTimeoutsValue(v *spec.IPVSTimeouts) types.Object {
-	if v == nil {
-		return types.ObjectNull(ipvsTimeoutsType().AttrTypes)
-	}
-	return types.ObjectValueMust(ipvsTimeoutsType().AttrTypes, ipvsTimeoutsValues(*v))
-}
-
-func ipvsTimeoutsValues(v spec.IPVSTimeouts) map[string]attr.Value {
-	return map[string]attr.Value{
-		"tcp": attribute.DurationPointerValue(v.TCP), "tcp_fin": attribute.DurationPointerValue(v.TCPFin),
-		"udp": attribute.DurationPointerValue(v.UDP),
-	}
-}
+})
 
 // formerTimeoutsValue returns timeouts with those of the kernel. The others stay as they are.
 func formerTimeoutsValue(v *spec.IPVSTimeouts, prior types.Object) types.Object {
 	values := maps.Clone(prior.Attributes())
-	if v == nil {
-		v = &spec.IPVSTimeouts{}
-	}
-	maps.Copy(values, ipvsTimeoutsValues(*v))
+	maps.Copy(values, timeoutsObject.Value(cmp.Or(v, &spec.IPVSTimeouts{}), prior).Attributes())
 	return types.ObjectValueMust(prior.AttributeTypes(context.Background()), values)
 }
 
 func connectionTimeoutsAttribute() schema.Attribute {
-	return schema.SingleNestedAttribute{
-		Optional:            true,
-		MarkdownDescription: "Idle timeouts of IPVS connections: `1s` to `576h`, in whole seconds.",
-		Attributes: map[string]schema.Attribute{
-			"tcp":     attribute.OptionalDuration("Timeout of an established TCP connection. The kernel default is `15m`."),
-			"tcp_fin": attribute.OptionalDuration("Timeout of a TCP connection after a FIN. The kernel default is `2m`."),
-			"udp":     attribute.OptionalDuration("Timeout of a UDP flow. The kernel default is `5m`."),
-		},
-	}
+	return timeoutsObject.Single("Idle timeouts of IPVS connections: `1s` to `576h`, in whole seconds.")
 }
 
 // ipvsSettingsTimeoutsAttribute is the usual timeouts, which take the kernel's as well: these had no name of their own

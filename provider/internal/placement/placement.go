@@ -148,11 +148,7 @@ func UnknownDirectors(pointer string, names, all []string) spec.FieldErrors {
 
 // SetDirectors sets directors.
 func (p *Model) SetDirectors(names []string) {
-	values := make([]attr.Value, len(names))
-	for i, name := range names {
-		values[i] = types.StringValue(name)
-	}
-	p.Directors = types.SetValueMust(types.StringType, values)
+	p.Directors = attribute.StringSetValue(names)
 }
 
 // SetStatuses sets director_status. A nil status is unknown until the apply.

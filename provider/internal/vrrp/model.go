@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
 	"github.com/hashicorp/terraform-plugin-framework-validators/listvalidator"
 	"github.com/hashicorp/terraform-plugin-framework-validators/stringvalidator"
-	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
@@ -54,8 +53,8 @@ type instanceModel struct {
 	ServicePorts          types.List           `tfsdk:"service_ports"`
 	Notify                types.Map            `tfsdk:"notify"`
 
-	// hookSecrets has the secrets of the configuration's notify. They are null in a plan and a state.
-	hookSecrets map[string]spec.Secret
+	// configNotify has the secrets of the configuration's notify. They are null in a plan and a state.
+	configNotify types.Map
 }
 
 func (m *instanceModel) SetName(name string) { m.Name = types.StringValue(name) }
@@ -65,7 +64,7 @@ func (m *instanceModel) Key() string { return m.Name.ValueString() }
 // CopyWriteOnly copies the values that Terraform passes in the configuration alone.
 func (m *instanceModel) CopyWriteOnly(config *instanceModel) {
 	m.copySecrets(config.protocolModel)
-	m.hookSecrets = notify.Secrets(config.Notify)
+	m.configNotify = config.Notify
 }
 
 // ToSpec returns the instance for a director, with the member's own priority and interface.
@@ -100,19 +99,19 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.VirtualMAC = attribute.BoolOr(m.VirtualMAC, v.VirtualMAC)
 	m.protocolToSpec(&v)
 	v.AddressOptions = addressOptionsSpec(m.AddressOptions)
-	v.ExcludedAddresses = excludedAddressesSpec(m.ExcludedAddresses)
-	v.VirtualRoutes = virtualRoutesSpec(m.VirtualRoutes)
+	v.ExcludedAddresses = excludedAddressObject.ReadList(m.ExcludedAddresses)
+	v.VirtualRoutes = routeObject.ReadList(m.VirtualRoutes)
 	v.VirtualRules = virtualRulesSpec(m.VirtualRules)
-	v.GARP = garpSpec(m.GARP)
+	v.GARP = garpObject.Read(m.GARP)
 	v.SyncGroup = m.SyncGroup.ValueString()
 	if !attribute.BoolOr(m.TrackPrimaryInterface, true) {
 		v.TrackPrimaryInterface = new(false)
 	}
-	v.TrackScripts = tracksSpec(m.TrackScripts)
-	v.TrackInterfaces = tracksSpec(m.TrackInterfaces)
-	v.TrackVirtualServers = tracksSpec(m.TrackVirtualServers)
+	v.TrackScripts = trackObject.ReadMap(m.TrackScripts, types.Map{})
+	v.TrackInterfaces = trackObject.ReadMap(m.TrackInterfaces, types.Map{})
+	v.TrackVirtualServers = trackObject.ReadMap(m.TrackVirtualServers, types.Map{})
 	v.ServicePorts = attribute.StringList(m.ServicePorts)
-	v.Notify = notify.Spec(m.Notify, m.hookSecrets)
+	v.Notify = notify.Spec(m.Notify, m.configNotify)
 	return v
 }
 
@@ -158,18 +157,14 @@ func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
 	m.Preempt = types.BoolValue(v.Preempt)
 	m.PreemptDelay = attribute.DurationValue(v.PreemptDelay)
 	m.AdvertisementInterval = attribute.DurationValue(v.AdvertisementInterval)
-	addresses := make([]attr.Value, len(v.VirtualAddresses))
-	for i, prefix := range v.VirtualAddresses {
-		addresses[i] = cidrtypes.NewIPPrefixValue(prefix.String())
-	}
-	m.VirtualAddresses = types.ListValueMust(cidrtypes.IPPrefixType{}, addresses)
+	m.VirtualAddresses = attribute.TextList(v.VirtualAddresses, cidrtypes.NewIPPrefixValue)
 	m.AcceptMode = types.BoolValue(v.AcceptMode)
 	m.VirtualMAC = types.BoolValue(v.VirtualMAC)
 	m.AddressOptions = addressOptionsValue(v.AddressOptions, m.AddressOptions)
-	m.ExcludedAddresses = excludedAddressesValue(v.ExcludedAddresses, m.ExcludedAddresses)
-	m.VirtualRoutes = virtualRoutesValue(v.VirtualRoutes, m.VirtualRoutes)
-	m.VirtualRules = virtualRulesValue(v.VirtualRules, m.VirtualRules)
-	m.GARP = garpValue(v.GARP)
+	m.ExcludedAddresses = excludedAddressObject.ListValue(v.ExcludedAddresses, m.ExcludedAddresses)
+	m.VirtualRoutes = routeObject.ListValue(v.VirtualRoutes, m.VirtualRoutes)
+	m.VirtualRules = ruleObject.ListValue(v.VirtualRules, m.VirtualRules)
+	m.GARP = garpObject.Value(&v.GARP, m.GARP)
 	m.SyncGroup = types.StringNull()
 	if v.SyncGroup != "" {
 		m.SyncGroup = types.StringValue(v.SyncGroup)
@@ -177,9 +172,9 @@ func (m *instanceModel) FromSpecs(actual map[string]spec.VRRPInstance) {
 	if !v.TracksPrimaryInterface() || !m.TrackPrimaryInterface.ValueBool() { // an explicit true stays
 		m.TrackPrimaryInterface = types.BoolPointerValue(v.TrackPrimaryInterface)
 	}
-	m.TrackScripts = tracksValue(v.TrackScripts, m.TrackScripts)
-	m.TrackInterfaces = tracksValue(v.TrackInterfaces, m.TrackInterfaces)
-	m.TrackVirtualServers = tracksValue(v.TrackVirtualServers, m.TrackVirtualServers)
+	m.TrackScripts = trackObject.MapValue(v.TrackScripts, m.TrackScripts)
+	m.TrackInterfaces = trackObject.MapValue(v.TrackInterfaces, m.TrackInterfaces)
+	m.TrackVirtualServers = trackObject.MapValue(v.TrackVirtualServers, m.TrackVirtualServers)
 	m.ServicePorts = attribute.StringListValue(v.ServicePorts, m.ServicePorts)
 	m.Notify = notify.Value(v.Notify, m.Notify)
 }

@@ -31,8 +31,8 @@ type protocolModel struct {
 
 	// configAuthPass is the password of the configuration. It is null in a plan and a state.
 	configAuthPass spec.Secret
-	// hmacSecrets are the secrets of the configuration's auth_hmac, by key ID.
-	hmacSecrets map[string]spec.Secret
+	// configAuthHMAC has the secrets of the configuration's auth_hmac.
+	configAuthHMAC types.Object
 }
 
 func addProtocolAttributes(attributes map[string]schema.Attribute) {
@@ -78,7 +78,7 @@ func addProtocolAttributes(attributes map[string]schema.Attribute) {
 
 // copySecrets copies the password and the keys from the configuration.
 func (m *protocolModel) copySecrets(config protocolModel) {
-	m.hmacSecrets = hmacSecrets(config.AuthHMAC)
+	m.configAuthHMAC = config.AuthHMAC
 	m.configAuthPass = attribute.StringOr(config.AuthPassWO, attribute.StringOr[spec.Secret](config.AuthPass, ""))
 }
 
@@ -96,7 +96,7 @@ func (m *protocolModel) protocolToSpec(v *spec.VRRPInstance) {
 	v.ChecksumCompatibility = attribute.StringOr(m.ChecksumCompatibility, v.ChecksumCompatibility)
 	v.AuthPass = m.configAuthPass
 	v.AuthPassVersion = attribute.ReadSecretVersion(m.AuthPassWOVersion, m.AuthPassVersion)
-	v.AuthHMAC = authHMACSpec(m.AuthHMAC, m.hmacSecrets)
+	v.AuthHMAC = authHMACSpec(m.AuthHMAC, m.configAuthHMAC)
 	v.UnicastTTL = attribute.IntOr(m.UnicastTTL, v.UnicastTTL)
 	v.UnicastMinimumTTL = attribute.IntOr(m.UnicastMinimumTTL, 0)
 }
@@ -108,7 +108,7 @@ func (m *protocolModel) protocolFromSpec(v spec.VRRPInstance) {
 	m.AuthPass, m.AuthPassWO = types.StringNull(), types.StringNull()
 	m.AuthPassWOVersion, m.AuthPassVersion = attribute.SecretVersionValues(v.AuthPassVersion, m.AuthPassWOVersion,
 		m.AuthPassVersion)
-	m.AuthHMAC = authHMACValue(v.AuthHMAC, m.AuthHMAC)
+	m.AuthHMAC = authHMACObject.Value(v.AuthHMAC, m.AuthHMAC)
 	m.UnicastTTL = types.Int64Value(int64(v.UnicastTTL))
 	m.UnicastMinimumTTL = attribute.IntValue(v.UnicastMinimumTTL, m.UnicastMinimumTTL)
 }

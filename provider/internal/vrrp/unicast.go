@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
-	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -68,11 +67,7 @@ func (m *instanceModel) additionalPeersFromSpecs(actual map[string]spec.VRRPInst
 	}
 	m.AdditionalPeers = types.ListNull(iptypes.IPAddressType{})
 	if len(others[0]) > 0 || len(prior) > 0 {
-		elements := make([]attr.Value, len(others[0]))
-		for i, a := range others[0] {
-			elements[i] = iptypes.NewIPAddressValue(a.String())
-		}
-		m.AdditionalPeers = types.ListValueMust(iptypes.IPAddressType{}, elements)
+		m.AdditionalPeers = attribute.TextList(others[0], iptypes.NewIPAddressValue)
 	}
 }
 
