@@ -7,7 +7,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/datasource"
 	"github.com/hashicorp/terraform-plugin-framework/datasource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/path"
-	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -69,12 +68,6 @@ type driftFacts struct {
 }
 
 func factsAttributes() map[string]schema.Attribute {
-	text := func(description string) schema.Attribute {
-		return schema.StringAttribute{Computed: true, MarkdownDescription: description}
-	}
-	flag := func(description string) schema.Attribute {
-		return schema.BoolAttribute{Computed: true, MarkdownDescription: description}
-	}
 	return map[string]schema.Attribute{
 		"reachable": flag("Whether the director responds. With `on_unreachable = \"error\"`, an unreachable director is " +
 			"an error. With `warn`, its other attributes are null."),
@@ -87,27 +80,17 @@ func factsAttributes() map[string]schema.Attribute {
 				"available": flag("Whether IPVS is available."),
 				"version":   text("IPVS version, such as `1.2.1`."),
 				"reason":    text("Why IPVS is unavailable, and which module to load."),
-				"foreign_services": schema.ListAttribute{
-					ElementType: types.StringType, Computed: true,
-					MarkdownDescription: "Services in the IPVS table that the agent does not manage, such as " +
-						"`tcp/192.0.2.200:80`. The agent never modifies them.",
-				},
+				"foreign_services": textList("Services in the IPVS table that the agent does not manage, such as `tcp/192.0.2.200:80`. The " +
+					"agent never modifies them."),
 			},
 		},
-		"interfaces": schema.MapNestedAttribute{
-			Computed: true, MarkdownDescription: "Network interfaces of the host, by name.",
-			NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-				"up":      flag("Whether the interface is administratively up."),
-				"running": flag("Whether the interface has a carrier."),
-				"addresses": schema.ListAttribute{ElementType: types.StringType, Computed: true,
-					MarkdownDescription: "Current addresses of the interface in CIDR notation, including VIPs."},
-			}},
-		},
-		"schedulers": schema.ListAttribute{
-			ElementType: types.StringType, Computed: true,
-			MarkdownDescription: "IPVS schedulers that are loaded or available as modules. Null if the agent cannot " +
-				"determine them from `/lib/modules`.",
-		},
+		"interfaces": objectMap("Network interfaces of the host, by name.", map[string]schema.Attribute{
+			"up":        flag("Whether the interface is administratively up."),
+			"running":   flag("Whether the interface has a carrier."),
+			"addresses": textList("Current addresses of the interface in CIDR notation, including VIPs."),
+		}),
+		"schedulers": textList("IPVS schedulers that are loaded or available as modules. Null if the agent cannot determine " +
+			"them from `/lib/modules`."),
 		"wake_up_jitter": text("Maximum wake-up latency of a real-time thread in the last five minutes, such as `1.2ms`. " +
 			"Adverts are delayed by the same amount. Null if it is not measured."),
 		"drift": schema.ListNestedAttribute{
@@ -139,10 +122,7 @@ func (*directorsDataSource) Schema(_ context.Context, _ datasource.SchemaRequest
 	resp.Schema = schema.Schema{
 		MarkdownDescription: "Reads the attributes of `lvs_director` for every director of the provider.",
 		Attributes: map[string]schema.Attribute{
-			"directors": schema.MapNestedAttribute{
-				Computed: true, MarkdownDescription: "The directors, by name.",
-				NestedObject: schema.NestedAttributeObject{Attributes: factsAttributes()},
-			},
+			"directors": objectMap("The directors, by name.", factsAttributes()),
 		},
 	}
 }

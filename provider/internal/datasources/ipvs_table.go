@@ -6,7 +6,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/datasource"
 	"github.com/hashicorp/terraform-plugin-framework/datasource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/path"
-	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -63,45 +62,26 @@ func (*ipvsTableDataSource) Schema(_ context.Context, _ datasource.SchemaRequest
 		MarkdownDescription: "Reads the IPVS table of each director, like `ipvsadm -Ln`, including services that the " +
 			"agent does not manage.",
 		Attributes: map[string]schema.Attribute{
-			"directors": schema.MapNestedAttribute{
-				Computed: true, MarkdownDescription: "Reachable directors, by name.",
-				NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-					"services": schema.MapNestedAttribute{
-						Computed: true, MarkdownDescription: "Services, by kernel identifier, such as " +
-							"`tcp/192.0.2.100:80`, `udp/[2001:db8::1]:53` or `fwmark/5/ipv4`.",
-						NestedObject: schema.NestedAttributeObject{Attributes: kernelServiceAttributes()},
-					},
-					"standby": schema.MapNestedAttribute{
-						Computed: true, MarkdownDescription: "Services that stay out of the table until the director is " +
-							"active in the VRRP instance that they follow, by kernel identifier.",
-						NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-							"virtual_server": schema.StringAttribute{Computed: true,
-								MarkdownDescription: "Name of the virtual server."},
-							"reason": schema.StringAttribute{Computed: true,
-								MarkdownDescription: "Why the service is not in the table."},
-						}},
-					},
-				}},
-			},
+			"directors": objectMap("Reachable directors, by name.", map[string]schema.Attribute{
+				"services": objectMap("Services, by kernel identifier, such as `tcp/192.0.2.100:80`, `udp/[2001:db8::1]:53` or "+
+					"`fwmark/5/ipv4`.", kernelServiceAttributes()),
+				"standby": objectMap("Services that stay out of the table until the director is active in the VRRP instance that "+
+					"they follow, by kernel identifier.", map[string]schema.Attribute{
+					"virtual_server": text("Name of the virtual server."),
+					"reason":         text("Why the service is not in the table."),
+				}),
+			}),
 		},
 	}
 }
 
 func kernelServiceAttributes() map[string]schema.Attribute {
-	number := func(description string) schema.Attribute {
-		return schema.Int64Attribute{Computed: true, MarkdownDescription: description}
-	}
-	text := func(description string) schema.Attribute {
-		return schema.StringAttribute{Computed: true, MarkdownDescription: description}
-	}
 	return map[string]schema.Attribute{
 		"virtual_server": text("Name of the virtual server (`lvs_virtual_server`). Null for a service that the agent " +
 			"does not manage and never modifies."),
-		"scheduler": text("IPVS scheduler."),
-		"scheduler_flags": schema.ListAttribute{
-			ElementType: types.StringType, Computed: true, MarkdownDescription: "Enabled scheduler flags.",
-		},
-		"one_packet": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether one-packet scheduling is enabled."},
+		"scheduler":       text("IPVS scheduler."),
+		"scheduler_flags": textList("Enabled scheduler flags."),
+		"one_packet":      flag("Whether one-packet scheduling is enabled."),
 		"persistence": schema.SingleNestedAttribute{
 			Computed: true, MarkdownDescription: "Persistence settings. Null if persistence is disabled.",
 			Attributes: map[string]schema.Attribute{
@@ -113,21 +93,18 @@ func kernelServiceAttributes() map[string]schema.Attribute {
 		"connections":    number("Number of connections since the service was created."),
 		"incoming_bytes": number("Bytes sent to the real servers."),
 		"outgoing_bytes": number("Bytes returned by the real servers through the director."),
-		"destinations": schema.MapNestedAttribute{
-			Computed: true, MarkdownDescription: "Destinations (real servers), by `ADDRESS:PORT`.",
-			NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-				"forwarding_method": text("Forwarding method: `nat`, `dr` or `tunnel`. Services that the agent does not " +
-					"manage can also have `local` or `bypass`."),
-				"tunnel": text("Encapsulation with the `tunnel` forwarding method: `ipip`, `gue` or `gre`."),
-				"weight": number("Weight of the destination. At 0, it receives no new connections."),
-				"upper_threshold": number("Connection count at which the destination stops receiving new connections. 0 " +
-					"means no limit."),
-				"lower_threshold":        number("Connection count below which the destination receives new connections again."),
-				"active_connections":     number("Number of established connections."),
-				"inactive_connections":   number("Number of closing connections and UDP flows."),
-				"persistent_connections": number("Number of clients assigned to the destination by persistence."),
-			}},
-		},
+		"destinations": objectMap("Destinations (real servers), by `ADDRESS:PORT`.", map[string]schema.Attribute{
+			"forwarding_method": text("Forwarding method: `nat`, `dr` or `tunnel`. Services that the agent does not " +
+				"manage can also have `local` or `bypass`."),
+			"tunnel": text("Encapsulation with the `tunnel` forwarding method: `ipip`, `gue` or `gre`."),
+			"weight": number("Weight of the destination. At 0, it receives no new connections."),
+			"upper_threshold": number("Connection count at which the destination stops receiving new connections. 0 " +
+				"means no limit."),
+			"lower_threshold":        number("Connection count below which the destination receives new connections again."),
+			"active_connections":     number("Number of established connections."),
+			"inactive_connections":   number("Number of closing connections and UDP flows."),
+			"persistent_connections": number("Number of clients assigned to the destination by persistence."),
+		}),
 	}
 }
 

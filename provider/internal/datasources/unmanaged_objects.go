@@ -6,7 +6,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/datasource"
 	"github.com/hashicorp/terraform-plugin-framework/datasource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/path"
-	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/unmanaged"
@@ -25,12 +24,10 @@ func (*unmanagedObjectsDataSource) Schema(_ context.Context, _ datasource.Schema
 		Attributes: map[string]schema.Attribute{"objects": schema.ListNestedAttribute{
 			Computed: true, MarkdownDescription: "The objects, ordered by type and import ID.",
 			NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-				"type":      schema.StringAttribute{Computed: true, MarkdownDescription: "Resource type, such as `lvs_real_server`."},
-				"import_id": schema.StringAttribute{Computed: true, MarkdownDescription: "ID for an `import` block, such as `web/192.0.2.23:80`."},
-				"directors": schema.ListAttribute{Computed: true, ElementType: types.StringType, MarkdownDescription: "Directors " +
-					"that have the object."},
-				"created_by": schema.StringAttribute{Computed: true, MarkdownDescription: "Token, certificate or local " +
-					"user that created the object."},
+				"type":       text("Resource type, such as `lvs_real_server`."),
+				"import_id":  text("ID for an `import` block, such as `web/192.0.2.23:80`."),
+				"directors":  textList("Directors that have the object."),
+				"created_by": text("Token, certificate or local user that created the object."),
 			}},
 		}},
 	}

@@ -45,49 +45,31 @@ type serverFacts struct {
 }
 
 func (*virtualServerDataSource) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
-	number := func(description string) schema.Attribute {
-		return schema.Int64Attribute{Computed: true, MarkdownDescription: description}
-	}
 	resp.Schema = schema.Schema{
 		MarkdownDescription: "Reads the status of a virtual server on each director: its real servers, their health, and " +
 			"the kernel's counters.",
 		Attributes: map[string]schema.Attribute{
 			"name": schema.StringAttribute{Required: true, MarkdownDescription: "Name of the virtual server."},
-			"directors": schema.MapNestedAttribute{
-				Computed: true, MarkdownDescription: "Reachable directors that have the service, by name. The active " +
-					"director carries the traffic.",
-				NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-					"state": schema.StringAttribute{Computed: true, MarkdownDescription: "`up` while the real servers " +
-						"meet the quorum, otherwise `down`."},
-					"live_weight": number("Sum of the weights of the servers that are up."),
-					"sorry_server": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether the sorry server " +
-						"is serving in place of the real servers."},
-					"failing_open": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether unhealthy " +
-						"servers get traffic because too few pass their health checks."},
-					"backups_active": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether backup " +
-						"servers get traffic because the primary servers are below quorum."},
-					"standby": schema.StringAttribute{Computed: true, MarkdownDescription: "Why the service is " +
-						"intentionally absent from the IPVS table: the director is not active in the VRRP instance that " +
-						"the service follows. Null otherwise."},
-					"connections":    number("Number of connections since the service was created."),
-					"incoming_bytes": number("Bytes sent to the real servers."),
-					"outgoing_bytes": number("Bytes returned by the real servers through the director."),
-					"real_servers": schema.MapNestedAttribute{
-						Computed: true, MarkdownDescription: "The real servers, by `ADDRESS:PORT`.",
-						NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-							"healthy": schema.BoolAttribute{Computed: true,
-								MarkdownDescription: "Whether the server passes its health checks."},
-							"backup": schema.BoolAttribute{Computed: true,
-								MarkdownDescription: "Whether this is a backup server."},
-							"weight": number("Weight in the IPVS table, or 0 if the server is not in the table."),
-							"reason": schema.StringAttribute{Computed: true,
-								MarkdownDescription: "Result of the last health check."},
-							"active_connections":   number("Number of established connections."),
-							"inactive_connections": number("Number of closing connections and UDP flows."),
-						}},
-					},
-				}},
-			},
+			"directors": objectMap("Reachable directors that have the service, by name. The active director carries the traffic.", map[string]schema.Attribute{
+				"state":          text("`up` while the real servers meet the quorum, otherwise `down`."),
+				"live_weight":    number("Sum of the weights of the servers that are up."),
+				"sorry_server":   flag("Whether the sorry server is serving in place of the real servers."),
+				"failing_open":   flag("Whether unhealthy servers get traffic because too few pass their health checks."),
+				"backups_active": flag("Whether backup servers get traffic because the primary servers are below quorum."),
+				"standby": text("Why the service is intentionally absent from the IPVS table: the director is not active in the " +
+					"VRRP instance that the service follows. Null otherwise."),
+				"connections":    number("Number of connections since the service was created."),
+				"incoming_bytes": number("Bytes sent to the real servers."),
+				"outgoing_bytes": number("Bytes returned by the real servers through the director."),
+				"real_servers": objectMap("The real servers, by `ADDRESS:PORT`.", map[string]schema.Attribute{
+					"healthy":              flag("Whether the server passes its health checks."),
+					"backup":               flag("Whether this is a backup server."),
+					"weight":               number("Weight in the IPVS table, or 0 if the server is not in the table."),
+					"reason":               text("Result of the last health check."),
+					"active_connections":   number("Number of established connections."),
+					"inactive_connections": number("Number of closing connections and UDP flows."),
+				}),
+			}),
 		},
 	}
 }

@@ -41,27 +41,17 @@ func (*vrrpInstanceDataSource) Schema(_ context.Context, _ datasource.SchemaRequ
 		Attributes: map[string]schema.Attribute{
 			"name": schema.StringAttribute{Required: true,
 				MarkdownDescription: "Name of the VRRP instance."},
-			"active_director": schema.StringAttribute{Computed: true, MarkdownDescription: "Name of the active director. " +
-				"Null if no director is active, or if more than one is, as during a handover."},
-			"directors": schema.MapNestedAttribute{
-				Computed: true, MarkdownDescription: "Reachable directors that have the instance, by name.",
-				NestedObject: schema.NestedAttributeObject{Attributes: map[string]schema.Attribute{
-					"state": schema.StringAttribute{Computed: true, MarkdownDescription: "`initialize`, `backup`, " +
-						"`active` or `fault`."},
-					"reason": schema.StringAttribute{Computed: true, MarkdownDescription: "Why the instance is in " +
-						"`fault`, or what a backup is waiting for."},
-					"since": schema.StringAttribute{Computed: true,
-						MarkdownDescription: "Time of the last state transition (RFC 3339)."},
-					"priority": schema.Int64Attribute{Computed: true,
-						MarkdownDescription: "Configured priority."},
-					"effective_priority": schema.Int64Attribute{Computed: true, MarkdownDescription: "Priority after " +
-						"tracking weights are applied."},
-					"active_router": schema.StringAttribute{Computed: true,
-						MarkdownDescription: "Address of the router that this director considers active."},
-					"failover": schema.BoolAttribute{Computed: true, MarkdownDescription: "Whether the director stays " +
-						"backup because of a manual failover."},
-				}},
-			},
+			"active_director": text("Name of the active director. Null if no director is active, or if more than one is, as during " +
+				"a handover."),
+			"directors": objectMap("Reachable directors that have the instance, by name.", map[string]schema.Attribute{
+				"state":              text("`initialize`, `backup`, `active` or `fault`."),
+				"reason":             text("Why the instance is in `fault`, or what a backup is waiting for."),
+				"since":              text("Time of the last state transition (RFC 3339)."),
+				"priority":           number("Configured priority."),
+				"effective_priority": number("Priority after tracking weights are applied."),
+				"active_router":      text("Address of the router that this director considers active."),
+				"failover":           flag("Whether the director stays backup because of a manual failover."),
+			}),
 		},
 	}
 }
