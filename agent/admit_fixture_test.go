@@ -14,10 +14,10 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -36,7 +36,7 @@ func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
 	b.probes.Add(1)
 	if c.HTTP != nil && c.HTTP.Path == "/slow" {
 		for b.slowProbes.Add(1); !b.slowPasses.Load() && ctx.Err() == nil; {
-			housekeeping.Sleep(ctx, time.Millisecond)
+			goroutine.Sleep(ctx, time.Millisecond)
 		}
 		c.HTTP = new(*c.HTTP)
 		c.HTTP.Path = "/v1"
@@ -55,7 +55,7 @@ func (b *backends) Server(ctx context.Context, c check.ServerCheck) error {
 }
 
 func (*backends) Script(ctx context.Context, s spec.CheckScript) error {
-	housekeeping.Sleep(ctx, 20*time.Millisecond) // so that a write can arrive before the first result
+	goroutine.Sleep(ctx, 20*time.Millisecond) // so that a write can arrive before the first result
 	if s.Command[len(s.Command)-1] != "pass" {
 		return errors.New("exit status 1")
 	}

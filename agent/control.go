@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // controlFile is the socket in the state folder on which a running agent takes commands. Only root and the agent's user
@@ -125,7 +125,7 @@ func awaitFinal(ctx context.Context, came *Upgraded) error {
 		if time.Now().After(deadline) {
 			return fmt.Errorf("lvs-agent %s has taken over as process %d, but systemctl stop would kill it and leave its addresses behind: run lvs-agent upgrade again", came.Version, came.PID)
 		}
-		if !housekeeping.Sleep(ctx, 50*time.Millisecond) {
+		if !goroutine.Sleep(ctx, 50*time.Millisecond) {
 			return context.Cause(ctx)
 		}
 	}

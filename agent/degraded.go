@@ -13,6 +13,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // ErrRestored is returned by Run when the state of a degraded agent was restored. Call New again.
@@ -55,18 +56,12 @@ func (a *Agent) runDegraded(ctx context.Context) error {
 	api, serving := errgroup.WithContext(ctx)
 	api.Go(func() error { a.sys.Listeners.Run(serving); return nil })
 	api.Go(func() error {
-		look := time.NewTicker(lookForState)
-		defer look.Stop()
-		for {
-			select {
-			case <-serving.Done():
-				return nil
-			case <-look.C:
-				if _, err := os.Stat(statePath(a.sys.Config)); err == nil {
-					return ErrRestored
-				}
+		for goroutine.Sleep(serving, lookForState) {
+			if _, err := os.Stat(statePath(a.sys.Config)); err == nil {
+				return ErrRestored
 			}
 		}
+		return nil
 	})
 	api.Go(func() error { a.listenForCommands(serving); return nil })
 	close(a.started)

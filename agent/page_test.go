@@ -27,12 +27,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/host"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/link"
 	"github.com/lvs-director/terraform-provider-lvs/agent/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
@@ -311,7 +311,7 @@ func traffic(t *testing.T, directors []*shown) {
 					}
 				}
 			}
-			housekeeping.Sleep(ctx, 300*time.Millisecond)
+			goroutine.Sleep(ctx, 300*time.Millisecond)
 		}
 	})
 	t.Cleanup(func() { stop(); counting.Wait() })

@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -101,13 +101,13 @@ func (a *Agent) handOverAgain(ctx context.Context) {
 		return
 	}
 	for os.Getppid() == a.from.Parent() { // until then a new process would be that one's child, too
-		if !housekeeping.Sleep(ctx, 10*time.Millisecond) {
+		if !goroutine.Sleep(ctx, 10*time.Millisecond) {
 			return
 		}
 	}
 	a.sys.Log.Info("handing over again: the previous agent started this one as its child, and systemd does not wait for such a process when it stops the service")
 	for range handOverAgainAttempts {
-		if _, err := a.Upgrade(ctx); err == nil || !housekeeping.Sleep(ctx, handOverAgainRetry) {
+		if _, err := a.Upgrade(ctx); err == nil || !goroutine.Sleep(ctx, handOverAgainRetry) {
 			return
 		}
 	}
@@ -254,10 +254,8 @@ func (a *Agent) takeBack(ctx context.Context) {
 			return
 		}
 		a.sys.Log.Error("the state cannot be reopened yet; changes are rejected until then", "error", err)
-		select {
-		case <-ctx.Done():
+		if !goroutine.Sleep(ctx, takeBackRetry) {
 			return
-		case <-time.After(takeBackRetry):
 		}
 	}
 }

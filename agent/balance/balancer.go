@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -136,12 +138,8 @@ type Balancer struct {
 // New returns a Balancer that does nothing yet.
 func New(c Config) *Balancer {
 	c.applyDeprecated()
-	if c.DriftPolicy == "" {
-		c.DriftPolicy = drift.Repair
-	}
-	if c.ResyncInterval == 0 {
-		c.ResyncInterval = drift.DefaultResyncInterval
-	}
+	c.DriftPolicy = cmp.Or(c.DriftPolicy, drift.Repair)
+	c.ResyncInterval = cmp.Or(c.ResyncInterval, drift.DefaultResyncInterval)
 	if c.Publish == nil {
 		c.Publish = func(...spec.Event) {}
 	}
@@ -248,10 +246,7 @@ func (b *Balancer) request(r request) uint64 {
 
 // wakeRun has Run look whether there is work, or will be.
 func (b *Balancer) wakeRun() {
-	select {
-	case b.wake <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(b.wake)
 }
 
 // Run serves requests and compares the whole table from time to time, until the context ends. In between it looks after

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -143,10 +144,7 @@ func (a *Announcer) Trigger() {
 }
 
 func (a *Announcer) wakeRun() {
-	select {
-	case a.wake <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(a.wake)
 }
 
 // Run keeps announcements as they should be until the context ends.

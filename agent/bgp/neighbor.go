@@ -10,6 +10,7 @@ import (
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal/session"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 const (
@@ -171,10 +172,7 @@ func (n *neighbor) setRoutes(routes session.Routes) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.routes = routes
-	select {
-	case n.newRoutes <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(n.newRoutes)
 }
 
 func (n *neighbor) currentRoutes() session.Routes {

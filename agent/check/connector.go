@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // Starter runs some checks without a goroutine for each of them. The Checker also sleeps in it.
@@ -50,10 +52,7 @@ func (s noStarter) Wait(d time.Duration) error {
 
 // Wake implements Starter.
 func (s noStarter) Wake() {
-	select {
-	case s.woken <- struct{}{}:
-	default: // a wake-up is pending already
-	}
+	goroutine.Wake(s.woken)
 }
 
 // firstEphemeral is the lowest port that Linux may choose for a connection (ip_local_port_range), as long as

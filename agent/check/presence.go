@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -19,10 +20,7 @@ func (c *Checker) Trigger() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.presenceStale = true
-	select {
-	case c.presenceChanged <- struct{}{}:
-	default: // a request is pending already
-	}
+	goroutine.Wake(c.presenceChanged)
 }
 
 // notePresence notes whether one of these virtual servers, or any if there are none, has a check that runs only while

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -125,13 +126,8 @@ func Examine(ctx context.Context, look func(context.Context) *Director) Report {
 	all.Go(func() { _, _ = d.firewall() })
 	all.Wait()
 	first := examine(ctx, d, Causes())
-	if len(first.Findings) == 0 {
+	if len(first.Findings) == 0 || !goroutine.Sleep(ctx, secondLook) {
 		return first
-	}
-	select {
-	case <-ctx.Done():
-		return first
-	case <-time.After(secondLook):
 	}
 	found := slices.DeleteFunc(Causes(), func(c Cause) bool {
 		return !slices.ContainsFunc(first.Findings, func(f Finding) bool { return f.Name == c.Name })

@@ -1,6 +1,9 @@
 package hook
 
-import "github.com/lvs-director/terraform-provider-lvs/internal/spec"
+import (
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
 
 // hookQueue has the pending notifications of a hook, in order, and its statistics. The lock of Hooks protects it.
 type hookQueue struct {
@@ -89,10 +92,7 @@ func (q *hookQueue) retry(err error) (changed bool) {
 // retryNow ends the delay before the next attempt, because the hook was changed.
 func (q *hookQueue) retryNow() {
 	q.failing = false
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(q.wake)
 }
 
 func (q *hookQueue) status() spec.HookStatus {

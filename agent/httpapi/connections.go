@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // connectionPatience is how long a new connection may take until its first request before it makes room for others, and
@@ -60,18 +62,11 @@ func (c *connections) connState(conn net.Conn, state http.ConnState) {
 		c.move(conn, nil)
 	case http.StateIdle:
 		c.move(conn, &c.idle)
-		c.tellChanged()
+		goroutine.Wake(c.changed)
 	case http.StateClosed, http.StateHijacked:
 		c.move(conn, nil)
 		delete(c.all, conn)
-		c.tellChanged()
-	}
-}
-
-func (c *connections) tellChanged() {
-	select {
-	case c.changed <- struct{}{}:
-	default:
+		goroutine.Wake(c.changed)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // borrowedListener is a listener whose Close ends only the accepting. The socket stays open and queues connections for
@@ -74,13 +76,9 @@ const (
 
 // wait returns when no request is pending, or when the context ends.
 func (p *pendingRequests) wait(ctx context.Context) {
-	poll := time.NewTicker(pendingPoll)
-	defer poll.Stop()
 	for p.anyLeft() {
-		select {
-		case <-ctx.Done():
+		if !goroutine.Sleep(ctx, pendingPoll) {
 			return
-		case <-poll.C:
 		}
 	}
 }

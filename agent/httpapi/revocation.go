@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // reauthorizeInterval is how often the credentials of a stream or long poll are checked again.
@@ -38,13 +40,9 @@ func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request
 
 // awaitRevocation returns when a request has ended or is no longer authorized.
 func awaitRevocation(ctx context.Context) {
-	ticker := time.NewTicker(reauthorizeInterval)
-	defer ticker.Stop()
 	for reauthorize(ctx) == nil {
-		select {
-		case <-ctx.Done():
+		if !goroutine.Sleep(ctx, reauthorizeInterval) {
 			return
-		case <-ticker.C:
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package ipvssettings
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -90,12 +92,8 @@ type Reconciler struct {
 
 // New returns a Reconciler that does nothing yet.
 func New(c Config) *Reconciler {
-	if c.DriftPolicy == "" {
-		c.DriftPolicy = drift.Repair
-	}
-	if c.ResyncInterval == 0 {
-		c.ResyncInterval = drift.DefaultResyncInterval
-	}
+	c.DriftPolicy = cmp.Or(c.DriftPolicy, drift.Repair)
+	c.ResyncInterval = cmp.Or(c.ResyncInterval, drift.DefaultResyncInterval)
 	if c.Publish == nil {
 		c.Publish = func(...spec.Event) {}
 	}
@@ -136,10 +134,7 @@ func (r *Reconciler) Metrics() drift.Metrics { return r.counters.Metrics() }
 
 // Trigger says that a role may have changed. It does not wait.
 func (r *Reconciler) Trigger() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(r.wake)
 }
 
 // Sync makes the settings what is asked for, drift that is only to be reported included, and returns after they were

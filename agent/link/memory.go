@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -253,10 +254,7 @@ func (m *Memory) change(iface string, change func(*memoryInterface)) {
 	m.machine.mu.Lock()
 	change(m.machine.interfaceNamed(iface))
 	m.machine.mu.Unlock()
-	select {
-	case m.hints <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(m.hints)
 }
 
 // String returns the addresses in the format of "ip -br addr", and virtual interfaces in that of "ip -br link".

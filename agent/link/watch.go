@@ -7,6 +7,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 const (
@@ -25,10 +27,7 @@ func (k *Kernel) Watch(ctx context.Context, changed func()) error {
 			return err
 		}
 		changed()
-		select {
-		case <-ctx.Done():
-		case <-time.After(resubscribeDelay):
-		}
+		goroutine.Sleep(ctx, resubscribeDelay)
 	}
 	return nil
 }

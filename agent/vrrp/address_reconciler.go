@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -106,10 +107,7 @@ func newAddressReconciler(a Addresses, v VirtualLinks, r Routes) *addressReconci
 
 // wake starts a pass. It never blocks.
 func (a *addressReconciler) wake() {
-	select {
-	case a.wakeup <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(a.wakeup)
 }
 
 // verify starts a pass that also looks for addresses that somebody else has removed or added. It never blocks.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/auth"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -47,10 +48,7 @@ func (a *authentication) sign(datagram []byte, source netip.Addr, window time.Du
 // reject records a dropped advert, and sends at most one hint a second.
 func (a *authentication) reject(now time.Duration) {
 	if last := time.Duration(a.rejectedAt.Swap(int64(now))); last/time.Second != now/time.Second {
-		select {
-		case a.hints <- struct{}{}:
-		default:
-		}
+		goroutine.Wake(a.hints)
 	}
 }
 

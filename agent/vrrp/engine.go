@@ -15,6 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -430,10 +431,7 @@ func (e *Engine) start(loop *machineLoop, receiver *receiver, reconciler *addres
 
 // Trigger says that tracked objects may have changed. It does not block.
 func (e *Engine) Trigger() {
-	select {
-	case e.trigger <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(e.trigger)
 }
 
 // AwaitsServices reports whether an instance waits for the first checks of virtual servers, whichever these are.

@@ -5,9 +5,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -73,7 +73,7 @@ func (n *MemoryNetwork) SetForwarding(forwards func() bool) { n.forwards = forwa
 
 // AwaitStation implements Network. A port that forwards hears a station at once.
 func (n *MemoryNetwork) AwaitStation(ctx context.Context, _ string, _ int) error {
-	for n.forwards != nil && !n.forwards() && housekeeping.Sleep(ctx, 100*time.Millisecond) {
+	for n.forwards != nil && !n.forwards() && goroutine.Sleep(ctx, 100*time.Millisecond) {
 		continue
 	}
 	return nil

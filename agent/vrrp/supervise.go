@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 const (
@@ -37,10 +38,7 @@ func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-c
 			e.verify()
 		case <-hints:
 			e.verify()
-			select {
-			case <-ctx.Done():
-			case <-time.After(hintGap):
-			}
+			goroutine.Sleep(ctx, hintGap)
 		}
 	}
 }
@@ -70,10 +68,7 @@ func (e *Engine) watch(ctx context.Context, hints chan<- struct{}) {
 	e.unwatched.Store(false)
 	defer e.unwatched.Store(true)
 	err := e.Interfaces.Watch(ctx, func() {
-		select {
-		case hints <- struct{}{}:
-		default:
-		}
+		goroutine.Wake(hints)
 	})
 	if err != nil && ctx.Err() == nil {
 		e.Log.Warn("changes of network interfaces are noticed late", "within", pollInterval, "error", err)

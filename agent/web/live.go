@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -106,10 +107,8 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !goroutine.Sleep(ctx, frameInterval) {
 			return
-		case <-time.After(frameInterval):
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 const (
@@ -51,10 +53,8 @@ func whileStarting(ctx context.Context, call func() error) error {
 			return err
 		}
 		last = err
-		select {
-		case <-ctx.Done():
+		if !goroutine.Sleep(ctx, pause) {
 			return err
-		case <-time.After(pause):
 		}
 	}
 }

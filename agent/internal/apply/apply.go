@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/connsync"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvssettings"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -79,10 +79,7 @@ func (a *Applier) mark(d dirty) {
 	a.mu.Lock()
 	a.dirty.add(d)
 	a.mu.Unlock()
-	select {
-	case a.wake <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(a.wake)
 }
 
 // Withhold keeps the real servers with these keys out of the running state, in place of those of the previous call.
@@ -110,7 +107,7 @@ func (a *Applier) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-a.wake:
-			if housekeeping.Sleep(ctx, requestLead) {
+			if goroutine.Sleep(ctx, requestLead) {
 				a.Flush(ctx)
 			}
 		}

@@ -2,10 +2,7 @@
 // more than most of these jobs do.
 package housekeeping
 
-import (
-	"context"
-	"time"
-)
+import "time"
 
 // Interval is the period of the most frequent jobs. A job whose period is a multiple of it adds no wakeup.
 const Interval = 5 * time.Second
@@ -16,14 +13,4 @@ var epoch = time.Now()
 // Next returns a channel that receives at the next multiple of period since the process started.
 func Next(period time.Duration) <-chan time.Time {
 	return time.After(period - (time.Since(epoch)%period+period)%period)
-}
-
-// Sleep waits for a duration, and returns false if the context ends first.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/httpapi"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // listenRetry is the time between attempts to open a listener.
@@ -111,7 +111,7 @@ func (l *listener) run(ctx context.Context) {
 			l.log.Error("a listener is closed; VRRP and IPVS keep running, and the agent retries every second", "listener", l.purpose, "address", l.address, "error", err)
 		}
 		l.failed(err)
-		if !housekeeping.Sleep(ctx, listenRetry) {
+		if !goroutine.Sleep(ctx, listenRetry) {
 			return
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -41,7 +41,7 @@ type follower struct {
 
 // run publishes what the director does until the context ends.
 func (f *follower) run(ctx context.Context, publish func(spec.ClusterDirector)) {
-	for name := ""; ctx.Err() == nil; housekeeping.Sleep(ctx, retryInterval) {
+	for name := ""; ctx.Err() == nil; goroutine.Sleep(ctx, retryInterval) {
 		f.watch(ctx, func(seen spec.ClusterDirector) {
 			if seen.Status != nil || name == "" {
 				name = seen.Name
@@ -104,7 +104,7 @@ func (f *follower) await(ctx context.Context, begun time.Time, cost time.Duratio
 	case <-next.C:
 		return false
 	case <-f.woken:
-		housekeeping.Sleep(ctx, time.Until(begun.Add(eventShare*cost)))
+		goroutine.Sleep(ctx, time.Until(begun.Add(eventShare*cost)))
 	}
 	return true
 }
@@ -120,7 +120,7 @@ func (f *follower) listen(ctx context.Context, kept spec.EventsStatus) {
 		after = max(after, f.events[n-1].Revision)
 	}
 	f.mu.Unlock()
-	for ; ctx.Err() == nil; housekeeping.Sleep(ctx, retryInterval) {
+	for ; ctx.Err() == nil; goroutine.Sleep(ctx, retryInterval) {
 		m := f.member()
 		d, err := m.open()
 		if err != nil {
@@ -138,7 +138,7 @@ func (f *follower) listen(ctx context.Context, kept spec.EventsStatus) {
 			}
 		}
 		release(d, nil)
-		f.wake() // it may be going down
+		goroutine.Wake(f.woken) // it may be going down
 	}
 }
 
@@ -149,14 +149,7 @@ func (f *follower) add(e spec.Event) {
 		f.events = append([]spec.Event(nil), f.events[len(f.events)-keptEvents:]...)
 	}
 	f.mu.Unlock()
-	f.wake()
-}
-
-func (f *follower) wake() {
-	select {
-	case f.woken <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(f.woken)
 }
 
 // latest returns the latest events. They are not written to any more.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -22,13 +23,8 @@ const successorWait = 15 * time.Second
 func (g *Gate) AwaitSuccessor(ctx context.Context, instance string) string {
 	for deadline := time.Now().Add(successorWait); ; {
 		reason, mayPass := g.facts(ctx).withoutSuccessor(instance)
-		if !mayPass || time.Now().After(deadline) {
+		if !mayPass || time.Now().After(deadline) || !goroutine.Sleep(ctx, minPoll) {
 			return reason
-		}
-		select {
-		case <-ctx.Done():
-			return reason
-		case <-time.After(minPoll):
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -52,10 +53,7 @@ func New(c Config) *Gate { return &Gate{Config: c, wake: make(chan struct{}, 1)}
 
 // Trigger says that an answer may have changed. It does not block.
 func (g *Gate) Trigger() {
-	select {
-	case g.wake <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(g.wake)
 }
 
 // NoteServices takes each new desired state. written means that a virtual server or its real servers have changed.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -61,10 +62,7 @@ func (h *Holder) woken() chan struct{} {
 
 // Trigger says that a role or the state of a service has changed. It does not block.
 func (h *Holder) Trigger() {
-	select {
-	case h.woken() <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(h.woken())
 }
 
 // Doubt says that this director may have missed something, for example because another one has come back.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -68,10 +69,7 @@ func (m *Monitor) ExpectAdverts(instance string, within time.Duration) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.unheard[instance] = before
-		select {
-		case alert <- struct{}{}:
-		default:
-		}
+		goroutine.Wake(alert)
 	})
 }
 

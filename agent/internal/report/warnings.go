@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/listener"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -140,7 +140,7 @@ func (r *Reporter) LogWarnings(ctx context.Context) {
 				r.LogWarning(w)
 			}
 		}
-		if !housekeeping.Sleep(ctx, warningInterval) {
+		if !goroutine.Sleep(ctx, warningInterval) {
 			return
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -179,10 +180,7 @@ func (r *Reconciler) setMonitor(needed bool) {
 }
 
 func (r *Reconciler) trigger() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(r.wake)
 }
 
 // Check reports the attributes of a virtual server that this kernel cannot support.

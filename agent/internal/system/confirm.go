@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/confirm"
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/witness"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -138,7 +138,7 @@ func (o Observed) TryServers(ctx context.Context, added []spec.ServerKey) (evide
 
 func await(ctx context.Context, limit time.Duration, done func() bool) {
 	for deadline := time.Now().Add(limit); !done() && time.Now().Before(deadline); {
-		if !housekeeping.Sleep(ctx, waitPoll) {
+		if !goroutine.Sleep(ctx, waitPoll) {
 			return
 		}
 	}

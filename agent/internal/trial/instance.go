@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -162,14 +163,8 @@ func upOrDown(up bool) string {
 // await returns the result of an object once it is known, or when the context ends.
 func await(ctx context.Context, name string, result func(string) (passing, known bool)) bool {
 	for {
-		passing, known := result(name)
-		if known {
+		if passing, known := result(name); known || !goroutine.Sleep(ctx, resultPoll) {
 			return passing
-		}
-		select {
-		case <-ctx.Done():
-			return passing
-		case <-time.After(resultPoll):
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -117,7 +117,7 @@ func (w *Witness) Lost(ctx context.Context, baseline Baseline) (evidence string)
 		if open = failing; len(open) > 0 && round == confirmRounds {
 			return evidence
 		}
-		if len(open) > 0 && !housekeeping.Sleep(ctx, time.Until(began.Add(retryPause))) {
+		if len(open) > 0 && !goroutine.Sleep(ctx, time.Until(began.Add(retryPause))) {
 			break
 		}
 	}

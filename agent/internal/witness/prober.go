@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -90,5 +90,5 @@ func (p *Prober) await(ctx context.Context, handshakes int) bool {
 		p.free = p.free.Add(time.Duration(handshakes) * time.Second / handshakeRate)
 	}
 	p.mu.Unlock()
-	return wait <= 0 || wait < askTimeout && housekeeping.Sleep(ctx, wait)
+	return wait <= 0 || wait < askTimeout && goroutine.Sleep(ctx, wait)
 }

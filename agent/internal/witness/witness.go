@@ -14,6 +14,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -83,10 +84,7 @@ func (w *Witness) Probes() uint64 { return w.probes.Load() }
 
 // Trigger says that a role or the configuration has changed. It does not block.
 func (w *Witness) Trigger() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
+	goroutine.Wake(w.wake)
 }
 
 // Run works until the context ends. It sleeps while this director holds nothing.
@@ -95,7 +93,7 @@ func (w *Witness) Run(ctx context.Context) error {
 		began, targets := time.Now(), w.targets(w.director.Running())
 		w.forget(targets)
 		w.round(ctx, w.nextBatch(targets), 1)
-		for last := began; w.publish() && time.Since(began) < 2*period && housekeeping.Sleep(ctx, time.Until(last.Add(retryPause))); {
+		for last := began; w.publish() && time.Since(began) < 2*period && goroutine.Sleep(ctx, time.Until(last.Add(retryPause))); {
 			last = time.Now()
 			w.round(ctx, w.suspects(), spec.MaxHandshakes)
 		}
@@ -118,7 +116,7 @@ func (w *Witness) awaitRound(ctx context.Context, busy bool) bool {
 		case <-due:
 			return true
 		case <-w.wake:
-			if !housekeeping.Sleep(ctx, retryPause/5) || !busy { // a bulk apply commits all the time
+			if !goroutine.Sleep(ctx, retryPause/5) || !busy { // a bulk apply commits all the time
 				return ctx.Err() == nil
 			}
 			w.publish()

@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -239,9 +240,6 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 			told = time.Now()
 			resp.SendProgress(action.InvokeProgressEvent{Message: fmt.Sprintf("%s has %d connections left", server, most)})
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(connectionPoll):
-		}
+		goroutine.Sleep(ctx, connectionPoll)
 	}
 }

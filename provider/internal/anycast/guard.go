@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
@@ -90,7 +91,7 @@ func awaitAnnounced(ctx context.Context, timeout time.Duration, name string, dir
 		if reasons == nil {
 			return nil
 		}
-		if time.Now().After(deadline) || sleep(ctx, announcePoll) != nil {
+		if time.Now().After(deadline) || !goroutine.Sleep(ctx, announcePoll) {
 			return errors.New(strings.Join(reasons, "; "))
 		}
 	}

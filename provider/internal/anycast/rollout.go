@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
@@ -76,7 +77,9 @@ func addressRollout(ctx context.Context, c rollout.Change[spec.AnycastAddress]) 
 	drop.After = func(ctx context.Context, d *cluster.Director) error {
 		if s := now[d.Name]; s != nil {
 			if v := s.AnycastAddresses[d.KeyOf(c.ID)]; v.Status.State.Serves() && v.Spec.AdvertiseBy != spec.AdvertiseByNobody {
-				return sleep(ctx, v.Spec.WithdrawDelay.Std())
+				if !goroutine.Sleep(ctx, v.Spec.WithdrawDelay.Std()) {
+					return ctx.Err()
+				}
 			}
 		}
 		return nil
@@ -117,7 +120,7 @@ func awaitCover(ctx context.Context, c *cluster.Cluster, leaving []*cluster.Dire
 				uncovered = append(uncovered, others.uncovered(lost(d, s))...)
 			}
 		}
-		if !slices.ContainsFunc(uncovered, others.expects) || time.Now().After(deadline) || sleep(ctx, announcePoll) != nil {
+		if !slices.ContainsFunc(uncovered, others.expects) || time.Now().After(deadline) || !goroutine.Sleep(ctx, announcePoll) {
 			return uncovered
 		}
 	}
@@ -133,13 +136,4 @@ func stake(routes []route) int {
 
 func sortedBy(directors []*cluster.Director, rank func(*cluster.Director) int) []*cluster.Director {
 	return slices.SortedStableFunc(slices.Values(directors), func(a, b *cluster.Director) int { return rank(a) - rank(b) })
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -26,10 +27,8 @@ func mayDrop(id cluster.ObjectID) func(context.Context, *cluster.Director) error
 			if s, err := d.FreshSnapshot(ctx); err != nil || !s.Verifies || !servesWith(s, d.KeyOf(id)) {
 				return err
 			}
-			select {
-			case <-ctx.Done():
+			if !goroutine.Sleep(ctx, vipPoll) {
 				return ctx.Err()
-			case <-time.After(vipPoll):
 			}
 		}
 		return fmt.Errorf("director %s has the VIP of virtual server %q, and cannot serve it without this %s. First take the "+

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -208,9 +209,6 @@ func (k Kind[Spec, State]) awaitGone(ctx context.Context, d *cluster.Director, k
 		case err != nil:
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(drainPoll):
-		}
+		goroutine.Sleep(ctx, drainPoll)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/catchup"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -169,9 +170,6 @@ func awaitFirstChecks(ctx context.Context, d *cluster.Director) {
 		if s, err := d.Client.Snapshot(ctx); err != nil || !serving.Starting(s) {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(250 * time.Millisecond):
-		}
+		goroutine.Sleep(ctx, 250*time.Millisecond)
 	}
 }

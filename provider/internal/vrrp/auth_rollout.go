@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -118,10 +119,8 @@ func awaitAuthenticated(ctx context.Context, d *cluster.Director, name string, l
 		case s.AdvertsReceived > last.AdvertsReceived+1: // the mismatch of the first may have been counted before last
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !goroutine.Sleep(ctx, electionPoll) {
 			return ctx.Err()
-		case <-time.After(electionPoll):
 		}
 	}
 	return failure

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -155,13 +156,8 @@ func awaitActive(ctx context.Context, d *cluster.Director, name string, limit ti
 		if err != nil {
 			return last
 		}
-		if last = object.Status.VRRPInstanceState; last.State == spec.InstanceActive {
+		if last = object.Status.VRRPInstanceState; last.State == spec.InstanceActive || !goroutine.Sleep(ctx, electionPoll) {
 			return last
-		}
-		select {
-		case <-ctx.Done():
-			return last
-		case <-time.After(electionPoll):
 		}
 	}
 }

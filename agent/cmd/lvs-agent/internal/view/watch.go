@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // watchInterval is the time between two pictures.
@@ -42,10 +44,8 @@ func Watch(ctx context.Context, terminal io.Writer, show func(Screen) error) err
 				return err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !goroutine.Sleep(ctx, watchInterval) {
 			return nil
-		case <-time.After(watchInterval):
 		}
 	}
 }

@@ -1,0 +1,25 @@
+// Package goroutine has the two primitives of polling and event loops: a cancelable sleep and a coalescing wakeup.
+package goroutine
+
+import (
+	"context"
+	"time"
+)
+
+// Sleep waits for a duration, and returns false if the context ends first.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Wake signals a channel with a buffer of one. It never blocks: if the buffer is full, a wakeup is already pending.
+func Wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
