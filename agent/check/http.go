@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -71,7 +72,7 @@ func (p httpProbe) request(ctx context.Context, server netip.AddrPort, of spec.H
 		return errNotHTTP2
 	}
 	if !expectedStatus(of, answer.StatusCode) {
-		return fmt.Errorf("status %d, want %s", answer.StatusCode, ranges(of.ExpectedStatus))
+		return fmt.Errorf("status %d, want %s", answer.StatusCode, spec.Join(of.ExpectedStatus, ", "))
 	}
 	return checkBody(ctx, of, responseBody(answer))
 }
@@ -185,20 +186,7 @@ func (p httpProbe) newRequest(ctx context.Context, server netip.AddrPort, of spe
 }
 
 func expectedStatus(of spec.HTTPRequest, status int) bool {
-	for _, r := range of.ExpectedStatus {
-		if r.Contains(status) {
-			return true
-		}
-	}
-	return false
-}
-
-func ranges(expected []spec.StatusRange) string {
-	words := make([]string, len(expected))
-	for i, r := range expected {
-		words[i] = r.String()
-	}
-	return strings.Join(words, ", ")
+	return slices.ContainsFunc(of.ExpectedStatus, func(r spec.StatusRange) bool { return r.Contains(status) })
 }
 
 // httpReason turns an error of net/http into a reason for the user. Some errors have no types, only texts.

@@ -56,12 +56,6 @@ func arpIgnore() Cause {
 
 // isBackupFor reports whether this director is a backup of the instance that has a virtual address.
 func (d *Director) isBackupFor(a netip.Addr) bool {
-	for name, v := range d.Desired.VRRPInstances {
-		for _, addresses := range v.AddressesOn() {
-			if slices.ContainsFunc(addresses, func(p netip.Prefix) bool { return p.Addr() == a }) {
-				return d.Status.VRRPInstances[name].State == spec.InstanceBackup
-			}
-		}
-	}
-	return false
+	source := d.Desired.SourceOf(a)
+	return source != nil && source.Kind == spec.KindVRRPInstance && d.Status.VRRPInstances[source.Name].State == spec.InstanceBackup
 }

@@ -64,17 +64,11 @@ func (d *Director) prepare(ctx context.Context) *Director {
 // DesiredOf returns the desired state that a snapshot shows.
 func DesiredOf(s *spec.Snapshot) spec.Desired {
 	d := spec.Desired{
-		VRRPInstances: map[string]spec.VRRPInstance{}, VirtualServers: map[string]spec.VirtualServer{},
-		RealServers: spec.Servers[spec.RealServer]{}, CheckScripts: map[string]spec.CheckScript{},
+		VRRPInstances: spec.Specs(s.VRRPInstances), VirtualServers: map[string]spec.VirtualServer{},
+		RealServers: spec.Servers[spec.RealServer]{}, CheckScripts: spec.Specs(s.CheckScripts),
 	}
 	if s.IPVSSettings != nil {
 		d.IPVSSettings = &s.IPVSSettings.Spec
-	}
-	for name, v := range s.CheckScripts {
-		d.CheckScripts[name] = v.Spec
-	}
-	for name, v := range s.VRRPInstances {
-		d.VRRPInstances[name] = v.Spec
 	}
 	for name, v := range s.VirtualServers {
 		d.VirtualServers[name] = v.Spec

@@ -44,10 +44,7 @@ func (d *Director) surveyFirewall(ctx context.Context) (*survey, error) {
 		Desired: d.Desired, Interfaces: d.Status.Facts.Interfaces, Routes: routes, Partners: d.PartnerEndpoints, Listen: d.Listen,
 		Tracks: d.Status.IPVSSettings.Sysctls["net.ipv4.vs.conntrack"] != 0, Translates: len(d.Desired.SourceNATServices()) > 0,
 	}
-	needs.Desired.BGPPeers = map[string]spec.BGPPeer{}
-	for name, peer := range d.Own.BGPPeers {
-		needs.Desired.BGPPeers[name] = peer.Spec
-	}
+	needs.Desired.BGPPeers = spec.Specs(d.Own.BGPPeers)
 	return newSurvey(rules, needs.All()), nil
 }
 

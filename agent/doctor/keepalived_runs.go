@@ -56,12 +56,8 @@ func keepalivedFile(arguments []string) string {
 // virtualAddressIn returns a virtual address of the director that stands in a keepalived.conf, comments aside, or "".
 func (d *Director) virtualAddressIn(text string) string {
 	virtual := map[string]bool{}
-	for _, v := range d.Desired.VRRPInstances {
-		for _, addresses := range v.AddressesOn() {
-			for _, p := range addresses {
-				virtual[p.Addr().String()] = true
-			}
-		}
+	for vip := range d.Desired.InstanceVIPs() {
+		virtual[vip.String()] = true
 	}
 	for line := range strings.Lines(text) {
 		if comment := strings.IndexAny(line, "#!"); comment >= 0 {

@@ -31,7 +31,7 @@ func partnerDiffers() Cause {
 				if odd := differences(shared(d.Desired, d.Own, p), shared(DesiredOf(p), p, d.Own)); len(odd) > 0 {
 					all = append(all, spec.Warning{
 						Object:  spec.Subject{Name: where},
-						Message: "its desired state differs from this director's: " + listed(odd),
+						Message: "its desired state differs from this director's: " + spec.FirstN(odd, mostListed),
 						Fix:     "with both in the provider's directors, run terraform plan to see the differences and terraform apply to fix them",
 					})
 				}
@@ -120,17 +120,3 @@ func common(instances map[string]spec.VRRPInstance) map[string]spec.VRRPInstance
 
 // mostListed is how many objects a finding names.
 const mostListed = 5
-
-func listed(names []string) string {
-	text := ""
-	for i, name := range names {
-		switch {
-		case i == mostListed:
-			return fmt.Sprintf("%s and %d more", text, len(names)-i)
-		case i > 0:
-			text += ", "
-		}
-		text += name
-	}
-	return text
-}

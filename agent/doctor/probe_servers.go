@@ -48,7 +48,7 @@ type answer struct {
 // probeServers sends a SYN to the real servers that pass their checks, or may fail them for lack of the VIP. It skips NAT
 // services without clients, and firewall marks, whose addresses are not known.
 func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
-	own, virtual := d.ownAddresses(), d.vips()
+	own, virtual := d.ownAddresses(), d.Desired.InstanceVIPs()
 	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr { return natClients(own, d.ownsConntrack) })
 	for key, v := range d.Desired.RealServers.All() {
 		service := d.Desired.VirtualServers[key.VirtualServer]
@@ -106,18 +106,6 @@ func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 	}
 	err = errors.Join(dials.Wait(), probes.Wait())
 	return all, cmp.Or(ctx.Err(), err)
-}
-
-func (d *Director) vips() map[netip.Addr]bool {
-	all := map[netip.Addr]bool{}
-	for _, v := range d.Desired.VRRPInstances {
-		for _, addresses := range v.AddressesOn() {
-			for _, p := range addresses {
-				all[p.Addr()] = true
-			}
-		}
-	}
-	return all
 }
 
 // dial finds out whether the server answers on its own address.

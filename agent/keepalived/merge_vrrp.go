@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -150,11 +149,7 @@ func missingFrom[T comparable](list, other []T) []T {
 }
 
 func join[T fmt.Stringer](list []T) string {
-	parts := make([]string, len(list))
-	for i, one := range list {
-		parts[i] = one.String()
-	}
-	return strings.Join(parts, ", ")
+	return spec.Join(list, ", ")
 }
 
 // mergePreemption takes what the members say that could take over from another one. The one with the lowest priority

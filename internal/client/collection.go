@@ -176,7 +176,7 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 		r.header.Set("Trackers-May-Fail", "true")
 	}
 	if len(o.SharedVIPs) > 0 {
-		r.header.Set("Shared-VIPs", joinAddresses(o.SharedVIPs))
+		r.header.Set("Shared-VIPs", spec.Join(o.SharedVIPs, ","))
 	}
 	if o.CreateOnly {
 		r.header.Set("If-None-Match", "*")

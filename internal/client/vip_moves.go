@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 	"net/http"
-	"net/netip"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -18,12 +16,4 @@ func (c *Client) VIPMoves(ctx context.Context, origin Origin, plan string) ([]sp
 	var response spec.VIPMoves
 	err := c.call(ctx, "read the planned VIP moves", r, &response)
 	return response.Moves, err
-}
-
-func joinAddresses(addresses []netip.Addr) string {
-	texts := make([]string, len(addresses))
-	for i, a := range addresses {
-		texts[i] = a.String()
-	}
-	return strings.Join(texts, ",")
 }

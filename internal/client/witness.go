@@ -6,18 +6,13 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // Witness has the director connect to endpoints that another one holds. An older agent responds with status 404.
 func (c *Client) Witness(ctx context.Context, r spec.WitnessRequest) (report spec.WitnessReport, err error) {
-	endpoints := make([]string, len(r.Endpoints))
-	for i, endpoint := range r.Endpoints {
-		endpoints[i] = endpoint.String()
-	}
-	query := url.Values{"endpoints": {strings.Join(endpoints, ",")}, "handshakes": {strconv.Itoa(r.Handshakes)}}
+	query := url.Values{"endpoints": {spec.Join(r.Endpoints, ",")}, "handshakes": {strconv.Itoa(r.Handshakes)}}
 	err = c.call(ctx, "probe the VIPs", request{method: http.MethodGet, path: []string{"v1", "witness"}, query: query}, &report)
 	return report, err
 }

@@ -226,11 +226,8 @@ func (j *judge) movingWith(v spec.VirtualServer) []string {
 func (j *judge) index(s *spec.Snapshot) {
 	for name, service := range s.VirtualServers {
 		keys, followed := []vipKey{keyOf(service.Spec)}, s.VRRPInstances[service.Spec.Follow].Spec
-		for _, p := range followed.VirtualAddresses {
-			keys = append(keys, vipKey{address: p.Addr()})
-		}
-		for _, x := range followed.ExcludedAddresses {
-			keys = append(keys, vipKey{address: x.Address.Addr()})
+		for _, vip := range followed.VIPs() {
+			keys = append(keys, vipKey{address: vip})
 		}
 		for _, key := range keys {
 			j.byVIP[key] = append(j.byVIP[key], name)

@@ -12,17 +12,21 @@ import (
 // in its own table, it balances them once more, and some come back. Virtual servers that follow a VRRP instance do not
 // have that, and forwarding method nat does not either, because it rewrites the address.
 
-// OwnAddresses returns the addresses of a machine on which others reach it alone: no virtual ones, and none of
-// loopback interfaces.
-func (d Desired) OwnAddresses(interfaces map[string]NetworkInterface) []netip.Addr {
-	virtual := map[netip.Addr]bool{}
+// InstanceVIPs returns the set of all addresses of the VRRP instances.
+func (d Desired) InstanceVIPs() map[netip.Addr]bool {
+	all := map[netip.Addr]bool{}
 	for _, v := range d.VRRPInstances {
-		for _, prefixes := range v.AddressesOn() {
-			for _, p := range prefixes {
-				virtual[p.Addr()] = true
-			}
+		for _, vip := range v.VIPs() {
+			all[vip] = true
 		}
 	}
+	return all
+}
+
+// OwnAddresses returns the addresses that identify a host on the network, which excludes VIPs and loopback and
+// link-local addresses.
+func (d Desired) OwnAddresses(interfaces map[string]NetworkInterface) []netip.Addr {
+	virtual := d.InstanceVIPs()
 	for _, v := range d.VirtualServers {
 		virtual[v.Address] = true
 	}
@@ -96,14 +100,10 @@ func (d Desired) LoopWarnings(virtualServer string, own []netip.Addr) Warnings {
 }
 
 func loopWarning(virtualServer string, servers []netip.AddrPort, instance string) Warning {
-	names := make([]string, len(servers))
-	for i, s := range servers {
-		names[i] = s.String()
-	}
 	return Warning{
 		Code: WarningForwardingLoop, Object: KindVirtualServer.Named(virtualServer),
 		Message: fmt.Sprintf("real server %s is this director itself: while another director is active, this one balances forwarded "+
-			"connections a second time, and some of them loop", strings.Join(names, ", ")),
+			"connections a second time, and some of them loop", Join(servers, ", ")),
 		Fix: fmt.Sprintf("set follow = %q on the virtual server", instance),
 	}
 }

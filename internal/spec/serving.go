@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -97,14 +96,4 @@ func (s *Serving) serviceTroubles() (all []string) {
 		}
 	}
 	return all
-}
-
-// FirstFew joins up to three names, and counts the others.
-func FirstFew(names []string) string {
-	const most = 3
-	text := strings.Join(names[:min(most, len(names))], ", ")
-	if len(names) > most {
-		text += fmt.Sprintf(" and %d more", len(names)-most)
-	}
-	return text
 }

@@ -24,6 +24,15 @@ func NewSnapshot(d Desired, s Status) Snapshot {
 	return snapshot
 }
 
+// Specs returns the specs of a snapshot's objects.
+func Specs[Spec, State any](objects map[string]Object[Spec, State]) map[string]Spec {
+	all := make(map[string]Spec, len(objects))
+	for name, o := range objects {
+		all[name] = o.Spec
+	}
+	return all
+}
+
 // NewObject returns an object with its ETag.
 func NewObject[Spec, State any](v Spec, state State) Object[Spec, State] {
 	return Object[Spec, State]{Spec: v, Status: state, ETag: ETag(v)}

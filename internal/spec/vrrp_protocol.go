@@ -3,6 +3,7 @@ package spec
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -173,12 +174,7 @@ func (v *VRRPInstance) validatePeer(errs *FieldErrors, at string, a netip.Addr) 
 }
 
 func (v *VRRPInstance) carries(a netip.Addr) bool {
-	for _, p := range v.VirtualAddresses {
-		if p.Addr() == a {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.VirtualAddresses, func(p netip.Prefix) bool { return p.Addr() == a })
 }
 
 // linkLocal6 is fe80::/10, from which the first address of an IPv6 virtual router comes.

@@ -49,12 +49,7 @@ func (w Warning) Qualified() Warning {
 type Warnings []Warning
 
 // Strings renders each warning.
-func (ws Warnings) Strings() (texts []string) {
-	for _, w := range ws {
-		texts = append(texts, w.String())
-	}
-	return texts
-}
+func (ws Warnings) Strings() []string { return Strings(ws) }
 
 // FieldErrors renders each warning together with its pointer.
 func (ws Warnings) FieldErrors() (fields FieldErrors) {

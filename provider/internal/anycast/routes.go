@@ -61,12 +61,8 @@ func (r route) coveredBy(other route) bool {
 
 // sessionsReset returns the peers in use whose sessions restart when a director gets v. It omits those that are down.
 func sessionsReset(s *spec.Snapshot, name string, v spec.BGPPeer) []string {
-	peers := map[string]spec.BGPPeer{}
-	for name, peer := range s.BGPPeers {
-		peers[name] = peer.Spec
-	}
 	v.Password = "" // snapshots have only its version
-	return slices.DeleteFunc(spec.SessionsReset(peers, name, v), func(peer string) bool {
+	return slices.DeleteFunc(spec.SessionsReset(spec.Specs(s.BGPPeers), name, v), func(peer string) bool {
 		return s.BGPPeers[peer].Status.State == spec.PeerDown || len(announcedTo(s, peer)) == 0
 	})
 }

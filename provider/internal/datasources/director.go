@@ -171,17 +171,10 @@ func factsOf(s *spec.Status) directorFacts {
 		WakeUpJitter: jitter(s.Facts.WakeUpJitter), Drift: []driftFacts{},
 	}
 	for name, i := range s.Facts.Interfaces {
-		one := interfaceFacts{Up: i.Up, Running: i.Running, Addresses: []string{}}
-		for _, p := range i.Addresses {
-			one.Addresses = append(one.Addresses, p.String())
-		}
-		f.Interfaces[name] = one
+		f.Interfaces[name] = interfaceFacts{Up: i.Up, Running: i.Running, Addresses: append([]string{}, spec.Strings(i.Addresses)...)}
 	}
-	for _, d := range s.Drift {
-		if d.Repaired.IsZero() {
-			f.Drift = append(f.Drift,
-				driftFacts{string(d.Kind), d.Name, stringPointer(d.Server), d.Field, d.Actual, d.Want})
-		}
+	for _, d := range s.UnrepairedDrift() {
+		f.Drift = append(f.Drift, driftFacts{string(d.Kind), d.Name, stringPointer(d.Server), d.Field, d.Actual, d.Want})
 	}
 	return f
 }

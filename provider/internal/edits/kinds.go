@@ -118,16 +118,8 @@ func (d *Director) guardMove(from *service, plannedKey string) {
 
 // VRRPInstance is the Recorder of VRRP instances.
 func VRRPInstance(d *Director, c Change[spec.VRRPInstance]) {
-	vips := func(v spec.VRRPInstance) (all []netip.Addr) {
-		for _, prefixes := range v.AddressesOn() {
-			for _, p := range prefixes {
-				all = append(all, p.Addr())
-			}
-		}
-		return all
-	}
 	if c.Spec != nil {
-		d.changeVIPs(vips(d.snapshot.VRRPInstances[c.Key].Spec), vips(*c.Spec), c.Unknown)
+		d.changeVIPs(d.snapshot.VRRPInstances[c.Key].Spec.VIPs(), c.Spec.VIPs(), c.Unknown)
 	}
 }
 

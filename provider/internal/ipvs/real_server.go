@@ -66,7 +66,7 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 func desiredOf(s *spec.Snapshot) spec.Desired {
 	d := spec.Desired{
 		VirtualServers: make(map[string]spec.VirtualServer, len(s.VirtualServers)),
-		CheckScripts:   make(map[string]spec.CheckScript, len(s.CheckScripts)),
+		CheckScripts:   spec.Specs(s.CheckScripts),
 		Groups:         map[string]spec.Owned{},
 	}
 	for name, v := range s.VirtualServers {
@@ -74,9 +74,6 @@ func desiredOf(s *spec.Snapshot) spec.Desired {
 		if v.RealServerGroup {
 			d.Groups[name] = spec.Owned{}
 		}
-	}
-	for name, v := range s.CheckScripts {
-		d.CheckScripts[name] = v.Spec
 	}
 	if s.IPVSSettings != nil {
 		d.IPVSSettings = &s.IPVSSettings.Spec

@@ -98,13 +98,7 @@ func (p *directorPlan) canPass(vip netip.Addr, from spec.Subject, c Change) bool
 
 func newDirectorPlan(s *spec.Snapshot) *directorPlan {
 	p := &directorPlan{sources: map[netip.Addr][]spec.Subject{}, destroyed: map[spec.Subject]bool{}, taken: map[netip.Addr]bool{}}
-	p.present = spec.Desired{}.Clone()
-	for name, v := range s.VRRPInstances {
-		p.present.VRRPInstances[name] = v.Spec
-	}
-	for name, v := range s.AnycastAddresses {
-		p.present.AnycastAddresses[name] = v.Spec
-	}
+	p.present = spec.Desired{VRRPInstances: spec.Specs(s.VRRPInstances), AnycastAddresses: spec.Specs(s.AnycastAddresses)}
 	for _, object := range p.present.VIPObjects() {
 		for _, vip := range p.present.VIPsOf(object) {
 			p.sources[vip] = append(p.sources[vip], object)

@@ -120,14 +120,8 @@ func failoverEffects(c change, active string) (text string) {
 	return text
 }
 
-func vips(v spec.VRRPInstance) (all []string) {
-	for _, prefixes := range v.AddressesOn() {
-		for _, p := range prefixes {
-			all = append(all, p.Addr().String())
-		}
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
+func vips(v spec.VRRPInstance) []string {
+	return slices.Sorted(slices.Values(spec.Strings(v.VIPs())))
 }
 
 // nextActive returns the director that is active as a result of the change, or "" if none can be.
