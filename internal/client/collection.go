@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -136,14 +137,11 @@ type DeleteOptions struct {
 // Origin says where an apply runs, as spec.PlanIntent does for a plan. Replan is the plan ID of the applying provider.
 type Origin struct{ Run, Workspace, Replan string }
 
-func (o Origin) header() http.Header {
-	header := http.Header{}
-	for name, value := range map[string]string{"Terraform-Run": o.Run, "Terraform-Workspace": o.Workspace, "Terraform-Replan": o.Replan} {
-		if value != "" {
-			header.Set(name, value)
-		}
-	}
-	return header
+// header returns the headers of the origin, and those of more that have a value.
+func (o Origin) header(more parameters) http.Header {
+	all := parameters{"Terraform-Run": o.Run, "Terraform-Workspace": o.Workspace, "Terraform-Replan": o.Replan}
+	maps.Copy(all, more)
+	return all.header()
 }
 
 // Get reads an object. The error has status 404 if there is none.
@@ -160,11 +158,23 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	if err != nil {
 		return nil, fmt.Errorf("encode %s %s: %w", c.kind.Kind, key, err)
 	}
-	r := request{method: http.MethodPut, path: c.path(key), query: url.Values{}, header: o.Origin.header(), body: body}
+	leftOut := spec.SecretsLeftOut(&v)
+	r := request{method: http.MethodPut, path: c.path(key), body: body}
+	r.query = parameters{"dry_run": flag(o.DryRun), "ungroup": flag(o.Ungroup)}.query()
+	r.header = o.Origin.header(parameters{
+		"Idempotency-Key":     o.IdempotencyKey,
+		"Keep-Secrets":        flag(leftOut != nil),
+		"Peers-Elsewhere":     strings.Join(o.Elsewhere, ","),
+		"Shared-VIPs":         spec.Join(o.SharedVIPs, ","),
+		"Terraform-Adopt":     flag(o.Adopt),
+		"Terraform-Creates":   string(o.Creates),
+		"Terraform-Directors": strings.Join(o.Directors, ","),
+		"Terraform-Owner":     o.Owner,
+		"Trackers-May-Fail":   flag(o.TrackersMayFail),
+	})
 	op := "put"
 	if o.DryRun {
 		op = "check"
-		r.query.Set("dry_run", "true")
 	}
 	if o.Verify {
 		c.client.verify(&r)
@@ -172,42 +182,11 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 			r.patience = trialTimeouts * c.client.timeout
 		}
 	}
-	if o.TrackersMayFail {
-		r.header.Set("Trackers-May-Fail", "true")
-	}
-	if len(o.SharedVIPs) > 0 {
-		r.header.Set("Shared-VIPs", spec.Join(o.SharedVIPs, ","))
-	}
 	if o.CreateOnly {
 		r.header.Set("If-None-Match", "*")
 	}
 	if o.Hold > 0 {
 		r.query.Set("hold", o.Hold.String())
-	}
-	if o.Ungroup {
-		r.query.Set("ungroup", "true")
-	}
-	if o.Owner != "" {
-		r.header.Set("Terraform-Owner", o.Owner)
-	}
-	if o.Creates != "" {
-		r.header.Set("Terraform-Creates", string(o.Creates))
-	}
-	if len(o.Elsewhere) > 0 {
-		r.header.Set("Peers-Elsewhere", strings.Join(o.Elsewhere, ","))
-	}
-	if len(o.Directors) > 0 {
-		r.header.Set("Terraform-Directors", strings.Join(o.Directors, ","))
-	}
-	if o.Adopt {
-		r.header.Set("Terraform-Adopt", "true")
-	}
-	if o.IdempotencyKey != "" {
-		r.header.Set("Idempotency-Key", o.IdempotencyKey)
-	}
-	leftOut := spec.SecretsLeftOut(&v)
-	if leftOut != nil {
-		r.header.Set("Keep-Secrets", "true")
 	}
 	object, err := c.object(ctx, c.op(op, key), r)
 	if err == nil && o.DryRun && leftOut.Versioned() && object.Secrets == nil {
@@ -238,30 +217,19 @@ func (c *Client) Delete(ctx context.Context, kind spec.Kind, key string, o Delet
 
 // Destroy is Delete for a Terraform resource. It also returns why the director kept the object, or "".
 func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o DeleteOptions) (spec.KeptReason, error) {
-	r := request{method: http.MethodDelete, path: c.path(key), query: url.Values{}, header: o.Origin.header()}
+	r := request{method: http.MethodDelete, path: c.path(key), query: parameters{"cascade": flag(o.Cascade)}.query()}
+	r.header = o.Origin.header(parameters{
+		"If-Match":          o.IfMatch,
+		"Terraform-Owner":   o.Owner,
+		"Terraform-Plan":    o.Plan,
+		"Terraform-Release": flag(o.Release),
+		"Terraform-Undo":    flag(o.Undo),
+	})
 	if o.Verify {
 		c.client.verify(&r)
 	}
-	if o.Cascade {
-		r.query.Set("cascade", "true")
-	}
 	if o.Drain != nil {
 		r.query.Set("drain", o.Drain.String())
-	}
-	if o.Owner != "" {
-		r.header.Set("Terraform-Owner", o.Owner)
-	}
-	if o.Plan != "" {
-		r.header.Set("Terraform-Plan", o.Plan)
-	}
-	if o.Release {
-		r.header.Set("Terraform-Release", "true")
-	}
-	if o.Undo {
-		r.header.Set("Terraform-Undo", "true")
-	}
-	if o.IfMatch != "" {
-		r.header.Set("If-Match", o.IfMatch)
 	}
 	var received http.Header
 	r.received = &received
@@ -272,14 +240,8 @@ func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o Dele
 // Rename gives an object another name, which takes nothing out of service. It succeeds also if that was done before. The
 // error has status 409 if another object has the name, or another owner the object. With dryRun nothing changes.
 func (c Collection[Spec, State]) Rename(ctx context.Context, key, to, owner string, dryRun bool) error {
-	r := request{method: http.MethodPost, path: c.path(key, "rename"), query: url.Values{"to": {to}},
-		header: http.Header{}}
-	if owner != "" {
-		r.header.Set("Terraform-Owner", owner)
-	}
-	if dryRun {
-		r.query.Set("dry_run", "true")
-	}
+	r := request{method: http.MethodPost, path: c.path(key, "rename"), query: parameters{"to": to, "dry_run": flag(dryRun)}.query(),
+		header: parameters{"Terraform-Owner": owner}.header()}
 	return c.client.call(ctx, c.op("rename", key), r, nil)
 }
 

@@ -23,7 +23,7 @@ func (c *Client) Serving(ctx context.Context) (*spec.Serving, error) {
 
 // History reads the matching changes, oldest first.
 func (c *Client) History(ctx context.Context, f spec.HistoryFilter) (h spec.History, err error) {
-	query := queryOf(map[string]string{"name": f.Name, "caller": f.Caller, "limit": strconv.Itoa(f.Limit)})
+	query := parameters{"name": f.Name, "caller": f.Caller, "limit": strconv.Itoa(f.Limit)}.query()
 	if !f.Since.IsZero() {
 		query.Set("since", f.Since.UTC().Format(time.RFC3339))
 	}
@@ -33,8 +33,8 @@ func (c *Client) History(ctx context.Context, f spec.HistoryFilter) (h spec.Hist
 
 // Connections reads the matching entries of the kernel's connection table.
 func (c *Client) Connections(ctx context.Context, f spec.ConnectionFilter) (t spec.Connections, err error) {
-	query := queryOf(map[string]string{"client": f.Client, "virtual_server": f.VirtualServer, "real_server": f.RealServer,
-		"state": f.State, "limit": strconv.Itoa(f.Limit)})
+	query := parameters{"client": f.Client, "virtual_server": f.VirtualServer, "real_server": f.RealServer,
+		"state": f.State, "limit": strconv.Itoa(f.Limit)}.query()
 	err = c.query(ctx, "read the connections", "connections", query, &t)
 	return t, err
 }
@@ -49,12 +49,26 @@ func (c *Client) query(ctx context.Context, op, route string, query url.Values, 
 	return err
 }
 
-func queryOf(parameters map[string]string) url.Values {
-	query := url.Values{}
-	for name, value := range parameters {
+// parameters are query parameters or headers. Empty ones are not sent.
+type parameters map[string]string
+
+// flag is the value of a boolean parameter that defaults to false.
+func flag(set bool) string {
+	if set {
+		return "true"
+	}
+	return ""
+}
+
+func (p parameters) query() url.Values { return setAll(url.Values{}, p) }
+
+func (p parameters) header() http.Header { return setAll(http.Header{}, p) }
+
+func setAll[T interface{ Set(name, value string) }](into T, p parameters) T {
+	for name, value := range p {
 		if value != "" {
-			query.Set(name, value)
+			into.Set(name, value)
 		}
 	}
-	return query
+	return into
 }

@@ -29,11 +29,11 @@ func (c *Client) ClearMissedChanges(ctx context.Context, f spec.MissedChangeFilt
 }
 
 func planNotesRequest(method string, f spec.PlanNoteFilter) request {
-	return request{method: method, path: []string{"v1", "plan-notes"}, query: queryOf(map[string]string{"name": f.Name, "caller": f.Caller})}
+	return request{method: method, path: []string{"v1", "plan-notes"}, query: parameters{"name": f.Name, "caller": f.Caller}.query()}
 }
 
 func missedChangesRequest(method string, f spec.MissedChangeFilter) request {
-	return request{method: method, path: []string{"v1", "missed-changes"}, query: queryOf(map[string]string{"name": f.Name, "director": f.Director})}
+	return request{method: method, path: []string{"v1", "missed-changes"}, query: parameters{"name": f.Name, "director": f.Director}.query()}
 }
 
 func records[Record any](ctx context.Context, c *Client, op string, r request) ([]Record, error) {

@@ -19,7 +19,7 @@ func (c *Client) Witness(ctx context.Context, r spec.WitnessRequest) (report spe
 
 // Undo reverses the verified write of an object that this apply has made. The error has status 404 if there is none.
 func (c Collection[Spec, State]) Undo(ctx context.Context, key string, origin Origin) error {
-	r := request{method: http.MethodPost, path: []string{"v1", "undo"}, header: origin.header(),
+	r := request{method: http.MethodPost, path: []string{"v1", "undo"}, header: origin.header(nil),
 		query: url.Values{"kind": {string(c.kind.Kind)}, "key": {key}}}
 	return c.client.call(ctx, c.op("undo the change of", key), r, nil)
 }
