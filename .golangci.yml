@@ -191,6 +191,7 @@ linters:
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/housekeeping
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/metric
             - github.com/lvs-director/terraform-provider-lvs/agent/bgp/internal
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal

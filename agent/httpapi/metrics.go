@@ -14,43 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/common/expfmt"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/metric"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-)
-
-// Names of the metrics that are made from the status at each scrape.
-const (
-	metricInstanceState    = "lvs_vrrp_instance_state"
-	metricPriority         = "lvs_vrrp_effective_priority"
-	metricAdvertsSent      = "lvs_vrrp_adverts_sent_total"
-	metricAdvertsUnsent    = "lvs_vrrp_adverts_unsent_total"
-	metricAdvertsReceived  = "lvs_vrrp_adverts_received_total"
-	metricBecameActive     = "lvs_vrrp_became_active_total"
-	metricRestored         = "lvs_vrrp_addresses_restored_total"
-	metricEvicted          = "lvs_vrrp_addresses_evicted_total"
-	metricAdvertsDropped   = "lvs_vrrp_adverts_dropped_total"
-	metricOddities         = "lvs_vrrp_oddities_total"
-	metricInstanceStandby  = "lvs_vrrp_instance_standby"
-	metricScriptPassing    = "lvs_check_script_passing"
-	metricScriptRuns       = "lvs_check_script_runs_total"
-	metricScriptFailures   = "lvs_check_script_failures_total"
-	metricHookWaiting      = "lvs_hook_waiting"
-	metricHookDelivered    = "lvs_hook_delivered_total"
-	metricHookFailures     = "lvs_hook_failures_total"
-	metricHookLost         = "lvs_hook_lost_total"
-	metricHookFailing      = "lvs_hook_failing"
-	metricPeerUp           = "lvs_bgp_peer_up"
-	metricBFDDown          = "lvs_bgp_peer_bfd_down"
-	metricAnycastState     = "lvs_anycast_address_state"
-	metricIPVSAvailable    = "lvs_ipvs_available"
-	metricSyncDaemon       = "lvs_ipvs_sync_daemon_running"
-	metricDrift            = "lvs_drift"
-	metricRevision         = "lvs_desired_revision"
-	metricAgentInformation = "lvs_agent_info"
-	metricDegraded         = "lvs_agent_degraded"
-	metricWarnings         = "lvs_warnings"
-	metricInstanceWarnings = "lvs_vrrp_instance_warnings"
-	metricCertificate      = "lvs_certificate_expiry_timestamp_seconds"
-	metricCertificateStart = "lvs_certificate_start_timestamp_seconds"
 )
 
 // Measured is what metrics are made of.
@@ -90,7 +55,7 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	status, services := h.measured.Measure(r.Context())
 	director := prometheus.NewRegistry()
-	director.MustRegister(statusCollector{status})
+	director.MustRegister(metric.Collector(func(e metric.Emitter) { emitStatus(e, status) }))
 	families, err := prometheus.Gatherers{h.parts, director}.Gather()
 	if err != nil {
 		writeProblem(w, http.StatusInternalServerError, "gather the metrics: "+err.Error())
@@ -129,110 +94,84 @@ func acceptsGzip(h http.Header) bool {
 	return false
 }
 
-// statusCollector turns a spec.Status into metrics, without its virtual servers.
-type statusCollector struct{ status spec.Status }
-
-// Describe sends nothing, which makes this an unchecked collector: its metrics depend on the state.
-func (statusCollector) Describe(chan<- *prometheus.Desc) {}
-
-// Collect makes metrics from the status.
-func (c statusCollector) Collect(ch chan<- prometheus.Metric) {
-	s := c.status
-	e := emitter{ch}
-	e.gauge(metricAgentInformation, "Always 1. The labels identify the agent.", 1, "name", s.Name, "version", s.Version,
+// emitStatus sends the metrics of a status, without its virtual servers.
+func emitStatus(e metric.Emitter, s spec.Status) {
+	e.Gauge("lvs_agent_info", "Always 1. The labels identify the agent.", 1, "name", s.Name, "version", s.Version,
 		"dataplane", s.Dataplane)
-	e.gauge(metricDegraded, "1 while the agent has lost its desired state and does not join VRRP elections.",
+	e.Gauge("lvs_agent_degraded", "1 while the agent has lost its desired state and does not join VRRP elections.",
 		boolean(s.Degraded != ""))
-	e.gauge(metricWarnings, "Number of warnings on the director. See lvs-agent status for details.",
+	e.Gauge("lvs_warnings", "Number of warnings on the director. See lvs-agent status for details.",
 		float64(len(s.Warnings)))
-	e.gauge(metricRevision, "Revision of the desired state, incremented by each change.", float64(s.Revision))
-	e.gauge(metricIPVSAvailable, "1 while IPVS is available in the kernel.", boolean(s.IPVS.Available))
-	e.gauge(metricSyncDaemon, "1 while the kernel's sync daemon with this state is running.",
+	e.Gauge("lvs_desired_revision", "Revision of the desired state, incremented by each change.", float64(s.Revision))
+	e.Gauge("lvs_ipvs_available", "1 while IPVS is available in the kernel.", boolean(s.IPVS.Available))
+	e.Gauge("lvs_ipvs_sync_daemon_running", "1 while the kernel's sync daemon with this state is running.",
 		boolean(s.IPVSSettings.Master != nil), "state", "master")
-	e.gauge(metricSyncDaemon, "1 while the kernel's sync daemon with this state is running.",
+	e.Gauge("lvs_ipvs_sync_daemon_running", "1 while the kernel's sync daemon with this state is running.",
 		boolean(s.IPVSSettings.Backup != nil), "state", "backup")
-	e.gauge(metricDrift, "Number of differences between the desired state and the kernel.",
+	e.Gauge("lvs_drift", "Number of differences between the desired state and the kernel.",
 		float64(len(s.UnrepairedDrift())))
 	for _, c := range s.Certificates {
-		e.gauge(metricCertificate, "Expiry time of the certificate, in seconds since the Unix epoch.", float64(c.Ends.Unix()), "file",
+		e.Gauge("lvs_certificate_expiry_timestamp_seconds", "Expiry time of the certificate, in seconds since the Unix epoch.", float64(c.Ends.Unix()), "file",
 			c.File)
-		e.gauge(metricCertificateStart, "Start of the certificate's validity, in seconds since the Unix epoch.",
+		e.Gauge("lvs_certificate_start_timestamp_seconds", "Start of the certificate's validity, in seconds since the Unix epoch.",
 			float64(c.Begins.Unix()), "file", c.File)
 	}
 	for name, v := range s.VRRPInstances {
-		e.instance(name, v)
+		emitInstance(e, name, v)
 	}
 	for name, v := range s.BGPPeers {
-		e.gauge(metricPeerUp, "1 while the session with the BGP peer is established.", boolean(v.State == spec.PeerEstablished),
+		e.Gauge("lvs_bgp_peer_up", "1 while the session with the BGP peer is established.", boolean(v.State == spec.PeerEstablished),
 			spec.BGPPeerKind.Label, name)
-		e.gauge(metricBFDDown, "1 while the BGP session is up and its BFD session is not.", boolean(v.BFDDown), spec.BGPPeerKind.Label, name)
+		e.Gauge("lvs_bgp_peer_bfd_down", "1 while the BGP session is up and its BFD session is not.", boolean(v.BFDDown), spec.BGPPeerKind.Label, name)
 	}
 	for name, v := range s.AnycastAddresses {
 		for _, state := range spec.AnycastStates() {
-			e.gauge(metricAnycastState, "1 for the current state of the anycast address.",
+			e.Gauge("lvs_anycast_address_state", "1 for the current state of the anycast address.",
 				boolean(string(v.State) == state), spec.AnycastAddressKind.Label, name, "state", state)
 		}
 	}
 	for id, v := range s.Hooks {
-		e.gauge(metricHookWaiting, "Notifications queued for delivery to the hook.", float64(v.Waiting),
+		e.Gauge("lvs_hook_waiting", "Notifications queued for delivery to the hook.", float64(v.Waiting),
 			"hook", id)
-		e.gauge(metricHookFailing, "1 if the last delivery attempt to the hook failed.", boolean(v.Reason != ""), "hook", id)
-		e.counter(metricHookDelivered, "Notifications delivered to the hook.", v.Delivered, "hook", id)
-		e.counter(metricHookFailures, "Failed delivery attempts to the hook.", v.Failures, "hook", id)
-		e.counter(metricHookLost, "Notifications discarded without being delivered to the hook.", v.Lost, "hook", id)
+		e.Gauge("lvs_hook_failing", "1 if the last delivery attempt to the hook failed.", boolean(v.Reason != ""), "hook", id)
+		e.Counter("lvs_hook_delivered_total", "Notifications delivered to the hook.", v.Delivered, "hook", id)
+		e.Counter("lvs_hook_failures_total", "Failed delivery attempts to the hook.", v.Failures, "hook", id)
+		e.Counter("lvs_hook_lost_total", "Notifications discarded without being delivered to the hook.", v.Lost, "hook", id)
 	}
 	for name, v := range s.CheckScripts {
-		e.gauge(metricScriptPassing, "1 while the check script passes.", boolean(v.Passing), spec.CheckScriptKind.Label, name)
-		e.counter(metricScriptRuns, "Runs of the check script.", v.Runs, spec.CheckScriptKind.Label, name)
-		e.counter(metricScriptFailures, "Failed runs of the check script.", v.Failures, spec.CheckScriptKind.Label, name)
+		e.Gauge("lvs_check_script_passing", "1 while the check script passes.", boolean(v.Passing), spec.CheckScriptKind.Label, name)
+		e.Counter("lvs_check_script_runs_total", "Runs of the check script.", v.Runs, spec.CheckScriptKind.Label, name)
+		e.Counter("lvs_check_script_failures_total", "Failed runs of the check script.", v.Failures, spec.CheckScriptKind.Label, name)
 	}
 }
 
-// emitter sends metrics. Labels are given as name, value, name, value.
-type emitter struct{ ch chan<- prometheus.Metric }
-
-func (e emitter) instance(name string, v spec.VRRPInstanceStatus) {
+func emitInstance(e metric.Emitter, name string, v spec.VRRPInstanceStatus) {
 	for _, state := range []spec.InstanceState{spec.InstanceInitialize, spec.InstanceBackup, spec.InstanceActive,
 		spec.InstanceFault} {
-		e.gauge(metricInstanceState, "1 for the current state of the VRRP instance.", boolean(v.State == state), spec.VRRPInstanceKind.Label,
+		e.Gauge("lvs_vrrp_instance_state", "1 for the current state of the VRRP instance.", boolean(v.State == state), spec.VRRPInstanceKind.Label,
 			name, "state", string(state))
 	}
-	e.gauge(metricInstanceStandby, "1 while the director only waits for its database to get the tracked role.", boolean(v.IsStandby()),
+	e.Gauge("lvs_vrrp_instance_standby", "1 while the director only waits for its database to get the tracked role.", boolean(v.IsStandby()),
 		spec.VRRPInstanceKind.Label, name)
-	e.gauge(metricInstanceWarnings, "Number of warnings on the VRRP instance. See lvs-agent status for details.", float64(len(v.Warnings)),
+	e.Gauge("lvs_vrrp_instance_warnings", "Number of warnings on the VRRP instance. See lvs-agent status for details.", float64(len(v.Warnings)),
 		spec.VRRPInstanceKind.Label, name)
-	e.gauge(metricPriority, "Priority after tracking weights are applied.", float64(v.EffectivePriority), spec.VRRPInstanceKind.Label,
+	e.Gauge("lvs_vrrp_effective_priority", "Priority after tracking weights are applied.", float64(v.EffectivePriority), spec.VRRPInstanceKind.Label,
 		name)
-	e.counter(metricAdvertsSent, "Adverts sent.", v.AdvertsSent, spec.VRRPInstanceKind.Label, name)
-	e.counter(metricAdvertsUnsent, "Adverts that the kernel failed to send.", v.AdvertsUnsent, spec.VRRPInstanceKind.Label, name)
-	e.counter(metricAdvertsReceived, "Adverts received and accepted.", v.AdvertsReceived, spec.VRRPInstanceKind.Label, name)
-	e.counter(metricBecameActive, "Transitions to the active state.", v.BecameActive, spec.VRRPInstanceKind.Label, name)
-	e.counter(metricRestored, "VIPs restored because they were missing while the instance was active.",
+	e.Counter("lvs_vrrp_adverts_sent_total", "Adverts sent.", v.AdvertsSent, spec.VRRPInstanceKind.Label, name)
+	e.Counter("lvs_vrrp_adverts_unsent_total", "Adverts that the kernel failed to send.", v.AdvertsUnsent, spec.VRRPInstanceKind.Label, name)
+	e.Counter("lvs_vrrp_adverts_received_total", "Adverts received and accepted.", v.AdvertsReceived, spec.VRRPInstanceKind.Label, name)
+	e.Counter("lvs_vrrp_became_active_total", "Transitions to the active state.", v.BecameActive, spec.VRRPInstanceKind.Label, name)
+	e.Counter("lvs_vrrp_addresses_restored_total", "VIPs restored because they were missing while the instance was active.",
 		v.AddressesRestored, spec.VRRPInstanceKind.Label, name)
-	e.counter(metricEvicted, "VIPs removed because they were present while the instance was not active.", v.AddressesEvicted, spec.VRRPInstanceKind.Label, name)
+	e.Counter("lvs_vrrp_addresses_evicted_total", "VIPs removed because they were present while the instance was not active.",
+		v.AddressesEvicted, spec.VRRPInstanceKind.Label, name)
 	for oddity, n := range v.Oddities {
-		e.counter(metricOddities, "Adverts that show a configuration mismatch with another router.",
+		e.Counter("lvs_vrrp_oddities_total", "Adverts that show a configuration mismatch with another router.",
 			n, spec.VRRPInstanceKind.Label, name, "oddity", oddity)
 	}
 	for reason, n := range v.Drops {
-		e.counter(metricAdvertsDropped, "Adverts dropped.", n, spec.VRRPInstanceKind.Label, name, "reason", reason)
+		e.Counter("lvs_vrrp_adverts_dropped_total", "Adverts dropped.", n, spec.VRRPInstanceKind.Label, name, "reason", reason)
 	}
-}
-
-func (e emitter) gauge(name, help string, value float64, labels ...string) {
-	e.send(name, help, prometheus.GaugeValue, value, labels)
-}
-
-func (e emitter) counter(name, help string, value uint64, labels ...string) {
-	e.send(name, help, prometheus.CounterValue, float64(value), labels)
-}
-
-func (e emitter) send(name, help string, kind prometheus.ValueType, value float64, labels []string) {
-	var names, values []string
-	for i := 0; i+1 < len(labels); i += 2 {
-		names, values = append(names, labels[i]), append(values, labels[i+1])
-	}
-	e.ch <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil), kind, value, values...)
 }
 
 func boolean(b bool) float64 {
