@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
-	"reflect"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -33,21 +32,11 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 		return &clusterOutput{partners.Cluster(ctx)}, nil
 	})
 
-	type input struct {
-		RawBody []byte `contentType:"application/json"`
-	}
-	op := huma.Operation{
-		OperationID: "tell-partners", Method: http.MethodPut, Path: "/v1/partners", Tags: []string{"director"},
-		Summary:          "Set the endpoints of the other directors, by name",
-		Description:      "The Terraform provider calls this when it makes a change. Endpoints in agent.hcl take precedence.",
-		SkipValidateBody: true, DefaultStatus: http.StatusNoContent,
-		RequestBody: &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{}},
-	}
-	huma.Register(h, op, func(ctx context.Context, in *input) (*struct{}, error) {
-		told := spec.Partners{}
-		if err := spec.Decode(in.RawBody, &told); err != nil {
-			return nil, invalidFields(http.StatusBadRequest, fieldErrors(err))
-		}
+	registerJSON(h, huma.Operation{
+		OperationID: "tell-partners", Method: http.MethodPut, Path: "/v1/partners", DefaultStatus: http.StatusNoContent,
+		Summary:     "Set the endpoints of the other directors, by name",
+		Description: "The Terraform provider calls this when it makes a change. Endpoints in agent.hcl take precedence.",
+	}, func(ctx context.Context, told spec.Partners) (*struct{}, error) {
 		errs := told.Validate()
 		for name, endpoint := range told {
 			if err := client.CheckEndpoint(endpoint); err != nil {
@@ -64,6 +53,4 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 		a.writeAudit(ctx, "received the endpoints of the other directors", slog.String("audit", "partners"), slog.Any("partners", told))
 		return nil, nil
 	})
-	op.RequestBody.Content["application/json"].Schema = h.OpenAPI().Components.Schemas.Schema(
-		reflect.TypeFor[spec.Partners](), true, "partners")
 }

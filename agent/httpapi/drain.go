@@ -84,8 +84,7 @@ func (a *api) setDrain(ctx context.Context, what, key string,
 		parsed, err := spec.ParseServerKey(key)
 		drain, draining := d.Drains.Get(parsed)
 		if _, exists := d.RealServers.Get(parsed); err != nil || !exists && !draining {
-			return nil, newProblem(http.StatusNotFound,
-				fmt.Sprintf("real server %q does not exist on this director", key), nil)
+			return nil, noSuchObject(spec.KindRealServer, key)
 		}
 		next, err := decide(drain, draining)
 		if err != nil || next == nil && !draining || draining && spec.Equal(drain, next) {

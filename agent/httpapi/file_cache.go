@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -93,11 +94,8 @@ func (r *fileCache[T]) stat() []stamp {
 }
 
 func equalStamps(a, b []stamp) bool {
-	for i := range a {
-		if a[i].size != b[i].size || !a[i].modified.Equal(b[i].modified) || a[i].changed != b[i].changed ||
-			(a[i].info != nil && b[i].info != nil && !os.SameFile(a[i].info, b[i].info)) {
-			return false
-		}
-	}
-	return true
+	return slices.EqualFunc(a, b, func(a, b stamp) bool {
+		return a.size == b.size && a.modified.Equal(b.modified) && a.changed == b.changed &&
+			(a.info == nil || b.info == nil || os.SameFile(a.info, b.info))
+	})
 }

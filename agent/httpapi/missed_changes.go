@@ -15,8 +15,8 @@ const missedChangesPath = "/v1/missed-changes"
 
 // registerMissedChanges adds the route by which Terraform records the writes that skipped another director.
 func registerMissedChanges(h huma.API, a *api) {
-	registerPost(h, huma.Operation{
-		OperationID: "missed-changes", Path: missedChangesPath, DefaultStatus: http.StatusNoContent,
+	registerJSON(h, huma.Operation{
+		OperationID: "missed-changes", Method: http.MethodPost, Path: missedChangesPath, DefaultStatus: http.StatusNoContent,
 		Summary: "Add or remove records of changes that another director has missed; the snapshot and the status list them",
 	}, func(ctx context.Context, in spec.MissedChanges) (*struct{}, error) {
 		errs := in.Validate()

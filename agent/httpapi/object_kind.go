@@ -62,8 +62,7 @@ func (k objectKind[Spec, State]) get(ctx context.Context, a *api, key string) (*
 		}
 	}
 	if !ok {
-		return nil, newProblem(http.StatusNotFound,
-			fmt.Sprintf("%s %q does not exist on this director", k.Kind, key), nil)
+		return nil, noSuchObject(k.Kind, key)
 	}
 	a.director.Refresh(ctx)
 	return k.answer(a.director.StatusOf(ctx, k.Kind, key), http.StatusOK, key, v), nil

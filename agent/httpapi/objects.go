@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"reflect"
@@ -183,13 +184,9 @@ func registerKind[Path hasKey, Put putInput, Delete deleteInput, Spec, State any
 		return k.get(ctx, a, (*in).key())
 	})
 
-	maxBody := k.maxBody
-	if maxBody == 0 {
-		maxBody = MaxBody
-	}
 	put := huma.Operation{
 		OperationID: "put-" + id, Method: http.MethodPut, Path: path, Tags: tags, Summary: "Create or change " + one,
-		MaxBodyBytes: maxBody, SkipValidateBody: true,
+		MaxBodyBytes: cmp.Or(k.maxBody, MaxBody), SkipValidateBody: true,
 		RequestBody: &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{}},
 	}
 	huma.Register(h, put, func(ctx context.Context, in *Put) (*objectOutput[Spec, State], error) {

@@ -23,8 +23,8 @@ const (
 
 func registerPlanNotes(h huma.API, a *api) {
 	type output struct{ Body spec.PlanNoteResponse }
-	registerPost(h, huma.Operation{
-		OperationID: "plan-note", Path: planNotesPath, DefaultStatus: http.StatusOK,
+	registerJSON(h, huma.Operation{
+		OperationID: "plan-note", Method: http.MethodPost, Path: planNotesPath, DefaultStatus: http.StatusOK,
 		Summary: "Record what a Terraform plan intends for an object; only the apply of that plan acts on it",
 	}, func(ctx context.Context, in spec.PlanNoteRequest) (*output, error) {
 		d, err := a.addPlanNote(ctx, in.Kind, in.Key, spec.PlanNote{PlanIntent: in.PlanIntent})
@@ -34,8 +34,8 @@ func registerPlanNotes(h huma.API, a *api) {
 		heir := ownership.Resource{ID: in.Plan, Workspace: in.Workspace, Creates: in.Creates}
 		return &output{spec.PlanNoteResponse{Transferred: heir.MayTakeOver(d, in.Kind, in.Key, false, time.Now())}}, nil
 	})
-	registerPost(h, huma.Operation{
-		OperationID: "plan-transfer", Path: transfersPath, DefaultStatus: http.StatusNoContent,
+	registerJSON(h, huma.Operation{
+		OperationID: "plan-transfer", Method: http.MethodPost, Path: transfersPath, DefaultStatus: http.StatusNoContent,
 		Summary: "The form of " + planNotesPath + " that older providers use",
 	}, func(ctx context.Context, t spec.PlannedTransfer) (*struct{}, error) {
 		_, err := a.addPlanNote(ctx, t.Kind, t.Key, spec.PlanNote{PlanIntent: t.Intent(), Unbound: true})
@@ -76,12 +76,12 @@ func (c caller) importsOwnServer(d spec.Desired, kind spec.Kind, key string, n s
 	return n.Manages != "" && c.limit != nil && isServerKind(kind) && c.limit.Permits(d, []spec.Change{{Kind: kind, Key: key}}) == nil
 }
 
-// registerPost adds a POST route whose body spec.Decode reads, as it does for a PUT.
-func registerPost[Body, Output any](h huma.API, op huma.Operation, handle func(context.Context, Body) (*Output, error)) {
+// registerJSON adds a route whose body is decoded by spec.Decode, like that of an object.
+func registerJSON[Body, Output any](h huma.API, op huma.Operation, handle func(context.Context, Body) (*Output, error)) {
 	type input struct {
 		RawBody []byte `contentType:"application/json"`
 	}
-	op.Method, op.Tags, op.SkipValidateBody = http.MethodPost, []string{"director"}, true
+	op.Tags, op.SkipValidateBody = []string{"director"}, true
 	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{}}
 	huma.Register(h, op, func(ctx context.Context, in *input) (*Output, error) {
 		var body Body
@@ -104,7 +104,7 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 	destroyed := ownership.Resource{ID: n.Owner, Workspace: n.Workspace}
 	d, err := a.store.Update(func(d spec.Desired) ([]spec.Change, error) {
 		if !hasObject(d, kind, key) {
-			return nil, newProblem(http.StatusNotFound, fmt.Sprintf("%s %q does not exist on this director", kind, key), nil)
+			return nil, noSuchObject(kind, key)
 		}
 		is := d.OwnershipOf(kind, key)
 		if n.Destroys && destroyed.Foreign(d, kind, key) && (n.To == "" || n.To != is.Owner) {

@@ -98,3 +98,7 @@ func fieldErrors(err error) spec.FieldErrors {
 	}
 	return spec.FieldErrors{{Detail: err.Error()}}
 }
+
+func noSuchObject(kind spec.Kind, key string) *problem {
+	return newProblem(http.StatusNotFound, fmt.Sprintf("%s %q does not exist on this director", kind, key), nil)
+}

@@ -46,8 +46,7 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 	_, err := a.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
 		if _, exists := k.Find(d, in.Name); !exists {
 			if _, done := k.Find(d, in.To); !done || d.RenamedFrom(k.Kind, in.To) != in.Name {
-				return nil, newProblem(http.StatusNotFound,
-					fmt.Sprintf("%s %q does not exist on this director", k.Kind, in.Name), nil)
+				return nil, noSuchObject(k.Kind, in.Name)
 			}
 			key = in.To
 			return nil, nil

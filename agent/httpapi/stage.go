@@ -22,7 +22,7 @@ func registerStage(h huma.API, a *api) {
 		doing, staged := fmt.Sprintf("end the stage of virtual server %q", in.Name), false
 		_, err := a.update(ctx, func(d spec.Desired) ([]spec.Change, error) {
 			if _, exists := d.VirtualServers[in.Name]; !exists {
-				return nil, newProblem(http.StatusNotFound, fmt.Sprintf("virtual server %q does not exist on this director", in.Name), nil)
+				return nil, noSuchObject(spec.KindVirtualServer, in.Name)
 			}
 			if _, staged = d.Stages[in.Name]; !staged {
 				return nil, nil
