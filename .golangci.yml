@@ -229,6 +229,7 @@ linters:
           allow:
             - github.com/lvs-director/terraform-provider-lvs/internal/spec
             - github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys
+            - github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
           deny:
             - pkg: github.com/lvs-director/terraform-provider-lvs

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
@@ -15,13 +14,7 @@ func firewallReversePath() Cause {
 		Name:    "firewall_rpfilter",
 		Symptom: "With `virtual_mac`, IPv6 clients cannot connect: firewalld's strict reverse-path filter drops them",
 		Remedy:  "Set `IPv6_rpfilter=loose` in `/etc/firewalld/firewalld.conf` (`no` before firewalld 2.2)",
-		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
-			s, err := d.firewall()
-			if err != nil {
-				return nil, err
-			}
-			return s.reversePathDrops(), nil
-		},
+		find:    inFirewall((*survey).reversePathDrops),
 	}
 }
 

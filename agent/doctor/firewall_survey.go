@@ -92,3 +92,14 @@ func (all blockages) warnings() (found spec.Warnings) {
 	}
 	return found
 }
+
+// inFirewall returns the search for a cause that depends only on the firewall.
+func inFirewall(find func(*survey) spec.Warnings) func(context.Context, *Director) (spec.Warnings, error) {
+	return func(_ context.Context, d *Director) (spec.Warnings, error) {
+		s, err := d.firewall()
+		if err != nil {
+			return nil, err
+		}
+		return find(s), nil
+	}
+}

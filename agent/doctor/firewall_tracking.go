@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"context"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/firewall"
@@ -14,13 +13,7 @@ func firewallTracking() Cause {
 		Name:    "firewall_tracking",
 		Symptom: "The service's port is open, but connections hang or never close: a stateful firewall drops their later packets",
 		Remedy:  "Run the printed commands. For `nat` behind firewalld or ufw, set `sysctls = { conntrack = true }` in `lvs_ipvs_settings`",
-		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
-			s, err := d.firewall()
-			if err != nil {
-				return nil, err
-			}
-			return s.misjudged().warnings(), nil
-		},
+		find:    inFirewall(func(s *survey) spec.Warnings { return s.misjudged().warnings() }),
 	}
 }
 

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,13 +15,7 @@ func firewallZone() Cause {
 		Name:    "firewall_zone",
 		Symptom: "With `virtual_mac`, clients cannot connect: the macvlan is in firewalld's default zone",
 		Remedy:  "Run the printed commands, which move it to the zone of its parent interface",
-		find: func(_ context.Context, d *Director) (spec.Warnings, error) {
-			s, err := d.firewall()
-			if err != nil {
-				return nil, err
-			}
-			return s.zoneChanges(), nil
-		},
+		find:    inFirewall((*survey).zoneChanges),
 	}
 }
 

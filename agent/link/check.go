@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -23,7 +24,7 @@ func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstan
 	l, err := k.netlink.link(v.Interface)
 	switch {
 	case isAbsent(err) && known(v.Interface):
-		return append(k.checkTracked(v, known), k.checkOtherInterfaces(v, known)...)
+		return k.checkOtherInterfaces(v, known)
 	case isAbsent(err):
 		return spec.FieldErrors{{Pointer: "/interface", Detail: k.missingInterface(v.Interface)}}
 	case err != nil:
@@ -39,7 +40,6 @@ func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstan
 		}
 	}
 	errs := append(k.claims.Check(v), checkMTU(v, l.Attrs().MTU)...)
-	errs = append(errs, k.checkTracked(v, known)...)
 	errs = append(errs, k.checkOtherInterfaces(v, known)...)
 	if v.Unicasts() {
 		if err := k.CheckSource(v.Interface, v.UnicastSource); err != nil {
@@ -105,20 +105,7 @@ func checkMTU(v spec.VRRPInstance, mtu int) spec.FieldErrors {
 	)}}
 }
 
-func (k *Kernel) checkTracked(v spec.VRRPInstance, known func(iface string) bool) spec.FieldErrors {
-	var errs spec.FieldErrors
-	for _, iface := range slices.Sorted(maps.Keys(v.TrackInterfaces)) {
-		if _, err := k.netlink.link(iface); isAbsent(err) && !known(iface) {
-			errs = append(
-				errs,
-				spec.FieldError{Pointer: "/track_interfaces/" + iface, Detail: k.missingInterface(iface)},
-			)
-		}
-	}
-	return errs
-}
-
-// checkOtherInterfaces checks the interfaces of addresses and virtual routes.
+// checkOtherInterfaces checks the tracked interfaces, and those of addresses and virtual routes.
 func (k *Kernel) checkOtherInterfaces(v spec.VRRPInstance, known func(iface string) bool) spec.FieldErrors {
 	var errs spec.FieldErrors
 	look := func(pointer, iface string) {
@@ -128,6 +115,9 @@ func (k *Kernel) checkOtherInterfaces(v spec.VRRPInstance, known func(iface stri
 		if _, err := k.netlink.link(iface); isAbsent(err) && !known(iface) {
 			errs = append(errs, spec.FieldError{Pointer: pointer, Detail: k.missingInterface(iface)})
 		}
+	}
+	for _, iface := range slices.Sorted(maps.Keys(v.TrackInterfaces)) {
+		look("/track_interfaces/"+iface, iface)
 	}
 	for _, p := range v.VirtualAddresses {
 		at := jsontext.Pointer("/address_options").AppendToken(p.String())
@@ -183,11 +173,7 @@ func (c *claims) Check(v spec.VRRPInstance, _ ...map[string]spec.VRRPInstance) s
 		report(v.InterfaceOf(p), p, fmt.Sprintf("/virtual_addresses/%d", i), ", or priority 255 here")
 	}
 	for i, x := range v.ExcludedAddresses {
-		iface := x.Interface
-		if iface == "" {
-			iface = v.Interface
-		}
-		report(iface, x.Address, fmt.Sprintf("/excluded_addresses/%d/address", i), "")
+		report(cmp.Or(x.Interface, v.Interface), x.Address, fmt.Sprintf("/excluded_addresses/%d/address", i), "")
 	}
 	return errs
 }

@@ -297,26 +297,19 @@ func (m *Memory) DropPacketsTo(addresses []netip.Addr) error {
 
 // EnsureRoutes adds the routes.
 func (m *Memory) EnsureRoutes(routes []spec.VirtualRoute) error {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	for _, r := range routes {
-		if !slices.Contains(m.machine.routes, r) {
-			m.machine.routes = append(m.machine.routes, r)
-			m.machine.writes++
-		}
-	}
+	addMissing(m.machine, &m.machine.routes, routes)
 	return nil
 }
 
 // RemoveRoutes removes the routes.
 func (m *Memory) RemoveRoutes(routes []spec.VirtualRoute) error {
-	m.machine.dropRoutes(func(r spec.VirtualRoute) bool { return slices.Contains(routes, r) })
+	dropMatching(m.machine, &m.machine.routes, func(r spec.VirtualRoute) bool { return slices.Contains(routes, r) })
 	return nil
 }
 
 // RetainRoutes removes all other routes.
 func (m *Memory) RetainRoutes(routes []spec.VirtualRoute) error {
-	m.machine.dropRoutes(func(r spec.VirtualRoute) bool { return !slices.Contains(routes, r) })
+	dropMatching(m.machine, &m.machine.routes, func(r spec.VirtualRoute) bool { return !slices.Contains(routes, r) })
 	return nil
 }
 
@@ -325,14 +318,6 @@ func (m *Memory) Routes() []spec.VirtualRoute {
 	m.machine.mu.Lock()
 	defer m.machine.mu.Unlock()
 	return slices.Clone(m.machine.routes)
-}
-
-func (d *memoryDevice) dropRoutes(drop func(spec.VirtualRoute) bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	before := len(d.routes)
-	d.routes = slices.DeleteFunc(d.routes, drop)
-	d.writes += before - len(d.routes)
 }
 
 // EnsureLink creates a virtual interface that stands by with its addresses, or checks the existing one.

@@ -8,33 +8,39 @@ import (
 
 // EnsureRules adds missing policy rules.
 func (m *Memory) EnsureRules(rules []spec.VirtualRule) error {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	for _, r := range rules {
-		if !slices.Contains(m.machine.rules, r) {
-			m.machine.rules = append(m.machine.rules, r)
-			m.machine.writes++
-		}
-	}
+	addMissing(m.machine, &m.machine.rules, rules)
 	return nil
 }
 
 // RemoveRules removes the policy rules.
 func (m *Memory) RemoveRules(rules []spec.VirtualRule) error {
-	m.machine.dropRules(func(r spec.VirtualRule) bool { return slices.Contains(rules, r) })
+	dropMatching(m.machine, &m.machine.rules, func(r spec.VirtualRule) bool { return slices.Contains(rules, r) })
 	return nil
 }
 
 // RetainRules removes all other policy rules.
 func (m *Memory) RetainRules(rules []spec.VirtualRule) error {
-	m.machine.dropRules(func(r spec.VirtualRule) bool { return !slices.Contains(rules, r) })
+	dropMatching(m.machine, &m.machine.rules, func(r spec.VirtualRule) bool { return !slices.Contains(rules, r) })
 	return nil
 }
 
-func (d *memoryDevice) dropRules(drop func(spec.VirtualRule) bool) {
+// addMissing adds to the device's routes or rules.
+func addMissing[T comparable](d *memoryDevice, list *[]T, wanted []T) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	before := len(d.rules)
-	d.rules = slices.DeleteFunc(d.rules, drop)
-	d.writes += before - len(d.rules)
+	for _, v := range wanted {
+		if !slices.Contains(*list, v) {
+			*list = append(*list, v)
+			d.writes++
+		}
+	}
+}
+
+// dropMatching removes from the device's routes or rules.
+func dropMatching[T any](d *memoryDevice, list *[]T, drop func(T) bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	before := len(*list)
+	*list = slices.DeleteFunc(*list, drop)
+	d.writes += before - len(*list)
 }

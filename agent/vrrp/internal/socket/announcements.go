@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -39,14 +40,14 @@ func openGratuitousARP(iface string, index int) (Announcements, error) {
 	}
 	for _, s := range []setupStep{
 		{"set the filter for announcements", func() error {
-			return attachFilter(fd, []bpf.Instruction{
+			return sockfilter.Attach(fd,
 				bpf.LoadAbsolute{Off: arpSender, Size: 4}, // equal to the target in an announcement (RFC 5227 §3)
 				bpf.TAX{},
 				bpf.LoadAbsolute{Off: arpTarget, Size: 4},
 				bpf.JumpIfX{Cond: bpf.JumpNotEqual, SkipTrue: 1},
 				bpf.RetConstant{Val: arpLen},
 				bpf.RetConstant{Val: 0},
-			})
+			)
 		}},
 		{"bind to the interface", func() error {
 			return unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ARP), Ifindex: index})

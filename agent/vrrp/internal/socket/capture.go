@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
@@ -29,7 +30,7 @@ func OpenCapture(iface string) (*Capture, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open a packet socket on %s: %w", iface, err)
 	}
-	err = attachFilter(fd, onlyVRRP())
+	err = sockfilter.Attach(fd, onlyVRRP()...)
 	if err == nil {
 		// Only a socket for all protocols gets what this machine sends (packet(7)).
 		err = unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: link.Index})

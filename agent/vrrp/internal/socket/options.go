@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 )
 
@@ -73,24 +72,6 @@ func sizeSendBuffer(fd int) setupStep {
 
 func setPriority(fd int) setupStep {
 	return setOption(fd, unix.SOL_SOCKET, unix.SO_PRIORITY, controlPriority, "set the priority")
-}
-
-// attachFilter sets a BPF program that decides what the socket receives.
-func attachFilter(fd int, instructions []bpf.Instruction) error {
-	program, err := bpf.Assemble(instructions)
-	if err != nil {
-		return err
-	}
-	code := make([]unix.SockFilter, len(program))
-	for i, in := range program {
-		code[i] = unix.SockFilter{Code: in.Op, Jt: in.Jt, Jf: in.Jf, K: in.K}
-	}
-	return unix.SetsockoptSockFprog(
-		fd,
-		unix.SOL_SOCKET,
-		unix.SO_ATTACH_FILTER,
-		&unix.SockFprog{Len: uint16(len(code)), Filter: &code[0]},
-	)
 }
 
 // bigEndian returns v in network byte order, as some fields of the kernel's API want it.

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -108,7 +109,7 @@ func (c *frameConn) filter() error {
 	if c.etherType == unix.ETH_P_IPV6 {
 		protocol = ethernetHeaderLen + 6
 	}
-	return attachFilter(c.fd, []bpf.Instruction{
+	return sockfilter.Attach(c.fd,
 		bpf.LoadAbsolute{Off: 6, Size: 4},
 		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: binary.BigEndian.Uint32(c.mac[:]), SkipTrue: 5},
 		bpf.LoadAbsolute{Off: 10, Size: 2},
@@ -117,5 +118,5 @@ func (c *frameConn) filter() error {
 		bpf.JumpIf{Cond: bpf.JumpNotEqual, Val: packet.Protocol, SkipTrue: 1},
 		bpf.RetConstant{Val: 1 << 16},
 		bpf.RetConstant{Val: 0},
-	})
+	)
 }
