@@ -115,8 +115,9 @@ func servesClients(s *spec.Snapshot, name string) Answer {
 
 // report returns the verdict on a service, and its problems. An unreachable director is no problem of the service.
 func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.Warnings) {
+	object := spec.KindVirtualServer.Named(name)
 	add := func(code spec.WarningCode, message, fix string) {
-		problems = append(problems, spec.Warning{Code: code, Object: spec.KindVirtualServer.Named(name), Message: message, Fix: fix})
+		problems = append(problems, spec.Warning{Code: code, Object: object, Message: message, Fix: fix})
 	}
 	v, first := j.reference(name)
 	served := j.served(name)
@@ -125,13 +126,9 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 	}
 	standby := j.canServe(j.Cluster[first], name).on(first)
 	verdict.Path = j.servicePath(first, name)
-	switch verdict.Served = served.forAPI(); {
-	case served.Verdict == No:
-		add(spec.WarningNotServed, "it is not served: "+served.String(), fixFor(served))
-	case served.Reason == HeldElsewhere && standby.Verdict == No:
-		add(spec.WarningNotRedundant, "it is not redundant: "+standby.String(), fixFor(standby))
-	case served.Verdict == Unknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
-		add(spec.WarningServingUnknown, "it is not known to be served: "+served.String(), "")
+	verdict.Served, problems = served.forAPI(), notServed(object, served)
+	if served.Reason == HeldElsewhere && standby.Verdict == No {
+		problems = append(problems, notRedundant(object, standby))
 	}
 
 	if active := j.SplitBrain(name); active != "" {
@@ -146,7 +143,7 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 		redundant = j.redundant(name)
 		verdict.Redundant = new(redundant.forAPI())
 		if served.Verdict == Yes && redundant.Verdict != Yes && redundant.Reason != Unreachable {
-			add(spec.WarningNotRedundant, "it is not redundant: "+redundant.String(), fixFor(redundant))
+			problems = append(problems, notRedundant(object, redundant))
 		}
 	}
 	for _, d := range j.names() {
@@ -158,6 +155,24 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 		add(spec.WarningPartialDrain, detail, fmt.Sprintf("run lvs-agent drain --cluster %s %s, with or without --undo", name, address))
 	}
 	return verdict, problems
+}
+
+// notServed returns the problem of a service or VIP with this verdict, if it has one. An unreachable director and a holder
+// outside the cluster are reported once for all objects.
+func notServed(object spec.Subject, served Answer) spec.Warnings {
+	switch {
+	case served.Reason == TwoHolders:
+		return spec.Warnings{{Code: spec.WarningSplitBrain, Object: object, Message: served.Detail, Fix: fixSplitBrain}}
+	case served.Verdict == No:
+		return spec.Warnings{{Code: spec.WarningNotServed, Object: object, Message: "it is not served: " + served.String(), Fix: fixFor(served)}}
+	case served.Verdict == Unknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
+		return spec.Warnings{{Code: spec.WarningServingUnknown, Object: object, Message: "it is not known to be served: " + served.String()}}
+	}
+	return nil
+}
+
+func notRedundant(object spec.Subject, why Answer) spec.Warning {
+	return spec.Warning{Code: spec.WarningNotRedundant, Object: object, Message: "it is not redundant: " + why.String(), Fix: fixFor(why)}
 }
 
 const (

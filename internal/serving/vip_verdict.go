@@ -232,17 +232,7 @@ func (v vip) couldServe(m member) Answer {
 
 func (v vip) judge() VIPVerdict {
 	verdict := VIPVerdict{Served: v.served(), Redundant: v.redundant(), Path: v.strongestMembers()[0].path}
-	warning := func(code spec.WarningCode, message, fix string) spec.Warnings {
-		return spec.Warnings{{Code: code, Object: v.subject, Message: message, Fix: fix}}
-	}
-	switch served := verdict.Served; {
-	case served.Reason == TwoHolders:
-		verdict.Problems = warning(spec.WarningSplitBrain, served.Detail, fixSplitBrain)
-	case served.Verdict == No:
-		verdict.Problems = warning(spec.WarningNotServed, "it is not served: "+served.String(), fixFor(served))
-	case served.Verdict == Unknown && served.Reason != Unreachable && served.Reason != HeldElsewhere:
-		verdict.Problems = warning(spec.WarningServingUnknown, "it is not known to be served: "+served.String(), "")
-	}
+	verdict.Problems = notServed(v.subject, verdict.Served)
 	if w, found := v.multiplePrimaries(); found {
 		verdict.Problems = append(verdict.Problems, w)
 	}
@@ -251,10 +241,10 @@ func (v vip) judge() VIPVerdict {
 	case verdict.Served.Verdict != Yes:
 		verdict.Redundant = verdict.Served
 	case redundant.Verdict == No:
-		verdict.Problems = append(verdict.Problems, warning(spec.WarningNotRedundant, "it is not redundant: "+redundant.String(), fixFor(redundant))...)
+		verdict.Problems = append(verdict.Problems, notRedundant(v.subject, redundant))
 	case redundant.Reason == TrackerUnproven:
-		verdict.Advice = warning(spec.WarningNotRedundant, "it may not be redundant: "+redundant.String(),
-			"set proves_service on the tracker: true if that director cannot serve now, or false if the tracker only selects a role")
+		verdict.Advice = spec.Warnings{{Code: spec.WarningNotRedundant, Object: v.subject, Message: "it may not be redundant: " + redundant.String(),
+			Fix: "set proves_service on the tracker: true if that director cannot serve now, or false if the tracker only selects a role"}}
 	}
 	return verdict
 }
