@@ -92,9 +92,7 @@ func countObjects(path string) (objects int, err error) {
 
 // RestoreEmpty is Restore with an empty state.
 func RestoreEmpty(path string) (before string, err error) {
-	return replaceFile(path, func(fresh string) error {
-		return create(fresh, func(*bbolt.DB) error { return nil })
-	})
+	return replaceFile(path, create)
 }
 
 // replaceFile replaces the file at path by the one that fill makes. There is a file at path at every moment: after a
@@ -199,18 +197,11 @@ func (k carriedOver) writeTo(fresh string) error {
 		if err != nil {
 			return err
 		}
-		for name, data := range k.ledgers {
-			if err := w.put(bucketLedger, []byte(name), data); err != nil {
-				return err
-			}
-		}
-		if err := w.empty(bucketNotifications); err != nil {
+		if err := w.putAll(bucketLedger, k.ledgers); err != nil {
 			return err
 		}
-		for key, data := range k.notifications {
-			if err := w.put(bucketNotifications, []byte(key), data); err != nil {
-				return err
-			}
+		if err := w.replaceAll(bucketNotifications, k.notifications); err != nil {
+			return err
 		}
 		if err := w.recordRestore(k.history); err != nil {
 			return err

@@ -27,7 +27,7 @@ func openFile(path string) (*bbolt.DB, error) {
 		if aside := lastSetAside(path); aside != "" {
 			return nil, &DamagedError{Path: path, Aside: aside, Reason: "it was moved aside and has not been replaced"}
 		}
-		if err := create(path, func(*bbolt.DB) error { return nil }); err != nil {
+		if err := create(path); err != nil {
 			return nil, err
 		}
 	case err != nil:
@@ -38,8 +38,8 @@ func openFile(path string) (*bbolt.DB, error) {
 	return openBolt(path)
 }
 
-// create makes a file and calls fill to write to it. The file appears at path when it is complete.
-func create(path string, fill func(*bbolt.DB) error) (err error) {
+// create makes an empty state file. The file appears at path when it is complete.
+func create(path string) (err error) {
 	temporary := path + ".new"
 	if err := os.Remove(temporary); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return explained(path, err)
@@ -53,7 +53,7 @@ func create(path string, fill func(*bbolt.DB) error) (err error) {
 	if err != nil {
 		return err
 	}
-	err = initialize(db, fill)
+	err = initialize(db)
 	if err = errors.Join(err, db.Close()); err != nil {
 		return explained(path, err)
 	}

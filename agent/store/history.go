@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -96,16 +97,11 @@ func (w *writer) record(e spec.HistoryEntry) error {
 // recordRestore keeps the history of the replaced file, if it had one, since that is newer than the backup's.
 func (w *writer) recordRestore(replaced map[string][]byte) error {
 	if len(replaced) > 0 {
-		err, size := w.empty(bucketHistory), 0
-		for key, data := range replaced {
-			if size += len(data); err == nil {
-				err = w.put(bucketHistory, []byte(key), data)
-			}
+		size := 0
+		for _, data := range replaced {
+			size += len(data)
 		}
-		if err == nil {
-			err = w.putNumber(keyHistoryBytes, uint64(size))
-		}
-		if err != nil {
+		if err := cmp.Or(w.replaceAll(bucketHistory, replaced), w.putNumber(keyHistoryBytes, uint64(size))); err != nil {
 			return err
 		}
 	}

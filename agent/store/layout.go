@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"slices"
 
 	"go.etcd.io/bbolt"
 
@@ -102,49 +103,40 @@ func migrate(db *bbolt.DB, all []migration) error {
 	})
 }
 
-// initialize writes the layout of a new file, and then calls fill.
-func initialize(db *bbolt.DB, fill func(*bbolt.DB) error) error {
-	if err := db.Update(func(tx *bbolt.Tx) error {
-		_, err := tx.CreateBucketIfNotExists(bucketMeta)
-		return err
-	}); err != nil {
+// initialize writes the layout of a new file.
+func initialize(db *bbolt.DB) error {
+	if err := db.Update(makeBuckets); err != nil {
 		return err
 	}
-	if err := inTransaction(db, func(w *writer) error {
-		if err := makeBuckets(w.tx); err != nil {
-			return err
-		}
+	return inTransaction(db, func(w *writer) error {
 		return w.putNumber(keySchema, SchemaVersion)
-	}); err != nil {
-		return err
-	}
-	return fill(db)
+	})
 }
 
 // upToDate reports whether a file has that layout and a bucket for every kind of object.
 func upToDate(db *bbolt.DB, newest uint64) (yes bool) {
 	_ = db.View(func(tx *bbolt.Tx) error {
 		version, err := number(tx, keySchema)
-		yes = err == nil && version == newest && tx.Bucket(bucketLedger) != nil && tx.Bucket(bucketNotifications) != nil &&
-			tx.Bucket(bucketHistory) != nil
-		for _, kind := range spec.StoredKinds() {
-			yes = yes && tx.Bucket([]byte(kind)) != nil
-		}
+		yes = err == nil && version == newest && !slices.ContainsFunc(buckets(), func(name []byte) bool { return tx.Bucket(name) == nil })
 		return nil
 	})
 	return yes
 }
 
 func makeBuckets(tx *bbolt.Tx) error {
-	for _, name := range [][]byte{bucketLedger, bucketNotifications, bucketHistory} {
+	for _, name := range buckets() {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return err
 		}
 	}
-	for _, kind := range spec.StoredKinds() {
-		if _, err := tx.CreateBucketIfNotExists([]byte(kind)); err != nil {
-			return err
-		}
-	}
 	return nil
+}
+
+// buckets returns the names of all buckets in the current layout.
+func buckets() [][]byte {
+	all := [][]byte{bucketMeta, bucketLedger, bucketNotifications, bucketHistory}
+	for _, kind := range spec.StoredKinds() {
+		all = append(all, []byte(kind))
+	}
+	return all
 }

@@ -74,7 +74,7 @@ func (s *Store) flushLedgers() {
 		batch := w.unsaved
 		w.unsaved = nil
 		w.mu.Unlock()
-		err = s.writeLedgers(batch)
+		err = s.change(func(tx *writer) error { return tx.putAll(bucketLedger, batch) })
 		w.mu.Lock()
 		if err != nil {
 			maps.Copy(batch, w.unsaved)
@@ -83,15 +83,4 @@ func (s *Store) flushLedgers() {
 	}
 	w.result <- err
 	w.result = nil
-}
-
-func (s *Store) writeLedgers(batch map[string][]byte) error {
-	return s.change(func(w *writer) error {
-		for name, data := range batch {
-			if err := w.put(bucketLedger, []byte(name), data); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
 }

@@ -84,25 +84,21 @@ func (s *Store) read(tx *bbolt.Tx) error {
 	if s.desired.Revision, err = number(tx, keyRevision); err != nil {
 		return err
 	}
-	known := [][]byte{bucketMeta, bucketLedger, bucketNotifications, bucketHistory}
 	for _, kind := range spec.StoredKinds() {
-		known = append(known, []byte(kind))
 		if err := s.readKind(tx, kind); err != nil {
 			return err
 		}
 	}
 	if err := tx.ForEach(func(name []byte, _ *bbolt.Bucket) error {
-		if !slices.ContainsFunc(known, func(k []byte) bool { return bytes.Equal(k, name) }) {
+		if !slices.ContainsFunc(buckets(), func(k []byte) bool { return bytes.Equal(k, name) }) {
 			return fmt.Errorf("it holds %q", name)
 		}
 		return nil
 	}); err != nil {
 		return err
 	}
-	return tx.Bucket(bucketLedger).ForEach(func(name, data []byte) error {
-		s.ledgers[string(name)] = bytes.Clone(data)
-		return nil
-	})
+	s.ledgers = entries(tx, bucketLedger)
+	return nil
 }
 
 func (s *Store) readKind(tx *bbolt.Tx, kind spec.Kind) error {

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"strconv"
 
 	"go.etcd.io/bbolt"
@@ -78,21 +79,24 @@ func (w *writer) put(bucket, key, value []byte) error {
 	return b.Put(key, value)
 }
 
-// empty deletes all entries of a bucket.
-func (w *writer) empty(bucket []byte) error {
-	var keys [][]byte
-	if err := w.tx.Bucket(bucket).ForEach(func(key, _ []byte) error {
-		keys = append(keys, bytes.Clone(key))
-		return nil
-	}); err != nil {
-		return err
-	}
-	for _, key := range keys {
-		if err := w.put(bucket, key, nil); err != nil {
+// putAll writes several entries to a bucket. A nil value deletes its key.
+func (w *writer) putAll(bucket []byte, all map[string][]byte) error {
+	for key, value := range all {
+		if err := w.put(bucket, []byte(key), value); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// replaceAll makes these entries the only ones in a bucket.
+func (w *writer) replaceAll(bucket []byte, all map[string][]byte) error {
+	changes := map[string][]byte{}
+	for key := range entries(w.tx, bucket) {
+		changes[key] = nil
+	}
+	maps.Copy(changes, all)
+	return w.putAll(bucket, changes)
 }
 
 // number reads a number of the meta bucket; one that is not there yet is 0.
