@@ -63,7 +63,7 @@ func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation
 			continue
 		}
 		b.announced.servers.Put(key, to)
-		reason := b.serverStatus(v, server, key, seen).Reason
+		reason := b.serverStatuses(key.VirtualServer, v, &seen)(key.Address, server).Reason
 		event := spec.Event{
 			Kind: spec.KindRealServer, Name: key.VirtualServer, Server: key.Address.String(), Reason: reason,
 		}

@@ -207,41 +207,33 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 	services := make(map[string]spec.VirtualServerStatus, len(desired.VirtualServers))
 	for name, v := range desired.VirtualServers {
 		state := serviceState(name, v, seen)
-		services[name] = spec.VirtualServerStatus{
+		service := spec.VirtualServerStatus{
 			VirtualServerState: state,
 			WarningFields:      fallbackWarnings(state).About(spec.KindVirtualServer.Named(name)).Fields(),
 			Identity:           v.Identity(),
 			AdditionalPorts:    v.AdditionalPorts,
 			SourceAddress:      v.SourceAddress(),
 			Traffic:            traffic(seen.stats[serviceKey(v)].Traffic),
-			RealServers:        map[string]spec.RealServerStatus{},
+			RealServers:        make(map[string]spec.RealServerStatus, len(desired.RealServers[name])),
 		}
-	}
-	for key, wanted := range desired.RealServers.All() {
-		service, ok := services[key.VirtualServer]
-		if !ok {
-			continue
+		statusOf := b.serverStatuses(name, v, &seen)
+		for address, wanted := range desired.RealServers[name] {
+			server := statusOf(address, wanted)
+			service.RealServers[address.String()] = server
+			if server.Healthy && (!wanted.Backup || seen.states.services[name].primaries == spec.Unhealthy) {
+				service.LiveWeight += activeWeight(desired, spec.ServerKey{VirtualServer: name, Address: address}, wanted)
+			}
 		}
-		server := b.serverStatus(desired.VirtualServers[key.VirtualServer], wanted, key, seen)
-		service.RealServers[key.Address.String()] = server
-		if server.Healthy && (!wanted.Backup || seen.states.services[key.VirtualServer].primaries == spec.Unhealthy) {
-			service.LiveWeight += activeWeight(desired, key, wanted)
-			services[key.VirtualServer] = service
+		for address, d := range desired.Drains[name] {
+			server := service.RealServers[address.String()]
+			if d.Removes() {
+				server = statusOf(address, *d.Server)
+			}
+			server.Drain = d.State()
+			server.ConnectionsLeft = connectionsLeft(v, seen.stats[serviceKey(v)].Destinations[address].Connections)
+			service.RealServers[address.String()] = server
 		}
-	}
-	for key, d := range desired.Drains.All() {
-		service, ok := services[key.VirtualServer]
-		if !ok {
-			continue
-		}
-		v, address := desired.VirtualServers[key.VirtualServer], key.Address.String()
-		server := service.RealServers[address]
-		if d.Removes() {
-			server = b.serverStatus(v, *d.Server, key, seen)
-		}
-		server.Drain = d.State()
-		server.ConnectionsLeft = connectionsLeft(v, seen.stats[serviceKey(v)].Destinations[key.Address].Connections)
-		service.RealServers[address] = server
+		services[name] = service
 	}
 	return services
 }
@@ -281,29 +273,31 @@ func fallbackWarnings(s spec.VirtualServerState) (all spec.Warnings) {
 	return all
 }
 
-func (b *Balancer) serverStatus(
-	v spec.VirtualServer, wanted spec.RealServer, key spec.ServerKey, seen observation,
-) spec.RealServerStatus {
-	service := serviceKey(v)
-	destination := seen.table[service].Destinations[key.Address]
-	counted := seen.stats[service].Destinations[key.Address]
-	checked, reason := spec.Healthy, ""
-	if v.Resolve(wanted).HealthCheck != nil {
-		checked, reason = b.checks.Server(key)
-	}
-	state := seen.states.server(key).after(checked)
-	health, forced := state.health, seen.states.services[key.VirtualServer].forces(wanted, state)
-	if action, why := v.FailureAction(wanted); health == spec.Unhealthy && action == spec.Remove && !forced {
-		reason = strings.TrimPrefix(reason+"; ", "; ") + "taken out of the table: " + why
-	}
-	return spec.RealServerStatus{
-		RealServerState: spec.RealServerState{
-			Healthy: health == spec.Healthy, Weight: int(destination.Weight), Reason: reason, Backup: wanted.Backup,
-		},
-		ActiveConnections:     uint64(counted.Connections.Active),
-		InactiveConnections:   uint64(counted.Connections.Inactive),
-		PersistentConnections: uint64(counted.Connections.Persistent),
-		Traffic:               traffic(counted.Traffic),
+// serverStatuses returns a function that reports the servers of one service, so that the service is looked up only once.
+func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *observation) func(netip.AddrPort, spec.RealServer) spec.RealServerStatus {
+	key := serviceKey(v)
+	destinations, counters := seen.table[key].Destinations, seen.stats[key].Destinations
+	pool, servers := seen.states.services[name], seen.states.servers[name]
+	return func(address netip.AddrPort, wanted spec.RealServer) spec.RealServerStatus {
+		checked, reason := spec.Healthy, ""
+		if v.Resolve(wanted).HealthCheck != nil {
+			checked, reason = b.checks.Server(spec.ServerKey{VirtualServer: name, Address: address})
+		}
+		state, counted := servers[address].after(checked), counters[address]
+		if state.health == spec.Unhealthy && !pool.forces(wanted, state) {
+			if action, why := v.FailureAction(wanted); action == spec.Remove {
+				reason = strings.TrimPrefix(reason+"; ", "; ") + "taken out of the table: " + why
+			}
+		}
+		return spec.RealServerStatus{
+			RealServerState: spec.RealServerState{
+				Healthy: state.health == spec.Healthy, Weight: int(destinations[address].Weight), Reason: reason, Backup: wanted.Backup,
+			},
+			ActiveConnections:     uint64(counted.Connections.Active),
+			InactiveConnections:   uint64(counted.Connections.Inactive),
+			PersistentConnections: uint64(counted.Connections.Persistent),
+			Traffic:               traffic(counted.Traffic),
+		}
 	}
 }
 

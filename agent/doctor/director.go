@@ -93,8 +93,9 @@ func (d *Director) active(instance string) bool {
 
 // firstServer returns the key of the first real server that fits. The agent calls it all the time, with many servers.
 func (d *Director) firstServer(fits func(spec.ServerKey, *spec.VirtualServer, spec.ForwardingMethod) bool) (first spec.ServerKey, ok bool) {
+	var service spec.VirtualServer // it escapes, so one variable serves all iterations
 	for name, servers := range d.Desired.RealServers {
-		service := d.Desired.VirtualServers[name]
+		service = d.Desired.VirtualServers[name]
 		for address, v := range servers {
 			key := spec.ServerKey{VirtualServer: name, Address: address}
 			if (!ok || key.Compare(first) < 0) && fits(key, &service, v.Method(&service)) {

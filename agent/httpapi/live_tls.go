@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
+	"time"
 )
 
 // liveTLS follows a listener's TLS files. The server certificate grants clients nothing, so the last usable one stays
@@ -70,12 +72,28 @@ func reverifyClient(r *http.Request) error {
 	if l == nil {
 		return nil // not served by a Server, so there are no files to follow
 	}
+	roots := l.clientCAs.get()
+	if stillTrusted(r.TLS.VerifiedChains[0], roots) {
+		return nil
+	}
 	intermediates := x509.NewCertPool()
 	for _, certificate := range r.TLS.PeerCertificates[1:] {
 		intermediates.AddCert(certificate)
 	}
 	_, err := r.TLS.PeerCertificates[0].Verify(x509.VerifyOptions{
-		Roots: l.clientCAs.get(), Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	})
 	return err
+}
+
+// stillTrusted reports whether a chain that the handshake verified is within its validity period and still ends at one of
+// the roots. That saves checking its signatures again, which would happen several times a second for an open stream.
+func stillTrusted(chain []*x509.Certificate, roots *x509.CertPool) bool {
+	now := time.Now()
+	if slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return now.Before(c.NotBefore) || now.After(c.NotAfter) }) {
+		return false
+	}
+	// A pool has no lookup, but only its members verify with a chain of one.
+	found, err := chain[len(chain)-1].Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
+	return err == nil && len(found[0]) == 1
 }

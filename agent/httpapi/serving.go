@@ -89,7 +89,9 @@ func (in *servedInput) answers(report *spec.Serving) (all []spec.Answer) {
 		for _, v := range report.Verdicts(kind) {
 			// Alongside virtual servers, a VIP counts only with a problem of its own, not because keepalived holds it.
 			if kind == spec.KindVirtualServer || len(report.Services) == 0 || v.Problems != nil {
-				all = append(all, in.answer(v))
+				if answer := in.answer(v); all == nil || answer != all[len(all)-1] { // most services have the same one
+					all = append(all, answer)
+				}
 			}
 		}
 	}

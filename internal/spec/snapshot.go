@@ -7,14 +7,26 @@ import (
 )
 
 // NewSnapshot combines a director's desired state and status.
-func NewSnapshot(d Desired, s Status) Snapshot {
+func NewSnapshot(d Desired, s Status) Snapshot { return NextSnapshot(nil, d, s) }
+
+// NextSnapshot is NewSnapshot, but shares what has not changed with the director's previous snapshot, which may be nil.
+func NextSnapshot(previous *Snapshot, d Desired, s Status) Snapshot {
 	snapshot := Snapshot{
 		Name: s.Name, Version: s.Version, Revision: d.Revision, Drift: s.UnrepairedDrift(), WarningFields: s.WarningFields,
 		Ownerships: d.OwnershipReports(), PlanNotes: true, Verifies: true, Addresses: s.Addresses, MissedChanges: d.MissedChanges(),
 		SharesVIPs: true, MovesVIPs: d.movesVIPs(),
 	}
+	sameSpecs := previous != nil && previous.Revision == d.Revision
+	if sameSpecs {
+		snapshot.VirtualServers = make(map[string]VirtualServerSnapshot, len(previous.VirtualServers))
+		for name, service := range previous.VirtualServers {
+			snapshot.VirtualServers[name] = service.withStatus(s.VirtualServers[name])
+		}
+	}
 	for _, k := range kinds {
-		k.addToSnapshot(&snapshot, d, s)
+		if !sameSpecs || k.Kind != KindVirtualServer && k.Kind != KindRealServer {
+			k.addToSnapshot(&snapshot, d, s)
+		}
 	}
 	for name, service := range snapshot.VirtualServers {
 		if service.EditPlanned = d.EditPlanned(name); service.EditPlanned {
@@ -48,6 +60,23 @@ func serviceEntry(v VirtualServer, s VirtualServerStatus) VirtualServerSnapshot 
 	entry := NewObject(v, s.VirtualServerState)
 	entry.SetWarnings(s.WarningsOf(Subject{}))
 	return VirtualServerSnapshot{Object: entry, RealServers: map[string]Object[RealServer, RealServerState]{}}
+}
+
+// withStatus returns the same specs with another status. It copies the servers only if the state of one has changed.
+func (v VirtualServerSnapshot) withStatus(s VirtualServerStatus) VirtualServerSnapshot {
+	next, shared := VirtualServerSnapshot{RealServers: v.RealServers}, true
+	next.Spec, next.ETag, next.Status = v.Spec, v.ETag, s.VirtualServerState
+	next.SetWarnings(s.WarningsOf(Subject{}))
+	for address, server := range v.RealServers {
+		if state := s.RealServers[address].RealServerState; state != server.Status {
+			if shared {
+				next.RealServers, shared = maps.Clone(v.RealServers), false
+			}
+			server.Status = state
+			next.RealServers[address] = server
+		}
+	}
+	return next
 }
 
 func scriptEntry(v CheckScript, s CheckScriptStatus) Object[CheckScript, CheckScriptState] {

@@ -84,7 +84,7 @@ func (c *Cache) get(ctx context.Context, since time.Time, reuse func(Entry) time
 	e := Entry{begun: time.Now(), version: now}
 	status := c.Status(context.WithoutCancel(ctx)) // other readers share the result
 	desired := c.Desired()
-	body := spec.NewSnapshot(desired, status)
+	body := spec.NextSnapshot(c.last.Body, desired, status)
 	body.Unmanaged = desired.Unmanaged(e.begun)
 	if c.Partners != nil {
 		body.Partners = c.Partners()

@@ -70,3 +70,22 @@ func TestEachChangeOfTheStatusChangesTheETag(t *testing.T) {
 		}
 	}
 }
+
+func TestRebuildingDoesNotModifyAnEarlierSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := spectest.State()
+		address := d.ServersOf("web")[0].Address.String()
+		var status spec.Status
+		c := &Cache{Status: func(context.Context) spec.Status { return status }, Desired: func() spec.Desired { return d }}
+		first := c.New(t.Context())
+		status.VirtualServers = map[string]spec.VirtualServerStatus{"web": {
+			RealServers: map[string]spec.RealServerStatus{address: {RealServerState: spec.RealServerState{Healthy: true}}},
+		}}
+		if next := c.New(t.Context()); !next.Body.VirtualServers["web"].RealServers[address].Status.Healthy {
+			t.Error("the new snapshot has the previous state")
+		}
+		if spec.ETag(*first.Body) != first.ETag {
+			t.Error("the earlier snapshot was modified")
+		}
+	})
+}
