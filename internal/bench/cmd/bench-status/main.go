@@ -23,7 +23,8 @@ func main() { bench.Main("bench-status", run) }
 
 func run(ctx context.Context) (status int, err error) {
 	agent := flag.String("agent", filepath.Join("bin", "lvs-agent"), "the agent's program; -memoryipvs is appended on a kernel without IPVS")
-	duration := flag.Duration("duration", 45*time.Second, "how long the page is open, and /servedz is probed")
+	// The agents' periodic work repeats every 30, 60 or 120 s. Other windows contain a varying part of it.
+	duration := flag.Duration("duration", 2*time.Minute, "how long the page is open, and /servedz is probed")
 	sizes := []string{"100", "1000"}
 	parts := bench.PartsFlag("status", sizes, sizes)
 	flag.Parse()

@@ -22,6 +22,9 @@ const (
 	// settle outlasts the comparisons that follow an election.
 	settle      = 10 * time.Second
 	concurrency = 20
+
+	// These shares of a core detect regressions. They are about 1.5 times the cost of 1,000 services on a busy host with two cores.
+	maxProbeLoad, maxPageLoad = 0.025, 0.04
 )
 
 func (p *pair) measure(ctx context.Context, r *bench.Report, duration time.Duration) error {
@@ -37,7 +40,7 @@ func (p *pair) measure(ctx context.Context, r *bench.Report, duration time.Durat
 	if err != nil {
 		return err
 	}
-	r.Add("  /servedz once a second", bench.Core, bench.Bound{Below: 0.01}, bench.Ours(max(0, probed-idle)))
+	r.Add("  /servedz once a second", bench.Core, bench.Bound{Below: maxProbeLoad}, bench.Ours(max(0, probed-idle)))
 
 	scrapes, err := timed(func() error { return p.get(ctx, "/metrics", io.Discard) })
 	if err != nil {
@@ -60,7 +63,7 @@ func (p *pair) measure(ctx context.Context, r *bench.Report, duration time.Durat
 
 	// The page comes last, because the agent keeps following the cluster for a while.
 	watched, err := p.load(ctx, duration, func(ctx context.Context) error { return p.get(ctx, "/page/live", io.Discard) })
-	r.Add("  open status page, nothing changing", bench.Core, bench.Bound{Below: 0.01}, bench.Ours(max(0, watched-idle)))
+	r.Add("  open status page, nothing changing", bench.Core, bench.Bound{Below: maxPageLoad}, bench.Ours(max(0, watched-idle)))
 	return err
 }
 
