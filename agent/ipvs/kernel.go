@@ -1,6 +1,7 @@
 package ipvs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,9 +40,7 @@ type Kernel struct {
 // NewKernel returns the kernel's table. It opens nothing: each call does what is needed, so that a
 // module that is loaded later is noticed.
 func NewKernel(c KernelConfig) *Kernel {
-	if c.Timeout == 0 {
-		c.Timeout = defaultTimeout
-	}
+	c.Timeout = cmp.Or(c.Timeout, defaultTimeout)
 	return &Kernel{namespace: c.Namespace, timeout: c.Timeout}
 }
 

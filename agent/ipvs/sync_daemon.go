@@ -1,6 +1,7 @@
 package ipvs
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 )
@@ -37,9 +38,7 @@ func (s SyncState) String() string {
 
 // Satisfies reports whether a daemon that runs is the one that is wanted.
 func (d SyncDaemon) Satisfies(want SyncDaemon) bool {
-	if want.MaxLength == 0 {
-		want.MaxLength = d.MaxLength
-	}
+	want.MaxLength = cmp.Or(want.MaxLength, d.MaxLength)
 	return d == want
 }
 

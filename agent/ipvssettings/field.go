@@ -1,6 +1,7 @@
 package ipvssettings
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -106,9 +107,7 @@ func (f field) missing() string {
 		sysctlIPv6Forward:      "IPv6 is off (ipv6.disable)",
 		sysctlIPv6NonlocalBind: "IPv6 is off (ipv6.disable)",
 	}[f]
-	if why == "" {
-		why = "check that ip_vs is loaded and /proc/sys is accessible"
-	}
+	why = cmp.Or(why, "check that ip_vs is loaded and /proc/sys is accessible")
 	return f.key() + " is not in this kernel: " + why + "; remove it"
 }
 

@@ -235,9 +235,7 @@ func wayOf(r spec.VirtualRoute, on string) spec.VirtualRoute {
 	if r.Type != "" {
 		return spec.VirtualRoute{Destination: r.Destination, Type: r.Type, Metric: r.Metric, Table: r.Table}
 	}
-	if r.Interface == "" {
-		r.Interface = on
-	}
+	r.Interface = cmp.Or(r.Interface, on)
 	return r
 }
 

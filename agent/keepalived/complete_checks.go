@@ -265,9 +265,7 @@ func (c *check) completeHTTP(r *server, v *service) bool {
 	get.AdditionalRequests = nil
 	for i, request := range c.requests {
 		for _, host := range []string{c.host, r.virtualHost, v.virtualHost} {
-			if request.Host == "" {
-				request.Host = host
-			}
+			request.Host = cmp.Or(request.Host, host)
 		}
 		if i == 0 {
 			get.HTTPRequest = request

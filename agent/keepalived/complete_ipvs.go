@@ -357,10 +357,7 @@ func (v *service) completeSorryServer() {
 	if s == nil {
 		return
 	}
-	method := s.ForwardingMethod
-	if method == "" {
-		method = v.ForwardingMethod
-	}
+	method := cmp.Or(s.ForwardingMethod, v.ForwardingMethod)
 	if s.Port == 0 || method != spec.NAT {
 		s.Port = v.Port
 	}

@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -122,9 +123,7 @@ func (d *director) joinGroups() {
 
 func (v *instance) complete(d *director) {
 	g := d.globals
-	if v.Interface == "" {
-		v.Interface = g.defaultInterface
-	}
+	v.Interface = cmp.Or(v.Interface, g.defaultInterface)
 	strict := g.strict
 	if v.strict != nil {
 		strict = *v.strict
@@ -230,16 +229,12 @@ func (v *instance) completeVersion(g *globals) {
 		}
 		v.Version = spec.VRRPv3
 	}
-	if v.Version == 0 {
-		v.Version = g.version
-	}
+	v.Version = cmp.Or(v.Version, g.version)
 	if v.Version != spec.VRRPv3 || v.Family() != spec.IPv4 {
 		v.ChecksumCompatibility = spec.ChecksumRFC9568 // the default: there is one checksum alone
 		return
 	}
-	if v.ChecksumCompatibility == "" {
-		v.ChecksumCompatibility = g.checksum
-	}
+	v.ChecksumCompatibility = cmp.Or(v.ChecksumCompatibility, g.checksum)
 	if v.ChecksumCompatibility == spec.ChecksumRFC9568 {
 		v.look(v.at, "a keepalived before 2.2.8 ignores v3_checksum_as_v2, drops adverts with this checksum, and both are active: "+
 			`set checksum_compatibility = "rfc5798" until no such keepalived is left`)

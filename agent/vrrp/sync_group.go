@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -46,12 +47,8 @@ func alignSyncGroups(members map[string]*instanceInput) {
 				in.params.Priority = lowest
 			}
 			in.params.TieDelay = election.TieDelay(in.params, rank)
-			if in.fault == "" {
-				in.fault = fault
-			}
-			if in.hold == "" {
-				in.hold = hold
-			}
+			in.fault = cmp.Or(in.fault, fault)
+			in.hold = cmp.Or(in.hold, hold)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"cmp"
 	"errors"
 	"net/netip"
 	"slices"
@@ -28,9 +29,7 @@ func (p placedVIP) key() addressKey { return addressKey{p.iface, p.prefix.Addr()
 func placeVIPs(v spec.VRRPInstance) []placedVIP {
 	virtual, has := v.VirtualLink()
 	place := func(iface string, p netip.Prefix, label string) placedVIP {
-		if iface == "" {
-			iface = v.Interface
-		}
+		iface = cmp.Or(iface, v.Interface)
 		if has && iface == virtual.Parent {
 			return placedVIP{virtual.Name, withoutSubnet(p), label}
 		}

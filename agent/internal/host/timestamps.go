@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"os"
@@ -17,10 +18,7 @@ const runtimeDir = "/run/lvs-agent"
 // openTimestamps opens the file of what must outlive a killed agent. Each state folder has its own, since several agents
 // can be on one machine, each in its network namespace.
 func openTimestamps(c config.Config) (*vrrp.Timestamps, error) {
-	dir := os.Getenv("RUNTIME_DIRECTORY")
-	if dir == "" {
-		dir = runtimeDir
-	}
+	dir := cmp.Or(os.Getenv("RUNTIME_DIRECTORY"), runtimeDir)
 	state, err := filepath.Abs(c.StateDir)
 	if err != nil {
 		return nil, err

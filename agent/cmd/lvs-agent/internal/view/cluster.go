@@ -203,10 +203,5 @@ func (c Cluster) Report(on Screen, served *spec.Serving, asJSON bool) (wrong boo
 
 // PrintJSONLine prints a status as one line of JSON.
 func PrintJSONLine(w io.Writer, status *spec.Status) error {
-	data, err := spec.Encode(status)
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(w, "%s\n", data)
-	return err
+	return PrintJSONLines(w, []*spec.Status{status})
 }

@@ -231,16 +231,10 @@ func ago(at, now time.Time) string {
 }
 
 func dash(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
+	return cmp.Or(s, "-")
 }
 
 // driftObject returns the object of a drift. The IPVS settings have no name.
 func driftObject(d spec.Drift) string {
-	if d.Name == "" {
-		return d.Kind.String()
-	}
-	return d.Name
+	return cmp.Or(d.Name, d.Kind.String())
 }
