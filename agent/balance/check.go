@@ -2,11 +2,13 @@ package balance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -14,6 +16,9 @@ import (
 // engine. It loads no module to find out.
 func (b *Balancer) Check(ctx context.Context, v spec.VirtualServer) spec.FieldErrors {
 	if _, err := b.kernel.Info(ctx); err != nil {
+		if errors.Is(err, ipvs.ErrUnavailable) {
+			err = fmt.Errorf("%w; if modprobe finds no module, %s", err, kmod.InstallAdvice())
+		}
 		return spec.FieldErrors{{Detail: "this director cannot balance: " + err.Error()}}
 	}
 	modules, err := b.modules()

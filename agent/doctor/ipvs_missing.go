@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -17,7 +18,7 @@ func ipvsMissing() Cause {
 			}
 			return spec.Warnings{{
 				Object: spec.Subject{Name: "IPVS"}, Message: d.Status.IPVS.Reason,
-				Fix: "if modprobe finds no module, install the kernel package that provides it; for a container, load it on the host",
+				Fix: "if modprobe finds no module, " + kmod.InstallAdvice() + "; for a container, load it on the host",
 			}}, nil
 		},
 	}

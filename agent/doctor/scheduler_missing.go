@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -24,7 +25,7 @@ func schedulerMissing() Cause {
 					all = append(all, spec.Warning{
 						Object:  spec.KindVirtualServer.Named(name),
 						Message: fmt.Sprintf("this kernel has no scheduler %s, so the virtual server cannot be created", v.Scheduler),
-						Fix:     fmt.Sprintf("install the kernel package that provides the module ip_vs_%s, or use another scheduler", v.Scheduler),
+						Fix:     fmt.Sprintf("use another scheduler, or install the module ip_vs_%s: %s", v.Scheduler, kmod.InstallAdvice()),
 					})
 				}
 			}

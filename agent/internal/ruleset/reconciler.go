@@ -17,6 +17,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -202,6 +203,9 @@ func (r *Reconciler) Check(v spec.VirtualServer) spec.FieldErrors {
 			continue
 		}
 		if err := r.kernel.probe(t.family, kind); err != nil {
+			if missing := kmod.Check("nf_tables"); missing != nil {
+				return spec.FieldErrors{{Pointer: at, Detail: missing.Error()}}
+			}
 			return spec.FieldErrors{{Pointer: at, Detail: fmt.Sprintf("it needs %s, which this kernel lacks (%v): remove it, or use a distribution's kernel", needs, err)}}
 		}
 	}

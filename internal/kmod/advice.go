@@ -1,0 +1,43 @@
+package kmod
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+)
+
+// InstallAdvice returns an instruction that installs the running kernel's network modules.
+func InstallAdvice() string { return installAdvice(os.DirFS("/")) }
+
+// installAdvice names packages with the kernel's release. Without it, they would install modules for the newest kernel.
+func installAdvice(root fs.FS) string {
+	kernel, ids := release(root), distributionIDs(root)
+	switch {
+	case slices.Contains(ids, "ubuntu") && strings.HasSuffix(kernel, "-kvm"): // built without IPVS
+		return "run apt install linux-generic, then fail over and boot that kernel instead of " + kernel
+	case slices.Contains(ids, "ubuntu"):
+		return fmt.Sprintf("run apt install --reinstall linux-modules-%s, and install linux-modules-extra-%[1]s if it exists", kernel)
+	case slices.Contains(ids, "debian"):
+		return "run apt install --reinstall linux-image-" + kernel
+	case strings.Contains(kernel, "uek"), strings.Contains(kernel, "amzn"): // these have their own package names
+	case slices.Contains(ids, "rhel"), slices.Contains(ids, "fedora"):
+		return fmt.Sprintf("run dnf install kernel-modules-%s kernel-modules-extra-%[1]s", kernel)
+	}
+	return fmt.Sprintf("install the package with the modules of kernel %s on the host", kernel)
+}
+
+// distributionIDs returns ID and ID_LIKE of os-release(5).
+func distributionIDs(root fs.FS) (ids []string) {
+	text, err := fs.ReadFile(root, "etc/os-release")
+	if err != nil {
+		text, _ = fs.ReadFile(root, "usr/lib/os-release") // without either, the distribution is unknown
+	}
+	for line := range strings.Lines(string(text)) {
+		if key, value, _ := strings.Cut(strings.TrimSpace(line), "="); key == "ID" || key == "ID_LIKE" {
+			ids = append(ids, strings.Fields(strings.Trim(value, `"'`))...)
+		}
+	}
+	return ids
+}
