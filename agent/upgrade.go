@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/handover"
+	"github.com/lvs-director/terraform-provider-lvs/internal/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -33,6 +34,9 @@ const endTimeout = 5 * time.Second
 const takeBackRetry = time.Second
 
 var errNothingToHandOver = errors.New(`dataplane is "memory": the agent has no state to hand over: stop it and start the new one`)
+
+var errInContainer = errors.New("an in-place upgrade would stop the container, which exits with the old agent: " +
+	"run lvs-agent validate, fail over, and then restart or replace the container")
 
 // ErrHandedOver is returned by Run when another process has taken over.
 var ErrHandedOver = errors.New("another agent has taken over")
@@ -74,6 +78,8 @@ func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) {
 		return Upgraded{}, errNothingToHandOver
 	case a.sys.Store.Degraded() != nil:
 		return Upgraded{}, fmt.Errorf("there is no state to hand over: %w", a.sys.Store.Degraded())
+	case container.Inside() || os.Getpid() == 1:
+		return Upgraded{}, errInContainer
 	case a.program == nil:
 		return Upgraded{}, errors.New("no program is configured to replace this agent")
 	}
@@ -196,7 +202,7 @@ func (a *Agent) handOverParts(ctx context.Context, next *handover.Successor) (re
 	if err := next.Await(ctx, handover.Ready, readyTimeout); err != nil {
 		return resume, err
 	}
-	undo = append(undo, a.sys.Engine.Continue)
+	undo = append(undo, a.sys.Engine.Continue, a.sys.Host.Links.SuspendRenewal())
 	instances, err := a.sys.Engine.Suspend()
 	if err != nil {
 		return resume, err

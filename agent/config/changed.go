@@ -23,6 +23,7 @@ func (c Config) Changed(other Config) []string {
 	compare("resync_interval", c.ResyncInterval == other.ResyncInterval)
 	compare("startup_hold", c.StartupHold == other.StartupHold)
 	compare("link_up_hold", c.LinkUpHold == other.LinkUpHold)
+	compare("address_lifetime", c.AddressLifetime == other.AddressLifetime)
 	compare("witness", c.NoWitness == other.NoWitness)
 	tls, otherTLS := or(c.TLS, TLS{}), or(other.TLS, TLS{})
 	compare("tls.cert_file", tls.CertFile == otherTLS.CertFile)

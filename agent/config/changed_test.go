@@ -20,11 +20,11 @@ func TestChangedNamesEverySetting(t *testing.T) {
 	if got := base.Changed(base); got != nil {
 		t.Errorf("nothing has changed, and it names %v", got)
 	}
-	other := Config{Name: "other", OnStop: OnStopRelease, ResyncInterval: 1, StartupHold: 1, TLS: &TLS{MinimumVersion: TLS12}, Auth: &Auth{Clients: map[string]string{"a": ScopeRead}}, Partners: Partners{Endpoints: map[string]string{"d2": "https://d2"}, UseProxy: true}}
+	other := Config{Name: "other", OnStop: OnStopRelease, ResyncInterval: 1, StartupHold: 1, AddressLifetime: 1, TLS: &TLS{MinimumVersion: TLS12}, Auth: &Auth{Clients: map[string]string{"a": ScopeRead}}, Partners: Partners{Endpoints: map[string]string{"d2": "https://d2"}, UseProxy: true}}
 	other.Scripts.AllowInline = !base.Scripts.AllowInline
 	var want []string
 	block := ""
-	for line := range strings.Lines(whole + "tls {\n minimum_version = 1\n}\nauth {\n clients = 1\n}\npartners {\n endpoints = 1\n use_proxy = 1\n}\nprogram {\n allow = 1\n}\n") {
+	for line := range strings.Lines(whole + "address_lifetime = 1\ntls {\n minimum_version = 1\n}\nauth {\n clients = 1\n}\npartners {\n endpoints = 1\n use_proxy = 1\n}\nprogram {\n allow = 1\n}\n") {
 		if opens := regexp.MustCompile(`^(\w+) .*\{`).FindStringSubmatch(line); opens != nil {
 			block = opens[1] + "."
 		}
@@ -42,8 +42,8 @@ func TestChangedNamesEverySetting(t *testing.T) {
 		t.Errorf("named (-want +got):\n%s", diff)
 	}
 	// A field that is added belongs into the file above, and into Changed.
-	if n := reflect.TypeFor[Config]().NumField(); n != 19 {
-		t.Errorf("a configuration has %d fields, of which 19 are compared", n)
+	if n := reflect.TypeFor[Config]().NumField(); n != 20 {
+		t.Errorf("a configuration has %d fields, of which 20 are compared", n)
 	}
 	for _, name := range got {
 		if Reloadable(name) && TakesRestart(name) {

@@ -22,6 +22,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
 )
@@ -39,6 +40,8 @@ const (
 	DefaultStartupHold    = 5 * time.Second
 	// DefaultLinkUpHold is how long a switch with spanning tree forwards nothing.
 	DefaultLinkUpHold = 30 * time.Second
+	// containerAddressLifetime is the default of address_lifetime in the container image.
+	containerAddressLifetime = 10 * time.Second
 	// DefaultObjects is several times what the largest clusters have, and few enough for a machine of 2 GB.
 	DefaultObjects = 100_000
 	// DefaultConnections leaves the checks their descriptors: a cluster has a handful of clients.
@@ -54,6 +57,9 @@ const (
 
 // maxHold bounds how long addresses may be nowhere although a director is there.
 const maxHold = 10 * time.Minute
+
+// The minimum address lifetime outlasts the three seconds in which no agent renews during a failed upgrade.
+const minAddressLifetime, maxAddressLifetime = 5 * time.Second, time.Hour
 
 // maxFile is the size of the file in bytes. One with a thousand names of clients has 50 KB.
 const maxFile = 1 << 20
@@ -86,6 +92,8 @@ type Config struct {
 	// LinkUpHold is how long an interface whose link has come up waits at most, before VRRP uses it, for a frame of
 	// another station; 0 does not wait.
 	LinkUpHold time.Duration
+	// AddressLifetime is how long the kernel keeps a VIP that the agent no longer renews; 0 is forever.
+	AddressLifetime time.Duration
 	// NoWitness is witness = false: the director neither probes the VIPs of others nor asks them to probe its own.
 	NoWitness bool
 
@@ -198,7 +206,8 @@ type file struct {
 	LinkUpHold     *string `hcl:"link_up_hold"`
 	Witness        *bool   `hcl:"witness"`
 
-	TrackedFiles []string `hcl:"tracked_files,optional"`
+	AddressLifetime *string  `hcl:"address_lifetime"`
+	TrackedFiles    []string `hcl:"tracked_files,optional"`
 
 	TLS     *TLS     `hcl:"tls,block"`
 	Auth    *Auth    `hcl:"auth,block"`
@@ -283,6 +292,9 @@ func (f file) config() (Config, error) {
 		Auth:           f.Auth,
 		TrackedFiles:   f.TrackedFiles,
 	}
+	if container.Inside() {
+		c.AddressLifetime = containerAddressLifetime
+	}
 	for _, d := range []struct {
 		name    string
 		text    *string
@@ -292,6 +304,7 @@ func (f file) config() (Config, error) {
 		{"resync_interval", f.ResyncInterval, &c.ResyncInterval, "30s"},
 		{"startup_hold", f.StartupHold, &c.StartupHold, "5s"},
 		{"link_up_hold", f.LinkUpHold, &c.LinkUpHold, "30s"},
+		{"address_lifetime", f.AddressLifetime, &c.AddressLifetime, "10s"},
 	} {
 		if d.text == nil {
 			continue
@@ -377,6 +390,9 @@ func (c Config) Validate() error {
 	}
 	hold("startup_hold", c.StartupHold)
 	hold("link_up_hold", c.LinkUpHold)
+	if d := c.AddressLifetime; d != 0 && (d < minAddressLifetime || d > maxAddressLifetime || d%time.Second != 0) {
+		refuse("address_lifetime: %s is out of range: use 5s to 1h in whole seconds, or 0s for VIPs that never expire", d)
+	}
 	if c.Limits.Objects < 1 {
 		refuse("limits.objects: %d is out of range: use 1 or more", c.Limits.Objects)
 	}

@@ -40,6 +40,7 @@ func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstan
 		}
 	}
 	errs := append(k.claims.Check(v), checkMTU(v, l.Attrs().MTU)...)
+	errs = append(errs, checkFeatures(v)...)
 	errs = append(errs, k.checkOtherInterfaces(v, known)...)
 	if v.Unicasts() {
 		if err := k.CheckSource(v.Interface, v.UnicastSource); err != nil {

@@ -62,6 +62,7 @@ func NewKernel(l Ledgers) (*Kernel, error) {
 		virtual:   virtual,
 		indexes:   &interfaceIndexes{byName: map[string]int{}},
 		labels:    &labels{},
+		lifetimes: &lifetimes{},
 	}
 	if d.lister, err = openAddressLister(); err != nil {
 		handle.Close()
@@ -98,8 +99,9 @@ func NewKernel(l Ledgers) (*Kernel, error) {
 	}, nil
 }
 
-// Close closes the sockets. Addresses stay.
+// Close closes the sockets. Addresses stay until their lifetime expires, if they have one.
 func (k *Kernel) Close() error {
+	k.setRenewalSuspended(true)
 	k.netlink.close()
 	return errors.Join(k.filter.close(), k.closeAnnouncers())
 }
@@ -121,6 +123,7 @@ type kernelDevice struct {
 	virtual   *virtualLinks
 	indexes   *interfaceIndexes
 	labels    *labels
+	lifetimes *lifetimes
 }
 
 // dumpAttempts bounds how often a list is requested again because something changed meanwhile (NLM_F_DUMP_INTR).
@@ -347,7 +350,7 @@ func (d kernelDevice) removeFrom(index int, iface string, addresses []netip.Pref
 func (d kernelDevice) requestEach(kind, flags int, l netlink.Link, addresses []netip.Prefix) []error {
 	requests := make([]*nl.NetlinkRequest, len(addresses))
 	for i, p := range addresses {
-		requests[i] = addressRequest(kind, flags, l.Attrs().Index, d.labels.addrOf(l.Attrs().Name, p))
+		requests[i] = addressRequest(kind, flags, l.Attrs().Index, d.lifetimes.limit(d.labels.addrOf(l.Attrs().Name, p)))
 	}
 	return d.batch.do(requests)
 }

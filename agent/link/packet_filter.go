@@ -11,6 +11,7 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -66,7 +67,7 @@ func (k *Kernel) DropPacketsTo(addresses []netip.Addr) error {
 		err = a.replaceTable(addresses, there)
 	}
 	if err != nil {
-		return fmt.Errorf("add nftables rules that drop packets to addresses with accept_mode = false: %w", err)
+		return fmt.Errorf("add nftables rules that drop packets to addresses with accept_mode = false: %w", kmod.Explain(err, "nf_tables"))
 	}
 	a.empty = len(addresses) == 0
 	return nil

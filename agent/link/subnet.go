@@ -58,7 +58,7 @@ func (d kernelDevice) preferOwnAddresses(iface string, ours func(netip.Prefix) b
 		requests = append(requests,
 			addressRequest(unix.RTM_DELADDR, 0, l.Attrs().Index, addrOf(p)),
 			addressRequest(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_EXCL, l.Attrs().Index,
-				d.labels.addrOf(iface, p)))
+				d.lifetimes.limit(d.labels.addrOf(iface, p))))
 	}
 	if len(requests) == 0 {
 		return nil
@@ -87,7 +87,7 @@ func (d kernelDevice) deprecate(
 		if a.prefix.Addr().Is6() && a.flags&unix.IFA_F_DEPRECATED == 0 && ours(a.prefix) {
 			requests = append(
 				requests,
-				addressRequest(unix.RTM_NEWADDR, unix.NLM_F_REPLACE, l.Attrs().Index, as(a.prefix)),
+				addressRequest(unix.RTM_NEWADDR, unix.NLM_F_REPLACE, l.Attrs().Index, d.lifetimes.limit(as(a.prefix))),
 			)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -107,7 +108,7 @@ func (d kernelDevice) ensureLink(l spec.VirtualLink) (netlink.Link, error) {
 	attrs.Name, attrs.ParentIndex, attrs.HardwareAddr = l.Name, parent.Attrs().Index, mac
 	attrs.MasterIndex = vrfOf(parent)
 	if err := d.handle.LinkAdd(&netlink.Macvlan{LinkAttrs: attrs, Mode: netlink.MACVLAN_MODE_PRIVATE}); err != nil {
-		return nil, fmt.Errorf("add a macvlan: %w", err)
+		return nil, fmt.Errorf("add a macvlan: %w", kmod.Explain(err, "macvlan"))
 	}
 	return d.link(l.Name)
 }
@@ -215,7 +216,7 @@ func (d kernelDevice) putIntoService(l netlink.Link, addresses []netip.Prefix) (
 			unix.RTM_NEWADDR,
 			unix.NLM_F_CREATE|unix.NLM_F_EXCL,
 			l.Attrs().Index,
-			d.labels.virtualAddrOf(name, p),
+			d.lifetimes.limit(d.labels.virtualAddrOf(name, p)),
 		)
 	}
 	outcomes := d.batch.do(requests)
@@ -227,6 +228,9 @@ func (d kernelDevice) putIntoService(l netlink.Link, addresses []netip.Prefix) (
 		case !errors.Is(err, unix.EEXIST):
 			errs = append(errs, fmt.Errorf("add %s to %s: %w", p, name, err))
 		}
+	}
+	if d.lifetimes.valid > 0 { // a link on standby keeps only permanent IPv6 addresses
+		d.awaitSolicitedNodeGroups(l, added)
 	}
 	if !up {
 		added = addresses

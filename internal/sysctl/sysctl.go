@@ -52,7 +52,7 @@ func (k Key) Int() (int, error) {
 
 // Set writes the value.
 func (k Key) Set(value string) error {
-	file, err := os.OpenFile(k.file(), os.O_WRONLY, 0)
+	file, err := k.openForWriting()
 	if err != nil {
 		return err
 	}

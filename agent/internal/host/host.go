@@ -103,6 +103,8 @@ type Links interface {
 	vrrp.VirtualLinks
 	vrrp.PacketFilter
 	bgp.Routes
+	// SuspendRenewal leaves the renewal of address lifetimes to the next agent.
+	SuspendRenewal() (resume func())
 	// SourceWhileDown is Source for an interface that may be down or without carrier.
 	SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error)
 	// Check reports why this host cannot have the instance. Interfaces and addresses that stored instances use may be

@@ -39,6 +39,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the host's network interfaces: %w", err)
 	}
+	links.SetAddressLifetime(c.AddressLifetime, log)
 	timestamps, err := openTimestamps(c)
 	if err != nil {
 		log.Warn("if the agent is killed, it will restart as backup", "error", err)

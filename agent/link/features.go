@@ -1,0 +1,24 @@
+package link
+
+import (
+	"github.com/lvs-director/terraform-provider-lvs/internal/kmod"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
+)
+
+// checkFeatures reports the attributes of an instance that this kernel or container cannot support.
+func checkFeatures(v spec.VRRPInstance) (errs spec.FieldErrors) {
+	check := func(pointer string, err error) {
+		if err != nil {
+			errs = append(errs, spec.FieldError{Pointer: pointer, Detail: err.Error()})
+		}
+	}
+	if v.VirtualMAC {
+		check("/virtual_mac", kmod.Check("macvlan"))
+		check("/virtual_mac", sysctl.IPv4Conf("all", "arp_ignore").CheckMount())
+	}
+	if !v.AcceptMode && v.Priority != spec.OwnerPriority {
+		check("/accept_mode", kmod.Check("nf_tables"))
+	}
+	return errs
+}
