@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/container"
 )
 
 // credentialsDir is where the Terraform host keeps the token. `make install` creates it, and it is outside any checkout.
@@ -79,6 +81,8 @@ func (d Director) commands() (all []string) {
 	admit := "lvs-agent admit"
 	switch _, _, service := d.serviceIDs(); {
 	case d.Starts:
+	case container.Inside():
+		all, admit = []string{"docker compose up --detach    # or install the static pod"}, "docker exec lvs-agent "+admit
 	case service:
 		all = []string{enable}
 	case d.isDefaultFolder(): // there is no package
