@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -180,6 +181,10 @@ func hasEnded(pidfd uintptr) bool {
 
 // ProcessesVisible reports why the agent cannot see processes of other users on this machine.
 func ProcessesVisible() spec.FieldErrors {
+	if container.Inside() && os.Getpid() == 1 {
+		return spec.FieldErrors{{Pointer: "/process", Detail: "the agent's container cannot see the host's processes: " +
+			"set pid: host in the Compose file or hostPID: true in the pod, or use a probe instead"}}
+	}
 	if _, err := os.ReadFile("/proc/1/stat"); err == nil {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/container"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -174,6 +175,9 @@ func (s *Sandbox) getSupervisor(with rights) (k *supervisor, run uint64, err err
 			allowPing(with.as)
 		}
 		if k, err = startSupervisor(with); err != nil {
+			if container.Inside() && !permittedCapabilities().maySwitchUser() {
+				err = fmt.Errorf("%w: to run programs, add the capabilities SETUID, SETGID and KILL to the container", err)
+			}
 			return nil, s.runs, err
 		}
 		s.supervisors[with] = k
