@@ -2,7 +2,7 @@
 
 # Packages whose tests need a kernel with IPVS (the host's or a guest's). The slowest come first, so that none runs alone at
 # the end.
-GUEST := $(addprefix ./internal/e2e/,servicetest monitoringtest pairtest mistaketest convertedtest examples doctortest) \
+GUEST := $(addprefix ./internal/e2e/,servicetest monitoringtest pairtest containertest mistaketest convertedtest examples doctortest) \
   ./internal/soak/cmd/... ./agent/.../kerneltest $(addprefix ./internal/,e2e/... lab/... demo/...)
 
 # Their short tests are the main job: Terraform sets up a pair that serves clients through a failover, and IPVS is programmed.

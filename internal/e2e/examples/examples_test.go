@@ -406,6 +406,7 @@ func TestEveryExampleIsTested(t *testing.T) {
 		"getting-started":         "by servicetest",
 		"new-hosts":               "by servicetest",
 		"proxy-pair":              "by servicetest",
+		"container":               "by containertest",
 		"monitoring":              "by make alerts",
 		"source-nat":              "by stocktest",
 		"anycast":                 "by demo-cluster",
