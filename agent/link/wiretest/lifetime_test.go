@@ -50,6 +50,10 @@ func TestLifetime_OnlyVIPsExpireAndOnlyWithoutRenewal(t *testing.T) {
 	wantLocal(t, h, kept, true)
 	wantLocal(t, h, removed, false)
 	run(t, h, "ip", "route", "get", "2001:db8:1::1")
+	// Only some kernels would expire the host's subnet route, so also check the flag that prevents it.
+	if got := shown(t, h, "ip", "address", "show", "to", "2001:db8::100"); !strings.Contains(got, "noprefixroute") {
+		t.Errorf("the VIP shares the host's subnet route: %s", got)
+	}
 
 	k.SuspendRenewal()
 	lab.Eventually(t, "the VIPs and their subnet expire", func() bool {
