@@ -199,7 +199,7 @@ func (t *lifetimes) limit(a *netlink.Addr) *netlink.Addr {
 		a.PreferedLft = a.ValidLft
 		return a
 	}
-	// All IPv6 addresses of a subnet share one route, which a renewal would give this lifetime (modify_prefix_route). The
+	// All IPv6 addresses of a subnet share one route, which a renewal would give this lifetime unless it is permanent. The
 	// host would then lose its own subnet along with the VIP. subnetRouteRequest adds a separate route instead.
 	a.Flags |= unix.IFA_F_NOPREFIXROUTE
 	return a

@@ -36,9 +36,10 @@ func wantLocal(t *testing.T, h *lab.Host, addresses []netip.Prefix, want bool) {
 func TestLifetime_OnlyVIPsExpireAndOnlyWithoutRenewal(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24", "2001:db8::11/64")
+	run(t, h, "ip", "address", "add", "2001:db8:2::11/64", "dev", "eth0", "nodad", "valid_lft", "900", "preferred_lft", "900") // like SLAAC
 	own := carried(t, h)
 	k := openWithLifetime(t, h, &link.MemoryLedger{}, lifetime)
-	all := prefixes("192.0.2.99/24", "192.0.2.100/24", "198.51.100.1/32", "2001:db8::100/64", "2001:db8:1::100/64")
+	all := prefixes("192.0.2.99/24", "192.0.2.100/24", "198.51.100.1/32", "2001:db8::100/64", "2001:db8:1::100/64", "2001:db8:2::100/64")
 	removed, kept := all[:1], all[1:]
 	take(t, k, all)
 	if err := k.Remove("eth0", removed); err != nil {
@@ -50,10 +51,6 @@ func TestLifetime_OnlyVIPsExpireAndOnlyWithoutRenewal(t *testing.T) {
 	wantLocal(t, h, kept, true)
 	wantLocal(t, h, removed, false)
 	run(t, h, "ip", "route", "get", "2001:db8:1::1")
-	// Only some kernels would expire the host's subnet route, so also check the flag that prevents it.
-	if got := shown(t, h, "ip", "address", "show", "to", "2001:db8::100"); !strings.Contains(got, "noprefixroute") {
-		t.Errorf("the VIP shares the host's subnet route: %s", got)
-	}
 
 	k.SuspendRenewal()
 	lab.Eventually(t, "the VIPs and their subnet expire", func() bool {
@@ -64,6 +61,7 @@ func TestLifetime_OnlyVIPsExpireAndOnlyWithoutRenewal(t *testing.T) {
 		return err != nil
 	})
 	run(t, h, "ip", "route", "get", "192.0.2.1")
+	run(t, h, "ip", "route", "get", "2001:db8:2::1")
 	if route := shown(t, h, "ip", "-6", "route", "show", "2001:db8::/64", "metric", "256"); route == "" || strings.Contains(route, "expires") {
 		t.Errorf("the host's own subnet route is %q", route)
 	}
