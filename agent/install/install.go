@@ -80,7 +80,7 @@ const serviceUser = "lvs-agent"
 // serviceIDs returns the ids of the service's user. ok is false if that does not exist, if this is not the default
 // folder, or if the caller is not root.
 func (d Director) serviceIDs() (uid, gid int, ok bool) {
-	if !d.isDefaultFolder() || os.Geteuid() != 0 {
+	if !d.isDefaultDir() || os.Geteuid() != 0 {
 		return 0, 0, false
 	}
 	u, err := user.Lookup(serviceUser)
@@ -261,7 +261,7 @@ auth {
   clients    = { %s = "write" }
 }
 `, d.Address, d.Name, d.stateDir(), path(serverFile), path(serverKeyFile), path(caFile), path(tokensFile), clientName)
-	if d.isDefaultFolder() {
+	if d.isDefaultDir() {
 		text = append(text, `scripts {
   user = "lvs-check"
 }
@@ -270,12 +270,12 @@ auth {
 	return text
 }
 
-// isDefaultFolder reports whether this is the folder for which agent/packaging has created users.
-func (d Director) isDefaultFolder() bool { return d.Dir == "/etc/lvs-agent" }
+// isDefaultDir reports whether this is the folder for which agent/packaging has created users.
+func (d Director) isDefaultDir() bool { return d.Dir == "/etc/lvs-agent" }
 
 // stateDir returns the state folder.
 func (d Director) stateDir() string {
-	if d.isDefaultFolder() {
+	if d.isDefaultDir() {
 		return "/var/lib/lvs-agent"
 	}
 	return filepath.Join(d.Dir, stateFolder)

@@ -85,7 +85,7 @@ func (d Director) commands() (all []string) {
 		all, admit = []string{"docker compose up --detach    # or install the static pod"}, "docker exec lvs-agent "+admit
 	case service:
 		all = []string{enable}
-	case d.isDefaultFolder(): // there is no package
+	case d.isDefaultDir(): // there is no package
 		all = []string{"systemd-sysusers", fmt.Sprintf("cd %s && chown %s: %s", d.Dir, serviceUser, strings.Join(AgentFiles(), " ")), enable}
 	default:
 		all = []string{"lvs-agent run --config " + filepath.Join(d.Dir, ConfigFile)}

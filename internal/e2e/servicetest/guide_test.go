@@ -21,12 +21,12 @@ import (
 type guide struct {
 	machines map[string]*machine.Machine
 	shell    *director.Terraform
-	// set are the lines so far that set variables or change the folder.
+	// set are the lines so far that set variables or change the directory.
 	set []string
 }
 
-// newGuide returns a guide for these directors. The machine with Terraform has a copy of the folder, and works in it.
-func newGuide(t *testing.T, admin *lab.Host, folder string, directors ...*machine.Machine) guide {
+// newGuide returns a guide for these directors. The machine with Terraform has a copy of the directory, and works in it.
+func newGuide(t *testing.T, admin *lab.Host, dir string, directors ...*machine.Machine) guide {
 	t.Helper()
 	programs := t.TempDir()
 	for name, file := range map[string]string{"terraform": terraformBinary(t), "lvs-agent": lab.Program("lvs-agent")} {
@@ -39,7 +39,7 @@ func newGuide(t *testing.T, admin *lab.Host, folder string, directors ...*machin
 		g.machines[d.Name()] = d
 	}
 	var err error
-	if g.shell, err = director.InstallTerraform(admin, "bash", lab.Program("terraform-provider-lvs"), folder, t.TempDir(), nil); err != nil {
+	if g.shell, err = director.InstallTerraform(admin, "bash", lab.Program("terraform-provider-lvs"), dir, t.TempDir(), nil); err != nil {
 		t.Fatal(err)
 	}
 	g.shell.Setenv("PATH", programs+":"+os.Getenv("PATH"))
@@ -128,7 +128,7 @@ func (g *guide) run(t *testing.T, c guideCommand) (output string) {
 	return output
 }
 
-// remoteFile is a file or a folder of a director, as scp wants it.
+// remoteFile is a file or a directory of a director, as scp wants it.
 var remoteFile = regexp.MustCompile(`root@(\S+):(\S+)`)
 
 // copied returns what does the same as scp from directors: the machines of the lab have no SSH.
@@ -144,7 +144,7 @@ func (g *guide) copied(t *testing.T, line string) string {
 		}
 		archive := shell(t, from, fmt.Sprintf("cd %s && bash -c 'tar -cz %s' | base64", filepath.Dir(file[2]), filepath.Base(file[2])))
 		extract := "tar -xz -C " + to
-		if strings.Contains(line, " -r ") { // a folder gets the new name
+		if strings.Contains(line, " -r ") { // a directory gets the new name
 			extract = fmt.Sprintf("mkdir %s && tar -xz --strip-components=1 -C %[1]s", to)
 		}
 		script += fmt.Sprintf("base64 -d <<'END' | (%s)\n%sEND\n", extract, archive)
