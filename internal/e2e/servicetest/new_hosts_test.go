@@ -68,6 +68,13 @@ func TestOneApplyCreatesAServingPairAndAnotherReplacesAHost(t *testing.T) {
 	shell(t, p.d1, "netplan apply")
 	p.waitForAnswersFrom(t, "d1")
 	p.waitUntilWell(t)
+
+	shell(t, p.d2, "systemctl stop haproxy")
+	p.eventually(t, "d2 reports its proxy", func() bool { return strings.Contains(shell(t, p.d2, "lvs-agent status"), "not redundant") })
+	if output, err := cloud.tf.Run(t.Context(), "plan", `-replace=terraform_data.vm["d1"]`); err == nil || !strings.Contains(output, "Repair or replace d2 first") {
+		t.Errorf("the plan may replace the only working proxy: %v\n%s", err, output)
+	}
+	cloud.terraform(t, "plan", `-replace=terraform_data.vm["d2"]`)
 }
 
 // cloud is a VM platform with an HTTP API, which also hosts the agent's package.

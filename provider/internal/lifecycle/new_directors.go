@@ -1,14 +1,18 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
@@ -66,26 +70,34 @@ func (r *Run) awaitNewDirectors(ctx context.Context, diags *diag.Diagnostics, ta
 	return len(failed) == 0
 }
 
-// rejectReplacingAll fails a plan that replaces every running host of a redundant object, as a new VM image or new user data
-// would. Terraform replaces them concurrently.
-func (r *Run) rejectReplacingAll(ctx context.Context, diags *diag.Diagnostics, prior *placement.Model) {
+// rejectReplacingLast fails a plan that replaces the last hosts that can serve a redundant object. A new VM image would replace
+// all of them, and bad user data one after another.
+func (r *Run) rejectReplacingLast(ctx context.Context, diags *diag.Diagnostics, object spec.Subject, prior *placement.Model) {
 	directors, _ := r.cluster.Find(prior.DirectorNames())
-	survives := func(d *cluster.Director) bool { return d.Replaced == nil && prior.StatusOn(d.Name).WasRead() }
-	if !r.cluster.Verify || len(directors) < 2 || slices.ContainsFunc(directors, survives) {
+	if !r.cluster.Verify || len(directors) < 2 || !slices.ContainsFunc(directors, func(d *cluster.Director) bool { return d.Replaced != nil }) {
 		return
 	}
-	var running []string
+	var lost []string
+	var reasons strings.Builder
 	for _, d := range directors {
-		if d.Replaced == nil {
-			continue
+		able, carries := serving.Answer{Verdict: serving.Unknown}, false
+		if s, err := cmp.Or(d.Replaced, d).Snapshot(ctx); err == nil {
+			able, carries = serving.Part(s, object)
+		} else if d.Replaced == nil || client.MayBeStarting(err) {
+			able = serving.Answer{Verdict: serving.No, Detail: "it cannot be read"}
 		}
-		if _, err := d.Replaced.Snapshot(ctx); !client.MayBeStarting(err) {
-			running = append(running, d.Name)
+		switch {
+		case d.Replaced == nil && (carries || able.Verdict != serving.No):
+			return
+		case d.Replaced == nil:
+			fmt.Fprintf(&reasons, "Repair or replace %s first: %s.\n", d.Name, able.Detail)
+		case able.Verdict != serving.No:
+			lost = append(lost, d.Name)
 		}
 	}
-	if running != nil {
-		diags.AddError("Plan Replaces All Running Directors", fmt.Sprintf("The host_id of %s changes, so no director would serve until "+
-			"a new host has booted. Add the changed attribute to ignore_changes in the VM resource, and replace one host per apply "+
-			"with -replace.\n\n%s", diagnostic.JoinNames(running), diagnostic.VerifyHint))
+	if lost != nil {
+		const oneAtATime = "Add the changed attribute to ignore_changes in the VM resource, and replace one host per apply with -replace.\n"
+		diags.AddError("Plan Replaces the Last Working Director", fmt.Sprintf("The host_id of %s changes, and no other director can serve %s.\n\n%s\n%s",
+			diagnostic.JoinNames(lost), object, cmp.Or(reasons.String(), oneAtATime), diagnostic.VerifyHint))
 	}
 }

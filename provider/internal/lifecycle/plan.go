@@ -63,7 +63,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	before := &placement.Model{}
 	if existed {
 		before = prior.Placement()
-		r.rejectReplacingAll(ctx, &resp.Diagnostics, before)
+		r.rejectReplacingLast(ctx, &resp.Diagnostics, r.kind.specKind().Named(prior.Key()), before)
 		r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, prior, names, ownership.Read(ctx, req.Private))
 	}
 
