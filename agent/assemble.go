@@ -59,9 +59,9 @@ func (a *Agent) assemble() {
 		},
 	}
 	s.Witness, a.writes = witness.New(observed, a.witnesses, h.Balances), confirm.New(observed)
-	s.Store.OnStored(func(d spec.Desired, changes []spec.Change) {
+	s.Store.OnRecorded(func(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) {
 		a.applier.Committed(changes)
-		s.Events.Publish(system.SpecChanges(d, changes)...)
+		s.Events.Publish(system.SpecChanges(d, changes, entry)...)
 	})
 
 	s.Checker = check.New(check.Config{
@@ -206,7 +206,7 @@ func (a *Agent) assembleAPI(interceptors ...func(*httpapi.Config)) {
 	api := httpapi.Config{
 		Store: s.Store, History: s.Store, Degraded: s.Store.Degraded(), Events: s.Events, Snapshots: a.snapshots,
 		Director: a, Routers: routers{a}, Anycast: anycast{a}, Admit: a.admitter.Admit, SpecWarnings: a.admitter.DryRunWarnings,
-		Writes: a.writes, Witness: a.newProber().Probe,
+		Writes: a.writes, Witness: a.newProber().Probe, Publish: s.Events.Publish,
 		Facts: s.Host.Facts, Connections: s.Host.Connections, Table: s.Balancer.Table,
 		Partners: partners{s.Partners, a.peers, s.Witness}, Serving: a.peers, Collectors: collectors, Version: s.Version, Log: s.Log,
 		Warnings:   func() []string { return a.reporter.Warnings(report.Public).Strings() },

@@ -103,6 +103,7 @@ func TestEvents_TellEveryChange(t *testing.T) {
 			"spec_changed real_server web 192.0.2.21:8080",
 			"state_changed real_server web 192.0.2.21:8080 >healthy",
 			"state_changed virtual_server web down>up",
+			"failover_requested vrrp_instance web",
 			"failover_begun vrrp_instance web",
 			"state_changed vrrp_instance web active>initialize",
 			"state_changed vrrp_instance web initialize>active",

@@ -49,7 +49,10 @@ func (a *api) admitted(ctx context.Context, w trial.Write, r request, decide dec
 		if err = ctx.Err(); err == nil {
 			admission, err = a.admit(ctx, w)
 		}
-		return admission, a.rejection(w.Kind.Named(w.Key), err)
+		if err = a.rejection(w.Kind.Named(w.Key), err); err != nil {
+			a.requests.rejected(ctx, w.Kind.Named(w.Key), err, a.store.Desired(), decide)
+		}
+		return admission, err
 	}}
 	if write.admission, err = write.admit(); err != nil {
 		cancel()

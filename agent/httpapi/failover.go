@@ -49,6 +49,7 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 		if _, err := k.get(ctx, a, in.Name); err != nil {
 			return nil, err
 		}
+		a.requests.failover(ctx, k.Kind.Named(in.Name), "start")
 		if err := of.Failover(ctx, in.Name); err != nil {
 			return nil, a.refuseFailover(err, k.Kind, in.Name)
 		}
@@ -64,6 +65,7 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 		if _, err := k.get(ctx, a, in.Name); err != nil {
 			return nil, err
 		}
+		a.requests.failover(ctx, k.Kind.Named(in.Name), "undo")
 		if err := of.EndFailover(in.Name); err != nil {
 			return nil, a.refuseFailover(err, k.Kind, in.Name)
 		}

@@ -20,9 +20,13 @@ func (a *api) update(ctx context.Context, decide decision) (spec.Desired, error)
 	if a.history == nil {
 		return a.store.Update(decide)
 	}
+	return a.history.UpdateAs(authorOf(ctx), decide)
+}
+
+func authorOf(ctx context.Context) spec.Author {
 	who := callerOf(ctx)
 	request, _ := ctx.Value(requestKey{}).(string)
-	return a.history.UpdateAs(spec.Author{Caller: who.name, Source: who.source, Request: request}, decide)
+	return spec.Author{Caller: who.name, Source: who.source, Request: request}
 }
 
 func registerHistory(h huma.API, history History) {

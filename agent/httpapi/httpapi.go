@@ -79,6 +79,8 @@ type Config struct {
 	Anycast Failovers
 	// Events has the latest events. It may be nil.
 	Events Events
+	// Publish receives the events of requests that store nothing. It may be nil.
+	Publish func(...spec.Event)
 	// SpecWarnings returns the warnings of a dry run that depend on this host. v is as for Director.Check. It may be nil.
 	SpecWarnings func(v any) spec.Warnings
 	// DryRunWarnings is SpecWarnings without codes.
@@ -135,6 +137,7 @@ type api struct {
 	// capacity is used within Store.Update alone.
 	capacity       capacity
 	events         Events
+	requests       requestEvents
 	partners       Partners                  // may be nil
 	dryRunWarnings func(v any) spec.Warnings // may be nil
 	log            *slog.Logger
@@ -162,6 +165,7 @@ func Routes(c Config) http.Handler {
 	c.applyDeprecated()
 	mux := http.NewServeMux()
 	a := &api{store: c.Store, history: c.History, director: c.Director, admit: c.Admit, writes: c.Writes, routers: c.Routers, waiters: newWaiters(), events: c.Events,
+		requests: requestEvents{publish: c.Publish},
 		partners: c.Partners, dryRunWarnings: c.SpecWarnings, log: c.Log, maxObjects: c.MaxObjects, snapshots: c.snapshots()}
 	register(humago.New(mux, withoutDocument(humaConfig(c.Version))), a, c)
 	serveOpenAPI(mux, a, c)

@@ -135,6 +135,9 @@ func (s *Store) commit(b *batch) {
 		if s.stored != nil {
 			s.stored(u.after, u.changes)
 		}
+		if s.recorded != nil {
+			s.recorded(u.after, u.changes, u.entry)
+		}
 	}
 }
 

@@ -20,7 +20,8 @@ import (
 type Store struct {
 	db *bbolt.DB // nil: nothing is kept
 	// stored is called with changes, in their order. It may be nil.
-	stored func(spec.Desired, []spec.Change)
+	stored   func(spec.Desired, []spec.Change)
+	recorded func(spec.Desired, []spec.Change, spec.HistoryEntry)
 	// wrap runs each write transaction.
 	wrap func(transaction func() error) error
 	// degraded is why nothing may be changed; nil where it may.
@@ -99,6 +100,9 @@ func (s *Store) Close() error {
 // OnStored has f called with changes once they are stored, in their order, with the state after them. Call OnStored
 // before anything is stored. f must not block or call the store.
 func (s *Store) OnStored(f func(spec.Desired, []spec.Change)) { s.stored = f }
+
+// OnRecorded is OnStored with the write's history entry. f runs after the function of OnStored.
+func (s *Store) OnRecorded(f func(spec.Desired, []spec.Change, spec.HistoryEntry)) { s.recorded = f }
 
 // WrapWrites has wrap run each write transaction, so that a simulated disk can delay it or fail. Call it before anything
 // is stored.

@@ -159,6 +159,8 @@ type problem struct {
 	// Where names the directors that have it, or the object.
 	Where string `json:"where"`
 	Text  string `json:"text"`
+	// Commands has the shell commands of the fix, one on each line.
+	Commands string `json:"commands,omitempty"`
 }
 
 // problems returns what is wrong, the worst first, each with how to mend it as far as the directors know. What several
@@ -170,9 +172,9 @@ func problems(c spec.Cluster) []problem {
 			switch w.Code {
 			case spec.WarningDirectorUnreachable: // listed below
 			case spec.WarningNotServed:
-				l.add(signBad, w.Object.Name, w.String())
+				l.addWarning(signBad, w.Object.Name, w)
 			default:
-				l.add(signWarn, w.Object.Name, w.String())
+				l.addWarning(signWarn, w.Object.Name, w)
 			}
 		}
 	}
@@ -211,15 +213,15 @@ func problems(c spec.Cluster) []problem {
 		}
 		for _, drift := range d.Status.Drift {
 			if drift.Repaired.IsZero() {
-				l.add(signWarn, d.Name, fmt.Sprintf("%s: %s is %s instead of %s: run terraform plan to see the drift",
-					object(drift), drift.Field, drift.Actual, drift.Want))
+				l.add(signWarn, d.Name, fmt.Sprintf("%s: %s is %s instead of %s: to see the drift, run:",
+					object(drift), drift.Field, drift.Actual, drift.Want), "terraform plan")
 			}
 		}
 		for _, w := range d.Status.AllWarnings() {
 			if w.Object.Kind != "" {
 				w = w.Qualified()
 			}
-			l.add(signWarn, d.Name, w.String())
+			l.addWarning(signWarn, d.Name, w)
 		}
 	}
 	slices.SortStableFunc(l.all, func(a, b problem) int { return cmp.Compare(a.Sign, b.Sign) }) // bad before warn
@@ -244,14 +246,19 @@ type list struct {
 	of map[problem]int
 }
 
-func (l *list) add(sign, director, text string) {
-	key := problem{Sign: sign, Text: text}
+func (l *list) addWarning(sign, director string, w spec.Warning) {
+	text, commands := w.Parts()
+	l.add(sign, director, text, commands...)
+}
+
+func (l *list) add(sign, director, text string, commands ...string) {
+	key := problem{Sign: sign, Text: text, Commands: strings.Join(commands, "\n")}
 	if i, known := l.of[key]; known {
 		l.all[i].Where += ", " + director
 		return
 	}
 	l.of[key] = len(l.all)
-	l.all = append(l.all, problem{sign, director, text})
+	l.all = append(l.all, problem{sign, director, text, key.Commands})
 }
 
 // addConditions adds the problems of one kind's objects.
@@ -316,7 +323,9 @@ func events(c spec.Cluster) []happening {
 	var all []told
 	for _, d := range c.Directors {
 		for _, e := range d.Events {
-			all = append(all, told{e, d.Name})
+			if !e.IsBookkeeping() {
+				all = append(all, told{e, d.Name})
+			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b told) int { return b.Time.Compare(a.Time) })
@@ -332,7 +341,11 @@ func events(c spec.Cluster) []happening {
 		if e.State != nil {
 			kind += "/" + e.State.To
 		}
-		if e.Kind == spec.KindVRRPInstance {
+		if e.By != nil { // requests are merged only if they are the same apart from their object
+			request := e.Event
+			request.Name, request.Server = "", ""
+			kind += "/" + request.Text()
+		} else if e.Kind == spec.KindVRRPInstance {
 			kind += "/" + e.by // each has a role of its own
 		}
 		key := e.Name + "/" + e.Server

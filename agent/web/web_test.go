@@ -183,11 +183,11 @@ func TestAnycastAddressesAreShownOnEachDirector(t *testing.T) {
 		t.Errorf("addresses (-want +got):\n%s", diff)
 	}
 	wantProblems := []problem{
-		{signBad, "dead", "cannot be reached: no answer"},
-		{signBad, "a3", "anycast address shop: no peer: no answer"},
-		{signBad, "a3", "BGP peer router is down: no answer"},
-		{signBad, "a5", "anycast address shop: withdrawn: shop is down"},
-		{signWarn, "a2", "anycast address shop: last resort: shop is down"},
+		{signBad, "dead", "cannot be reached: no answer", ""},
+		{signBad, "a3", "anycast address shop: no peer: no answer", ""},
+		{signBad, "a3", "BGP peer router is down: no answer", ""},
+		{signBad, "a5", "anycast address shop: withdrawn: shop is down", ""},
+		{signWarn, "a2", "anycast address shop: last resort: shop is down", ""},
 	}
 	if diff := cmp.Diff(wantProblems, problems(c)); diff != "" {
 		t.Errorf("problems (-want +got):\n%s", diff)
@@ -256,4 +256,21 @@ func TestQuietPageStaysOpen(t *testing.T) {
 			t.Errorf("in a minute it was sent %s", got)
 		}
 	})
+}
+
+func TestPageOmitsBookkeepingAndKeepsDifferentChangesApart(t *testing.T) {
+	t.Parallel()
+	change := func(kind spec.Kind, edit *spec.EditSummary) spec.Event {
+		return spec.Event{Type: spec.EventSpecChanged, Kind: kind, Name: "web", Edit: edit, By: &spec.Author{Caller: "ci"}}
+	}
+	all := []spec.Event{
+		change(spec.KindCreation, nil),
+		change(spec.KindVRRPInstance, &spec.EditSummary{Action: "created"}),
+		change(spec.KindVRRPInstance, &spec.EditSummary{Action: "deleted"}),
+	}
+	got := events(spec.Cluster{Directors: []spec.ClusterDirector{{Name: "d1", Events: all}, {Name: "d2", Events: all}}})
+	want := []happening{{Where: "d1, d2", Text: "VRRP instance web: created by ci"}, {Where: "d1, d2", Text: "VRRP instance web: deleted by ci"}}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("events (-want +got):\n%s", diff)
+	}
 }

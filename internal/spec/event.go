@@ -9,12 +9,14 @@ type Event struct {
 	// counting. It is not the revision of the desired state.
 	Revision uint64    `json:"revision" doc:"sequence number of the event, which increases by one, also across restarts"`
 	Time     time.Time `json:"time" doc:"when it happened"`
-	Type     EventType `json:"type" enum:"agent_started,spec_changed,state_changed,failover_begun,failover_ended,drain_begun,drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,path_failed,path_restored,rolled_back,oddity_seen,drift_noticed,drift_repaired,events_lost"`
+	Type     EventType `json:"type" enum:"agent_started,spec_changed,change_rejected,state_changed,failover_requested,failover_begun,failover_ended,drain_begun,drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,path_failed,path_restored,rolled_back,oddity_seen,drift_noticed,drift_repaired,events_lost"`
 	Kind     Kind      `json:"kind,omitempty" doc:"kind of the affected object"`
 	Name     string    `json:"name,omitempty" doc:"name of the object; for a real server, that of its virtual server; for agent_started, that of the director"`
 	Server   string    `json:"server,omitempty" doc:"address:port of the real server"`
 	Reason   string    `json:"reason,omitempty" doc:"human-readable reason"`
+	By       *Author   `json:"by,omitzero" doc:"who made the request: for spec_changed, change_rejected and failover_requested"`
 
+	Edit   *EditSummary  `json:"edit,omitzero" doc:"spec_changed and change_rejected; omitted for the later objects of a very large write"`
 	Spec   *ObjectChange `json:"spec,omitzero" doc:"spec_changed"`
 	State  *StateChange  `json:"state,omitzero" doc:"state_changed"`
 	Drain  *DrainState   `json:"drain,omitzero" doc:"drain_begun and drain_ended"`
@@ -31,6 +33,10 @@ const (
 	EventAgentStarted EventType = "agent_started"
 	// EventSpecChanged: an object was put or deleted.
 	EventSpecChanged EventType = "spec_changed"
+	// EventChangeRejected: a write failed verification, and was not stored.
+	EventChangeRejected EventType = "change_rejected"
+	// EventFailoverRequested: a client requested a failover, or its end.
+	EventFailoverRequested EventType = "failover_requested"
 	// EventStateChanged: a VRRP instance, virtual server, real server or check script is not as it was.
 	EventStateChanged EventType = "state_changed"
 	// EventFailoverBegun and EventFailoverEnded: a VRRP instance hands over on request and stays away; it

@@ -1,8 +1,11 @@
 package spec
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
-// Text says in one line what happened, and to what.
+// Text describes the event in one line.
 func (e Event) Text() string {
 	text := e.describe()
 	if e.Kind != "" {
@@ -16,10 +19,10 @@ func (e Event) Text() string {
 
 // subject returns the object of an event, such as real server web/192.0.2.21:80.
 func (e Event) subject() string {
-	text := e.Kind.String()
-	if e.Name != "" {
-		text += " " + e.Name
+	if e.Kind == KindDrain {
+		e.Kind = KindRealServer
 	}
+	text := strings.TrimSpace(e.Kind.Named(e.Name).String())
 	if e.Server != "" {
 		text += "/" + e.Server
 	}
@@ -30,10 +33,14 @@ func (e Event) describe() string {
 	switch {
 	case e.Type == EventAgentStarted:
 		return "agent started on " + e.Name
+	case e.Type == EventChangeRejected:
+		return "rejected a change" + e.author() + e.Edit.details()
+	case e.Edit != nil:
+		return e.Edit.Action + e.author() + e.Edit.details()
 	case e.Spec != nil && e.Spec.ETag == "":
-		return fmt.Sprintf("deleted, revision %d", e.Spec.Revision)
+		return "deleted" + e.author()
 	case e.Spec != nil:
-		return fmt.Sprintf("spec changed, revision %d", e.Spec.Revision)
+		return "configured" + e.author()
 	case e.State != nil:
 		return e.State.describe()
 	case e.Drain != nil && e.Type == EventDrainBegun:
@@ -46,6 +53,10 @@ func (e Event) describe() string {
 		return fmt.Sprintf("repaired: %s=%s was %s", e.Drift.Field, e.Drift.Want, e.Drift.Actual)
 	case e.Drift != nil:
 		return fmt.Sprintf("changed by another program: %s=%s, want %s", e.Drift.Field, e.Drift.Actual, e.Drift.Want)
+	case e.Type == EventLost:
+		return "some events were lost"
+	case e.Type == EventFailoverRequested:
+		return "failover command" + e.author()
 	case e.Type == EventFailoverBegun:
 		return "failover started"
 	case e.Type == EventFailoverEnded:
@@ -66,6 +77,20 @@ func (e Event) describe() string {
 		return "change rolled back"
 	}
 	return string(e.Type)
+}
+
+// author returns who caused the event, as in " by terraform from 192.0.2.2", or "".
+func (e Event) author() (text string) {
+	if e.By == nil {
+		return ""
+	}
+	if e.By.Caller != "" {
+		text = " by " + e.By.Caller
+	}
+	if e.By.Source != "" {
+		text += " from " + e.By.Source
+	}
+	return text
 }
 
 func (s StateChange) describe() string {

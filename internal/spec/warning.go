@@ -11,7 +11,7 @@ type Warning struct {
 	Object  Subject     `json:"object,omitzero" doc:"what the warning is about; omitted for the director as a whole"`
 	Pointer string      `json:"pointer,omitempty" doc:"JSON pointer (RFC 6901) of the field that causes it"`
 	Message string      `json:"message" doc:"what is wrong, and the consequence"`
-	Fix     string      `json:"fix,omitempty" doc:"what to do; omitted if there is no advice beyond the message"`
+	Fix     string      `json:"fix,omitempty" doc:"what to do, followed by one line for each shell command; omitted if there is no advice beyond the message"`
 }
 
 // Subject is what a warning is about: an API object or, without a kind, a part of the host.
@@ -31,12 +31,36 @@ func (s Subject) String() string {
 	return strings.TrimPrefix(s.Kind.String()+" "+s.Name, " ")
 }
 
-// String returns the message and the fix, as the API's warnings fields have them.
-func (w Warning) String() string {
+// FixByRunning returns a Warning.Fix with shell commands, which people can paste.
+func FixByRunning(instruction string, commands ...string) string {
+	return instruction + ":\n" + strings.Join(commands, "\n")
+}
+
+// Parts returns the message with the fix's instruction, and the fix's commands.
+func (w Warning) Parts() (text string, commands []string) {
 	if w.Fix == "" {
-		return w.Message
+		return w.Message, nil
 	}
-	return w.Message + w.Code.fixSeparator() + w.Fix
+	lines := strings.Split(w.Fix, "\n")
+	return w.Message + w.Code.fixSeparator() + lines[0], lines[1:]
+}
+
+// String returns the message and the fix on one line, for logs and the API's warnings fields.
+func (w Warning) String() string {
+	text, commands := w.Parts()
+	if len(commands) == 0 {
+		return text
+	}
+	return strings.TrimSuffix(text, ":") + " " + strings.Join(commands, "; ")
+}
+
+// Paragraph returns the warning as a sentence, followed by its commands. They are indented, so Terraform does not wrap them.
+func (w Warning) Paragraph() string {
+	text, commands := w.Parts()
+	if len(commands) == 0 {
+		return text + "."
+	}
+	return text + "\n\n    " + strings.Join(commands, "\n    ")
 }
 
 // Qualified returns the warning with its subject in front of the message, for lists that mix subjects.

@@ -101,7 +101,7 @@ func (d drain) onOne(director *client.Client, own *spec.Snapshot, hasPartners bo
 		return err
 	}
 	if !d.undo {
-		result += fmt.Sprintf("; to undo: lvs-agent drain --undo %s %s", d.key.VirtualServer, d.key.Address)
+		result += fmt.Sprintf("; to undo:\n    lvs-agent drain --undo %s %s", d.key.VirtualServer, d.key.Address)
 	}
 	fmt.Fprintln(d.cmd.OutOrStdout(), result)
 	if hasPartners {

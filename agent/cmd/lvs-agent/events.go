@@ -158,8 +158,11 @@ func printJSON(w io.Writer, e spec.Event) error {
 	return err
 }
 
-// printEvent prints an event as one line of text.
+// printEvent prints an event as one line of text, unless it is bookkeeping.
 func printEvent(w io.Writer, e spec.Event) error {
+	if e.IsBookkeeping() {
+		return nil
+	}
 	_, err := fmt.Fprintf(w, "%s  %s\n", e.Time.Local().Format("2006-01-02 15:04:05.000"), spec.Printable(e.Text()))
 	return err
 }

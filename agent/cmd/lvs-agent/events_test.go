@@ -25,22 +25,26 @@ func TestEventIsPrintedAsOneLine(t *testing.T) {
 	server := spec.Event{Kind: spec.KindRealServer, Name: "web", Server: "192.0.2.21:80"}
 	drift := &spec.DriftEvent{Field: "weight", Actual: "9", Want: "1"}
 	for want, e := range map[string]spec.Event{
+		"VRRP instance web: changed by ci from 192.0.2.2 (priority: 100 -> 150, and 2 more)": with(web, func(e *spec.Event) {
+			e.Type, e.By = spec.EventSpecChanged, &spec.Author{Caller: "ci", Source: "192.0.2.2"}
+			e.Edit = &spec.EditSummary{Action: "changed", Fields: []spec.FieldEdit{{Field: "priority", From: "100", To: "150"}}, More: 2}
+		}),
 		"agent started on d1": {Type: spec.EventAgentStarted, Name: "d1"},
-		"vrrp instance web: backup -> active, priority 150, active router 192.0.2.11": with(web, func(e *spec.Event) {
+		"VRRP instance web: backup -> active, priority 150, active router 192.0.2.11": with(web, func(e *spec.Event) {
 			e.Type, e.State = spec.EventStateChanged, &spec.StateChange{From: "backup", To: "active", EffectivePriority: 150, ActiveRouter: "192.0.2.11"}
 		}),
-		"vrrp instance web: active -> fault, priority 150: interface eth0 is down": with(web, func(e *spec.Event) {
+		"VRRP instance web: active -> fault, priority 150: interface eth0 is down": with(web, func(e *spec.Event) {
 			e.Type, e.Reason, e.State = spec.EventStateChanged, "interface eth0 is down", &spec.StateChange{From: "active", To: "fault", EffectivePriority: 150}
 		}),
-		"vrrp instance web: failover started": with(web, func(e *spec.Event) { e.Type = spec.EventFailoverBegun }),
-		"vrrp instance web: failover ended":   with(web, func(e *spec.Event) { e.Type = spec.EventFailoverEnded }),
-		"vrrp instance web: adverts of 192.0.2.12 do not match: address_list": with(web, func(e *spec.Event) {
+		"VRRP instance web: failover started": with(web, func(e *spec.Event) { e.Type = spec.EventFailoverBegun }),
+		"VRRP instance web: failover ended":   with(web, func(e *spec.Event) { e.Type = spec.EventFailoverEnded }),
+		"VRRP instance web: adverts of 192.0.2.12 do not match: address_list": with(web, func(e *spec.Event) {
 			e.Type, e.Oddity = spec.EventOdditySeen, &spec.OddityEvent{Oddity: "address_list", Source: "192.0.2.12"}
 		}),
-		"vrrp instance web: spec changed, revision 17": with(web, func(e *spec.Event) {
+		"VRRP instance web: configured": with(web, func(e *spec.Event) {
 			e.Type, e.Spec = spec.EventSpecChanged, &spec.ObjectChange{Revision: 17, ETag: "x"}
 		}),
-		"vrrp instance web: deleted, revision 17": with(web, func(e *spec.Event) { e.Type, e.Spec = spec.EventSpecChanged, &spec.ObjectChange{Revision: 17} }),
+		"VRRP instance web: deleted": with(web, func(e *spec.Event) { e.Type, e.Spec = spec.EventSpecChanged, &spec.ObjectChange{Revision: 17} }),
 		"real server web/192.0.2.21:80: unhealthy: connection refused": with(server, func(e *spec.Event) {
 			e.Type, e.Reason, e.State = spec.EventStateChanged, "connection refused", &spec.StateChange{To: "unhealthy"}
 		}),
@@ -50,8 +54,8 @@ func TestEventIsPrintedAsOneLine(t *testing.T) {
 		"real server web/192.0.2.21:80: removal ended: removed": with(server, func(e *spec.Event) {
 			e.Type, e.Reason, e.Drain = spec.EventDrainEnded, "removed", spec.Drain{Server: &spec.RealServer{}}.State()
 		}),
-		"vrrp instance: events_lost: 3 of them": {Type: spec.EventLost, Kind: spec.KindVRRPInstance, Reason: "3 of them"},
-		"dropped: too slow":                     {Type: spec.EventDropped, Reason: "too slow"},
+		"VRRP instance: some events were lost: 3 of them": {Type: spec.EventLost, Kind: spec.KindVRRPInstance, Reason: "3 of them"},
+		"dropped: too slow": {Type: spec.EventDropped, Reason: "too slow"},
 	} {
 		e.Time = time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.Local)
 		var got strings.Builder

@@ -80,7 +80,7 @@ func failoverOfInstance(ctx context.Context, director *client.Client, out io.Wri
 func printFailover(w io.Writer, name string, s spec.VRRPInstanceStatus) {
 	fmt.Fprintf(
 		w,
-		"%s is %s here and will not take over unless the active director goes down; to undo: lvs-agent failover --undo %[1]s\n",
+		"%s is %s here and will not take over unless the active director goes down; to undo:\n    lvs-agent failover --undo %[1]s\n",
 		name,
 		s.State,
 	)
@@ -101,6 +101,6 @@ func failoverOfAddress(ctx context.Context, director *client.Client, out io.Writ
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%s is %s here and served by other directors; to undo: lvs-agent failover --undo %[1]s\n", name, address.Status.State)
+	fmt.Fprintf(out, "%s is %s here and served by other directors; to undo:\n    lvs-agent failover --undo %[1]s\n", name, address.Status.State)
 	return nil
 }

@@ -66,32 +66,21 @@ func rootCommand() *cobra.Command {
 		fmt.Fprintln(cmd.OutOrStdout(), "lvs-agent", version)
 		return nil
 	}
-	root.AddCommand(
-		runCommand(),
-		initCommand(),
-		admitCommand(),
-		renewCommand(),
-		caCommand(),
-		tokenCommand(),
-		statusCommand(),
-		doctorCommand(),
-		eventsCommand(),
-		historyCommand(),
-		connectionsCommand(),
-		failoverCommand(),
-		drainCommand(),
-		catchUpCommand(),
-		missedChangesCommand(),
-		planNotesCommand(),
-		releaseCommand(),
-		reloadCommand(),
-		hideKeysCommand(),
-		upgradeCommand(),
-		backupCommand(),
-		restoreCommand(),
-		validateCommand(),
-		convertCommand(),
-		versionCommand(),
-	)
+	addGroup(root, "Set up a director", initCommand(), admitCommand(), convertCommand(), validateCommand(), runCommand())
+	addGroup(root, "Inspect and diagnose", statusCommand(), doctorCommand(), eventsCommand(), historyCommand(), connectionsCommand())
+	addGroup(root, "Move traffic", failoverCommand(), drainCommand())
+	addGroup(root, "Maintain the agent", reloadCommand(), upgradeCommand(), backupCommand())
+	addGroup(root, "Manage credentials", tokenCommand(), renewCommand(), caCommand(), hideKeysCommand())
+	addGroup(root, "Recover from a failure", restoreCommand(), releaseCommand(), catchUpCommand(), missedChangesCommand(), planNotesCommand())
+	root.AddCommand(versionCommand())
 	return root
+}
+
+// addGroup adds commands under a heading of --help.
+func addGroup(root *cobra.Command, task string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: task, Title: task + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = task
+		root.AddCommand(cmd)
+	}
 }

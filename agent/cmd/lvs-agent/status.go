@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/cmd/lvs-agent/internal/view"
 	"github.com/lvs-director/terraform-provider-lvs/agent/config"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
 // connection has the flags for reaching an agent. They are named like the provider's settings and environment
@@ -105,6 +108,7 @@ func localEndpoint(file string) (string, error) {
 func statusCommand() *cobra.Command {
 	var to connection
 	var asJSON, check, watching, whole bool
+	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "status [ENDPOINT...]",
 		Short: "Show a director's VRRP instances, services, real servers, checks and drift",
@@ -113,6 +117,8 @@ func statusCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, endpoints []string) error {
 			report := func(on view.Screen) (wrong bool, err error) { return reportOne(cmd.Context(), on, to, asJSON) }
 			switch {
+			case wait < 0:
+				return fmt.Errorf("--wait %s is negative: use a duration such as 30s", wait)
 			case whole && len(endpoints) > 1:
 				return errors.New("--cluster queries one director for the whole cluster: specify at most one endpoint")
 			case len(endpoints) > 1:
@@ -131,7 +137,7 @@ func statusCommand() *cobra.Command {
 					return err
 				})
 			}
-			wrong, err := report(view.ScreenOf(cmd.OutOrStdout()))
+			wrong, err := reportWhenWell(cmd.Context(), view.ScreenOf(cmd.OutOrStdout()), wait, report)
 			if err == nil && wrong && check {
 				return isIll
 			}
@@ -143,9 +149,29 @@ func statusCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a problem")
 	cmd.Flags().BoolVar(&watching, "watch", false, "refresh every second until interrupted")
 	cmd.Flags().BoolVar(&whole, "cluster", false, "show all known directors side by side")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to this long until there is no problem, for example during an election")
+	cmd.MarkFlagsMutuallyExclusive("watch", "wait")
 	cmd.MarkFlagsMutuallyExclusive("watch", "json")
 	cmd.MarkFlagsMutuallyExclusive("watch", "check")
 	return cmd
+}
+
+// waitInterval is the time between two queries of status --wait.
+const waitInterval = 500 * time.Millisecond
+
+// reportWhenWell repeats a report until it has no problem or the time is up, and prints only the last one.
+func reportWhenWell(ctx context.Context, on view.Screen, wait time.Duration, report func(view.Screen) (bool, error)) (wrong bool, err error) {
+	out, deadline := on.Writer, time.Now().Add(wait)
+	for {
+		var text bytes.Buffer
+		on.Writer = &text
+		wrong, err = report(on)
+		left := time.Until(deadline)
+		if again := wrong || err != nil; !again || left <= 0 || !goroutine.Sleep(ctx, min(left, waitInterval)) {
+			_, errWrite := text.WriteTo(out)
+			return wrong, cmp.Or(err, errWrite)
+		}
+	}
 }
 
 // reportOne prints the status of a director, and reports whether something is wrong with it.

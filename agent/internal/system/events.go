@@ -80,19 +80,26 @@ func outOfService(state string) bool {
 }
 
 // SpecChanges returns the events of one write to the store.
-func SpecChanges(d spec.Desired, changes []spec.Change) []spec.Event {
-	var events []spec.Event
+func SpecChanges(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) (events []spec.Event) {
+	author, edits := entry.Author, map[spec.Subject]*spec.EditSummary{}
+	for _, o := range entry.Objects {
+		if o.Action == "drained" || o.Action == "undrained" {
+			o.Kind = spec.KindDrain // as in the change
+		}
+		edits[o.Subject] = o.Summary()
+	}
 	for _, c := range changes {
 		if c.Kind == spec.KindOwnership || c.Kind == spec.KindPlanNote || c.Kind == spec.KindStage {
-			continue // the object is what it was
+			continue // the object is unchanged
 		}
-		change := &spec.ObjectChange{Revision: d.Revision}
-		e := spec.Event{Type: spec.EventSpecChanged, Kind: c.Kind, Name: c.Key, Spec: change}
-		if key, err := spec.ParseServerKey(c.Key); err == nil && c.Kind == spec.KindRealServer {
-			e.Name, e.Server = key.VirtualServer, key.Address.String()
-		}
+		object := c.Kind.Named(c.Key)
+		e := object.Event(spec.EventSpecChanged)
+		e.Spec, e.By, e.Edit = &spec.ObjectChange{Revision: d.Revision}, &author, edits[object]
 		if c.Value != nil {
-			change.ETag = spec.ETag(c.Value)
+			e.Spec.ETag = spec.ETag(c.Value)
+		}
+		if _, staged := d.Stages[c.Key]; staged && c.Kind == spec.KindVirtualServer {
+			e.Reason = "the previous configuration keeps serving until the edit is complete"
 		}
 		events = append(events, e)
 	}

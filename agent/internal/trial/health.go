@@ -7,6 +7,7 @@ import (
 	"iter"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -65,6 +66,9 @@ func (v *Verifier) try(ctx context.Context, c change, keep level) error {
 		now := count(v.Checks.RetryServers(ctx, c.from, c.name), c.from.RealServers[c.name], neededNow, false)
 		if ctx.Err() == nil && (now.weight >= neededNow || now.inconclusive) {
 			regression := &spec.Regression{Reason: wouldStop(c.name, trial.explain(needed))}
+			if len(trial.rejected) > 0 && !now.inconclusive && !c.addsServer() {
+				regression.Reason += c.checkAdvice()
+			}
 			if v.mayBeStarting(whole, trial, needed) {
 				regression.RetryFor, regression.Starting = startupWait, true
 			}
@@ -72,6 +76,23 @@ func (v *Verifier) try(ctx context.Context, c change, keep level) error {
 		}
 	}
 	return ctx.Err()
+}
+
+// checkAdvice returns a sentence that names the changed attributes of the virtual server's health check, or "".
+func (c change) checkAdvice() string {
+	_, is := c.services()
+	var fields []string
+	for _, edit := range spec.NewHistoryEntry(c.from, []spec.Change{{Kind: spec.KindVirtualServer, Key: c.name, Value: *is}}).Objects {
+		for _, f := range edit.Fields {
+			if strings.HasPrefix(f.Field, "health_check.") {
+				fields = append(fields, f.Field)
+			}
+		}
+	}
+	if fields == nil || c.from.VirtualServers[c.name].HealthCheck == nil {
+		return ""
+	}
+	return ". The current check passes, so review " + spec.FirstFew(fields)
 }
 
 func wouldStop(service, why string) string {

@@ -208,7 +208,7 @@ func (v *Verifier) tryPlacement(s *serviceWrite) error {
 // explain adds to a regression what the user can do about it.
 func (s *serviceWrite) explain(err error) error {
 	regression, ok := errors.AsType[*spec.Regression](err)
-	was, is := s.stored.services()
+	was, _ := s.stored.services()
 	switch {
 	case !ok:
 	case s.plan.Disputed && !s.plan.Compound && !s.staged:
@@ -217,8 +217,6 @@ func (s *serviceWrite) explain(err error) error {
 		regression.Reason += ". Earlier parts of the edit are stored: " + staging.Warning(s.stored.from, s.stored.name).String()
 	case s.whole.onlyTakesOut() && was.Quorum.Weight > 1 && needsQuorum(s.whole.to, s.whole.name):
 		regression.Reason += ". To serve with fewer servers, lower the quorum in the same apply"
-	case !sameCheck(was.HealthCheck, is.HealthCheck):
-		regression.Reason += ". If the check is for servers that are not added yet, add them in an earlier apply"
 	}
 	return err
 }

@@ -41,7 +41,10 @@ const parts = {
   },
 
   problems(all) {
-    fill("#problems ul", all.map((p) => make("li", p.sign, sign(p.sign), make("b", "", name(p.where)), make("span", "", name(p.text)))));
+    fill("#problems ul", all.map((p) => {
+      const commands = p.commands && make("code", "", name(p.commands));
+      return make("li", p.sign, sign(p.sign), make("b", "", name(p.where)), make("span", "", name(p.text), commands));
+    }));
     $("#problems").hidden = !all.length;
   },
 

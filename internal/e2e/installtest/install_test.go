@@ -105,7 +105,7 @@ func followReadme(t *testing.T, u *user) {
 	commands := strings.Replace(codeBlock(t, "README.md", "terraform init"), "--dev", `--dev --listen "${LVS_ENDPOINT#http://}"`, 1)
 	u.run(t, cli+`git clone -q --depth 1 "file://$ORIGIN" src; cd src
 		sed -i "s,http://127.0.0.1:8443,$LVS_ENDPOINT," examples/quickstart/main.tf
-		`+commands+`wait`, commitVersion, "Resources: 4 added")
+		`+commands+`wait`, commitVersion, "Resources: 4 added", "all is well")
 }
 
 // upgrade installs a later commit. The lock file must keep working until init -upgrade.

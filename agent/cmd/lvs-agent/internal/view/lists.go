@@ -1,7 +1,6 @@
 package view
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -100,11 +99,11 @@ func PrintHistory(to Screen, entries []spec.HistoryEntry) {
 		for _, o := range e.Objects {
 			to.paragraph(plain, fmt.Sprintf("  %s %s", o.Action, o.Subject))
 			for _, f := range o.Fields {
-				change := cmp.Or(f.From, "(not set)") + " -> " + cmp.Or(f.To, "(not set)")
+				change := f.String()
 				if o.Action != "changed" {
-					change = f.From + f.To
+					change = f.Field + ": " + f.From + f.To
 				}
-				to.paragraph(plain, fmt.Sprintf("    %s: %s", f.Field, change))
+				to.paragraph(plain, "    "+change)
 			}
 		}
 		if e.More > 0 {

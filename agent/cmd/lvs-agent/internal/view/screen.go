@@ -65,6 +65,20 @@ func (s Screen) paragraph(c colour, text string) {
 	}
 }
 
+// warning prints a warning and its fix after a label.
+func (s Screen) warning(c colour, label string, w spec.Warning) {
+	text, commands := w.Parts()
+	s.paragraph(c, label+text)
+	s.commands(commands)
+}
+
+// commands prints shell commands. They are never wrapped, so that they can be pasted.
+func (s Screen) commands(lines []string) {
+	for _, line := range lines {
+		fmt.Fprintln(s, "    "+spec.Printable(line))
+	}
+}
+
 // table is rows of cells below a head.
 type table struct {
 	head []string // may be nil
@@ -74,6 +88,8 @@ type table struct {
 	paint         func(string) colour
 	// noted says that the last column is for sentences, and nested that a row has only one of the first two cells.
 	noted, nested bool
+	// commands are printed below the row with that index.
+	commands map[int][]string
 }
 
 // Between two columns there are blanks.
@@ -122,6 +138,7 @@ func (s Screen) table(t table) {
 			return plain
 		}
 		s.row(line[:columns], widths, about)
+		s.commands(t.commands[n-heads])
 		if !below || line[columns] == "" {
 			continue
 		}

@@ -22,8 +22,8 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time)
 	}
 	printServing(to, verdict)
 	warnings := s.AllWarnings()
-	for _, warning := range warnings.OfKind("").Strings() {
-		to.paragraph(yellow, "WARNING: "+warning)
+	for _, warning := range warnings.OfKind("") {
+		to.warning(yellow, "WARNING: ", warning)
 	}
 	tables := []table{instanceTable(s.VRRPInstances, now), warningTable(&spec.VRRPInstanceKind.KindInfo, warnings)}
 	for _, kind := range spec.ObjectKinds() {
@@ -47,10 +47,10 @@ func printServing(to Screen, verdict *spec.Serving) {
 		return
 	}
 	for _, w := range verdict.Problems {
-		to.paragraph(red, "PROBLEM: "+w.Qualified().String())
+		to.warning(red, "PROBLEM: ", w.Qualified())
 	}
 	for _, w := range verdict.Advice {
-		to.paragraph(plain, "ADVICE: "+w.Qualified().String())
+		to.warning(plain, "ADVICE: ", w.Qualified())
 	}
 	for _, note := range verdict.Notes {
 		to.paragraph(plain, "NOT CHECKED: "+note)
@@ -83,9 +83,11 @@ func instanceTable(instances map[string]spec.VRRPInstanceStatus, now time.Time) 
 }
 
 func warningTable(kind *spec.KindInfo, all spec.Warnings) table {
-	t := table{head: []string{strings.ToUpper(kind.Noun), "WARNING"}}
+	t := table{head: []string{strings.ToUpper(kind.Noun), "WARNING"}, commands: map[int][]string{}}
 	for _, w := range all.OfKind(kind.Kind) {
-		t.add(w.Object.Name, w)
+		text, commands := w.Parts()
+		t.commands[len(t.rows)] = commands
+		t.add(w.Object.Name, text)
 	}
 	return t
 }
