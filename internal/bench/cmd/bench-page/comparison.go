@@ -62,13 +62,13 @@ func (r *results) keepalivedWins() string {
 	return markdown([]string{"Benchmark", "Metric", "keepalived better", "Tie", "lvs-agent better"}, body)
 }
 
-// sectionLink links to the section of the page that last uses the part, which has its table.
+// sectionLink links to the section of the details that last uses the part, which has its table.
 func sectionLink(part string) string {
-	at := strings.LastIndex(pageTemplate, strconv.Quote(part))
+	at := strings.LastIndex(detailsTemplate, strconv.Quote(part))
 	if at < 0 {
 		return "`" + part + "`"
 	}
-	before := pageTemplate[:at]
+	before := detailsTemplate[:at]
 	const heading = "\n## "
 	title, _, _ := strings.Cut(before[strings.LastIndex(before, heading)+len(heading):], "\n")
 	return fmt.Sprintf("[%s](#%s) (`%s`)", title, strings.ReplaceAll(strings.ToLower(title), " ", "-"), part)

@@ -1,4 +1,4 @@
-// Command bench-page generates the benchmark guide, its charts and the README's figures from the committed results.
+// Command bench-page generates the benchmark guide, its details and charts, and the README's figures from the committed results.
 // Newer runs in bin/bench displace the oldest committed ones, so a single part can be measured again.
 package main
 
@@ -17,6 +17,7 @@ func run(context.Context) (status int, err error) {
 	fresh := flag.String("reports", "bin/bench", "the directory with new reports")
 	committed := flag.String("results", bench.PublishedDir, "the directory with the published reports, which is updated")
 	flag.StringVar(&out.page, "page", out.page, "the page to write; make generate writes docs/ from it")
+	flag.StringVar(&out.details, "details", out.details, "the file to write with the methods and all results")
 	flag.StringVar(&out.images, "images", out.images, "the directory for the charts")
 	flag.StringVar(&out.readme, "readme", out.readme, "the README whose figures are replaced")
 	flag.Parse()

@@ -15,6 +15,8 @@ import (
 var (
 	//go:embed page.md.tmpl
 	pageTemplate string
+	//go:embed details.md.tmpl
+	detailsTemplate string
 	//go:embed readme.md.tmpl
 	readmeTemplate string
 )
@@ -25,14 +27,21 @@ const (
 	blockEnd   = "<!-- End of generated figures. -->\n"
 )
 
+// detailsFile has the methods and all results. The guide links to it by URL, because registries publish only docs/.
+const (
+	detailsFile = "internal/bench/README.md"
+	detailsURL  = "https://github.com/lvs-director/terraform-provider-lvs/blob/main/" + detailsFile
+)
+
 // paths are where the output goes.
-type paths struct{ page, images, readme string }
+type paths struct{ page, details, images, readme string }
 
 func publishedPaths(root string) paths {
 	return paths{
-		page:   filepath.Join(root, "templates/guides/benchmarks.md.tmpl"),
-		images: filepath.Join(root, "docs/images"),
-		readme: filepath.Join(root, "README.md"),
+		page:    filepath.Join(root, "templates/guides/benchmarks.md.tmpl"),
+		details: filepath.Join(root, detailsFile),
+		images:  filepath.Join(root, "docs/images"),
+		readme:  filepath.Join(root, "README.md"),
 	}
 }
 
@@ -50,22 +59,25 @@ func render(r *results, out paths) (map[string]string, error) {
 	functions := template.FuncMap{
 		"table": r.table, "matrix": r.matrix, "matching": r.matching, "headlines": headlines, "ratios": ratios,
 		"keepalivedWins": r.keepalivedWins, "environment": r.environment, "hardware": r.hardware,
-		"withheld": r.withheldTable,
-		"runs":     func() int { return bench.Runs },
-		"smallest": func(rows []row) []row { return rows[:min(1, len(rows))] },
-		"largest":  func(rows []row) []row { return rows[max(0, len(rows)-1):] },
-		"margin":   func() string { return bench.Percent.Format(100 * margin) },
-		"hasIPVS":  func(part string) bool { return r.reports[part].Machine.IPVS },
-		"inGuest":  func(part string) bool { return r.reports[part].Machine.Guest },
+		"withheld":      r.withheldTable,
+		"runs":          func() int { return bench.Runs },
+		"smallest":      func(rows []row) []row { return rows[:min(1, len(rows))] },
+		"largest":       func(rows []row) []row { return rows[max(0, len(rows)-1):] },
+		"margin":        func() string { return bench.Percent.Format(100 * margin) },
+		"hasIPVS":       func(part string) bool { return r.reports[part].Machine.IPVS },
+		"inGuest":       func(part string) bool { return r.reports[part].Machine.Guest },
+		"detailsURL":    func() string { return detailsURL },
+		"linkToDetails": strings.NewReplacer("](#", "]("+detailsURL+"#").Replace,
 		"chart": func(name, title string, rows ...[]row) string {
 			file, c := "bench-"+name+".svg", chart(title, slices.Concat(rows...))
 			files[filepath.Join(out.images, file)] = c.SVG()
-			return fmt.Sprintf("![Bar chart: %s](../images/%s)", title, file)
+			return fmt.Sprintf("![Bar chart: %s](../../docs/images/%s)", title, file)
 		},
 	}
 	for _, document := range []struct{ file, before, template, after string }{
 		{out.readme, before + blockStart, readmeTemplate, blockEnd + after}, // first, so that it names only its own hosts
 		{out.page, "", pageTemplate, ""},
+		{out.details, "", detailsTemplate, ""},
 	} {
 		t, err := template.New(document.file).Funcs(functions).Parse(document.template)
 		if err != nil {
