@@ -11,9 +11,9 @@ import (
 func TestGuideHasEveryCause(t *testing.T) {
 	t.Parallel()
 	var table strings.Builder
-	table.WriteString("| Symptom | Fix | Name |\n|---|---|---|\n")
+	table.WriteString("| Name | Symptom |\n|---|---|\n")
 	for _, c := range Causes() {
-		fmt.Fprintf(&table, "| %s | %s | `%s` |\n", c.Symptom, c.Remedy, c.Name)
+		fmt.Fprintf(&table, "| `%s` | %s |\n", c.Name, c.Symptom)
 	}
 	page, err := os.ReadFile("../../templates/guides/troubleshooting.md.tmpl")
 	if err != nil {
