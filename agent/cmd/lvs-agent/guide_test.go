@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The guide has a section for each command and a line for each flag, and no others.
+// The guide has a section for each command, which lists exactly its flags.
 func TestGuideToTheCommandLineIsTrue(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../templates/guides/command-line.md.tmpl")
@@ -20,8 +20,10 @@ func TestGuideToTheCommandLineIsTrue(t *testing.T) {
 	sections := map[string][]string{}
 	for _, section := range strings.Split(string(page), "\n## ")[1:] {
 		title, text, _ := strings.Cut(section, "\n")
-		flags := firstOfLines(text, "^\\| `--([a-z-]+)` \\|")
-		if strings.Contains(text, "(#connection-flags)") {
+		_, list, _ := strings.Cut(text, "\nFlags: ")
+		list, _, _ = strings.Cut(list, "\n\n")
+		flags := firstOfLines(list, "`--([a-z-]+)`")
+		if strings.Contains(list, "(#connection-flags)") {
 			flags = append(flags, sections["Connection flags"]...)
 		}
 		slices.Sort(flags)
@@ -44,7 +46,7 @@ func TestGuideToTheCommandLineIsTrue(t *testing.T) {
 	}
 }
 
-// firstOfLines returns the first group of the pattern in each matching line.
+// firstOfLines returns the first group of each match of a multiline pattern.
 func firstOfLines(text, pattern string) []string {
 	found := []string{}
 	for _, match := range regexp.MustCompile("(?m)"+pattern).FindAllStringSubmatch(text, -1) {
