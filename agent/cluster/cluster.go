@@ -9,21 +9,21 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Director responds to queries. A *client.Client is one.
+// Director is a director that can be queried. *client.Client implements it.
 type Director interface {
 	Status(ctx context.Context) (*spec.Status, error)
-	// Events returns what happens after a revision, until the context ends or an error comes.
+	// Events streams the events after a revision until ctx is canceled or an error occurs.
 	Events(ctx context.Context, since uint64) iter.Seq2[spec.Event, error]
 }
 
-// Config is what a Cluster needs.
+// Config configures a Cluster.
 type Config struct {
 	// Name is this director's name, and Self responds for it.
 	Name string
 	Self Director
 	// Partners returns the endpoints of the others, by name.
 	Partners func() spec.Partners
-	// Open returns the director at an endpoint. The error says why it cannot be queried.
+	// Open returns the director at an endpoint. The error explains why it cannot be queried.
 	Open func(name, endpoint string) (Director, error)
 }
 
@@ -32,7 +32,7 @@ type reader = peers.Reader
 // Cluster is this director and the others.
 type Cluster struct{ *reader }
 
-// New returns a Cluster that queries nobody yet.
+// New returns a Cluster. It opens no connections.
 func New(c Config) *Cluster {
 	return &Cluster{peers.NewReader(peers.Config{
 		Name: c.Name, Self: c.Self, Partners: c.Partners,
