@@ -34,8 +34,7 @@ func parseAddress(text string, port uint16) (netip.AddrPort, error) {
 	return both, nil
 }
 
-// machineAddresses returns the addresses at which others could reach this machine. The first is the one that it sends from,
-// then come those of IPv4.
+// machineAddresses returns this host's reachable addresses: the default source address first, then IPv4 before IPv6.
 func machineAddresses() ([]netip.Addr, error) {
 	interfaces, err := net.Interfaces()
 	if err != nil {
@@ -63,7 +62,7 @@ func machineAddresses() ([]netip.Addr, error) {
 		return nil, errors.New("this host has no address that other hosts can reach: specify --address")
 	}
 	for _, anywhere := range []string{"192.0.2.1", "2001:db8::1"} {
-		routes, err := netlink.RouteGet(net.ParseIP(anywhere)) // asks the kernel, and sends nothing
+		routes, err := netlink.RouteGet(net.ParseIP(anywhere)) // only a route lookup; sends no packet
 		if err != nil || len(routes) == 0 {
 			continue
 		}

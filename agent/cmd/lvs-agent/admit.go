@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// admitPort is where a new director reaches lvs-agent admit. It is fixed, because firewalls have to let it in.
+	// admitPort is where a new director reaches lvs-agent admit. It is fixed, because firewalls must allow it.
 	admitPort = 8444
 	// admitTimeout is how long a code is valid.
 	admitTimeout = 10 * time.Minute
@@ -27,7 +27,7 @@ const (
 	joinCheckTimeout = time.Minute
 )
 
-// errCodeEnded is the end of a code that nobody has used.
+// errCodeEnded is returned when a join code expires unused.
 var errCodeEnded = errors.New("no director joined within ten minutes, and the join code has expired: run lvs-agent admit again")
 
 func admitCommand() *cobra.Command {
@@ -110,7 +110,7 @@ func checkJoin(ctx context.Context, dir string, guest install.Director) error {
 	return nil
 }
 
-// reachable returns the agent's address, or "" if only this machine reaches it there.
+// reachable returns the agent's address, or "" if it is reachable only from this host.
 func reachable(c config.Config) string {
 	listen, err := netip.ParseAddrPort(c.Listen)
 	if err != nil || listen.Addr().IsLoopback() || listen.Addr().IsUnspecified() {

@@ -67,7 +67,7 @@ func caIssueCommand() *cobra.Command {
 	return cmd
 }
 
-// outcome is the word by which Ansible can tell whether a command has changed anything.
+// outcome returns the word from which Ansible detects whether a command changed anything.
 func outcome(written bool) string {
 	if written {
 		return "written"

@@ -21,10 +21,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// needsLook is the exit status of a conversion with remarks that somebody has to read.
+// needsLook is the exit status of a conversion with remarks that need review.
 const needsLook exitStatus = 3
 
-// exitStatus is an error that says nothing more than the exit status.
+// exitStatus is an error that carries only an exit status.
 type exitStatus int
 
 func (s exitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
@@ -58,7 +58,7 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 			if comparing {
 				return compare(cmd, args, asJSON)
 			}
-			// The process soon ends, and a third of its time would go into the collection of garbage.
+			// The process is short-lived, and would spend a third of its time on garbage collection.
 			debug.SetGCPercent(-1)
 			debug.SetMemoryLimit(1 << 30)
 			result, err := keepalived.Convert(inputs(args))
@@ -94,7 +94,7 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 	return cmd
 }
 
-// inputs reads [NAME=]FILE. A file with an equals sign in its name is given with its folder.
+// inputs parses [NAME=]FILE arguments. A file name that contains an equals sign must include its directory.
 func inputs(args []string) []keepalived.Input {
 	list := make([]keepalived.Input, len(args))
 	for i, arg := range args {
@@ -107,7 +107,7 @@ func inputs(args []string) []keepalived.Input {
 	return list
 }
 
-// writeConfiguration writes the files into a folder, and overwrites none.
+// writeConfiguration writes the files to dir without overwriting any.
 func writeConfiguration(dir string, result *keepalived.Result) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("create the output directory: %w", err)
@@ -134,7 +134,7 @@ func writeConfiguration(dir string, result *keepalived.Result) error {
 	return nil
 }
 
-// summarize prints the remarks: first those that need a look, and last one line for all routine ones.
+// summarize prints the remarks: first those that need review, and last one line for all routine ones.
 func summarize(w io.Writer, result *keepalived.Result) {
 	printRemarks(w, result.Remarks, true, "Needs review:")
 	printRemarks(w, result.Remarks, false, "Works as before:")
@@ -147,7 +147,7 @@ func summarize(w io.Writer, result *keepalived.Result) {
 	}
 }
 
-// printRemarks prints the remarks that need a look, or the others, below a title.
+// printRemarks prints the remarks that need review, or the others, below a title.
 func printRemarks(w io.Writer, all []keepalived.Remark, look bool, title string) {
 	for _, r := range all {
 		if r.Look != look || r.Topic() != "" {

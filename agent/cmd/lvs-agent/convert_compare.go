@@ -24,7 +24,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// usualFile is where Debian's and other packages have keepalived's configuration.
+// usualFile is the default path of keepalived's configuration.
 const usualFile = "/etc/keepalived/keepalived.conf"
 
 // comparison is what --compare prints.
@@ -34,7 +34,7 @@ type comparison struct {
 	Unseen []string `json:"unseen"`
 }
 
-// compare holds what a conversion says of this machine against what is on it.
+// compare compares the converted configuration with the state of this host.
 func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 	if len(args) == 0 {
 		args = []string{usualFile}
@@ -89,7 +89,7 @@ func printComparison(w io.Writer, c comparison) {
 	}
 }
 
-// readMachine reads what the machine has, without changing anything, and says what it could not read.
+// readMachine reads the host's state without changing it, and lists what it could not read.
 func readMachine(ctx context.Context, expected *keepalived.Expected) (m keepalived.Machine, unseen []string) {
 	cannot := func(what string, err error) {
 		if err == nil {
@@ -117,17 +117,17 @@ func readMachine(ctx context.Context, expected *keepalived.Expected) (m keepaliv
 	}
 	m.Routes, err = link.RoutesOf(keepalivedsRoutes)
 	cannot("routes", err)
-	// On an interface that is not there nobody speaks, which the comparison says.
+	// Skip missing interfaces. The comparison reports that they have no adverts.
 	there := slices.DeleteFunc(expected.Interfaces(), func(name string) bool { return m.Addresses[name] == nil })
 	m.Adverts, err = hearAdverts(ctx, expected, there)
 	cannot("VRRP adverts", err)
 	return m, unseen
 }
 
-// keepalivedsRoutes is keepalived's number in rt_protos of iproute2.
+// keepalivedsRoutes is keepalived's route protocol number (rt_protos in iproute2).
 const keepalivedsRoutes = 18
 
-// readServices reads the kernel's table. Without IPVS there is none, and it is not loaded.
+// readServices reads the kernel's IPVS table. If IPVS is not loaded, it returns nothing and does not load it.
 func readServices(ctx context.Context) ([]keepalived.KernelService, error) {
 	all := []keepalived.KernelService{}
 	if _, err := os.Stat("/proc/net/ip_vs"); errors.Is(err, os.ErrNotExist) {
@@ -144,7 +144,7 @@ func readServices(ctx context.Context) ([]keepalived.KernelService, error) {
 	return all, nil
 }
 
-// kernelService says in the words of the API what the kernel has.
+// kernelService converts a kernel service to API types.
 func kernelService(key ipvs.ServiceKey, s ipvs.Service) keepalived.KernelService {
 	v := keepalived.KernelService{RealServers: map[netip.AddrPort]spec.RealServer{}}
 	v.Scheduler, v.SchedulerFlags, v.OnePacket = s.Scheduler, s.SchedulerFlags(), s.Flags&ipvs.OnePacket != 0
@@ -178,7 +178,7 @@ func kernelService(key ipvs.ServiceKey, s ipvs.Service) keepalived.KernelService
 	return v
 }
 
-// hearAdverts listens until there was time for an advert of each instance.
+// hearAdverts captures adverts until every instance has had time to send one.
 func hearAdverts(ctx context.Context, expected *keepalived.Expected, interfaces []string) ([]keepalived.Advert, error) {
 	ctx, cancel := context.WithTimeout(ctx, expected.Patience())
 	defer cancel()
@@ -204,7 +204,7 @@ func hearAdverts(ctx context.Context, expected *keepalived.Expected, interfaces 
 		}()
 	}
 	all := []keepalived.Advert{}
-	// Somebody who sends beside the first one does so within an interval.
+	// A second active router would advertise within one interval.
 	enough := time.After(expected.Interval())
 	for waited := len(interfaces) == 0; !waited || !expected.Heard(all); {
 		select {

@@ -24,7 +24,7 @@ const plainInstance = `vrrp_instance web {
 }
 `
 
-// names returns the files in a folder.
+// names returns the files in a directory.
 func names(t *testing.T, dir string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)

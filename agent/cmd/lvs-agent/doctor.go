@@ -69,7 +69,7 @@ func doctorCommand() *cobra.Command {
 	return cmd
 }
 
-// patient is the director that is looked at.
+// patient is the director that doctor examines.
 type patient struct {
 	file     string
 	partners []string
@@ -92,7 +92,7 @@ func (p patient) look(ctx context.Context) *doctor.Director {
 	return d
 }
 
-// ask asks the agent what it was asked for and what it does.
+// ask queries the agent for its desired state and status.
 func (p patient) ask(ctx context.Context, d *doctor.Director) error {
 	local, err := (&connection{file: p.file}).open()
 	if err != nil {

@@ -36,7 +36,7 @@ not checked: partner_differs: name it
 	}
 }
 
-// Without an agent doctor says why there is none.
+// If no agent is running, doctor explains why.
 func TestDoctorReadsTheFileOfAnAgentThatDoesNotRun(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "agent.hcl")

@@ -72,11 +72,11 @@ type follower struct {
 	after       uint64
 	out, errOut io.Writer
 	print       func(io.Writer, spec.Event) error
-	// connected: the director has answered at least once.
+	// connected is set once the director has responded.
 	connected bool
 }
 
-// run prints events until ctx ends, which is no error.
+// run prints events until ctx is canceled, which is not an error.
 func (f *follower) run(ctx context.Context) error {
 	wait := firstRetry
 	for {
@@ -108,7 +108,7 @@ func (f *follower) run(ctx context.Context) error {
 	}
 }
 
-// connect prints events until the connection ends.
+// connect prints events until the connection closes.
 func (f *follower) connect(ctx context.Context) error {
 	for e, err := range f.director.Events(ctx, f.after) {
 		if err != nil {
@@ -123,7 +123,7 @@ func (f *follower) connect(ctx context.Context) error {
 			return err
 		}
 	}
-	f.connected = true // an answer without events counts, too
+	f.connected = true // a response without events counts, too
 	return nil
 }
 

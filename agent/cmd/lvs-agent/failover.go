@@ -45,10 +45,10 @@ func failoverCommand() *cobra.Command {
 	return cmd
 }
 
-// failover begins or ends the failover of an object, and prints what became of it.
+// failover starts or cancels the failover of an object, and prints the result.
 type failover func(ctx context.Context, director *client.Client, out io.Writer, name string, undo bool) error
 
-// failoverOf returns the failover for the object of that name. An instance comes first, as before there were others.
+// failoverOf returns the failover for the object of that name. For compatibility, a VRRP instance takes precedence.
 func failoverOf(ctx context.Context, director *client.Client, name string) (failover, error) {
 	status, err := director.Status(ctx)
 	if err != nil {

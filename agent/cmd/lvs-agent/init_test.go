@@ -41,7 +41,7 @@ func read(t *testing.T, path ...string) []byte {
 	return data
 }
 
-// serve runs an agent with the memory data plane in a folder from init, and returns its endpoint.
+// serve runs an agent with the memory data plane in a directory created by init, and returns its endpoint.
 func serve(t *testing.T, dir string) string {
 	t.Helper()
 	c, err := config.Load(filepath.Join(dir, "agent.hcl"))
@@ -118,7 +118,7 @@ func TestInitCreatesTwoDirectorsForOneClient(t *testing.T) {
 		_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, _ error) error {
 			info, err := entry.Info()
 			if path == dir {
-				return nil // the folder of scripts, which run as another user
+				return nil // the script directory; scripts run as another user
 			}
 			if err != nil || info.Mode().Perm()&0o077 != 0 {
 				t.Errorf("%s is mode %v, %v: others can read it", path, info.Mode(), err)

@@ -12,7 +12,7 @@ const (
 	logPatience = 10 * time.Millisecond
 	// logBacklog bounds the bytes that wait for a blocked reader.
 	logBacklog = 1 << 20
-	// logFlushTimeout is how long a process that ends waits for the backlog.
+	// logFlushTimeout is how long an exiting process waits for the backlog.
 	logFlushTimeout = 2 * time.Second
 )
 

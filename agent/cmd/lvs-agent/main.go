@@ -57,7 +57,7 @@ func rootCommand() *cobra.Command {
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
-	// cobra prints a version by a template. A program with templates keeps every method of every type: 6 MB here.
+	// cobra's version flag uses text/template, which keeps the linker from removing unused methods and adds 6 MB.
 	printVersion := root.Flags().BoolP("version", "v", false, "version for lvs-agent")
 	root.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*printVersion {

@@ -9,9 +9,9 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// heapGrowth is how much the heap grows between two garbage collections, in percent. An agent keeps much and makes little
-// garbage: with 50 in the place of 100, and 10,000 servers that are checked each second, it has 42 MB of memory beside its
-// program, and not 57 MB, and takes a hundredth of a core more.
+// heapGrowth is the GOGC percentage. The agent has a large live heap and produces little garbage. With 10,000 servers
+// checked every second, 50 instead of 100 reduces its memory, excluding the binary, from 57 MB to 42 MB, and costs 1% of a
+// core.
 const heapGrowth = 50
 
 // limitMemory sets Go's memory limit according to the agent's control group. Otherwise the kernel could kill the agent

@@ -36,8 +36,7 @@ func watchdogPeriod(interval time.Duration) time.Duration {
 	return min(interval/4, housekeeping.Interval)
 }
 
-// notifyManager tells the service manager by sd_notify that the agent has started, that it is alive, and that it stops.
-// The cause of ctx is why the agent ends.
+// notifyManager sends the ready, watchdog and stopping messages of sd_notify. The cause of ctx is the reason for stopping.
 func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 	if os.Getenv("NOTIFY_SOCKET") == "" {
 		return

@@ -10,8 +10,8 @@ import (
 	"github.com/coreos/go-systemd/v22/journal"
 )
 
-// priorityHandler begins each line with its priority, as sd-daemon(3) says. The journal takes it off, and finds warnings by
-// it: journalctl --priority=warning.
+// priorityHandler prefixes each line with its priority, as in sd-daemon(3). The journal strips the prefix, and uses it for
+// journalctl --priority.
 type priorityHandler struct {
 	slog.Handler
 	lines *prioritizedLines

@@ -60,7 +60,7 @@ func releaseCommand() *cobra.Command {
 	return cmd
 }
 
-// listLeftovers prints virtual addresses, and with kernel what there is in IPVS.
+// listLeftovers prints the leftover VIPs, and also the IPVS objects if kernel is set.
 func listLeftovers(ctx context.Context, l *agent.Leftovers, kernel bool, w io.Writer) error {
 	addresses, err := l.Addresses()
 	for _, a := range addresses {

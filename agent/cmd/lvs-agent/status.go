@@ -25,7 +25,7 @@ import (
 // variables.
 type connection struct {
 	endpoint, token, caCertFile string
-	// file is the configuration of the agent on this machine, which is used without an endpoint.
+	// file is the configuration of the local agent, which is used without an endpoint.
 	file string
 	// timeout bounds a request. 0 is the client's default.
 	timeout time.Duration
@@ -47,7 +47,7 @@ func (c *connection) flags(cmd *cobra.Command) {
 		os.Getenv("LVS_CA_CERT_FILE"),
 		"PEM file of the CA that signed the agent's certificate (LVS_CA_CERT_FILE)",
 	)
-	c.token = os.Getenv("LVS_TOKEN") // not a flag, because everybody on the machine can see flags
+	c.token = os.Getenv("LVS_TOKEN") // not a flag, because all local users can read the command line
 }
 
 func (c *connection) open() (_ *client.Client, err error) {
@@ -68,8 +68,8 @@ func (c *connection) open() (_ *client.Client, err error) {
 	return client.New(settings)
 }
 
-// localEndpoint returns the endpoint of the agent on this machine: its socket for root, or else its configured address,
-// if that needs no certificate.
+// localEndpoint returns the endpoint of the local agent: its socket for root, or else its configured address, if that needs
+// no certificate.
 func localEndpoint(file string) (string, error) {
 	c, err := config.Load(file)
 	if err != nil && file == defaultConfigFile {
@@ -196,7 +196,7 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	return wrong, nil
 }
 
-// reportAll prints several directors side by side, and reports whether something is wrong. It is an error if none answers.
+// reportAll prints several directors side by side, and reports whether something is wrong. It is an error if none responds.
 func reportAll(ctx context.Context, on view.Screen, to connection, endpoints []string, asJSON bool) (wrong bool, err error) {
 	directors := make([]*client.Client, len(endpoints))
 	for i, endpoint := range endpoints {

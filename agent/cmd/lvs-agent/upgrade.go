@@ -64,14 +64,14 @@ func currentProgram(capabilities []uintptr) handover.Program {
 	return handover.Program{Path: path, Args: os.Args, Version: version, Capabilities: capabilities}
 }
 
-// onUpgradeSignal returns a channel for SIGUSR2. After the call the signal no longer ends this process.
+// onUpgradeSignal returns a channel for SIGUSR2. After the call the signal no longer terminates this process.
 func onUpgradeSignal() <-chan os.Signal {
 	asked := make(chan os.Signal, 1)
 	signal.Notify(asked, syscall.SIGUSR2)
 	return asked
 }
 
-// upgradeWhenAsked upgrades the agent after each signal, until ctx ends. The agent logs the result.
+// upgradeWhenAsked upgrades the agent after each signal, until ctx is canceled. The agent logs the result.
 func upgradeWhenAsked(ctx context.Context, a *agent.Agent, asked <-chan os.Signal) {
 	for {
 		select {
@@ -83,7 +83,7 @@ func upgradeWhenAsked(ctx context.Context, a *agent.Agent, asked <-chan os.Signa
 	}
 }
 
-// notifyOfSuccessor tells the service manager the new main process.
+// notifyOfSuccessor reports the new main PID to the service manager.
 func notifyOfSuccessor(pid int, log *slog.Logger) {
 	if _, err := daemon.SdNotify(false, fmt.Sprintf("MAINPID=%d", pid)); err != nil {
 		log.Warn("cannot notify the service manager of the new main process", "pid", pid, "error", err)

@@ -53,8 +53,8 @@ func validateCommand() *cobra.Command {
 	return cmd
 }
 
-// isInService reports whether the service runs this command before the agent (ExecStartPre=). The agent starts without
-// its API, so this must not keep it from that.
+// isInService reports whether the service runs this command before the agent (ExecStartPre=). The agent can start without
+// its API, so an API error must not block it.
 func isInService() bool {
 	group, err := os.ReadFile("/proc/self/cgroup")
 	return err == nil && strings.Contains(string(group), "/lvs-agent.service")

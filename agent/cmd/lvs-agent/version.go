@@ -33,7 +33,7 @@ func versionCommand() *cobra.Command {
 			return nil
 		},
 	}
-	// The package of another version asks with it before it replaces this program: packaging/scripts/preinstall.sh.
+	// packaging/scripts/preinstall.sh of other versions uses this flag before it replaces the binary.
 	cmd.Flags().BoolVar(
 		&layout,
 		"state-layout",
