@@ -176,7 +176,7 @@ func (c Cluster) print(to Screen, served *spec.Serving) {
 	}
 }
 
-// state says how a director is, or why it did not answer.
+// state describes a director's health, or why it did not respond.
 func (a answer) state() string {
 	if unreachable, is := errors.AsType[*client.UnreachableError](a.err); is {
 		return unreachable.Reason()

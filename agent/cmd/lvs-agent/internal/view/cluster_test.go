@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// director returns the answer of a director that has web in that state, with one real server.
+// director returns the response of a director that has web in that state, with one real server.
 func director(name string, state spec.InstanceState, connections uint64) answer {
 	return answer{name: name, status: &spec.Status{
 		Name: name, IPVS: spec.IPVSStatus{Available: true},

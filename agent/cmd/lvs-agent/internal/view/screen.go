@@ -19,13 +19,13 @@ import (
 // Screen is an output stream, with its width and color support if it is a terminal.
 type Screen struct {
 	io.Writer
-	// columns is the width, 0 where there is none.
+	// columns is the terminal width, or 0 if it is unlimited.
 	columns int
-	// colours says whether colours help. None is the only sign of anything.
+	// colours enables colored output. Color is never the only indicator.
 	colours bool
 }
 
-// ScreenOf returns the screen that a writer writes to. A pipe or a file has neither width nor colours.
+// ScreenOf returns the screen that a writer writes to. A pipe or a file has neither width nor colors.
 func ScreenOf(w io.Writer) Screen {
 	file, ok := w.(*os.File)
 	if !ok {
@@ -39,10 +39,10 @@ func ScreenOf(w io.Writer) Screen {
 	return Screen{w, int(size.Col), kind != "" && kind != "dumb" && os.Getenv("NO_COLOR") == ""}
 }
 
-// colour is how text is shown, as an SGR parameter (ECMA-48).
+// colour is a text style, as an SGR parameter (ECMA-48).
 type colour string
 
-// The colours.
+// The colors.
 const (
 	plain  colour = ""
 	bold   colour = "1"
@@ -58,7 +58,7 @@ func (s Screen) paint(c colour, text string) string {
 	return "\x1b[" + string(c) + "m" + text + "\x1b[0m"
 }
 
-// paragraph prints a text. What does not fit goes on in the next line.
+// paragraph prints text, wrapped to the screen's width.
 func (s Screen) paragraph(c colour, text string) {
 	for _, line := range wrap(spec.Printable(text), s.columns) {
 		fmt.Fprintln(s, s.paint(c, line))
@@ -79,23 +79,23 @@ func (s Screen) commands(lines []string) {
 	}
 }
 
-// table is rows of cells below a head.
+// table is rows of cells with a header.
 type table struct {
 	head []string // may be nil
 	rows [][]string
-	// The cells of the columns from states until until are painted: by paint, or by the state that they begin with.
+	// Cells in the column range from states to until are colored by paint, or by the state that they start with.
 	states, until int
 	paint         func(string) colour
-	// noted says that the last column is for sentences, and nested that a row has only one of the first two cells.
+	// noted means that the last column contains sentences. nested means that each row uses only one of the first two cells.
 	noted, nested bool
 	// commands are printed below the row with that index.
 	commands map[int][]string
 }
 
-// Between two columns there are blanks.
+// gap is the number of spaces between columns.
 const gap = 2
 
-// table prints a table. Where it is too wide, cells go on in the next line, and sentences go below their rows.
+// table prints a table. If it is too wide, cells wrap and sentences move below their rows.
 func (s Screen) table(t table) {
 	if len(t.rows) == 0 {
 		return
@@ -148,7 +148,7 @@ func (s Screen) table(t table) {
 	}
 }
 
-// nest puts the second column below the first one, and the head of each above the other.
+// nest moves the second column below the first, and stacks their headers.
 func nest(lines [][]string) (nested [][]string) {
 	for n, line := range lines {
 		below := append([]string{strings.Repeat(" ", gap) + line[1]}, line[2:]...)
@@ -185,8 +185,8 @@ func (s Screen) row(cells []string, widths []int, colourOf func(int, string) col
 	}
 }
 
-// fit returns widths of columns with which the lines fit into a screen. The widest columns give way first, but names last:
-// they are in the first columns. Readable reports whether all words can be read well.
+// fit returns column widths that fit the screen. It shrinks the widest columns first, and the leading name columns last.
+// readable reports whether all words remain legible.
 func fit(lines [][]string, columns, names, room int) (widths []int, readable bool) {
 	widths, words := make([]int, columns), make([]int, columns)
 	for _, line := range lines {
@@ -211,7 +211,7 @@ func fit(lines [][]string, columns, names, room int) (widths []int, readable boo
 	return widths, false
 }
 
-// narrow takes from the widest columns until all fit into the room, or none is wider than its least.
+// narrow shrinks the widest columns until all fit into room, or each has its minimum width.
 func narrow(widths, least []int, room int) {
 	for sum(widths) > room {
 		widest := -1
@@ -227,9 +227,9 @@ func narrow(widths, least []int, room int) {
 	}
 }
 
-// leastWidth is how narrow a column may be for a word. Long ones may break behind punctuation.
+// leastWidth returns the minimum column width for a word. Long words can break after punctuation.
 func leastWidth(word string) (least int) {
-	const long = 15 // an IPv4 address has at most that
+	const long = 15 // maximum length of an IPv4 address
 	if runewidth.StringWidth(word) <= long {
 		return runewidth.StringWidth(word)
 	}
@@ -244,7 +244,7 @@ func leastWidth(word string) (least int) {
 	return least
 }
 
-// breaks are the letters behind which a long word may break.
+// breaks are the characters after which a long word can break.
 const breaks = "-_./:,"
 
 func sum(widths []int) (all int) {
@@ -254,8 +254,8 @@ func sum(widths []int) (all int) {
 	return all
 }
 
-// wrap breaks a text into lines: between words, or else behind punctuation, or anywhere. Nothing is left out, so names that
-// differ are seen to differ. All lines begin with the blanks of the first one. A width of 0 is none.
+// wrap breaks text into lines: between words if possible, then after punctuation, then anywhere. It never truncates, so
+// different names stay distinguishable. Every line has the indentation of the first. A width of 0 is unlimited.
 func wrap(text string, width int) (lines []string) {
 	if width <= 0 || runewidth.StringWidth(text) <= width {
 		return []string{text}
@@ -287,7 +287,7 @@ func wrap(text string, width int) (lines []string) {
 	return append(lines, indent+line)
 }
 
-// colourOfState returns the colour of a text that begins with a state.
+// colourOfState returns the color of a text that begins with a state.
 func colourOfState(text string) colour {
 	state, more, _ := strings.Cut(text, ",")
 	switch state {

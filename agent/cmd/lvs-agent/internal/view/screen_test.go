@@ -16,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// busy is the status of a director with long names, and with an answer that wants to do something to the terminal.
+// busy is the status of a director with long names, and a response that contains terminal escape sequences.
 func busy() spec.Status {
 	service := func(state string, servers map[string]spec.RealServerStatus) spec.VirtualServerStatus {
 		return spec.VirtualServerStatus{VirtualServerState: spec.VirtualServerState{State: state}, RealServers: servers}
@@ -65,7 +65,7 @@ shop-green-frontend      down       0
 	}
 }
 
-// Whatever the width, nothing is wider, nothing is left out, and only colours are no text.
+// At any width, no line overflows, no text is lost, and the only escape sequences are colors.
 func TestTablesFitEveryWindow(t *testing.T) {
 	t.Parallel()
 	colours := regexp.MustCompile(`\x1b\[(1|31|32|33|0)m`)

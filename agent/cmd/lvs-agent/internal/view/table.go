@@ -41,7 +41,7 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time)
 	}
 }
 
-// printServing explains the problems of the cluster's services, and says what could not be checked.
+// printServing explains the problems of the cluster's services, and lists what could not be checked.
 func printServing(to Screen, verdict *spec.Serving) {
 	if verdict == nil {
 		return

@@ -119,7 +119,7 @@ web            -              virtual_addresses  without 192.0.2.100/24  192.0.2
 	}
 }
 
-// trimLines removes invisible spaces at the ends of lines.
+// trimLines removes trailing spaces.
 func trimLines(s string) string {
 	lines := strings.Split(s, "\n")
 	for i := range lines {

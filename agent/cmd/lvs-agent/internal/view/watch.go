@@ -15,10 +15,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
-// watchInterval is the time between two pictures.
+// watchInterval is the time between redraws.
 const watchInterval = time.Second
 
-// errNoTerminal says what to do instead.
+// errNoTerminal is returned if the output of --watch is not a terminal.
 var errNoTerminal = errors.New("--watch requires a terminal: use lvs-agent events, which prints one line per change")
 
 // Watch redraws the output of show every second until the context is canceled.
@@ -39,7 +39,7 @@ func Watch(ctx context.Context, terminal io.Writer, show func(Screen) error) err
 			picture.Reset()
 			on.paragraph(red, err.Error()) // the next one may succeed
 		}
-		if ctx.Err() == nil { // an interrupted picture is none
+		if ctx.Err() == nil { // discard an interrupted frame
 			if _, err := io.WriteString(file, redraw(picture.String(), int(size.Row))); err != nil {
 				return err
 			}
@@ -57,7 +57,7 @@ const (
 	eraseScreen = "\x1b[J" // from here on
 )
 
-// redraw returns what draws a text over the one before. Lines for which there is no room are counted.
+// redraw returns the output that overwrites the previous frame with text. Lines that do not fit are replaced by their count.
 func redraw(text string, rows int) string {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	if rows > 0 && len(lines) >= max(rows, 2) {
