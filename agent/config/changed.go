@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Changed returns the names, as in the file, of the settings that are others in the other configuration.
+// Changed returns the agent.hcl names of the settings that differ in other.
 func (c Config) Changed(other Config) []string {
 	var names []string
 	compare := func(name string, same bool) {
@@ -68,8 +68,7 @@ func byPath(programs []Program, setting func(Program) any) map[string]any {
 	return all
 }
 
-// Reloadable reports whether a setting of that name takes effect when the file is read again. All others take another
-// process.
+// Reloadable reports whether the named setting takes effect on reload. All others require a new process.
 func Reloadable(name string) bool {
 	return slices.Contains([]string{
 		"drift_policy", "on_stop", "auth.clients", "program.user", "program.capabilities", "program.arguments",
@@ -78,6 +77,6 @@ func Reloadable(name string) bool {
 	}, name)
 }
 
-// TakesRestart reports whether a setting of that name is what an agent that takes over has to have in common with the one
-// that runs.
+// TakesRestart reports whether changing the named setting requires a restart, because it must stay the same across an
+// in-place upgrade.
 func TakesRestart(name string) bool { return name == "state_dir" || name == "dataplane" }

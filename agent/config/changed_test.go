@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Every setting of the whole file, given another value, is named: so none is added that nobody compares.
+// Changing every setting catches a new one that Changed does not compare.
 func TestChangedNamesEverySetting(t *testing.T) {
 	t.Parallel()
 	base, err := Parse("agent.hcl", []byte(whole))
@@ -41,7 +41,7 @@ func TestChangedNamesEverySetting(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("named (-want +got):\n%s", diff)
 	}
-	// A field that is added belongs into the file above, and into Changed.
+	// Add a new field to the configuration above and to Changed.
 	if n := reflect.TypeFor[Config]().NumField(); n != 20 {
 		t.Errorf("a configuration has %d fields, of which 20 are compared", n)
 	}

@@ -27,7 +27,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
 )
 
-// Defaults of the file.
+// Default settings.
 const (
 	DefaultListen         = "127.0.0.1:8443"
 	DefaultStateDir       = "/var/lib/lvs-agent"
@@ -38,45 +38,45 @@ const (
 	DefaultProcesses      = 4096
 	DefaultResyncInterval = 30 * time.Second
 	DefaultStartupHold    = 5 * time.Second
-	// DefaultLinkUpHold is how long a switch with spanning tree forwards nothing.
+	// DefaultLinkUpHold is how long spanning tree blocks a switch port after its link comes up.
 	DefaultLinkUpHold = 30 * time.Second
 	// containerAddressLifetime is the default of address_lifetime in the container image.
 	containerAddressLifetime = 10 * time.Second
-	// DefaultObjects is several times what the largest clusters have, and few enough for a machine of 2 GB.
+	// DefaultObjects is several times the size of the largest clusters, and fits on a host with 2 GB of memory.
 	DefaultObjects = 100_000
-	// DefaultConnections leaves the checks their descriptors: a cluster has a handful of clients.
+	// DefaultConnections leaves file descriptors for health checks. A cluster has only a few API clients.
 	DefaultConnections = 512
 )
 
-// Ranges of what scripts may take.
+// Valid ranges of the script resource limits.
 const (
 	minScriptCPUTime, maxScriptCPUTime = time.Second, 24 * time.Hour
 	minScriptMemory, maxScriptMemory   = 16 << 20, 1 << 40 // bytes
 	minProcesses, maxProcesses         = 64, 1 << 22
 )
 
-// maxHold bounds how long addresses may be nowhere although a director is there.
+// maxHold bounds how long a hold can leave VIPs unassigned while a director is available.
 const maxHold = 10 * time.Minute
 
 // The minimum address lifetime outlasts the three seconds in which no agent renews during a failed upgrade.
 const minAddressLifetime, maxAddressLifetime = 5 * time.Second, time.Hour
 
-// maxFile is the size of the file in bytes. One with a thousand names of clients has 50 KB.
+// maxFile is the maximum size of agent.hcl in bytes. A file with a thousand client names is 50 KB.
 const maxFile = 1 << 20
 
-// readerFile is the name that lvs-agent init gives the certificate to ask other directors with.
+// readerFile is the client certificate that lvs-agent init creates for querying other directors.
 const readerFile = "reader.pem"
 
-// minConnections is what a few clients and those who look on have at a time.
+// minConnections is enough for a few concurrent clients and monitors.
 const minConnections = 16
 
-// Config is the file, with its defaults filled in.
+// Config is the parsed agent.hcl with defaults applied.
 type Config struct {
 	// Listen is the API's address: host:port, or unix:///path of a socket.
 	Listen string
-	// Name is the director's name in answers, logs and metrics.
+	// Name is the director's name in responses, logs and metrics.
 	Name string
-	// StateDir is the folder of everything the agent keeps.
+	// StateDir is the directory for the agent's persistent state.
 	StateDir string
 	// Dataplane is DataplaneKernel or DataplaneMemory.
 	Dataplane string
@@ -86,11 +86,11 @@ type Config struct {
 	OnStop string
 	// ResyncInterval is the time between two comparisons of the whole table with the kernel's.
 	ResyncInterval time.Duration
-	// StartupHold is how long an instance waits at most, before it becomes active, for the first health checks of
-	// the services on its addresses; 0 does not wait.
+	// StartupHold is the maximum time that an instance waits for the first health checks of its services before it becomes
+	// active. 0 disables the wait.
 	StartupHold time.Duration
-	// LinkUpHold is how long an interface whose link has come up waits at most, before VRRP uses it, for a frame of
-	// another station; 0 does not wait.
+	// LinkUpHold is the maximum time that VRRP waits for a frame from another host before it uses an interface whose link
+	// has come up. 0 disables the wait.
 	LinkUpHold time.Duration
 	// AddressLifetime is how long the kernel keeps a VIP that the agent no longer renews; 0 is forever.
 	AddressLifetime time.Duration
@@ -100,18 +100,18 @@ type Config struct {
 	TLS     *TLS
 	Auth    *Auth
 	Scripts Scripts
-	// Programs have other rights than Scripts gives.
+	// Programs override the privileges in Scripts for individual programs.
 	Programs []Program
 	// TrackedFiles are the only files that check scripts may read.
 	TrackedFiles []string
-	// MetricsListen is the address of a second listener that serves /metrics alone; "" for none.
+	// MetricsListen is the address of a second listener that serves only /metrics, or "".
 	MetricsListen string
 	Partners      Partners
 	Limits        Limits
 	Log           Log
 }
 
-// Words that the file's options take.
+// Values of the enumerated settings.
 const (
 	DataplaneKernel = "kernel"
 	DataplaneMemory = "memory"
@@ -125,8 +125,8 @@ const (
 	ScopeWrite      = "write"
 )
 
-// TLS names the PEM files of the API's listener. With a ClientCAFile a certificate that it signed is
-// as good as a token.
+// TLS specifies the PEM files of the API listener. If ClientCAFile is set, clients can authenticate with a certificate from
+// that CA instead of a token.
 type TLS struct {
 	CertFile     string `hcl:"cert_file"`
 	KeyFile      string `hcl:"key_file"`
@@ -135,65 +135,63 @@ type TLS struct {
 	MinimumVersion string `hcl:"minimum_version,optional"`
 }
 
-// Auth says who may come in.
+// Auth configures client authentication.
 type Auth struct {
 	TokenFile string `hcl:"token_file,optional"`
-	// Clients are the names (CN) of client certificates that are let in, with their scopes, read or write. Left out,
-	// every certificate that the client CA has signed may write.
+	// Clients maps the common names of allowed client certificates to their scope, read or write. If it is unset, every
+	// certificate signed by the client CA has write access.
 	Clients map[string]string `hcl:"clients,optional"`
 }
 
-// Scripts says which programs may be check scripts, and as whom they run.
+// Scripts specifies which programs are allowed as check scripts, and which user runs them.
 type Scripts struct {
 	Directory   string `hcl:"directory,optional"`
 	User        string `hcl:"user,optional"`
 	AllowInline bool   `hcl:"allow_inline,optional"`
 
-	// CPUTime, Memory and Processes are as the file has them; Limits is what they say.
+	// CPUTime, Memory and Processes are the raw settings. Limits holds the parsed values.
 	CPUTime   *string `hcl:"cpu_time"`
 	Memory    *string `hcl:"memory"`
 	Processes *int64  `hcl:"processes"`
 	Limits    ScriptLimits
 }
 
-// ScriptLimits are what programs may take.
+// ScriptLimits are the resource limits of scripts.
 type ScriptLimits struct {
 	// CPUTime is the processor time of each process: 1s to 24h, in whole seconds.
 	CPUTime time.Duration
-	// Memory is what each process may have of data, in bytes: 16 MiB to 1 TiB.
+	// Memory is the data size limit of each process, in bytes: 16 MiB to 1 TiB.
 	Memory uint64
-	// Processes is how many processes and threads the user of scripts may have, all scripts together: 64 to 4,194,304,
-	// which is the most that a Linux has.
+	// Processes limits the total number of processes and threads of the script user: 64 to 4,194,304, the Linux maximum.
 	Processes uint64
 }
 
-// Partners are the other directors of the cluster, which the agent asks what they do.
+// Partners configures how the agent queries the other directors in the cluster.
 type Partners struct {
-	// Endpoints are by name. nil are those that Terraform has told.
+	// Endpoints is keyed by director name. If it is nil, the agent uses the endpoints that Terraform has sent.
 	Endpoints map[string]string `hcl:"endpoints,optional"`
-	// CertFile has the certificate to ask with, and its key, and CAFile the CA of theirs. Config.PartnerFiles has the
-	// defaults.
+	// CertFile contains the client certificate and its key, and CAFile the partners' CA. See Config.PartnerFiles for the defaults.
 	CertFile string `hcl:"cert_file,optional"`
 	CAFile   string `hcl:"ca_file,optional"`
 	// UseProxy applies HTTPS_PROXY and NO_PROXY to connections to the other directors.
 	UseProxy bool `hcl:"use_proxy,optional"`
 }
 
-// Limits bound what the API's clients can have the agent keep.
+// Limits bound the resources that API clients can consume.
 type Limits struct {
-	// Objects is how many instances, virtual servers, real servers and check scripts there may be together, 1 or more.
+	// Objects is the maximum total number of instances, virtual servers, real servers and check scripts: 1 or more.
 	Objects int
-	// Connections is how many connections a listener has at most, 16 or more. Beyond, those make room that say nothing.
+	// Connections is the maximum number of connections per listener: 16 or more. At the limit, idle connections are evicted.
 	Connections int
 }
 
-// Log says what is logged, to standard error.
+// Log configures logging to standard error.
 type Log struct {
 	Level  string `hcl:"level,optional"`
 	Format string `hcl:"format,optional"`
 }
 
-// file is the HCL as it is written; a pointer tells what was left out.
+// file is the HCL schema of agent.hcl. A nil pointer is an omitted setting.
 type file struct {
 	Listen         *string `hcl:"listen"`
 	Name           *string `hcl:"name"`
@@ -223,7 +221,7 @@ type file struct {
 	Log *Log `hcl:"log,block"`
 }
 
-// Load reads the file at path. The error names every mistake with its line.
+// Load reads the file at path. The error lists each problem with its line number.
 func Load(path string) (Config, error) {
 	src, err := textfile.Read(path, maxFile)
 	switch {
@@ -237,7 +235,7 @@ func Load(path string) (Config, error) {
 	return Parse(path, src)
 }
 
-// Parse reads the text of a file; path is for messages.
+// Parse parses the contents of a configuration file. path is used in error messages.
 func Parse(path string, src []byte) (Config, error) {
 	src, err := textfile.Decode(src)
 	if err != nil {
@@ -262,7 +260,7 @@ func Parse(path string, src []byte) (Config, error) {
 	return c, nil
 }
 
-// Dev returns the configuration of `lvs-agent run --dev`: a memory data plane that listens there.
+// Dev returns the configuration of `lvs-agent run --dev`: a memory data plane with the API on listen.
 func Dev(listen string) (Config, error) {
 	c, err := Parse("--dev", []byte(`dataplane = "memory"`))
 	if err != nil {
@@ -345,7 +343,7 @@ func (f file) config() (Config, error) {
 	return c, nil
 }
 
-// Validate reports every mistake that can be seen without opening anything.
+// Validate reports all errors that can be detected without opening files or sockets.
 func (c Config) Validate() error {
 	var errs []error
 	refuse := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
@@ -441,7 +439,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// validateListen refuses a listener that anybody on the network could use or overhear.
+// validateListen rejects a listener that is exposed to the network without authentication or encryption.
 func (c Config) validateListen() error {
 	if path, unix := c.UnixSocket(); unix {
 		if !filepath.IsAbs(path) {
@@ -471,7 +469,7 @@ func (c Config) validateListen() error {
 		c.Listen, map[bool]string{true: "TLS", false: "authentication"}[c.TLS == nil], strings.Join(missing, "\n  "))
 }
 
-// limits reads what scripts may take, with the defaults filled in. Its ranges are Validate's.
+// limits parses the resource limits and applies defaults. Validate checks their ranges.
 func (s Scripts) limits() (ScriptLimits, error) {
 	l := ScriptLimits{CPUTime: DefaultScriptCPUTime, Processes: DefaultProcesses}
 	var err error
@@ -489,7 +487,7 @@ func (s Scripts) limits() (ScriptLimits, error) {
 	return l, nil
 }
 
-// size reads an amount of memory, in bytes: 512MiB.
+// size parses an amount of memory, such as 512MiB, into bytes.
 func size(s string) (uint64, error) {
 	for unit, bytes := range map[string]uint64{"MiB": 1 << 20, "GiB": 1 << 30} {
 		if number, ok := strings.CutSuffix(s, unit); ok {
@@ -501,8 +499,8 @@ func size(s string) (uint64, error) {
 	return 0, fmt.Errorf("%q is not an amount of memory: write \"512MiB\" or \"1GiB\"", s)
 }
 
-// PartnerFiles returns the file of the certificate to ask other directors with, and that of their CA. By default they are
-// reader.pem beside the agent's own certificate, and the CA of clients. They are "" without TLS.
+// PartnerFiles returns the client certificate file and the CA file for querying other directors. They default to reader.pem
+// in the directory of the server certificate, and to the client CA. They are "" without TLS.
 func (c Config) PartnerFiles() (cert, ca string) {
 	cert, ca = c.Partners.CertFile, c.Partners.CAFile
 	if c.TLS != nil {
@@ -526,7 +524,7 @@ func hostPort(s string) (host string, err error) {
 	return host, nil
 }
 
-// everyAddress reports whether who listens there listens on all addresses of the machine.
+// everyAddress reports whether host is a wildcard listen address.
 func everyAddress(host string) bool {
 	if host == "" {
 		return true
@@ -535,7 +533,7 @@ func everyAddress(host string) bool {
 	return err == nil && a.WithZone("").Unmap().IsUnspecified()
 }
 
-// IsLoopback reports whether only this machine reaches HOST:PORT.
+// IsLoopback reports whether HOST:PORT is reachable only from this host.
 func IsLoopback(address string) bool {
 	host, err := hostPort(address)
 	return err == nil && loopback(host)
@@ -549,10 +547,10 @@ func loopback(host string) bool {
 	return err == nil && a.IsLoopback()
 }
 
-// maxMistakes is how many mistakes an error names. Another file than the agent's can have one in each line.
+// maxMistakes limits how many diagnostics an error lists. A file in the wrong format can produce one per line.
 const maxMistakes = 20
 
-// explain names file, line and mend of the mistakes in the HCL.
+// explain formats HCL diagnostics with their file, line and suggested fix.
 func explain(path string, diagnostics hcl.Diagnostics) error {
 	var errs []error
 	for i, d := range diagnostics {

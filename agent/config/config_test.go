@@ -68,7 +68,7 @@ func TestParseReadsEveryOption(t *testing.T) {
 	}
 }
 
-// A mistake in a program block concerns this program alone.
+// An error in a program block affects only that program.
 func TestParseReadsProgramsOneByOne(t *testing.T) {
 	t.Parallel()
 	c, err := Parse("agent.hcl", []byte(`

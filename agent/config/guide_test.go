@@ -18,7 +18,7 @@ var (
 	inCode   = regexp.MustCompile("`([^`]+)`")
 )
 
-// The guide has every setting of the file and no other. What it shows as code is a default or a value that is accepted.
+// The guide lists exactly the settings of agent.hcl. Each code span in its table is a default or a valid value.
 func TestGuideToTheFileIsTrue(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../templates/guides/agent-file.md.tmpl")
@@ -55,7 +55,7 @@ func TestGuideToTheFileIsTrue(t *testing.T) {
 	}
 }
 
-// The example that packages have is valid when it is no comment, and its values are the defaults unless it says "such as".
+// The packaged example is valid when uncommented, and its values are the defaults unless marked "such as".
 func TestExampleOfThePackagesIsTrue(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../packaging/agent.hcl")
@@ -77,7 +77,7 @@ func TestExampleOfThePackagesIsTrue(t *testing.T) {
 	}
 }
 
-// withSetting reads a file with one setting, beside the TLS that others depend on.
+// withSetting parses a file with one setting, plus the TLS block that some settings require.
 func withSetting(t *testing.T, name, value string) Config {
 	t.Helper()
 	text := "tls {\n cert_file = \"c\"\n key_file = \"k\"\n client_ca_file = \"a\"\n}\n"
@@ -96,7 +96,7 @@ func withSetting(t *testing.T, name, value string) Config {
 	return c
 }
 
-// settings returns the names of what a type of the file takes, those of its blocks with a dot.
+// settings returns the setting names of an HCL struct. Nested settings are named block.setting.
 func settings(of reflect.Type, block string) (names []string) {
 	for f := range of.Fields() {
 		name, kind, _ := strings.Cut(f.Tag.Get("hcl"), ",")

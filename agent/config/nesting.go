@@ -7,16 +7,16 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// maxNesting bounds how deep brackets may be in each other. The settings need three. The library reads and computes what
-// is nested by recursion, and a stack that overflows ends the agent.
+// maxNesting limits bracket depth. Valid settings need three levels. The HCL library parses and evaluates recursively, and a
+// stack overflow would crash the agent.
 const maxNesting = 1000
 
-// checkNesting refuses a text that nests too deep. The error begins with the number of the line.
+// checkNesting rejects input that is nested too deeply. The error starts with the line number.
 //
 // An operator counts like a bracket that stays open, because a chain of them nests, too. No setting needs any.
 func checkNesting(src []byte) error {
 	depth := 0
-	tokens, _ := hclsyntax.LexConfig(src, "", hcl.InitialPos) // Parse reports mistakes
+	tokens, _ := hclsyntax.LexConfig(src, "", hcl.InitialPos) // Parse reports syntax errors
 	for _, t := range tokens {
 		switch t.Type {
 		case hclsyntax.TokenCBrace, hclsyntax.TokenCBrack, hclsyntax.TokenCParen:

@@ -9,27 +9,26 @@ import (
 	"github.com/hashicorp/hcl/v2/hclparse"
 )
 
-// Program is a block that gives one program other rights than scripts have.
+// Program is a block that overrides the default script privileges for one program.
 //
-// A mistake in such a block concerns this program alone. The director does its work without it, so Parse does not
-// refuse the file.
+// An error in the block affects only that program. The director can run without it, so Parse does not reject the file.
 type Program struct {
 	// Path is the program's absolute path, as in commands.
 	Path string
-	// Place is where the block is: agent.hcl:12.
+	// Place is the block's position, such as agent.hcl:12.
 	Place string
 	programSettings
-	// Mistake is why the block cannot be read, with its line, or nil.
+	// Mistake is the block's parse error, including its line, or nil.
 	Mistake error
 }
 
 // programSettings are what a program block may contain.
 type programSettings struct {
-	// User runs the program. "" is Scripts.User.
+	// User runs the program. It defaults to Scripts.User.
 	User string `hcl:"user,optional"`
-	// Capabilities are names such as net_admin. nil are the user's own.
+	// Capabilities are names such as net_admin. If nil, the program has those of its user.
 	Capabilities []string `hcl:"capabilities,optional"`
-	// Arguments are the only ones that a command may have. nil allows any.
+	// Arguments is the only argument list that is allowed. nil allows any.
 	Arguments []string `hcl:"arguments,optional"`
 	// Allow replaces Arguments for a program with several argument lists.
 	Allow []ProgramCall `hcl:"allow,block"`
@@ -46,7 +45,7 @@ type ProgramCall struct {
 // programBlocks are the blocks that decode reads one by one.
 var programBlocks = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "program", LabelNames: []string{"path"}}}}
 
-// decode reads the text of a file. The diagnostics are not about programs.
+// decode parses a configuration file. The diagnostics exclude errors in program blocks.
 func decode(path string, src []byte, into *file) ([]Program, hcl.Diagnostics) {
 	parse := hclparse.NewParser().ParseHCL
 	if filepath.Ext(path) == ".json" {
