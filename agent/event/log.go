@@ -30,7 +30,7 @@ type Log struct {
 	ring []spec.Event
 	// revision is the revision of the last event.
 	revision uint64
-	// more is closed by the next Publish. It is nil if nobody waits.
+	// more is closed by the next Publish. It is nil if there are no waiters.
 	more chan struct{}
 }
 
@@ -76,8 +76,7 @@ func (l *Log) Snapshot() (events []spec.Event, revision uint64) {
 	return events, l.revision
 }
 
-// Restore inserts the events of an earlier process before those of this one, which get new revisions. Call it before
-// anybody reads.
+// Restore inserts the events of an earlier process before those of this one, which get new revisions. Call it before the first Read.
 func (l *Log) Restore(earlier []spec.Event, revision uint64) {
 	own, _ := l.Snapshot()
 	l.mu.Lock()
@@ -111,7 +110,7 @@ func (l *Log) Read(after uint64) (events []spec.Event, more <-chan struct{}, ok 
 	return events, nil, true
 }
 
-// Since returns the events of one type from a time on, the latest first. It only searches events since then.
+// Since returns the events of one type since a time, newest first. It only searches events since then.
 func (l *Log) Since(from time.Time, of spec.EventType) []spec.Event {
 	l.mu.Lock()
 	defer l.mu.Unlock()
