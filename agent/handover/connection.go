@@ -16,19 +16,19 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxMessage is the greatest size of a message. The largest one has the log of events, which is some megabytes.
+// maxMessage is the maximum message size. The largest message carries the event log, which is a few megabytes.
 const maxMessage = 256 << 20
 
 // message is sent as one line of JSON.
 type message struct {
 	Step Step `json:"step"`
-	// Protocol, Version, StatePath and Listeners belong to an offer. Version is that of the program, and is also in the
-	// answer.
+	// Protocol, Version, StatePath and Listeners are set in an offer. Version is the program's version, and is also set in
+	// the response.
 	Protocol  int      `json:"protocol,omitzero"`
 	Version   string   `json:"version,omitzero"`
 	StatePath string   `json:"place,omitzero"`
 	Listeners []string `json:"listeners,omitempty"`
-	// Reason is why a process refuses to take over.
+	// Reason is why a process cannot take over.
 	Reason string         `json:"reason,omitzero"`
 	Body   jsontext.Value `json:"body,omitzero"`
 }
@@ -61,7 +61,7 @@ func newConnectionPair() (_ *connection, other int, err error) {
 	return l, fds[1], nil
 }
 
-// creator returns the id of the process that has created the socket pair, or 0 if it is unknown.
+// creator returns the PID of the process that created the socket pair, or 0 if it is unknown.
 func (c *connection) creator() int {
 	raw, err := c.conn.(*net.UnixConn).SyscallConn()
 	if err != nil {
@@ -101,7 +101,7 @@ func (c *connection) send(m message, body any) error {
 	return nil
 }
 
-// receive returns the next message. It fails after the deadline, unless that is zero, and when ctx ends.
+// receive returns the next message. It fails after the deadline, unless that is zero, and when ctx is canceled.
 func (c *connection) receive(ctx context.Context, deadline time.Time) (message, error) {
 	if err := c.conn.SetReadDeadline(deadline); err != nil {
 		return message{}, err

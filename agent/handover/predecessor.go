@@ -14,13 +14,13 @@ import (
 	"time"
 )
 
-// offerTimeout bounds the wait for the offer, which is sent at once.
+// offerTimeout bounds the wait for the offer, which is sent immediately.
 const offerTimeout = 10 * time.Second
 
-// maxListeners is the greatest number of sockets in an offer.
+// maxListeners is the maximum number of sockets in an offer.
 const maxListeners = 16
 
-// Predecessor is the running process from the view of the new one.
+// Predecessor is the new process's handle on the running one.
 type Predecessor struct {
 	conn      *connection
 	version   string
@@ -96,8 +96,8 @@ func accept(fd int) (_ *Predecessor, err error) {
 	return p, nil
 }
 
-// Parent returns the id of the running process if it has started this one as its child, as agents of the first release
-// do. Otherwise it returns 0.
+// Parent returns the PID of the running process if it started this one as its child, as agents of the first release do.
+// Otherwise it returns 0.
 func (p *Predecessor) Parent() int { return p.parent }
 
 // Version returns the version of the running process.
@@ -118,18 +118,18 @@ func (p *Predecessor) Listener(name string) (_ net.Listener, ok bool) {
 	return l, ok
 }
 
-// Confirm tells the running process that a step is complete.
+// Confirm notifies the running process that a step is complete.
 func (p *Predecessor) Confirm(step Step, version string) error {
 	return p.conn.send(message{Step: step, Version: version}, nil)
 }
 
-// Refuse tells the running process why this one cannot take over.
+// Refuse sends the running process the reason why this one cannot take over.
 func (p *Predecessor) Refuse(why error) {
-	// Otherwise the running process notices the end of this one.
+	// If the send fails, the running process still detects that this one exits.
 	_ = p.conn.send(message{Step: Refused, Reason: why.Error()}, nil)
 }
 
-// ErrGone says that the running process has ended or given up before the handover was complete.
+// ErrGone indicates that the running process exited or aborted before the handover was complete.
 var ErrGone = errors.New("the running agent canceled the handover")
 
 // Await returns the state that the running process sends at a step. There is no timeout, because that process may wait
@@ -152,7 +152,7 @@ func (p *Predecessor) Await(ctx context.Context, step Step, body any) error {
 	return nil
 }
 
-// Close closes the connection, and the sockets that nobody has taken.
+// Close closes the connection and any unclaimed sockets.
 func (p *Predecessor) Close() error {
 	errs := []error{p.conn.conn.Close()}
 	for _, l := range p.listeners {

@@ -36,24 +36,24 @@ type Listener struct {
 	net.Listener
 }
 
-// Successor is the new process from the view of the running one.
+// Successor is the running process's handle on the new one.
 type Successor struct {
 	conn    *connection
 	process *os.Process
 	version string
-	ended   <-chan struct{} // closed when the process has ended
+	ended   <-chan struct{} // closed when the process exits
 }
 
 // Start starts a process to take over the state at the given path, and offers it the sockets.
 //
-// The new process is a sibling of this one (CLONE_PARENT), so its parent is the service manager. systemd does not wait
-// for a main process that is not its child: when stopping the service, it would send SIGTERM and SIGKILL at once.
+// The new process is a sibling of this one (CLONE_PARENT), so its parent is the service manager. systemd does not wait for a
+// main process that is not its child: when stopping the service, it would send SIGTERM and SIGKILL together.
 func Start(p Program, place string, sockets []Listener) (_ *Successor, err error) {
 	ours, theirs, err := newConnectionPair()
 	if err != nil {
 		return nil, err
 	}
-	// Descriptors by number: File.Fd of an os.File would make the socket blocking, also for this process.
+	// Use raw descriptors: os.File.Fd would make the socket blocking, for this process too.
 	files := []uintptr{0, 1, 2, uintptr(theirs)} // #nosec G115 -- a descriptor
 	defer func() {
 		for _, fd := range files[3:] {
@@ -94,7 +94,7 @@ func Start(p Program, place string, sockets []Listener) (_ *Successor, err error
 	return s, nil
 }
 
-// processEnded returns a channel that is closed when a process has ended that is not a child of this one.
+// processEnded returns a channel that is closed when p exits. p is not a child of this process.
 func processEnded(p *os.Process) <-chan struct{} {
 	gone := make(chan struct{})
 	go func() {
@@ -148,8 +148,8 @@ func (s *Successor) Send(step Step, body any) error {
 	return s.conn.send(message{Step: step}, body)
 }
 
-// Await waits until the new process has confirmed a step. Otherwise it returns why not: the process refused or ended,
-// or the timeout or ctx ended.
+// Await waits for the new process to confirm a step. It fails if that process rejects the handover or exits, the timeout
+// expires, or ctx is canceled.
 func (s *Successor) Await(ctx context.Context, step Step, atMost time.Duration) error {
 	m, err := s.conn.receive(ctx, time.Now().Add(atMost))
 	switch {
@@ -188,9 +188,9 @@ func (s *Successor) explainEnd(step Step) error {
 	}
 }
 
-// Kill kills the new process and waits until it has ended.
+// Kill kills the new process and waits for it to exit.
 func (s *Successor) Kill() {
-	_ = s.process.Kill() // it may have ended already
+	_ = s.process.Kill() // it may already have exited
 	<-s.ended
 	_ = s.conn.conn.Close()
 }
