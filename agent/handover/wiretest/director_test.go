@@ -19,7 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// patience is the timeout for expected events. It is long because the machine may be busy.
+// patience is the timeout for expected events. It is long because the host may be busy.
 const patience = 30 * time.Second
 
 // director is a host with an agent, which is replaced by new processes.
@@ -54,7 +54,7 @@ func newDirector(t *testing.T, host *lab.Host) *director {
 func (d *director) start(by []string, environment ...string) {
 	t := d.t
 	t.Helper()
-	log, err := os.Create(filepath.Join(d.dir, "log")) // a file, because a pipe would end with the process
+	log, err := os.Create(filepath.Join(d.dir, "log")) // a file, because a pipe would close with the process
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func (d *director) installText(text string) {
 	d.install(path)
 }
 
-// configure writes the agent's file with additional lines.
+// configure writes agent.hcl with additional lines.
 func (d *director) configure(more string) {
 	d.t.Helper()
 	text := fmt.Sprintf(
@@ -198,7 +198,7 @@ func (d *director) tryUpgrade() (said string, err error) {
 	return string(out), err
 }
 
-// upgrade upgrades the agent, and returns when the old process has ended.
+// upgrade upgrades the agent, and returns when the old process has exited.
 func (d *director) upgrade() {
 	d.t.Helper()
 	said, err := d.tryUpgrade()
@@ -220,7 +220,7 @@ func (d *director) upgrade() {
 	}
 }
 
-// runs reports whether a process exists and has not ended.
+// runs reports whether a process exists and has not exited.
 func runs(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// nobody is the id of that user on Debian.
+// nobody is the UID of the user nobody on Debian.
 const nobody = 65534
 
 // manager receives the messages of sd_notify(3).
@@ -52,7 +52,7 @@ func startManager(t *testing.T, path string) *manager {
 	return m
 }
 
-// heard returns the different messages in order, and whether there were any for the watchdog.
+// heard returns the distinct messages in order, and whether there were any for the watchdog.
 func (m *manager) heard() (states string, watchdog bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -123,7 +123,7 @@ func TestUpgrade_IsInvisibleToKeepalivedAndClients(t *testing.T) {
 	}
 	after := d.status()
 	got, want := after.VRRPInstances["web"], before.VRRPInstances["web"]
-	if want.Path = got.Path; got.VRRPInstanceState != want.VRRPInstanceState { // the new process asks its witness again
+	if want.Path = got.Path; got.VRRPInstanceState != want.VRRPInstanceState { // the new process queries its witness again
 		t.Errorf("%+v became %+v", want, got)
 	}
 	if got := len(after.CheckScripts); got != asked[1] {
