@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// The same Hooks or those of the next process deliver what is left, and nothing twice.
+// The same Hooks, or those of the next process, deliver the pending notifications without duplicates.
 func TestHooksContinueAfterARestartOfRun(t *testing.T) {
 	t.Parallel()
 	s, err := store.Open(filepath.Join(t.TempDir(), "state.db"))

@@ -6,13 +6,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// The greatest number of concurrent deliveries. When 250 instances change their state at once, hooks must not take the
-// processors away from the thread that sends adverts.
+// Limits on concurrent deliveries. When 250 instances change state simultaneously, hooks must not starve the thread that
+// sends adverts.
 const (
 	maxPrograms = 4
 	maxWebhooks = 32
-	// Hooks whose last attempt failed have a limit of their own, so that nobody else waits for a server that never
-	// answers.
+	// Hooks whose last attempt failed have separate limits, so that an unresponsive endpoint cannot delay healthy hooks.
 	maxFailingPrograms = 1
 	maxFailingWebhooks = 16
 )

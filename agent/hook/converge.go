@@ -8,8 +8,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A converging hook (spec.Hook.Converges) is level-triggered: it runs until it has run for the present state of its
-// object, and never for a state that is over. An "active" hook on a backup would take a floating IP from the active director.
+// A converging hook (spec.Hook.Converges) is level-triggered: it runs until it has run for the current state of its object,
+// and never for a past state. An "active" hook on a backup would take a floating IP from the active director.
 
 const (
 	// convergeInterval is how often the states of objects with such hooks are read, in addition to their events.
@@ -40,7 +40,7 @@ func (h *Hooks) noteConverging(o object, desired spec.Desired) {
 	}
 }
 
-// stateChanged forgets the results of an object's converging hooks, and ends their retries. The caller holds mu.
+// stateChanged clears the results of an object's converging hooks, and cancels their retries. The caller holds mu.
 func (h *Hooks) stateChanged(o object) {
 	for _, id := range h.converging {
 		if q := h.queues[id]; q != nil && id.Kind == o.kind && id.Object == o.name {
@@ -78,7 +78,7 @@ func (h *Hooks) converge(d *deliveries) <-chan time.Time {
 	return time.After(convergeInterval)
 }
 
-// isObsolete reports whether an attempt would enforce a state that is over.
+// isObsolete reports whether an attempt would enforce a past state.
 func (h *Hooks) isObsolete(id spec.HookID, a attempt) bool {
 	if !a.hook.Converges() || h.State == nil || a.notification.Event.State == nil {
 		return false

@@ -6,8 +6,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// deletedHookLifetime is how long the hooks of a deleted object still get events. An instance leaves its state after it
-// was deleted, and a web server may need a second attempt.
+// deletedHookLifetime is how long the hooks of a deleted object still get events. An instance leaves its state after it was
+// deleted, and a webhook endpoint may need a second attempt.
 const deletedHookLifetime = time.Minute
 
 // hookDefinitions remembers the hooks of objects, because those of a deleted object are no longer in the desired state.
@@ -15,7 +15,7 @@ const deletedHookLifetime = time.Minute
 type hookDefinitions struct {
 	// previous has the last state of each object with hooks, reduced to that object.
 	previous map[object]spec.Desired
-	// until is the end of deletedHookLifetime, by deleted object.
+	// until maps each deleted object to the expiry time of its hooks.
 	until map[object]time.Time
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// After a failure the next attempt follows after a random delay between half and all of a maximum. That is
-// firstRetryDelay at first, and doubles up to maxRetryDelay.
+// Retries use exponential backoff with jitter. Each delay is between half and all of a maximum, which starts at
+// firstRetryDelay and doubles up to maxRetryDelay.
 const (
 	firstRetryDelay = time.Second
 	maxRetryDelay   = time.Minute
@@ -20,7 +20,7 @@ const (
 // deliveries has a goroutine for each hook with pending notifications.
 type deliveries struct {
 	hooks *Hooks
-	// ctx ends attempts. stopping ends the delays between them.
+	// ctx cancels attempts. stopping interrupts the delays between them.
 	ctx      context.Context
 	stopping <-chan struct{}
 	running  sync.WaitGroup
@@ -73,7 +73,7 @@ type attempt struct {
 
 // deliver makes an attempt when there is a free slot.
 func (d *deliveries) deliver(id spec.HookID, a attempt) (Result, error) {
-	d.hooks.journal.sync(diskPatience) // so that a kill neither loses it, nor repeats more than the last one
+	d.hooks.journal.sync(diskPatience) // so that a crash loses no notification, and repeats at most the last one
 	d.hooks.awaitTurn(d.ctx, id, a)
 	end, err := d.hooks.concurrency.acquire(d.ctx, a.hook, a.failing)
 	if err != nil {
@@ -92,7 +92,7 @@ func (d *deliveries) deliver(id spec.HookID, a attempt) (Result, error) {
 
 var errObsolete = errors.New("the state is over")
 
-// waitForRetry waits until the next attempt. It returns false if there is to be none.
+// waitForRetry waits until the next attempt. It returns false if the retry is canceled.
 func (d *deliveries) waitForRetry(q *hookQueue, pause time.Duration) bool {
 	timer := time.NewTimer(pause/2 + rand.N(pause/2))
 	defer timer.Stop()

@@ -10,11 +10,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Capacity is the greatest number of notifications that wait for one hook. It is enough for 5,000 real servers that go
-// down and come up again. The oldest ones beyond that are dropped.
+// Capacity is the maximum number of pending notifications per hook. It is enough for 5,000 real servers to go down and
+// recover. Beyond that, the oldest are dropped.
 const Capacity = 10_000
 
-// stopGrace is how long a stopping agent waits for deliveries. The next agent makes the rest.
+// stopGrace is how long a stopping agent waits for deliveries. The next agent delivers the rest.
 const stopGrace = 5 * time.Second
 
 // Events is the log of events; see agent/event.
@@ -27,27 +27,26 @@ type Events interface {
 type NotificationStore interface {
 	// Notifications returns all notifications by hook, in the order of their events.
 	Notifications() (map[spec.HookID][]spec.Notification, error)
-	// Change adds some notifications and then removes others, which it identifies by hook and revision. It does all or
-	// nothing.
+	// Change atomically adds the notifications in keep and then removes those in forget, identified by hook and revision.
 	Change(keep, forget map[spec.HookID][]spec.Notification) error
 }
 
 // Notifier sends a notification to a hook.
 type Notifier interface {
-	// Notify returns at the latest when the context ends. There may be an error even if the notification was delivered.
+	// Notify must return when ctx is canceled. It can return an error even if the notification was delivered.
 	Notify(ctx context.Context, id spec.HookID, v spec.Hook, n spec.Notification) (Result, error)
 }
 
 // Result is the result of an attempt.
 type Result int
 
-// The results.
+// Possible results.
 const (
-	// Undelivered: it has to be sent again.
+	// Undelivered means that the notification must be retried.
 	Undelivered Result = iota
-	// Delivered: the program ran, or the web server accepted it.
+	// Delivered means that the program ran, or the webhook endpoint accepted the notification.
 	Delivered
-	// Rejected: the web server will never accept it.
+	// Rejected means that the webhook endpoint returned a permanent error.
 	Rejected
 )
 
@@ -62,7 +61,7 @@ type Config struct {
 	Notifier Notifier
 	// State returns the present state of an object, or nil. Without it, no hook converges.
 	State func(spec.Subject) *spec.StateChange
-	// Log gets the beginning and end of failures. It may be nil.
+	// Log records when a hook starts failing and when it recovers. It may be nil.
 	Log *slog.Logger
 
 	// Queue is used if Store is nil.
@@ -84,9 +83,9 @@ type Hooks struct {
 	mu          sync.Mutex
 	queues      map[spec.HookID]*hookQueue
 	definitions hookDefinitions
-	// converging has the hooks that enforce a state. It belongs to Run.
+	// converging lists the hooks that enforce a state. It is owned by Run.
 	converging []spec.HookID
-	// progress is closed when an attempt ends. It is nil while nobody waits.
+	// progress is closed when an attempt finishes. It is nil if there are no waiters.
 	progress chan struct{}
 	// lastRevision is the revision of the last event that was read, or nil.
 	lastRevision *uint64
@@ -121,8 +120,8 @@ func (h *Hooks) ContinueAfter(after uint64) {
 	h.lastRevision = &after
 }
 
-// Run sends events until ctx ends, and then those that have happened until then, for up to stopGrace. It never fails:
-// problems are in the status of the hooks. Run may be called again and continues.
+// Run delivers events until ctx is canceled, and then flushes the remaining ones for up to stopGrace. It never fails:
+// delivery errors appear in the hooks' status. Calling Run again resumes delivery.
 func (h *Hooks) Run(ctx context.Context) error {
 	// Deliveries may outlive ctx by stopGrace.
 	delivering, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -137,7 +136,7 @@ func (h *Hooks) Run(ctx context.Context) error {
 		h.noteConverging(object{id.Kind, id.Object}, h.Desired())
 	}
 
-	// Continue with what an earlier agent has left, and then with the events after its last one.
+	// Resume the previous agent's pending deliveries, then continue after its last event.
 	if err := h.resumeDeliveries(d); err != nil {
 		h.Log.Error("the pending hook notifications of the previous agent are lost", "error", err)
 	}
@@ -173,7 +172,7 @@ func lostEvents(after, until uint64) spec.Event {
 		Reason: fmt.Sprintf("%d events arrived faster than hooks could be notified", until-after)}
 }
 
-// resumeDeliveries continues with notifications that an earlier agent has left.
+// resumeDeliveries resumes the notifications that the previous agent left pending.
 func (h *Hooks) resumeDeliveries(d *deliveries) error {
 	kept, err := h.Store.Notifications()
 	h.mu.Lock()
@@ -230,7 +229,7 @@ func (h *Hooks) notification(id spec.HookID, e spec.Event, d spec.Desired) spec.
 	return n
 }
 
-// changed retries the hooks of an object at once after it was written or deleted.
+// changed immediately retries the hooks of an object that was written or deleted.
 func (h *Hooks) changed(e spec.Event, desired spec.Desired) {
 	h.definitions.changed(objectOf(e), desired)
 	h.noteConverging(objectOf(e), desired)

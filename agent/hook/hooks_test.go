@@ -20,7 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// patience is the timeout for expected events. It is long because the machine may be busy.
+// patience is the timeout for expected events. It is long because the host may be busy.
 const patience = 20 * time.Second
 
 // became returns the event of a new state.
@@ -53,7 +53,7 @@ func script(change func(*spec.Hook)) spec.Hook {
 	return v
 }
 
-// director is what Hooks need of a director.
+// director provides the dependencies of Hooks.
 type director struct {
 	log   *event.Log
 	store *store.Store
@@ -557,7 +557,7 @@ func TestLostEventsAreReported(t *testing.T) {
 	}
 }
 
-// behind is a log in which many events happen right after a reader has asked for the first revision.
+// behind is a log in which many events happen right after a reader has requested the first revision.
 type behind struct {
 	*event.Log
 	publish func()
@@ -569,7 +569,7 @@ func (b *behind) Read(after uint64) ([]spec.Event, <-chan struct{}, bool) {
 	return b.Log.Read(after)
 }
 
-// The last events, such as the end of a role, are delivered before the agent ends.
+// Final events, such as leaving the active state, are delivered before the agent exits.
 func TestStopDeliversPendingEvents(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -641,7 +641,7 @@ func TestNextAgentDeliversWhatAKilledOneLeft(t *testing.T) {
 			t.Fatal("the second notification was not tried")
 		}
 
-		content, err := os.ReadFile(file) // nobody writes to the database at this moment
+		content, err := os.ReadFile(file) // no write is in progress
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Network is the Notifier that really starts programs and sends requests.
+// Network is the Notifier that starts programs and sends requests.
 type Network struct {
 	sandbox *sandbox.Sandbox
 
@@ -35,9 +35,9 @@ func (w *Network) Notify(ctx context.Context, id spec.HookID, v spec.Hook, n spe
 	return w.run(ctx, v, n)
 }
 
-// run runs a hook's program. The notification counts as delivered if the program has ended, whatever its exit status,
-// because many scripts exit with any status. It also counts if the program took too long, because it may have done its
-// work. With Retry, only a success counts.
+// run runs a hook's program. The notification counts as delivered if the program exited, regardless of its exit status,
+// because many scripts exit with any status. It also counts if the program timed out, because it may have done its work.
+// With Retry, only a success counts.
 func (w *Network) run(ctx context.Context, v spec.Hook, n spec.Notification) (Result, error) {
 	body, err := spec.Encode(n)
 	if err != nil {

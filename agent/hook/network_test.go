@@ -129,7 +129,7 @@ func TestWebhookAnswers(t *testing.T) {
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	t.Cleanup(func() { close(hang) })
-	gone := "http://" + lab.Loopback(t).String() + ":80" // nobody listens there
+	gone := "http://" + lab.Loopback(t).String() + ":80" // nothing listens on this address
 	for at, want := range map[string]string{
 		server.URL + "/answers/200": "told",
 		server.URL + "/answers/204": "told",
@@ -171,7 +171,7 @@ func TestWebhookTrustsTheConfiguredCA(t *testing.T) {
 	}
 }
 
-// A web server that was down gets all events in order.
+// A webhook endpoint that was down gets all events in order.
 func TestWebhookIsRetriedInOrder(t *testing.T) {
 	t.Parallel()
 	var (
@@ -208,8 +208,7 @@ func TestWebhookIsRetriedInOrder(t *testing.T) {
 	}
 }
 
-// scripts returns a Network with a folder for scripts, and the path of a script in it. The script may write to the file
-// $OUT.
+// scripts returns a Network with a script directory, and the path of a script in it. The script may write to the file $OUT.
 func scripts(t *testing.T, body string) (w *Network, path, out string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -305,7 +304,7 @@ func TestProgramResults(t *testing.T) {
 	}
 }
 
-// A stopping agent kills a hook that does not end, and the next agent runs it again.
+// A stopping agent kills a hook that does not exit, and the next agent runs it again.
 func TestProgramKilledWithTheAgentRunsAgain(t *testing.T) {
 	w, path, _ := scripts(t, "sleep 60")
 	ctx, cancel := context.WithCancel(t.Context())

@@ -27,7 +27,7 @@ func (h *Hooks) awaitTurn(ctx context.Context, id spec.HookID, a attempt) {
 }
 
 // precedingProgram returns a channel that is closed after the next attempt of any hook, or nil if no program has to run
-// before this event. One that gets the event too keeps its own order, and one that cannot be started holds up nobody.
+// before this event. It ignores programs that also receive this event, and programs that cannot be started.
 func (h *Hooks) precedingProgram(id spec.HookID, e spec.Event) <-chan struct{} {
 	desired := h.Desired()
 	h.mu.Lock()

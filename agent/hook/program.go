@@ -75,8 +75,8 @@ func arguments(style spec.HookStyle, n spec.Notification) []string {
 	return nil
 }
 
-// keepalivedState returns keepalived's name of a state. STOP is an instance that does not take part, at the end of the
-// agent or during a failover.
+// keepalivedState returns keepalived's name of a state. STOP is an instance that has left the election, during shutdown or a
+// failover.
 func keepalivedState(state string) string {
 	switch spec.InstanceState(state) {
 	case spec.InstanceActive:

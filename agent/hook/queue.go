@@ -9,13 +9,13 @@ import (
 type hookQueue struct {
 	id      spec.HookID
 	waiting []spec.Notification
-	// delivering: a goroutine is delivering the first notification.
+	// delivering is set while a goroutine delivers the first notification.
 	delivering bool
-	// wake ends the delay before the next attempt.
+	// wake interrupts the delay before the next attempt.
 	wake chan struct{}
-	// failing: the last attempt has failed and will be repeated, and the hook has not been changed since.
+	// failing is set if the last attempt failed and will be retried. Changing the hook clears it.
 	failing bool
-	// retrying is failing, whatever has changed since.
+	// retrying is like failing, but changing the hook does not clear it.
 	retrying bool
 	// completed is set only for a converging hook.
 	completed completedRun
@@ -89,7 +89,7 @@ func (q *hookQueue) retry(err error) (changed bool) {
 	return changed
 }
 
-// retryNow ends the delay before the next attempt, because the hook was changed.
+// retryNow interrupts the delay before the next attempt, because the hook was changed.
 func (q *hookQueue) retryNow() {
 	q.failing = false
 	goroutine.Wake(q.wake)

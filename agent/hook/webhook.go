@@ -22,7 +22,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxAnswer is the number of bytes to read of an answer.
+// maxAnswer is the maximum number of bytes to read from a response.
 const maxAnswer = 1 << 10
 
 // post sends a notification in the format of Standard Webhooks (https://www.standardwebhooks.com), for which receivers
@@ -54,7 +54,7 @@ func (w *Network) post(ctx context.Context, id spec.HookID, v spec.Hook, n spec.
 	return webhookResult(response)
 }
 
-// webhookResult returns the result for an answer.
+// webhookResult classifies a response.
 func webhookResult(response *http.Response) (Result, error) {
 	text, _ := io.ReadAll(io.LimitReader(response.Body, maxAnswer)) // the status decides, and the text only explains it
 	if response.StatusCode/100 == 2 {
@@ -66,12 +66,12 @@ func webhookResult(response *http.Response) (Result, error) {
 	}
 	switch response.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
-		return Rejected, errors.New(reason) // it would be rejected again, and others wait behind it
+		return Rejected, errors.New(reason) // a retry would be rejected too, and would block the queue
 	}
 	return Undelivered, errors.New(reason)
 }
 
-// requestReason returns why there was no answer, without the URL, which the user knows.
+// requestReason returns the cause of a failed request without the URL, which the user already knows.
 func requestReason(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
