@@ -17,18 +17,18 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// Document is the document of an API (OpenAPI 3.1), whose schemas are JSON Schema.
+// Document is an OpenAPI 3.1 document, whose schemas are JSON Schema.
 type Document struct {
-	// Paths are the routes, by path and, in small letters, method.
+	// Paths holds the operations by path and lowercase method.
 	Paths   map[string]map[string]Operation
-	routes  *http.ServeMux // knows which path a request is for
+	routes  *http.ServeMux // matches a request to its path
 	schemas *jsonschema.Compiler
 
-	mu       sync.Mutex // of schemas, and of compiled
+	mu       sync.Mutex // guards schemas and compiled
 	compiled map[string]*jsonschema.Schema
 }
 
-// Operation is what may be answered to a request.
+// Operation describes the allowed responses to a request.
 type Operation struct {
 	Responses map[string]struct {
 		Content map[string]any `json:"content"`
@@ -72,10 +72,10 @@ func Parse(text []byte) (*Document, error) {
 
 const documentURL = "agent:///openapi.json"
 
-// Judge says how an answer is not what the document says of it; "" when it is.
+// Judge describes how a response violates the document, or returns "" if it conforms.
 func (d *Document) Judge(r *http.Request, status int, header http.Header, body []byte) string {
 	if status == http.StatusTemporaryRedirect || status == http.StatusMovedPermanently {
-		return "" // the router sends who asks for //v1 to /v1
+		return "" // the router redirects //v1 to /v1
 	}
 	_, path := d.routes.Handler(r)
 	if path == "" {
@@ -103,7 +103,7 @@ func (d *Document) Judge(r *http.Request, status int, header http.Header, body [
 	if len(body) == 0 {
 		return ""
 	}
-	media, _, _ := mime.ParseMediaType(header.Get("Content-Type")) // "" is none of the document's
+	media, _, _ := mime.ParseMediaType(header.Get("Content-Type")) // an invalid type matches none in the document
 	if _, ok := response.Content[media]; !ok {
 		return fmt.Sprintf("the document has no %q as the answer %d to %s %s", media, status, r.Method, path)
 	}
@@ -124,7 +124,7 @@ func (d *Document) Judge(r *http.Request, status int, header http.Header, body [
 	return ""
 }
 
-// schema returns the one at a place in the document.
+// schema returns the schema at a location in the document.
 func (d *Document) schema(place ...string) (*jsonschema.Schema, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -140,7 +140,7 @@ func (d *Document) schema(place ...string) (*jsonschema.Schema, error) {
 	return s, err
 }
 
-// Held serves what next serves, and has the test fail for an answer that the document does not describe.
+// Held wraps next, and fails the test on any response that the document does not describe.
 func Held(t testing.TB, d *Document, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		recorder := &recorder{ResponseWriter: w, status: http.StatusOK}
@@ -151,7 +151,7 @@ func Held(t testing.TB, d *Document, next http.Handler) http.Handler {
 	})
 }
 
-// recorder remembers what is answered.
+// recorder captures a response.
 type recorder struct {
 	http.ResponseWriter
 	status int
