@@ -16,8 +16,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// authenticator is the middleware that authenticates requests. A listener on a network has tokens or asks for client
-// certificates (config.Validate). One without either serves everybody who reaches it.
+// authenticator is the middleware that authenticates requests. config.Validate requires tokens or client certificates on a
+// network listener. A listener with neither serves all clients.
 type authenticator struct {
 	tokens *Tokens
 	// clients returns the scopes of client certificates by name. nil gives every verified certificate the scope
@@ -34,7 +34,7 @@ func newAuthenticator(c Config, next http.Handler) http.Handler {
 
 func authenticating(next http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
 	a := &authenticator{tokens: tokens, clients: clients, refusals: newRefusalCounter(), log: log, next: next}
-	// A web page in a browser on this machine must not be able to change anything.
+	// A web page in a browser on this host must not be able to change anything.
 	return withRequestID(http.NewCrossOriginProtection().Handler(a))
 }
 
@@ -80,13 +80,13 @@ func (a *authenticator) authorize(r *http.Request) (caller, *problem) {
 	return who, refusal
 }
 
-// isHealthProbe reports whether a request needs no authentication and is never refused for overload.
+// isHealthProbe reports whether a request needs no authentication and is never rejected for overload.
 func isHealthProbe(r *http.Request) bool {
 	return r.URL.Path == "/livez" || r.URL.Path == "/readyz" || r.URL.Path == servedPath
 }
 
-// authenticate returns who sends a request. A valid token counts whatever else came from its source, so nobody can lock
-// others out.
+// authenticate identifies the sender of a request. A valid token is accepted regardless of earlier failures from its source,
+// so one client cannot lock out others.
 func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 	if peer, ok := r.Context().Value(peerKey{}).(caller); ok {
 		return peer, nil
@@ -128,8 +128,8 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 	return caller{name: entry.name, source: who.source, scope: entry.scope, limit: entry.limit}, nil
 }
 
-// scopeOf returns what a client certificate of that name allows, or "". Other directors read, unless the agent's file says
-// something else.
+// scopeOf returns the scope of the named client certificate, or "". Other directors have the read scope unless agent.hcl
+// overrides it.
 func (a *authenticator) scopeOf(name string) Scope {
 	clients := a.clients()
 	scope, listed := clients[name]
@@ -144,8 +144,7 @@ func (a *authenticator) scopeOf(name string) Scope {
 	return ""
 }
 
-// asksForLoopback reports whether a request on a loopback address also names loopback as its host. Another name may
-// point here to make a browser send requests (DNS rebinding).
+// asksForLoopback reports whether a request on a loopback address also names loopback as its host. This prevents DNS rebinding.
 func asksForLoopback(r *http.Request) bool {
 	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	if !ok || !local.IP.IsLoopback() {

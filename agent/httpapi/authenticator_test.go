@@ -185,7 +185,7 @@ func TestRefusedRequestsAreLoggedUpToALimit(t *testing.T) {
 			t.Errorf("answered %d, want 429 with Retry-After", answer.StatusCode)
 		}
 	}
-	f.want(t, http.StatusOK, "GET", "/v1/status", "", "Authorization", "Bearer secret") // nobody can lock others out
+	f.want(t, http.StatusOK, "GET", "/v1/status", "", "Authorization", "Bearer secret") // one client cannot lock out others
 	if got := strings.Count(log.String(), "refused a request"); got != maxExplainedRefusals ||
 		!strings.Contains(log.String(), "source=192.0.2.1 ") {
 		t.Errorf("%d lines: %s", got, log.String())

@@ -8,7 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// backupPath is a GET that answers with secrets, so it needs the scope write.
+// backupPath is a GET that returns secrets, so it requires the write scope.
 const backupPath = "/v1/backup"
 
 type backupOutput struct {

@@ -78,7 +78,7 @@ func TestInvalidBodyIsRefused(t *testing.T) {
 func TestInvalidNameIsRefused(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		path   string // the name, as it stands in the URL
+		path   string // the name, as it appears in the URL
 		status int
 	}{
 		"a slash":                        {"a%2Fb", 422},
@@ -237,7 +237,7 @@ func selfSigned(t *testing.T, until time.Time) (tls.Certificate, string) {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, path
 }
 
-// Invalid HTTP ends its connection and nothing else.
+// Invalid HTTP closes only its own connection.
 func TestInvalidHTTPIsRefused(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

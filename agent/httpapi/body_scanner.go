@@ -47,7 +47,7 @@ type bodyScanner struct {
 	inServers  bool
 }
 
-// scanBody reads a body until it ends or exceeds a limit. maxServers is 0 unless the body is a group. After a syntax
+// scanBody reads a body to the end, or until it exceeds a limit. maxServers is 0 unless the body is a group. After a syntax
 // error it returns what it has read, so that the route's decoder explains the error.
 func scanBody(source io.Reader, maxServers int, memory *reservation) (net.Buffers, error) {
 	s := &bodyScanner{source: source, maxServers: maxServers, memory: memory}

@@ -24,7 +24,7 @@ type caller struct {
 	limit  *grant.Limit // nil unless the token is limited to some real servers
 }
 
-// writesAll reports whether the caller may change any object. So may one of routes without authentication.
+// writesAll reports whether the caller may change any object. That includes callers of routes without authentication.
 func (c caller) writesAll() bool { return c.scope == ScopeWrite || c.scope == "" }
 
 // Keys of a request's context.
@@ -38,7 +38,7 @@ func callerOf(ctx context.Context) caller {
 	return c
 }
 
-// withPeer adds the user at the other end of a unix socket to the context. The mode of the socket has let the user in.
+// withPeer adds the user at the other end of a unix socket to the context. The socket's file mode has already authorized that user.
 func withPeer(ctx context.Context, conn net.Conn) context.Context {
 	socket, ok := conn.(*net.UnixConn)
 	if !ok {
@@ -69,7 +69,7 @@ func (a *api) audit(ctx context.Context, what string, kind spec.Kind, name, befo
 		[]slog.Attr{slog.String("old", before), slog.String("new", after)})...)
 }
 
-// auditSecrets logs an answer that has secrets in it.
+// auditSecrets logs that a response contained secrets.
 func (a *api) auditSecrets(ctx context.Context, what string) {
 	a.writeAudit(ctx, "gave secrets on request", slog.String("audit", what))
 }

@@ -13,11 +13,11 @@ import (
 
 // Partners are the other directors of the cluster.
 type Partners interface {
-	// Told returns where they are, as Terraform has said. It is never nil.
+	// Told returns the partners' endpoints, as last sent by Terraform. It never returns nil.
 	Told() spec.Partners
-	// Tell replaces that.
+	// Tell replaces the partners' endpoints.
 	Tell(spec.Partners) error
-	// Cluster asks them what they do.
+	// Cluster queries the status of all directors.
 	Cluster(context.Context) spec.Cluster
 }
 

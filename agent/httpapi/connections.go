@@ -13,17 +13,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
-// connectionPatience is how long a new connection may take until its first request before it makes room for others, and
-// how long another one waits for room. So a burst of clients is answered, and none of them is cut off.
+// connectionPatience is how long a new connection is protected from eviction before its first request, and how long a
+// connection waits for a free slot. It lets a burst of clients be served without dropping any.
 const connectionPatience = 2 * time.Second
 
-// connections bounds the number of connections of a listener. At the limit, a new connection takes the place of the
-// oldest one without any request, or else of the one that has been idle for longest. So idle clients keep nobody out. A
-// connection with a request under way is never closed.
+// connections limits the connections of a listener. At the limit, a new connection evicts the oldest one that has sent no
+// request, or else the one that has been idle longest, so idle clients cannot lock out others. A connection with a request
+// in flight is never closed.
 type connections struct {
 	limit *atomic.Int64 // 0 means no limit
 	log   *slog.Logger
-	// changed is told when a connection ends or becomes idle.
+	// changed is signaled when a connection closes or becomes idle.
 	changed chan struct{}
 
 	mu sync.Mutex
@@ -70,8 +70,8 @@ func (c *connections) connState(conn net.Conn, state http.ConnState) {
 	}
 }
 
-// awaitRoom reports whether there is room for another connection, and waits for some for a while. The lock is held, but
-// not while it waits.
+// awaitRoom waits briefly for a free slot, and reports whether there is one. The caller holds the lock, which is released
+// while waiting.
 func (c *connections) awaitRoom() bool {
 	patience := time.NewTimer(connectionPatience)
 	defer patience.Stop()
@@ -96,7 +96,7 @@ func (c *connections) awaitRoom() bool {
 func (c *connections) move(conn net.Conn, in *order.List) {
 	p := c.all[conn]
 	if p == nil {
-		return // it was closed to make room
+		return // already evicted
 	}
 	if p.list != nil {
 		p.list.Remove(p.element)

@@ -16,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// delete deletes an object. A missing one is a success. It returns 202 for an object that drains.
+// delete deletes an object. It succeeds if the object does not exist. It returns 202 for an object that drains.
 func (k objectKind[Spec, State]) delete(ctx context.Context, a *api, key string, r request) (*deleteOutput, error) {
 	if err := requireWriteScope(ctx, r.dryRun); err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r r
 	return o, err
 }
 
-// deleteAlone returns the change that deletes an object which nothing else goes with.
+// deleteAlone returns the change that deletes an object without dependents.
 func deleteAlone(kind spec.Kind, key string, r request) ([]spec.Change, error) {
 	if r.drain != nil {
 		return nil, newProblem(http.StatusUnprocessableEntity, "drain: only real servers have connections to drain", nil)
@@ -144,7 +144,7 @@ func deleteServer(d spec.Desired, key string, r request) ([]spec.Change, error) 
 	return d.RemoveServer(parsed, timeout, time.Now()), nil
 }
 
-// deleteService returns the changes that delete a virtual server, with its real servers if the request says cascade.
+// deleteService returns the changes that delete a virtual server, with its real servers if the request specifies cascade.
 func deleteService(d spec.Desired, key string, r request) ([]spec.Change, error) {
 	if r.drain != nil {
 		return nil, newProblem(http.StatusUnprocessableEntity, "drain: a virtual server is deleted immediately: delete its real servers first, which drains them, and then "+
@@ -216,8 +216,8 @@ func deleteGroup(d spec.Desired, key string, r request) ([]spec.Change, error) {
 	return changes, nil
 }
 
-// deleteWithLastServer returns the changes that delete a virtual server as soon as its last real server is gone.
-// Servers that were released for another resource have nobody to delete them any more, so they are deleted at once.
+// deleteWithLastServer returns the changes that delete a virtual server as soon as its last real server is gone. Servers
+// that were released for another resource have no owner left to delete them, so they are deleted immediately.
 func deleteWithLastServer(d spec.Desired, service string) (changes []spec.Change, err error) {
 	if d.Ownerships.Get(spec.KindRealServerGroup, service).Released {
 		d, changes = d.DissolveGroup(service, true)

@@ -108,7 +108,7 @@ func (a *api) setDrain(ctx context.Context, what, key string,
 		fmt.Sprintf("the drain of real server %q is stored but could not be applied; the agent will retry", key))
 }
 
-// parseDrainTimeout returns how long a drain may take; nil if the request does not say.
+// parseDrainTimeout returns the requested drain timeout, or nil if it is unset.
 func parseDrainTimeout(text string) (*spec.Duration, error) {
 	if text == "" {
 		return nil, nil

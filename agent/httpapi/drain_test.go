@@ -57,7 +57,7 @@ func TestDrainTimeoutComesFromRequestServerOrService(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		service, server, query string
-		want                   time.Duration // 0 is at once
+		want                   time.Duration // 0 means immediately
 	}{
 		"nobody says":              {"", `{}`, "", 30 * time.Second},
 		"the service says":         {`"drain_timeout":"5m",`, `{}`, "", 5 * time.Minute},
@@ -96,7 +96,7 @@ func TestPutEndsTheDrainOfAServer(t *testing.T) {
 		t.Error("it is still being removed")
 	}
 	f.want(t, http.StatusAccepted, "DELETE", serverURL, "")
-	f.want(t, http.StatusNoContent, "DELETE", serverURL+"?drain=0s", "") // now at once
+	f.want(t, http.StatusNoContent, "DELETE", serverURL+"?drain=0s", "") // now without a drain
 	f.want(t, http.StatusNotFound, "GET", serverURL, "")
 }
 

@@ -26,8 +26,7 @@ type Events interface {
 }
 
 const (
-	// heartbeat is the time between two signs of life in an idle stream. Proxies and firewalls forget a connection
-	// after a minute or so.
+	// heartbeat is the keepalive interval of an idle stream. Proxies and firewalls drop idle connections after about a minute.
 	heartbeat = 15 * time.Second
 	// sendTimeout bounds one write to a reader.
 	sendTimeout = 10 * time.Second
@@ -177,11 +176,11 @@ func (s *stream) add(e spec.Event) {
 	fmt.Fprintf(&s.text, "event: %s\ndata: %s\n\n", e.Type, data)
 }
 
-// sendDropped tells a reader that it was too slow.
+// sendDropped notifies a reader that it was too slow.
 func (s *stream) sendDropped() {
 	s.add(spec.Event{Type: spec.EventDropped, Time: time.Now().Round(0),
 		Reason: fmt.Sprintf("events after %d were discarded before they could be sent: the client reads too slowly", s.after)})
-	_ = s.flush() // the stream ends whether or not this arrives
+	_ = s.flush() // the stream closes whether or not this arrives
 }
 
 // flush sends the text to the reader.
@@ -195,6 +194,6 @@ func (s *stream) flush() error {
 	}
 	s.text.Reset()
 	err := s.control.Flush()
-	_ = s.control.SetWriteDeadline(time.Time{}) // HTTP/2 ends a stream at its deadline, also when nothing is written
+	_ = s.control.SetWriteDeadline(time.Time{}) // HTTP/2 resets a stream at its deadline, even while idle
 	return err
 }

@@ -45,7 +45,7 @@ func (r *reader) Header() http.Header    { return r.header }
 func (r *reader) WriteHeader(status int) { r.status = status }
 func (r *reader) Flush()                 {}
 
-// SetWriteDeadline does as HTTP/2: a deadline that passes ends the stream, also when nothing is written.
+// SetWriteDeadline mimics HTTP/2, where an expired deadline resets even an idle stream.
 func (r *reader) SetWriteDeadline(at time.Time) error {
 	r.reset = r.reset || !r.late.IsZero() && time.Now().After(r.late)
 	r.late = at
@@ -279,7 +279,7 @@ func TestTooManyReadersAreRefused(t *testing.T) {
 		for _, ended := range streams {
 			<-ended
 		}
-		// ends at once: the server stops
+		// This stream closes immediately, because the server is shutting down.
 		again, ended := f.follow(context.WithValue(t.Context(), serverContextKey{}, ctx), "/v1/events")
 		<-ended
 		if again.status == http.StatusServiceUnavailable {
@@ -395,8 +395,8 @@ func TestInvalidWaitIsRefused(t *testing.T) {
 	}
 }
 
-// Over real connections, because the timeouts of ordinary requests must not apply to streams, and a shutdown has to end
-// them at once.
+// Over real connections, because the timeouts of ordinary requests must not apply to streams, and a shutdown has to close
+// them immediately.
 func TestStreamOutlastsTheLimitsAndEndsWithTheServer(t *testing.T) {
 	t.Parallel()
 	f, events := withEvents(t)

@@ -12,12 +12,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Failovers are of objects that a director can leave to others.
+// Failovers controls the manual failover of one kind of object.
 type Failovers interface {
-	// Failover makes the director hand an object over and stay away, and returns when another one has it. It returns a
-	// Conflict if that is not possible.
+	// Failover hands an object over to another director until EndFailover, and waits for the takeover. It returns a Conflict
+	// if that is not possible.
 	Failover(ctx context.Context, name string) error
-	// EndFailover has the director take part again.
+	// EndFailover makes the director eligible again.
 	EndFailover(name string) error
 }
 
@@ -27,11 +27,11 @@ type Routers interface {
 	// Hold keeps a VRRP instance from becoming active for up to atMost. The instance need not exist yet. It returns a
 	// Conflict if the instance is active.
 	Hold(name string, atMost time.Duration) error
-	// EndHold ends a hold, if there is one.
+	// EndHold releases a hold, if there is one.
 	EndHold(name string)
 }
 
-// Conflict is the error for a request that is valid but not possible in the present state. The API answers 409.
+// Conflict is the error for a request that is valid but not possible in the current state. The API responds with 409.
 type Conflict struct{ Reason string }
 
 // Error returns the reason, in words for the user.

@@ -17,7 +17,7 @@ import (
 // replaced is a Store that a test can exchange.
 type replaced struct{ Store }
 
-// Any request to any path gets an answer of the API, and never an internal error.
+// Any request to any path gets a documented response, and never an internal error.
 func FuzzRequest(f *testing.F) {
 	for _, o := range []struct{ path, body string }{
 		{scriptPath, script}, {instancePath, instance}, {servicePath, service}, {serverURL, server},

@@ -12,8 +12,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
-// borrowedListener is a listener whose Close ends only the accepting. The socket stays open and queues connections for
-// the next server on it.
+// borrowedListener is a listener whose Close only stops accepting. The socket stays open and queues connections for the next
+// server on it.
 type borrowedListener struct {
 	net.Listener
 	deadline func(time.Time) error
@@ -43,7 +43,7 @@ func (l borrowedListener) Close() error {
 	return l.deadline(time.Unix(1, 0))
 }
 
-// pendingRequests tracks the connections with a request under way, and new ones that are about to send one.
+// pendingRequests tracks the connections with a request in flight, and new ones that are about to send one.
 type pendingRequests struct {
 	mu    sync.Mutex
 	conns map[net.Conn]connection
@@ -74,7 +74,7 @@ const (
 	pendingPoll = 2 * time.Millisecond
 )
 
-// wait returns when no request is pending, or when the context ends.
+// wait returns when no request is pending, or when ctx is canceled.
 func (p *pendingRequests) wait(ctx context.Context) {
 	for p.anyLeft() {
 		if !goroutine.Sleep(ctx, pendingPoll) {

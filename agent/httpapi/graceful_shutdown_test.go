@@ -31,7 +31,7 @@ func TestPausedServerFinishesItsRequestsAndTheNextOneTakesNewOnes(t *testing.T) 
 	slow := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		arrived <- struct{}{}
 		<-answer
-		_, _ = io.WriteString(w, "first") // or the test says so
+		_, _ = io.WriteString(w, "first") // the test checks the response
 	})
 	s, err := Listen("127.0.0.1:0", TLSFiles{}, nil, 0, slow, slog.New(slog.DiscardHandler))
 	if err != nil {

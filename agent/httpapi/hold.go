@@ -26,7 +26,7 @@ func (in instancePut) request() (request, []byte) {
 	return r, body
 }
 
-// beginHold holds the instance of a request, if the request says so.
+// beginHold holds the instance if the request specifies a hold.
 func (a *api) beginHold(key string, r request) error {
 	if r.hold == "" {
 		return nil
@@ -49,7 +49,7 @@ func (a *api) beginHold(key string, r request) error {
 	return a.errorBeforeStore(err, fmt.Sprintf("hold %s %q", spec.KindVRRPInstance, key))
 }
 
-// endHold ends the hold of an instance.
+// endHold releases the hold of an instance.
 func (a *api) endHold(kind spec.Kind, key string) {
 	if kind == spec.KindVRRPInstance && a.routers != nil {
 		a.routers.EndHold(key)

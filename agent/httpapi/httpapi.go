@@ -28,7 +28,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// openAPIPath is the path of the OpenAPI document, without its ending .json.
+// openAPIPath is the path of the OpenAPI document, without the .json extension.
 const openAPIPath = "/v1/openapi"
 
 // MaxBody bounds the body of a request, in bytes.
@@ -43,21 +43,21 @@ type Store interface {
 	Backup(w io.Writer) error
 }
 
-// Director applies the stored state to the machine.
+// Director applies the stored state to the host.
 type Director interface {
-	// Check reports what this machine cannot do. v is the spec of any kind.
+	// Check reports the fields that this host cannot support. v is the spec of any kind.
 	Check(ctx context.Context, v any) spec.FieldErrors
-	// Apply makes the machine match the stored state, and returns after the kernel was read back. An error concerns
-	// only the object of that kind and key; see spec.Change.
+	// Apply reconciles the host with the stored state, and returns after the kernel was read back. An error concerns only
+	// the object of that kind and key; see spec.Change.
 	Apply(ctx context.Context, kind spec.Kind, key string) error
-	// Status returns the present status.
+	// Status returns the current status.
 	Status(ctx context.Context) spec.Status
 	Measured
-	// Refresh looks at the kernel again, unless that was done a moment ago.
+	// Refresh rereads the kernel's state, unless it was read very recently.
 	Refresh(ctx context.Context)
-	// StatusOf returns the status of one object from the last look at the kernel: after Apply, what that has read back.
+	// StatusOf returns the status of one object as last read from the kernel. After Apply, that is the state that Apply read back.
 	StatusOf(ctx context.Context, kind spec.Kind, key string) spec.Status
-	// Ready returns why the director does not work yet, or nil.
+	// Ready returns why the director is not ready, or nil.
 	Ready() error
 }
 
@@ -75,7 +75,7 @@ type Config struct {
 	Witness func(context.Context, spec.WitnessRequest) spec.WitnessReport
 	// Routers controls the VRRP instances. It may be nil.
 	Routers Routers
-	// Anycast leaves anycast addresses to other directors. It may be nil.
+	// Anycast controls the failover of anycast addresses. It may be nil.
 	Anycast Failovers
 	// Events has the latest events. It may be nil.
 	Events Events
@@ -87,7 +87,7 @@ type Config struct {
 	//
 	// Deprecated: Use SpecWarnings.
 	DryRunWarnings func(v any) spec.FieldErrors
-	// Facts returns facts about the machine. It may be nil.
+	// Facts returns facts about the host. It may be nil.
 	Facts func() (spec.Facts, error)
 	// Warnings returns the lines that /readyz shows without authentication. It may be nil.
 	Warnings func() []string
@@ -103,13 +103,13 @@ type Config struct {
 	Snapshots *snapshot.Cache
 	// History records who makes each change. It may be nil.
 	History History
-	// Tokens are the accepted bearer tokens. nil serves everybody whom the listener lets in.
+	// Tokens are the accepted bearer tokens. If it is nil, every client that the listener accepts is served.
 	Tokens *Tokens
 	// MaxObjects returns how many objects the director may keep; 0 and a nil function mean no limit.
 	MaxObjects func() int
 	// Clients maps the names of client certificates to their scopes. nil lets all of them write.
 	Clients map[string]Scope
-	// Collectors are served on /metrics beside the metrics of the status.
+	// Collectors are served on /metrics in addition to the status metrics.
 	Collectors []prometheus.Collector
 	Version    string
 	Log        *slog.Logger
@@ -134,7 +134,7 @@ type api struct {
 	writes     *confirm.Writes                                             // may be nil
 	waiters    waiters
 	maxObjects func() int // may be nil; 0 means no limit
-	// capacity is used within Store.Update alone.
+	// capacity is accessed only within Store.Update.
 	capacity       capacity
 	events         Events
 	requests       requestEvents
@@ -148,9 +148,9 @@ type api struct {
 // Handler returns the routes of the API, with authentication.
 func Handler(c Config) http.Handler { return Authenticate(Routes(c), c.Tokens, c.Clients, c.Log) }
 
-// Authenticate adds authentication to routes. It accepts a token, a client certificate with one of the names, and any
-// user of a unix socket. Without tokens it serves everybody whom the listener lets in, so a listener whose tokens
-// cannot be read must not be opened.
+// Authenticate adds authentication to routes. It accepts a token, a client certificate with one of the names, and any user
+// of a unix socket. Without tokens it serves every client that the listener accepts, so a listener whose tokens cannot be
+// read must not be opened.
 func Authenticate(routes http.Handler, tokens *Tokens, clients map[string]Scope, log *slog.Logger) http.Handler {
 	return newAuthenticator(Config{Tokens: tokens, Clients: clients, Log: log}, limitRequests(routes))
 }
@@ -218,7 +218,7 @@ func register(h huma.API, a *api, c Config) {
 	registerConnectionTable(h, a, c.Connections)
 }
 
-// notFound answers a request without a route: 405 if the path has other methods, else 404.
+// notFound responds to a request without a route: 405 if the path has other methods, else 404.
 func notFound(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) {
 	var others []string
 	for _, method := range []string{http.MethodGet, http.MethodPut, http.MethodPost, http.MethodDelete} {
@@ -243,7 +243,7 @@ func humaConfig(version string) huma.Config {
 	config.OpenAPIPath = openAPIPath
 	config.DocsPath = ""
 	config.SchemasPath = ""
-	config.CreateHooks = nil // otherwise answers have a $schema member
+	config.CreateHooks = nil // otherwise responses have a $schema member
 	format := huma.Format{
 		Marshal:   func(w io.Writer, v any) error { return json.MarshalWrite(w, v, json.Deterministic(true)) },
 		Unmarshal: func(data []byte, v any) error { return json.Unmarshal(data, v) },
@@ -259,7 +259,7 @@ func (a *api) apply(ctx context.Context, kind spec.Kind, key string) error {
 	return a.director.Apply(ctx, kind, key)
 }
 
-// errorBeforeStore returns the answer for an error that has kept a change from being stored.
+// errorBeforeStore returns the response for an error that has kept a change from being stored.
 func (a *api) errorBeforeStore(err error, doing string) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return a.logFailure(err, http.StatusInsufficientStorage, doing)
@@ -267,7 +267,7 @@ func (a *api) errorBeforeStore(err error, doing string) error {
 	return a.errorAfterStore(err, doing)
 }
 
-// errorAfterStore returns the answer for a change that is stored and could not be applied. It never says that the
+// errorAfterStore returns the response for a change that is stored and could not be applied. It never reports that the
 // change is not stored, even if the disk is full.
 func (a *api) errorAfterStore(err error, doing string) error {
 	switch {
@@ -280,7 +280,7 @@ func (a *api) errorAfterStore(err error, doing string) error {
 	return a.logFailure(err, http.StatusInternalServerError, doing)
 }
 
-// logFailure logs an error and returns its answer. A client that has disconnected is no error.
+// logFailure logs an error and returns its response. A client that has disconnected is not an error.
 func (a *api) logFailure(err error, status int, doing string) error {
 	if p, ok := errors.AsType[*problem](err); ok {
 		return p

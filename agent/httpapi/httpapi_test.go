@@ -24,7 +24,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// fakeDirector applies at once, and fails on request.
+// fakeDirector applies immediately, and fails on request.
 type fakeDirector struct {
 	applied  atomic.Int64
 	refuse   spec.FieldErrors
@@ -112,7 +112,7 @@ func (f *fixture) config() Config {
 	return Config{Store: f.store, Director: f, Version: "test", Log: slog.New(slog.DiscardHandler)}
 }
 
-// newTestHandler returns a handler that compares every answer with the OpenAPI document.
+// newTestHandler returns a handler that compares every response with the OpenAPI document.
 func newTestHandler(t testing.TB, c Config) http.Handler {
 	t.Helper()
 	return apitest.Held(t, documentOf(t, c), Handler(c))
@@ -237,7 +237,7 @@ func TestPasswordIsStoredAndNeverReturned(t *testing.T) {
 	if f.store.Desired().Revision != before.Revision {
 		t.Error("the same password is a change")
 	}
-	// A new password is a change that no answer shows.
+	// A new password is a change that no response shows.
 	answers.WriteString(f.want(t, http.StatusOK, "PUT", instancePath, strings.Replace(with, "s3cret", "s3cret2", 1),
 		"If-Match", etag))
 	if got := f.store.Desired().VRRPInstances["web"].AuthPass; string(got) != "s3cret2" {

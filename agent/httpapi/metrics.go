@@ -18,17 +18,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Measured is what metrics are made of.
+// Measured is the source of the metrics.
 type Measured interface {
-	// Measure returns the present status without its virtual servers, and these one by one, in order of their names:
-	// there may be too many real servers for having the status of all at once.
+	// Measure returns the current status without virtual servers, and an iterator over those, sorted by name. The status of
+	// all real servers may be too large to hold in memory.
 	Measure(ctx context.Context) (spec.Status, iter.Seq2[string, spec.VirtualServerStatus])
 }
 
-// metricsHandler serves metrics as client_golang's promhttp does, but does not have all series in memory at once.
+// metricsHandler serves metrics as client_golang's promhttp does, but streams the series to bound memory use.
 type metricsHandler struct {
 	measured Measured
-	// parts has what is not made of the status.
+	// parts holds the collectors that do not derive from the status.
 	parts *prometheus.Registry
 }
 
@@ -40,8 +40,8 @@ func MetricsHandler(m Measured, more ...prometheus.Collector) http.Handler {
 	return metricsHandler{m, parts}
 }
 
-// ServeHTTP serves all metrics, or those that name[] lists in the query. idle_servers=false leaves out real servers of
-// which there is nothing to say.
+// ServeHTTP serves all metrics, or those that name[] lists in the query. idle_servers=false omits healthy real servers
+// without traffic.
 func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	withIdle := true
@@ -67,7 +67,7 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out := io.Writer(w)
 	if acceptsGzip(r.Header) {
 		w.Header().Set("Content-Encoding", "gzip")
-		packed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is a valid one
+		packed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 		defer func() { _ = packed.Close() }()               // the client may have disconnected
 		out = packed
 	}
@@ -82,7 +82,7 @@ func (h metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = writeServiceMetrics(&seriesWriter{out: out, format: format, wanted: wanted}, measureServices(services, withIdle))
 }
 
-// acceptsGzip reports whether the client takes an answer that is compressed with gzip.
+// acceptsGzip reports whether the client accepts gzip encoding.
 func acceptsGzip(h http.Header) bool {
 	for _, coding := range strings.Split(h.Get("Accept-Encoding"), ",") {
 		name, quality, _ := strings.Cut(coding, ";")

@@ -46,7 +46,7 @@ func busyServices() services {
 	}
 }
 
-// scrape asks for metrics. header has names and values in turn.
+// scrape requests metrics. header alternates names and values.
 func scrape(t *testing.T, m Measured, query string, header ...string) *http.Response {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, "/metrics"+query, nil)
@@ -95,7 +95,7 @@ func TestTrafficMetricsHaveTheLabelsOfNodeExporter(t *testing.T) {
 	}
 }
 
-// manyServers is a service whose servers are more than one piece of a metric. Each has another weight.
+// manyServers returns a service whose series span several chunks. Each server has a different weight.
 func manyServers() services {
 	servers := map[string]spec.RealServerStatus{}
 	for i := range 2*maxPiece + 1 {
@@ -105,7 +105,7 @@ func manyServers() services {
 	return services{"web": {RealServers: servers}}
 }
 
-// A parser that allows a metric to have one type line alone reads the same from all formats, compressed or not.
+// A parser that allows only one TYPE line per metric reads the same values from every format, compressed or not.
 func TestMetricsOfManyServersAreTheSameInEveryFormat(t *testing.T) {
 	t.Parallel()
 	const delimited = "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited"

@@ -46,8 +46,8 @@ func (r parameterSchemas) Schema(t reflect.Type, allowRef bool, hint string) *hu
 	return r.Registry.Schema(t, allowRef, hint)
 }
 
-// completeOpenAPI adds to the OpenAPI document what huma does not know: the problems that errors answer with, the 201
-// of a create, the kinds of objects, and the routes beside huma.
+// completeOpenAPI adds to the OpenAPI document what huma does not know: the error responses, the 201 of a create, the kinds
+// of objects, and the routes that bypass huma.
 func completeOpenAPI(doc *huma.OpenAPI) {
 	doc.AddOperation(&huma.Operation{
 		OperationID: "metrics", Method: http.MethodGet, Path: "/metrics", Tags: []string{"director"},

@@ -14,7 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Every test with a fixture compares its answers with the document; see newFixture.
+// Every test with a fixture compares its responses with the document; see newFixture.
 func TestOpenAPIHasEveryRoute(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -143,7 +143,7 @@ func TestInvalidTransferIsRefused(t *testing.T) {
 	f.ask(t, http.StatusBadRequest, "DELETE", serverURL+"?owner=a&plan=/", "")
 }
 
-// Another name in Terraform is still the same service for the kernel and for clients, so none of it is removed.
+// A rename in Terraform does not change the service for the kernel or for clients, so nothing is removed.
 func TestRenamedVirtualServerKeepsItsService(t *testing.T) {
 	t.Parallel()
 	const renamed, transfer = "/v1/virtual-servers/www", `{"plan":"p1","kind":"virtual_server","key":"web","owner":"v"}`

@@ -64,7 +64,7 @@ func (p *problem) Error() string             { return p.Detail }
 func (p *problem) GetStatus() int            { return p.Status }
 func (p *problem) ContentType(string) string { return problemType }
 
-// MarshalJSON encodes the problem alone, without the fields of a Go error.
+// MarshalJSON encodes only the problem, without the fields of a Go error.
 func (p *problem) MarshalJSON() ([]byte, error) { return spec.Encode(p.Problem) }
 
 // replaceHumaErrors replaces huma's errors, such as for a body that is too large. They repeat the value that was sent,

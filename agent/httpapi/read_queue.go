@@ -27,7 +27,7 @@ func queueReads(budget *memoryBudget, store Store, next http.Handler) http.Handl
 		// A request that waits for a change has its own limit, and must not keep its place meanwhile.
 		if queue := queues[r.URL.Path]; queue != nil && !r.URL.Query().Has("wait") {
 			r = r.WithContext(share.Arrive(r.Context()))
-			needed := min(int64(store.Desired().Objects())*readMemoryPerObject, capacity/2) // one slow client blocks nobody
+			needed := min(int64(store.Desired().Objects())*readMemoryPerObject, capacity/2) // one slow client must not block others
 			if queue.Acquire(r.Context(), needed) != nil {
 				return // the client has disconnected
 			}

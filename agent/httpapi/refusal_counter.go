@@ -7,18 +7,17 @@ import (
 )
 
 const (
-	// refusalWindow is the time over which refused requests are counted.
+	// refusalWindow is the time over which rejected requests are counted.
 	refusalWindow = time.Minute
-	// maxExplainedRefusals is how many refusals of a source are explained and logged in a window. A person's mistakes
-	// are fewer.
+	// maxExplainedRefusals is how many rejections per source are explained and logged in a window. It is enough for human error.
 	maxExplainedRefusals = 20
 	// maxSources bounds the memory. When it is reached, a new window begins for all sources.
 	maxSources = 10_000
 )
 
-// refusalCounter counts refused requests by source. Above the limit a refusal is neither explained nor logged, which
-// keeps the log from filling up. It does not block a source, because that would let one client lock out others behind
-// the same address. What keeps a token from being guessed is its length.
+// refusalCounter counts rejected requests by source. Above the limit, a rejection is neither explained nor logged, which
+// keeps the log from filling up. It does not block a source, because one client could then lock out others behind the same
+// address. Tokens are protected from guessing by their length.
 type refusalCounter struct {
 	mu       sync.Mutex
 	since    time.Time
@@ -27,7 +26,7 @@ type refusalCounter struct {
 
 func newRefusalCounter() *refusalCounter { return &refusalCounter{bySource: map[string]int{}} }
 
-// add counts a refusal, and reports whether it is to be explained and logged.
+// add counts a rejection, and reports whether it is to be explained and logged.
 func (f *refusalCounter) add(source string, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// renameInput is a request for another name.
+// renameInput is the input of a rename.
 type renameInput struct {
 	NamePath
 	To     string `query:"to" doc:"the new name"`
@@ -31,7 +31,7 @@ func registerRename[Spec, State any](h huma.API, a *api, k objectKind[Spec, Stat
 	})
 }
 
-// rename gives an object another name, and returns it. A repeated request succeeds.
+// rename renames an object and returns it. It is idempotent.
 func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameInput) (*objectOutput[Spec, State], error) {
 	if err := requireWriteScope(ctx, in.DryRun); err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func (k objectKind[Spec, State]) rename(ctx context.Context, a *api, in *renameI
 	return k.get(ctx, a, key)
 }
 
-// renameService renames the virtual server that a resource takes over under another name, so that it stays in service.
+// renameService renames the virtual server that a resource takes over under a new name, so that it stays in service.
 func renameService(d spec.Desired, key string, v spec.VirtualServer, r request) (spec.Desired, []spec.Change) {
 	if r.resource.ID == "" {
 		return d, nil

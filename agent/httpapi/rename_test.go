@@ -23,7 +23,7 @@ func TestRenameKeepsWhatBelongsToAnObjectAndWhatRefersToIt(t *testing.T) {
 		t.Fatal("a dry run has changed the name")
 	}
 	f.want(t, http.StatusConflict, "POST", servicePath+"/rename?to=www", "", "Terraform-Owner", "other")
-	for range 2 { // a lost answer is asked for again
+	for range 2 { // the client retries after a lost response
 		f.want(t, http.StatusOK, "POST", servicePath+"/rename?to=www", "", "Terraform-Owner", "v")
 		f.want(t, http.StatusOK, "POST", instancePath+"/rename?to=outside", "", "Terraform-Owner", "i")
 	}
@@ -64,5 +64,5 @@ func TestRenameIsRefused(t *testing.T) {
 			t.Errorf("%s answered %s, want %q in it", target, answer, want.text)
 		}
 	}
-	f.want(t, http.StatusOK, "POST", servicePath+"/rename?to=Web", "") // it differs from itself alone
+	f.want(t, http.StatusOK, "POST", servicePath+"/rename?to=Web", "") // the name conflicts only with the object itself
 }

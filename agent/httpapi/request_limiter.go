@@ -15,7 +15,7 @@ const (
 	overloadRetryAfter = time.Second
 )
 
-// requestLimiter is the middleware that refuses requests above the limits, so that those under way can finish.
+// requestLimiter is the middleware that rejects requests above the limits, so that those in flight can finish.
 type requestLimiter struct {
 	allRequests, largeRequests chan struct{}
 	next                       http.Handler

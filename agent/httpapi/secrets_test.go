@@ -22,7 +22,7 @@ func TestOmittedSecretIsKept(t *testing.T) {
 	unchecked, _, _ := strings.Cut(service, `,"health_check"`)
 	for name, tt := range map[string]struct {
 		path, body, secret, want string
-		// needed says that the object is invalid without the secret.
+		// needed means that the object is invalid without the secret.
 		needed bool
 		has    func(d spec.Desired) spec.Secret
 	}{

@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// maxPiece is how many series of a metric are in memory at once in the text format. The other formats begin a metric
-// with its length, and need it as a whole.
+// maxPiece is how many series of a metric are buffered in the text format. The other formats are length-prefixed, and need
+// the whole metric.
 const maxPiece = 256
 
 // seriesWriter writes metrics of very many series each. For every metric call begin, add for each series, and end.
@@ -28,7 +28,7 @@ type seriesWriter struct {
 	err    error
 }
 
-// begin begins a metric. Its labels are in the order of the alphabet.
+// begin starts a metric. Its labels must be in alphabetical order.
 func (w *seriesWriter) begin(name, help string, counter bool, labels []string) {
 	kind := dto.MetricType_GAUGE
 	if counter {
@@ -38,7 +38,7 @@ func (w *seriesWriter) begin(name, help string, counter bool, labels []string) {
 	w.labels, w.series, w.later, w.skip = labels, nil, false, !w.wanted(name)
 }
 
-// add adds a series with the values of its labels. It leaves out NaN.
+// add adds a series with the values of its labels. It skips NaN.
 func (w *seriesWriter) add(value float64, labels ...string) {
 	if w.skip || w.err != nil || math.IsNaN(value) {
 		return
@@ -76,7 +76,7 @@ func (w *seriesWriter) newSeries() *dto.Metric {
 	return s
 }
 
-// end ends a metric. It returns the first error since the beginning.
+// end finishes a metric, and returns the first error so far.
 func (w *seriesWriter) end() error {
 	if len(w.piece.Metric) > 0 {
 		w.flush()
@@ -91,7 +91,7 @@ func (w *seriesWriter) flush() {
 		w.err = expfmt.NewEncoder(&w.text, w.format).Encode(&w.piece)
 	}
 	text := w.text.Bytes()
-	if w.later { // the line with the type stands once, before the first series
+	if w.later { // the TYPE line appears once, before the first series
 		_, text, _ = bytes.Cut(text, []byte("\n"))
 	}
 	if w.err == nil {

@@ -94,7 +94,7 @@ func NewServer(listener net.Listener, files TLSFiles, tokens *Tokens, limit int,
 // Limit bounds the number of connections from the next one on; 0 means no limit.
 func (s *Server) Limit(connections int) { s.limit.Store(int64(connections)) }
 
-// server returns the http.Server of one Run. Requests that wait for events end when serving does.
+// server returns the http.Server of one Run. Requests that wait for events return when serving is canceled.
 func (s *Server) server(serving context.Context) *http.Server {
 	return &http.Server{
 		BaseContext: func(net.Listener) context.Context {
@@ -133,12 +133,12 @@ func (s *Server) Reload() error {
 	return errors.Join(s.tls.certificate.reload(), s.tls.clientCAs.reload())
 }
 
-// ErrPaused is the cause of a context that ends because another process takes over the listener, or because Run will be
-// called again. Requests under way then get more time.
+// ErrPaused is the cancellation cause when another process takes over the listener, or when Run will be called again.
+// Requests in flight then get more time.
 var ErrPaused = errors.New("another process is taking over the API")
 
-// Run serves until the context ends. Requests under way then get some time to finish. New connections wait in the
-// socket for the next server on it.
+// Run serves until ctx is canceled. Requests in flight then get some time to finish. New connections wait in the socket for
+// the next server on it.
 func (s *Server) Run(ctx context.Context) error {
 	listener, err := newBorrowedListener(s.listener)
 	if err != nil {
@@ -165,8 +165,8 @@ func (s *Server) Run(ctx context.Context) error {
 	return nil
 }
 
-// finish waits for requests under way. http.Server.Shutdown alone is not enough: it closes connections whose first
-// request has just been read.
+// finish waits for requests in flight. http.Server.Shutdown alone is not enough: it closes connections whose first request
+// has just been read.
 func (s *Server) finish(ctx context.Context, server *http.Server, pending *pendingRequests) {
 	timeout := shutdownTimeout
 	if errors.Is(context.Cause(ctx), ErrPaused) {
@@ -184,8 +184,7 @@ func (s *Server) finish(ctx context.Context, server *http.Server, pending *pendi
 // Close closes the listener.
 func (s *Server) Close() error { return s.listener.Close() }
 
-// listenUnix opens a socket that only its owner can use. It replaces the socket of a dead agent, but not one that
-// somebody serves.
+// listenUnix opens a socket that only its owner can use. It replaces the socket of a dead agent, but not one that is in use.
 func listenUnix(path string) (net.Listener, error) {
 	if conn, err := net.Dial("unix", path); err == nil {
 		_ = conn.Close()

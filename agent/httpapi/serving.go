@@ -57,7 +57,7 @@ func registerServing(h huma.API, source Serving) {
 	})
 }
 
-// worst returns the worst answer among the objects in question. Of equal verdicts, the first reason in the alphabet wins.
+// worst returns the worst verdict among the selected objects. Ties go to the alphabetically first reason.
 func (in *servedInput) worst(report *spec.Serving) spec.Answer {
 	rank := map[string]int{spec.VerdictYes: 1, spec.VerdictUnknown: 2, spec.VerdictNo: 3}
 	var worst spec.Answer
@@ -73,7 +73,7 @@ func notConfigured() spec.Answer {
 	return spec.Answer{Verdict: spec.VerdictNo, Reason: string(serving.NotConfigured)}
 }
 
-// answers returns those of the named objects, or else of all.
+// answers returns the verdicts of the named objects, or of all objects if none is named.
 func (in *servedInput) answers(report *spec.Serving) (all []spec.Answer) {
 	for kind, name := range map[spec.Kind]string{
 		spec.KindVirtualServer: in.VirtualServer, spec.KindVRRPInstance: in.VRRPInstance, spec.KindAnycastAddress: in.AnycastAddress,

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxWait bounds the parameter wait. A proxy may take a connection that is silent for longer for dead.
+	// maxWait bounds the wait parameter. A proxy may drop a connection that is idle for longer.
 	maxWait = time.Minute
 	// snapshotPoll is how often a waiting request looks for changes without an event, such as a weight.
 	snapshotPoll = time.Second

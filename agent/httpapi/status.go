@@ -39,8 +39,8 @@ func registerStatus(h huma.API, a *api, c Config) {
 		a.director.Ready, c.Warnings)
 }
 
-// registerHealth adds a health probe, which answers 200 or 503 to anybody. Warnings do not make it 503: a disk that is
-// full on all directors would otherwise take all of them out of service.
+// registerHealth adds a health probe, which responds with 200 or 503 without authentication. Warnings do not make it 503: a
+// disk that is full on all directors would otherwise take all of them out of service.
 func registerHealth(h huma.API, id, summary string, check func() error, warnings func() []string) {
 	words := map[string]*huma.MediaType{textType: {Schema: &huma.Schema{Type: huma.TypeString}}}
 	huma.Register(h, huma.Operation{

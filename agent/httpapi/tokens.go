@@ -30,9 +30,9 @@ const (
 //
 //	NAME SCOPE sha256:HEX [EXPIRY]
 //
-// SCOPE is read, write or servers:SERVICES@NETWORKS. HEX is the hash of the token, and EXPIRY the day or time (RFC 3339) from which it is refused. A line may also be the
-// token itself, of at least 16 characters; it has the scope write. Blank lines and lines that begin with # are ignored.
-// A file of one single word is that token, whatever its length.
+// SCOPE is read, write or servers:SERVICES@NETWORKS. HEX is the hash of the token, and EXPIRY the day or time (RFC 3339)
+// from which it is rejected. A line may also be the token itself, of at least 16 characters; it has the scope write. Blank
+// lines and lines that begin with # are ignored. A file of one single word is that token, whatever its length.
 //
 // Only the current file counts: an invalid line grants nothing, and neither does a file that cannot be read. A last line
 // without a newline is accepted unless it shows signs of truncation; see tokenHistory.
@@ -50,8 +50,7 @@ type token struct {
 const (
 	// maxTokenFile bounds the file, in bytes.
 	maxTokenFile = 1 << 20
-	// minBareToken is the least length of a token that is alone on its line, in bytes. A shorter word may be a name,
-	// and can be guessed.
+	// minBareToken is the minimum length of a bare token, in bytes. A shorter word may be a name, and can be guessed.
 	minBareToken = 16
 )
 
@@ -153,7 +152,7 @@ func (t token) scopeText() string {
 	return string(t.scope)
 }
 
-// find returns the entry of a token, expired or not. It compares every entry, so that the time it takes tells nothing.
+// find returns the entry of a token, expired or not. It compares every entry, to avoid a timing side channel.
 func (t *Tokens) find(secret string) (token, bool) {
 	hash := sha256.Sum256([]byte(secret))
 	var found token

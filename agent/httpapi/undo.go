@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// undoIntervals is how many advertisement intervals a restored backup has to hear the active director.
+// undoIntervals is how many advertisement intervals a restored backup has to receive the active director's advert.
 const undoIntervals = 4
 
 type undoInput struct {

@@ -34,11 +34,11 @@ func (w waiters) enter() (leave func(), err error) {
 	}
 }
 
-// serverContextKey is the context key of the server's own context, which ends when the server shuts down.
+// serverContextKey is the context key of the server's own context, which is canceled when the server shuts down.
 type serverContextKey struct{}
 
-// UntilShutdown returns a context that ends with the request or when the server shuts down. A request's own context
-// does not end at shutdown, so that other requests can finish.
+// UntilShutdown returns a context that is canceled with the request or when the server shuts down. A request's own context
+// is not canceled at shutdown, so that other requests can finish.
 func UntilShutdown(request context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(request)
 	server, ok := request.Value(serverContextKey{}).(context.Context)
