@@ -24,8 +24,7 @@ const (
 	authorityLifetime = 10 * 365 * 24 * time.Hour
 	// certificateLifetime is slightly below the 825 days that current clients accept.
 	certificateLifetime = 820 * 24 * time.Hour
-	// clockSkew is how long before its creation a certificate becomes valid, because the clocks of other machines may
-	// be behind.
+	// clockSkew is how far a certificate is backdated, because the clocks of other hosts may be behind.
 	clockSkew = time.Hour
 )
 
@@ -38,7 +37,7 @@ type authority struct {
 // keyPair is a certificate with its key, as PEM.
 type keyPair struct{ cert, key []byte }
 
-// inOneFile returns both, so that a reader never finds a certificate with another one's key.
+// inOneFile concatenates the certificate and key, so that a reader never sees a mismatched pair.
 func (p keyPair) inOneFile() []byte { return slices.Concat(p.cert, p.key) }
 
 func newAuthority(now time.Time) (authority, keyPair, error) {
@@ -58,7 +57,7 @@ func newAuthority(now time.Time) (authority, keyPair, error) {
 	return self, keyPair{cert, secret}, err
 }
 
-// openAuthority reads the CA from the folder of the first director.
+// openAuthority loads the CA from dir.
 func openAuthority(dir string) (authority, []byte, error) {
 	cert, err := os.ReadFile(filepath.Join(dir, caFile))
 	if err != nil {
@@ -100,7 +99,7 @@ func (a authority) issue(template *x509.Certificate) (keyPair, error) {
 
 // sign returns the certificate of a public key, as PEM.
 func (a authority) sign(template *x509.Certificate, public crypto.PublicKey) ([]byte, error) {
-	if template.NotAfter.After(a.cert.NotAfter) { // clients would reject it after the end of the CA
+	if template.NotAfter.After(a.cert.NotAfter) { // clients would reject it once the CA expires
 		template.NotAfter = a.cert.NotAfter
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, public, a.key)
@@ -131,7 +130,7 @@ func serverTemplate(name string, addresses []netip.Addr, now time.Time) *x509.Ce
 	return template
 }
 
-// clientTemplate describes the certificate of somebody who asks directors. Their files say what each name may do.
+// clientTemplate describes an API client's certificate. Each director's agent.hcl maps the name to a scope.
 func clientTemplate(name string, now time.Time) *x509.Certificate {
 	template := newTemplate(name, now, certificateLifetime)
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}

@@ -28,11 +28,11 @@ const (
 	renewWithin = 90 * 24 * time.Hour
 )
 
-// bundle is one file with everything that a director needs for an unattended installation. It has no key of the CA.
+// bundle is one file with everything that a director needs for an unattended installation. It does not contain the CA key.
 type bundle struct {
 	Name    string         `json:"name"`
 	Address netip.AddrPort `json:"address"`
-	// Files are by name. The agent's configuration is not among them.
+	// Files is keyed by file name. It does not include agent.hcl.
 	Files map[string]string `json:"files"`
 
 	server *x509.Certificate
@@ -40,7 +40,7 @@ type bundle struct {
 
 var bundledFiles = []string{caFile, tokensFile, serverFile, serverKeyFile, readerFile}
 
-// CreateCA writes a CA and Terraform's credentials to a directory that is no director's. It does nothing if there is a CA.
+// CreateCA writes a CA and Terraform's credentials to a standalone directory. It does nothing if a CA exists.
 func CreateCA(dir string) (created bool, err error) {
 	if _, err := os.Lstat(filepath.Join(dir, caFile)); !errors.Is(err, fs.ErrNotExist) {
 		_, _, err := openAuthority(dir)
@@ -64,7 +64,7 @@ func CreateCA(dir string) (created bool, err error) {
 	return true, nil
 }
 
-// IssueBundle writes the bundle of a director to path, signed by the CA in d.Join. It keeps a bundle that is still right.
+// IssueBundle writes the bundle of a director to path, signed by the CA in d.Join. It keeps an existing bundle that is up to date.
 func (d Director) IssueBundle(path string) (issued bool, err error) {
 	files, err := d.sign(time.Now())
 	if err != nil {
@@ -111,8 +111,8 @@ func readBundle(path string) (b bundle, err error) {
 	return b, nil
 }
 
-// FromBundle sets up a director in dir, and returns what to tell the operator. It may be repeated: an installed director
-// gets only newer certificates, and keeps its agent.hcl. It keeps its tokens too, unless the CA changes.
+// FromBundle sets up a director in dir, and returns a report for the operator. It is idempotent: an installed director gets
+// only newer certificates, and keeps its agent.hcl. It keeps its tokens too, unless the CA changes.
 func FromBundle(ctx context.Context, dir, path string) (report string, renewed []Renewed, err error) {
 	return Director{Dir: dir}.InstallBundle(ctx, path)
 }

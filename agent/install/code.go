@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// code lets one director join. Who has it can tell the first director from everybody else, and is let in by it.
+// code is a single-use join code. It authenticates the first director and the joining director to each other.
 type code struct {
-	// address is where the first director waits.
+	// address is where the first director listens.
 	address netip.AddrPort
-	// fingerprint is the hash of the certificate that it shows there.
+	// fingerprint is the hash of the certificate that the first director presents.
 	fingerprint [sha256.Size]byte
-	// secret is what it wants to hear.
+	// secret authenticates the joining director.
 	secret [16]byte
 }
 
@@ -30,7 +30,7 @@ func (c code) String() string {
 	return c.address.String() + "/" + base64.RawURLEncoding.EncodeToString(append(c.fingerprint[:], c.secret[:]...))
 }
 
-// parseCode reads a code. isCode is false for the path of a folder.
+// parseCode parses a join code. isCode is false for a directory path.
 func parseCode(text string) (c code, isCode bool, err error) {
 	address, characters, found := strings.Cut(strings.TrimSpace(text), "/")
 	if c.address, _ = netip.ParseAddrPort(address); !found || !c.address.IsValid() {

@@ -23,14 +23,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// The files in a director's folder.
+// The files in a director's configuration directory.
 const (
 	ConfigFile    = "agent.hcl"
 	caFile        = "ca.pem"
 	caKeyFile     = "ca-key.pem"
 	serverFile    = "server.pem"
 	serverKeyFile = "server-key.pem"
-	readerFile    = "reader.pem" // has its key, too
+	readerFile    = "reader.pem" // includes the private key
 	clientFile    = "client.pem"
 	clientKeyFile = "client-key.pem"
 	tokensFile    = "tokens"
@@ -43,14 +43,14 @@ const clientName = "terraform"
 
 // Director describes a new director.
 type Director struct {
-	// Dir is the folder to create the files in.
+	// Dir is the directory to create the files in.
 	Dir string
 	// Name is the director's name. Address is where its agent listens.
 	Name    string
 	Address netip.AddrPort
-	// Others are further addresses of the machine. The certificate is valid for them, too.
+	// Others are additional host addresses to include in the certificate.
 	Others []netip.Addr
-	// Join is what makes it a member of a cluster: the code of an Invitation, or the folder of the first director. It is ""
+	// Join identifies the cluster to join: an Invitation's code, or the first director's configuration directory. It is ""
 	// for a new cluster.
 	Join string
 	// Starts means that the caller starts the service, so NextSteps omits that.
@@ -68,8 +68,8 @@ type file struct {
 	data []byte
 }
 
-// AgentFiles returns the files that the agent reads. In the default folder they belong to the service's user, and the
-// others to root: somebody who takes over the service must not find the keys of the CA and of Terraform.
+// AgentFiles returns the files that the agent reads. In the default directory, the service user owns them and root owns the
+// rest, so that a compromised agent cannot read the keys of the CA or of Terraform.
 func AgentFiles() []string {
 	return []string{ConfigFile, caFile, serverFile, serverKeyFile, readerFile, tokensFile}
 }
@@ -77,8 +77,8 @@ func AgentFiles() []string {
 // serviceUser is the user of the service in agent/packaging.
 const serviceUser = "lvs-agent"
 
-// serviceIDs returns the ids of the service's user. ok is false if that does not exist, if this is not the default
-// folder, or if the caller is not root.
+// serviceIDs returns the UID and GID of the service user. ok is false if the user does not exist, Dir is not the default
+// directory, or the caller is not root.
 func (d Director) serviceIDs() (uid, gid int, ok bool) {
 	if !d.isDefaultDir() || os.Geteuid() != 0 {
 		return 0, 0, false
@@ -125,7 +125,7 @@ func (d Director) Make(ctx context.Context) error {
 	return nil
 }
 
-// makeRoom creates the folder. It reports what would keep the files from being written, so that no code is used in vain.
+// makeRoom creates the directory and checks that the files can be written, so that a join code is not wasted.
 func (d Director) makeRoom() error {
 	names := AgentFiles()
 	if d.isFirst() {
@@ -149,8 +149,8 @@ func (d Director) makeRoom() error {
 	return err
 }
 
-// makeFolder creates a folder that others may enter, whatever the umask. It contains the folder of scripts, which run
-// as another user.
+// makeFolder creates a directory that all users can traverse, regardless of the umask. It contains the script directory, and
+// scripts run as a different user.
 func makeFolder(path string) error {
 	if _, err := os.Stat(path); err == nil {
 		return nil
@@ -191,7 +191,7 @@ func (d Director) sign(now time.Time) ([]file, error) {
 		file{readerFile, reader.inOneFile()}), err
 }
 
-// addresses returns those that the certificate is valid for.
+// addresses returns the IP addresses for the certificate.
 func (d Director) addresses() (all []netip.Addr) {
 	loopback := []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()}
 	for _, a := range slices.Concat([]netip.Addr{d.Address.Addr()}, d.Others, loopback) {
@@ -270,10 +270,10 @@ auth {
 	return text
 }
 
-// isDefaultDir reports whether this is the folder for which agent/packaging has created users.
+// isDefaultDir reports whether Dir is the directory for which agent/packaging has created users.
 func (d Director) isDefaultDir() bool { return d.Dir == "/etc/lvs-agent" }
 
-// stateDir returns the state folder.
+// stateDir returns the state directory.
 func (d Director) stateDir() string {
 	if d.isDefaultDir() {
 		return "/var/lib/lvs-agent"

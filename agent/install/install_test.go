@@ -37,7 +37,7 @@ func TestConfigInTheDefaultFolderUsesThePackagesUsers(t *testing.T) {
 	}
 }
 
-// The folder of scripts is in it, and scripts run as another user.
+// It contains the script directory, and scripts run as a different user.
 func TestFolderCanBeEnteredAndNoFileReadByOthers(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "etc", "lvs-agent")

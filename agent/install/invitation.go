@@ -24,12 +24,12 @@ import (
 const (
 	// joinTimeout bounds a request, in both directions.
 	joinTimeout = 10 * time.Second
-	// maxJoinRequest is many times what a request has, in bytes.
+	// maxJoinRequest is the size limit of a request in bytes, many times the usual size.
 	maxJoinRequest = 64 << 10
 )
 
-// Invitation lets one more director into the cluster: it signs a certificate for it. The new director's private key stays
-// there, and the CA's stays here.
+// Invitation adds one director to the cluster by signing its certificate. Neither the new director's private key nor the CA
+// key leaves its host.
 type Invitation struct {
 	// name is the director that invites.
 	name     string
@@ -42,7 +42,7 @@ type Invitation struct {
 	mu     sync.Mutex
 	guest  string         // the director that has used the code
 	listen netip.AddrPort // its API
-	joined chan struct{}  // closed when there is one
+	joined chan struct{}  // closed when a director has joined
 }
 
 // joinRequest is what a joining director sends.
@@ -51,23 +51,23 @@ type joinRequest struct {
 	Clock  time.Time `json:"clock"`
 	// CertificateRequest is in DER (PKCS #10), with the director's name and addresses.
 	CertificateRequest []byte `json:"certificate_request"`
-	// ReaderRequest is for the certificate with which the director asks the others.
+	// ReaderRequest is the CSR of the client certificate for querying other directors.
 	ReaderRequest []byte `json:"reader_request,omitempty"`
 	// Listen is the address of the new director's API. Renewals and older agents omit it.
 	Listen netip.AddrPort `json:"listen,omitzero"`
 }
 
-// joinAnswer has the contents of the new director's files, in PEM but for the tokens.
+// joinAnswer contains the new director's files. All but the tokens are PEM.
 type joinAnswer struct {
 	CACert      []byte `json:"ca_cert"`
 	Certificate []byte `json:"certificate"`
-	// Reader is left out by a director that does not know of such certificates.
+	// Reader is omitted by older agents.
 	Reader []byte `json:"reader,omitempty"`
 	Tokens []byte `json:"tokens"`
 }
 
-// Invite listens on an address for a director that has the code. dir is the folder of the director that is called name,
-// and ca the one with the CA's certificate and key.
+// Invite listens on address for a director with the join code. name and dir are the inviting director's name and
+// configuration directory. ca is the directory with the CA certificate and key.
 func Invite(dir, ca, name string, address netip.AddrPort) (*Invitation, error) {
 	i := &Invitation{name: name, joined: make(chan struct{})}
 	var err error
@@ -96,15 +96,14 @@ func Invite(dir, ca, name string, address netip.AddrPort) (*Invitation, error) {
 	return i, nil
 }
 
-// Code returns what init --join takes on the new director.
+// Code returns the argument for init --join on the new director.
 func (i *Invitation) Code() string { return i.code.String() }
 
-// Wait returns the name of the director that has used the code, or the cause of the context's end. After that the code is
-// void.
+// Wait returns the name of the director that used the code, or the cause of ctx's cancellation. The code is then invalid.
 func (i *Invitation) Wait(ctx context.Context) (name string, err error) {
 	server := &http.Server{
 		Handler: i, ReadTimeout: joinTimeout, WriteTimeout: joinTimeout,
-		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // failed handshakes of strangers
+		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // ignore failed handshakes of unrelated clients
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(i.listener) }()
@@ -116,7 +115,7 @@ func (i *Invitation) Wait(ctx context.Context) (name string, err error) {
 	}
 	finish, cancel := context.WithTimeout(context.WithoutCancel(ctx), joinTimeout)
 	defer cancel()
-	err = server.Shutdown(finish) // which sends the answer first
+	err = server.Shutdown(finish) // waits until the response is sent
 	if closed := <-ended; !errors.Is(closed, http.ErrServerClosed) {
 		err = errors.Join(err, closed)
 	}
@@ -135,7 +134,7 @@ func (i *Invitation) Guest() Director {
 	return Director{Name: i.guest, Address: i.listen}
 }
 
-// ServeHTTP answers joining directors, and admits the first that can be.
+// ServeHTTP handles join requests, and accepts the first valid one.
 func (i *Invitation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var request joinRequest
 	if err := json.UnmarshalRead(http.MaxBytesReader(w, r.Body, maxJoinRequest), &request); err != nil {
@@ -150,13 +149,13 @@ func (i *Invitation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := json.MarshalWrite(w, answer); err != nil {
-		return // it does not know that it was admitted, and can ask again
+		return // the director did not get the response, and can retry
 	}
 	i.guest, i.listen = name, request.Listen
 	close(i.joined)
 }
 
-// admit returns who sends a request, and the answer. The error is for the administrator of the new director.
+// admit returns the requester's name and the response. The error is addressed to the new director's operator.
 func (i *Invitation) admit(r joinRequest, now time.Time) (name string, answer joinAnswer, err error) {
 	refuse := func(format string, args ...any) (string, joinAnswer, error) {
 		return "", joinAnswer{}, fmt.Errorf(format, args...)
@@ -183,7 +182,7 @@ func (i *Invitation) admit(r joinRequest, now time.Time) (name string, answer jo
 	}
 	answer = joinAnswer{CACert: i.caCert, Certificate: cert, Tokens: i.tokens}
 	if r.ReaderRequest == nil {
-		return name, answer, nil // the director is of a version without
+		return name, answer, nil // older agents request no reader certificate
 	}
 	if request, err = parseRequest(r.ReaderRequest); err == nil {
 		answer.Reader, err = i.ca.sign(clientTemplate(spec.ReaderName, now), request.PublicKey)
@@ -194,7 +193,7 @@ func (i *Invitation) admit(r joinRequest, now time.Time) (name string, answer jo
 	return name, answer, nil
 }
 
-// parseRequest reads a request for a certificate, whose sender has the private key.
+// parseRequest parses a CSR and verifies its signature.
 func parseRequest(der []byte) (*x509.CertificateRequest, error) {
 	request, err := x509.ParseCertificateRequest(der)
 	if err != nil {

@@ -22,11 +22,10 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// errStranger means that somebody else than the code's director has answered.
+// errStranger indicates that the server is not the director that issued the join code.
 var errStranger = errors.New("the certificate does not match the join code")
 
-// join asks the first director for the certificates of another one, and returns that one's files. The private keys are
-// made here.
+// join generates private keys, requests certificates from the first director, and returns the new director's files.
 func (c code) join(ctx context.Context, name string, listen netip.AddrPort, addresses []netip.Addr) ([]file, error) {
 	key, secret, err := newKey()
 	if err != nil {
@@ -63,7 +62,7 @@ func (c code) join(ctx context.Context, name string, listen netip.AddrPort, addr
 	return files, nil
 }
 
-// send sends a request to the director that the code is from, and to nobody else.
+// send sends a request to the director that issued the code, after verifying its certificate fingerprint.
 func (c code) send(ctx context.Context, r joinRequest) (answer joinAnswer, err error) {
 	body, err := json.Marshal(r)
 	if err != nil {
@@ -99,9 +98,9 @@ func (c code) send(ctx context.Context, r joinRequest) (answer joinAnswer, err e
 	return answer, nil
 }
 
-// explain says why the first director did not answer, and what to do.
+// explain adds the likely cause and a fix to a connection error.
 func (c code) explain(err error) error {
-	if e, ok := errors.AsType[*url.Error](err); ok { // which names a URL that nobody has typed
+	if e, ok := errors.AsType[*url.Error](err); ok { // drop the URL, which the user never typed
 		err = e.Err
 	}
 	switch {

@@ -73,7 +73,7 @@ func TestCodeLetsOneDirectorJoin(t *testing.T) {
 		}
 	}
 	entries, err := os.ReadDir(d.Dir)
-	if err != nil || len(entries) != len(AgentFiles())+1 { // and the state folder
+	if err != nil || len(entries) != len(AgentFiles())+1 { // plus the state directory
 		t.Errorf("the new director has %v, %v", entries, err)
 	}
 	err = guest(t, i.Code()).Make(t.Context())
@@ -129,7 +129,7 @@ func TestCodeRenewsACertificate(t *testing.T) {
 	}
 }
 
-// A director of the first release has none, and the service reads it.
+// The first release created no reader certificate. The service user must be able to read the new one.
 func TestReadersCertificateIsMadeWhereItIsMissing(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "d1")
@@ -161,7 +161,7 @@ func TestReadersCertificateIsMadeWhereItIsMissing(t *testing.T) {
 	}
 }
 
-// A first director of the first release signs none.
+// An inviting director that runs the first release signs no reader certificate.
 func TestDirectorJoinsWithoutAReadersCertificate(t *testing.T) {
 	t.Parallel()
 	i, _ := invite(t)
@@ -175,7 +175,7 @@ func TestDirectorJoinsWithoutAReadersCertificate(t *testing.T) {
 	}
 }
 
-// After each refusal the code is still good.
+// The code remains valid after each rejection.
 func TestJoiningDirectorIsToldWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	i, ended := invite(t)

@@ -26,8 +26,8 @@ type Renewed struct {
 	Note string
 }
 
-// RenewByCode replaces the certificates and keys of a director that has joined, for the same name and addresses. The code
-// is that of an Invitation. If that is from another CA, the director moves to that CA and its tokens.
+// RenewByCode replaces the certificates and keys of a director that has joined, for the same name and addresses. If the join
+// code was issued with a different CA, the director moves to that CA and its tokens.
 func RenewByCode(ctx context.Context, dir, text string) ([]Renewed, error) {
 	return Renewal{Dir: dir}.ByCode(ctx, text)
 }
@@ -85,7 +85,7 @@ func readCertificate(path string) (*x509.Certificate, error) {
 	return cert, nil
 }
 
-// replaceOrCreate writes a file that may be missing. A new one gets the owner of another.
+// replaceOrCreate writes a file that may be missing. A new file gets the same owner as like.
 func replaceOrCreate(path string, data []byte, like string) error {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return newfile.Replace(path, data)
@@ -104,8 +104,8 @@ func replaceOrCreate(path string, data []byte, like string) error {
 	return nil
 }
 
-// AddMissing makes the certificates that an earlier version did not make for a director: the one to read with. The folder
-// ca has the CA's certificate and key. Nothing is replaced.
+// AddMissing creates the reader certificate if an earlier version did not. ca is the directory with the CA certificate and
+// key. No file is replaced.
 func AddMissing(dir, ca string) ([]Renewed, error) {
 	path, server := filepath.Join(dir, readerFile), filepath.Join(dir, serverFile)
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
@@ -125,7 +125,7 @@ func AddMissing(dir, ca string) ([]Renewed, error) {
 	return []Renewed{{File: path, Ends: ends}}, replaceOrCreate(path, reader, server)
 }
 
-// isOf returns an error unless a certificate is one of the authority, whose folder is ca.
+// isOf returns an error unless signer issued the certificate at path. ca is the signer's directory.
 func isOf(signer authority, path, ca string) error {
 	cert, err := readCertificate(path)
 	if err != nil {
@@ -137,7 +137,7 @@ func isOf(signer authority, path, ca string) error {
 	return nil
 }
 
-// issueReader returns the certificate to read with, its key, and when it ends.
+// issueReader returns a reader certificate with its key, and its expiry time.
 func (a authority) issueReader(now time.Time) (data []byte, ends time.Time, err error) {
 	reader, err := a.issue(clientTemplate(spec.ReaderName, now))
 	if err != nil {
@@ -150,8 +150,8 @@ func (a authority) issueReader(now time.Time) (data []byte, ends time.Time, err 
 	return reader.inOneFile(), cert.NotAfter, nil
 }
 
-// Renew replaces the certificates and keys that init has created in a folder, for the same names and addresses. The
-// folder ca has the CA's certificate and key. Owners and modes of the files stay.
+// Renew replaces the certificates and keys that init created in dir, for the same names and addresses. ca is the directory
+// with the CA certificate and key. File owners and modes are preserved.
 func Renew(dir, ca string) ([]Renewed, error) { return Renewal{Dir: dir}.WithCA(ca) }
 
 // WithCA is Renew. A certificate whose key is kept elsewhere is renewed for that key.
@@ -213,7 +213,7 @@ func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 		}
 	}
 	server := filepath.Join(dir, serverFile)
-	if _, err := os.Stat(server); err == nil { // it is a director's folder, and not Terraform's
+	if _, err := os.Stat(server); err == nil { // the directory belongs to a director, not to Terraform
 		reader, ends, err := signer.issueReader(now)
 		if err != nil {
 			return nil, err
