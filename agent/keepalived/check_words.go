@@ -20,13 +20,13 @@ type check struct {
 	at       *statement
 	defaults checkKind
 	timing
-	// address and port are the target, where it is not the server.
+	// address and port override the server's as the target.
 	address netip.Addr
 	port    *int
-	// host is that of requests which have none of their own.
+	// host is the default virtual host of requests.
 	host     string
 	requests []spec.HTTPRequest
-	// script is what a MISC_CHECK runs, and user whom it runs as.
+	// script and user are the program and user of a MISC_CHECK.
 	script         *program
 	scriptAt, user *statement
 	dynamic        bool
@@ -43,11 +43,11 @@ type check struct {
 	sourceInterface string
 }
 
-// checkKind is a kind of checker: what it knows, and how it begins.
+// checkKind describes a type of checker: its keywords and defaults.
 type checkKind struct {
 	words vocabulary[*check]
 	begin func(*check)
-	// retries is how often it is repeated where nothing says so.
+	// retries is the default number of retries.
 	retries int
 	// retryDelay is the default of delay_before_retry. 0 means delay_loop.
 	retryDelay time.Duration

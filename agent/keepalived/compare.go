@@ -11,17 +11,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Machine is what a director has while keepalived runs on it, in the words of the API. What could not be read is nil.
+// Machine is the observed state of a host that runs keepalived, in API types. Fields that could not be read are nil.
 type Machine struct {
 	Services  []KernelService
 	Addresses map[string][]netip.Prefix // by interface
 	// Routes are those that keepalived has added.
 	Routes []spec.VirtualRoute
-	// Adverts are those that were heard, each once.
+	// Adverts are the distinct adverts that were captured.
 	Adverts []Advert
 }
 
-// KernelService is a service in the kernel's IPVS table. It has what the kernel knows of a virtual server.
+// KernelService is a service in the kernel's IPVS table. Only the fields that the kernel stores are set.
 type KernelService struct {
 	spec.VirtualServer
 	RealServers map[netip.AddrPort]spec.RealServer
@@ -31,7 +31,7 @@ type KernelService struct {
 type Advert struct {
 	Interface           string
 	Source, Destination netip.Addr
-	// Sent is set if this machine has sent it.
+	// Sent is set if this host sent the advert.
 	Sent      bool
 	Version   int
 	RouterID  int
@@ -43,24 +43,24 @@ type Advert struct {
 	PseudoHeader bool
 }
 
-// Equal reports whether two adverts say the same.
+// Equal reports whether two adverts have the same contents.
 func (a Advert) Equal(b Advert) bool {
 	same := slices.Equal(a.Addresses, b.Addresses)
 	a.Addresses, b.Addresses = nil, nil
 	return same && reflect.DeepEqual(a, b)
 }
 
-// Comparison is what a director has, held against what the converted configuration says of it.
+// Comparison is the result of comparing a director's observed state with the converted configuration.
 type Comparison struct {
 	Director string `json:"director"`
-	// Differences are remarks with Look set. The others are only of the moment, such as a server that is down.
+	// Differences have Look set if they need review. The others are transient, such as a server that is down.
 	Differences []Remark `json:"differences"`
 }
 
-// Differ reports whether something differs that is not only of the moment.
+// Differ reports whether there is a difference that is not transient.
 func (c *Comparison) Differ() bool { return remarks(c.Differences).looks() }
 
-// Expected is what the converted configuration says of one director.
+// Expected is the state that the converted configuration specifies for one director.
 type Expected struct {
 	remarks
 	c         *configuration
@@ -77,7 +77,7 @@ type expectedInstance struct {
 	spec.VRRPInstance
 }
 
-// Expect converts the files of all directors. The first one is this machine's, whose name is the host's.
+// Expect converts the files of all directors. The first input belongs to this host, and has its name.
 func Expect(inputs []Input) (*Expected, error) {
 	texts, err := readFiles(inputs)
 	if err != nil {
@@ -108,7 +108,7 @@ func expect(inputs []Input, texts [][]byte, include func(string) ([]byte, error)
 	return x, nil
 }
 
-// Interfaces returns those on which the director sends or hears adverts.
+// Interfaces returns the interfaces on which the director sends or receives adverts.
 func (x *Expected) Interfaces() []string {
 	var names []string
 	for _, v := range x.instances {
@@ -118,7 +118,7 @@ func (x *Expected) Interfaces() []string {
 	return slices.Compact(names)
 }
 
-// Interval is how long it takes until each router that is active has sent an advert.
+// Interval returns the time within which every active router sends an advert.
 func (x *Expected) Interval() time.Duration {
 	longest := time.Second
 	for _, v := range x.instances {
@@ -127,15 +127,15 @@ func (x *Expected) Interval() time.Duration {
 	return longest + longest/4
 }
 
-// Patience is after how long without an advert there is no active router.
+// Patience returns how long to wait for an advert before concluding that no router is active.
 func (x *Expected) Patience() time.Duration { return 3 * x.Interval() }
 
-// Heard reports whether there is an advert of each instance.
+// Heard reports whether adverts contains an advert for every instance.
 func (x *Expected) Heard(adverts []Advert) bool {
 	return !slices.ContainsFunc(x.instances, func(v expectedInstance) bool { return !slices.ContainsFunc(adverts, v.isOf) })
 }
 
-// Compare names what differs on the machine.
+// Compare returns the differences between the expected and the observed state.
 func (x *Expected) Compare(m Machine) *Comparison {
 	x.remarks = nil
 	if m.Services != nil {
@@ -174,8 +174,8 @@ func (x *Expected) unobservable() {
 	}
 }
 
-// unexpected names something that is on the machine, and not in the configuration. If the conversion has left it out, it
-// says so with the line's own words.
+// unexpected reports an object that exists on the host but not in the configuration. If the conversion omitted the object,
+// it reuses the remark about that line.
 func (x *Expected) unexpected(what string, statement string, meaning string) {
 	for _, r := range x.leftOut {
 		if statement != "" && (r.Text == statement || strings.HasPrefix(r.Text, statement+" ")) && r.Look {

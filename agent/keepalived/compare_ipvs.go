@@ -7,7 +7,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// reread is why the kernel may lack what stands in the file.
+// reread explains why the kernel may lack an object that is in keepalived.conf.
 const reread = "keepalived has not read the file since, or ignores the line; an agent adds it"
 
 func (x *Expected) compareServices(kernels []KernelService) {
@@ -34,7 +34,7 @@ func (x *Expected) compareServices(kernels []KernelService) {
 	}
 }
 
-// statement is how keepalived.conf begins the service.
+// statement returns the keepalived.conf line that declares the service.
 func (k KernelService) statement() string {
 	if k.FirewallMark != 0 {
 		return "virtual_server fwmark " + itoa(int(k.FirewallMark))
@@ -79,7 +79,7 @@ func (x *Expected) compareServers(b *balanced, k KernelService) {
 		switch {
 		case has:
 			x.compareServer(b, r, actual)
-		case sorry: // which was said
+		case sorry: // already reported
 		case checked:
 			x.note(r.at, "it is down: a check has taken it out of the kernel's table")
 		default:

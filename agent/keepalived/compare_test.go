@@ -47,7 +47,7 @@ virtual_server 192.0.2.7 25 {
 }
 `
 
-// asComparedConfig is a machine on which keepalived has carried everything out.
+// asComparedConfig returns a host on which keepalived has applied the whole configuration.
 func asComparedConfig() Machine {
 	server := func(weight int) spec.RealServer {
 		tunnel := spec.DefaultTunnelOptions()
@@ -85,7 +85,7 @@ func TestEachDifferenceIsNamed(t *testing.T) {
 	one, two := netip.MustParseAddrPort("192.0.2.3:80"), netip.MustParseAddrPort("192.0.2.4:80")
 	for name, tt := range map[string]struct {
 		change func(*Machine)
-		// want are parts of the remarks. ! stands before one that is a difference.
+		// want holds substrings of the remarks. A leading ! marks a difference.
 		want []string
 	}{
 		"nothing":        {func(*Machine) {}, nil},

@@ -74,12 +74,12 @@ func (m member) statementOf(p netip.Prefix) *statement {
 	return m.at
 }
 
-// compareAddresses names addresses that are missing beside others of the instance, or elsewhere. It reports whether any
-// is here.
+// compareAddresses reports addresses that are on the wrong interface, or missing while others of the instance are present.
+// It returns whether any is on this host.
 func (x *Expected) compareAddresses(v expectedInstance, m Machine) (here bool) {
 	type found struct {
 		location
-		on string // "" is nowhere
+		on string // "" if not found
 		as netip.Prefix
 	}
 	var all []found
@@ -112,7 +112,7 @@ func (x *Expected) compareAddresses(v expectedInstance, m Machine) (here bool) {
 	return true
 }
 
-// compareRole says whether the director is active.
+// compareRole adds a remark on whether the director is active.
 func (x *Expected) compareRole(v expectedInstance, m Machine, here bool, sent, heard []Advert) {
 	stopped := slices.ContainsFunc(sent, func(a Advert) bool { return a.Priority == 0 })
 	switch {
@@ -137,10 +137,10 @@ func (x *Expected) compareRole(v expectedInstance, m Machine, here bool, sent, h
 	}
 }
 
-// compareAdvert names what differs between an advert and those that an agent will send.
+// compareAdvert reports how an advert differs from those that the agent will send.
 func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 	if a.Priority == 0 {
-		return // it only says that its sender stops
+		return // priority 0 only signals that the sender is stopping
 	}
 	who, and := "keepalived sends", "and an agent sends"
 	if !a.Sent {
@@ -183,7 +183,7 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 	}
 }
 
-// moves reports whether something that the instance tracks changes its priority.
+// moves reports whether a tracker can change the instance's priority.
 func (v expectedInstance) moves() bool {
 	for _, tracks := range []map[string]spec.Track{v.TrackScripts, v.TrackInterfaces} {
 		for _, t := range tracks {
@@ -213,7 +213,7 @@ func listed(addresses []netip.Addr) string {
 	return join(addresses)
 }
 
-// unexpectedAdverts names virtual routers that keepalived runs and the configuration has not.
+// unexpectedAdverts reports virtual routers that keepalived runs but the configuration lacks.
 func (x *Expected) unexpectedAdverts(m Machine) {
 	for _, a := range m.Adverts {
 		if !a.Sent || slices.ContainsFunc(x.instances, func(v expectedInstance) bool { return v.isOf(a) }) {
@@ -230,7 +230,7 @@ func (x *Expected) unexpectedAdverts(m Machine) {
 	}
 }
 
-// wayOf is a route with everything that is left out written out.
+// wayOf returns a route with all defaults made explicit.
 func wayOf(r spec.VirtualRoute, on string) spec.VirtualRoute {
 	if r.Type != "" {
 		return spec.VirtualRoute{Destination: r.Destination, Type: r.Type, Metric: r.Metric, Table: r.Table}
@@ -260,12 +260,12 @@ func shownRoute(r spec.VirtualRoute) string {
 	return render(newDefaults().without(fieldsOf(r), object{{"metric", numeral("0")}, {"table", numeral("0")}}))
 }
 
-// sameRoute reports whether the kernel takes two routes for the same one.
+// sameRoute reports whether the kernel considers two routes identical.
 func sameRoute(a, b spec.VirtualRoute) bool {
 	return a.Destination == b.Destination && a.Metric == b.Metric && a.Table == b.Table
 }
 
-// unexpectedRoutes names routes of keepalived's that no instance has.
+// unexpectedRoutes reports routes that keepalived added but no instance declares.
 func (x *Expected) unexpectedRoutes(m Machine) {
 	for _, r := range m.Routes {
 		known := slices.ContainsFunc(x.instances, func(v expectedInstance) bool {

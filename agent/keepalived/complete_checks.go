@@ -12,8 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// completeChecks makes one health check of all checks of a server. It belongs to the service where all servers have the
-// same one.
+// completeChecks merges each server's checks into one health check, and moves it to the service if all servers share it.
 func (v *service) completeChecks(d *director) (checked bool) {
 	for _, r := range v.servers {
 		r.HealthCheck = r.health(v, d)
@@ -117,7 +116,7 @@ func retryInterval(checks []*check, outer timing, interval spec.Duration) *spec.
 	return &common
 }
 
-// addKind puts the kind of one health check into another, unless that has it.
+// addKind copies the probe of one into all, unless all already has a probe of that kind.
 func addKind(all, one *spec.HealthCheck) bool {
 	switch {
 	case one.TCP != nil && all.TCP == nil:
@@ -140,7 +139,7 @@ func addKind(all, one *spec.HealthCheck) bool {
 	return true
 }
 
-// health returns the check as a health check with this kind alone, or nil.
+// health converts the check to a health check with a single probe, or returns nil.
 func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 	h := c.HealthCheck
 	t := c.timing.or(r.timing).or(v.timing)
@@ -171,7 +170,7 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 			c.differ(c.at, "bind_if is omitted: a check has an address or an interface as its source, not both")
 		}
 	}
-	// The server's own address and port need not be said, so that one check may be that of all servers.
+	// Omit the server's own address and port, so that all servers can share one check.
 	if port != nil && *port == r.port {
 		port = nil
 	}
@@ -209,7 +208,7 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 	return &h
 }
 
-// scriptHealth is the health check of a MISC_CHECK, or nil where its program cannot run.
+// scriptHealth converts a MISC_CHECK, or returns nil if its program cannot run.
 func (c *check) scriptHealth(h spec.HealthCheck, r *server, v *service, d *director) *spec.HealthCheck {
 	switch {
 	case c.script == nil:
@@ -255,7 +254,7 @@ func (d *director) checkScript(c *check) string {
 	return s.name
 }
 
-// completeHTTP puts the requests together, and reports whether there is one.
+// completeHTTP combines the requests, and reports whether there are any.
 func (c *check) completeHTTP(r *server, v *service) bool {
 	if len(c.requests) == 0 {
 		c.look(c.at, "keepalived ignores it: it has no url with a path")

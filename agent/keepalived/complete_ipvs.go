@@ -18,8 +18,7 @@ const (
 	defaultTimeout = spec.Duration(5 * time.Second)
 )
 
-// completeIPVS fills in what keepalived decides when it has read everything, and makes a service of each address of a
-// group.
+// completeIPVS applies keepalived's post-parse rules, and expands each group into one service per address.
 func (d *director) completeIPVS() {
 	var all []*service
 	groups := d.addressGroups()
@@ -48,7 +47,7 @@ func (d *director) completeIPVS() {
 		for i, e := range endpoints {
 			one := v.copyFor(e)
 			if i > 0 {
-				one.remarks = nil // they are with the first
+				one.remarks = nil // the first service keeps the remarks
 			}
 			all = append(all, one)
 		}
@@ -180,7 +179,7 @@ func copyOf[T any](p *T) *T {
 	return new(*p)
 }
 
-// completeForwarding gives a server its own forwarding wherever that is not the service's.
+// completeForwarding sets a server's forwarding method only if it differs from the service's.
 func (v *service) completeForwarding() {
 	v.ForwardingMethod = cmp.Or(v.ForwardingMethod, spec.NAT)
 	if v.ForwardingMethod != spec.Tunnel {
@@ -231,7 +230,7 @@ func (v *service) completeIdentity() {
 	}
 }
 
-// completeServers gives real servers the ports that they have, and drops those that keepalived drops.
+// completeServers resolves the ports of real servers, and drops the servers that keepalived drops.
 func (v *service) completeServers() {
 	seen := map[netip.AddrPort]bool{}
 	v.servers = slices.DeleteFunc(v.servers, func(r *server) bool {
@@ -255,7 +254,7 @@ func (v *service) completeServers() {
 	})
 }
 
-// completeFailure says what becomes of servers before their first check, and when they fail.
+// completeFailure sets the servers' initial state and the action on failure.
 func (v *service) completeFailure(checked bool) {
 	if !checked {
 		return
@@ -291,7 +290,7 @@ func (v *service) completeFailure(checked bool) {
 	v.shareServers()
 }
 
-// shareServers moves to the service what all of its servers say.
+// shareServers moves the settings that all servers share to the service.
 func (v *service) shareServers() {
 	first := v.servers[0]
 	if first.OnFailure != "" && !slices.ContainsFunc(v.servers, func(r *server) bool { return r.OnFailure != first.OnFailure }) {
@@ -308,7 +307,7 @@ func (v *service) shareServers() {
 	}
 }
 
-// refusesQuiesce says why a server that fails cannot have weight 0, or returns "".
+// refusesQuiesce returns the reason why failed servers cannot be quiesced, or "".
 func (v *service) refusesQuiesce() string {
 	asked := v.VirtualServer
 	asked.OnFailure = spec.Quiesce

@@ -10,8 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// completeVRRP fills in what keepalived decides when it has read everything: defaults, and settings that exclude one
-// another.
+// completeVRRP applies keepalived's post-parse rules: defaults, and mutually exclusive settings.
 func (d *director) completeVRRP() {
 	var names namespace
 	for _, v := range d.scripts {
@@ -154,7 +153,7 @@ func (v *instance) complete(d *director) {
 	}
 }
 
-// completeAddresses sorts the addresses into those of the adverts and others.
+// completeAddresses splits the addresses into advertised and excluded ones.
 func (v *instance) completeAddresses() {
 	first := map[netip.Addr]address{}
 	for _, excluded := range []bool{false, true} {
@@ -211,7 +210,7 @@ func (v *instance) reportDuplicate(a, first address) {
 	}
 }
 
-// addressOptions says on which interface and with which label an address of the adverts is.
+// addressOptions records the interface and label of an advertised address.
 func (v *instance) addressOptions(a address) {
 	if a.on == "" && a.label == "" {
 		return
@@ -231,7 +230,7 @@ func (v *instance) completeVersion(g *globals) {
 	}
 	v.Version = cmp.Or(v.Version, g.version)
 	if v.Version != spec.VRRPv3 || v.Family() != spec.IPv4 {
-		v.ChecksumCompatibility = spec.ChecksumRFC9568 // the default: there is one checksum alone
+		v.ChecksumCompatibility = spec.ChecksumRFC9568 // the default, because only one checksum variant applies
 		return
 	}
 	v.ChecksumCompatibility = cmp.Or(v.ChecksumCompatibility, g.checksum)

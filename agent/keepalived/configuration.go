@@ -9,7 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// configuration is what all directors have together.
+// configuration is the merged configuration of all directors.
 type configuration struct {
 	directors []*director
 	remarks
@@ -43,7 +43,7 @@ func newConfiguration(directors []*director) *configuration {
 	return c
 }
 
-// name gives each object the name of its resource.
+// name assigns a resource name to each object.
 func (c *configuration) name() {
 	var names, routers, scripts, services namespace
 	for _, r := range c.routers {
@@ -63,7 +63,7 @@ func (c *configuration) name() {
 	}
 }
 
-// seesName reports whether a program is told the instance's name.
+// seesName reports whether a program receives the instance's name.
 func (r *router) seesName() bool {
 	for _, hook := range r.Notify {
 		if hook.Style != spec.HookEvent {
@@ -73,7 +73,7 @@ func (r *router) seesName() bool {
 	return false
 }
 
-// mergeSettings makes one object of the IPVS settings of all directors.
+// mergeSettings merges the IPVS settings of all directors.
 func (c *configuration) mergeSettings() {
 	c.syncOn = map[string]string{}
 	for _, d := range c.directors {
@@ -111,7 +111,7 @@ func (c *configuration) mergeSettings() {
 	}
 }
 
-// validate leaves out what no director would take, and says why.
+// validate drops the objects that an agent would reject, and adds a remark with the reason.
 func (c *configuration) validate() {
 	desired := spec.Desired{VRRPInstances: map[string]spec.VRRPInstance{}}
 	c.routers = slices.DeleteFunc(c.routers, func(r *router) bool {
@@ -198,7 +198,7 @@ func (c *configuration) checkFollowed() {
 	}
 }
 
-// dropUntracked leaves out the scripts of instances that are left out.
+// dropUntracked drops the scripts of omitted instances.
 func (c *configuration) dropUntracked() {
 	c.scripts = slices.DeleteFunc(c.scripts, func(s *checkScript) bool {
 		if s.at == nil || slices.ContainsFunc(c.routers, func(r *router) bool { _, tracks := r.TrackScripts[s.name]; return tracks }) {
@@ -232,7 +232,7 @@ func (r *router) unicasts() bool {
 	return slices.ContainsFunc(r.members, func(m member) bool { return len(m.UnicastPeers) > 0 })
 }
 
-// result writes everything.
+// result renders the output files.
 func (c *configuration) result() *Result {
 	w := &writer{defaults: newDefaults(), c: c, folder: commonFolder(c.directors)}
 	w.write()
@@ -243,7 +243,7 @@ func (c *configuration) result() *Result {
 	return result
 }
 
-// described names a list of things in a sentence.
+// described joins names into an English list.
 func described(names []string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")

@@ -17,24 +17,24 @@ type Input struct {
 	File     string
 }
 
-// Result is a Terraform configuration, and what it does not say.
+// Result is a Terraform configuration with remarks about the conversion.
 type Result struct {
 	Directors []string `json:"directors"`
-	// Main has the resources, and Variables what has to be given.
+	// Main contains the resources, and Variables the input variables.
 	Main      string `json:"main.tf"`
 	Variables string `json:"variables.tf"`
-	// Programs belongs into the file of each agent. It is "" where nothing runs.
+	// Programs contains the blocks to add to each agent.hcl, or "" if none are needed.
 	Programs string   `json:"programs.hcl,omitempty"`
 	Remarks  []Remark `json:"remarks"`
 }
 
-// Looks reports whether somebody has to read a remark before the configuration is used.
+// Looks reports whether any remark needs review before the configuration is used.
 func (r *Result) Looks() bool { return remarks(r.Remarks).looks() }
 
 // maxDirectors is how many directors one configuration may have.
 const maxDirectors = 64
 
-// Convert reads the files of all directors. An error says that one of them is no keepalived.conf.
+// Convert converts the files of all directors. It returns an error if one of them cannot be read as a keepalived.conf.
 func Convert(inputs []Input) (*Result, error) {
 	if len(inputs) > maxDirectors {
 		return nil, fmt.Errorf("there are %d files: convert at most %d directors at once", len(inputs), maxDirectors)
@@ -56,14 +56,13 @@ func readFiles(inputs []Input) (texts [][]byte, err error) {
 	return texts, nil
 }
 
-// maxObjects is how many objects a director takes, unless its file says otherwise; maxInstances is more than a network
-// has virtual routers.
+// maxObjects is the agent's default object limit. maxInstances exceeds the number of virtual routers in any real network.
 const (
 	maxObjects   = 100_000
 	maxInstances = 1000
 )
 
-// objects counts what the directors have.
+// objects counts the objects of all directors.
 func objects(directors []*director) (n int) {
 	for _, d := range directors {
 		n += len(d.instances)
@@ -74,7 +73,7 @@ func objects(directors []*director) (n int) {
 	return n
 }
 
-// convert is Convert with the texts of the files. Without include, nothing is included.
+// convert is Convert for files that are already in memory. A nil include disables includes.
 func convert(inputs []Input, texts [][]byte, include func(string) ([]byte, error)) (*Result, error) {
 	c, err := configure(inputs, texts, include)
 	if err != nil {
@@ -83,7 +82,7 @@ func convert(inputs []Input, texts [][]byte, include func(string) ([]byte, error
 	return c.result(), nil
 }
 
-// configure makes one configuration of the texts of all directors.
+// configure parses and merges the files of all directors.
 func configure(inputs []Input, texts [][]byte, include func(string) ([]byte, error)) (*configuration, error) {
 	all := &index{blocks: map[string][]string{}, here: map[string]string{}}
 	known := roots(all)
@@ -172,7 +171,7 @@ func readDirector(all *index, known vocabulary[*director], name, file string, te
 	return d, nil
 }
 
-// completeSync puts the connection sync together, which an instance may ask for, too.
+// completeSync resolves the connection sync settings, which an instance can also specify.
 func (d *director) completeSync() {
 	g := d.globals
 	for _, v := range d.instances {
@@ -207,7 +206,7 @@ func (d *director) completeSync() {
 	}
 }
 
-// completeMails says what becomes of mails, where keepalived has sent some.
+// completeMails adds remarks about email alerts if keepalived is configured to send any.
 func (d *director) completeMails() {
 	g := d.globals
 	var to, server bool
@@ -216,14 +215,14 @@ func (d *director) completeMails() {
 		case "smtp_server":
 			server = true
 		case "notification_email":
-			// keepalived's own sample, which many have kept, names people at firewall.loc.
+			// Many files keep the firewall.loc recipients from keepalived's sample.
 			to = slices.ContainsFunc(s.body, func(one *statement) bool {
 				return strings.Contains(one.words[0], "@") && !strings.Contains(one.words[0], "@firewall.loc")
 			})
 		}
 	}
 	sends := to && server
-	alerts := len(d.services) > 0 // about real servers, unless something says otherwise
+	alerts := len(d.services) > 0 // real server alerts are on by default
 	each := func(r remarks) {
 		alerts = alerts || slices.ContainsFunc(r, func(x Remark) bool { return x.Detail == noMails })
 		if !sends {
@@ -250,7 +249,7 @@ func (d *director) completeMails() {
 	}
 }
 
-// completeUser has programs run as script_user says, unless a line says otherwise.
+// completeUser applies script_user to the programs that specify no user.
 func (d *director) completeUser() {
 	s := d.globals.user
 	if s == nil {

@@ -55,7 +55,7 @@ func TestSamplesBecomeConfigurations(t *testing.T) {
 	}
 }
 
-// The example of the guide "Migrating from keepalived" is what convert writes.
+// The example in the guide "Migrating from keepalived" matches the output of convert.
 func TestExampleIsWhatConvertWrites(t *testing.T) {
 	t.Parallel()
 	folder := "../../examples/migrate-from-keepalived"
@@ -79,7 +79,7 @@ func TestExampleIsWhatConvertWrites(t *testing.T) {
 	wantFile(t, filepath.Join(folder, "lvs/variables.tf"), result.Variables)
 }
 
-// wantFile compares a file with what convert has written, or writes it anew.
+// wantFile compares the output of convert with a golden file, or updates that file.
 func wantFile(t *testing.T, file, got string) {
 	t.Helper()
 	if *update {
@@ -96,7 +96,7 @@ func wantFile(t *testing.T, file, got string) {
 	}
 }
 
-// textOf returns all that a conversion says, with # for the number of each line that it names.
+// textOf returns the full output of a conversion, with line numbers replaced by #.
 func textOf(result *Result) string {
 	text := strings.Join(strings.Fields(strings.ReplaceAll(result.Main+result.Variables+result.Programs, "\n#  ", "")), " ")
 	return lineLists.ReplaceAllStringFunc(text, func(place string) string { return lineNumbers.ReplaceAllString(place, "#") })
@@ -107,7 +107,7 @@ var (
 	lineNumbers = regexp.MustCompile(`[0-9]+`)
 )
 
-// lost reports whether a line can be left out, or get another last word, without a change in what a conversion says.
+// lost reports whether a line can be removed, or its last word changed, without changing the output.
 func lost(lines []string, n int, says func(text string) string) bool {
 	meant := withoutComment(strings.TrimSpace(lines[n]))
 	end := len(strings.TrimRight(meant, "{} \""))
@@ -295,8 +295,7 @@ func TestSameFilesBecomeTheSameText(t *testing.T) {
 	}
 }
 
-// Whatever the files of two directors say, the result is a configuration as terraform fmt writes it, and no line is lost
-// in silence.
+// For any two input files, the output is formatted as by terraform fmt, and no line is dropped silently.
 func FuzzConvert(f *testing.F) {
 	files, err := filepath.Glob("testdata/*.conf")
 	if err != nil {
@@ -331,7 +330,7 @@ func FuzzConvert(f *testing.F) {
 				t.Fatalf("terraform fmt would change %s (-is +would be):\n%s", name, diff)
 			}
 		}
-		// Lines for other hosts, variables that nobody uses and secrets may be anything, and long remarks are cut.
+		// Lines for other hosts, unused variables and secrets do not affect the output, and long remarks are truncated.
 		if strings.ContainsAny(first, "$@~") || strings.Contains(first, "auth_pass") || strings.Contains(textOf(whole), "…") {
 			return
 		}

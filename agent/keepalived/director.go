@@ -12,9 +12,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// director is what the configuration of one director says.
+// director is the parsed configuration of one director.
 type director struct {
-	remarks   // about what belongs to no object
+	remarks   // not specific to an object
 	name      string
 	globals   *globals
 	instances []*instance
@@ -45,13 +45,13 @@ type script struct {
 	at      *statement
 	weight  int
 	inverse bool
-	// shell is the line of a script that an agent cannot run as it is shipped. It is left out.
+	// shell is a command line that needs a shell. Such a script is omitted.
 	shell   string
 	limited bool
 	// ownTimeout is the time limit of a command that a built-in check replaces, or 0.
 	ownTimeout spec.Duration
 	tracked    bool
-	// user says whom it runs as.
+	// user is the statement that sets the script's user.
 	user *statement
 }
 
@@ -75,7 +75,7 @@ type endpoint struct {
 	at      *statement
 }
 
-// roots says what keepalived knows outside of blocks.
+// roots returns keepalived's top-level keywords.
 func roots(all *index) vocabulary[*director] {
 	type word = keyword[*director]
 	checks := checkKinds(all)
@@ -90,7 +90,7 @@ func roots(all *index) vocabulary[*director] {
 		word{name: "global_defs", take: func(d *director, s *statement) { global.read(all, d.globals, s.body) }},
 		word{name: "vrrp_instance", take: func(d *director, s *statement) {
 			if len(d.instances) > maxInstances {
-				return // the file is refused
+				return // the file is rejected
 			}
 			if twice := slices.ContainsFunc(d.instances, func(v *instance) bool { return v.name == s.word(1) }); twice || len(s.words) != 2 {
 				d.leave(s, "keepalived ignores it: an instance needs one unique name")
@@ -238,7 +238,7 @@ func readWeight(v *script, s *statement, text string) {
 	}
 }
 
-// groupWords are those of a sync group. It tracks and tells as an instance does.
+// groupWords returns the keywords of a sync group. Its track and notify keywords are the same as an instance's.
 func groupWords(all *index, instances vocabulary[*instance]) vocabulary[*syncGroup] {
 	type word = keyword[*syncGroup]
 	list := []word{
@@ -259,7 +259,7 @@ func groupWords(all *index, instances vocabulary[*instance]) vocabulary[*syncGro
 	return words(all, "vrrp_sync_group", list...)
 }
 
-// readIdentity reads what stands behind virtual_server: an address and port, a firewall mark or a group.
+// readIdentity parses the arguments of virtual_server: an address and port, a firewall mark or a group.
 func readIdentity(d *director, v *service) bool {
 	first, second := v.at.word(1), v.at.word(2)
 	switch first {
@@ -285,7 +285,7 @@ func readIdentity(d *director, v *service) bool {
 	return true
 }
 
-// maxRange is how many addresses one line of a virtual_server_group may mean.
+// maxRange is how many addresses one line of a virtual_server_group can expand to.
 const maxRange = 256
 
 // readEndpoints reads a virtual_server_group, in which 192.0.2.1-5 80 is five addresses.

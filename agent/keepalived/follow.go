@@ -7,8 +7,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// followed returns the virtual router that a service has to follow, or nil: it has the service's address, and a director
-// is a real server of the service. A file tells the addresses of directors where their adverts are unicast.
+// followed returns the virtual router that a service must follow, or nil. A service follows the router that has its VIP if
+// one of its real servers is a director. The directors' addresses are known only with unicast adverts.
 func (c *configuration) followed(b *balanced) *router {
 	for _, r := range c.routers {
 		if r.carries(b.Address) && slices.ContainsFunc(b.servers, func(s *server) bool {

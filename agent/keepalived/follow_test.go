@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A backup of keepalived has the service in its table, and so sends some connections back.
+// A keepalived backup keeps the service in its IPVS table, so it forwards some connections back.
 func TestServiceWhoseServersAreTheDirectorsFollowsTheirInstance(t *testing.T) {
 	t.Parallel()
 	const text = `

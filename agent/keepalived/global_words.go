@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// globals is what global_defs of one director says, and everything that belongs to no object.
+// globals holds a director's global_defs and other settings that belong to no object.
 type globals struct {
 	remarks
 	version int
@@ -18,10 +18,10 @@ type globals struct {
 	rateSet bool
 	// defaultInterface is that of instances without one.
 	defaultInterface string
-	// mails are the settings for mails, which matter where something would send one.
+	// mails are the email settings, which matter only if an alert is enabled.
 	mails []*statement
 	user  *statement
-	// checksum is that of adverts of version 3 in IPv4, unless an instance says otherwise.
+	// checksum is the default checksum variant of VRRPv3 adverts over IPv4.
 	checksum       spec.ChecksumCompatibility
 	settings       spec.IPVSSettings
 	sync, timeouts *statement // of the settings

@@ -13,7 +13,7 @@ import (
 type use struct {
 	program
 	at *statement
-	// user is whom it runs as: the line's own word for it, or else that of script_user, which is byDefault. "" is root.
+	// user runs the program, and is "" for root. It comes from the line itself, or else from the script_user statement in byDefault.
 	user      string
 	byDefault *statement
 }
@@ -23,7 +23,7 @@ type uses struct{ programs []use }
 
 func (u *uses) use(one ...use) { u.programs = append(u.programs, one...) }
 
-// userOf reads a user, behind whom a group may stand.
+// userOf parses a user name that may be followed by a group.
 func userOf(to noted, s *statement, words []string) string {
 	if len(words) == 0 {
 		return ""
@@ -34,7 +34,7 @@ func userOf(to noted, s *statement, words []string) string {
 	return words[0]
 }
 
-// grant lets agents run a program, in the words of their file.
+// grant is an agent.hcl block that allows a program to run.
 type grant struct {
 	path  string
 	calls []call
@@ -61,7 +61,7 @@ type call struct {
 	by        *statement
 }
 
-// grants returns what agents have to be granted for what the configuration runs. The object that needs one first says so.
+// grants returns the grants that the configuration's programs need, and adds a remark to the first object that needs each.
 func (c *configuration) grants() []*grant {
 	found := &grantList{byPath: map[string]*grant{}}
 	for _, s := range c.scripts {
@@ -94,7 +94,7 @@ func (c *configuration) grants() []*grant {
 	return all
 }
 
-// grant adds what a command needs that one of the lines runs.
+// grant adds the grant for a command that one of the lines runs.
 func (r *remarks) grant(found *grantList, lines []use, command []string) {
 	for _, u := range lines {
 		if !slices.Equal(u.command, command) || len(command) == 0 {
@@ -131,7 +131,7 @@ func (g *grant) add(to *remarks, one call) {
 	}
 }
 
-// todo says what to write into agent.hcl.
+// todo returns the instructions for editing agent.hcl.
 func (g *grant) todo() string {
 	first := g.calls[0]
 	todo := fmt.Sprintf("allow it to run there, as keepalived does: program %q { user = %q } in agent.hcl on each director", g.path, first.user)

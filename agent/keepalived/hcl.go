@@ -25,10 +25,10 @@ type field struct {
 	value any
 }
 
-// expression is written as it is.
+// expression is HCL that is written verbatim.
 type expression string
 
-// numeral is a number as JSON has it.
+// numeral is a JSON number literal.
 type numeral string
 
 func (o object) get(name string) any {
@@ -68,7 +68,7 @@ func (o *object) remove(name string) {
 	}
 }
 
-// differences returns the names of the fields that two objects do not have alike, sorted.
+// differences returns the sorted names of the fields that differ between two objects.
 func (o object) differences(other object) []string {
 	var names []string
 	for _, f := range slices.Concat(o, other) {
@@ -84,7 +84,7 @@ func (o object) differences(other object) []string {
 func fieldsOf(v any) object {
 	text, err := json.Marshal(v, json.Deterministic(true), jsontext.AllowDuplicateNames(true))
 	if err != nil {
-		return nil // every spec can be written
+		return nil // marshaling a spec cannot fail
 	}
 	o, _ := readValue(jsontext.NewDecoder(bytes.NewReader(text), jsontext.AllowDuplicateNames(true))).(object)
 	return o
@@ -125,7 +125,7 @@ func readValue(d *jsontext.Decoder) any {
 	return nil
 }
 
-// defaults are the fields of objects that may be left out, by the name of the nested object or the resource.
+// defaults holds the default field values, keyed by resource type or nested object name.
 type defaults map[string]object
 
 func newDefaults() defaults {
@@ -141,7 +141,7 @@ func newDefaults() defaults {
 	}
 }
 
-// userNamed are fields whose own fields are names of the user's.
+// userNamed are the map fields, whose keys are chosen by the user.
 var userNamed = map[string]bool{"notify": true, "track_scripts": true, "track_interfaces": true, "track_virtual_servers": true, "headers": true, "expected_json": true}
 
 // without returns the fields that differ from the default ones.
@@ -280,10 +280,9 @@ func quote(text string) string {
 // width is how long a line may be before an object or list is written over several lines.
 const width = 90
 
-// writeFields writes fields one below the other.
-// Equals signs of neighbours that take one line stand below each other, as terraform fmt has them.
+// writeFields writes one field per line. Like terraform fmt, it aligns the equals signs of adjacent single-line fields.
 func writeFields(b *strings.Builder, o object, indent string) {
-	lines := make([]string, len(o)) // "" takes several
+	lines := make([]string, len(o)) // "" for a multiline value
 	for i, f := range o {
 		if text := render(f.value); len(indent)+len(f.name)+3+len(text) <= width {
 			lines[i] = text

@@ -34,7 +34,7 @@ func hmacWord(all *index) keyword[*instance] {
 	}}
 }
 
-// oneOf takes one of some names.
+// oneOf returns a parser for an enumerated value.
 func oneOf(names []string, set func(v *instance, name string)) func(*instance, *statement) {
 	return value(func(v *instance, s *statement, name string) {
 		if !slices.Contains(names, name) {

@@ -26,7 +26,7 @@ type tree struct {
 	// top is the directory of the main file. Unless known is set, its remote path is a guess.
 	top   dualPath
 	known bool
-	// root is the local directory that stands for the director's /.
+	// root is the local directory that corresponds to the director's /.
 	root string
 	// single means that no other director is converted, so this host may be the director.
 	single bool

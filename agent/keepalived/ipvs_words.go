@@ -70,15 +70,15 @@ func (f forwarding) options() spec.TunnelOptions {
 
 func (v *service) forwarding() forwarding { return forwarding{v.ForwardingMethod, v.Tunnel} }
 
-// timing is when to check. What is nil is as the block around it says.
+// timing holds the timing settings of checks. Nil fields are inherited from the enclosing block.
 type timing struct {
 	loop, timeout, retryDelay *spec.Duration
 	retry                     *int
-	// said has the statements that say so.
+	// said holds the statement that set each field.
 	said [4]*statement
 }
 
-// Places in timing.said.
+// Indexes into timing.said.
 const (
 	saidLoop = iota
 	saidTimeout
@@ -86,7 +86,7 @@ const (
 	saidRetryDelay
 )
 
-// or fills in what is not said.
+// or fills unset fields from outer.
 func (t timing) or(outer timing) timing {
 	if t.loop == nil {
 		t.loop, t.said[saidLoop] = outer.loop, outer.said[saidLoop]
@@ -103,14 +103,14 @@ func (t timing) or(outer timing) timing {
 	return t
 }
 
-// took notes that a check has a value.
+// took marks a setting as used by a check.
 func (t timing) took(what int) {
 	if t.said[what] != nil {
 		t.said[what].used = true
 	}
 }
 
-// unused leaves a remark about each value that no check has.
+// unused adds a remark for each setting that no check uses.
 func (t timing) unused(r *remarks) {
 	for _, s := range t.said {
 		if s != nil && !s.used {
@@ -119,7 +119,7 @@ func (t timing) unused(r *remarks) {
 	}
 }
 
-// says notes which statement has a value that keepalived can read.
+// says wraps a parser to record the statement if its value is valid.
 func says[T timed](what int, take func(T, *statement)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if take(to, s); s.counts {
@@ -142,7 +142,7 @@ var (
 	serverRetries = bounds{low: 1, high: maxUnsigned, limit: 254, strict: true}
 )
 
-// timingWords are those that stand in a virtual server, a real server and a check.
+// timingWords returns the keywords that are valid in a virtual server, a real server and a check.
 func timingWords[T timed](retries bounds) []keyword[T] {
 	return []keyword[T]{
 		{name: "delay_loop", take: says(saidLoop, seconds(positiveTime, func(to T, d spec.Duration) { to.times().loop = &d }))},

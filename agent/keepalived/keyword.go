@@ -13,38 +13,37 @@ type noted interface{ list() *remarks }
 
 func (r *remarks) list() *remarks { return r }
 
-// keyword is a word that keepalived knows in one kind of block, and what becomes of it. It has one of take, idle and
-// lost.
+// keyword describes how a keepalived keyword in one kind of block is converted. One of take, idle and lost is set.
 type keyword[T noted] struct {
 	name string
-	also []string // other words for the same thing
-	// take carries it over.
+	also []string // alternative spellings
+	// take converts the statement.
 	take func(to T, s *statement)
-	// idle says why nothing has to be carried over.
+	// idle explains why the keyword needs no conversion.
 	idle string
-	// lost says that it is missing here, and what does its job.
+	// lost marks the keyword as unsupported, and describes the alternative.
 	lost string
-	// here names what does its job, for those who misspelt it.
+	// here names the equivalent setting, for suggestions after a typo.
 	here string
-	// number tells keywords of a block apart.
+	// number identifies the keyword within its block.
 	number int
 }
 
-// vocabulary is all that keepalived knows in one kind of block.
+// vocabulary is the set of keywords in one kind of block.
 type vocabulary[T noted] map[string]keyword[T]
 
-// index has the blocks in which a word stands, and what does its job here.
+// index maps each keyword to the blocks that accept it, and to its equivalent setting.
 type index struct {
 	blocks map[string][]string
 	here   map[string]string
-	// asked counts the unknown words for which a similar one was looked for.
+	// asked counts the searches for spelling suggestions.
 	asked int
 }
 
-// maxAsked is for how many unknown words a similar one is looked for. Whoever has more has another problem.
+// maxAsked limits the searches for spelling suggestions. A file with more unknown words has a bigger problem than typos.
 const maxAsked = 500
 
-// words makes a vocabulary, and puts it into the index.
+// words builds a vocabulary and adds it to the index.
 func words[T noted](all *index, block string, list ...keyword[T]) vocabulary[T] {
 	v := vocabulary[T]{}
 	for i, k := range list {
@@ -62,7 +61,7 @@ func words[T noted](all *index, block string, list ...keyword[T]) vocabulary[T] 
 
 func (v vocabulary[T]) names() []string { return slices.Sorted(maps.Keys(v)) }
 
-// read gives each statement of a block to its keyword.
+// read dispatches each statement of a block to its keyword.
 func (v vocabulary[T]) read(all *index, to T, body []*statement) {
 	var seen [maxKeywords]bool
 	for i, s := range body {
@@ -104,17 +103,17 @@ func (v vocabulary[T]) last(number int, body []*statement) *statement {
 	return nil
 }
 
-// replace says that an earlier statement has no effect, because a keyword with one value stands there again.
+// replace adds a remark if s overrides an earlier statement with the same single-valued keyword.
 func replace(to noted, s *statement) {
 	if s.counts = true; s.before != nil && s.before.counts {
 		to.list().note(s.before, "it is repeated, and the later one applies")
 	}
 }
 
-// formerly are words that had a meaning once, and stand in files to this day.
+// formerly lists obsolete keywords that still appear in files.
 var formerly = map[string]bool{"lvs_id": true, "nat_mask": true}
 
-// unknown says what a word was probably meant to be that keepalived does not know in a block.
+// unknown returns the remark for a keyword that is unknown in a block, with a suggestion if there is one.
 func (x *index) unknown(word string, names func() []string) string {
 	const ignored = "keepalived ignores this word"
 	if blocks := x.blocks[word]; len(blocks) > 0 {
@@ -137,8 +136,7 @@ func (x *index) unknown(word string, names func() []string) string {
 	return ignored + ": " + meant + " was probably intended"
 }
 
-// closest returns the word that differs in the fewest letters, or "". Two may have changed places, or a quarter of them be
-// others.
+// closest returns the most similar word in list, or "". It tolerates a transposition, or edits to a quarter of the letters.
 func closest(word string, list []string) string {
 	best, meant := len(word)/4+1, ""
 	if len(word) > 4 {
@@ -149,7 +147,7 @@ func closest(word string, list []string) string {
 	}
 	for _, one := range list {
 		if d := len(one) - len(word); d >= best || -d >= best {
-			continue // at least as many letters are missing
+			continue // the difference in length is already too large
 		}
 		if d := levenshtein.Distance(strings.ToLower(word), strings.ToLower(one), nil); d < best {
 			best, meant = d, one
@@ -158,7 +156,7 @@ func closest(word string, list []string) string {
 	return meant
 }
 
-// argument takes the one argument that a keyword has.
+// argument returns a parser for a keyword with a single argument.
 func argument[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
 	return value(func(to T, s *statement, value string) {
 		replace(to, s)
@@ -166,7 +164,7 @@ func argument[T noted](set func(to T, s *statement, value string)) func(T, *stat
 	})
 }
 
-// value takes one value, and reports any further ones.
+// value returns a parser that reads one value and reports any extra ones.
 func value[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
 	return valueWithOptions(func(to T, s *statement, value string) {
 		if len(s.words) > 2 {
@@ -176,7 +174,7 @@ func value[T noted](set func(to T, s *statement, value string)) func(T, *stateme
 	})
 }
 
-// valueWithOptions takes a value, and leaves further words to set.
+// valueWithOptions returns a parser that reads one value and leaves the remaining words to set.
 func valueWithOptions[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if len(s.words) < 2 {
@@ -192,7 +190,7 @@ func isTrue(s *statement) bool {
 	return !slices.Contains([]string{"false", "off", "no"}, s.word(1))
 }
 
-// boolean takes a keyword with an optional boolean. keepalived knows only the lowercase spellings.
+// boolean returns a parser for a keyword with an optional boolean. keepalived accepts only the lowercase spellings.
 func boolean[T noted](set func(to T, s *statement, on bool)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if isTrue(s) && !slices.Contains([]string{"", "true", "on", "yes"}, s.word(1)) {
@@ -204,7 +202,7 @@ func boolean[T noted](set func(to T, s *statement, on bool)) func(T, *statement)
 	}
 }
 
-// once takes a keyword of which keepalived uses the first valid statement.
+// once wraps the parser of a keyword for which keepalived uses only the first valid statement.
 func once[T noted](isSet func(T) bool, take func(T, *statement)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if isSet(to) {

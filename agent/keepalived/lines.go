@@ -17,7 +17,7 @@ type line struct {
 type lineReader struct {
 	// id is what @ conditions compare with: the director's name.
 	id string
-	// include reads a file, and is nil where nothing may be included.
+	// include reads an included file. It is nil if includes are disabled.
 	include func(name string) ([]byte, error)
 	tree    tree
 	// pwd is the directory of the file that is being read.
@@ -27,7 +27,7 @@ type lineReader struct {
 	// ids are those that @ conditions name, in their order.
 	ids       []string
 	variables map[string][]string
-	// defining is the variable whose value goes on in the next line.
+	// defining is the variable whose value continues on the next line.
 	defining string
 	// These count toward the limits.
 	size, depth, included, generated int
@@ -63,10 +63,10 @@ func (r *lineReader) read(name string, text []byte) error {
 // keepalivedLine is the length from which keepalived splits or ignores a line.
 const keepalivedLine = 1023
 
-// maxDepth is how often a line may be replaced. keepalived would go on for ever.
+// maxDepth limits the recursive expansion of a line. keepalived would loop forever.
 const maxDepth = 64
 
-// add adds what a line means: nothing, itself, or several lines.
+// add expands a line into zero or more lines, and appends them.
 func (r *lineReader) add(text string, at position, depth int) error {
 	if r.defining != "" {
 		r.define(text)

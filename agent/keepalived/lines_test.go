@@ -9,7 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// linesOf returns what keepalived would make of a text on a host, with the details of remarks.
+// linesOf preprocesses a text as keepalived would on host id, and returns the lines and the details of the remarks.
 func linesOf(t *testing.T, id, text string) (lines, odd []string) {
 	t.Helper()
 	r := &lineReader{id: id}
@@ -51,7 +51,7 @@ func TestLinesAreThoseThatKeepalivedReads(t *testing.T) {
 	}
 }
 
-// Text that repeats itself must neither hang nor fill the memory.
+// Recursive input must neither hang nor exhaust memory.
 func TestEndlessTextEnds(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()

@@ -14,11 +14,11 @@ type balanced struct {
 	*service
 	name, label string
 	directors   []string
-	// invalid: no director would take it, and the remarks say why.
+	// invalid is set if an agent would reject the service. The remarks give the reason.
 	invalid bool
 }
 
-// validate leaves out the real servers that no director would take, and finds out whether one would take the rest.
+// validate drops the real servers that an agent would reject, and then validates the service.
 func (b *balanced) validate() {
 	b.servers = slices.DeleteFunc(b.servers, func(r *server) bool {
 		errs := append(r.Validate(r.key()), b.Admit(r.key(), r.RealServer)...)
@@ -33,8 +33,8 @@ func (b *balanced) validate() {
 	}
 }
 
-// balancedServices matches the services of all directors. Those that differ stay apart: to put two lists of real servers
-// together might send writes to two databases.
+// balancedServices matches the services of all directors. Services that differ stay separate, because merging their real
+// servers could send writes to two databases.
 func balancedServices(directors []*director) []*balanced {
 	var all []*balanced
 	at := map[string][]*balanced{}
@@ -75,14 +75,14 @@ func balancedServices(directors []*director) []*balanced {
 	return all
 }
 
-// portNames are what services of these ports are usually called.
+// portNames maps well-known ports to service names.
 var portNames = map[int]string{
 	21: "ftp", 22: "ssh", 25: "smtp", 53: "dns", 80: "http", 110: "pop3", 123: "ntp", 143: "imap", 389: "ldap", 443: "https", 465: "smtps",
 	514: "syslog", 587: "submission", 636: "ldaps", 993: "imaps", 995: "pop3s", 1812: "radius", 3306: "mysql", 5060: "sip", 5432: "postgresql", 5672: "amqp",
 	6379: "redis", 6443: "kubernetes", 11211: "memcached", 27017: "mongodb",
 }
 
-// proposedName names a service by what it is for.
+// proposedName derives a descriptive name for the service.
 func (b *balanced) proposedName() string {
 	switch {
 	case b.service.name != "":
@@ -101,10 +101,10 @@ func (b *balanced) proposedName() string {
 	return name
 }
 
-// same reports whether a director's service is this one in everything.
+// same reports whether a director's service is identical to b.
 func (b *balanced) same(v *service) bool { return b.difference(v) == "" }
 
-// difference says in what a service differs, or returns "".
+// difference describes how a service differs from b, or returns "".
 func (b *balanced) difference(v *service) string {
 	if here, there := b.keys(), v.keys(); !slices.Equal(here, there) {
 		return "real servers " + join(here) + " and " + join(there)

@@ -11,8 +11,8 @@ type checkScript struct {
 	director    string // whose script it is
 }
 
-// checkScripts has the scripts of all directors, each name once. A script of the same name that does something else
-// gets another name, or loses where an instance tracks it.
+// checkScripts merges the scripts of all directors by name. A different script with the same name is renamed, unless an
+// instance tracks it, in which case the first definition wins.
 func checkScripts(directors []*director) []*checkScript {
 	var all []*checkScript
 	var names namespace

@@ -17,7 +17,7 @@ type router struct {
 	name, label string
 	at          *statement
 	members     []member
-	// others are unicast peers that are no members.
+	// others are unicast peers that are not members.
 	others []netip.Addr
 }
 
@@ -47,7 +47,7 @@ func routers(directors []*director) []*router {
 }
 
 // routerOf returns the virtual router that an instance of a director belongs to, or nil. Where the same id is used on
-// several networks, addresses and names tell them apart.
+// several networks, addresses and names distinguish the routers.
 func routerOf(all []*router, director string, v *instance) *router {
 	var best *router
 	points := 0
@@ -86,7 +86,7 @@ func (r *router) merge(directors int) {
 	r.mergeUnicast()
 }
 
-// mergeAddresses has the addresses of all members. Somebody has to decide where they differ.
+// mergeAddresses takes the union of the members' addresses, and adds a TODO if they differ.
 func (r *router) mergeAddresses() {
 	for _, m := range r.members[1:] {
 		if missing := missingFrom(m.VirtualAddresses, r.VirtualAddresses); len(missing) > 0 {
@@ -103,7 +103,7 @@ func (r *router) mergeAddresses() {
 	}
 }
 
-// addOptions takes over what a member says about addresses that it alone has.
+// addOptions copies a member's options for the addresses that only it has.
 func (r *router) addOptions(addresses []netip.Prefix, from map[netip.Prefix]spec.AddressOptions) {
 	all := maps.Clone(r.AddressOptions)
 	for _, p := range addresses {
@@ -136,7 +136,7 @@ func (r *router) mergeExcluded(m member) {
 	}
 }
 
-// missingFrom returns what the second list has and the first has not.
+// missingFrom returns the elements of other that are not in list.
 func missingFrom[T comparable](list, other []T) []T {
 	var missing []T
 	has := setOf(list)
@@ -152,8 +152,7 @@ func join[T fmt.Stringer](list []T) string {
 	return spec.Join(list, ", ")
 }
 
-// mergePreemption takes what the members say that could take over from another one. The one with the lowest priority
-// never does.
+// mergePreemption merges the preemption settings. It ignores the member with the lowest priority, which never preempts.
 func (r *router) mergePreemption() {
 	byPriority := slices.SortedFunc(slices.Values(r.members), func(a, b member) int { return cmp.Compare(b.Priority, a.Priority) })
 	first := byPriority[0]
@@ -170,10 +169,10 @@ func (r *router) mergePreemption() {
 	}
 }
 
-// mergeTracks has what any member tracks of a kind.
+// mergeTracks takes the union of the members' trackers of one kind.
 func (r *router) mergeTracks(kind string, of func(*spec.VRRPInstance) *map[string]spec.Track) {
 	all := map[string]spec.Track{}
-	from := map[string]string{} // the director whose track counts
+	from := map[string]string{} // the director whose setting is used
 	for _, m := range r.members {
 		for tracked, track := range *of(&m.VRRPInstance) {
 			if _, there := all[tracked]; !there {
@@ -185,7 +184,7 @@ func (r *router) mergeTracks(kind string, of func(*spec.VRRPInstance) *map[strin
 		for _, m := range r.members {
 			track, there := (*of(&m.VRRPInstance))[tracked]
 			switch {
-			case !there && kind == "interface" && tracked == m.Interface: // which always counts
+			case !there && kind == "interface" && tracked == m.Interface: // always tracked
 			case !there:
 				r.look(m.at, "%s does not track the %s %s, and others do: all directors track it", m.director, kind, tracked)
 			case track != all[tracked]:
@@ -198,7 +197,7 @@ func (r *router) mergeTracks(kind string, of func(*spec.VRRPInstance) *map[strin
 	}
 }
 
-// compare reports all other fields that differ. The first member's count.
+// compare reports all other fields that differ. The first member's values are used.
 func (r *router) compare() {
 	own := map[string]bool{"interface": true, "priority": true, "preempt": true, "preempt_delay": true, "virtual_addresses": true, "excluded_addresses": true,
 		"track_scripts": true, "track_interfaces": true, "unicast_source": true, "unicast_peers": true, "auth_pass": true}
@@ -226,7 +225,7 @@ func shownValue(v any) string {
 	return render(v)
 }
 
-// checkPriorities reports priorities with which nobody can take over.
+// checkPriorities reports priorities that prevent a takeover.
 func (r *router) checkPriorities() {
 	byPriority := slices.SortedFunc(slices.Values(r.members), func(a, b member) int { return cmp.Compare(b.Priority, a.Priority) })
 	first, second := byPriority[0], byPriority[1]
@@ -245,13 +244,13 @@ func (r *router) checkPriorities() {
 	}
 }
 
-// mergeUnicast makes one list of the peers that are no members.
+// mergeUnicast collects the unicast peers that are not members.
 func (r *router) mergeUnicast() {
 	if !r.unicasts() {
 		return
 	}
 	if len(r.members) == 2 {
-		// Each can only mean the other one.
+		// Each member's peer must be the other member.
 		for i, m := range r.members {
 			other := r.members[1-i].instance
 			if !other.UnicastSource.IsValid() && len(m.UnicastPeers) == 1 {

@@ -6,7 +6,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// objectName returns the name that an object has here: keepalived's, or what comes closest.
+// objectName returns keepalived's name if it is a valid object name, or else the closest valid one.
 func objectName(name string) string {
 	if spec.ValidateName(name) == nil {
 		return name

@@ -63,7 +63,7 @@ func (b bounds) read(to noted, s *statement, text string) (int, bool) {
 	return n, true
 }
 
-// number takes an integer.
+// number returns a parser for an integer.
 func number[T noted](b bounds, set func(to T, n int)) func(T, *statement) {
 	return value(func(to T, s *statement, value string) {
 		if n, ok := b.read(to, s, value); ok {
@@ -73,7 +73,7 @@ func number[T noted](b bounds, set func(to T, n int)) func(T, *statement) {
 	})
 }
 
-// wholeSeconds takes a time for which keepalived reads an integer.
+// wholeSeconds returns a parser for a duration in whole seconds.
 func wholeSeconds[T noted](b bounds, set func(to T, d spec.Duration)) func(T, *statement) {
 	return number(b, func(to T, n int) { set(to, spec.Duration(time.Duration(n)*time.Second)) })
 }
@@ -113,7 +113,7 @@ func (p span) read(to noted, s *statement, text string) (spec.Duration, bool) {
 	return spec.Duration(written), true
 }
 
-// seconds takes a time in seconds, which may have a fraction.
+// seconds returns a parser for a duration in fractional seconds.
 func seconds[T noted](p span, set func(to T, d spec.Duration)) func(T, *statement) {
 	return value(func(to T, s *statement, value string) {
 		if d, ok := p.read(to, s, value); ok {
@@ -123,7 +123,8 @@ func seconds[T noted](p span, set func(to T, d spec.Duration)) func(T, *statemen
 	})
 }
 
-// scriptSeconds takes the interval or timeout of a vrrp_script. keepalived 2.2.7 reads an integer, 2.4 also a fraction.
+// scriptSeconds returns a parser for the interval or timeout of a vrrp_script. keepalived 2.2.7 reads an integer, 2.4 also a
+// fraction.
 func scriptSeconds(set func(v *script, d spec.Duration)) func(*script, *statement) {
 	whole := wholeSeconds(bounds{high: maxSeconds}, func(v *script, d spec.Duration) { set(v, max(d, spec.Duration(time.Second))) })
 	return func(v *script, s *statement) {

@@ -10,18 +10,19 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// scriptsFolder is the folder from which an agent runs programs that its file does not name.
+// scriptsFolder is the directory of the programs that an agent can run without a program block.
 const scriptsFolder = "/etc/lvs-agent/scripts"
 
-// program is what keepalived runs, as an agent can do it. It has one of process, command and shell.
+// program is a keepalived command converted for the agent. One of process, command and shell is set.
 type program struct {
 	process spec.Processes
-	// command is where it was, and agent.hcl has to name it. Without an absolute path it is copied to the agent's folder.
+	// command keeps its original path, which agent.hcl must allow. A program without an absolute path must be copied to
+	// scriptsFolder.
 	command []string
 	from    string
-	// ofSystem is set for a program such as curl or an interpreter, which agent.hcl lets run with these arguments alone.
+	// ofSystem is set for a program such as curl or an interpreter, which agent.hcl allows only with these arguments.
 	ofSystem bool
-	// asRoot is set where sudo starts it.
+	// asRoot is set if the command uses sudo.
 	asRoot bool
 	// trimmed is set if shell syntax was removed from the line.
 	trimmed bool
@@ -31,10 +32,10 @@ type program struct {
 
 func (p program) empty() bool { return p.process.Process == "" && len(p.command) == 0 && p.shell == "" }
 
-// quiet matches ends of a line that only silence it or repeat its exit status.
+// quiet matches shell syntax that only discards output or repeats the exit status.
 var quiet = regexp.MustCompile(`\s*(&>|[12]?>>?)\s*(/dev/null|&1|&2)|\s*\|\|\s*exit\s+1\s*$|\s*&&\s*exit\s+0\s*$`)
 
-// shellWords matches what only a shell understands.
+// shellWords matches shell metacharacters.
 var shellWords = regexp.MustCompile("[|&;<>`$*]")
 
 // quoted matches the parts of a command line in which no character is special.
@@ -102,7 +103,7 @@ func programOf(line string) program {
 	return p
 }
 
-// administrators are programs that are usually in /usr/sbin, when a line does not say where.
+// administrators lists the programs that are assumed to be in /usr/sbin if a command has no path.
 var administrators = []string{"arping", "conntrack", "conntrackd", "ethtool", "ifconfig", "ip", "ip6tables", "ipset", "ipvsadm", "iptables", "nft", "service", "sysctl"}
 
 func isShell(name string) bool {
@@ -115,7 +116,7 @@ func isInterpreter(name string) bool {
 	return isShell(name) || strings.HasPrefix(base, "python") || slices.Contains([]string{"perl", "ruby", "php", "node"}, base)
 }
 
-// ofSystem reports whether a program belongs to the system, and so is not copied to the agent's folder.
+// ofSystem reports whether a program belongs to the system, and so is not copied to scriptsFolder.
 func ofSystem(name string) bool {
 	if !strings.Contains(name, "/") {
 		return path.Ext(name) == ""
@@ -159,11 +160,11 @@ func processOf(argv []string) (spec.Processes, bool) {
 	return spec.Processes{Process: name}, true
 }
 
-// needsShell is why a line is left out.
+// needsShell is the remark for a command that is omitted because it needs a shell.
 const needsShell = "it needs a shell: write a script for it in " + scriptsFolder
 
-// forEachServer puts ${address} and ${port} in the places where arguments name the real server, so that one script
-// checks them all. A number is taken for the port only beside the address.
+// forEachServer replaces the real server's address and port in the arguments with ${address} and ${port}, so that one script
+// checks all servers. A number is treated as the port only if the address appears too.
 func forEachServer(command []string, r *server) []string {
 	after := `($|[^0-9A-Za-z.])`
 	if r.address.Is6() {

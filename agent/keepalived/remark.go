@@ -7,17 +7,17 @@ import (
 	"strings"
 )
 
-// Remark says what became of a line that is not carried over as it stands.
+// Remark describes what happened to a line that was not converted as written.
 type Remark struct {
 	File string `json:"file"`
-	// Line is 0 for what has none.
+	// Line is 0 if the remark is not about a specific line.
 	Line int `json:"line"`
 	// Text is the statement, without secrets.
 	Text   string `json:"text"`
 	Detail string `json:"detail"`
-	// Look is set where somebody has to decide or do something. Otherwise all works as before.
+	// Look is set if the remark is a TODO, which needs a decision or action. Otherwise the behavior is unchanged.
 	Look bool `json:"look"`
-	// idle is set where the statement needs nothing here, so that a comment can name it with others.
+	// idle is set if the statement needs no equivalent. Such remarks are grouped in one comment.
 	idle bool
 	// differs is set if agents are known to behave differently from keepalived.
 	differs bool
@@ -36,10 +36,10 @@ func (r Remark) String() string {
 	return text + ": " + r.Detail
 }
 
-// remarks are those about one object.
+// remarks is the list of remarks about one object.
 type remarks []Remark
 
-// look adds a remark that somebody has to read.
+// look adds a remark that needs review.
 func (r *remarks) look(s *statement, format string, args ...any) {
 	r.add(s, s.shown(false), true, format, args...)
 }
@@ -50,18 +50,18 @@ func (r *remarks) differ(s *statement, format string, args ...any) {
 	(*r)[len(*r)-1].differs = true
 }
 
-// note adds a remark about something that works as before.
+// note adds an informational remark.
 func (r *remarks) note(s *statement, format string, args ...any) {
 	r.add(s, s.shown(false), false, format, args...)
 }
 
-// idle adds a remark about something that needs nothing here.
+// idle adds a remark about a statement that needs no equivalent.
 func (r *remarks) idle(s *statement, format string, args ...any) {
 	r.add(s, s.shown(false), false, format, args...)
 	(*r)[len(*r)-1].idle = true
 }
 
-// leave adds a remark about something that is left out with all that is in it.
+// leave adds a TODO for a statement that is omitted along with its block.
 func (r *remarks) leave(s *statement, format string, args ...any) {
 	r.add(s, s.shown(true), true, format, args...)
 }
@@ -71,7 +71,7 @@ func (r *remarks) add(s *statement, text string, look bool, format string, args 
 	*r = append(*r, remark)
 }
 
-// noMails is said of what would send a mail. It matters only where keepalived has somebody to send it to.
+// noMails is the remark for an email alert. It matters only if keepalived has recipients.
 const noMails = "no mail is sent: alert on the metrics and events of the agents"
 
 // alert reads a smtp_alert.
@@ -83,7 +83,7 @@ func (r *remarks) alert(s *statement) {
 	r.idle(s, "no mail is sent")
 }
 
-// withoutMails says that nobody has got mails before either.
+// withoutMails rewrites the email remarks for a configuration that never sent email.
 func (r remarks) withoutMails() {
 	for i := range r {
 		if r[i].Detail == noMails {
@@ -92,7 +92,7 @@ func (r remarks) withoutMails() {
 	}
 }
 
-// sorted returns the remarks by file and line, each once.
+// sorted returns the remarks sorted by file and line, without duplicates.
 func (r remarks) sorted() remarks {
 	all := slices.Clone(r)
 	slices.SortStableFunc(all, func(a, b Remark) int {
@@ -101,5 +101,5 @@ func (r remarks) sorted() remarks {
 	return distinct(all)
 }
 
-// looks reports whether somebody has to read one of the remarks.
+// looks reports whether any remark needs review.
 func (r remarks) looks() bool { return slices.ContainsFunc(r, func(x Remark) bool { return x.Look }) }

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// large returns some megabytes of a text that a function writes piece by piece.
+// large generates several megabytes of text from repeated calls to piece.
 func large(megabytes int, head string, piece func(i int) string, tail string) []byte {
 	var b strings.Builder
 	b.WriteString(head)
@@ -30,7 +30,7 @@ func services() []byte {
 	}, "")
 }
 
-// What no director has is refused or left out, and does not become work. BenchmarkConvert says how long large files take.
+// Oversized input is rejected or omitted early. BenchmarkConvert measures the time for large files.
 func TestTooMuchOfOneThingIsRefusedOrNamed(t *testing.T) {
 	t.Parallel()
 	times := func(n int, piece func(i int) string) string {
@@ -75,7 +75,7 @@ func TestTooMuchOfOneThingIsRefusedOrNamed(t *testing.T) {
 	}
 }
 
-// largeFiles are megabytes of one thing.
+// largeFiles returns files that each repeat one construct for megabytes.
 func largeFiles() map[string][]byte {
 	instance := "vrrp_instance a {\n interface eth0\n virtual_router_id 1\n virtual_ipaddress {\n 192.0.2.1/24\n"
 	return map[string][]byte{
@@ -95,7 +95,7 @@ func BenchmarkConvert(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(int64(len(text)))
 			for b.Loop() {
-				_, _ = convert([]Input{{File: "a.conf"}}, [][]byte{text}, nil) // some are refused
+				_, _ = convert([]Input{{File: "a.conf"}}, [][]byte{text}, nil) // some are rejected
 			}
 		})
 	}

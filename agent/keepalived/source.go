@@ -15,7 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxInput is how many bytes all files of a director may have, and the text that variables and ~SEQ make of them.
+// maxInput is the size limit in bytes of all files of a director, including the expansion of variables and ~SEQ.
 const maxInput = 16 << 20
 
 // shownName returns a file name that is safe in a comment and on a terminal.
@@ -35,7 +35,7 @@ type position struct {
 
 func (p position) String() string { return fmt.Sprintf("%s:%d", p.file, p.line) }
 
-// readFile reads a file of which it expects the text of a configuration.
+// readFile reads a configuration file of up to maxInput bytes.
 func readFile(name string) ([]byte, error) {
 	info, err := os.Stat(name)
 	switch {
@@ -67,7 +67,7 @@ func tooLarge(name string) error {
 	return fmt.Errorf("%s has more than %d MiB, with its includes and repetitions: convert it in parts", name, maxInput>>20)
 }
 
-// decode returns the lines of a file in UTF-8. Bytes that are not UTF-8 are taken for Latin-1.
+// decode returns the lines of a file in UTF-8. Bytes that are not UTF-8 are treated as Latin-1.
 func decode(name string, text []byte) ([]string, error) {
 	text = bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
 	if bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff")) {

@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// statement is a keyword with its arguments, and what stands in braces behind it.
+// statement is a keyword with its arguments and optional block.
 type statement struct {
 	// words are without quotes. There is at least one.
 	words []string
@@ -12,17 +12,17 @@ type statement struct {
 	at    position
 	block bool
 	body  []*statement
-	// read is set when each statement of the body speaks for itself.
+	// read is set once the body's statements have been processed individually.
 	read bool
-	// before is the last one with the same keyword in the same block.
+	// before is the previous statement with the same keyword in the same block.
 	before *statement
-	// counts is set when keepalived can read its value, and used when something here has that value.
+	// counts is set if keepalived accepts the value, and used if the conversion uses it.
 	counts, used bool
 	// hidden is set if even the first word may be part of a secret.
 	hidden bool
 }
 
-// near names the statement's line for somebody who looks at another one.
+// near formats the statement's position for a remark about other.
 func (s *statement) near(other *statement) string {
 	if s.at.file == other.at.file {
 		return "line " + itoa(s.at.line)
@@ -30,7 +30,7 @@ func (s *statement) near(other *statement) string {
 	return s.at.String()
 }
 
-// word returns the argument of that number, or "".
+// word returns the word at index i, or "".
 func (s *statement) word(i int) string {
 	if i < len(s.words) {
 		return s.words[i]
@@ -38,8 +38,8 @@ func (s *statement) word(i int) string {
 	return ""
 }
 
-// shown is the statement as remarks have it: on one line, not too long, and without secrets. What is in its block belongs to
-// it, unless that speaks for itself. Whole is with it in any case.
+// shown formats the statement for a remark: on one line, truncated, and without secrets. It includes the block if whole is
+// set, or if the block's statements were not processed individually.
 func (s *statement) shown(whole bool) string {
 	if len(s.words) > 0 && isSecret(s.words[0]) {
 		return s.words[0] + " …"
@@ -73,10 +73,10 @@ func (s *statement) shown(whole bool) string {
 	return text
 }
 
-// maxNesting is more than keepalived has: a url in a check in a real server in a virtual server.
+// maxNesting exceeds keepalived's deepest nesting: a url in a check in a real server in a virtual server.
 const maxNesting = 16
 
-// parse makes a tree of lines. What keepalived would complain about leaves a remark.
+// parse builds the statement tree. Syntax errors become remarks.
 func parse(lines []line) (top []*statement, odd remarks) {
 	type level struct {
 		of   *statement
@@ -129,7 +129,7 @@ func parse(lines []line) (top []*statement, odd remarks) {
 	return top, odd
 }
 
-// split adds the words of a line. Double quotes make one word of several.
+// split appends the words of a line. Text in double quotes is one word.
 func split(text string, words []string) (all []string, closed bool) {
 	for {
 		for text != "" && isSpace(text[0]) {
@@ -156,13 +156,13 @@ func split(text string, words []string) (all []string, closed bool) {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\f' || c == '\v' }
 
-// arguments returns the words behind the keyword of a line with a command. Escapes stay for the command itself.
+// arguments returns the words after the keyword in a line with a command. It preserves escapes.
 func (s *statement) arguments() []string {
 	words := commandWords(s.text, true)
 	return words[min(1, len(words)):]
 }
 
-// commandWords returns the words of a command. Single and double quotes count, also within a word.
+// commandWords splits a command into words. It honors single and double quotes, even within a word.
 func commandWords(text string, keepEscapes bool) []string {
 	var words []string
 	var b strings.Builder

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// definition stores a variable, $NAME=VALUE, whose value may go on in the next lines.
+// definition stores a variable, $NAME=VALUE, whose value may continue on the next lines.
 func (r *lineReader) definition(text string) bool {
 	name, value, found := strings.Cut(text[1:], "=")
 	name = strings.TrimRight(name, " \t")
@@ -35,7 +35,7 @@ func (r *lineReader) define(text string) {
 	}
 }
 
-// nameLength returns how many bytes of the text are the name of a variable.
+// nameLength returns the length of the variable name at the start of text.
 func nameLength(text string) int {
 	for i := range len(text) {
 		c := text[i]
@@ -50,7 +50,7 @@ func nameLength(text string) int {
 // maxLine is how long replacing variables may make a line. keepalived itself reads 1024 bytes.
 const maxLine = 64 << 10
 
-// replace puts the values of variables in their places. A value of several lines makes several lines.
+// replace expands variables. A multiline value produces several lines.
 func (r *lineReader) replace(text string, at position) (lines []string, changed bool) {
 	whole := statement{text: text, at: at}
 	var b strings.Builder
@@ -83,8 +83,8 @@ func (r *lineReader) replace(text string, at position) (lines []string, changed 
 	return append(lines, b.String()), changed
 }
 
-// value returns the value of the variable that a text begins with, and how many bytes it takes there: 0 for none.
-// Without braces keepalived wants white space, a comma, a parenthesis or the end behind the name.
+// value returns the value of the variable at the start of text and the length of the reference, or 0 if there is none.
+// Without braces, the name must be followed by white space, a comma, a parenthesis or the end of the line.
 func (r *lineReader) value(text string) (value []string, length int) {
 	name, braces := strings.CutPrefix(text[1:], "{")
 	n := nameLength(name)

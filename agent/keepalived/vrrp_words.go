@@ -18,7 +18,7 @@ type instance struct {
 	name string // as in the file
 	at   *statement
 
-	// What is only known to be right when the whole file is read.
+	// These settings are resolved after the whole file has been parsed.
 	state                   string
 	noPreempt, preemptDelay *statement
 	password                *statement // authentication's
@@ -42,15 +42,15 @@ type instance struct {
 	accept *statement
 	// needsPeers is a unicast_fault_no_peer.
 	needsPeers *statement
-	// strict is what the instance says itself; nil is as the global settings say.
+	// strict is the instance's own setting. nil inherits the global one.
 	strict  *bool
 	peers   []netip.Addr
 	peerAt  *statement
-	unicast []*statement // what has no effect without peers
-	groups  []*statement // sync groups that track and tell what this instance does here
+	unicast []*statement // statements that have no effect without peers
+	groups  []*statement // sync groups whose trackers and hooks moved to this instance
 	// garpChanges are applied to the global settings.
 	garpChanges []func(*spec.GARP)
-	// misread is a line that has no address where one belongs.
+	// misread is a line that lacks a required address.
 	misread *statement
 }
 
@@ -170,7 +170,7 @@ const (
 
 func newInstance(d *director, s *statement) *instance {
 	v := &instance{VRRPInstance: spec.DefaultVRRPInstance(), name: s.word(1), at: s, definedScripts: len(d.scripts)}
-	v.Priority, v.Version, v.ChecksumCompatibility = 0, 0, "" // until it is known what they are by default
+	v.Priority, v.Version, v.ChecksumCompatibility = 0, 0, "" // unset until the global defaults are known
 	return v
 }
 
@@ -197,7 +197,7 @@ func readSource(v *instance, s *statement, value string) {
 	}
 }
 
-// hostOf reads the address of a host. keepalived leaves out a prefix length behind it.
+// hostOf parses a host address. keepalived ignores a trailing prefix length.
 func hostOf(to noted, s *statement, text string) (netip.Addr, bool) {
 	text, _, more := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(text)
@@ -310,8 +310,8 @@ func addressWords() map[string]struct {
 		idle, lost string
 	}
 	return map[string]option{
-		"dev":           {argument: true}, // taken
-		"label":         {argument: true}, // taken
+		"dev":           {argument: true}, // converted
+		"label":         {argument: true}, // converted
 		"brd":           {argument: true, idle: "the kernel needs no broadcast address"},
 		"broadcast":     {argument: true, idle: "the kernel needs no broadcast address"},
 		"scope":         {argument: true, lost: "addresses always have the scope global"},
@@ -397,7 +397,7 @@ func (a *address) takesBroadcast(text string) bool {
 	return a.Addr().Is4() && (broadcast.Is4() || text == "+" || text == "-")
 }
 
-// parsePrefix reads an address, whose prefix length is that of one host where it is left out.
+// parsePrefix parses an address with an optional prefix length, which defaults to a single host.
 func parsePrefix(to noted, s *statement, text string) (netip.Prefix, error) {
 	host, bits, found := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(host)
@@ -412,7 +412,7 @@ func parsePrefix(to noted, s *statement, text string) (netip.Prefix, error) {
 	return netip.PrefixFrom(a, n), nil
 }
 
-// hookWord makes a hook of a notify script. Name is the hook's.
+// hookWord returns a parser that converts a notify script to the named hook.
 func hookWord(name string, style spec.HookStyle, states ...spec.InstanceState) func(*instance, *statement) {
 	return func(v *instance, s *statement) {
 		hook, run := readHook(v, s, style)

@@ -19,16 +19,16 @@ type writer struct {
 	// parts follow the text.
 	parts []string
 	asks  []variable
-	// folder is that of all files. It is left out where comments name one.
+	// folder is the common directory of all input files. Comments omit it from file names.
 	folder string
-	// last are the fields of the virtual server that was written last, but for its address and port.
+	// last caches the fields of the previous virtual server, except its address and port.
 	last struct {
 		of     spec.VirtualServer
 		fields object
 	}
 }
 
-// variable is what somebody has to give.
+// variable is a Terraform input variable.
 type variable struct {
 	name, description string
 	secret            bool
@@ -49,7 +49,7 @@ func (w *writer) write() {
 	w.services()
 }
 
-// main returns the configuration but for its variables.
+// main returns the configuration without its variables.
 func (w *writer) main() string {
 	var files []string
 	for _, d := range w.c.directors {
@@ -80,7 +80,7 @@ provider "lvs" {
 	return text[:len(strings.TrimRight(text, "\n"))+1]
 }
 
-// variables returns the variables.
+// variables returns the variable declarations.
 func (w *writer) variables() string {
 	var b strings.Builder
 	var example []string
@@ -108,7 +108,7 @@ variable "ca_cert_file" {
 	return string(hclwrite.Format([]byte(b.String())))
 }
 
-// ask returns the variable of a name, and adds it if it is new.
+// ask declares a variable if it is new, and returns a reference to it.
 func (w *writer) ask(v variable) expression {
 	if !slices.ContainsFunc(w.asks, func(o variable) bool { return o.name == v.name }) {
 		w.asks = append(w.asks, v)
@@ -127,11 +127,11 @@ func (w *writer) comment(of *statement, about remarks) {
 	w.all = append(w.all, about...)
 	for _, part := range []struct {
 		look bool
-		mark string // for whoever reads the configuration
+		mark string // prefix of the generated comment
 	}{{true, "TODO "}, {false, ""}} {
 		for _, r := range w.together(about, "", func(r Remark) bool { return r.Look == part.look && !r.idle }) {
 			text := r.String()
-			if of != nil && r.File == w.place(of.at) && r.Text == of.shown(false) { // which stands above
+			if of != nil && r.File == w.place(of.at) && r.Text == of.shown(false) { // already printed above
 				text = r.Detail
 			}
 			wrap(&w.text, part.mark+text)
@@ -146,8 +146,8 @@ func (w *writer) comment(of *statement, about remarks) {
 	}
 }
 
-// together returns the remarks of a kind. Those that say the same are one, whose File has their places. One file's name is
-// known, and left out.
+// together returns the remarks of one kind. It merges identical remarks and lists their positions in File, omitting the file
+// name known.
 func (w *writer) together(all remarks, known string, kind func(Remark) bool) remarks {
 	type saying struct{ text, detail string }
 	var one remarks
@@ -175,7 +175,7 @@ func (w *writer) together(all remarks, known string, kind func(Remark) bool) rem
 	return one
 }
 
-// places are the lines about which a remark is.
+// places lists the lines that a remark applies to.
 type places struct {
 	known, last string // files
 	list        []string
@@ -207,13 +207,13 @@ func (p *places) String() string {
 	return text
 }
 
-// place names a line of a file as briefly as is clear.
+// place formats a position in its shortest unambiguous form.
 func (w *writer) place(p position) string {
 	p.file = strings.TrimPrefix(p.file, w.folder)
 	return p.String()
 }
 
-// commonFolder returns the folder that has the files of all directors, with a slash at its end, or "".
+// commonFolder returns the common directory of all directors' files with a trailing slash, or "".
 func commonFolder(directors []*director) string {
 	common := ""
 	for i, d := range directors {
@@ -331,7 +331,7 @@ func (w *writer) router(r *router) {
 	w.resource("lvs_vrrp_instance", r.label, fields)
 }
 
-// sameField returns the values of a list's objects, if they have this field alone.
+// sameField returns the values of a list's objects, if they have only this field.
 func sameField(value any, name string) (values []any, all bool) {
 	list, _ := value.([]any)
 	for _, one := range list {
@@ -351,7 +351,7 @@ func texts[T fmt.Stringer](list []T) []any {
 	return all
 }
 
-// password asks for a password. Instances with the same one share a variable.
+// password declares a variable for a password. Instances with the same one share a variable.
 func (w *writer) password(r *router) expression {
 	name, others := "auth_pass", false
 	for _, other := range w.c.routers {
@@ -381,8 +381,8 @@ func (w *writer) unicastAddress(m member) any {
 	})
 }
 
-// serversOn returns the real servers behind an instance's addresses. A director takes no part before they are there,
-// unless their service follows the instance, which needs that first.
+// serversOn returns the real servers behind an instance's addresses. The instance depends on them, unless their service
+// follows the instance, which must then be created first.
 func (w *writer) serversOn(r *router) []any {
 	var all []any
 	for _, b := range w.c.services {

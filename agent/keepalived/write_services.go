@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// sideBySide has each processor work on a part of all services: there may be thousands. It returns when all are done.
+// sideBySide splits the services, of which there may be thousands, among all CPUs, and waits for the work to finish.
 func sideBySide(all []*balanced, work func(part int, some []*balanced)) {
 	var working sync.WaitGroup
 	size := len(all)/runtime.GOMAXPROCS(0) + 1
@@ -67,7 +67,7 @@ func (w *writer) service(b *balanced) {
 	w.resource("lvs_real_server", b.label, servers)
 }
 
-// serviceFields returns the fields of a virtual server. Most differ from the one before in their names and addresses alone.
+// serviceFields returns the fields of a virtual server. Most differ from the previous one only in name and address.
 func (w *writer) serviceFields(b *balanced) object {
 	v := b.VirtualServer
 	fields := object{{"name", b.name}}
@@ -85,7 +85,7 @@ func (w *writer) serviceFields(b *balanced) object {
 	return append(fields, w.last.fields...)
 }
 
-// referToScript puts a reference in the place of a check script's name.
+// referToScript replaces a check script's name with a reference to its resource.
 func (w *writer) referToScript(fields object) {
 	check, _ := fields.get("health_check").(object)
 	script, has := check.get("script").(object)
@@ -96,7 +96,7 @@ func (w *writer) referToScript(fields object) {
 	script.set("name", expression(strings.Trim(w.scriptName(name), "()")))
 }
 
-// servers writes the real servers of a service as one resource. What they have in common stands once.
+// servers writes the real servers of a service as one resource. Common fields are written once.
 func (w *writer) servers(b *balanced) object {
 	usual := w.defaults["lvs_real_server"]
 	rows := make([]object, len(b.servers))
@@ -168,7 +168,7 @@ func (w *writer) servers(b *balanced) object {
 	return append(object{{"for_each", each}}, fields...)
 }
 
-// serverFields returns what a real server says beside its address. Most say no more than their weight.
+// serverFields returns the fields of a real server other than its address. Most servers have only a weight.
 func (w *writer) serverFields(r spec.RealServer, usual object) object {
 	plain := r
 	if plain.Weight = 1; plain == spec.DefaultRealServer() {
