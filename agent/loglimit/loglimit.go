@@ -16,10 +16,9 @@ const (
 	window = 10 * time.Second
 	// sameLines is how often the same line, with the same attributes, is written in a window.
 	sameLines = 5
-	// sameMessages is how often the same message is written with any attributes. It is enough to name thousands of
-	// failing servers, and more than anybody reads.
+	// sameMessages is how often the same message is written with any attributes. It is enough to name thousands of failing servers.
 	sameMessages = 2000
-	// maxLines bounds the memory. Further different lines in a window are not recognised as repeated.
+	// maxLines bounds memory use. Further distinct lines in a window are not recognized as repeats.
 	maxLines = 10_000
 )
 
@@ -29,8 +28,7 @@ const Exempt = "audit"
 // omittedMessage is the message with the number of omitted lines.
 const omittedMessage = "suppressed repeated log lines"
 
-// Handler limits repeated records at level Info and above. It passes on all others, because somebody has asked for
-// them.
+// Handler limits repeated records at level Info and above. Debug records always pass, because the operator enabled them explicitly.
 type Handler struct {
 	next   slog.Handler
 	bound  string // the attributes and groups from WithAttrs and WithGroup, as text
@@ -92,7 +90,7 @@ func isExempt(r slog.Record) (exempt bool) {
 func (h *Handler) reportOmission(level slog.Level, message string, n int) {
 	r := slog.NewRecord(time.Now(), level, omittedMessage, 0)
 	r.AddAttrs(slog.String("message", message), slog.Int("lines", n), slog.Duration("within", window))
-	_ = h.next.Handle(context.Background(), r) // nobody could be told about a failure
+	_ = h.next.Handle(context.Background(), r) // there is nowhere to report a logging error
 }
 
 // lineCounts counts the lines of one window.
