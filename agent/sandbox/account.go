@@ -15,7 +15,7 @@ type account struct {
 	uid, gid uint32
 }
 
-// lookupAccount looks up a user of this machine.
+// lookupAccount looks up a user on this host.
 func lookupAccount(name string) (*account, error) {
 	u, err := user.Lookup(name)
 	if err != nil && errnoOf(err) == 0 {

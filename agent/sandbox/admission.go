@@ -10,14 +10,14 @@ import (
 	"syscall"
 )
 
-// admission decides which programs may run: regular files in one folder that only root and the agent can change.
+// admission decides which programs may run: regular files in one directory that only root and the agent can change.
 // Otherwise an ordinary user could run programs as scripts.user, and decide which servers get traffic.
 type admission struct {
 	directory string // scripts.directory
 	self      uint32 // the agent's own user
 }
 
-// admit returns the file behind a command's path. The error tells the user why it may not run, and how to correct that.
+// admit resolves a command's path to a file. The error explains why the file may not run, and how to fix that.
 func (a admission) admit(path string) (string, fs.FileInfo, error) {
 	if !filepath.IsAbs(path) {
 		return "", nil, fmt.Errorf("%q is not an absolute path", path)
@@ -34,7 +34,7 @@ func (a admission) admit(path string) (string, fs.FileInfo, error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("%s: %s on this director: put the program there", path, plainError(err))
 	}
-	// Only the target of a link matters. The link itself may be anywhere: whoever can change it can only choose among
+	// Only the target of a link matters. The link itself may be anywhere: a user who can change it can only choose among
 	// programs that are allowed anyway.
 	inside, err := filepath.Rel(directory, file)
 	if err != nil || inside == ".." || strings.HasPrefix(inside, "../") {
@@ -62,7 +62,7 @@ func (a admission) admit(path string) (string, fs.FileInfo, error) {
 	return file, info, checkExecutable(file, info)
 }
 
-// checkExecutable reports why a file is no program.
+// checkExecutable returns an error if the file is not executable.
 func checkExecutable(file string, info fs.FileInfo) error {
 	switch {
 	case info.IsDir():
@@ -75,8 +75,8 @@ func checkExecutable(file string, info fs.FileInfo) error {
 	return nil
 }
 
-// admitGranted returns the file behind the path of a program with a grant, which may be outside the directory. Here a
-// link matters as much as its target: whoever could change it would choose the program that has the rights.
+// admitGranted resolves the path of a program with a grant, which may be outside the directory. Links are checked as
+// strictly as their targets, because a user who could change one could choose which program gets the privileges.
 func (a admission) admitGranted(path string, as *account) (string, error) {
 	step, links := "/", 0
 	info, err := os.Lstat(step)
@@ -128,12 +128,12 @@ func (a admission) admitGranted(path string, as *account) (string, error) {
 // maxLinks is how many links the kernel follows in a path.
 const maxLinks = 40
 
-// names returns the names in a path, which may contain "..".
+// names returns the components of a path, which may contain "..".
 func names(path string) []string {
 	return strings.FieldsFunc(path, func(r rune) bool { return r == '/' })
 }
 
-// checkParents reports whether others could replace the folder or one above it.
+// checkParents returns an error if other users could replace the directory or any of its parents.
 func (a admission) checkParents(directory string) error {
 	for above := filepath.Dir(directory); ; above = filepath.Dir(above) {
 		info, err := os.Lstat(above)
@@ -146,8 +146,8 @@ func (a admission) checkParents(directory string) error {
 	}
 }
 
-// checkContents reports whether others could rename the entries of a folder. In a sticky folder such as /tmp, only the
-// owners of the entry and of the folder can.
+// checkContents returns an error if other users could rename a directory's entries. In a sticky directory such as /tmp, only
+// the owners of the entry and of the directory can.
 func (a admission) checkContents(path string, info fs.FileInfo) error {
 	if info.Mode()&fs.ModeSticky != 0 {
 		return a.checkOwner(path, info)
@@ -155,7 +155,7 @@ func (a admission) checkContents(path string, info fs.FileInfo) error {
 	return a.checkWritable(path, info)
 }
 
-// checkWritable reports whether others could change a file or folder.
+// checkWritable returns an error if other users could modify a file or directory.
 func (a admission) checkWritable(path string, info fs.FileInfo) error {
 	if err := a.checkOwner(path, info); err != nil {
 		return err
@@ -167,7 +167,7 @@ func (a admission) checkWritable(path string, info fs.FileInfo) error {
 	return nil
 }
 
-// checkOwner reports whether a file or folder belongs to another user.
+// checkOwner returns an error unless root or the agent's user owns the file or directory.
 func (a admission) checkOwner(path string, info fs.FileInfo) error {
 	if owner := info.Sys().(*syscall.Stat_t).Uid; owner != 0 && owner != a.self {
 		return fmt.Errorf("%s belongs to user ID %d: chown root %s", path, owner, path)

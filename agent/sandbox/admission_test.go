@@ -15,7 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Each case creates a folder, DIR, and expects a result for a command in it. OUT is a folder beside it.
+// Each case creates a directory, DIR, and checks the result for a command in it. OUT is a sibling directory.
 func TestAdmission(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -203,7 +203,7 @@ func withoutUser(dir string) *Sandbox {
 	return s
 }
 
-// layouts of a folder
+// Directory layouts.
 
 type layout = func(t *testing.T, dir, out string)
 

@@ -12,9 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// AsService calls a function with the rights that the agent's service has: its user's to files, and its capabilities. The
-// function gets the name of that user. Where there is no such service, or the caller is not root, the rights are the
-// caller's.
+// AsService invokes call with the file permissions and capabilities of the agent's service, and passes it the service's user
+// name. If the service does not exist or the caller is not root, call runs with the caller's privileges.
 func AsService(ctx context.Context, call func(user string)) error {
 	unit := unitOfService(ctx)
 	name := unit["User"]
@@ -32,7 +31,7 @@ func AsService(ctx context.Context, call func(user string)) error {
 	}
 	ended := make(chan error, 1)
 	go func() {
-		runtime.LockOSThread() // without unlocking, so the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		if unit["ProtectHome"] == "yes" {
 			hideHomes()
 		}
@@ -45,17 +44,17 @@ func AsService(ctx context.Context, call func(user string)) error {
 	return <-ended
 }
 
-// hideHomes closes the folders of people to the calling thread, as ProtectHome=yes does. In a container it may do nothing.
+// hideHomes hides home directories from the calling thread, as ProtectHome=yes does. In a container it may do nothing.
 func hideHomes() {
 	if unix.Unshare(unix.CLONE_NEWNS) != nil || unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, "") != nil {
 		return
 	}
 	for _, folder := range []string{"/home", "/root", "/run/user"} {
-		_ = unix.Mount("tmpfs", folder, "tmpfs", unix.MS_RDONLY, "mode=000") // a folder may be missing
+		_ = unix.Mount("tmpfs", folder, "tmpfs", unix.MS_RDONLY, "mode=000") // a directory may be missing
 	}
 }
 
-// groupsOf returns the ids of a user's groups, and of others by their names.
+// groupsOf returns the GIDs of a user's groups and of the groups named in others.
 func groupsOf(name string, others []string) (ids []int, err error) {
 	u, err := user.Lookup(name)
 	if err != nil {
@@ -81,7 +80,7 @@ func groupsOf(name string, others []string) (ids []int, err error) {
 	return ids, nil
 }
 
-// becomeThread gives the calling thread alone the rights of a user to files, and these capabilities.
+// becomeThread gives only the calling thread a user's file permissions and the given capabilities.
 func becomeThread(as *account, groups []int, with capabilities) error {
 	// Unlike syscall.Setgroups, this changes only the calling thread.
 	if err := unix.Setgroups(groups); err != nil {

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A caller who is not root keeps his own rights.
+// A caller that is not root keeps its own privileges.
 func TestAsServiceTakesOnItsRights(t *testing.T) {
 	dir := scriptFolder(t)
 	unit := "#!/bin/sh\n/bin/cat <<'X'\nLoadState=loaded\nUser=nobody\nSupplementaryGroups=daemon\n" +

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// firstLine is the number of bytes in which the kernel looks for a script's interpreter (binfmt_script).
+// firstLine is the number of bytes that the kernel reads to find a script's interpreter (binfmt_script).
 const firstLine = 256
 
 // checkStart runs as the user of programs. It returns why a program could not start: the user may not access it, or its
@@ -27,7 +27,7 @@ func checkStart(r request) response {
 	return response{Run: r.Run}
 }
 
-// checkInterpreter returns why a script's interpreter cannot run it. A file that cannot be read is no script.
+// checkInterpreter returns why a script's interpreter cannot run it. A file that cannot be read is not treated as a script.
 func checkInterpreter(path string) error {
 	file, err := os.Open(path) // #nosec G304 -- the administrator's, which the agent has admitted
 	if err != nil {

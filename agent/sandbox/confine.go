@@ -11,16 +11,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// startConfined starts a program without any of the agent's capabilities but those that were granted, and without a way
-// to get them. A new process inherits that from the thread that forks it, so a thread gives up its capabilities first,
-// and ends afterwards.
+// startConfined starts a program with only the granted capabilities, and no way to gain others. A process inherits these
+// from the thread that forks it, so a dedicated thread drops its capabilities, forks and exits.
 //
 // Changing the user is not enough if the agent is not root, because ambient capabilities would remain
 // (capabilities(7)).
 func startConfined(cmd *exec.Cmd, with rights) error {
 	started := make(chan error, 1)
 	go func() {
-		runtime.LockOSThread() // without unlocking, so the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		started <- confineThread(with, cmd.Start)
 	}()
 	return <-started

@@ -25,7 +25,7 @@ func TestConfinedThreadPassesOnNoCapabilities(t *testing.T) {
 	t.Parallel()
 	got := make(chan map[string]string)
 	go func() {
-		runtime.LockOSThread() // without unlocking, so the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		defer close(got)
 		if err := raiseAmbient(unix.CAP_NET_RAW); err != nil && os.Geteuid() == 0 { // without root there are none to raise
 			t.Errorf("it takes CAP_NET_RAW: %v", err)

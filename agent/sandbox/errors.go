@@ -17,7 +17,7 @@ type StartError struct {
 	cause  error
 }
 
-// Error tells the user what is missing, and how to correct it.
+// Error describes what is missing, and how to fix it.
 func (e *StartError) Error() string { return e.reason }
 
 // Unwrap returns the underlying error, such as a system error number, or nil.
@@ -25,30 +25,31 @@ func (e *StartError) Unwrap() error { return e.cause }
 
 // ExitError is the error of a program that did not exit with status 0.
 type ExitError struct {
-	// Status is the exit status from 1 to 255, or -1 if a signal ended the program.
+	// Status is the exit status from 1 to 255, or -1 if a signal terminated the program.
 	Status int
 	// Line is the last meaningful line of its output, without control characters.
 	Line string
 	// Output is the end of its output.
 	Output string
-	// Remedy tells the user which limit or right the program lacked, and how to grant it. It is "" if that is unknown.
+	// Remedy describes the limit that the program hit or the privilege that it lacked, and the fix. It is "" if the cause is
+	// unknown.
 	Remedy string
 
 	how  string // "exit status 1", "signal: segmentation fault"
 	with rights
 }
 
-// Error returns how the program ended, its last line, its user, and the remedy.
+// Error returns how the program exited, its last line, its user, and the remedy.
 func (e *ExitError) Error() string { return describeFailure(e.how, e.Line, e.with, e.Remedy) }
 
 // MaySignalOthers reports whether the program was allowed to signal the processes of other users.
 func (e *ExitError) MaySignalOthers() bool { return e.with.capabilities.has(unix.CAP_KILL) }
 
-// EndedError is the error of a program that was killed because its context ended.
+// EndedError is the error of a program that was killed because its context was canceled.
 type EndedError struct {
 	// Cause is the context's cause.
 	Cause error
-	// Line is that of ExitError.
+	// Line is as in ExitError.
 	Line string
 
 	with rights
@@ -60,7 +61,7 @@ func (e *EndedError) Error() string { return describeFailure(e.Cause.Error(), e.
 // Unwrap returns the cause.
 func (e *EndedError) Unwrap() error { return e.Cause }
 
-// LeftoverError is the error of a program that exited with status 0, but had started processes that were to outlive it.
+// LeftoverError is the error of a program that exited with status 0, but left background processes running.
 type LeftoverError struct {
 	// Names are the names of the processes, which were killed.
 	Names []string
@@ -68,14 +69,14 @@ type LeftoverError struct {
 	with rights
 }
 
-// Error names the processes, and says how to start such.
+// Error lists the processes, and explains how to start a long-running one.
 func (e *LeftoverError) Error() string {
 	return describeFailure("killed the processes that it left running: "+strings.Join(e.Names, ", "), "", e.with,
 		"start a process that must outlive the script with systemctl start or systemd-run")
 }
 
-// describeFailure returns one line. It mentions the rights, because those that are missing surprise users who have
-// tested a program as root.
+// describeFailure returns one line. It includes the privileges, because missing ones surprise users who have tested a
+// program as root.
 func describeFailure(how, line string, with rights, remedy string) string {
 	if line != "" {
 		how += ": " + line

@@ -12,33 +12,31 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// servicePath is where programs with a grant look for others: as in a service of their own, such as keepalived's.
+// servicePath is the PATH of programs with a grant. It matches that of a systemd service such as keepalived.
 const servicePath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// Grant is what the administrator lets one program do that others may not. Nothing else gives rights to a program: a
-// command can only name it.
+// Grant gives one program additional privileges. Only the administrator can create one: a command can only refer to the program.
 type Grant struct {
 	// Program is its absolute path, as in commands. It may be outside Config.Directory.
 	Program string
-	// User runs it. "" is Config.User.
+	// User runs the program. It defaults to Config.User.
 	User string
-	// Capabilities are names such as net_admin. nil are the user's own: all that the agent has for root, and none for
-	// others.
+	// Capabilities are names such as net_admin. If nil, root gets all of the agent's capabilities, and other users get none.
 	Capabilities []string
-	// Arguments are the only ones that a command may have. nil allows any.
+	// Arguments is the only argument list that is allowed. nil allows any.
 	Arguments []string
 	// Calls are the only argument lists that a command may have, instead of Arguments.
 	Calls []Call
-	// Place is where the administrator has written it, such as agent.hcl:12.
+	// Place is the grant's position, such as agent.hcl:12.
 	Place string
-	// Mistake is why it could not be read, with its place, or nil.
+	// Mistake is the grant's parse error, including its position, or nil.
 	Mistake error
 }
 
-// grants are the grants by program. They do not change.
+// grants is an immutable map from program path to grant.
 type grants map[string]Grant
 
-// SetGrants replaces Config.Grants. Programs that run keep their rights until they end.
+// SetGrants replaces Config.Grants. Running programs keep their privileges until they exit.
 func (s *Sandbox) SetGrants(all []Grant) {
 	found := grants{}
 	for _, g := range all {
@@ -55,7 +53,7 @@ func (s *Sandbox) SetGrants(all []Grant) {
 	s.endIdle()
 }
 
-// endIdle ends the supervisors of rights that no program has any more, each when its last program has ended.
+// endIdle retires the supervisors whose privileges are no longer configured. Each exits after its last program.
 func (s *Sandbox) endIdle() {
 	needed := map[rights]bool{}
 	for _, g := range *s.grants.Load() {
@@ -75,14 +73,14 @@ func (s *Sandbox) endIdle() {
 	}
 }
 
-// grantOf returns the grant of a command's program. A link to the program, or a link's target, is another program here:
-// programs such as busybox do what they are called.
+// grantOf returns the grant of a command's program. A link and its target are different programs, because multi-call
+// binaries such as busybox act on the name that they are invoked by.
 func (s *Sandbox) grantOf(program string) (Grant, bool) {
 	g, ok := (*s.grants.Load())[filepath.Clean(program)]
 	return g, ok
 }
 
-// explain adds to an error which grant it is about.
+// explain annotates an error with the grant that it concerns.
 func (g Grant) explain(err error) error {
 	switch {
 	case err == nil:
@@ -93,7 +91,7 @@ func (g Grant) explain(err error) error {
 	return fmt.Errorf("%s: program %q: %w", g.Place, g.Program, err)
 }
 
-// rights returns what the program runs with if the agent has these capabilities, or why it cannot run.
+// rights returns the privileges that the program runs with, given the agent's capabilities, or the reason why it cannot run.
 func (s *Sandbox) rights(g Grant, agent capabilities) (rights, error) {
 	switch {
 	case g.Mistake != nil:
@@ -106,8 +104,7 @@ func (s *Sandbox) rights(g Grant, agent capabilities) (rights, error) {
 		return rights{}, err
 	}
 	if granted.has(unix.CAP_SETUID) {
-		// Whoever may become any user may signal the processes of all. Without this one the supervisor could not end
-		// them.
+		// A process that can become any user can already signal any process. The supervisor needs CAP_KILL to kill it.
 		granted |= 1 << unix.CAP_KILL
 	}
 	as, err := s.findAccount(g.User)

@@ -16,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// granting returns a sandbox with grants. Its scripts.directory is another folder than the programs'.
+// granting returns a sandbox with grants. The programs are outside its scripts.directory.
 func granting(t *testing.T, grants ...Grant) *Sandbox {
 	t.Helper()
 	for i := range grants {
@@ -80,7 +80,7 @@ func TestGrantedProgramHasItsRights(t *testing.T) {
 	}
 }
 
-// Whoever writes commands chooses among programs, and gets no rights for others.
+// An API client can choose among programs, but cannot extend a grant to another program.
 func TestOthersGetNothingFromAGrant(t *testing.T) {
 	needSwitch(t)
 	s := granting(t, Grant{Program: "/bin/true", User: "root"})
@@ -100,7 +100,7 @@ func TestOthersGetNothingFromAGrant(t *testing.T) {
 	}
 }
 
-// A grant counts from the next run on, and so does its end.
+// Adding or removing a grant takes effect on the next run.
 func TestGrantsCanBeReplaced(t *testing.T) {
 	dir := scriptFolder(t)
 	path := write(t, dir, "granted", "exit 0")
@@ -117,7 +117,7 @@ func TestGrantsCanBeReplaced(t *testing.T) {
 	}
 }
 
-// A program keeps its rights until it ends. After that no process has them.
+// A program keeps its privileges until it exits. After that, no process has them.
 func TestWithdrawnRightsEndWithTheProgram(t *testing.T) {
 	needSwitch(t)
 	dir := scriptFolder(t)
@@ -238,7 +238,7 @@ func TestTwoGrantsForOneProgramAreAMistake(t *testing.T) {
 	}
 }
 
-// The service's unit bounds what the agent can grant. The error says how to widen it.
+// The service's unit bounds what the agent can grant. The error explains how to widen it.
 func TestGrantBeyondTheService(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("it takes root")
@@ -289,7 +289,7 @@ func TestProgramThatBecomesAnotherUserIsEnded(t *testing.T) {
 	awaitGone(t, readPID(t, note))
 }
 
-// Scripts that were written for keepalived may start daemons. Here they have to know that these are killed.
+// Scripts that were written for keepalived may start daemons. The error must report that these are killed.
 func TestLeftoversAreTold(t *testing.T) {
 	dir := scriptFolder(t)
 	note := noteIn(t, dir)

@@ -15,7 +15,7 @@ const inlineDescriptor = 3
 
 // inlineScript returns how to run the text of a script: by the interpreter in its first line, as the kernel would.
 //
-// The text is not written to a file. The user of scripts cannot enter the state folder, and must not get access to it.
+// The text is not written to a file. The user of scripts cannot enter the state directory, and must not get access to it.
 func inlineScript(content string) (request, error) {
 	program, argument := spec.Interpreter(content)
 	info, err := os.Stat(program)
@@ -40,7 +40,7 @@ func inlineScript(content string) (request, error) {
 	return r, nil
 }
 
-// sealedFile returns a file in memory that nobody can change, not even a process that inherits it.
+// sealedFile returns an in-memory file that is immutable, even for a process that inherits it.
 func sealedFile(content string) (*os.File, error) {
 	fd, err := unix.MemfdCreate("script", unix.MFD_CLOEXEC|unix.MFD_ALLOW_SEALING|unix.MFD_NOEXEC_SEAL)
 	if errors.Is(err, unix.EINVAL) { // before Linux 6.3

@@ -29,7 +29,7 @@ type Limits struct {
 
 // Limits that cannot be configured.
 const (
-	// maxFile is the greatest size of a file in bytes: enough for a log, and less than a disk.
+	// maxFile is the maximum size of a file in bytes: enough for a log, and less than a disk.
 	maxFile = 1 << 30
 	// maxDescriptors is the usual limit of services.
 	maxDescriptors = 1024
@@ -41,8 +41,8 @@ const (
 // session, group, parent or environment.
 //
 // The marks are resource limits, which children inherit: one that Linux ignores since 2.4 (setrlimit(2)), and one for
-// real-time threads, which programs cannot have. A program is born with the soft limits, which the supervisor has
-// itself, because a program that becomes another user at once cannot be limited any more. applyLimits adds the hard ones.
+// real-time threads, which programs cannot have. A program inherits the soft limits from the supervisor, because it can no
+// longer be limited if it immediately switches users. applyLimits adds the hard ones.
 const (
 	runMark        = unix.RLIMIT_LOCKS
 	supervisorMark = unix.RLIMIT_RTTIME
@@ -83,8 +83,8 @@ func (l Limits) rlimits(run uint64) []rlimit {
 	}
 }
 
-// markChildren gives this process the soft limit by which its next children are recognised. Its hard limit stays, so
-// that it can be changed for the next run.
+// markChildren gives this process the soft limit by which its next children are recognized. Its hard limit stays, so that it
+// can be changed for the next run.
 func markChildren(mark int, of uint64) error {
 	var limit unix.Rlimit
 	err := unix.Prlimit(0, mark, nil, &limit)
@@ -140,7 +140,7 @@ func reserveThreads() {
 //
 // The hard limits cannot be set before the program starts: Go runs nothing between fork and exec, and a launcher would take
 // more time than most scripts. So a process that is being forked or orphaned at that moment can be missed. The next call
-// limits it, as a member of the run that it was born in.
+// limits it, as a member of the run that it started in.
 func (s *supervisorProcess) applyLimits(l Limits, run uint64, leader int) error {
 	limited := map[int]bool{}
 	for more := true; more; {
@@ -165,8 +165,8 @@ func (s *supervisorProcess) applyLimits(l Limits, run uint64, leader int) error 
 	return nil
 }
 
-// lowerLimit sets a limit of a process, unless it has a lower one. It ignores a process that has ended, and one that has
-// become another user, which only those can that were granted it.
+// lowerLimit sets a limit of a process, unless it has a lower one. It ignores a process that has exited, or that has
+// switched users under a grant.
 func lowerLimit(pid int, limit rlimit) error {
 	var had unix.Rlimit
 	err := unix.Prlimit(pid, limit.resource, nil, &had)
@@ -198,7 +198,7 @@ func readMark(pid, mark int) (of uint64, ok bool) {
 
 func isMark(limit uint64) bool { return limit >= firstMark && limit < firstMark+marks }
 
-// readLimit returns a limit of a process, whoever it has become.
+// readLimit returns a limit of a process, even if it has switched users.
 func readLimit(pid, resource int) (unix.Rlimit, error) {
 	var limit unix.Rlimit
 	err := unix.Prlimit(pid, resource, nil, &limit)

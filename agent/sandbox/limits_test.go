@@ -138,7 +138,7 @@ func TestLimitsApplyWithoutRoot(t *testing.T) {
 	}
 }
 
-// A program may become another user before anybody could limit it. Its run has to know it all the same.
+// A program can switch users before its limits are applied. It must still be attributed to its run.
 func TestProgramIsMarkedFromItsBirth(t *testing.T) {
 	s := &supervisorProcess{leaders: map[int]uint64{}}
 	if err := markChildren(supervisorMark, 7); err != nil {

@@ -7,12 +7,12 @@ import (
 	"syscall"
 )
 
-// request is sent by the agent to the supervisor: run a program, check whether it could start, or end it.
+// request is sent by the agent to the supervisor: run a program, check whether it could start, or kill it.
 type request struct {
 	Run uint64 `json:"run"`
 	// CheckOnly does everything except for running the program.
 	CheckOnly bool `json:"rehearse,omitzero"`
-	// End ends the run.
+	// End cancels the run.
 	End  bool     `json:"end,omitzero"`
 	File string   `json:"file,omitzero"`
 	Line []string `json:"line,omitempty"`
@@ -21,7 +21,7 @@ type request struct {
 	Environment []string `json:"environment,omitempty"`
 	Input       []byte   `json:"input,omitempty"`
 	Limits      Limits   `json:"limits,omitzero"`
-	// TellLeftovers asks for Leftovers in the response.
+	// TellLeftovers requests Leftovers in the response.
 	TellLeftovers bool `json:"tell_leftovers,omitzero"`
 }
 
@@ -37,13 +37,13 @@ type response struct {
 	Line string `json:"line,omitzero"`
 	// Exit is nil if the program exited with status 0.
 	Exit *exit `json:"exit,omitzero"`
-	// Leftovers are the names of processes that were killed because the program had ended.
+	// Leftovers are the names of processes that were killed because the program had exited.
 	Leftovers []string `json:"leftovers,omitempty"`
 }
 
 func (a response) failed() bool { return a.Unstarted != "" || a.Lost != "" || a.Exit != nil }
 
-// exit is how a program ended. Status is the exit status, or -1 if a signal ended it.
+// exit describes how a program terminated. Status is the exit status, or -1 after a signal.
 type exit struct {
 	Status int    `json:"status"`
 	How    string `json:"how"`
@@ -51,7 +51,7 @@ type exit struct {
 	Output string `json:"output,omitzero"`
 }
 
-// ended returns the response for a program that has ended.
+// ended returns the response for a program that has exited.
 func (r request) ended(err error, out *output) response {
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = nil // it exited with status 0, and a busy host was slow to read its output

@@ -15,7 +15,7 @@ import (
 // descendants returns the processes with all of their descendants whose parents are alive.
 func descendants(family ...int) []int {
 	for i := 0; i < len(family); i++ {
-		threads, _ := procfs.AllThreads(family[i]) // a process that has ended has no children
+		threads, _ := procfs.AllThreads(family[i]) // a process that has exited has no children
 		for _, thread := range threads {
 			family = append(family, children(fmt.Sprintf("/proc/%d/task/%d", family[i], thread.PID))...)
 		}
@@ -23,8 +23,7 @@ func descendants(family ...int) []int {
 	return family
 }
 
-// children returns the children of a thread. That includes dead ones that nobody has waited for. procfs does not
-// read this file.
+// children returns the children of a thread. That includes zombies. procfs does not read this file.
 func children(thread string) []int {
 	text, _ := os.ReadFile(thread + "/children")
 	var children []int
@@ -36,11 +35,11 @@ func children(thread string) []int {
 	return children
 }
 
-// killTimeout bounds how long a run waits for killed processes. The kernel cannot end a process that waits for a broken
+// killTimeout bounds how long a run waits for killed processes. The kernel cannot kill a process that waits for a broken
 // disk. Later runs try again.
 const killTimeout = 2 * time.Second
 
-// killLeftovers kills what remains of a run. Its leader is dead, but nobody has waited for it yet.
+// killLeftovers kills what remains of a run. Its leader has exited, but is not yet reaped.
 func (s *supervisorProcess) killLeftovers(run uint64) {
 	pause, deadline := 200*time.Microsecond, time.Now().Add(killTimeout)
 	for ; time.Now().Before(deadline); pause = min(2*pause, 10*time.Millisecond) {
@@ -53,8 +52,7 @@ func (s *supervisorProcess) killLeftovers(run uint64) {
 	}
 }
 
-// leftovers returns the names of living processes that a run has left. Its leader is dead, but nobody has waited for it
-// yet.
+// leftovers returns the names of the processes that a run left running. Its leader has exited, but is not yet reaped.
 func (s *supervisorProcess) leftovers(run uint64) (left []string) {
 	for _, pid := range s.orphans() {
 		if of, known := readMark(pid, runMark); !known || of != run%marks {
@@ -104,8 +102,8 @@ func (s *supervisorProcess) isRunning(run uint64) bool {
 	return false
 }
 
-// killStrays kills what an earlier supervisor has left because it was killed itself. It ignores processes whose marks
-// it may not read, and those in other PID namespaces: they belong to somebody else's supervisor.
+// killStrays kills the processes left by a supervisor that was killed. It ignores processes whose marks it may not read, and
+// those in other PID namespaces: they belong to another agent's supervisor.
 func killStrays() {
 	here, err := os.Readlink("/proc/self/ns/pid")
 	if err != nil {

@@ -14,7 +14,7 @@ const maxOutput = 4 << 10
 // output keeps the last bytes written to it.
 type output struct{ kept []byte }
 
-// Write implements io.Writer. It never fails, so that much output does not stop a program.
+// Write implements io.Writer. It never fails, so that verbose output does not stop a program.
 func (o *output) Write(p []byte) (int, error) {
 	o.kept = append(o.kept, p[max(0, len(p)-maxOutput):]...)
 	o.kept = slices.Delete(o.kept, 0, max(0, len(o.kept)-maxOutput))

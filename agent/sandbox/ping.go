@@ -12,9 +12,8 @@ import (
 // pingGroups is the range of groups that may send echo requests without a capability (icmp(7)).
 const pingGroups = "net.ipv4.ping_group_range"
 
-// allowPing allows programs to ping. The capability that the ping command has as a file is useless to programs with
-// no_new_privs. allowPing only changes the kernel's default, which allows nobody: any other range is the
-// administrator's.
+// allowPing allows programs to ping, because no_new_privs disables the file capability of the ping command. It changes only
+// the kernel's default range, which is empty. Any other range was set by the administrator.
 func allowPing(as *account) {
 	gid := uint32(os.Getegid())
 	if as != nil {

@@ -15,8 +15,7 @@ import (
 // shellSignal is added by shells to the number of the signal that ended a command, to form their own exit status.
 const shellSignal = 128
 
-// remedy tells the user which limit a failed program has exceeded, and how to raise it. It returns "" if that is
-// unknown.
+// remedy describes which limit a failed program exceeded, and how to raise it. It returns "" if that is unknown.
 func (l Limits) remedy(exit *exec.ExitError, output string) string {
 	status := exit.Sys().(syscall.WaitStatus)
 	ended := func(s syscall.Signal) bool {
@@ -43,7 +42,7 @@ func contains(text string, words ...string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(text, word) })
 }
 
-// remedy tells the user which right a failed program has lacked, and how to grant it. It returns "" if that is unknown.
+// remedy describes which privilege a failed program lacked, and how to grant it. It returns "" if that is unknown.
 func (s *Sandbox) remedy(r request, with rights, output string) string {
 	switch {
 	case contains(output, "read-only file system"):
@@ -74,10 +73,10 @@ func (s *Sandbox) remedy(r request, with rights, output string) string {
 	return ""
 }
 
-// pings matches what ping says, and not arping.
+// pings matches the error messages of ping, but not those of arping.
 var pings = regexp.MustCompile(`\bping: `)
 
-// neededCapabilities are capabilities by what programs say that lack them.
+// neededCapabilities maps typical error messages to the capability that is missing.
 var neededCapabilities = []struct {
 	capability int
 	output     *regexp.Regexp
@@ -89,7 +88,7 @@ var neededCapabilities = []struct {
 			`(operation not permitted|permission denied)`)},
 }
 
-// grantLine returns what to write into the agent's file, so that the program has more rights.
+// grantLine returns the agent.hcl snippet that gives the program more privileges.
 func (s *Sandbox) grantLine(r request, setting string) string {
 	if r.Content != "" {
 		return fmt.Sprintf("program \"FILE\" { %s } in agent.hcl grants that to a script in a file", setting)

@@ -57,7 +57,7 @@ func TestErrorNamesTheUserAndARemedy(t *testing.T) {
 	}
 }
 
-// The output of common programs says which right they lack.
+// The output of common programs shows which privilege they lack.
 func TestRemedyGrantsWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	const netAdmin = 1 << unix.CAP_NET_ADMIN

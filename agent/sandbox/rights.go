@@ -6,13 +6,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// rights are the user and the capabilities that a program runs with. Programs with the same rights share a supervisor.
+// rights are the user and the capabilities that a program runs with. Programs with the same privileges share a supervisor.
 type rights struct {
 	as           *account // nil is the agent's own user
 	capabilities capabilities
 }
 
-// String returns the rights for a message: as nobody, without capabilities.
+// String formats the privileges for a message, such as "as nobody, without capabilities".
 func (r rights) String() string {
 	text := "as " + r.as.String()
 	switch {

@@ -18,14 +18,14 @@ const searchPath = "PATH=/usr/sbin:/usr/bin:/sbin:/bin"
 
 // Config is the configuration of a Sandbox.
 type Config struct {
-	// Directory is the folder with the programs.
+	// Directory contains the programs.
 	Directory string
 	// User runs the programs, if the agent is root or may change users. Otherwise the agent's own user does.
 	User   string
 	Limits Limits
 	// AllowInline allows commands with the text of a script.
 	AllowInline bool
-	// Grants give single programs more rights than others.
+	// Grants give individual programs additional privileges.
 	Grants []Grant
 }
 
@@ -67,9 +67,9 @@ func New(c Config) *Sandbox {
 type Command struct {
 	// Line is the absolute path of the program with its arguments.
 	Line []string
-	// Written is the line as somebody wrote it, if the agent has replaced words in it since. Otherwise it is nil.
+	// Written is the command line as configured if the agent has substituted placeholders in it, or else nil.
 	Written []string
-	// Added are arguments after those in Line. The agent makes them, and not whoever wrote the command.
+	// Added are arguments that the agent appends to Line. They are not part of the configured command.
 	Added []string
 	// Content is the text of a script, instead of Line. Its first line names the interpreter.
 	Content string
@@ -77,11 +77,11 @@ type Command struct {
 	Environment []string
 	// Input is the standard input.
 	Input []byte
-	// TellLeftovers has Run return a LeftoverError.
+	// TellLeftovers makes Run return a LeftoverError.
 	TellLeftovers bool
 }
 
-// Check reports why this machine cannot run a command. It does not run it.
+// Check reports why this host cannot run a command. It does not run it.
 func (s *Sandbox) Check(c Command) spec.FieldErrors {
 	at := "/command/0"
 	if c.Content != "" {
@@ -114,8 +114,8 @@ func (s *Sandbox) CheckPolicy(c Command) spec.FieldErrors {
 	return nil
 }
 
-// Run runs a command until it ends or ctx does. It returns an ExitError for another exit status than 0, a StartError if
-// the program did not start, an EndedError if the context ended it, and with TellLeftovers also a LeftoverError.
+// Run runs a command until it exits or ctx is canceled. It returns an ExitError for a nonzero exit status, a StartError if
+// the program did not start, and an EndedError if ctx was canceled. With TellLeftovers, it can also return a LeftoverError.
 func (s *Sandbox) Run(ctx context.Context, c Command) error {
 	if len(c.Line) == 0 && c.Content == "" {
 		return &StartError{reason: "there is no command"}
@@ -163,8 +163,8 @@ func (s *Sandbox) Close() error {
 	return nil
 }
 
-// getSupervisor returns the supervisor of programs with these rights, and the number of the next run. It starts a
-// supervisor for the first program, and if the last one has ended.
+// getSupervisor returns the supervisor of programs with these privileges, and the number of the next run. It starts a
+// supervisor for the first program, and if the last one has exited.
 func (s *Sandbox) getSupervisor(with rights) (k *supervisor, run uint64, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -185,8 +185,8 @@ func (s *Sandbox) getSupervisor(with rights) (k *supervisor, run uint64, err err
 	return k, s.runs, nil
 }
 
-// admit returns what to run and with which rights. It is called before each run, because others may have got write access
-// to the program since. It takes only a few system calls.
+// admit returns what to run and with which privileges. It is called before each run, because other users may have gained
+// write access to the program since. It takes only a few system calls.
 func (s *Sandbox) admit(c Command) (r request, with rights, err error) {
 	if s == nil {
 		return request{}, rights{}, errors.New("this agent runs no programs")

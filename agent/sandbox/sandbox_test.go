@@ -19,8 +19,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// scriptFolder returns a folder like an administrator would create it. Others may enter the folders above it, because
-// scripts may run as another user than the test.
+// scriptFolder returns a script directory with typical permissions. All users can traverse its parents, because scripts may
+// run as a different user than the test.
 func scriptFolder(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -60,7 +60,7 @@ func limited(t *testing.T, dir, user string, l Limits) *Sandbox {
 }
 
 const (
-	// patience is the timeout for expected events. It is long because the machine may be busy.
+	// patience is the timeout for expected events. It is long because the host may be busy.
 	patience = 20 * time.Second
 	// brief is how long to wait for something that should not happen.
 	brief = 100 * time.Millisecond
@@ -173,7 +173,7 @@ func TestScriptGetsArgumentsEnvironmentAndInput(t *testing.T) {
 	}
 }
 
-// Input that a script does not read must not keep it from ending.
+// Input that a script does not read must not keep it from exiting.
 func TestScriptNeedNotReadItsInput(t *testing.T) {
 	dir := scriptFolder(t)
 	path := write(t, dir, "deaf", "exit 0")
@@ -206,7 +206,7 @@ func TestExitErrorHasTheStatus(t *testing.T) {
 	}
 }
 
-// A script's children are killed at its end and after its timeout.
+// A script's children are killed when it exits or times out.
 func TestNoProcessRemainsAfterAScript(t *testing.T) {
 	dir := scriptFolder(t)
 	s := newSandbox(t, dir, "nobody")
@@ -370,7 +370,7 @@ func readPID(t *testing.T, path string) int {
 	return pid
 }
 
-// awaitGone waits until a process has ended. It may still be a zombie.
+// awaitGone waits until a process has exited. It may still be a zombie.
 func awaitGone(t *testing.T, pid int) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {

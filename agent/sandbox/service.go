@@ -27,8 +27,7 @@ func unitOfService(ctx context.Context) map[string]string {
 	return unit
 }
 
-// capabilitiesOfUnit returns what the service's unit lets the agent have. Where there is no such service, the agent has
-// all.
+// capabilitiesOfUnit returns the capabilities that the unit allows the agent, or all of them if there is no unit.
 func capabilitiesOfUnit(unit map[string]string) capabilities {
 	if unit == nil {
 		return 1<<len(capabilityNames) - 1
@@ -44,7 +43,7 @@ func capabilitiesOfUnit(unit map[string]string) capabilities {
 	return bounds & ambient
 }
 
-// takenBy are settings of the unit that take capabilities from the service, whatever its bounds say (systemd.exec(5)).
+// takenBy lists the unit settings that remove capabilities regardless of the bounding set (systemd.exec(5)).
 var takenBy = []struct {
 	setting string
 	taken   capabilities
@@ -54,7 +53,7 @@ var takenBy = []struct {
 	{"PrivateDevices", 1<<unix.CAP_MKNOD | 1<<unix.CAP_SYS_RAWIO},
 }
 
-// widenService tells the user how to give capabilities to the agent's service, which is bounded by its unit.
+// widenService describes how to give capabilities to the agent's service, which is bounded by its unit.
 func widenService(missing capabilities) string {
 	list := "CAP_" + strings.ToUpper(strings.Join(missing.names(), " CAP_"))
 	lines := "AmbientCapabilities=" + list + " and CapabilityBoundingSet=" + list

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Whoever checks the file is usually root, and may do more than the service.
+// The configuration is usually checked by root, which has more privileges than the service.
 func TestServiceBoundsGrants(t *testing.T) {
 	const unit = "LoadState=loaded\nUser=%s\nAmbientCapabilities=%s\n" +
 		"CapabilityBoundingSet=cap_kill cap_setgid cap_setuid cap_net_admin cap_sys_time\n"

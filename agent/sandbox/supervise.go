@@ -28,18 +28,18 @@ func IsSupervisor(arguments []string) bool {
 	return len(arguments) == 2 && arguments[1] == SupervisorArgument
 }
 
-// pipeGrace is how long a program's output may stay open after all of its known processes have ended.
+// pipeGrace is how long a program's output may stay open after all of its known processes have exited.
 const pipeGrace = 100 * time.Millisecond
 
-// supervisorProcess is the process between the agent and its programs. It has the same user and rights as the programs,
-// so they gain nothing by taking over what it has.
+// supervisorProcess is the process between the agent and its programs. It has the same user and privileges as the programs,
+// so they gain nothing by compromising it.
 type supervisorProcess struct {
 	answers struct {
 		sync.Mutex
 		io.Writer
 	}
 	jobs chan func()
-	// leaders are the started processes with their runs, until somebody has waited for them. Only jobs access it.
+	// leaders maps each started process to its run until it is reaped. Only jobs access it.
 	leaders map[int]uint64
 }
 
@@ -49,8 +49,8 @@ func Supervise(requests io.Reader, answers io.Writer) error {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("become the subreaper of orphaned processes: %w", err)
 	}
-	// Signals are ignored, because a service manager may send them to all processes of the agent, and this one has to
-	// end after the agent. They are caught rather than set to SIG_IGN, which programs would inherit.
+	// Signals are ignored, because a service manager may send them to all processes of the agent, and this one must exit
+	// after the agent. They are caught rather than set to SIG_IGN, which programs would inherit.
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, unix.SIGHUP, unix.SIGINT, unix.SIGTERM, unix.SIGPIPE)
 	defer signal.Stop(caught)
@@ -103,9 +103,9 @@ func (s *supervisorProcess) serve(all context.Context, requests io.Reader, runni
 		switch {
 		case known:
 			end()
-		case r.End: // the program has ended already
+		case r.End: // the program has already exited
 		case r.CheckOnly:
-			running.Go(func() { s.reply(checkStart(r)) }) // in a goroutine, because a disk may not answer
+			running.Go(func() { s.reply(checkStart(r)) }) // in a goroutine, because a disk may hang
 		default:
 			ctx, end := context.WithCancel(all)
 			mu.Lock()
@@ -123,8 +123,8 @@ func (s *supervisorProcess) serve(all context.Context, requests io.Reader, runni
 	}
 }
 
-// runJobs runs jobs one after the other. Its thread lives as long as the process, because the kernel kills a leader
-// when the thread that started it ends (PR_SET_PDEATHSIG).
+// runJobs runs jobs sequentially. Its thread lives as long as the process, because the kernel kills a leader when the thread
+// that started it exits (PR_SET_PDEATHSIG).
 func (s *supervisorProcess) runJobs() {
 	runtime.LockOSThread()
 	for job := range s.jobs {
@@ -142,7 +142,7 @@ func (s *supervisorProcess) runJob(job func()) {
 	<-done
 }
 
-// run runs a program until it or the context ends, and returns when none of its processes remains.
+// run runs a program until it exits or ctx is canceled, and returns when none of its processes remains.
 func (s *supervisorProcess) run(ctx context.Context, r request) response {
 	var out output
 	var files []*os.File
@@ -236,7 +236,7 @@ func awaitExit(pid int) {
 	}
 }
 
-// hasExited reports whether the process of a pidfd has ended.
+// hasExited reports whether the process of a pidfd has exited.
 func hasExited(pidfd uintptr) bool {
 	n, err := unix.Poll([]unix.PollFd{{Fd: int32(pidfd), Events: unix.POLLIN}}, 0)
 	return n > 0 && err == nil
@@ -249,5 +249,5 @@ func (s *supervisorProcess) reply(a response) {
 	}
 	s.answers.Lock()
 	defer s.answers.Unlock()
-	_, _ = s.answers.Write(append(text, '\n')) // if this fails, the agent has ended
+	_, _ = s.answers.Write(append(text, '\n')) // if this fails, the agent has exited
 }

@@ -22,27 +22,27 @@ const (
 	self = "/proc/self/exe"
 	// writeTimeout is how long the supervisor may take to read a request.
 	writeTimeout = time.Second
-	// endTimeout is how long the supervisor may take to end a program. It is longer than killTimeout.
+	// endTimeout is how long the supervisor may take to kill a program. It is longer than killTimeout.
 	endTimeout = 5 * time.Second
-	// checkTimeout is how long a check may take, which on a busy machine begins with the start of the supervisor.
+	// checkTimeout bounds a check, including the supervisor's startup on a busy host.
 	checkTimeout = 20 * time.Second
 )
 
 // supervisor is the agent's side of the supervisor process.
 type supervisor struct {
 	cmd   *exec.Cmd
-	ended chan struct{} // closed when the process has ended
-	err   error         // why it has ended
+	ended chan struct{} // closed when the process exits
+	err   error         // why it exited
 
 	writing  sync.Mutex
 	requests *os.File
 
 	mu      sync.Mutex
 	waiting map[uint64]chan response
-	retired bool // ends with the last program
+	retired bool // exits after the last program
 }
 
-// startSupervisor starts this program again, with SupervisorArgument and the rights of programs.
+// startSupervisor re-executes this binary with SupervisorArgument and the given privileges.
 func startSupervisor(with rights) (*supervisor, error) {
 	stdin, requests, err := os.Pipe()
 	if err != nil {
@@ -74,7 +74,7 @@ func startSupervisor(with rights) (*supervisor, error) {
 	return k, nil
 }
 
-// readResponses passes responses to their callers until the process has ended.
+// readResponses passes responses to their callers until the process exits.
 func (s *supervisor) readResponses(answers io.Reader) {
 	decoder := jsontext.NewDecoder(answers)
 	var broken error
@@ -104,7 +104,7 @@ func (s *supervisor) readResponses(answers io.Reader) {
 	close(s.ended)
 }
 
-// failure returns why the process has ended, or nil.
+// failure returns why the process exited, or nil.
 func (s *supervisor) failure() error {
 	select {
 	case <-s.ended:
@@ -114,7 +114,7 @@ func (s *supervisor) failure() error {
 	}
 }
 
-// run runs a program until it or the context ends.
+// run runs a program until it exits or ctx is canceled.
 func (s *supervisor) run(ctx context.Context, r request) (response, error) {
 	answered := make(chan response, 1)
 	s.mu.Lock()
@@ -171,7 +171,7 @@ func (s *supervisor) send(r request) error {
 	return nil
 }
 
-// retire ends the supervisor as soon as no program runs.
+// retire stops the supervisor as soon as no program runs.
 func (s *supervisor) retire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -185,7 +185,7 @@ func (s *supervisor) endRetired() {
 	}
 }
 
-// close ends the supervisor and all programs.
+// close stops the supervisor and all programs.
 func (s *supervisor) close() {
 	_ = s.requests.Close()
 	select {
