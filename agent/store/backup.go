@@ -21,10 +21,10 @@ import (
 // are used already.
 const skippedRevisions = 1 << 40
 
-// errNothingKept refuses a copy of a store in memory.
+// errNothingKept is returned for a backup of an in-memory store.
 var errNothingKept = errors.New("there is no state to back up")
 
-// Backup writes a copy of the whole file, as it is now, for Restore. It holds the secrets of the state.
+// Backup writes a consistent copy of the file for Restore. The copy contains secrets.
 func (s *Store) Backup(w io.Writer) error {
 	if s.degraded != nil {
 		return s.degraded
@@ -107,7 +107,7 @@ func replaceFile(path string, fill func(fresh string) error) (before string, err
 		return "", err
 	}
 	fresh := path + ".restored"
-	defer func() { _ = os.Remove(fresh) }() // it has another name by then, or is of no use
+	defer func() { _ = os.Remove(fresh) }() // by then it is renamed or no longer needed
 	if err := fill(fresh); err != nil {
 		return "", err
 	}
@@ -129,7 +129,7 @@ func replaceFile(path string, fill func(fresh string) error) (before string, err
 	return before, newfile.SyncFolder(filepath.Dir(path))
 }
 
-// giveToAgent changes the owner of a file that root made to that of its folder: the agent may run as another user.
+// giveToAgent gives a file that root created to the owner of its directory, because the agent may run as another user.
 func giveToAgent(path string) error {
 	if os.Geteuid() != 0 {
 		return nil

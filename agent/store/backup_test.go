@@ -59,7 +59,7 @@ func TestRestore_KeepsNewerLedgersAndNotifications(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The backup is what somebody needs who goes back to an older agent.
+	// A downgrade needs the backup.
 	if err := s.change(func(w *writer) error { return w.putNumber(keySchema, SchemaVersion+1) }); err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func TestRestore_KeepsNewerLedgersAndNotifications(t *testing.T) {
 	}
 }
 
-// An agent that found no file after a crash would begin anew.
+// An agent that found no file after a crash would start with an empty state.
 func TestRestore_LeavesAFileAtEveryMoment(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
@@ -143,12 +143,12 @@ func TestRestore_LeavesAFileAtEveryMoment(t *testing.T) {
 	}
 }
 
-// root restores what an agent works with that is another user.
+// root restores the file, but the agent runs as another user.
 func TestRestore_GivesTheFileToTheOwnerOfTheFolder(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	path := filepath.Join(folder, "state.db")
-	if os.Geteuid() == 0 { // anybody else has made both
+	if os.Geteuid() == 0 { // any other user already owns both
 		if err := os.Chown(folder, 12345, 12346); err != nil {
 			t.Fatal(err)
 		}

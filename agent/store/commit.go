@@ -13,25 +13,25 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// DiskFullError says that the disk has no room for a change. Nothing of the change is stored.
+// DiskFullError indicates that the disk has no space for a change. No part of the change is stored.
 type DiskFullError struct {
 	Path string
 	Err  error
 }
 
-// Error says what to do.
+// Error describes the problem and its fix.
 func (e *DiskFullError) Error() string {
 	return fmt.Sprintf("there is no room for %s: free disk space and try again (%v)", e.Path, e.Err)
 }
 
-// Unwrap returns what the system said.
+// Unwrap returns the system error.
 func (e *DiskFullError) Unwrap() error { return e.Err }
 
-// batch is a group commit: the changes of all calls of Update that came while the batch before was written. A commit
-// waits for the disk, and waits no longer for many changes than for one.
+// batch is a group commit: the changes of all Update calls that arrived while the previous batch was being written. Syncing
+// many changes takes no longer than syncing one.
 type batch struct {
 	updates []update
-	// written says that the batch is over, and err how it ended. Store.writing guards both.
+	// written is set when the batch is complete, and err is its result. Store.writing guards both.
 	written bool
 	err     error
 }
@@ -43,8 +43,8 @@ type update struct {
 	entry   spec.HistoryEntry
 }
 
-// Update calls decide with the state, stores all of the changes that it returns or none, and returns the state after
-// them. Nobody else changes the state meanwhile. The revision counts every update that changes more than plan notes.
+// Update calls decide with the current state, stores the returned changes atomically, and returns the new state. Calls are
+// serialized. Every update that changes more than plan notes increments the revision.
 //
 // The state that decide sees may itself be waiting for the disk. Update returns when both are stored. If the earlier
 // state cannot be stored, the update fails, too.
@@ -107,7 +107,7 @@ func (s *Store) join(author spec.Author, decide func(spec.Desired) ([]spec.Chang
 	return s.next, after, nil
 }
 
-// commit writes the next batch for all who joined it. The caller holds writing.
+// commit writes the next batch for all callers that joined it. The caller holds writing.
 func (s *Store) commit(b *batch) {
 	s.mu.Lock()
 	s.next = nil // later updates join another batch

@@ -13,7 +13,7 @@ func server(n int) spec.Change {
 	return spec.Change{Kind: spec.KindRealServer, Key: "web/192.0.2.1:" + strconv.Itoa(n+1), Value: spec.RealServer{Weight: n}}
 }
 
-// blocked has the disk held until the returned function is called.
+// blocked stalls disk writes until the returned function is called.
 func blocked(t *testing.T, s *Store) (release func()) {
 	t.Helper()
 	tx, err := s.db.Begin(true)
@@ -27,7 +27,7 @@ func blocked(t *testing.T, s *Store) (release func()) {
 	}
 }
 
-// await waits until an update is on its way to the disk and so many wait behind it.
+// await waits until one update is being written and the given number are queued behind it.
 func (s *Store) await(behind int) {
 	for there := false; !there; {
 		s.mu.Lock()
@@ -83,8 +83,7 @@ func TestUpdate_ConcurrentWritersShareACommit(t *testing.T) {
 	}
 }
 
-// What was built on a change that could not be stored is not stored either, and whoever found nothing to change waits
-// for what he saw.
+// An update that builds on a failed commit fails too. An update without changes still waits for the state that it saw.
 func TestUpdate_FailsWithTheCommitThatItBuildsOn(t *testing.T) {
 	t.Parallel()
 	s := open(t, filepath.Join(t.TempDir(), "state.db"))

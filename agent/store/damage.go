@@ -10,16 +10,16 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
 )
 
-// DamagedError says that a file is not as an agent wrote it. Nothing of it is used, and it is not changed.
+// DamagedError indicates that the state file is corrupt. The file is neither used nor modified.
 type DamagedError struct {
 	Path string
-	// Aside is where the file is if it was set aside; "" while it is at its path.
+	// Aside is the file's new path after SetAside, or "".
 	Aside string
 	// Reason is what is wrong with the file.
 	Reason string
 }
 
-// Error says what to do.
+// Error describes the problem and its fix.
 func (e *DamagedError) Error() string {
 	what := e.Path + " is damaged"
 	if e.Aside != "" {
@@ -28,7 +28,7 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("%s: %s: restore a backup with lvs-agent restore --from BACKUP, or start with an empty state with lvs-agent restore --empty", what, e.Reason)
 }
 
-// asideSuffix stands between the name of a file that was set aside and the time.
+// asideSuffix separates the name of a file that was set aside from its timestamp.
 const asideSuffix = ".damaged-"
 
 // SetAside renames the damaged file. Open returns a DamagedError until Restore has replaced the file, so that no agent
@@ -49,7 +49,7 @@ func (e *DamagedError) SetAside() error {
 func lastSetAside(path string) string {
 	entries, err := os.ReadDir(filepath.Dir(path))
 	if err != nil {
-		return "" // opening will say it
+		return "" // Open reports the error
 	}
 	prefix := filepath.Base(path) + asideSuffix
 	var aside []string

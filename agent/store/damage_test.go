@@ -90,7 +90,7 @@ func TestOpen_ChangedEntryIsDamage(t *testing.T) {
 	}
 }
 
-// The list of free pages is in no tree and under no checksum, and bbolt believes it.
+// The freelist is outside the tree and has no checksum, but bbolt trusts it.
 func TestOpen_DamagedFreelistIsDamage(t *testing.T) {
 	t.Parallel()
 	data, _, _ := filled(t, 300)
@@ -153,7 +153,7 @@ func TestSetAside_FileIsKeptAndNotReplacedByAnEmptyOne(t *testing.T) {
 	if kept, err := os.ReadFile(damaged.Aside); err != nil || string(kept) != "none of ours" {
 		t.Errorf("kept %q, %v", kept, err)
 	}
-	for range 2 { // an agent that restarts must not begin anew
+	for range 2 { // a restarted agent must not start with an empty state
 		if _, err := Open(path); !errors.As(err, new(*DamagedError)) {
 			t.Errorf("error %v, want that it is damaged", err)
 		}
@@ -166,8 +166,8 @@ func TestSetAside_FileIsKeptAndNotReplacedByAnEmptyOne(t *testing.T) {
 	}
 }
 
-// Whatever byte is another one, the state is the whole one, or the file is refused. In a meta page it may be the one
-// before the last change, which is said.
+// After any single byte is corrupted, the state is intact or the file is rejected. A corrupt meta page may instead revert
+// the last change, with a warning.
 func TestOpen_NoChangedByteAltersTheStateUnnoticed(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()

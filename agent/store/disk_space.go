@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// probeSuffix follows the name of the store's file in that of a file that is written to see whether there is room.
+	// probeSuffix is appended to the store's path to name the file that probes for free space.
 	probeSuffix = ".room"
-	// probeBytes is more than a change takes. Changes themselves are no probe: some fit into free pages of the file.
+	// probeBytes exceeds the size of a change. A successful change proves nothing, because it may fit into the file's free pages.
 	probeBytes = 64 << 10
 	// probePause is the time between two probes.
 	probePause = time.Second
@@ -21,11 +21,11 @@ const (
 type diskSpace struct {
 	mu     sync.Mutex
 	path   string
-	err    error // of the last write that the system refused; nil since there is room
+	err    error // of the last failed write; nil once there is space again
 	looked time.Time
 }
 
-// wrote notes how a write to the file at path ended.
+// wrote records the result of a write to the file at path.
 func (d *diskSpace) wrote(path string, err error) {
 	if _, system := errors.AsType[syscall.Errno](err); !system {
 		return
@@ -35,7 +35,7 @@ func (d *diskSpace) wrote(path string, err error) {
 	d.path, d.err, d.looked = path, err, time.Now()
 }
 
-// Unwritable returns why the system refuses writes, or nil. What was stored before is not lost.
+// Unwritable returns the error that prevents writes, or nil. Previously stored data is intact.
 func (s *Store) Unwritable() error {
 	if s.stall.overdue.Load() > 0 {
 		return errStalled

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fill has the disk of a store refuse every write from now on.
+// fill makes all further writes of a store fail.
 func fill(t *testing.T, s *Store) {
 	t.Helper()
 	full, err := os.OpenFile("/dev/full", os.O_RDWR, 0)

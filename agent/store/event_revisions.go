@@ -5,8 +5,8 @@ import "fmt"
 // keyEvents is the key of the revision from which the next process numbers its events.
 var keyEvents = []byte("event_revision")
 
-// reservedRevisions is how many revisions of events a process takes at once, so that no event costs a write. No process
-// tells that many.
+// reservedRevisions is how many event revisions a process reserves in advance, so that events need no disk write. No process
+// publishes that many.
 const reservedRevisions = 1 << 32
 
 // ReserveEventRevisions returns the revision of the last event of earlier processes, or a higher one if the last

@@ -11,7 +11,7 @@ func TestReserveEventRevisions_NeverRepeatsARevision(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "state.db")
 	var got []uint64
-	// A process that tells so many events, and whether it is stopped in order.
+	// Each case is a number of published events, and whether the process stops gracefully.
 	for _, process := range []struct {
 		events uint64
 		killed bool

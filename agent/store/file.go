@@ -19,7 +19,7 @@ import (
 // lockTimeout bounds the wait for a file that another process holds.
 const lockTimeout = 2 * time.Second
 
-// openFile opens the bbolt file at path, and makes it when there is none and never was one.
+// openFile opens the bbolt file at path, and creates it if it has never existed.
 func openFile(path string) (*bbolt.DB, error) {
 	info, err := os.Stat(path)
 	switch {
@@ -46,7 +46,7 @@ func create(path string) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = os.Remove(temporary) // the error that counts is there already
+			_ = os.Remove(temporary) // keep the original error
 		}
 	}()
 	db, err := openBolt(temporary)
@@ -72,7 +72,7 @@ func openBolt(path string) (*bbolt.DB, error) {
 	return db, explained(path, err)
 }
 
-// makePrivate makes the file readable by its owner alone: it has secrets.
+// makePrivate restricts the file to its owner, because it contains secrets.
 func (s *Store) makePrivate(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -89,7 +89,7 @@ func (s *Store) makePrivate(path string) error {
 	return nil
 }
 
-// explained returns an error that says why a file cannot be used, and what to do. An error that does not come from the
+// explained returns an error that explains why a file cannot be used, and what to do. An error that does not come from the
 // system means that the file is damaged.
 func explained(path string, err error) error {
 	folder := filepath.Dir(path)
@@ -113,8 +113,8 @@ func explained(path string, err error) error {
 	return &DamagedError{Path: path, Reason: err.Error()}
 }
 
-// recoverFaults calls f, which reads a memory-mapped file. A file that is truncated or garbled causes a fault, which
-// would end the process, and is an error here. What f opened stays open then.
+// recoverFaults calls f, which reads a memory-mapped file. It converts the fault that a truncated or corrupt file causes
+// into an error. Anything that f opened then stays open.
 func recoverFaults(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

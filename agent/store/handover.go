@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/newfile"
 )
 
-// ErrSuspended refuses a change while another process may have the file. It is an EBUSY.
+// ErrSuspended is returned for a change while another process may own the file. It matches EBUSY.
 var ErrSuspended error = suspendedError{}
 
 type suspendedError struct{}
@@ -21,12 +21,12 @@ func (suspendedError) Error() string { return "another agent is taking over the 
 // Is implements errors.Is.
 func (suspendedError) Is(target error) bool { return target == syscall.EBUSY }
 
-// copySuffix follows the name of the file in that of its copy.
+// copySuffix is appended to the file's name to name its copy.
 const copySuffix = ".lent"
 
-// Suspend closes the file, so that another process can open it. Desired goes on answering, and every change is refused
-// with ErrSuspended. Suspend makes a copy of the file for Continue, since another version of the agent may write what
-// this one cannot read. After an error nothing has changed.
+// Suspend closes the file, so that another process can open it. Desired keeps working, and every change fails with
+// ErrSuspended. Suspend makes a copy of the file for Continue, since another version of the agent may write what this one
+// cannot read. After an error nothing has changed.
 func (s *Store) Suspend() error {
 	if s.db == nil {
 		return errNothingKept
@@ -50,7 +50,7 @@ func (s *Store) Suspend() error {
 	return nil
 }
 
-// Continue ends a Suspend when no other process has the file any more. It restores the file from the copy.
+// Continue resumes after Suspend, once no other process has the file open. It restores the file from the copy.
 func (s *Store) Continue() error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -60,7 +60,7 @@ func (s *Store) Continue() error {
 		return nil
 	}
 	err := os.Rename(s.suspended+copySuffix, s.suspended)
-	if errors.Is(err, os.ErrNotExist) { // an attempt before this one came so far
+	if errors.Is(err, os.ErrNotExist) { // an earlier attempt already did this
 		err = nil
 	}
 	if err == nil {

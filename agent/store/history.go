@@ -17,7 +17,7 @@ import (
 var bucketHistory, keyHistoryBytes = []byte("history"), []byte("history_bytes")
 
 const (
-	// maxHistoryBytes bounds the history on disk. The oldest entries make room.
+	// maxHistoryBytes bounds the history on disk. The oldest entries are evicted.
 	maxHistoryBytes = 2 << 20
 	// maxHistoryInMemory is the number of entries that a store without a file keeps.
 	maxHistoryInMemory = 1000

@@ -17,10 +17,10 @@ import (
 //	4  plan notes replace the transfers and claims in ownerships; stages, missed changes, history, new fields
 //	5  new fields in plan notes and health checks
 //
-// A release that adds a field adds a layout, too: a package of an older agent refuses to be installed over a newer layout.
+// A release that adds a field adds a layout, too: an older agent's package cannot be installed over a newer layout.
 const SchemaVersion = 5
 
-// Buckets and keys of the file, beside a bucket for each kind of object.
+// Buckets and keys of the file, in addition to a bucket for each kind of object.
 var (
 	bucketMeta   = []byte("meta")
 	bucketLedger = []byte("ledger")
@@ -32,7 +32,7 @@ var (
 // migration changes a file from one layout to the next.
 type migration func(*writer) error
 
-// migrations are all of them; the first is from layout 1 to 2. A layout that has been released is never edited.
+// migrations returns all migrations; the first is from layout 1 to 2. A layout that has been released is never edited.
 func migrations() []migration {
 	return []migration{
 		addChecksum,
@@ -74,8 +74,8 @@ func extractPlanNotes(w *writer) error {
 	return nil
 }
 
-// migrate runs the migrations that a file needs, all in one transaction, and adds buckets for new kinds of object. A
-// file of a newer layout is refused.
+// migrate runs the migrations that a file needs, all in one transaction, and adds buckets for new kinds of object. A file of
+// a newer layout is rejected.
 func migrate(db *bbolt.DB, all []migration) error {
 	newest := uint64(len(all)) + 1
 	if upToDate(db, newest) {

@@ -54,7 +54,7 @@ func layoutOfCopy(path string) (layout uint64, err error) {
 	return layout, explained(path, err)
 }
 
-// memoryFile returns a file that is in memory alone.
+// memoryFile returns an anonymous in-memory file.
 func memoryFile(data []byte) (*os.File, error) {
 	fd, err := unix.MemfdCreate("state", unix.MFD_CLOEXEC)
 	if err != nil {

@@ -36,7 +36,7 @@ func TestOpen_ReadsAFileOfTheFirstLayout(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "state.db")
 	want := older(t, path)
-	for range 2 { // the second time it has a checksum that is looked at
+	for range 2 { // the second pass verifies the checksum
 		s := open(t, path)
 		if diff := cmp.Diff(want, s.Desired(), compareAddresses); diff != "" {
 			t.Errorf("read (-want +got):\n%s", diff)
@@ -47,7 +47,7 @@ func TestOpen_ReadsAFileOfTheFirstLayout(t *testing.T) {
 	}
 }
 
-// A package asks for the layout while an agent has the file open.
+// A package reads the layout while an agent has the file open.
 func TestLayoutOf_ReadsAFileThatIsInUse(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "state.db")

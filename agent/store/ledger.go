@@ -8,14 +8,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Ledger is a set on disk: what the agent has put into the kernel. An entry is recorded before the object is put there,
-// and forgotten after it is gone. So the ledger tells after a crash which objects are the agent's. No method waits
-// for a stalled disk: see ledgerTimeout.
+// Ledger is a persistent set of the objects that the agent has added to the kernel. An entry is recorded before its object
+// is created, and removed after the object is deleted, so the ledger identifies the agent's objects after a crash. No method
+// blocks on a stalled disk: see ledgerTimeout.
 type Ledger[T comparable] struct {
 	store *Store
 	name  string
-	// last is what was last read or written, so that a new entry does not cost a look at all others. The store's ledgerMu
-	// guards it.
+	// last caches the entries, so that adding one does not reprocess all others. The store's ledgerMu guards it.
 	last struct {
 		data []byte
 		all  []T
@@ -53,7 +52,7 @@ func (l *Ledger[T]) Record(entries ...T) error {
 		return nil
 	}
 	data, err := spec.Encode(more)
-	if err == nil && len(l.last.all) > 0 { // one list of two
+	if err == nil && len(l.last.all) > 0 { // concatenate the two lists
 		data = slices.Concat(l.last.data[:len(l.last.data)-1], []byte(","), data[1:])
 	}
 	if err := l.write(data, err); err != nil {
@@ -95,7 +94,7 @@ func (l *Ledger[T]) replace(change func([]T) []T) error {
 	return nil
 }
 
-// read reads the entries, unless they are the last ones.
+// read loads the entries, unless the cache is current.
 func (l *Ledger[T]) read() error {
 	data := l.store.ledgers[l.name]
 	if l.last.has != nil && bytes.Equal(data, l.last.data) {

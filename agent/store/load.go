@@ -26,7 +26,7 @@ func (s *Store) load(path string) error {
 	return nil
 }
 
-// verify reports whether the whole file is as an agent of any layout wrote it.
+// verify checks the integrity of a file of any layout.
 func (s *Store) verify(path string) error {
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -43,8 +43,8 @@ func (s *Store) verify(path string) error {
 	return nil
 }
 
-// verify reports whether the file is as it was written. If only the older of the two meta pages is intact, a power cut
-// may have interrupted the last write. That is no damage.
+// verify checks the file's integrity. If only the older of the two meta pages is intact, a power cut may have interrupted
+// the last write. That is not corruption.
 func verify(tx *bbolt.Tx, tree *pages) error {
 	metas := tree.metaPages()
 	at := slices.IndexFunc(metas, func(m metaPage) bool { return m.transaction == uint64(tx.ID()) })
@@ -67,7 +67,7 @@ func verify(tx *bbolt.Tx, tree *pages) error {
 	}
 	if want := meta.Get(keyChecksum); want != nil && !bytes.Equal(want, got[:]) {
 		if version, err := number(tx, keySchema); err == nil && version > SchemaVersion {
-			return nil // it may count in another way
+			return nil // it may use a different checksum
 		}
 		return fmt.Errorf("its checksum does not match its contents")
 	}

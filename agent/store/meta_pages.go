@@ -7,24 +7,23 @@ import (
 	"os"
 )
 
-// The layout of bbolt's two meta pages, behind the page header. Fields of 4 bytes: magic, version, page size, flags.
-// Then fields of 8 bytes: root, its sequence, page of the freelist, number of pages, transaction, and the FNV-1a of all
-// that.
+// The layout of bbolt's two meta pages, after the page header. Fields of 4 bytes: magic, version, page size, flags. Then
+// fields of 8 bytes: root, its sequence, page of the freelist, number of pages, transaction, and the FNV-1a of all that.
 const (
 	metaMagic    = 0xED0CDAED
 	metaVersion  = 2
 	metaSummed   = 56
 	pageFreelist = 0x10
-	// longFreelist as the count of a freelist says that the real count is the first element.
+	// longFreelist as the count of a freelist means that the real count is the first element.
 	longFreelist = 0xFFFF
 )
 
-// metaPage is one of the first two pages. bbolt writes them in turns, and uses the later one whose checksum is right.
+// metaPage is one of the first two pages. bbolt alternates between them, and uses the later one whose checksum is valid.
 type metaPage struct {
 	freelist, pages, transaction uint64
 }
 
-// metaPages returns those whose checksums are right.
+// metaPages returns the meta pages with valid checksums.
 func (p *pages) metaPages() []metaPage {
 	var whole []metaPage
 	for n := range 2 {
@@ -40,7 +39,7 @@ func (p *pages) metaPages() []metaPage {
 	return whole
 }
 
-// checkLength reports a backup that is shorter than its first meta page says. Damage of any other kind is for verify.
+// checkLength reports a backup that is shorter than its first meta page specifies. Damage of any other kind is for verify.
 func checkLength(path string) error {
 	data, err := os.ReadFile(path)
 	if err != nil {

@@ -16,7 +16,7 @@ var bucketNotifications = []byte("notification")
 // Notifications keeps the pending notifications of hooks. A store in memory keeps none.
 type Notifications struct{ store *Store }
 
-// NotificationsOf returns those of a store.
+// NotificationsOf returns a store's pending notifications.
 func NotificationsOf(s *Store) Notifications { return Notifications{s} }
 
 // Notifications returns all that is kept, by hook, in the order of the events' revisions.
@@ -46,8 +46,7 @@ func (n Notifications) Notifications() (map[spec.HookID][]spec.Notification, err
 	return all, nil
 }
 
-// Change adds some notifications and then deletes others, which are known by hook and revision. All of it is stored or
-// none.
+// Change atomically adds the notifications in keep and then deletes those in forget, identified by hook and revision.
 func (n Notifications) Change(keep, forget map[spec.HookID][]spec.Notification) error {
 	if n.store.db == nil {
 		return nil

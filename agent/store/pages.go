@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// The layout of bbolt's pages, in the machine's own byte order: a header of 16 bytes (id, flags, count, overflow), then
-// elements of 16 bytes each, then keys and values, which elements point at from where they are themselves.
+// The layout of bbolt's pages, in native byte order: a header of 16 bytes (id, flags, count, overflow), then elements of 16
+// bytes each, then keys and values, which elements reference by relative offsets.
 const (
 	pageHeader  = 16
 	pageElement = 16
@@ -16,8 +16,8 @@ const (
 	bucketHead  = 16   // number of its page, 0 when the page follows; sequence
 )
 
-// pages are the bytes of a bbolt file. bbolt trusts them: a tree with a loop would have it run for ever, and a key
-// longer than its page would have it read beyond the file.
+// pages are the bytes of a bbolt file. bbolt trusts them: a cycle in the tree would make it loop forever, and a key longer
+// than its page would make it read past the end of the file.
 type pages struct {
 	data []byte
 	size int

@@ -16,15 +16,15 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Store holds the desired state. Its methods may be called from several goroutines.
+// Store holds the desired state. It is safe for concurrent use.
 type Store struct {
-	db *bbolt.DB // nil: nothing is kept
+	db *bbolt.DB // nil for an in-memory store
 	// stored is called with changes, in their order. It may be nil.
 	stored   func(spec.Desired, []spec.Change)
 	recorded func(spec.Desired, []spec.Change, spec.HistoryEntry)
 	// wrap runs each write transaction.
 	wrap func(transaction func() error) error
-	// degraded is why nothing may be changed; nil where it may.
+	// degraded is the reason why changes are rejected, or nil.
 	degraded error
 
 	mu      sync.RWMutex
@@ -47,25 +47,24 @@ type Store struct {
 	suspended string
 }
 
-// InMemory returns an empty store that keeps nothing.
+// InMemory returns an empty store that persists nothing.
 func InMemory() *Store {
 	empty := spec.Desired{}.Clone()
 	return &Store{desired: empty, pending: empty, ledgers: map[string][]byte{}, wrap: func(f func() error) error { return f() }}
 }
 
-// NewDegraded returns an empty store that refuses every change, for that reason. It takes the place of a file that
-// cannot be read.
+// NewDegraded returns an empty store that rejects every change with reason. It takes the place of a file that cannot be read.
 func NewDegraded(reason error) *Store {
 	s := InMemory()
 	s.degraded = reason
 	return s
 }
 
-// Degraded returns why the store takes no changes and its state says nothing about what is wanted, or nil.
+// Degraded returns the reason why the store rejects changes and does not hold the desired state, or nil.
 func (s *Store) Degraded() error { return s.degraded }
 
-// Open opens the file at path, or makes it in a folder that exists. Only its owner can read it. Open returns a
-// DamagedError for a file that is not as an agent wrote it, and for one that was set aside and not replaced.
+// Open opens the file at path, or creates it in an existing directory. Only its owner can read it. Open returns a
+// DamagedError if the file is corrupt, or was set aside and not replaced.
 func Open(path string) (*Store, error) {
 	db, err := openFile(path)
 	if err != nil {
@@ -97,8 +96,8 @@ func (s *Store) Close() error {
 	return errors.Join(s.syncLedgers(), s.db.Close())
 }
 
-// OnStored has f called with changes once they are stored, in their order, with the state after them. Call OnStored
-// before anything is stored. f must not block or call the store.
+// OnStored registers f to be called with changes once they are stored, in their order, with the state after them. Call
+// OnStored before anything is stored. f must not block or call the store.
 func (s *Store) OnStored(f func(spec.Desired, []spec.Change)) { s.stored = f }
 
 // OnRecorded is OnStored with the write's history entry. f runs after the function of OnStored.

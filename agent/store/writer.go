@@ -15,8 +15,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// checksum is the exclusive or of the hashes of all entries of a file. So a change of an entry needs no look at the
-// others, and an entry that was lost, altered or added by somebody else shows.
+// checksum is the XOR of the hashes of all entries in a file. It can be updated incrementally, and detects entries that were
+// lost, altered or added externally.
 type checksum [sha256.Size]byte
 
 // toggle adds an entry, or removes it again.
@@ -52,7 +52,7 @@ func (w *writer) change(c spec.Change) error {
 	if c.Value == nil {
 		return w.put([]byte(c.Kind), []byte(c.Key), nil)
 	}
-	data, err := spec.EncodeWithSecrets(c.Value) // the file is its owner's only
+	data, err := spec.EncodeWithSecrets(c.Value) // only its owner can read the file
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (w *writer) replaceAll(bucket []byte, all map[string][]byte) error {
 	return w.putAll(bucket, changes)
 }
 
-// number reads a number of the meta bucket; one that is not there yet is 0.
+// number reads a number from the meta bucket. A missing key is 0.
 func number(tx *bbolt.Tx, key []byte) (uint64, error) {
 	data := tx.Bucket(bucketMeta).Get(key)
 	if data == nil {
