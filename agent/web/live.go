@@ -15,48 +15,48 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// livePath is where the page learns what happens.
+// livePath is the path of the page's update stream.
 const livePath = folder + "live"
 
 const (
-	// maxLookers bounds the open pages. Each has a connection, and what it was sent last.
+	// maxLookers limits the open pages. Each holds a connection and the last state that it was sent.
 	maxLookers = 32
-	// frameInterval is the least time between two messages, so that many events at a time are one.
+	// frameInterval is the minimum time between messages, which coalesces bursts of events.
 	frameInterval = 150 * time.Millisecond
-	// heartbeat is the time between two signs of life while nothing changes. The page gives up after three.
+	// heartbeat is the keepalive interval. The page gives up after three missed heartbeats.
 	heartbeat = 2 * time.Second
 	// sendTimeout bounds one message to a slow reader.
 	sendTimeout = 10 * time.Second
 )
 
-// Source knows what the directors do.
+// Source provides the status of the cluster.
 type Source interface {
-	// Follow keeps the picture fresh until leave is called.
+	// Follow keeps the status up to date until leave is called.
 	Follow() (leave func())
-	// Picture returns what is known, and a channel that is closed when there is more.
+	// Picture returns the latest status, and a channel that is closed when it changes.
 	Picture() (spec.Cluster, <-chan struct{})
 }
 
-// Live sends open pages what changes.
+// Live streams updates to open pages.
 type Live struct {
 	source Source
-	// untilShutdown returns a context that ends with the request, or when the server shuts down.
+	// untilShutdown returns a context that is canceled with the request, or when the server shuts down.
 	untilShutdown func(context.Context) (context.Context, context.CancelFunc)
 	lookers       chan struct{}
 
 	mu sync.Mutex
-	// drawn is what was made of the picture whose channel is of. All open pages share it.
+	// drawn caches the page state for the status whose change channel is of. All open pages share it.
 	drawn *picture
 	of    <-chan struct{}
 	memo  *memory
 }
 
-// NewLive returns a Live that shows what the source knows.
+// NewLive returns a Live that streams from source.
 func NewLive(source Source, untilShutdown func(context.Context) (context.Context, context.CancelFunc)) *Live {
 	return &Live{source: source, untilShutdown: untilShutdown, lookers: make(chan struct{}, maxLookers), memo: newMemory()}
 }
 
-// Handler serves the stream to those whom the API lets in. All other requests go to next.
+// Handler serves the stream to authenticated clients. All other requests go to next.
 func (l *Live) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != livePath || r.Method != http.MethodGet {
@@ -74,7 +74,7 @@ func (l *Live) Handler(next http.Handler) http.Handler {
 	})
 }
 
-// serve sends the picture, and then what changes, until the reader leaves or the server shuts down.
+// serve sends the full state and then updates, until the client disconnects or the server shuts down.
 func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	ctx, done := l.untilShutdown(r.Context())
 	defer done()
@@ -82,11 +82,11 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	secure(w.Header())
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx waits for more
+	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers the stream
 	out := newSender(w, strings.Contains(r.Header.Get("Accept-Encoding"), "gzip"))
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
-	if out.send(":\n\n") != nil { // so that the page knows that it is let in
+	if out.send(":\n\n") != nil { // confirms to the page that it is authenticated
 		return
 	}
 	for before := (*picture)(nil); ; {
@@ -113,7 +113,7 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// picture returns the present picture; nil before the first answers.
+// picture returns the current page state, or nil before the first responses.
 func (l *Live) picture() (*picture, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -130,7 +130,7 @@ func (l *Live) picture() (*picture, <-chan struct{}) {
 	return l.drawn, changed
 }
 
-// sender writes messages to a reader at once.
+// sender writes and flushes messages to a client.
 type sender struct {
 	w       io.Writer
 	control *http.ResponseController
@@ -141,7 +141,7 @@ func newSender(w http.ResponseWriter, pack bool) *sender {
 	s := &sender{w: w, control: http.NewResponseController(w)}
 	if pack {
 		w.Header().Set("Content-Encoding", "gzip")
-		s.packed, _ = gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is a valid one
+		s.packed, _ = gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
 		s.w = s.packed
 	}
 	return s
@@ -158,6 +158,6 @@ func (s *sender) send(text string) error {
 		}
 	}
 	err := s.control.Flush()
-	_ = s.control.SetWriteDeadline(time.Time{}) // HTTP/2 ends a stream at its deadline, also when nothing is written
+	_ = s.control.SetWriteDeadline(time.Time{}) // HTTP/2 resets a stream at its deadline, even while idle
 	return err
 }

@@ -7,12 +7,12 @@ import (
 )
 
 const (
-	// sampleInterval is the time between two points of a line, and maxSamples how many there are: three minutes.
+	// sampleInterval is the time between the points of a sparkline, and maxSamples is their number: three minutes.
 	sampleInterval = 2 * time.Second
 	maxSamples     = 90
 )
 
-// memory keeps what a single look at the directors does not tell.
+// memory holds the history that a single status does not provide.
 type memory struct {
 	// numbers are by name of a service, or service/server. A number is never used again.
 	numbers map[string]*remembered
@@ -43,7 +43,7 @@ func (m *memory) begin(now time.Time) {
 	}
 }
 
-// end forgets what was not there since begin.
+// end removes the entries that were not seen since begin.
 func (m *memory) end() {
 	for name, r := range m.numbers {
 		if r.round != m.round {
@@ -65,7 +65,7 @@ func (m *memory) get(name string) *remembered {
 
 func (m *memory) number(name string) int { return m.get(name).number }
 
-// line returns the rates of the last minutes, with the present one.
+// line returns the rates of the last minutes, including the current one.
 func (m *memory) line(name string, rate uint64) []uint64 {
 	r := m.get(name)
 	if m.sampling {
@@ -75,7 +75,7 @@ func (m *memory) line(name string, rate uint64) []uint64 {
 	return r.line
 }
 
-// drain returns how far a drain is.
+// drain returns the progress of a drain.
 func (m *memory) drain(name string, since time.Time, left uint64, until time.Time) *progress {
 	r := m.get(name)
 	if !r.draining.Equal(since) {

@@ -44,7 +44,7 @@ type address struct {
 	Holder string    `json:"holder,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
 	Why    string    `json:"why,omitempty"`
-	// Others says how the instance is on the other directors.
+	// Others describes the instance's state on the other directors.
 	Others []string `json:"others"`
 }
 
@@ -105,7 +105,7 @@ func (a *address) showVerdict(v spec.ServiceVerdict) {
 	}
 }
 
-// other says how an instance is on a director that does not have its addresses.
+// other describes an instance's state on a director that does not hold its VIPs.
 func other(director string, v spec.VRRPInstanceStatus) string {
 	text := fmt.Sprintf("%s: %s, priority %d", director, v.Label(), v.EffectivePriority)
 	if v.Reason != "" {
@@ -114,7 +114,7 @@ func other(director string, v spec.VRRPInstanceStatus) string {
 	return text
 }
 
-// why says why an instance is active on a director, and not on another one.
+// why explains why an instance is active on a director, and not on another one.
 func why(c spec.Cluster, instance, holder string) string {
 	var own, best int
 	var rival string
@@ -153,7 +153,7 @@ func why(c spec.Cluster, instance, holder string) string {
 	return "it was active first"
 }
 
-// problem is something to mend.
+// problem is a row of the page's problem list.
 type problem struct {
 	Sign string `json:"sign"`
 	// Where names the directors that have it, or the object.
@@ -163,8 +163,8 @@ type problem struct {
 	Commands string `json:"commands,omitempty"`
 }
 
-// problems returns what is wrong, the worst first, each with how to mend it as far as the directors know. What several
-// directors say is there once.
+// problems returns the cluster's problems with their known fixes, most severe first. A problem that several directors report
+// appears once.
 func problems(c spec.Cluster) []problem {
 	l := &list{all: []problem{}, of: map[problem]int{}}
 	if c.Serving != nil {
@@ -228,7 +228,7 @@ func problems(c spec.Cluster) []problem {
 	return l.all[:min(len(l.all), maxProblems)]
 }
 
-// maxProblems is more than anybody reads.
+// maxProblems limits the length of the problem list.
 const maxProblems = 100
 
 func object(d spec.Drift) string {
@@ -300,7 +300,7 @@ func (l *list) addService(director, name string, v spec.VirtualServerStatus) {
 // happening is one or more events that belong together.
 type happening struct {
 	Time time.Time `json:"time"`
-	// Where names the directors that told it.
+	// Where names the directors that reported it.
 	Where string `json:"where"`
 	Text  string `json:"text"`
 	// More is how many others of its kind there were at that time.
@@ -314,7 +314,7 @@ const (
 	togetherWithin = 3 * time.Second
 )
 
-// events returns what happened last, the latest first. Directors see the same servers, so their events are shown together.
+// events returns the recent events, newest first. Directors see the same servers, so their events are shown together.
 func events(c spec.Cluster) []happening {
 	type told struct {
 		spec.Event
@@ -346,7 +346,7 @@ func events(c spec.Cluster) []happening {
 			request.Name, request.Server = "", ""
 			kind += "/" + request.Text()
 		} else if e.Kind == spec.KindVRRPInstance {
-			kind += "/" + e.by // each has a role of its own
+			kind += "/" + e.by // each director has its own state
 		}
 		key := e.Name + "/" + e.Server
 		if g, known := last[kind]; known && shown[g.at].Time.Sub(e.Time) < togetherWithin {

@@ -15,15 +15,15 @@ import (
 type picture struct {
 	// parts are small: the verdict, directors, addresses, problems and events. Each is JSON.
 	parts map[string]string
-	// rows has the services and real servers by their number, without what changes all the time. Each is JSON.
+	// rows has the services and real servers by their number, without their counters. Each is JSON.
 	rows map[int]string
-	// counts has that.
+	// counts has the counters of each row.
 	counts map[int]counts
 	// lines has the rates of services over the last minutes.
 	lines map[int][]uint64
 }
 
-// counts are the numbers of a service or a real server that change all the time.
+// counts are the frequently changing counters of a service or real server.
 type counts struct {
 	// connections are open now, and rate is new ones a second.
 	connections, rate uint64
@@ -42,7 +42,7 @@ type row struct {
 	Name    string `json:"name"`
 	// At is where a service listens, or the description of a real server.
 	At string `json:"at,omitempty"`
-	// Sign is ok, bad, warn, leave or idle. State says the same in words.
+	// Sign is ok, bad, warn, leave or idle. State is the same as text.
 	Sign   string `json:"sign"`
 	State  string `json:"state"`
 	Weight int    `json:"weight"`
@@ -54,14 +54,14 @@ type row struct {
 	Left *progress `json:"left,omitempty"`
 }
 
-// progress says how far a drain is.
+// progress is the progress of a drain.
 type progress struct {
 	Now   uint64    `json:"now"`
 	First uint64    `json:"first"`
 	Until time.Time `json:"until,omitzero"`
 }
 
-// draw makes a picture of what the directors do.
+// draw builds the page state from the cluster's status.
 func draw(c spec.Cluster, memo *memory, now time.Time) *picture {
 	p := &picture{parts: map[string]string{}, rows: map[int]string{}, counts: map[int]counts{}, lines: map[int][]uint64{}}
 	headline := struct {
@@ -96,17 +96,17 @@ func encode(value any) string {
 	return string(data)
 }
 
-// message is what a page is sent: all that differs from what it has.
+// message is an incremental update for a page.
 type message struct {
 	Parts  map[string]jsontext.Value `json:"parts,omitempty"`
 	Rows   map[int]jsontext.Value    `json:"rows,omitempty"`
 	Gone   []int                     `json:"gone,omitempty"`
 	Counts map[int][5]uint64         `json:"counts,omitempty"`
-	// Lines are only in the first message: the page draws on from there.
+	// Lines are only in the first message: the page extends them itself.
 	Lines map[int][]uint64 `json:"lines,omitempty"`
 }
 
-// since returns the message for a page that has another picture, or none (nil). It is "" if both are the same.
+// since returns the update from before, which may be nil, to p. It returns "" if nothing has changed.
 func (p *picture) since(before *picture) string {
 	m := message{Parts: map[string]jsontext.Value{}, Rows: map[int]jsontext.Value{}, Counts: map[int][5]uint64{}}
 	if before == nil {

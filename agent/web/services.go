@@ -90,7 +90,7 @@ func description(c spec.Cluster, service, server string) (text string) {
 	return text
 }
 
-// Signs of states. The page has a shape for each, beside the words.
+// Signs of states. The page has a shape for each, in addition to the text.
 const (
 	signOK    = "ok"
 	signBad   = "bad"
@@ -99,7 +99,7 @@ const (
 	signIdle  = "idle"
 )
 
-// virtualServer says how a service is, by director.
+// virtualServer summarizes a service's status on all directors.
 func virtualServer(of map[string]spec.VirtualServerStatus, holders []string) row {
 	var r row
 	states := map[string][]string{}
@@ -126,7 +126,7 @@ func virtualServer(of map[string]spec.VirtualServerStatus, holders []string) row
 	return r
 }
 
-// listens returns where a service listens, as people write it.
+// listens formats a service's endpoint for display.
 func listens(i spec.Identity) string {
 	if !i.Address.IsValid() {
 		return "mark " + strconv.FormatInt(i.FirewallMark, 10)
@@ -134,7 +134,7 @@ func listens(i spec.Identity) string {
 	return net.JoinHostPort(i.Address.String(), strconv.Itoa(i.Port)) + " " + string(i.Protocol)
 }
 
-// realServer says how a real server is, as the directors see it. The service is on so many directors.
+// realServer summarizes a real server's status. directors is the number of directors that have its service.
 func realServer(seen map[string]spec.RealServerStatus, directors int, holders []string, memo *memory, key string) (row, counts) {
 	r, count := row{Sign: signOK, State: spec.ServerHealthy}, counts{}
 	var ill, unchecked, drained, standby []string

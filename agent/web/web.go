@@ -16,18 +16,18 @@ import (
 	"time"
 )
 
-// folder is the path of everything but the page itself.
+// folder is the URL prefix of everything except the page itself.
 const folder = "/page/"
 
 //go:embed assets
 var assets embed.FS
 
-// policy lets the page load its own files, and ask its own director.
+// policy is the Content-Security-Policy. The page can load only its own files, and query only its own director.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
-// Files serves the page and its files to anybody, for they say nothing of the cluster. All other requests go to next, and
-// so do those for / that are not from a browser.
+// Files serves the page and its files without authentication, because they reveal nothing about the cluster. All other
+// requests go to next, and so do those for / that are not from a browser.
 func Files(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, ok := fileOf(r)
@@ -60,7 +60,7 @@ func fileOf(r *http.Request) (name string, ok bool) {
 	return strings.CutPrefix(r.URL.Path, folder)
 }
 
-// secure adds what keeps a browser from doing anything else with an answer than the page needs.
+// secure sets the browser security headers of a response.
 func secure(h http.Header) {
 	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Content-Type-Options", "nosniff")

@@ -18,7 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Clients of the API get what they got before there was a page.
+// The page does not change the responses to API clients.
 func TestBrowsersGetThePageAndOthersTheAPI(t *testing.T) {
 	t.Parallel()
 	api := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
@@ -224,7 +224,7 @@ func (quiet) Follow() func() { return func() {} }
 
 func (q quiet) Picture() (spec.Cluster, <-chan struct{}) { return q.cluster, q.changed }
 
-// stream does as HTTP/2: a deadline that passes ends it, also when nothing is written.
+// stream mimics HTTP/2, where an expired deadline resets even an idle stream.
 type stream struct {
 	*httptest.ResponseRecorder
 	deadline time.Time
