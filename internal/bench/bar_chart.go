@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// BarChart is a picture for people who want to see at a glance who is faster. It is readable on a phone, in light and
-// in dark, and brings its own background, for not every page that shows it says which one it has.
+// BarChart is an SVG chart that compares programs. It is legible on a phone and in light and dark themes. It draws its own
+// background, because not every page declares its color scheme.
 type BarChart struct {
 	Title, Subtitle string
 	Groups          []BarGroup
@@ -21,7 +21,7 @@ type BarGroup struct {
 	Line Line
 }
 
-// The measures of a chart, in pixels. Text is legible when a phone shows the picture at two thirds of its size.
+// The dimensions of a chart, in pixels. Text is legible when a phone shows the chart at two thirds of its size.
 const (
 	chartWidth  = 480
 	chartMargin = 16
@@ -52,7 +52,7 @@ text { fill: #f0f6fc }
 </style>
 `
 
-// SVG returns the picture.
+// SVG renders the chart.
 func (c BarChart) SVG() string {
 	var b strings.Builder
 	y := chartMargin + 14
@@ -118,7 +118,7 @@ func (g BarGroup) greatest() (most float64) {
 	return most
 }
 
-// Alt says in words what the picture shows.
+// Alt returns the chart's alternative text.
 func (c BarChart) Alt() string {
 	var groups []string
 	for _, g := range c.Groups {

@@ -9,8 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// BareThread only sleeps for an interval, again and again, with a real-time priority. How late it wakes up is the
-// machine's own doing: no program on it can be more punctual.
+// BareThread is a real-time thread that only sleeps in a loop. Its wakeup latency is the baseline for any program on the host.
 type BareThread struct {
 	interval int64
 	stop     atomic.Bool
@@ -23,14 +22,14 @@ func StartBareThread(interval time.Duration) *BareThread {
 	b := &BareThread{interval: int64(interval), ended: make(chan struct{})}
 	go func() {
 		defer close(b.ended)
-		runtime.LockOSThread() // never unlocked: its priority ends with it
+		runtime.LockOSThread() // never unlocked, so the real-time thread exits
 		UseRealtimePriority()
 		b.run()
 	}()
 	return b
 }
 
-// Stop ends the thread, and returns how late it has woken up at most.
+// Stop stops the thread, and returns its maximum wakeup latency.
 func (b *BareThread) Stop() time.Duration {
 	b.stop.Store(true)
 	<-b.ended
@@ -43,8 +42,8 @@ func entersyscall()
 //go:linkname exitsyscall runtime.exitsyscall
 func exitsyscall()
 
-// run is a single system call for Go's scheduler, which would have the thread wait for others. See package vrrp, which
-// sends adverts so.
+// run appears to the Go scheduler as a single system call, so the thread never waits for other goroutines. Package vrrp
+// sends adverts in the same way.
 //
 //go:nosplit
 //go:norace
@@ -62,8 +61,8 @@ func (b *BareThread) run() {
 	exitsyscall()
 }
 
-// SleepUntil sleeps without telling Go's scheduler, which might make the thread wait for a processor afterwards. A
-// garbage collection that stops the world waits for the sleep instead, which is short.
+// SleepUntil sleeps without notifying Go's scheduler, which might make the thread wait for a processor afterwards. A garbage
+// collection that stops the world waits for the sleep instead, which is short.
 func SleepUntil(monotonic int64) {
 	at := unix.NsecToTimespec(monotonic)
 	for {

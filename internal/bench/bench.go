@@ -12,7 +12,7 @@ import (
 	"syscall"
 )
 
-// Exit statuses of a command, beside 0.
+// Nonzero exit statuses.
 const (
 	StatusMissed = 1 // a bound was missed
 	StatusFailed = 2 // the measurement failed

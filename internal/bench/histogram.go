@@ -51,8 +51,8 @@ func (h Histogram) quantile(share float64) float64 {
 	return math.Inf(1)
 }
 
-// AddP99 adds the 99th percentile of one of the agent's histograms, in seconds. A histogram only yields a bucket
-// boundary, so the label says on which side of it the percentile lies.
+// AddP99 adds the 99th percentile of one of the agent's histograms, in seconds. A histogram only yields a bucket boundary,
+// so the label shows on which side of it the percentile lies.
 func (r *Report) AddP99(metric string, bound Bound, h Histogram) {
 	value, side := h.quantile(0.99), "at most"
 	if math.IsInf(value, 1) && len(h.bounds) > 1 {

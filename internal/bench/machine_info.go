@@ -13,13 +13,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// Machine is what a measurement depends on besides the programs' own work.
+// Machine describes the environment of a measurement.
 type Machine struct {
 	Processor string
 	Cores     int
 	Memory    float64 // bytes
 	Kernel    string
-	// Guest: the programs ran in a guest, because this machine's kernel has no IPVS.
+	// Guest reports whether the programs ran in a guest because the host's kernel has no IPVS.
 	Guest bool
 	// Virtual reports whether the CPU runs under a hypervisor.
 	Virtual bool
@@ -33,7 +33,7 @@ type Machine struct {
 	Versions map[string]string
 }
 
-// ThisMachine describes the machine that this process runs on.
+// ThisMachine describes the host that this process runs on.
 func ThisMachine() Machine {
 	m := Machine{Cores: runtime.NumCPU(), Guest: lab.IsGuest(), IPVS: lab.HasIPVS(), Note: os.Getenv("BENCH_NOTE"),
 		Versions: map[string]string{}}
@@ -70,7 +70,7 @@ func ThisMachine() Machine {
 	return m
 }
 
-// addVersion finds the version in what a program says.
+// addVersion extracts the version from a program's output.
 func (m Machine) addVersion(program, said string) {
 	if found := regexp.MustCompile(`\d+(\.\d+)+`).FindString(said); found != "" {
 		m.Versions[program] = found

@@ -14,14 +14,14 @@ import (
 
 // MemoryAgent is an agent with its data plane in memory.
 type MemoryAgent struct {
-	// Socket takes requests.
+	// Socket is the path of the API socket.
 	Socket string
 
 	cmd *exec.Cmd
 	log *os.File
 }
 
-// StartMemoryAgent starts an agent with a folder of its own, and returns when it answers.
+// StartMemoryAgent starts an agent in its own directory, and waits until it responds.
 func StartMemoryAgent(ctx context.Context, program, dir string) (*MemoryAgent, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -67,9 +67,9 @@ func (a *MemoryAgent) waitUntilReady(ctx context.Context) error {
 // Usage returns what the agent has used so far.
 func (a *MemoryAgent) Usage() Usage { return UsageOf(a.cmd.Process.Pid) }
 
-// Stop ends the agent.
+// Stop stops the agent.
 func (a *MemoryAgent) Stop() error {
 	err := a.cmd.Process.Signal(syscall.SIGTERM)
-	_ = a.cmd.Wait() // its exit status tells nothing: the signal ended it
+	_ = a.cmd.Wait() // it was signaled, so ignore the exit status
 	return errors.Join(err, a.log.Close())
 }

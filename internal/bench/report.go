@@ -74,7 +74,7 @@ func (v Values) Median() float64 {
 func (v Values) least() float64    { return slices.Min(v.Values) }
 func (v Values) greatest() float64 { return slices.Max(v.Values) }
 
-// Bound is what the agent's median has to keep to. The zero value is no bound.
+// Bound is a limit on the agent's median. The zero value is no limit.
 type Bound struct {
 	Below   float64 `json:",omitempty"`
 	AtLeast float64 `json:",omitempty"`
@@ -107,7 +107,7 @@ func (b Bound) missed(l Line) bool {
 		b.Times > 0 && len(l.Of) > 1 && ours > b.Times*l.Of[1].Median()
 }
 
-// Add adds a line. A program without values is left out.
+// Add adds a line. A program without values is omitted.
 func (r *Report) Add(what string, unit Unit, bound Bound, of ...Values) {
 	l := Line{What: what, Unit: unit, Bound: bound,
 		Of: slices.DeleteFunc(of, func(v Values) bool { return len(v.Values) == 0 })}
@@ -179,7 +179,7 @@ func (r *Report) missed() bool {
 	return slices.ContainsFunc(r.Lines, func(l Line) bool { return l.Missed })
 }
 
-// Write keeps the report in a folder.
+// Write saves the report in dir.
 func (r *Report) Write(dir string) error {
 	text, err := json.MarshalIndent(r, "", " ")
 	if err != nil {
@@ -191,7 +191,7 @@ func (r *Report) Write(dir string) error {
 	return os.WriteFile(filepath.Join(dir, r.Part+".json"), append(text, '\n'), 0o644)
 }
 
-// ReadReports reads all reports of a folder, by part.
+// ReadReports reads all reports in dir, by part.
 func ReadReports(dir string) (map[string]Report, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.json"))
 	all := make(map[string]Report, len(files))

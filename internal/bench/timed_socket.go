@@ -80,7 +80,7 @@ func AcceptOnly(fd int, sources ...netip.Addr) error {
 
 // ReceiveTimed calls receive for every datagram until the socket is shut down. It keeps the calling thread to itself.
 func ReceiveTimed(fd int, receive func(at time.Time, datagram []byte)) {
-	runtime.LockOSThread() // never unlocked: its priority ends with it
+	runtime.LockOSThread() // never unlocked, so the real-time thread exits
 	UseRealtimePriority()
 	buf, control := make([]byte, 2048), make([]byte, 128)
 	for {

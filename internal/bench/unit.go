@@ -14,7 +14,7 @@ type Unit string
 const (
 	Seconds   Unit = "s"
 	Bytes     Unit = "B"
-	Core      Unit = "core" // processor time, as a part of a core's
+	Core      Unit = "core" // CPU time as a fraction of one core
 	PerSecond Unit = "/s"
 	Percent   Unit = "%"
 	Number    Unit = ""
@@ -23,7 +23,7 @@ const (
 // MoreIsBetter reports whether a greater value is a better one.
 func (u Unit) MoreIsBetter() bool { return u == PerSecond }
 
-// Format returns a value with three digits, in the multiple of the unit that people say.
+// Format formats a value with three significant digits and a customary unit prefix.
 func (u Unit) Format(v float64) string {
 	switch u {
 	case Seconds:

@@ -16,7 +16,7 @@ type Usage struct {
 	Files  int64 // FilePages
 }
 
-// UsageOf adds up the processes of a process group. It leaves out those that end meanwhile.
+// UsageOf adds up the processes of a process group. It skips those that exit meanwhile.
 func UsageOf(group int) (u Usage) {
 	entries, _ := filepath.Glob("/proc/[0-9]*")
 	for _, entry := range entries {
