@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// quiet is how long no virtual router may have changed its active director before an election is over.
+// quiet is how long all virtual routers must be stable before an election counts as finished.
 const quiet = 3 * time.Second
 
 // adverts are the adverts that pass the interface of the active director. The kernel timestamps each, also those that
@@ -35,7 +35,7 @@ type advert struct {
 	source netip.Addr
 }
 
-// receiveAdverts captures adverts on a host until the process ends.
+// receiveAdverts captures adverts on a host until the process exits.
 func receiveAdverts(h *lab.Host) (*adverts, error) {
 	const vrrp = 112
 	a := &adverts{last: map[byte]advert{}, changed: time.Now()}
@@ -46,7 +46,7 @@ func receiveAdverts(h *lab.Host) (*adverts, error) {
 	if err != nil {
 		return nil, fmt.Errorf("receive adverts: %w", err)
 	}
-	go bench.ReceiveTimed(a.fd, a.add) // ends with the process: nothing else wakes who waits for such a socket
+	go bench.ReceiveTimed(a.fd, a.add) // runs until exit, because the read cannot be interrupted
 	return a, nil
 }
 

@@ -14,8 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// client is one connection that is kept alive. It does no more than it has to, for it shares the processor with what is
-// measured.
+// client is a minimal HTTP client with one persistent connection. It shares the CPU with the agent under test.
 type client struct {
 	conn   *tls.Conn
 	answer *bufio.Reader
@@ -39,7 +38,7 @@ func (c *client) request(method, path, body, header string) []byte {
 		method, path, c.host, c.token, header, len(body), body)
 }
 
-// do sends a request, reads the answer to its end, and returns its ETag.
+// do sends a request, reads the whole response, and returns its ETag.
 func (c *client) do(request []byte, want int) (etag string, err error) {
 	if _, err := c.conn.Write(request); err != nil {
 		return "", err

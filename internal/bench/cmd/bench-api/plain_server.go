@@ -43,7 +43,7 @@ func startPlainServer(ctx context.Context, h *lab.Host, s plainServer) (endpoint
 	return "https://" + s.listen, stop, nil
 }
 
-// serve answers until the process is ended.
+// serve serves until the process is killed.
 func (s plainServer) serve(ctx context.Context) error {
 	certificate, err := tls.LoadX509KeyPair(s.cert, s.key)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 )
 
-// measureReads has clients ask the agent, and a server that does nothing else, for a snapshot that is still the same.
+// measureReads measures conditional requests for an unchanged snapshot, against the agent and a baseline server.
 func measureReads(ctx context.Context, s settings, p *pair, r *bench.Report) (err error) {
 	endpoint, stop, err := p.startPlainServer(ctx)
 	if err != nil {
@@ -38,7 +38,7 @@ func measureReads(ctx context.Context, s settings, p *pair, r *bench.Report) (er
 
 type reading struct {
 	perSecond float64
-	slowest   time.Duration // of all but a hundredth
+	slowest   time.Duration // 99th percentile
 }
 
 func (p *pair) read(ctx context.Context, s settings, endpoint string) (reading, error) {
@@ -70,7 +70,7 @@ func (p *pair) read(ctx context.Context, s settings, endpoint string) (reading, 
 	return reading{perSecond: float64(len(all)) / s.duration.Seconds(), slowest: all[len(all)*99/100]}, nil
 }
 
-// startPlainServer starts the server beside the agent, on the same host.
+// startPlainServer starts the server on the agent's host.
 func (p *pair) startPlainServer(ctx context.Context) (endpoint string, stop func() error, err error) {
 	cert, key, err := p.Agent.CA.Issue("plain", bench.Address1())
 	if err != nil {

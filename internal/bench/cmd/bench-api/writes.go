@@ -11,8 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 )
 
-// measureWrites has clients change weights at a rate, each write due at a time of its own whether those before it were
-// answered or not, and then as fast as they are answered.
+// measureWrites changes weights first at a fixed rate, regardless of outstanding responses, and then as fast as the agent responds.
 func measureWrites(ctx context.Context, s settings, p *pair, r *bench.Report) error {
 	p.adverts.reset()
 	took, err := p.write(ctx, s, float64(s.writes))
