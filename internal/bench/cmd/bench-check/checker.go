@@ -80,7 +80,7 @@ func awaitFirstResults(ctx context.Context, c *check.Checker, d spec.Desired) er
 	return errors.New("not all servers are what they are meant to be after two minutes")
 }
 
-// hasExpectedHealth reports whether a server is healthy, or unhealthy if nobody listens on its port.
+// hasExpectedHealth reports whether a server is healthy, or unhealthy if nothing listens on its port.
 func hasExpectedHealth(c *check.Checker, key spec.ServerKey) bool {
 	health, _ := c.Server(key)
 	if key.Address.Port() == portNobody {

@@ -119,7 +119,7 @@ func start(ctx context.Context, dir string, servers int, argv []string) (*daemon
 	}
 }
 
-// served returns the servers that the kernel gives connections.
+// served returns the servers that receive new connections.
 func (d *daemon) served(ctx context.Context) (map[netip.AddrPort]bool, error) {
 	table, _, err := d.kernel.Read(ctx)
 	served := map[netip.AddrPort]bool{}
@@ -136,9 +136,9 @@ func (d *daemon) served(ctx context.Context) (map[netip.AddrPort]bool, error) {
 // usage returns what the daemon has used so far.
 func (d *daemon) usage() bench.Usage { return bench.UsageOf(d.cmd.Process.Pid) }
 
-// stop ends the daemon, which empties the table.
+// stop stops the daemon, which empties the table.
 func (d *daemon) stop() error {
 	_ = d.cmd.Process.Signal(syscall.SIGTERM)
-	_ = d.cmd.Wait() // its exit status tells nothing: the signal ended it
+	_ = d.cmd.Wait() // it was signaled, so ignore the exit status
 	return errors.Join(d.kernel.Close(), d.log.Close())
 }

@@ -14,13 +14,12 @@ import (
 const (
 	// detectionDeaths is how many servers die in each of the two ways.
 	detectionDeaths = 20
-	// detectionTolerance is how late a result may be on a machine that does other work, too.
+	// detectionTolerance is how late a result may be on a busy host.
 	detectionTolerance = 50 * time.Millisecond
 )
 
-// measureDetection has servers die, one after the other: some refuse connections from then on, some are silent. A
-// server dies somewhere between two rounds, so it takes fall - 1 to fall intervals until the last round that
-// is needed begins, and silence takes the timeout besides.
+// measureDetection fails servers one at a time: some refuse connections, and some drop packets. A server fails between two
+// rounds, so the deciding round starts fall-1 to fall intervals later. Dropped packets add the check timeout.
 func measureDetection(ctx context.Context, _ settings, r *bench.Report) error {
 	v := everySecond()
 	v.Interval, v.Timeout, v.Fall, v.TCP = spec.Duration(
@@ -46,7 +45,7 @@ func measureDetection(ctx context.Context, _ settings, r *bench.Report) error {
 	return nil
 }
 
-// detect returns how long each death took to be noticed, in order.
+// detect returns the detection time of each failure, in order.
 func detect(ctx context.Context, v spec.HealthCheck, network byte,
 	kill func(*testServer) error,
 ) (took []time.Duration, err error) {

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// measureGrowth checks servers by TCP and HTTP, some of which refuse, and measures what the checks leave behind.
+// measureGrowth checks servers by TCP and HTTP, some of which refuse connections, and measures what the checks leave behind.
 func measureGrowth(ctx context.Context, s settings, r *bench.Report) (err error) {
 	stop, err := startServer(ctx)
 	if err != nil {

@@ -32,7 +32,7 @@ type settings struct {
 	duration  time.Duration
 	tcp, http int
 	servers   int
-	inside    string // what this process is for; set by the one that started it
+	inside    string // role of a child process, set by its parent
 }
 
 // parts are the parts that can be measured, in that order.
@@ -73,13 +73,13 @@ func run(ctx context.Context) (status int, err error) {
 	if lab.HasRoot() && lab.HasIPVS() {
 		missed, err = runInNamespace(ctx, withIPVS)
 	} else {
-		useRealtimePriority() // the guest's processor time is the machine's
+		useRealtimePriority() // the guest runs on the host's CPUs
 		missed, err = bench.InGuest(ctx, "-parts", strings.Join(withIPVS, ","), "-inside", insideNamespace)
 	}
 	return max(status, missed), errors.Join(failure, err)
 }
 
-// needsIPVS reports whether a part compares with keepalived, which ends on a kernel without IPVS.
+// needsIPVS reports whether a part compares with keepalived, which exits on a kernel without IPVS.
 func needsIPVS(part string) bool { return part == "cost" || part == "deaths" }
 
 // runInNamespace runs this program again for these parts, in a network namespace of its own.

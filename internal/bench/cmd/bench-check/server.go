@@ -14,14 +14,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Ports of the servers: one only accepts, one speaks HTTP, and on one nobody listens.
+// Server ports: one only accepts, one serves HTTP, and one is closed.
 const (
 	portTCP    = 8080
 	portHTTP   = 8081
 	portNobody = 8082
 )
 
-// serverAddress is one of many on the loopback interface, for all of which one listener answers.
+// serverAddress returns the ith loopback address. One listener serves them all.
 func serverAddress(i int) netip.Addr {
 	return netip.AddrFrom4([4]byte{127, 1, byte(i >> 8), byte(i)})
 }
@@ -62,7 +62,7 @@ func startServer(ctx context.Context) (stop func(), err error) {
 	return stop, nil
 }
 
-// serve accepts connections until the process is ended.
+// serve accepts connections until the process is killed.
 func serve(ctx context.Context) error {
 	useRealtimePriority()
 	tcp, err := listen(portTCP)
@@ -97,7 +97,7 @@ func accept(l net.Listener, do func(net.Conn)) {
 	}
 }
 
-// answer answers one request, whatever it asks for, with a short page.
+// answer responds to any request with a short page.
 func answer(c net.Conn) {
 	defer func() { _ = c.Close() }()
 	request := make([]byte, 4<<10)
@@ -117,8 +117,7 @@ func threads() (ids []int, err error) {
 	return ids, err
 }
 
-// useRealtimePriority lets this process run before other work of the machine, if it may, so that other work changes the
-// figures less.
+// useRealtimePriority raises the priority of this process if permitted, to reduce noise from other work on the host.
 func useRealtimePriority() {
 	ids, _ := threads()
 	for _, id := range ids {

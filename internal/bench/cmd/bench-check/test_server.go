@@ -21,10 +21,10 @@ type testServer struct {
 
 func (s *testServer) key() spec.ServerKey { return spec.ServerKey{VirtualServer: "web", Address: s.at} }
 
-// refuse has the kernel answer connections with a reset.
+// refuse closes the port, so that the kernel resets new connections.
 func (s *testServer) refuse() error { return s.listener.Close() }
 
-// vanish makes the server silent. A permanent neighbour entry keeps the kernel from reporting it as unreachable.
+// vanish makes the server silent. A permanent neighbor entry keeps the kernel from reporting it as unreachable.
 func (s *testServer) vanish() error {
 	return errors.Join(netlink.AddrDel(s.link, s.address), netlink.NeighSet(&netlink.Neigh{
 		LinkIndex: s.link.Attrs().Index, State: netlink.NUD_PERMANENT, IP: s.address.IP,
