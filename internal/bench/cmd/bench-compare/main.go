@@ -61,7 +61,7 @@ func run(ctx context.Context) (status int, err error) {
 	return report(*revision, before, after)
 }
 
-// buildAgents builds the agents of the revision and of this folder, each also without a kernel's IPVS.
+// buildAgents builds the agents of the revision and of the working tree, each also without a kernel's IPVS.
 func buildAgents(ctx context.Context, dir, revision string) (err error) {
 	tree := filepath.Join(dir, "tree")
 	if err := command(ctx, ".", "git", "worktree", "add", "--quiet", "--detach", tree, revision); err != nil {
