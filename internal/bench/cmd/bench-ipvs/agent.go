@@ -49,7 +49,7 @@ type agent struct {
 	client *client.Client
 	log    *os.File
 	began  time.Time     // when its program was started
-	ended  chan struct{} // closed when it has
+	ended  chan struct{} // closed when the process exits
 }
 
 // startAgent starts an agent in the namespace that finds this desired state on its disk.
@@ -108,7 +108,7 @@ func (a *agent) waitUntil(ctx context.Context, what string, condition func() boo
 	}
 }
 
-// stop ends the agent. If there was a failure, the error it returns has the end of the agent's log.
+// stop stops the agent. After a failure, the error includes the tail of its log.
 func (a *agent) stop(failure error) error {
 	_ = a.cmd.Process.Signal(syscall.SIGTERM)
 	<-a.ended
@@ -166,7 +166,7 @@ func measureMemory(ctx context.Context, s settings, dir string, r *bench.Report)
 	return nil
 }
 
-// alwaysHealthy stands for the health checks, and finds every server healthy.
+// alwaysHealthy is a health check stub that reports every server as healthy.
 type alwaysHealthy struct{}
 
 func (alwaysHealthy) Server(spec.ServerKey) (spec.Health, string) { return spec.Healthy, "" }

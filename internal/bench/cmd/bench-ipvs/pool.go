@@ -42,7 +42,7 @@ func poolServer(i int) netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 1, byte(i >> 8), byte(i)}), uint16(firstPoolPort+i%poolPorts))
 }
 
-// servePool has the servers take connections, until stop is called.
+// servePool accepts connections for all servers until stop is called.
 func (n namespace) servePool() (stop func() error, err error) {
 	var all []net.Listener
 	stop = func() (err error) {
@@ -62,7 +62,7 @@ func (n namespace) servePool() (stop func() error, err error) {
 	return stop, nil
 }
 
-// listen opens a listener in the namespace. The thread that enters the namespace ends with the goroutine.
+// listen opens a listener in the namespace. The thread that enters the namespace exits with the goroutine.
 func (n namespace) listen(address string) (l net.Listener, err error) {
 	done := make(chan struct{})
 	go func() {

@@ -14,8 +14,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// measureStart measures how soon an agent fills an empty table after its program was started, as after a power cut:
-// without health checks beside ipvsadm -R, and with one for each server.
+// measureStart measures how soon an agent fills an empty table after its program was started, as after a power cut: without
+// health checks, compared with ipvsadm -R, and with a check for each server.
 func measureStart(ctx context.Context, s settings, dir string, r *bench.Report) error {
 	wanted := services(s.services, s.servers)
 	size := fmt.Sprintf("%d services of %d servers", s.services, s.servers)
@@ -51,8 +51,8 @@ func measureStart(ctx context.Context, s settings, dir string, r *bench.Report) 
 	return nil
 }
 
-// startWithoutChecks returns how long it took until an agent had written the table. The agent's log says when, so that
-// nobody else needs the processor.
+// startWithoutChecks returns how long it took until an agent had written the table. The time comes from the agent's log, to
+// avoid competing for the CPU.
 func startWithoutChecks(ctx context.Context, s settings, dir string, wanted ipvs.Table) (took time.Duration, err error) {
 	_, err = inNamespace(ctx, "start", func(n namespace, k *ipvs.Kernel) (err error) {
 		a, err := startAgent(ctx, s.agent, n, dir, desired(wanted, nil))
@@ -81,7 +81,7 @@ func startWithoutChecks(ctx context.Context, s settings, dir string, wanted ipvs
 	return took, err
 }
 
-// startWithChecks returns how long it took until every service had a server, and until all had all.
+// startWithChecks returns how long it took until every service had a server, and until all servers were in the table.
 func startWithChecks(ctx context.Context, s settings, dir string) (one, every time.Duration, err error) {
 	check := spec.DefaultHealthCheck()
 	// By default there would be 5,000 checks a second after the first ones, for which a guest has no time.
@@ -111,8 +111,8 @@ func startWithChecks(ctx context.Context, s settings, dir string) (one, every ti
 	return one, every, err
 }
 
-// served counts the services that have a server, and their servers. The kernel prints its table in far less time than it
-// answers by netlink, which would take the processor from the agent.
+// served counts the services that have a server, and their servers. Reading the table from /proc is much faster than a
+// netlink dump, which would take CPU time from the agent.
 func (a *agent) served() (services, servers int, err error) {
 	table, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/ip_vs", a.cmd.Process.Pid))
 	empty := false // the service above has no server so far
