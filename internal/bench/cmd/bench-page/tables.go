@@ -103,7 +103,7 @@ func ratios(rows ...[]row) string {
 	return markdown([]string{"Scenario", "Metric", "Ratio", "Compared with"}, body) + omitted(skipped)
 }
 
-// caption says where and how the parts were measured.
+// caption describes where and how the parts were measured.
 func (r *results) caption(parts ...string) string {
 	var places []string
 	for _, part := range parts {
