@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 )
 
-// cluster is two directors, and folders in which Terraform runs.
+// cluster is two directors, and Terraform working directories.
 type cluster struct {
 	settings
 	dir       string
@@ -60,13 +60,13 @@ provider "lvs" {
 `, c.directors[0].socket, c.directors[1].socket)
 }
 
-// workspace is a folder in which Terraform runs.
+// workspace is a Terraform working directory.
 type workspace struct {
 	program, dir string
 	env          []string
 }
 
-// workspace makes a folder with this configuration. The providers are those of bin.
+// workspace creates a working directory with this configuration. The providers are those of bin.
 func (c *cluster) workspace(name, configuration string) (workspace, error) {
 	w := workspace{program: c.terraform, dir: filepath.Join(c.dir, name)}
 	settings := fmt.Sprintf(`disable_checkpoint = true
@@ -95,7 +95,7 @@ provider_installation {
 	return w, err
 }
 
-// cost is the time that passed during a command, and the processor time of it and its providers.
+// cost is the wall time of a command, and the CPU time of the command and its providers.
 type cost struct{ passed, processor time.Duration }
 
 // run runs terraform, and returns its cost.
@@ -129,8 +129,8 @@ func (w workspace) plan(ctx context.Context) (cost, error) {
 // costs are those of a command that was run several times.
 type costs []cost
 
-// add adds the costs of a command to a report, and of a peer's if there are any. Processor time is what is compared: other
-// work on the machine changes it less than the time that passes.
+// add adds the costs of a command to a report, and of a peer's if there are any. It compares CPU time, which is less
+// sensitive to host load than wall time.
 func add(r *bench.Report, what string, ours, empty costs, passed, processor bench.Bound) {
 	r.Add(what, bench.Seconds, passed, bench.Ours(ours.passed()...), bench.Peer(emptyProvider, empty.passed()...))
 	r.Add("  processor time", bench.Seconds, processor, bench.Ours(ours.processor()...), bench.Peer(emptyProvider, empty.processor()...))

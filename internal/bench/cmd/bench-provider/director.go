@@ -15,7 +15,7 @@ import (
 
 // director is an agent with its data plane in memory, and a proxy that counts the requests to it.
 type director struct {
-	// socket takes requests.
+	// socket is the path of the API socket.
 	socket   string
 	requests atomic.Int64
 
@@ -23,7 +23,7 @@ type director struct {
 	counter *http.Server
 }
 
-// startDirector starts an agent with a folder of its own and returns when it answers.
+// startDirector starts an agent in its own directory, and waits until it responds.
 func startDirector(ctx context.Context, program, dir string) (*director, error) {
 	agent, err := bench.StartMemoryAgent(ctx, program, dir)
 	if err != nil {
@@ -50,7 +50,7 @@ func (d *director) countRequests(agentSocket string) error {
 		}},
 	}
 	d.counter = &http.Server{Handler: forward, ReadHeaderTimeout: time.Minute}
-	go func() { _ = d.counter.Serve(listener) }() // it ends with stop
+	go func() { _ = d.counter.Serve(listener) }() // runs until stop
 	return nil
 }
 

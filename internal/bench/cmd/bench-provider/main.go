@@ -44,7 +44,7 @@ func run(ctx context.Context) (status int, err error) {
 	})
 }
 
-// measure runs a part with agents and a folder of its own.
+// measure runs a part with its own agents and directory.
 func measure(ctx context.Context, s settings, dir string, r *bench.Report,
 	do func(context.Context, *cluster, *bench.Report) error,
 ) (err error) {

@@ -58,7 +58,7 @@ func (c *cluster) comparePlans(ctx context.Context, r *bench.Report, what string
 	c.requests()
 	var planned, peer costs
 	var requests int64
-	for range c.times { // in turns, so that other work on the machine affects both alike
+	for range c.times { // alternate, so that host load affects both alike
 		once, err := empty.plan(ctx)
 		if err != nil {
 			return err

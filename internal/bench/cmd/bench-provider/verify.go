@@ -91,7 +91,7 @@ func startWithServers(ctx context.Context, d *labdirector.Director, servers *htt
 	if err != nil {
 		return err
 	}
-	go func() { _ = servers.Serve(listener) }() // it ends when the caller closes servers
+	go func() { _ = servers.Serve(listener) }() // runs until the caller closes servers
 	return d.Start(ctx)
 }
 
