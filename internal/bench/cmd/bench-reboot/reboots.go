@@ -95,7 +95,7 @@ func countBroken(idle []net.Conn) float64 {
 	var broken atomic.Int64
 	var asking sync.WaitGroup
 	for _, conn := range idle {
-		time.Sleep(2 * time.Millisecond) // a burst would overflow the machine's interface
+		time.Sleep(2 * time.Millisecond) // a burst would overflow the VM's interface
 		asking.Go(func() {
 			if traffic.Echo(conn) != nil {
 				broken.Add(1)
