@@ -67,7 +67,7 @@ func (p *pair) measure(ctx context.Context, r *bench.Report, duration time.Durat
 	return err
 }
 
-// load returns the share of a core that the agents use while work runs. work ends when its context does.
+// load returns the share of a core that the agents use while work runs. work must return when its context is canceled.
 func (p *pair) load(ctx context.Context, duration time.Duration, work func(context.Context) error) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, warmUp+duration)
 	defer cancel()
