@@ -1,8 +1,8 @@
-// Command bench-tracker measures how long clients are refused after a tracked process exits on the active director. It
-// exits with status 1 if a bound is missed.
+// Command bench-tracker measures how long connections fail after a tracked process exits on the active director. It exits
+// with status 1 if a bound is missed.
 //
 // keepalived's vrrp_track_process receives process events only in a kernel's initial network namespace. The comparison
-// therefore runs in a guest, and the host measures the agent alone.
+// therefore runs in a guest, and the host measures only the agent.
 package main
 
 import (
