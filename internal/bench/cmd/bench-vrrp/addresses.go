@@ -34,8 +34,8 @@ func addressOf(vrid, i int) netip.Prefix {
 	return netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 18, byte(16 + 4*vrid + i/250), byte(1 + i%250)}), 16)
 }
 
-// measureAddresses measures how long it takes until many addresses answer at the director that takes over, with
-// virtual MACs and without.
+// measureAddresses measures how long it takes until many addresses respond on the director that takes over, with virtual
+// MACs and without.
 func measureAddresses(ctx context.Context, s settings, dir string, r *bench.Report) error {
 	for _, virtualMAC := range []bool{true, false} {
 		took, err := addressTakeovers(ctx, s, dir, virtualMAC)
@@ -94,7 +94,7 @@ func (p *pair) addressTakeover(ctx context.Context, v virtualRouters, client *sw
 	if err := p.D1.Host.Isolate(); err != nil {
 		return 0, err
 	}
-	time.Sleep(10 * pingInterval) // answers that were on their way have arrived
+	time.Sleep(10 * pingInterval) // wait for replies in flight
 	client.reset()
 	begun, err := p.wire.next(ctx, from(bench.Address2()))
 	if err != nil {
@@ -132,7 +132,7 @@ type sweeper struct {
 	ended   sync.WaitGroup
 
 	mu    sync.Mutex
-	first map[[4]byte]time.Time // arrival of the first answer since reset
+	first map[[4]byte]time.Time // arrival of the first reply since reset
 }
 
 func startSweeper(h *lab.Host) (*sweeper, error) {
@@ -153,7 +153,7 @@ func startSweeper(h *lab.Host) (*sweeper, error) {
 }
 
 func (s *sweeper) send() {
-	runtime.LockOSThread() // never unlocked: its priority ends with it
+	runtime.LockOSThread() // never unlocked, so the real-time thread exits
 	bench.UseRealtimePriority()
 	echo := make([]byte, 16)
 	echo[0] = icmpEcho
@@ -161,7 +161,7 @@ func (s *sweeper) send() {
 	var now unix.Timespec
 	for !s.done.Load() {
 		for i := range s.targets {
-			_ = unix.Sendto(s.fd, echo, 0, &s.targets[i]) // nobody may be there: that is what is measured
+			_ = unix.Sendto(s.fd, echo, 0, &s.targets[i]) // failures are expected during an outage
 		}
 		_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now)
 		bench.SleepUntil(now.Nano() + int64(pingInterval))
@@ -187,7 +187,7 @@ func (s *sweeper) reset() {
 	clear(s.first)
 }
 
-// waitForAll waits until each target has answered, and returns when the last of them answered for the first time.
+// waitForAll waits until every target has replied, and returns the time of the slowest target's first reply.
 func (s *sweeper) waitForAll(ctx context.Context) (last time.Time, err error) {
 	for {
 		s.mu.Lock()
@@ -214,7 +214,7 @@ func (s *sweeper) close() error {
 	s.done.Store(true)
 	err := unix.Shutdown(s.fd, unix.SHUT_RDWR)
 	if errors.Is(err, unix.ENOTCONN) {
-		err = nil // a raw socket is never connected; Shutdown wakes its reader all the same
+		err = nil // a raw socket is never connected; Shutdown still wakes its reader
 	}
 	s.ended.Wait()
 	return errors.Join(err, unix.Close(s.fd))

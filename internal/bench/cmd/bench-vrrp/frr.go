@@ -7,7 +7,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// frr is FRR's vrrpd. It wants an interface with the virtual MAC and address, which it takes up and down.
+// frr is FRR's vrrpd. It needs an interface with the virtual MAC and address, which it brings up and down.
 type frr struct {
 	host     *lab.Host
 	interval int64 // milliseconds
@@ -48,4 +48,4 @@ func (f *frr) stop() error {
 	return nil
 }
 
-func (f *frr) group() int { return 0 } // nobody asks for its cost
+func (f *frr) group() int { return 0 } // its cost is not measured

@@ -15,18 +15,17 @@ import (
 )
 
 const (
-	// quiet is how long no virtual router may have changed its active director before an election is over.
+	// quiet is how long all virtual routers must be stable before an election counts as finished.
 	quiet = 3 * time.Second
-	// electionPatience bounds the wait for the end of an election. With keepalived an election may go on forever on a
-	// busy machine.
+	// electionPatience bounds the wait for the end of an election. With keepalived an election may never settle on a busy host.
 	electionPatience = time.Minute
 )
 
 // costPeriods is how many times the cost is measured, one period after another.
 const costPeriods = 4
 
-// housekeepingCycle is a period in which each of the agent's periodic jobs runs. Beside one instance they are much of the cost, and
-// a median of shorter periods would hide them.
+// housekeepingCycle is a period in which each of the agent's periodic jobs runs. With a single instance they are much of the
+// cost, and a median of shorter periods would hide them.
 const housekeepingCycle = time.Minute
 
 // settleTime keeps the backup's startup and the repeated gratuitous ARP out of the cost. For one instance, starting
@@ -142,7 +141,7 @@ func (p *pair) waitForElection(ctx context.Context, v virtualRouters) error {
 	return p.wire.waitForActive(ctx, v.count, bench.Address1(), quiet)
 }
 
-// measured returns the pairs that the flag -peers asks for.
+// measured returns the pairs that the -peers flag selects.
 func (s settings) measured(ours, theirs *pair) []*pair {
 	if s.peers {
 		return []*pair{ours, theirs}
@@ -150,8 +149,7 @@ func (s settings) measured(ours, theirs *pair) []*pair {
 	return []*pair{ours}
 }
 
-// measureUnderLoad counts transitions on a machine all of whose cores are busy, and compares the adverts with a thread that
-// only sleeps.
+// measureUnderLoad counts transitions while all cores are busy, and compares the adverts with a thread that only sleeps.
 func measureUnderLoad(ctx context.Context, s settings, dir string, v virtualRouters, r *bench.Report) error {
 	if s.peers {
 		if err := measureIdleControl(ctx, s, dir, v, r); err != nil {
@@ -224,13 +222,13 @@ func (p *pair) lateness(ctx context.Context) (bench.Histogram, error) {
 	return bench.ReadHistogram(metrics, "lvs_vrrp_advert_lateness_seconds")
 }
 
-// loadAllCores keeps every core busy until stop. It is an error of stop if the load ended before.
+// loadAllCores keeps every core busy until stop. stop returns an error if the load generator exited early.
 func loadAllCores(ctx context.Context) (stop func() error, err error) {
 	cmd := exec.CommandContext(ctx, "stress-ng", "--quiet", "--cpu", strconv.Itoa(runtime.NumCPU()))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	started, ended := make(chan error), make(chan error, 1)
 	go func() {
-		// Pdeathsig is sent when the thread ends that started the program (prctl(2)): this one does not before.
+		// Pdeathsig fires when the parent thread exits (prctl(2)), so keep this thread alive.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		err := cmd.Start()

@@ -125,7 +125,7 @@ func (a *agent) start(ctx context.Context) error {
 	return nil
 }
 
-// failover asks the agent to hand over (POST), or to take part again (DELETE).
+// failover starts (POST) or cancels (DELETE) a manual failover.
 func (a *agent) failover(ctx context.Context, method string) error {
 	return a.call(ctx, method, "/v1/vrrp-instances/v1/failover", "")
 }

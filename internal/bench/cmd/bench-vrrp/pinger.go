@@ -27,15 +27,15 @@ const (
 	icmpEchoReply = 0
 )
 
-// pinger is a client that pings a virtual address every millisecond. The director's kernel answers ICMP echo, so no
-// scheduling of a server is in the figures.
+// pinger is a client that pings a virtual address every millisecond. The director's kernel sends the replies, so the results
+// exclude server scheduling.
 type pinger struct {
 	fd      int
 	to      unix.SockaddrInet4
 	done    atomic.Bool
 	ended   sync.WaitGroup
 	mu      sync.Mutex
-	last    time.Time // arrival of the last answer
+	last    time.Time // arrival of the last reply
 	gap     time.Duration
 	stall   time.Duration
 	answers int
@@ -57,7 +57,7 @@ func startPinger(h *lab.Host, target netip.Addr) (*pinger, error) {
 
 // send sends requests at even intervals of the monotonic clock.
 func (p *pinger) send() {
-	runtime.LockOSThread() // never unlocked: its priority ends with it
+	runtime.LockOSThread() // never unlocked, so the real-time thread exits
 	bench.UseRealtimePriority()
 	echo := make([]byte, 16)
 	var now unix.Timespec
@@ -68,7 +68,7 @@ func (p *pinger) send() {
 		binary.BigEndian.PutUint16(echo[6:], sequence)
 		binary.BigEndian.PutUint16(echo[2:], 0)
 		binary.BigEndian.PutUint16(echo[2:], checksum(echo))
-		_ = unix.Sendto(p.fd, echo, 0, &p.to) // nobody may be there: that is what is measured
+		_ = unix.Sendto(p.fd, echo, 0, &p.to) // failures are expected during an outage
 		next += int64(pingInterval)
 		bench.SleepUntil(next)
 		_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now)
@@ -99,21 +99,21 @@ func (p *pinger) received(at time.Time, datagram []byte) {
 	p.answers++
 }
 
-// reset begins a new measurement. It keeps the time of the last answer, so that a gap that has begun counts.
+// reset begins a new measurement. It keeps the time of the last reply, so that a gap that has begun counts.
 func (p *pinger) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.gap, p.stall, p.answers = 0, 0, 0
 }
 
-// result returns the longest time without an answer since reset, and how late the client itself was.
+// result returns the longest time without a reply since reset, and how late the client itself was.
 func (p *pinger) result() (gap, stall time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.gap, p.stall
 }
 
-// waitForAnswers waits for n more answers.
+// waitForAnswers waits for n more replies.
 func (p *pinger) waitForAnswers(ctx context.Context, n int) error {
 	p.mu.Lock()
 	until := p.answers + n
@@ -137,7 +137,7 @@ func (p *pinger) close() error {
 	p.done.Store(true)
 	err := unix.Shutdown(p.fd, unix.SHUT_RDWR)
 	if errors.Is(err, unix.ENOTCONN) {
-		err = nil // a raw socket is never connected; Shutdown wakes its reader all the same
+		err = nil // a raw socket is never connected; Shutdown still wakes its reader
 	}
 	p.ended.Wait()
 	return errors.Join(err, unix.Close(p.fd))

@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// phase is the part of the advertisement interval after which the director goes. At random times gaps would vary.
+	// phase is the point in the advertisement interval at which the director fails. A random point would add variance.
 	phase = 0.3
-	// hardCutBound is how many times as long as with keepalived the service may be away after a cut.
+	// hardCutBound is the maximum outage after a link cut, as a multiple of keepalived's.
 	hardCutBound = 1.05
-	// stopBound is how long it may be away when a director is stopped in order.
+	// stopBound is the maximum outage after a graceful stop.
 	stopBound = 20 * time.Millisecond
-	// enoughAnswers is how many answers show that the service is back.
+	// enoughAnswers is how many replies show that the service is back.
 	enoughAnswers = 30
 	// patience bounds the wait for anything.
 	patience = time.Minute
@@ -27,9 +27,9 @@ const (
 	retries = 20
 )
 
-// measureTakeover compares how long the service is away when the active director goes: cut off, also with all cores
-// busy, stopped in order, or asked to hand over, which only the agent can be. The programs take turns, so that they meet
-// the same conditions.
+// measureTakeover compares the outage when the active director is cut off (idle and with all cores busy), is stopped
+// gracefully, or fails over on request, which only the agent supports. The programs alternate, so that they see the same
+// conditions.
 func measureTakeover(ctx context.Context, s settings, dir, how string, interval time.Duration, r *bench.Report) (err error) {
 	v := virtualRouters{count: 1, interval: interval}
 	pairs, err := competitors(ctx, s, dir, how, v)
@@ -76,8 +76,8 @@ func measureTakeover(ctx context.Context, s settings, dir, how string, interval 
 	return nil
 }
 
-// competitors returns a pair of directors for each program that can go in this way. The agent's comes first. FRR is left
-// out where it is not installed.
+// competitors returns a pair of directors for each program that supports the scenario. The agent's comes first. FRR is
+// skipped if it is not installed.
 func competitors(ctx context.Context, s settings, dir, how string, v virtualRouters) (all []*pair, err error) {
 	add := func(p *pair, failure error) {
 		if err = errors.Join(err, failure); failure == nil {
@@ -100,7 +100,7 @@ func competitors(ctx context.Context, s settings, dir, how string, v virtualRout
 	return all, err
 }
 
-// The ways in which the active director goes.
+// Ways to take the active director out of service.
 const (
 	cut      = "cut"
 	busy     = "busy"
@@ -108,7 +108,7 @@ const (
 	failover = "failover"
 )
 
-// takeover has the preferred director go, and returns how long the client was without an answer. It repeats a run in
+// takeover takes the preferred director out of service, and returns the outage that the client saw. It repeats a run in
 // which the client itself was late.
 func (p *pair) takeover(ctx context.Context, how string, interval time.Duration) (gap time.Duration, err error) {
 	client, err := startPinger(p.Client, virtual(1).Addr())
@@ -120,7 +120,7 @@ func (p *pair) takeover(ctx context.Context, how string, interval time.Duration)
 		ctx, cancel := context.WithTimeout(ctx, patience)
 		gap, stall, err := p.takeoverOnce(ctx, client, how, interval)
 		cancel()
-		// With long intervals the same delay changes the result less. Busy cores delay everybody.
+		// With long intervals the same delay changes the result less. Busy cores delay every process.
 		allowed := max(maxStall, interval/50)
 		if how == busy {
 			allowed = interval / 5
@@ -163,13 +163,13 @@ func (p *pair) takeoverOnce(ctx context.Context, client *pinger, how string,
 	}
 	gap, stall = client.result()
 	if how == cut {
-		// FRR's backup has the virtual MAC and address, too, and answers pings that the switch sends everywhere.
+		// FRR's backup has the virtual MAC and address, too, and replies to pings that the switch floods.
 		gap = max(gap, taken.at.Sub(left))
 	}
 	return gap, stall, comeBack()
 }
 
-// leave has the preferred director go. comeBack undoes it.
+// leave takes the preferred director out of service. comeBack undoes it.
 func (p *pair) leave(ctx context.Context, how string) (comeBack func() error, err error) {
 	switch how {
 	case stop:

@@ -167,7 +167,7 @@ func (w *wire) resetSilence() {
 	w.silence = 0
 }
 
-// longestSilence returns the longest silence for any one virtual router, including one that goes on.
+// longestSilence returns the longest silence for any one virtual router, including an ongoing one.
 func (w *wire) longestSilence() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
