@@ -126,7 +126,7 @@ func (p *pair) put(ctx context.Context, d *director.Director, path, body string)
 	return err
 }
 
-// handshakes returns how many of the backup's probes were answered.
+// handshakes returns how many of the backup's probes got a response.
 func (p *pair) handshakes(ctx context.Context) (float64, error) {
 	value, err := p.D1.Metric(ctx, "lvs_witness_handshakes_total")
 	if err != nil {
