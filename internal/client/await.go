@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Stage is how far a starting director has come, as a client sees it.
+// Stage is a director's startup progress, as seen by a client.
 type Stage int
 
 // The stages, in the order in which a new host passes them.

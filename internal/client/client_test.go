@@ -33,7 +33,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// answer returns a handler that always gives the same answer.
+// answer returns a handler that always sends the same response.
 func answer(status int, contentType, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", contentType)
@@ -226,7 +226,7 @@ func TestConcurrentCallsAreLimited(t *testing.T) {
 		mu.Unlock()
 		defer func() { mu.Lock(); busy--; mu.Unlock() }()
 		<-full
-		time.Sleep(50 * time.Millisecond) // for more to come, if more may
+		time.Sleep(50 * time.Millisecond) // give excess calls time to arrive
 		answer(200, "application/json", okServer)(w, r)
 	})
 	var wg sync.WaitGroup
@@ -265,7 +265,7 @@ func TestKnownSnapshotIsNotSentAgain(t *testing.T) {
 	}
 }
 
-// A 304 without an If-None-Match is not one of the agent.
+// The agent never sends a 304 to a request without If-None-Match.
 func TestUnaskedNotModifiedIsAnError(t *testing.T) {
 	t.Parallel()
 	c := newClient(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotModified) })
@@ -280,7 +280,7 @@ func TestAnswersOfAnotherServerAreRefused(t *testing.T) {
 	_, err := c.Snapshot(t.Context())
 	_, err2 := c.Status(t.Context())
 	for _, err := range []error{err, err2} {
-		// If it passed for a director's answer, it would mean that no object exists.
+		// If accepted as a director's response, this would mean that no object exists.
 		if err == nil || !strings.Contains(err.Error(), "not from lvs-agent") {
 			t.Errorf("error is %v", err)
 		}
@@ -355,7 +355,7 @@ func TestBrokenConnectionIsRetried(t *testing.T) {
 
 func TestSilentDirectorIsUnreachable(t *testing.T) {
 	t.Parallel()
-	gone := "http://" + lab.Loopback(t).String() + ":8443" // nobody listens there
+	gone := "http://" + lab.Loopback(t).String() + ":8443" // nothing listens on this address
 	stalled := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 	stuck := httptest.NewServer(http.HandlerFunc(stalled))
 	t.Cleanup(stuck.Close)

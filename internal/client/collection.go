@@ -51,7 +51,7 @@ func (c *Client) CheckScripts() Collection[spec.CheckScript, spec.CheckScriptSta
 	return Of(c, spec.CheckScriptKind)
 }
 
-// AnycastAddresses returns the addresses that the director serves beside others.
+// AnycastAddresses returns the director's anycast addresses.
 func (c *Client) AnycastAddresses() Collection[spec.AnycastAddress, spec.AnycastAddressState] {
 	return Of(c, spec.AnycastAddressKind)
 }
@@ -79,7 +79,7 @@ func (c Collection[Spec, State]) path(key string, operation ...string) []string 
 
 // PutOptions are the options of a Put.
 type PutOptions struct {
-	// DryRun changes nothing. The answer has warnings, and references that do not resolve yet.
+	// DryRun changes nothing. The response includes warnings, and references that do not resolve yet.
 	DryRun bool
 	// Verify has the director try the change first. IsRegression recognizes a rejection. Older agents ignore it.
 	Verify bool
@@ -96,7 +96,7 @@ type PutOptions struct {
 	Hold time.Duration
 	// Elsewhere names BGP peers of an anycast address that this director may lack because other directors have them.
 	Elsewhere []string
-	// Ungroup ends the group that owns a real server. The other servers of the group stay, each by itself.
+	// Ungroup dissolves the group that owns a real server. The group's other servers remain as individual objects.
 	Ungroup bool
 	// Owner is the id of the Terraform resource that owns the object from now on, unless another one does. With
 	// CreateOnly it takes over an object that its owner passes on.
@@ -118,7 +118,7 @@ type DeleteOptions struct {
 	Verify bool
 	// Cascade deletes the real servers of a virtual server as well.
 	Cascade bool
-	// Drain is how long the connections of a real server may take to end. nil means as its spec says, and 0 cuts them.
+	// Drain is how long a real server's connections may take to finish. nil uses the timeout in its spec, and 0 drops them.
 	Drain *time.Duration
 	// Owner is the id of the Terraform resource that owns the object. The object of another owner stays, and the Delete
 	// succeeds.
@@ -134,7 +134,7 @@ type DeleteOptions struct {
 	Origin Origin
 }
 
-// Origin says where an apply runs, as spec.PlanIntent does for a plan. Replan is the plan ID of the applying provider.
+// Origin identifies where an apply runs, as spec.PlanIntent does for a plan. Replan is the plan ID of the applying provider.
 type Origin struct{ Run, Workspace, Replan string }
 
 // header returns the headers of the origin, and those of more that have a value.
@@ -198,8 +198,8 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	return object, err
 }
 
-// Delete deletes an object. It succeeds also if there is none. A real server with connections drains first, and Get
-// finds it until then.
+// Delete deletes an object. It succeeds even if the object does not exist. A real server with connections drains first, and
+// Get finds it until then.
 func (c Collection[Spec, State]) Delete(ctx context.Context, key string, o DeleteOptions) error {
 	_, err := c.Destroy(ctx, key, o)
 	return err
@@ -237,8 +237,8 @@ func (c Collection[Spec, State]) Destroy(ctx context.Context, key string, o Dele
 	return spec.KeptReason(received.Get("Terraform-Kept")), err
 }
 
-// Rename gives an object another name, which takes nothing out of service. It succeeds also if that was done before. The
-// error has status 409 if another object has the name, or another owner the object. With dryRun nothing changes.
+// Rename renames an object without interrupting service. It is idempotent. The error has status 409 if the name is taken or
+// the object has a different owner. With dryRun, nothing changes.
 func (c Collection[Spec, State]) Rename(ctx context.Context, key, to, owner string, dryRun bool) error {
 	r := request{method: http.MethodPost, path: c.path(key, "rename"), query: parameters{"to": to, "dry_run": flag(dryRun)}.query(),
 		header: parameters{"Terraform-Owner": owner}.header()}

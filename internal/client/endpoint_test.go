@@ -45,7 +45,7 @@ func TestValidEndpointsAreAccepted(t *testing.T) {
 	}
 }
 
-// No endpoint makes a client send a token unencrypted to another machine.
+// No endpoint makes a client send a token unencrypted to another host.
 func FuzzCheckEndpoint(f *testing.F) {
 	for _, seed := range []string{"http://127.0.0.1@192.0.2.1", "http://[::1]:1", "HTTP://192.0.2.1", "unix:///x",
 		"https://a:b@c"} {

@@ -70,8 +70,8 @@ func IsRegression(err error) bool {
 	return ok && answer.Problem.Type == spec.ProblemRegression
 }
 
-// UnreachableError means that no valid answer came: the host or the agent is down, too slow, or not the expected one.
-// The request may have been carried out all the same.
+// UnreachableError means that no valid response arrived: the host or the agent is down, too slow, or not the expected one.
+// The request may still have been processed.
 type UnreachableError struct {
 	Director, Endpoint, Op string
 	Err                    error
@@ -107,7 +107,7 @@ func (c *Client) unreachable(op string, err error) error {
 	return &UnreachableError{Director: c.name, Endpoint: c.endpoint, Op: op, Err: err, proxy: c.proxy}
 }
 
-// answeredError returns the error of a response. Something else than lvs-agent may have sent it.
+// answeredError converts an error response, which may come from a server other than lvs-agent.
 func (c *Client) answeredError(op string, resp *http.Response, answer []byte) error {
 	e := &Error{Director: c.name, Op: op, Problem: spec.Problem{Status: resp.StatusCode, Title: resp.Status}}
 	media, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")) // an invalid type is not problem+json either
@@ -126,7 +126,7 @@ func (c *Client) answeredError(op string, resp *http.Response, answer []byte) er
 	return e
 }
 
-// unexpectedAnswer returns the error for a successful response that is not one of lvs-agent.
+// unexpectedAnswer returns the error for a successful response that is not from lvs-agent.
 func (c *Client) unexpectedAnswer(op string, status int, why error) error {
 	return &Error{Director: c.name, Op: op, Problem: spec.Problem{Status: status,
 		Detail: fmt.Sprintf("the response is not from lvs-agent: is %s the right endpoint? (%v)", c.endpoint, why)}}

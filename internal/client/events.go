@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// maxSilence is when a stream counts as dead. A director sends something four times as often.
+	// maxSilence is the idle timeout of a stream. A director sends keepalives four times as often.
 	maxSilence = time.Minute
 	// maxEvent bounds an event in bytes: it may have a thousand addresses.
 	maxEvent = 1 << 20
@@ -25,12 +25,12 @@ const (
 
 var errSilence = errors.New("it has sent nothing for " + maxSilence.String())
 
-// Events returns the events of the director after a revision; spec.Status has the last one. The sequence ends with ctx,
-// when the caller stops, or when the director ends the stream: at its shutdown, and after an event of type
-// spec.EventDropped.
+// Events returns the events of the director after a revision; spec.Status has the last one. The sequence stops when ctx is
+// canceled, when the caller stops iterating, or when the director closes the stream: at its shutdown, and after an event of
+// type spec.EventDropped.
 //
-// An error is the last element. It has status 410 if events after the revision are gone, and is an UnreachableError if
-// the connection broke. To go on, call Events with the revision of the last event.
+// An error is the last element. It has status 410 if events after the revision are gone, and is an UnreachableError if the
+// connection broke. To resume, call Events with the revision of the last event.
 func (c *Client) Events(ctx context.Context, since uint64) iter.Seq2[spec.Event, error] {
 	return func(yield func(spec.Event, error) bool) {
 		ctx, cancel := context.WithCancelCause(ctx)
@@ -94,7 +94,7 @@ func (c *Client) readEvents(ctx context.Context, since uint64, alive func(), yie
 	return nil
 }
 
-// cause returns the cause of a context that has ended, and otherwise err.
+// cause returns the cause of a canceled context, and otherwise err.
 func cause(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -18,7 +18,7 @@ const twoEvents = ": events after 16\nretry: 1000\n\n" +
 	":\n\n" +
 	"id: 18\nevent: agent_started\ndata: {\"revision\":18,\"type\":\"agent_started\"}\n\n"
 
-// collect reads a stream until it ends.
+// collect reads a stream to the end.
 func collect(ctx context.Context, c *Client, since uint64) (events []spec.Event, err error) {
 	for e, err := range c.Events(ctx, since) {
 		if err != nil {

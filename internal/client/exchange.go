@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// Exchange is a request to a director, and what came of it. It has nothing of headers and bodies, which hold secrets.
+// Exchange describes a request to a director and its outcome. It omits headers and bodies, which contain secrets.
 type Exchange struct {
 	Director string
 	Method   string
-	// Path has the query, too.
+	// Path includes the query.
 	Path string
-	// Status is that of the answer, or 0 with Err.
+	// Status is the HTTP status, or 0 if Err is set.
 	Status int
 	Err    error
-	// Duration is the time until the answer began.
+	// Duration is the time until the response headers arrived.
 	Duration time.Duration
 }
 
-// observer is a transport that tells of each request.
+// observer is a transport that reports each request.
 type observer struct {
 	*http.Transport
 	config Config
