@@ -35,7 +35,7 @@ func (s *site) diagnose(ctx context.Context) string {
 	return report.String()
 }
 
-// diagnose queries the VM over its serial line and the agent over the network, to tell a lab failure from an agent's.
+// diagnose queries the VM over its serial line and the agent over the network, to distinguish a lab failure from an agent's.
 func (d *vm) diagnose(ctx context.Context) string {
 	query, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()

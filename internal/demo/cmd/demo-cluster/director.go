@@ -16,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// vm is an agent on a machine with a kernel of its own.
+// vm is an agent on its own VM.
 type vm struct {
 	*machine.Machine
 	address          netip.Addr
@@ -25,7 +25,7 @@ type vm struct {
 	client           *http.Client // connects from the router
 }
 
-// newDirector installs an agent on a machine that is not on yet.
+// newDirector installs an agent on a VM that has not booted yet.
 func newDirector(n *lab.Network, router *lab.Host, agent director.Agent, name string, address netip.Addr) (*vm, error) {
 	m, err := machine.AddBare(n, name, netip.PrefixFrom(address, 24))
 	if err != nil {
@@ -36,7 +36,7 @@ func newDirector(n *lab.Network, router *lab.Host, agent director.Agent, name st
 	return d, err
 }
 
-// prepare gives the machine a way to clients, and the agent a disk that does not wait for another kernel's.
+// prepare gives the VM a route to the clients, and the agent storage that does not wait for the host's disk.
 func (d *vm) prepare(ctx context.Context, router netip.Addr) error {
 	_, err := d.Output(ctx, "ip", "route", "add", "default", "via", router.String())
 	if err == nil {
@@ -71,7 +71,7 @@ func (d *vm) upgrade(ctx context.Context) error {
 	return err
 }
 
-// stop ends the agent as an operator would, and kill as a crash would.
+// stop sends SIGTERM to the agent, and kill sends SIGKILL.
 func (d *vm) stop(ctx context.Context) error { return d.signal(ctx, "TERM") }
 func (d *vm) kill(ctx context.Context) error { return d.signal(ctx, "KILL") }
 
@@ -80,7 +80,7 @@ func (d *vm) signal(ctx context.Context, signal string) error {
 	return err
 }
 
-// isCutOff has the switch drop every packet from and to the machine.
+// isCutOff makes the switch drop every packet from and to the VM.
 func (d *vm) isCutOff(context.Context) error  { return d.Cut("eth0") }
 func (d *vm) comesBack(context.Context) error { return d.Restore("eth0") }
 
@@ -89,7 +89,7 @@ func (d *vm) status(ctx context.Context) (is spec.Status, err error) {
 	return is, err
 }
 
-// get asks the agent. The answer goes to what into points to, unless that is nil.
+// get queries the agent, and decodes the response unless into is nil.
 func (d *vm) get(ctx context.Context, path string, into any) (status int, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, d.endpoint+path, http.NoBody)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// What the client does with each address.
+// Client load for each address.
 const (
 	held          = 300
 	probeInterval = 5 * time.Millisecond
@@ -23,7 +23,7 @@ const (
 	maxProbeInterval = 50 * time.Millisecond
 )
 
-// group is directors that serve an address together, and what a client sees of it.
+// group is the directors that serve one address, with the client that observes it.
 type group struct {
 	site      *site
 	address   netip.Addr
@@ -37,7 +37,7 @@ type group struct {
 	doomed []netip.AddrPort
 }
 
-// result is what a client saw of it.
+// result is what the client observed during an event.
 type result struct {
 	broken, doomed, failed int
 	gap                    time.Duration
@@ -85,7 +85,7 @@ func isKilled(name string) step   { return on("kill", name, (*vm).kill) }
 func isCutOff(name string) step   { return on("disconnect", name, (*vm).isCutOff) }
 func comesBack(name string) step  { return on("reconnect", name, (*vm).comesBack) }
 
-// alone is a step that no other agent starts beside.
+// alone wraps a step so that no other agent starts concurrently.
 func alone(s step) step {
 	return step{s.name, func(ctx context.Context, g *group) error {
 		g.site.starting.Lock()
@@ -94,8 +94,8 @@ func alone(s step) step {
 	}}
 }
 
-// hops waits until the router sends to these directors, and to no others, and hears each by BFD. It keeps the route of an
-// agent that was killed, and notices nothing before the next one is there.
+// hops waits until exactly these directors are the router's next hops, each with a BFD session. The router keeps the route
+// of a killed agent, and detects nothing until the next agent starts.
 func hops(names ...string) step {
 	return step{"wait for routes via " + strings.Join(names, ", "), func(ctx context.Context, g *group) error {
 		err := g.await(ctx, func() (bool, string) {
@@ -137,7 +137,7 @@ func leads(name string) step {
 	}}
 }
 
-// distrusts has a director alone take a real server for dead: its answers to the director's checks get lost.
+// distrusts makes one director consider a real server down, by dropping the responses to its health checks.
 func distrusts(name, server string) step {
 	return step{"fail the checks of " + server + " on " + name, func(ctx context.Context, g *group) error {
 		s, d := g.site.servers[server], g.directors[name]
@@ -159,7 +159,7 @@ func distrusts(name, server string) step {
 	}}
 }
 
-// dies ends what a real server runs, and with it the connections that it has.
+// dies stops a real server's services, which breaks its connections.
 func dies(server string) step {
 	return step{"kill " + server, func(_ context.Context, g *group) error {
 		g.doomed = g.site.servers[server].die()[g.address]
@@ -167,7 +167,7 @@ func dies(server string) step {
 	}}
 }
 
-// await returns when a condition holds. Its text says what is missing.
+// await waits until a condition holds. The condition's string describes what is missing.
 func (g *group) await(ctx context.Context, condition func() (holds bool, missing string)) error {
 	for {
 		holds, missing := condition()
@@ -177,12 +177,12 @@ func (g *group) await(ctx context.Context, condition func() (holds bool, missing
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%s: %w", missing, context.Cause(ctx))
-		case <-time.After(300 * time.Millisecond): // whoever asks more often takes a processor from who is asked
+		case <-time.After(300 * time.Millisecond): // faster polling would take CPU time from the agents
 		}
 	}
 }
 
-// watch begins to ask for the address until the context ends.
+// watch starts probing the address until ctx is canceled.
 func (g *group) watch(ctx context.Context) error {
 	g.probe = traffic.NewProbe(g.site.client, netip.AddrPortFrom(g.address, webPort), probeInterval)
 	g.probe.MaxInterval = maxProbeInterval
@@ -190,7 +190,7 @@ func (g *group) watch(ctx context.Context) error {
 	return g.run(ctx, step{"open connections", connect})
 }
 
-// connect holds connections, and returns when all have had an answer.
+// connect opens long-lived connections, and waits for a response on each.
 func connect(ctx context.Context, g *group) (err error) {
 	if g.connections != nil {
 		g.connections.Close()

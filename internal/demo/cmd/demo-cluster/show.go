@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// show builds the site, and lets the events happen one after another.
+// show builds the site, and runs the events in order.
 func show(ctx context.Context, events []event) (err error) {
 	dir, err := os.MkdirTemp("", "lvs-demo-")
 	if err != nil {
@@ -54,7 +54,7 @@ func show(ctx context.Context, events []event) (err error) {
 	fmt.Printf("%-52s   %-27s   %s\n", "", "three directors by BGP", "a pair by VRRP")
 	fmt.Printf("%-52s   %9s %7s %9s   %9s %7s %9s\n", "", "broken", "failed", "gap", "broken", "failed", "gap")
 	for _, e := range events {
-		// Each event starts from the state that the previous one left, so the first failure ends the run.
+		// Each event starts from the state that the previous one left, so the first failure aborts the run.
 		if err := s.happens(ctx, e); err != nil {
 			return err
 		}
@@ -64,8 +64,7 @@ func show(ctx context.Context, events []event) (err error) {
 	return nil
 }
 
-// happens lets an event happen to cluster and pair, and says what the client saw. The error is what the cluster should not
-// have done.
+// happens runs an event on the cluster and the pair, and prints what the client saw. It returns an error if the cluster misbehaved.
 func (s *site) happens(ctx context.Context, e event) error {
 	var cluster, pair result
 	err := both(s, func(g *group) (err error) {
@@ -94,7 +93,7 @@ func (s *site) happens(ctx context.Context, e event) error {
 	return nil
 }
 
-// both does something with the cluster and the pair at the same time.
+// both calls do for the cluster and the pair concurrently.
 func both(s *site, do func(*group) error) error {
 	var all errgroup.Group
 	for _, g := range []*group{s.cluster, s.pair} {
@@ -103,7 +102,7 @@ func both(s *site, do func(*group) error) error {
 	return all.Wait()
 }
 
-// begin boots the machines, starts the agents, and applies both configurations.
+// begin boots the VMs, starts the agents, and applies both configurations.
 func (s *site) begin(ctx context.Context) error {
 	if err := both(s, func(g *group) error { return g.run(ctx, step{"boot the directors", boot}) }); err != nil {
 		return err

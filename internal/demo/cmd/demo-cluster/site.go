@@ -63,7 +63,7 @@ type server struct {
 	address netip.Addr
 	echo    *traffic.EchoServer
 	stop    context.CancelFunc
-	// die ends what it runs, once, and returns who was connected to each address.
+	// die stops the server once, and returns the clients that were connected to each address.
 	die func() map[netip.Addr][]netip.AddrPort
 }
 
