@@ -73,7 +73,7 @@ func (d *demo) run(ctx context.Context) (err error) {
 	return nil
 }
 
-// close ends what runs and removes the network, in whatever state the demo is.
+// close stops all tasks and removes the network, in whatever state the demo is.
 func (d *demo) close(cancel context.CancelFunc) error {
 	cancel()
 	d.tasks.Wait()
@@ -112,9 +112,9 @@ func (d *demo) apply(ctx context.Context) (string, error) {
 	return line(output, "Apply complete"), nil
 }
 
-// ask starts the client, which sends requests until the end, and waits until both servers have answered.
+// ask starts the client, which sends requests until the end, and waits until both servers have responded.
 func (d *demo) ask(ctx context.Context) (string, error) {
-	// The answers that the probe counts show whether it works. It ends with ctx.
+	// Errors show up as missing responses. The probe stops when ctx is canceled.
 	d.tasks.Go(func() { _ = d.probe.Run(ctx) })
 	if err := d.waitUntil(ctx, "both servers answer", func() (bool, error) {
 		return len(d.probe.Answers()) == 2, nil
@@ -243,7 +243,7 @@ func (d *demo) restart(ctx context.Context) (string, error) {
 	return "table and specs as before, nothing written to the kernel", nil
 }
 
-// specs lists the objects that a director was sent, with their ETags. The status of the objects is left out.
+// specs lists the objects that a director was sent, with their ETags. The status of the objects is omitted.
 func (d *demo) specs(ctx context.Context, node *director.Director) (string, error) {
 	_, answer, err := node.Call(ctx, "GET", "/v1/snapshot", "")
 	if err != nil {
@@ -341,7 +341,7 @@ func (d *demo) destroy(ctx context.Context) (string, error) {
 	return line(output, "Destroy complete") + " Tables and addresses are empty.", nil
 }
 
-// table returns a director's table as commands that would make it.
+// table returns a director's table as ipvsadm commands.
 func (d *demo) table(ctx context.Context, node *director.Director) (string, error) {
 	return node.Host.Output(ctx, "ipvsadm", "-Sn")
 }
@@ -353,7 +353,7 @@ func (d *demo) writes(ctx context.Context) (string, error) {
 	return first + ", " + second, errors.Join(err1, err2)
 }
 
-// checkActive returns an error unless the active director alone has the VIP.
+// checkActive returns an error unless only the active director has the VIP.
 func (d *demo) checkActive(active, backup *director.Director) error {
 	activeHolds, err1 := holds(active)
 	backupHolds, err2 := holds(backup)

@@ -29,7 +29,7 @@ func main() {
 	os.Exit(status)
 }
 
-// run shows the demo here, or has the same program show it inside a guest whose kernel has IPVS.
+// run runs the demo on this host, or re-executes itself in a guest whose kernel has IPVS.
 func run(ctx context.Context) (status int, err error) {
 	if lab.HasRoot() && lab.HasIPVS() {
 		return 0, show(ctx)
@@ -45,7 +45,7 @@ func run(ctx context.Context) (status int, err error) {
 	return lab.Guest{}.Run(ctx, os.Stdout, self)
 }
 
-// show runs the steps in a folder that is gone afterwards.
+// show runs the steps in a temporary directory.
 func show(ctx context.Context) error {
 	dir, err := os.MkdirTemp("", "lvs-demo-")
 	if err != nil {

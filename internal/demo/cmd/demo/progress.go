@@ -18,7 +18,7 @@ type progress struct {
 // dotInterval is the time between two dots.
 const dotInterval = time.Second
 
-// runStep runs a step and prints its result: the first line beside the title, the others indented below.
+// runStep runs a step and prints its result: the first line next to the title, the others indented below.
 func (p *progress) runStep(ctx context.Context, title string,
 	step func(context.Context) (result string, err error),
 ) error {
