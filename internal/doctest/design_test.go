@@ -14,13 +14,13 @@ import (
 const root = "../.."
 
 var (
-	// namedPath is a file or folder of ours in a text: `agent/agent.go`, `rollout_order.go`, `internal/spec`.
+	// namedPath matches a repository path in a text: `agent/agent.go`, `rollout_order.go`, `internal/spec`.
 	namedPath = regexp.MustCompile("`((?:agent|provider|internal)/[a-z0-9_/.-]+|[a-z0-9_]+\\.go)`")
-	// listedFolder is a line of the list of packages in DESIGN.md. What is indented is in agent/.
+	// listedFolder matches a line of the list of packages in DESIGN.md. Indented entries are in agent/.
 	listedFolder = regexp.MustCompile(`(?m)^(  )?([a-z][a-z0-9/-]*)/ {2,}\S`)
 )
 
-// What the pages for developers name is there, and the list of packages is complete.
+// Every path in the developer documentation exists, and the package list is complete.
 func TestDesignNamesWhatThereIs(t *testing.T) {
 	t.Parallel()
 	var paths, packages []string
@@ -38,7 +38,7 @@ func TestDesignNamesWhatThereIs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	decisions, _ := filepath.Glob(root + "/docs/decisions/*.md") // the pattern is right
+	decisions, _ := filepath.Glob(root + "/docs/decisions/*.md") // the pattern is valid
 	for _, page := range append(decisions, root+"/DESIGN.md", root+"/CONTRIBUTING.md") {
 		text, err := os.ReadFile(page)
 		if err != nil {

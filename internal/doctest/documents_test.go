@@ -46,12 +46,12 @@ func TestLinksOfDocumentsLeadSomewhere(t *testing.T) {
 			case isOurs:
 				file = filepath.Join(root, strings.TrimPrefix(target, repository))
 			case u.IsAbs():
-				continue // somebody else's
+				continue // external link
 			case u.Path == "":
 				file = path
 			}
 			if _, err := os.Stat(file); err != nil && strings.HasPrefix(path, root+"/templates") {
-				file += ".tmpl" // of which make generate writes the page
+				file += ".tmpl" // the template that generates the page
 			}
 			if _, err := os.Stat(file); err != nil {
 				t.Errorf("%s: the link %s leads nowhere", path, target)
@@ -66,7 +66,7 @@ func TestLinksOfDocumentsLeadSomewhere(t *testing.T) {
 	}
 }
 
-// hasAnchor tells whether a page has the place, named as the registry and GitHub name headings.
+// hasAnchor reports whether a page has an anchor, derived from its headings as on the registry and GitHub.
 func hasAnchor(t *testing.T, file, name string) bool {
 	t.Helper()
 	text, err := os.ReadFile(file)
