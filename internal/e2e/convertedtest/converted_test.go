@@ -14,10 +14,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// round is longer than the interval between two adverts of any sample, so each picture has the adverts of who is active.
+// round exceeds the advertisement interval of every sample, so each snapshot includes the active director's adverts.
 const round = 2500 * time.Millisecond
 
-// quick is the sample that says most in little time. The others are in a group of their own.
+// quick is the sample with the best coverage for its run time. The others are in a group of their own.
 const quick = "balancing"
 
 // failoverRepeats maps each sample whose failovers CI omits to one that moves its VIPs in the same way. CI still compares
@@ -57,7 +57,7 @@ type comparison struct {
 
 func (c *comparison) run(t *testing.T) {
 	anything := func(string) bool { return true }
-	if len(c.sample.directors) > 1 { // started together on a busy machine, either may be active first
+	if len(c.sample.directors) > 1 { // started together on a busy host, either may be active first
 		c.each(func(w *side) { w.directors[1].stop(t) })
 		c.wantSame(t, "with d1 alone", anything)
 		c.each(func(w *side) { w.directors[1].start(t) })
@@ -100,8 +100,9 @@ func (c *comparison) run(t *testing.T) {
 	})
 }
 
-// restartProcesses ends and restarts each tracked process while d2 is isolated, so that both directors advertise their
-// priority. They track the same process: if they heard each other, a failover would depend on which notices first.
+// restartProcesses kills and restarts each tracked process while d2 is isolated, so that both directors advertise their
+// priority. They track the same process: if they received each other's adverts, a failover would depend on which notices
+// first.
 func (c *comparison) restartProcesses(t *testing.T, first string) {
 	onD2 := func(change func(*lab.Host) error) {
 		c.each(func(w *side) {
@@ -124,7 +125,7 @@ func (c *comparison) restartProcesses(t *testing.T, first string) {
 	onD2((*lab.Host).Restore)
 }
 
-// failOver stops, restarts and kills d1. first is the picture at the start.
+// failOver stops, restarts and kills d1. first is the initial snapshot.
 func (c *comparison) failOver(t *testing.T, first string, asFirst func(string) bool) {
 	preempts := len(c.sample.find(`(nopreempt)`)) == 0
 	restart := func() {
@@ -173,12 +174,12 @@ func (c *comparison) stopFirst(t *testing.T, restart func()) {
 	}
 }
 
-// withoutCalls returns a picture without what programs were told, which is another thing after a change of roles.
+// withoutCalls removes the notify calls from a snapshot, because they differ after a failover.
 func withoutCalls(picture string) string {
 	return regexp.MustCompile(`(?m)^\ttold .*\n`).ReplaceAllString(picture, "")
 }
 
-// addresses counts the addresses in a picture.
+// addresses counts the addresses in a snapshot.
 func addresses(picture string) int { return strings.Count(picture, "\taddress ") }
 
 func (c *comparison) each(do func(*side)) {
@@ -186,7 +187,7 @@ func (c *comparison) each(do func(*side)) {
 	do(c.agents)
 }
 
-// wantSame waits until both sides have settled, are alike, and show what an event leads to. It returns what they have.
+// wantSame waits until both sides have settled on the same expected state, and returns that snapshot.
 func (c *comparison) wantSame(t *testing.T, when string, shows func(string) bool) string {
 	t.Helper()
 	var before [2]string
@@ -210,7 +211,7 @@ func (c *comparison) wantSame(t *testing.T, when string, shows func(string) bool
 	}
 }
 
-// pictures returns what the running directors of each side have.
+// pictures returns a snapshot of the running directors on each side.
 func (c *comparison) pictures(t *testing.T) (both [2]string) {
 	t.Helper()
 	for i, w := range []*side{c.keepalived, c.agents} {

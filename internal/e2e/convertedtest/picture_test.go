@@ -20,8 +20,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// picture returns what a director has in its kernel, the adverts that it has sent since the last picture, and what
-// programs were told last, as text. Where services follow the role, the table of a backup does not count.
+// picture returns a text snapshot of a director: its kernel state, its adverts since the last snapshot, and its latest
+// notify calls. If services follow an instance, a backup's table is omitted.
 func (d *node) picture(t *testing.T, follows bool) string {
 	t.Helper()
 	var lines []string
@@ -77,8 +77,8 @@ func tableLines(ctx context.Context) (lines []string, err error) {
 	return lines, nil
 }
 
-// addressLines returns the addresses of this thread's namespace. That an agent's IPv6 addresses are deprecated, so that
-// the machine's own connections do not come from them, is on purpose.
+// addressLines returns the addresses of this thread's namespace. The agent intentionally marks IPv6 VIPs as deprecated, so
+// that the host does not use them as source addresses.
 func addressLines() (lines []string, err error) {
 	links, err := netlink.LinkList()
 	if err != nil {
@@ -86,7 +86,7 @@ func addressLines() (lines []string, err error) {
 	}
 	for _, link := range links {
 		if link.Attrs().Flags&net.FlagUp == 0 {
-			continue // nobody reaches them
+			continue // unreachable
 		}
 		addresses, err := netlink.AddrList(link, netlink.FAMILY_ALL)
 		if err != nil {
@@ -100,7 +100,7 @@ func addressLines() (lines []string, err error) {
 				continue // made from the MAC
 			}
 			if mac := link.Attrs().HardwareAddr; bytes.HasPrefix(mac, []byte{0, 0, 0x5e, 0}) {
-				// The interface has another name, and its addresses have no network, which convert says.
+				// The interface name and the prefix lengths differ, as convert reports.
 				lines = append(lines, fmt.Sprintf("address %s with MAC %s", a.IP, mac))
 				continue
 			}
@@ -110,7 +110,7 @@ func addressLines() (lines []string, err error) {
 	return lines, nil
 }
 
-// routeLines returns the routes of this thread's namespace but those that the kernel makes.
+// routeLines returns the routes of this thread's namespace, except those that the kernel creates.
 func routeLines() (lines []string, err error) {
 	for _, family := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
 		routes, err := netlink.RouteListFiltered(family, &netlink.Route{Table: unix.RT_TABLE_UNSPEC}, netlink.RT_FILTER_TABLE)
@@ -140,7 +140,7 @@ type adverts struct {
 	farewells []string
 }
 
-// take returns the adverts since the last call, each once.
+// take returns the distinct adverts since the last call.
 func (a *adverts) take() []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -149,7 +149,7 @@ func (a *adverts) take() []string {
 	return seen
 }
 
-// lastOnes returns the adverts that said that a role ends, each once.
+// lastOnes returns the distinct adverts with priority 0.
 func (a *adverts) lastOnes() []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -213,7 +213,7 @@ func (a *adverts) add(line string, farewell bool) {
 	}
 }
 
-// onlyVRRP has a socket receive packets of protocol 112 alone.
+// onlyVRRP filters a socket to IP protocol 112.
 func onlyVRRP(socket int) error {
 	program, err := bpf.Assemble([]bpf.Instruction{
 		bpf.LoadAbsolute{Off: 0, Size: 1},
@@ -239,7 +239,7 @@ func onlyVRRP(socket int) error {
 
 func htons(n uint16) uint16 { return n<<8 | n>>8 }
 
-// describe returns an IP packet with an advert as text, and whether the advert ends a role.
+// describe formats an advert packet, and reports whether it has priority 0.
 func describe(packet []byte) (line string, farewell bool) {
 	var source, destination netip.Addr
 	var ttl, class byte

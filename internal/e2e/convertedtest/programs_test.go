@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// programs are those that the samples name. Those of notify write down what they are told, by their director.
+// programs are the scripts that the samples refer to. Notify scripts log their arguments per director.
 var programs = map[string]string{
 	"forwards.sh": "#!/bin/sh\nread -r on </proc/sys/net/ipv4/ip_forward && [ \"$on\" = 1 ]\n",
 	"answers.sh":  "#!/bin/bash\n: <\"/dev/tcp/$1/443\"\n",
@@ -28,7 +28,7 @@ const writesDown = "#!/bin/sh\ntrap '' TERM\necho \"${0##*/} $*\" >>\"${0%/*}/$(
 // programPath matches the path of one of them.
 var programPath = regexp.MustCompile(`(?:/[\w.-]+)+/(` + strings.ReplaceAll(strings.Join(slices.Sorted(maps.Keys(programs)), "|"), ".", `\.`) + `)\b`)
 
-// writePrograms writes the programs into a folder of the sample's own: a later one may get the same namespaces.
+// writePrograms writes the programs to a new directory for each sample, because a later sample may reuse the namespaces.
 func writePrograms(t *testing.T) (folder string) {
 	t.Helper()
 	folder = t.TempDir()
@@ -40,7 +40,7 @@ func writePrograms(t *testing.T) (folder string) {
 	return folder
 }
 
-// toldFile returns where programs on this host write.
+// toldFile returns the file in which programs on this host log their calls.
 func toldFile(t *testing.T, h *lab.Host, scripts string) (file string) {
 	t.Helper()
 	if err := h.Do(func() error {
@@ -53,8 +53,8 @@ func toldFile(t *testing.T, h *lab.Host, scripts string) (file string) {
 	return file
 }
 
-// lastCalls returns what programs were told last, each of each instance. Who begins as a backup may do so before or after
-// its first scripts have changed the priority.
+// lastCalls returns the last call of each program for each instance. A director may become backup before or after its first
+// script results change the priority.
 func (d *node) lastCalls(t *testing.T) []string {
 	t.Helper()
 	text, err := os.ReadFile(d.told)
@@ -66,7 +66,7 @@ func (d *node) lastCalls(t *testing.T) []string {
 		words := strings.Fields(line)
 		last[strings.Join(words[:min(len(words), 3)], " ")] = regexp.MustCompile(`BACKUP \d+$`).ReplaceAllString(strings.TrimSpace(line), "BACKUP")
 	}
-	// An agent also tells that a new server has passed, which the migration guide says.
+	// The agent also notifies when a new server first passes, as the migration guide documents.
 	maps.DeleteFunc(last, func(_, call string) bool { return call == "tell.sh server web up" })
 	return slices.Sorted(maps.Values(last))
 }

@@ -27,8 +27,7 @@ const samplesFolder = "../../../agent/keepalived/testdata"
 // pace matches TODOs about how soon a failure is detected. The test compares only settled states.
 var pace = regexp.MustCompile(`^(it runs every|all checks of a server have one interval)`)
 
-// samples returns the samples that convert whole: nobody has to decide anything. That agent.hcl
-// has to name a program is no decision, and the test does it.
+// samples returns the samples that convert without manual decisions. The test adds any program blocks to agent.hcl itself.
 func samples(t *testing.T) (all []*sample) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(samplesFolder, "*.conf"))
@@ -111,7 +110,7 @@ func (s *sample) dying() (all []netip.AddrPort) {
 	return all
 }
 
-// follows reports whether a service is on the active director alone, which convert says.
+// follows reports whether convert makes a service exist only on the active director.
 func (s *sample) follows() bool {
 	return slices.ContainsFunc(s.result.Remarks, func(r keepalived.Remark) bool {
 		return strings.Contains(r.Detail, "only the active director has it")

@@ -19,7 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
-// serve has a real server answer, on the host that has its address.
+// serve starts a real server on the host that has its address.
 func (w *side) serve(t *testing.T, at netip.AddrPort) {
 	t.Helper()
 	host := w.servers
@@ -45,10 +45,10 @@ func (w *side) serve(t *testing.T, at netip.AddrPort) {
 	t.Cleanup(stop)
 }
 
-// server answers at an address of a host until it is stopped.
+// server serves on an address of a host until it is stopped.
 type server func(t *testing.T, h *lab.Host, at netip.AddrPort) (stop func(), err error)
 
-// kinds returns what answers at ports where it is no web server.
+// kinds returns the servers for ports that do not use HTTP.
 func (s *sample) kinds() map[uint16]server {
 	if s.name != "checks" {
 		return nil
@@ -79,7 +79,7 @@ func serveTLS(t *testing.T, h *lab.Host, at netip.AddrPort) (func(), error) {
 		return nil, err
 	}
 	web := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, "ready\n") // an error is the client's, who has gone
+		_, _ = io.WriteString(w, "ready\n") // an error means that the client has disconnected
 	}))
 	_ = web.Listener.Close()
 	web.Listener = listener
@@ -87,7 +87,7 @@ func serveTLS(t *testing.T, h *lab.Host, at netip.AddrPort) (func(), error) {
 	return web.Close, nil
 }
 
-// serveMail greets, and agrees to everything.
+// serveMail is an SMTP server that accepts every command.
 func serveMail(t *testing.T, h *lab.Host, at netip.AddrPort) (func(), error) {
 	listener, err := h.Listen(t.Context(), "tcp", at.String())
 	if err != nil {
@@ -141,7 +141,7 @@ func serveNames(t *testing.T, h *lab.Host, at netip.AddrPort) (func(), error) {
 	return func() { _ = names.Shutdown() }, nil
 }
 
-// serveLog takes datagrams and answers none.
+// serveLog receives datagrams without responding.
 func serveLog(t *testing.T, h *lab.Host, at netip.AddrPort) (func(), error) {
 	socket, err := listenPacket(t, h, at)
 	if err != nil {
@@ -150,7 +150,7 @@ func serveLog(t *testing.T, h *lab.Host, at netip.AddrPort) (func(), error) {
 	return func() { _ = socket.Close() }, nil
 }
 
-// servePing has the address, and so answers echo requests.
+// servePing adds the address, so that the host replies to echo requests.
 func servePing(_ *testing.T, h *lab.Host, at netip.AddrPort) (func(), error) {
 	address := &netlink.Addr{IPNet: &net.IPNet{IP: at.Addr().AsSlice(), Mask: net.CIDRMask(at.Addr().BitLen(), at.Addr().BitLen())}}
 	return func() {

@@ -23,7 +23,7 @@ type side struct {
 	sample    *sample
 	directors []*node
 	servers   *lab.Host
-	dies      map[netip.AddrPort]func() // ends a real server
+	dies      map[netip.AddrPort]func() // stops a real server
 }
 
 // node is a host that keepalived or an agent runs on.
@@ -32,23 +32,23 @@ type node struct {
 	host    *lab.Host
 	adverts *adverts
 	running bool
-	// told is the file with what its programs were called with.
+	// told is the file in which its programs log their arguments.
 	told    string
 	program interface {
-		// start returns when the program runs, stop when it has ended in order, and kill at once.
+		// start waits until the program runs, stop waits for a graceful exit, and kill takes effect immediately.
 		start(t *testing.T)
 		stop(t *testing.T)
 		kill(t *testing.T)
 	}
 }
 
-// usual is what the interfaces of the directors belong to, but for samples that say otherwise.
+// usual holds the default networks of the directors' interfaces.
 var usual = map[string][]string{"eth0": {"192.0.2.%d/24", "2001:db8::%d/64"}, "eth1": {"198.51.100.%d/24"}}
 
 var networks = map[string]map[string][]string{
 	"cloud": {"eth0": {"203.0.113.%d/24"}, "ens5": {"192.0.2.%d/24"}, "ens6": {"198.51.100.%d/24"}},
 	"hosts": {"eth0": {"198.51.100.%d/26"}},
-	// Virtual addresses need no other one beside them.
+	// A VIP does not need another address in its subnet.
 	"other-interface": {"eth0": {"10.0.0.%d/24"}, "lan0": {"192.0.2.13%d/25"}, "wan0": {}},
 }
 
@@ -251,7 +251,7 @@ func (d *node) stop(t *testing.T) {
 	d.program.stop(t)
 }
 
-// die ends the director as a power cut would.
+// die simulates a power failure of the director.
 func (d *node) die(t *testing.T) {
 	t.Helper()
 	d.running = false
