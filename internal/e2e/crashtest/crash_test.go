@@ -21,7 +21,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// kills is how often the agent is ended in all. The default is once at each point; `make crash` has many.
+// kills is the total number of crashes. The default is once at each point; `make crash` has many.
 var kills = flag.Int("kills", 5, "how often the agent is ended")
 
 const (
@@ -34,10 +34,10 @@ const (
 // weights are the weights of the servers of a service, by server.
 type weights map[string]int
 
-// writer changes its servers one after another, until nobody answers.
+// writer changes its servers one after another, until the agent stops responding.
 type writer struct {
 	acknowledged weights
-	// unanswered is the change that nobody answered: the server, and its weight or -1 when it was deleted.
+	// unanswered is the change that got no response: the server, and its weight or -1 for a delete.
 	unanswered string
 	weight     int
 	failure    error
@@ -102,7 +102,7 @@ func TestAcknowledgedWritesSurviveACrashAtEveryPoint(t *testing.T) {
 	t.Logf("ended %d times: %v; of the changes that nobody answered %d were there", *kills, ended, unansweredStored)
 }
 
-// arm has the agent end at a point. The rename keeps the agent from reading half a file.
+// arm makes the agent crash at a failpoint. The rename keeps the agent from reading half a file.
 func arm(t *testing.T, trigger string, point failpoint.Point) {
 	if err := errors.Join(os.WriteFile(trigger+".new", []byte(point), 0o600),
 		os.Rename(trigger+".new", trigger)); err != nil {
@@ -110,7 +110,7 @@ func arm(t *testing.T, trigger string, point failpoint.Point) {
 	}
 }
 
-// change makes one change and reports whether it was answered.
+// change makes one change and reports whether it was acknowledged.
 func (w *writer) change(t *testing.T, d *director.Director, number int, random *rand.Rand) bool {
 	server := fmt.Sprintf("192.0.2.%d:80", 20+number*serversEach+random.IntN(serversEach))
 	path := "/v1/virtual-servers/web/real-servers/" + server
@@ -141,8 +141,7 @@ func (w weights) set(server string, weight int) {
 	w[server] = weight
 }
 
-// compare checks that the disk has what was acknowledged to a writer, and reports whether it also has the change that
-// nobody answered.
+// compare checks that the disk has what was acknowledged to a writer, and reports whether it also has the unacknowledged change.
 func (w *writer) compare(t *testing.T, number int, disk weights) (stored bool) {
 	mine := weights{}
 	for n := range serversEach {

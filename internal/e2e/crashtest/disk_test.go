@@ -17,7 +17,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// smallDisk installs a director whose state is on a file system of 1 MiB, and returns the folder of that.
+// smallDisk installs a director whose state is on a file system of 1 MiB, and returns its mount point.
 func smallDisk(t *testing.T) (*director.Director, string) {
 	t.Helper()
 	dir := t.TempDir()

@@ -15,8 +15,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// Programs of an agent that was killed end with it, daemons included. The next agent delivers the notifications that
-// were still pending, in order.
+// Programs of an agent that was killed die with it, daemons included. The next agent delivers the notifications that were
+// still pending, in order.
 func TestKilledAgentLeavesNoProgramAndTheNextDeliversItsHooks(t *testing.T) {
 	testmark.Long(t)
 	scripts := t.TempDir()
@@ -115,7 +115,7 @@ func state(t *testing.T, d *director.Director) spec.InstanceState {
 	return status(t, d).VRRPInstances["web"].State
 }
 
-// running reports whether the command line of a process contains words. A NUL ends each word there.
+// running reports whether the command line of a process contains words. A NUL terminates each argument there.
 func running(words string) bool {
 	processes, _ := os.ReadDir("/proc")
 	for _, p := range processes {
