@@ -14,7 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// oracle runs keepalived on one host, which is alone on its network.
+// oracle runs keepalived on an isolated host.
 type oracle struct{ host *lab.Host }
 
 func newOracle(t *testing.T) *oracle {
