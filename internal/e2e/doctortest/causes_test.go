@@ -17,7 +17,7 @@ import (
 
 // cause is something wrong with a pair.
 type cause struct {
-	// name is that of doctor's cause, with what tells several labs of one cause apart.
+	// name is the name of doctor's cause, with a suffix if several scenarios share it.
 	name string
 	// make makes it, and returns what undoes it.
 	make func(*testing.T, *pair) (undo func())

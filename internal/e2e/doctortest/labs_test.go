@@ -167,8 +167,8 @@ func closedPort(t *testing.T, p *pair) (undo func()) {
 	return undo
 }
 
-// serverWithoutAddresses takes all virtual addresses from rs1, which goes on answering its checks. It also forwards
-// packets, as machines with containers do: what it gets for an address that it lacks goes on to the active director.
+// serverWithoutAddresses removes all VIPs from rs1, which keeps passing its checks. Like a container host, rs1 also forwards
+// packets, so traffic for a missing VIP loops back to the active director.
 func serverWithoutAddresses(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	shell(t, p.RS1.Host, `
@@ -238,7 +238,7 @@ func firewall(chain string, of func(*pair) *director.Director) func(*testing.T, 
 	}
 }
 
-// defaultRouteElsewhere gives d1 a management network with the default route, and has a client behind a router ask for
+// defaultRouteElsewhere gives d1 a management network with the default route, and has a client behind a router connect to
 // the virtual address.
 func defaultRouteElsewhere(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
@@ -267,7 +267,7 @@ func silentDirector(t *testing.T, p *pair) (undo func()) {
 	}
 }
 
-// manyConnections fills the table of connection tracking. Its limit is the machine's, for all hosts together.
+// manyConnections fills the conntrack table, whose limit applies to all namespaces.
 func manyConnections(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	const limit, flows = "/proc/sys/net/netfilter/nf_conntrack_max", 2000
@@ -282,7 +282,7 @@ func manyConnections(t *testing.T, p *pair) (undo func()) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, _ = conn.Write([]byte("x")) // a refusal of the one before may come back
+		_, _ = conn.Write([]byte("x")) // may return the ICMP error of the previous datagram
 		_ = conn.Close()
 	}
 	write(t, limit, fmt.Appendf(nil, "%d", flows*21/20))
@@ -292,7 +292,7 @@ func manyConnections(t *testing.T, p *pair) (undo func()) {
 	}
 }
 
-// certificate gives d1 another one, which begins and ends so long from now.
+// certificate gives d1 a new certificate, with a validity period given as offsets from now.
 func certificate(begins, ends time.Duration) func(*testing.T, *pair) func() {
 	return func(t *testing.T, p *pair) (undo func()) {
 		t.Helper()
@@ -387,7 +387,7 @@ func keepalived(t *testing.T, p *pair) (undo func()) {
 	}
 }
 
-// withoutModules has the kernel find no module any more, and those lists of depmod(8) alone from which without is missing.
+// withoutModules prevents the kernel from loading modules, and removes without from the depmod(8) indexes.
 func withoutModules(t *testing.T, without string) (undo func()) {
 	t.Helper()
 	var name unix.Utsname
@@ -439,7 +439,7 @@ func missingScheduler(t *testing.T, p *pair) (undo func()) {
 func missingIPVS(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	undoModules := withoutModules(t, "ip_vs")
-	for _, d := range p.Directors { // each sees to its own table
+	for _, d := range p.Directors { // each repairs its own table
 		if err := d.Kill(); err != nil {
 			t.Fatal(err)
 		}

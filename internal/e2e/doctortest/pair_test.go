@@ -43,7 +43,7 @@ func newPair(t *testing.T) *pair {
 	return p
 }
 
-// settle waits until d1 alone is active and all servers are up.
+// settle waits until only d1 is active and all servers are up.
 func (p *pair) settle(t *testing.T) {
 	t.Helper()
 	lab.Eventually(t, "d1 alone is active, and all servers are up", func() bool {
@@ -74,7 +74,7 @@ func (p *pair) addTunnels(t *testing.T, rs *lab.Host, number int) {
 	}
 }
 
-// announceSegmentSize sets the maximum segment size that a host tells others of.
+// announceSegmentSize sets the maximum segment size that a host advertises.
 func (p *pair) announceSegmentSize(t *testing.T, h *lab.Host, size int) {
 	t.Helper()
 	shell(t, h, fmt.Sprintf(`
@@ -154,7 +154,7 @@ func becomesActive(t *testing.T, d *director.Director, instance string) {
 	})
 }
 
-// shell runs a script on a host. It ends with the first command that fails.
+// shell runs a script on a host. It stops at the first command that fails.
 func shell(t *testing.T, h *lab.Host, script string) { t.Helper(); run(t, h, "sh", "-ec", script) }
 
 // run runs a command on a host.
