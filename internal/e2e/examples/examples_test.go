@@ -19,8 +19,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// Each example is applied to two directors. After that a plan finds no change, lvs-agent doctor finds nothing wrong,
-// clients are served as the example says, and a destroy leaves nothing behind.
+// Each example is applied to two directors. After that a plan finds no change, lvs-agent doctor finds nothing wrong, clients
+// are served as the example describes, and a destroy leaves nothing behind.
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -42,7 +42,7 @@ func TestExamples(t *testing.T) {
 		"kubernetes-api":   {func(*testing.T, *deployment) {}, checkVIPFollowsAPIServer, []string{vip}},
 		"database-primary": {redisOnDirectors, checkVIPFollowsPrimary, []string{vip}},
 		"gateway":          {insideServers, checkGateway, []string{vip, "10.0.0.1"}},
-		// The machines have the address on lo from the start.
+		// The directors have the address on lo from the start.
 		"directors-are-servers": {webServersOnDirectors, checkOnlyTheActiveOneBalances, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -98,7 +98,7 @@ func webServersOnDirectors(t *testing.T, s *deployment) {
 	}
 }
 
-// checkOnlyTheActiveOneBalances moves the role. Nothing fails, because no connection goes in a circle.
+// checkOnlyTheActiveOneBalances fails over. No request fails, because no connection loops between the directors.
 func checkOnlyTheActiveOneBalances(t *testing.T, s *deployment) {
 	const servers = "-A -t 192.0.2.100:80 -s rr\n-a -t 192.0.2.100:80 -r 192.0.2.11:80 -g -w 1\n" +
 		"-a -t 192.0.2.100:80 -r 192.0.2.12:80 -g -w 1\n"
@@ -133,7 +133,7 @@ func checkTakeover(t *testing.T, s *deployment) {
 	wantActive(t, s.D1, s.D2, vip)
 }
 
-// addInsideNetwork adds a network behind the directors, with two real servers that answer on these ports.
+// addInsideNetwork adds a network behind the directors, with two real servers that listen on these ports.
 func addInsideNetwork(t *testing.T, s *deployment, ports ...uint16) {
 	network := lab.Start(t)
 	for i, d := range s.Directors {
@@ -255,7 +255,7 @@ func sorryServers(t *testing.T, s *deployment) {
 
 func checkSorryServer(t *testing.T, s *deployment) {
 	s.wantAnswers(t, service, "rs1", "rs2")
-	// The servers fail as if somebody pulled their cables.
+	// Simulate unplugged cables on the servers.
 	for _, h := range s.servers {
 		if err := h.Cut(); err != nil {
 			t.Fatal(err)
@@ -278,7 +278,7 @@ func checkSorryServer(t *testing.T, s *deployment) {
 	s.wantAnswers(t, service, "rs1", "rs2")
 }
 
-// nameServers adds name servers that answer every question with their names. Health checks use their own addresses.
+// nameServers adds name servers that respond to every query with their names. Health checks use their own addresses.
 func nameServers(t *testing.T, s *deployment) {
 	for i := 1; i <= 2; i++ {
 		own := fmt.Sprintf("192.0.2.2%d", i)
@@ -309,11 +309,11 @@ func answerWith(name string) dns.HandlerFunc {
 		answer := new(dns.Msg).SetReply(question)
 		answer.Answer = []dns.RR{&dns.TXT{Hdr: dns.RR_Header{Name: question.Question[0].Name, Rrtype: dns.TypeTXT,
 			Class: dns.ClassINET}, Txt: []string{name}}}
-		_ = w.WriteMsg(answer) // the client repeats a question whose answer is lost
+		_ = w.WriteMsg(answer) // the client retries a lost query
 	}
 }
 
-// nameServer answers until the context ends.
+// nameServer serves DNS until its context is canceled.
 type nameServer struct{ *dns.Server }
 
 func (n nameServer) Run(ctx context.Context) error {
@@ -346,7 +346,7 @@ func checkEachPacketIsScheduled(t *testing.T, s *deployment) {
 	}
 }
 
-// databaseServers adds two servers, of which the first is the writer: it alone answers on Patroni's port.
+// databaseServers adds two servers, of which the first is the writer: only it responds on Patroni's port.
 func databaseServers(t *testing.T, s *deployment) {
 	s.servers = []*lab.Host{
 		web(t, s.Network, "rs1", "192.0.2.21/24", []uint16{5432}, vip),
@@ -387,7 +387,7 @@ func checkAllAreInTheTable(t *testing.T, s *deployment) {
 	s.wantAnswers(t, service, "rs1", "rs2")
 }
 
-// A test applies every folder of examples/ that is a complete configuration.
+// A test applies every directory in examples/ that is a complete configuration.
 func TestEveryExampleIsTested(t *testing.T) {
 	t.Parallel()
 	entries, err := os.ReadDir(folder)

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 )
 
-// startAPIServer responds to /readyz over TLS, with a certificate that nobody trusts.
+// startAPIServer responds to /readyz over TLS, with an untrusted certificate.
 func startAPIServer(t *testing.T, d *director.Director) (stop func()) {
 	t.Helper()
 	listener, err := d.Host.Listen(t.Context(), "tcp", ":6443")

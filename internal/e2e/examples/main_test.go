@@ -41,7 +41,7 @@ type deployment struct {
 	tf *director.Terraform
 	// servers are those that a check cuts off.
 	servers []*lab.Host
-	// stopWriter ends what says that the first server is the writer of a database.
+	// stopWriter stops the endpoint that identifies the first server as the database writer.
 	stopWriter func()
 }
 
@@ -65,8 +65,8 @@ func newDeployment(t *testing.T, example string, variables map[string]string) *d
 
 const folder = "../../../examples"
 
-// web adds a host that answers HTTP with its name on these ports. It is a real server of the virtual addresses by
-// direct routing.
+// web adds a host that responds to HTTP with its name on these ports. It is a real server of the virtual addresses by direct
+// routing.
 func web(t *testing.T, n *lab.Network, name, address string, ports []uint16, vips ...string) *lab.Host {
 	t.Helper()
 	h := n.Host(t, name, address)
@@ -109,7 +109,7 @@ func (s *deployment) wantNoChanges(t *testing.T) {
 	}
 }
 
-// wantAnswers sends requests from the client until each of these servers has answered. No other server may answer.
+// wantAnswers sends requests from the client until each of these servers has responded. No other server may respond.
 func (s *deployment) wantAnswers(t *testing.T, target string, names ...string) {
 	t.Helper()
 	probe := traffic.NewProbe(s.Client, netip.MustParseAddrPort(target), 50*time.Millisecond)
@@ -126,7 +126,7 @@ func (s *deployment) wantAnswers(t *testing.T, target string, names ...string) {
 	}
 }
 
-// firstToAnswer sends requests from the client until a server answers, and returns its name.
+// firstToAnswer sends requests from the client until a server responds, and returns its name.
 func (s *deployment) firstToAnswer(t *testing.T, target string) string {
 	t.Helper()
 	probe := traffic.NewProbe(s.Client, netip.MustParseAddrPort(target), 50*time.Millisecond)
