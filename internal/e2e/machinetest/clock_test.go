@@ -58,7 +58,7 @@ func TestWallClockStepChangesNoRole(t *testing.T) {
 	lab.Eventually(t, "d2 took over", func() bool { return holds(t, d2) })
 }
 
-// stepClock moves this machine's wall clock, and moves it back at the end.
+// stepClock moves the guest's wall clock, and moves it back at the end.
 func stepClock(t *testing.T, by time.Duration) {
 	t.Helper()
 	step := func(by time.Duration) error {

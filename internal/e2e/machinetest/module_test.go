@@ -40,7 +40,7 @@ func TestUnloadedModuleIsLoadedAndItsTableRestored(t *testing.T) {
 	}
 }
 
-// loaded reports whether ip_vs is loaded. It does not ask ipvsadm, which would load the module.
+// loaded reports whether ip_vs is loaded. It does not run ipvsadm, which would load the module.
 func loaded(t *testing.T, host *lab.Host) bool {
 	t.Helper()
 	return strings.Contains(run(t, host, "cat", "/proc/modules"), "ip_vs ")
