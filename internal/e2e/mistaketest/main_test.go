@@ -1,5 +1,5 @@
-// Package mistaketest applies mistakes with Terraform and causes outages, on a real kernel and under a client's traffic. With
-// -v, it prints what each one cost and what the status said.
+// Package mistaketest applies mistakes with Terraform and causes outages, on a real kernel and under a client's traffic.
+// With -v, it prints what each one cost and what the status reported.
 package mistaketest
 
 import (
@@ -168,7 +168,7 @@ func (s *site) mustApply(t *testing.T, edit ...string) string {
 	return output
 }
 
-// verdict returns what the backup says of the cluster, and of the object web.
+// verdict returns the backup's verdicts on the cluster and on the object web.
 func (s *site) verdict(t *testing.T) (all spec.Serving, web spec.ServiceVerdict) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(s.D2.MustCall(t, http.MethodGet, "/v1/serving", "")), &all); err != nil {

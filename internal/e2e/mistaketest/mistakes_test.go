@@ -202,7 +202,8 @@ func (s *site) killDuring(t *testing.T, edit []string) {
 	s.awaitWell(t)
 }
 
-// killWhileHeld leaves the backup with a transport on which it hears nothing, as an apply does that is killed after its first write.
+// killWhileHeld leaves the backup with a transport on which it receives no adverts, as an apply does that is killed after
+// its first write.
 func (s *site) killWhileHeld(t *testing.T) {
 	const path, hold = "/v1/vrrp-instances/web", 4 * time.Second
 	s.run(t, blockedUnicast.prepare)
