@@ -23,7 +23,7 @@ type cause struct {
 	name string
 	// make makes it, and returns what undoes it.
 	make func(*testing.T, *pair) (undo func())
-	// alerts fire for it. On a machine that is held up others may, too: that each is alone is in alerts_test.yml.
+	// alerts must fire. Others may also fire on a stalled host, so alerts_test.yml checks that each fires in isolation.
 	alerts []string
 }
 

@@ -43,7 +43,7 @@ type panel struct {
 	} `json:"targets"`
 }
 
-// dashboardHasData asks Prometheus for everything that the dashboard does.
+// dashboardHasData runs every dashboard query against Prometheus.
 func dashboardHasData(t *testing.T, p *pair) {
 	var board grafana
 	if err := json.Unmarshal([]byte(read(t, dashboard)), &board); err != nil {
@@ -83,7 +83,7 @@ func dashboardHasData(t *testing.T, p *pair) {
 
 var labelValues = regexp.MustCompile(`^label_values\((.*), (\w+)\)$`)
 
-// sendBrokenAdvert sends an advert that ends before its address. The directors drop it.
+// sendBrokenAdvert sends an advert that is truncated before its address. The directors drop it.
 func sendBrokenAdvert(t *testing.T, p *pair) {
 	t.Helper()
 	err := p.RS1.Host.Do(func() error {
@@ -103,7 +103,7 @@ func sendBrokenAdvert(t *testing.T, p *pair) {
 	}
 }
 
-// Grafana shows panels where their file has them, and people need a title and an explanation.
+// Grafana positions panels exactly as the file specifies. Each needs a title and a description.
 func TestPanelsAreReadable(t *testing.T) {
 	var board grafana
 	if err := json.Unmarshal([]byte(read(t, dashboard)), &board); err != nil {

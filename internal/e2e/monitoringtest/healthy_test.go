@@ -19,11 +19,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/director"
 )
 
-// rounds is how often Prometheus asks in an hour.
+// rounds is the number of scrapes in an hour.
 const rounds = 240
 
-// healthyHour has the rules judge an hour in which nothing is wrong: the role moves on request, a real server restarts,
-// and an agent is upgraded. The hour is made of real answers, which the rules believe to be 15 seconds apart.
+// healthyHour evaluates the alert rules over an hour of normal operation: a manual failover, a real server restart and an
+// agent upgrade. It records real scrapes, and replays them as if they were 15 seconds apart.
 func healthyHour(t *testing.T, p *pair) {
 	asker := p.asker(t)
 	happens := map[int]func(){
@@ -38,7 +38,7 @@ func healthyHour(t *testing.T, p *pair) {
 		hour.add(t, asker, p.Agent.Token, p.D1, round)
 		happen, eventful := happens[round]
 		if eventful {
-			happen() // between two answers, when what they say fits least
+			happen() // between the two directors' scrapes, when they are least consistent
 		}
 		hour.add(t, asker, p.Agent.Token, p.D2, round)
 		if eventful {
@@ -79,7 +79,7 @@ func upgrade(t *testing.T, d *director.Director) {
 // recording has the values of each series in each round.
 type recording map[string]*[rounds]string
 
-// asker asks as Prometheus does: over one connection to each director.
+// asker returns a client that keeps one connection to each director, as Prometheus does.
 func (p *pair) asker(t *testing.T) *http.Client {
 	t.Helper()
 	trusted := x509.NewCertPool()
@@ -89,7 +89,7 @@ func (p *pair) asker(t *testing.T) *http.Client {
 	return &http.Client{Transport: transport, Timeout: lab.Patience}
 }
 
-// add records what a director answers to Prometheus.
+// add records one scrape of a director.
 func (r recording) add(t *testing.T, asker *http.Client, token string, d *director.Director, round int) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, d.Endpoint+"/metrics", nil)
@@ -119,7 +119,7 @@ func (r recording) add(t *testing.T, asker *http.Client, token string, d *direct
 			t.Fatalf("%s: %v", line, err)
 		}
 		name, labels, _ := strings.Cut(strings.TrimSuffix(series, "}"), "{")
-		// As Prometheus does with labels that it has itself.
+		// Prometheus renames labels that conflict with its target labels.
 		labels = ofVirtualRouter.ReplaceAllString(labels, `${1}exported_instance="`)
 		series = strings.ReplaceAll(fmt.Sprintf("%s{job=%q,instance=%q,%s}", name, "lvs", d.Host.Name(), labels), ",}", "}")
 		if r[series] == nil {

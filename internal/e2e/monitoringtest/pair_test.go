@@ -53,7 +53,7 @@ func (p *pair) watch(t *testing.T) {
 	})
 }
 
-// A machine that others use, too, may be held up for a second or two. That is no reason for anything here to change.
+// A shared host can stall for a second or two, which must not change any state.
 const check = `{"interval":"1s","timeout":"900ms","fall":3,"rise":1,"tcp":{}}`
 
 func (p *pair) configure(t *testing.T, d *director.Director) {
@@ -75,12 +75,12 @@ func (p *pair) configure(t *testing.T, d *director.Director) {
 
 const settings = `{"connection_sync":{"interface":"eth0"}}`
 
-// noGateway is a file. While it is there, the check script of the director fails.
+// noGateway returns the path of a file whose existence makes the director's check script fail.
 func (p *pair) noGateway(d *director.Director) string {
 	return filepath.Join(p.Agent.Dir, "no-gateway-"+d.Host.Name())
 }
 
-// settle waits until d1 alone is active and all servers are up.
+// settle waits until only d1 is active and all servers are up.
 func (p *pair) settle(t *testing.T) {
 	t.Helper()
 	lab.Eventually(t, "d1 alone is active, and all servers are up", func() bool {
@@ -95,7 +95,7 @@ func status(t *testing.T, d *director.Director) string {
 	return d.MustCall(t, http.MethodGet, "/v1/status", "")
 }
 
-// shell runs a script on a director. It ends with the first command that fails.
+// shell runs a script on a director. It stops at the first command that fails.
 func shell(t *testing.T, d *director.Director, script string) {
 	t.Helper()
 	if said, err := d.Host.Command(context.WithoutCancel(t.Context()), "sh", "-ec", script).CombinedOutput(); err != nil {

@@ -97,7 +97,7 @@ func startPrometheus(t *testing.T, h *lab.Host, files map[string]string) *promet
 func inFastMotion(text string) string {
 	return durations.ReplaceAllStringFunc(text, func(found string) string {
 		parts := durations.FindStringSubmatch(found)
-		n, _ := strconv.Atoi(parts[2]) // the pattern has digits alone
+		n, _ := strconv.Atoi(parts[2]) // the pattern matches only digits
 		unit := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour}[parts[3]]
 		return fmt.Sprintf("%s%dms", parts[1], (time.Duration(n) * unit / speed).Milliseconds())
 	})

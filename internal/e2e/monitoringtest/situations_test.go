@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// situation is a state of a pair, with what must be said of it.
+// situation is a state of a pair, with what each observer must report.
 type situation struct {
 	name string
 	// make may return nil. An apply then repairs what differs from the configuration.

@@ -30,7 +30,7 @@ type managedPair struct {
 	tf *director.Terraform
 }
 
-// With -v it prints a table of what each observer said.
+// With -v it prints a table of what each observer reported.
 func TestEveryObserverTellsWhatClientsGet(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
