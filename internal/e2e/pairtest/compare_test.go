@@ -14,7 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// keepalivedWithServices is a director's keepalived.conf. Nobody listens on 192.0.2.22.
+// keepalivedWithServices is a director's keepalived.conf. Nothing listens on 192.0.2.22.
 const keepalivedWithServices = `global_defs {
 	vrrp_version 2
 }

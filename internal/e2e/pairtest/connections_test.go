@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
-// Established connections must go on while other services and servers change, while the agent restarts, and while their
+// Established connections must survive while other services and servers change, while the agent restarts, and while their
 // own server drains.
 func TestConnectionsOutliveChangesRestartsAndADrain(t *testing.T) {
 	const connections, changes = 200, 100
@@ -45,7 +45,7 @@ func TestConnectionsOutliveChangesRestartsAndADrain(t *testing.T) {
 		case 1:
 			server("192.0.2.21:7", i)
 		case 2:
-			server("192.0.2.23:7", i) // nobody answers there
+			server("192.0.2.23:7", i) // unreachable
 		case 3:
 			remove(t, p.D1, "192.0.2.23:7")
 		}
@@ -97,7 +97,7 @@ func serveEcho(t *testing.T, h *lab.Host) {
 	lab.Background(t, server.Run)
 }
 
-// connect opens n connections, and returns when each has had an answer.
+// connect opens n connections, and waits for a response on each.
 func connect(t *testing.T, from *lab.Host, n int) *traffic.Connections {
 	t.Helper()
 	c, err := traffic.Connect(t.Context(), from, netip.AddrPortFrom(vip.Addr(), 7), n)
@@ -109,7 +109,7 @@ func connect(t *testing.T, from *lab.Host, n int) *traffic.Connections {
 	return c
 }
 
-// wantAnswers waits until every connection has had an answer to a new line.
+// wantAnswers waits until every connection has echoed a new line.
 func wantAnswers(t *testing.T, c *traffic.Connections) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)

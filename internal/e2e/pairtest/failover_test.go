@@ -257,7 +257,7 @@ func TestWrongTokenIsRefused(t *testing.T) {
 	}
 }
 
-// script writes an executable into the folder that both directors run scripts from.
+// script writes an executable into the directory that both directors run scripts from.
 func (p *pair) script(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(p.scripts, name)

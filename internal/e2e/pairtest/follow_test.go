@@ -13,10 +13,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// Two machines are directors, and the real servers of each other. The role moves there and back. Open connections
-// survive that, and no new one fails: a few that begin during the takeover do, because nobody has told the new active
-// director of them yet. The client has few ports, so that a port soon belongs to another connection than the kernels
-// remember.
+// Both directors are also real servers. The VIP fails over and back. Open connections survive, and new ones succeed, except
+// for a few that start during the takeover and are not yet synced to the new active director. The client has few ports, so
+// it soon reuses a port that the kernels still track.
 func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
 	testmark.Long(t)
 	for name, settings := range map[string]string{
@@ -58,11 +57,11 @@ func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
 	}
 }
 
-// follower is a service on a port that is in the table of the active director alone.
+// follower is a service on a port that is only in the active director's table.
 const follower = `{"address":"192.0.2.100","port":%d,"scheduler":"rr","forwarding_method":"dr","follow":"web",` +
 	`"health_check":{"interval":"500ms","timeout":"400ms","fall":3,"tcp":{}}}`
 
-// wantNewConnections checks that both directors answer, and that no connection fails.
+// wantNewConnections checks that both directors respond, and that no connection fails.
 func (p *pair) wantNewConnections(t *testing.T) {
 	t.Helper()
 	answers, err := traffic.Ask(t.Context(), p.Client, netip.AddrPortFrom(vip.Addr(), 80), 200)

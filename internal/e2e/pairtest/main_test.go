@@ -86,7 +86,7 @@ func (p *pair) configure(t *testing.T, instanceOptions string) {
 	}
 }
 
-// wantActive waits until the active director alone has the VIP.
+// wantActive waits until only the active director has the VIP.
 func (p *pair) wantActive(t *testing.T, active, backup *director.Director) {
 	t.Helper()
 	lab.Eventually(t, active.Host.Name()+" alone holds the VIP", func() bool {
@@ -120,7 +120,7 @@ func wantTable(t *testing.T, d *director.Director, weight1, weight2 int) {
 	})
 }
 
-// table returns a director's table, as commands that would make it.
+// table returns a director's table as ipvsadm commands.
 func table(t *testing.T, d *director.Director) string {
 	t.Helper()
 	text, err := d.Table(t.Context())

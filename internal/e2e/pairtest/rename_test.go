@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// Another name is no change to the kernel, to other routers or to clients.
+// A rename does not affect the kernel, other routers or clients.
 func TestNamesChangeBesideConnections(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)

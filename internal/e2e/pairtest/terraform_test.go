@@ -57,7 +57,7 @@ func TestChangeThatStopsAdvertsNeverMakesTwoActives(t *testing.T) {
 
 	apply(t, tf, "virtual_router_id=52")
 	p.wantActive(t, p.D1, p.D2)
-	time.Sleep(5 * time.Second) // a backup that hears nobody takes over after less than 4 s
+	time.Sleep(5 * time.Second) // a backup that receives no adverts takes over after less than 4 s
 	stop()
 	if n := <-both; n > 0 {
 		t.Errorf("both directors held the VIP %d times", n)
@@ -65,8 +65,8 @@ func TestChangeThatStopsAdvertsNeverMakesTwoActives(t *testing.T) {
 	p.wantActive(t, p.D1, p.D2)
 }
 
-// A hold keeps a backup from taking over during a change that takes long, as when Terraform dies in the middle. There
-// must not be two active directors until the hold ends.
+// A hold keeps a backup from taking over during a change that takes long, as when Terraform dies in the middle. There must
+// not be two active directors until the hold expires.
 func TestHeldBackupStaysOutHoweverLongTheRestTakes(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
@@ -104,7 +104,7 @@ func TestHeldBackupStaysOutHoweverLongTheRestTakes(t *testing.T) {
 	}
 }
 
-// countBothActive polls until ctx ends, and counts how often both directors had the VIP at the same time.
+// countBothActive polls until ctx is canceled, and counts how often both directors had the VIP at the same time.
 func (p *pair) countBothActive(ctx context.Context) (n int) {
 	has := func(d *director.Director) bool {
 		addresses, err := d.Host.Addresses()

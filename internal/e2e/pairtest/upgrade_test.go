@@ -13,8 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// An agent that takes over in an upgrade writes nothing to the kernel. The table keeps a server that is down and one
-// that drains, and connections and sync daemons go on.
+// An agent that takes over in an upgrade writes nothing to the kernel. The table keeps a server that is down and one that
+// drains, and connections and sync daemons survive.
 func TestUpgradeChangesNothingInTheKernel(t *testing.T) {
 	testmark.Long(t)
 	const connections, upgrades = 50, 3
@@ -27,7 +27,7 @@ func TestUpgradeChangesNothingInTheKernel(t *testing.T) {
 	put(t, p.D1, "/v1/virtual-servers/echo",
 		`{"address":"192.0.2.100","port":7,"scheduler":"rr","forwarding_method":"dr","initial_state":"up",
 		"drain_timeout":"10m","health_check":{"interval":"500ms","timeout":"400ms","fall":2,"tcp":{}}}`)
-	for _, address := range []string{"192.0.2.21:7", "192.0.2.22:7", "192.0.2.23:7"} { // nobody answers at the last
+	for _, address := range []string{"192.0.2.21:7", "192.0.2.22:7", "192.0.2.23:7"} { // the last one is unreachable
 		put(t, p.D1, serverPath(address), `{"weight":1}`)
 	}
 	lab.Eventually(t, "d1 holds the VIP", func() bool { return holds(t, p.D1) })
