@@ -18,13 +18,13 @@ import (
 
 const bothRolesExample = "../../../examples/directors-are-servers"
 
-// bothRoles are two machines that are directors and real servers at once, and clients that ask all the time.
+// bothRoles is two VMs that are both directors and real servers, under continuous client traffic.
 type bothRoles struct {
 	migration
 	echo netip.AddrPort
 }
 
-// A machine answers on port 80 with its name, and on port 7 with what it is told. Every Debian has Perl.
+// Each VM responds with its name on port 80, and echoes on port 7. Debian always includes Perl.
 const (
 	server = `use IO::Select;
 use IO::Socket::INET;
@@ -46,7 +46,7 @@ while (1) {
 	}
 }
 `
-	// permanent keeps what the page sets up, as it says.
+	// permanent makes the example's setup persistent, as its page describes.
 	permanent = `
 printf 'net.ipv4.conf.all.%s\n' arp_ignore=1 arp_announce=2 >/etc/sysctl.d/real-server.conf
 printf '[Match]\nName=lo\n[Network]\nAddress=192.0.2.100/32\n' >/etc/systemd/network/lo.network
@@ -73,7 +73,7 @@ resource "lvs_real_server" "echo" {
 END`
 )
 
-// The test runs the commands of the example's page on two machines, and moves the role in all ways there are.
+// The test runs the commands of the example's page on two VMs, and triggers every kind of failover.
 func TestDirectorsThatAreRealServersKeepTheirClients(t *testing.T) {
 	testmark.Full(t, "examples.TestExamples/directors-are-servers", "pairtest.TestTakeoverBetweenDirectorsThatAreRealServers",
 		"TestClientsAreServedThroughMaintenanceAndAPowerCut", "TestScriptsInTheService")
@@ -171,7 +171,7 @@ func (b *bothRoles) machine(name string) *machine.Machine {
 	return b.d2
 }
 
-// waitForActive waits until one machine alone has the address beside the one on lo, and the services.
+// waitForActive waits until only one VM has the services, and has the VIP on an interface other than lo.
 func (b *bothRoles) waitForActive(t *testing.T, name string) {
 	t.Helper()
 	b.eventually(t, name+" alone is active", func() bool {
@@ -185,7 +185,7 @@ func (b *bothRoles) waitForActive(t *testing.T, name string) {
 	})
 }
 
-// wantServedBy waits until no new connection fails, and each of these machines answers.
+// wantServedBy waits until no new connection fails, and each of these VMs responds.
 func (b *bothRoles) wantServedBy(t *testing.T, names ...string) {
 	t.Helper()
 	b.eventually(t, fmt.Sprintf("%q answer, and nobody fails", names), func() bool {

@@ -9,7 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/machine"
 )
 
-// installPackaging puts the files of agent/packaging where the guide says.
+// installPackaging installs the files of agent/packaging at their documented paths.
 func installPackaging(t *testing.T, m *machine.Machine, tree string) {
 	t.Helper()
 	installFile(t, m, filepath.Join(tree, "agent/packaging/lvs-agent.service"), "/etc/systemd/system/lvs-agent.service",
@@ -18,7 +18,7 @@ func installPackaging(t *testing.T, m *machine.Machine, tree string) {
 		0o644)
 }
 
-// installFile copies a file to the machine.
+// installFile copies a file to the VM.
 func installFile(t *testing.T, m *machine.Machine, from, to string, mode os.FileMode) {
 	t.Helper()
 	f, err := os.Open(from)
@@ -31,7 +31,7 @@ func installFile(t *testing.T, m *machine.Machine, from, to string, mode os.File
 	}
 }
 
-// shell runs a script as root, and returns its output. The script ends at the first command that fails.
+// shell runs a script as root, and returns its output. The script stops at the first command that fails.
 func shell(t *testing.T, m *machine.Machine, script string) string {
 	t.Helper()
 	output, err := m.Output(t.Context(), "sh", "-ec", script)

@@ -71,7 +71,7 @@ func (p *pair) upgradePackage(version string) func(*testing.T) {
 		p.adverts.reset()
 		shell(t, p.d1, takeOver("DEBIAN_FRONTEND=noninteractive apt-get install --yes /root/lvs-agent.deb"))
 		gap := p.adverts.longestGap()
-		// The released version made no certificate to ask the other directors with.
+		// The released version created no reader certificate.
 		shell(t, p.d1, "runuser -u lvs-agent -- grep CERTIFICATE /etc/lvs-agent/reader.pem")
 		t.Logf("the longest time between two adverts: %s", gap)
 		if gap > 2*time.Second {
@@ -95,7 +95,7 @@ func (p *pair) installUnderPolicy(t *testing.T) {
 	}
 }
 
-// refuseOlderPackage tries to go back to an agent that does not know the layout of the state.
+// refuseOlderPackage tries to downgrade to an agent that does not know the layout of the state.
 func (p *pair) refuseOlderPackage(t *testing.T) {
 	installFile(t, p.d1, packageWith(t, "0.9.0", "newest=", "newest=0 # "), "/root/older.deb", 0o644)
 	output := shell(t, p.d1, `
@@ -108,7 +108,7 @@ func (p *pair) refuseOlderPackage(t *testing.T) {
 	}
 }
 
-// removePackage removes the agent from a director whose services nobody else has: first the package, and then all of it.
+// removePackage removes and then purges the package on a standalone director.
 func removePackage(t *testing.T, m *machine.Machine) {
 	const service = "-A -t 192.0.2.100:80 -s wlc\n"
 	output := shell(t, m, "apt-get remove --yes lvs-agent 2>&1")

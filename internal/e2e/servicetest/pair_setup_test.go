@@ -16,10 +16,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
-// pair is a site as the guide "Getting started" sets it up: two directors, d1 with the higher priority, and a client
-// that asks for their service all the time. The directors have an interface for clients and one for their APIs.
+// pair is a site as the guide "Getting started" sets it up: two directors, d1 with the higher priority, and a client that
+// sends requests continuously. The directors have an interface for clients and one for their APIs.
 //
-// Each director balances to a real server of its own, via-d1 or via-d2, so an answer tells which way it came.
+// Each director balances to a real server of its own, via-d1 or via-d2, so a response identifies the director that forwarded
+// the request.
 type pair struct {
 	d1, d2  *machine.Machine
 	running []*machine.Machine // those that have power
@@ -66,8 +67,7 @@ func newPair(t *testing.T) *pair {
 	return p
 }
 
-// install installs the agent on both directors: the released version by hand on d1, as its guide said, and the package
-// on d2, as today's guide says.
+// install installs the released version manually on d1, and the package on d2, each following its own guide.
 func (p *pair) install(t *testing.T, releasedProgram, releasedTree string) {
 	t.Helper()
 	installFile(t, p.d1, releasedProgram, "/usr/bin/lvs-agent", 0o755)

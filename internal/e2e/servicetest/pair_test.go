@@ -14,8 +14,8 @@ import (
 
 // outcome is what an event on d1 leads to.
 type outcome struct {
-	active string // the director that alone has the address afterwards
-	served string // the real servers that answered, from just before the event until its end
+	active string // the only director with the VIP afterward
+	served string // the real servers that responded, from just before the event until its end
 }
 
 var (
@@ -24,12 +24,12 @@ var (
 	returns = outcome{"d1", "via-d1 via-d2"} // also where it leaves first
 )
 
-// maxGap is how long clients may be without an answer on a slow machine. An orderly handover takes well under a second,
-// a takeover after a crash three intervals of 200 ms and a little.
+// maxGap is the longest acceptable outage on a slow host. A graceful handover takes well under a second, and a takeover
+// after a crash slightly more than three 200 ms intervals.
 const maxGap = 3 * time.Second
 
-// recoveryTimeout is how long a pair may take to serve again after an event, on a slow machine. It is less than the two
-// minutes for which systemd waits for a network that does not come.
+// recoveryTimeout is how long a pair may take to serve again after an event, on a slow host. It is less than the two minutes
+// for which systemd waits for a network that does not come.
 const recoveryTimeout = 100 * time.Second
 
 // Maintenance of a director interrupts clients for a moment at most: see upgrading.md.
@@ -49,8 +49,8 @@ func TestClientsAreServedThroughMaintenanceAndAPowerCut(t *testing.T) {
 		want    outcome
 	}{
 		{"package in the place of the released version", p.upgradePackage("1.0.0"), stays},
-		// The interface's own address is away meanwhile, for a second or two on a slow machine. The role stays for as
-		// long as others wait for a silent router: three intervals, which are of 1 s until later.
+		// The interface loses its own address for a second or two on a slow host. The director stays active for three
+		// advertisement intervals, which are still 1 s at this point.
 		{"restart of systemd-networkd", d1("systemctl restart systemd-networkd"), stays},
 		{"restart of systemd-networkd as doctor advises", p.followDoctor, stays},
 		{"stop after the upgrade", p.stop, leaves},
@@ -107,7 +107,7 @@ func (p *pair) readLog(t *testing.T) {
 	}
 }
 
-// waitForActive waits until clients are served through a director, and it alone has the address.
+// waitForActive waits until clients are served through a director, and only it has the address.
 func (p *pair) waitForActive(t *testing.T, director string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
@@ -141,7 +141,7 @@ func (p *pair) holders(t *testing.T) (names []string) {
 }
 
 // takeOver returns a script that upgrades the agent with a command. It fails unless another process with the installed
-// program has taken over, and found the table as it leaves it: a service that was made anew would count from 0.
+// program has taken over, and found the table as it leaves it: a service that was recreated would count from 0.
 func takeOver(command string) string {
 	return `
 pid() { systemctl show --property=MainPID --value lvs-agent; }
@@ -190,7 +190,7 @@ func (p *pair) rebootWithoutManagement(t *testing.T) {
 	}
 }
 
-// restoreManagement gives the network of the API its address back, and waits until the API answers there.
+// restoreManagement gives the network of the API its address back, and waits until the API responds there.
 func (p *pair) restoreManagement(t *testing.T) {
 	shell(t, p.d1, `
 		mv /root/eth1.network /etc/systemd/network

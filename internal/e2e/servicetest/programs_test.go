@@ -20,7 +20,7 @@ const (
 )
 
 // A notify script that keepalived ran as root runs unchanged when agent.hcl grants it that. Without a grant, each error
-// says what to write there.
+// shows the lines to add.
 func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
@@ -40,7 +40,7 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 	}
 	d1, d2 := directors[0], directors[1]
 
-	// Without a grant the plan is refused.
+	// Without a grant the plan is rejected.
 	want := notifyScript + ` is outside /etc/lvs-agent/scripts, the agent's scripts.directory: put the program itself ` +
 		`there, or allow it to run where it is: program "` + notifyScript + `" { user = "NAME" } in agent.hcl, and systemctl ` +
 		`reload lvs-agent`
@@ -48,7 +48,7 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 		t.Errorf("without a grant it says\n%s\nand not\n%s", got, want)
 	}
 
-	// d1 has the grant of the guide, and d2 one that gives nothing but the place.
+	// d1 has the grant of the guide, and d2 one that allows only the path.
 	shell(t, d1, `cat /root/agent.hcl /root/granted.hcl >/etc/lvs-agent/agent.hcl; lvs-agent validate; systemctl reload lvs-agent`)
 	shell(t, d2, `chmod 755 `+notifyScript+`
 		{ cat /root/agent.hcl; echo 'program "`+notifyScript+`" {}'; } >/etc/lvs-agent/agent.hcl; systemctl reload lvs-agent`)
@@ -61,7 +61,7 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 	changed := func(d *machine.Machine) bool {
 		text := shell(t, d, "ip route; ipvsadm -L --timeout")
 		if strings.Contains(text, route) != strings.Contains(text, timeouts) {
-			return false // the script is at work
+			return false // the script is still running
 		}
 		return strings.Contains(text, route)
 	}
@@ -84,7 +84,7 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 		t.Errorf("on d1 it failed: %s", got.Reason)
 	}
 
-	// The unit is the bound of what can be granted. The error says how to widen it.
+	// The unit limits what can be granted. The error explains how to widen it.
 	shell(t, d1, `sed -i 's/net_admin/sys_time/' /etc/lvs-agent/agent.hcl`)
 	got := shell(t, d1, "lvs-agent validate 2>&1 || true")
 	want = `/etc/lvs-agent/agent.hcl:2: program "` + notifyScript + `": the agent's service does not have sys_time itself: give it `
@@ -105,7 +105,8 @@ func TestKeepalivedScriptRunsWithItsRights(t *testing.T) {
 	})
 }
 
-// putGateway sends a director the instance of examples/guides/hooks/keepalived.tf. It returns the answer if it is refused.
+// putGateway sends a director the instance of examples/guides/hooks/keepalived.tf. It returns the response if the request is
+// rejected.
 func putGateway(t *testing.T, d *machine.Machine, priority int) string {
 	t.Helper()
 	return shell(t, d, fmt.Sprintf(`curl --silent --show-error --output /root/answer --write-out '%%{http_code}' \
@@ -115,7 +116,7 @@ func putGateway(t *testing.T, d *machine.Machine, priority int) string {
 		http://agent/v1/vrrp-instances/VI_1 | grep -q ^2 || cat /root/answer`, priority, notifyScript))
 }
 
-// jsonText returns a text as it stands in JSON, without the quotes around it.
+// jsonText returns text with JSON escaping, without the surrounding quotes.
 func jsonText(t *testing.T, text string) string {
 	t.Helper()
 	quoted, err := json.Marshal(text)
@@ -125,7 +126,7 @@ func jsonText(t *testing.T, text string) string {
 	return strings.Trim(string(quoted), `"`)
 }
 
-// gatewayHook returns what the director says of the hook.
+// gatewayHook returns the hook's status.
 func gatewayHook(t *testing.T, d *machine.Machine) spec.HookStatus {
 	t.Helper()
 	var status spec.Status
@@ -135,7 +136,7 @@ func gatewayHook(t *testing.T, d *machine.Machine) spec.HookStatus {
 	return status.Hooks["vrrp_instance/VI_1/keepalived"]
 }
 
-// awaitMachine waits until something is so on a machine.
+// awaitMachine waits until a condition holds on a VM.
 func awaitMachine(t *testing.T, d *machine.Machine, what string, done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(200 * time.Millisecond) {

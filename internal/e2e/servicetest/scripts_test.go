@@ -50,8 +50,8 @@ systemd-run --unit=fake-haproxy /usr/sbin/haproxy infinity
 systemctl start lvs-agent
 `
 
-// Common check scripts work in the systemd service if its user for scripts may do what they do. Otherwise the reason of
-// the failure says what is missing. See the table "What a script may do" of the guide "Security".
+// Common check scripts work in the systemd service if its user for scripts may do what they do. Otherwise the error reports
+// what is missing. See the table "What a script may do" of the guide "Security".
 func TestScriptsInTheService(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
@@ -83,7 +83,7 @@ func TestScriptsInTheService(t *testing.T) {
 		"test -e /tmp/maintenance": "",
 		"echo up >/var/log/lvs-check/log; echo up >/run/lvs-check/state": "",
 		"systemctl is-active lvs-agent":                                  "",
-		// What compilers at run time do: memory that can be written and then executed.
+		// JIT compilers need memory that is both writable and executable.
 		`perl -e 'syscall(9, 0, 4096, 7, 34, -1, 0) > 0 or die "$!\n"'`: "",
 		"killall -0 haproxy": `exit status 1: haproxy: no process found (run as lvs-check, without capabilities; ` +
 			`a script cannot signal the processes of other users: ` +
@@ -155,7 +155,7 @@ func TestScriptsInTheService(t *testing.T) {
 	if !all["granted"].Passing {
 		t.Errorf("a granted program that starts a service: %s", all["granted"].Reason)
 	}
-	// The next check is in an hour: the agent notices the end through the kernel.
+	// The next check is in an hour: the agent notices the exit through the kernel.
 	if _, err := m.Output(t.Context(), "systemctl", "stop", "fake-haproxy"); err != nil {
 		t.Fatal(err)
 	}
