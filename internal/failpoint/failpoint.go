@@ -2,26 +2,26 @@
 // does nothing unless the program was built with the tag failpoints.
 package failpoint
 
-// Point is such a point.
+// Point is the name of a failpoint.
 type Point string
 
 // The points, in the order of the steps of a write. Each comes after its step.
 const (
-	// Validated: the request is valid, and nothing has changed.
+	// Validated is reached when the request is valid, before anything has changed.
 	Validated Point = "validated"
-	// Written: the change is in the transaction, which is not committed.
+	// Written is reached when the change is in an uncommitted transaction.
 	Written Point = "written"
-	// Persisted: the change is on disk, and no part of the agent knows of it.
+	// Persisted is reached when the change is on disk, before any component has received it.
 	Persisted Point = "persisted"
-	// Applied: the kernel has the change, and was not read back.
+	// Applied is reached when the kernel has the change, before it is read back.
 	Applied Point = "applied"
-	// ReadBack: the kernel was read back, and the request is not answered.
+	// ReadBack is reached after the kernel was read back, before the response is sent.
 	ReadBack Point = "read_back"
 )
 
 // Points lists every Point.
 func Points() []Point { return []Point{Validated, Written, Persisted, Applied, ReadBack} }
 
-// Variable names the environment variable with the path of the file that holds the point at which the program
-// ends. The file may come, change and go while it runs.
+// Variable is the environment variable with the path of a file that names the active failpoint. The file can be created,
+// changed and removed while the program runs.
 const Variable = "LVS_FAILPOINT"

@@ -2,5 +2,5 @@
 
 package failpoint
 
-// Reach says that the program is at a point.
+// Reach marks a failpoint. It does nothing in this build.
 func Reach(Point) {}

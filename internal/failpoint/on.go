@@ -7,12 +7,12 @@ import (
 	"syscall"
 )
 
-// Reach says that the program is at a point, and ends it there if a test wants that: at once, with nothing closed.
+// Reach kills the process immediately, without cleanup, if a test has activated p.
 func Reach(p Point) {
 	wanted, err := os.ReadFile(os.Getenv(Variable))
 	if err != nil || Point(wanted) != p {
 		return
 	}
 	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
-	select {} // not one step further
+	select {} // block until the signal arrives
 }
