@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Sleep waits for a duration, and returns false if the context ends first.
+// Sleep waits for a duration, and returns false if ctx is canceled first.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
