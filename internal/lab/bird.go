@@ -17,7 +17,7 @@ type BIRD struct {
 	log  LogBuffer
 }
 
-// FindBIRD returns an error that says how to get BIRD, if it is not there.
+// FindBIRD returns an error with installation instructions if BIRD is not found.
 func FindBIRD() error {
 	_, err := findBIRD()
 	return err
@@ -25,7 +25,7 @@ func FindBIRD() error {
 
 func findBIRD() (unpacked, error) { return findUnpacked("bird", "usr/sbin/bird") }
 
-// StartBIRD starts BIRD with that configuration, and returns when it takes commands. It runs until the context ends.
+// StartBIRD starts BIRD with the given configuration, and waits until it accepts commands. It runs until ctx is canceled.
 func (h *Host) StartBIRD(ctx context.Context, config string) (*BIRD, error) {
 	root, err := findBIRD()
 	if err != nil {
@@ -63,7 +63,7 @@ func (h *Host) StartBIRD(ctx context.Context, config string) (*BIRD, error) {
 
 func (b *BIRD) socket() string { return filepath.Join(b.dir, "control") }
 
-// Run gives BIRD a command, such as show protocols all, and returns what it says.
+// Run runs a BIRD command, such as "show protocols all", and returns its output.
 func (b *BIRD) Run(ctx context.Context, command string) (string, error) {
 	cmd := b.host.Command(ctx, append([]string{b.root.file("usr/sbin/birdcl"), "-s", b.socket()}, strings.Fields(command)...)...)
 	cmd.Env = b.root.environment()

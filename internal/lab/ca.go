@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// CA is a certificate authority that lasts as long as its folder does.
+// CA is a temporary certificate authority that stores its files in a directory.
 type CA struct {
 	dir  string
 	cert *x509.Certificate
@@ -28,7 +28,7 @@ type CA struct {
 // Longer than any test takes.
 const certificateLifetime = 24 * time.Hour
 
-// NewCA makes an authority and writes its certificate to ca.pem in the folder.
+// NewCA creates a CA and writes its certificate to ca.pem in dir.
 func NewCA(dir string) (*CA, error) {
 	template, key, err := newCertificate("lab CA")
 	if err != nil {
@@ -51,10 +51,10 @@ func NewCA(dir string) (*CA, error) {
 	return ca, nil
 }
 
-// File returns the path of the authority's certificate.
+// File returns the path of the CA certificate.
 func (ca *CA) File() string { return filepath.Join(ca.dir, "ca.pem") }
 
-// Client returns a client that trusts the authority, and connects from a host: also while that one's link is cut, to itself.
+// Client returns an HTTP client that trusts the CA and connects from h. It can reach h itself even while the link is cut.
 func (ca *CA) Client(h *Host) *http.Client {
 	pool := x509.NewCertPool()
 	pool.AddCert(ca.cert)
@@ -65,13 +65,12 @@ func (ca *CA) Client(h *Host) *http.Client {
 	}}
 }
 
-// Issue makes a certificate for a server or a client and writes it and its key to the folder, as
-// NAME.pem and NAME-key.pem. The addresses are those that a server is reached at.
+// Issue creates a server or client certificate for the given addresses, and writes NAME.pem and NAME-key.pem to the CA's directory.
 func (ca *CA) Issue(name string, addresses ...netip.Addr) (certFile, keyFile string, err error) {
-	return ca.IssueFor(name, -time.Hour, certificateLifetime, addresses...) // a clock may be a little late
+	return ca.IssueFor(name, -time.Hour, certificateLifetime, addresses...) // allow for clock skew
 }
 
-// IssueFor is Issue for a certificate that begins and ends so long from now.
+// IssueFor is like Issue, with a validity period given as offsets from now.
 func (ca *CA) IssueFor(name string, begins, ends time.Duration,
 	addresses ...netip.Addr,
 ) (certFile, keyFile string, err error) {
@@ -104,7 +103,7 @@ func (ca *CA) IssueFor(name string, begins, ends time.Duration,
 	return certFile, keyFile, nil
 }
 
-// newCertificate returns what all certificates here have in common, and a new key.
+// newCertificate returns a base certificate template and a new key.
 func newCertificate(name string) (*x509.Certificate, *ecdsa.PrivateKey, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -118,7 +117,7 @@ func newCertificate(name string) (*x509.Certificate, *ecdsa.PrivateKey, error) {
 	return &x509.Certificate{
 		SerialNumber: serial,
 		Subject:      pkix.Name{CommonName: name},
-		NotBefore:    now.Add(-time.Hour), // a clock may be a little late
+		NotBefore:    now.Add(-time.Hour), // allow for clock skew
 		NotAfter:     now.Add(certificateLifetime),
 	}, key, nil
 }

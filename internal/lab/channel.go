@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A channel leads from a guest to its host. Towards the host it is a serial port. Towards the guest, the driver of that
-// port stops for good once its buffer is full. So the data goes into files, and a single byte announces each. Each
-// write has a file of its own, because the guest would see an old copy of one that it has read before.
+// A channel connects a guest to its host. From guest to host, it is a serial port. In the other direction, the serial driver
+// hangs once its buffer is full, so data is written to files and one byte on the port announces each. Every write uses a new
+// file, because the guest would see a cached copy of a file that it has already read.
 
 // hostChannel is the host's end of a channel.
 type hostChannel struct {
@@ -33,8 +33,7 @@ func (e *hostChannel) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// newChannel makes a channel. dir is a folder that the guest sees, too. end is to become a file descriptor of the
-// guest's kernel.
+// newChannel creates a channel. dir must be shared with the guest. The caller passes end to the guest kernel as a file descriptor.
 func newChannel(dir string) (line io.ReadWriteCloser, end *os.File, err error) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

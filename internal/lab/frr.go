@@ -18,7 +18,7 @@ type FRR struct {
 	log  LogBuffer
 }
 
-// FindFRR returns an error that says how to get FRR, if it is not there.
+// FindFRR returns an error with installation instructions if FRR is not found.
 func FindFRR() error {
 	_, err := findFRR()
 	return err
@@ -26,7 +26,7 @@ func FindFRR() error {
 
 func findFRR() (unpacked, error) { return findUnpacked("frr", "usr/lib/frr/bgpd") }
 
-// FRRVersion returns what FRR says of its version.
+// FRRVersion returns FRR's version output.
 func FRRVersion() (string, error) {
 	root, err := findFRR()
 	if err != nil {
@@ -38,7 +38,7 @@ func FRRVersion() (string, error) {
 	return string(said), err
 }
 
-// StartFRR starts FRR's zebra and further daemons with that configuration. They run until the context ends.
+// StartFRR starts zebra and the given daemons with a configuration. They run until ctx is canceled.
 func (h *Host) StartFRR(ctx context.Context, config string, daemons ...string) (*FRR, error) {
 	root, err := findFRR()
 	if err != nil {
@@ -82,7 +82,7 @@ func withVTYGroup(groups string) string {
 // frrStartTimeout bounds the wait for a daemon's command socket.
 const frrStartTimeout = time.Minute
 
-// start starts a daemon, and returns when it takes commands.
+// start starts a daemon, and waits until it accepts commands.
 func (f *FRR) start(ctx context.Context, daemon string) error {
 	argv := []string{f.root.file("usr/lib/frr/" + daemon), "--log", "stdout", "--log-level", "informational",
 		"-f", filepath.Join(f.dir, "frr.conf"), "-i", filepath.Join(f.dir, daemon+".pid"), "-z", filepath.Join(f.dir, "zserv"),
@@ -116,7 +116,7 @@ func (f *FRR) start(ctx context.Context, daemon string) error {
 	}
 }
 
-// command runs a program of FRR with its libraries and its group, and without asking root for a password.
+// command runs an FRR program with its libraries and group, and without a password prompt.
 func (f *FRR) command(ctx context.Context, argv ...string) *exec.Cmd {
 	script := "mount --bind " + filepath.Join(f.dir, "group") + " /etc/group && mount -t tmpfs tmpfs /etc/pam.d && " +
 		"printf 'auth sufficient pam_rootok.so\naccount sufficient pam_rootok.so\n' >/etc/pam.d/frr && exec \"$@\""
@@ -125,7 +125,7 @@ func (f *FRR) command(ctx context.Context, argv ...string) *exec.Cmd {
 	return cmd
 }
 
-// Run gives a daemon commands as vtysh does, one after another, and returns what it says.
+// Run sends commands to a daemon in order, as vtysh does, and returns the output.
 func (f *FRR) Run(ctx context.Context, daemon string, commands ...string) (string, error) {
 	argv := []string{f.root.file("usr/bin/vtysh"), "--vty_socket", f.dir, "--config_dir", f.dir, "-d", daemon}
 	for _, c := range commands {

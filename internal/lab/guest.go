@@ -17,21 +17,19 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
-// Guest is a user-mode Linux machine that boots, runs one command as root, and halts. Its root file
-// system is the host's, with the rights that the caller has there, so a program built outside runs
-// inside as it is, and relative paths mean the same. Its own are the kernel, the processes, the
-// network, /run, /dev/shm, and the folder for temporary files (TMPDIR is /run/tmp).
+// Guest is a user-mode Linux VM that boots, runs one command as root, and halts. It uses the host's root file system with
+// the caller's permissions, so host binaries and relative paths work unchanged. It has its own kernel, processes, network,
+// /run, /dev/shm and temporary directory (TMPDIR is /run/tmp).
 //
-// It needs no privilege. It has one CPU, starts processes slowly, and cannot run a binary built with
-// the race detector. The zero value is ready to use, by several callers at once.
+// It needs no privilege. It has one CPU, starts processes slowly, and cannot run a binary built with the race detector. The
+// zero value is ready to use, and safe for concurrent use.
 type Guest struct {
-	// Memory is how much the guest has, as the kernel reads it (512M, 2G). Empty is 2G. The host
-	// gives only what is used.
+	// Memory is the guest's memory in kernel syntax, such as 512M. It defaults to 2G. The host allocates only what is used.
 	Memory string
-	// Dir is the folder that the command starts in. Empty is the caller's.
+	// Dir is the command's working directory. It defaults to the caller's.
 	Dir string
-	// Env is the command's environment as NAME=value. Nil is the caller's. TMPDIR, LVS_LAB_GUEST and
-	// a PATH that reaches the sbin folders are seen to in either case.
+	// Env is the command's environment as NAME=value. It defaults to the caller's. TMPDIR, LVS_LAB_GUEST and a PATH with the
+	// sbin directories are always set.
 	Env []string
 	// Stock boots the distribution's kernel under QEMU instead, for what the user-mode kernel lacks: nftables for IP. It
 	// takes about ten seconds longer, and the guest may not see later changes to files outside of MakeFolder.
@@ -40,16 +38,15 @@ type Guest struct {
 	CountInstructions bool
 }
 
-// In the command's environment when it runs inside a guest.
+// guestVariable is set in the environment of a command that runs in a guest.
 const guestVariable = "LVS_LAB_GUEST"
 
-// IsGuest tells whether this process runs in a guest.
+// IsGuest reports whether this process runs in a guest.
 func IsGuest() bool { return os.Getenv(guestVariable) != "" }
 
-// Run boots the guest and runs a command in it. What the command prints, on standard output and
-// standard error, goes to output while it runs. Its standard input is empty. The exit status is the
-// command's, 128 + n if signal n ended it; an error means that it has none: the guest did not boot,
-// or the context ended first, which ends the guest at once.
+// Run boots the guest and runs a command with empty standard input, streaming its standard output and standard error to
+// output. It returns the command's exit status, or 128+n for signal n. An error means that there is no status: the guest did
+// not boot, or ctx was canceled, which kills the guest immediately.
 func (g Guest) Run(ctx context.Context, output io.Writer, argv ...string) (exitStatus int, err error) {
 	if len(argv) == 0 {
 		return 0, errors.New("run in guest: no command")
@@ -83,7 +80,7 @@ func (g Guest) Run(ctx context.Context, output io.Writer, argv ...string) (exitS
 //go:embed guest/init.sh
 var guestInit []byte
 
-// prepare writes what the guest reads: its init and the command.
+// prepare writes the guest's init script and the command.
 func (g Guest) prepare(work string, argv []string) error {
 	command, err := g.script(work, argv)
 	if err != nil {
@@ -105,8 +102,7 @@ func (g Guest) prepare(work string, argv []string) error {
 	return os.Mkdir(filepath.Join(work, "outside"), 0o755)
 }
 
-// script returns the shell script that becomes the command: its folder, its environment and nothing
-// else, its arguments.
+// script returns a shell script that execs the command in its working directory, with exactly its environment.
 func (g Guest) script(work string, argv []string) ([]byte, error) {
 	dir, env := g.Dir, g.Env
 	if dir == "" {
@@ -129,7 +125,7 @@ func (g Guest) script(work string, argv []string) ([]byte, error) {
 	// later ones win
 	fmt.Fprintf(&b, " TMPDIR=/run/tmp %s=1 %s=%s", guestVariable, outsideVariable,
 		uml.Quote(filepath.Join(work, "outside")))
-	// where init.sh had to tell modprobe of its folder
+	// Set if init.sh had to point modprobe to the module directory.
 	b.WriteString(` ${MODPROBE_OPTIONS:+"MODPROBE_OPTIONS=$MODPROBE_OPTIONS"}`)
 	for _, arg := range argv {
 		fmt.Fprintf(&b, " %s", uml.Quote(arg))
@@ -155,7 +151,7 @@ func (g Guest) startUserMode(ctx context.Context, work string, serial *os.File) 
 	return kernel.Exited, kernel.Console.String, nil
 }
 
-// boot runs the guest until it halts and returns the end of what its kernel said.
+// boot runs the guest until it halts and returns the tail of its console output.
 func (g Guest) boot(ctx context.Context, work string, output io.Writer) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -176,9 +172,9 @@ func (g Guest) boot(ctx context.Context, work string, output io.Writer) (string,
 	go serveOutside(ctx, line)
 	err = uml.CopyGrowing(filepath.Join(work, "output"), output, exited)
 	if err != nil {
-		cancel() // nobody reads the output
+		cancel() // the output has no reader
 	}
 	<-exited
-	// Whether the command ended is in its status file.
+	// The status file shows whether the command finished.
 	return console(), err
 }

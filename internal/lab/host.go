@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Host is a machine of a Network: a network namespace with the interface eth0. Files, users and
-// processes are those of the machine that it runs on.
+// Host is a node of a Network: a network namespace with the interface eth0. It shares files, users and processes with the
+// system that it runs on.
 type Host struct {
 	name    string
 	network *Network
@@ -26,7 +26,7 @@ type Host struct {
 	eth0    netlink.Link
 	port    netlink.Link // the switch's end of eth0
 
-	addresses []netip.Prefix // that eth0 was made with
+	addresses []netip.Prefix // initial addresses of eth0
 	filters   netlink.Qdisc  // of port, while packets pass in one direction only
 }
 
@@ -45,17 +45,16 @@ func (h *Host) plugIn(addresses []netip.Prefix) (err error) {
 	return h.Restore()
 }
 
-// RemoveInterface takes eth0 away, as a driver that is unloaded does.
+// RemoveInterface deletes eth0, as unloading its driver would.
 func (h *Host) RemoveInterface() error {
-	h.filters = nil // they go with the port
+	h.filters = nil // deleted with the port
 	if err := h.network.sw.links.LinkDel(h.port); err != nil {
 		return fmt.Errorf("remove eth0 of %s: %w", h.name, err)
 	}
 	return nil
 }
 
-// AddInterface makes eth0 again after RemoveInterface: another interface of the same name, with the addresses
-// that the host began with.
+// AddInterface recreates eth0 with its initial addresses after RemoveInterface.
 func (h *Host) AddInterface() error {
 	if err := h.plugIn(h.addresses); err != nil {
 		return fmt.Errorf("add eth0 to %s: %w", h.name, err)
@@ -163,7 +162,7 @@ func (h *Host) Isolate() error {
 	return nil
 }
 
-// PlugIn gives eth0 a carrier after Cut, and no packet passes until Restore: a switch port in its first half a minute.
+// PlugIn restores the carrier after Cut, but passes no packets until Restore, like a switch port that spanning tree still blocks.
 func (h *Host) PlugIn() error {
 	if err := errors.Join(h.Isolate(), h.network.sw.links.LinkSetUp(h.port)); err != nil {
 		return fmt.Errorf("plug %s in: %w", h.name, err)
@@ -182,11 +181,10 @@ func (h *Host) Restore() error {
 	return nil
 }
 
-// waitLocal returns when the IPv6 addresses of an interface are usable. The kernel makes them so a little later than
-// the interface is up.
+// waitLocal waits until an interface's IPv6 addresses are usable, which is slightly after the interface comes up.
 func waitLocal(links *netlink.Handle, link netlink.Link) error {
 	addresses, err := links.AddrList(link, netlink.FAMILY_V6)
-	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) { // which others' changes cause; the list is that of one link
+	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) { // caused by changes to other links
 		return err
 	}
 	for _, a := range addresses {
@@ -217,20 +215,17 @@ func waitUp(links *netlink.Handle, link netlink.Link) error {
 	}
 }
 
-// carrierTimeout is for a change of carrier, which the kernel may report a second late, and a loaded machine later.
+// carrierTimeout bounds the wait for a carrier change, which the kernel can report a second late, or later under load.
 const carrierTimeout = 10 * time.Second
 
-// Do calls fn on a thread of its own in the host's namespace. What fn opens (sockets, netlink
-// handles, processes) is the host's and stays so after fn has returned. Goroutines that fn starts
-// are not on the host.
+// Do calls fn on a dedicated thread in the host's namespace. Sockets, netlink handles and processes that fn creates stay in
+// that namespace. Goroutines that fn starts do not run in it.
 func (h *Host) Do(fn func() error) error { return h.ns.do(fn) }
 
-// Command returns a command that will run on the host. Its process is the command's own (nothing
-// stands between), in a process group of its own, and the group is killed when the context ends or
-// the network is taken down.
+// Command returns a command that runs on the host in its own process group, with no wrapper process. The group is killed
+// when ctx is canceled or the network is closed.
 func (h *Host) Command(ctx context.Context, argv ...string) *exec.Cmd {
-	// ip-netns becomes the command, so the process that is started is the command's. Unlike a thread
-	// in the namespace, it shows the host's own /sys/class/net, too.
+	// ip netns exec replaces itself with the command. Unlike a thread in the namespace, it also mounts the host's /sys/class/net.
 	cmd := exec.CommandContext(ctx, "ip", append([]string{"netns", "exec", h.ns.name}, argv...)...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
@@ -238,8 +233,7 @@ func (h *Host) Command(ctx context.Context, argv ...string) *exec.Cmd {
 	return cmd
 }
 
-// Output runs a command on the host and returns its standard output. The error has what it wrote to
-// standard error.
+// Output runs a command on the host and returns its standard output. The error includes its standard error.
 func (h *Host) Output(ctx context.Context, argv ...string) (string, error) {
 	cmd := h.Command(ctx, argv...)
 	var stdout, stderr bytes.Buffer
@@ -261,8 +255,8 @@ func (h *Host) Listen(ctx context.Context, network, address string) (l net.Liste
 	return l, err
 }
 
-// DialContext connects from the host. It fits http.Transport. The address is of numbers: a name would
-// be looked up from another namespace.
+// DialContext connects from the host, and can be used in an http.Transport. The address must be numeric, because a name
+// would be resolved in another namespace.
 func (h *Host) DialContext(ctx context.Context, network, address string) (c net.Conn, err error) {
 	if _, err := netip.ParseAddrPort(address); err != nil {
 		return nil, fmt.Errorf("dial from %s: %w", h.name, err)
@@ -274,7 +268,7 @@ func (h *Host) DialContext(ctx context.Context, network, address string) (c net.
 	return c, err
 }
 
-// Addresses returns the addresses on the host's eth0, but the link-local ones.
+// Addresses returns the addresses on the host's eth0, except link-local ones.
 func (h *Host) Addresses() ([]netip.Prefix, error) {
 	found, err := h.ns.addresses(h.eth0)
 	if err != nil {
@@ -283,7 +277,7 @@ func (h *Host) Addresses() ([]netip.Prefix, error) {
 	return found, nil
 }
 
-// AllAddresses returns the addresses on all interfaces of the host, lo among them.
+// AllAddresses returns the addresses on all interfaces of the host, including lo.
 func (h *Host) AllAddresses() ([]netip.Prefix, error) {
 	found, err := h.ns.allAddresses()
 	if err != nil {
@@ -292,7 +286,7 @@ func (h *Host) AllAddresses() ([]netip.Prefix, error) {
 	return found, nil
 }
 
-// Has tells whether an address is on any interface of the host.
+// Has reports whether an address is on any interface of the host.
 func (h *Host) Has(a netip.Addr) (bool, error) {
 	found, err := h.AllAddresses()
 	return slices.ContainsFunc(found, func(p netip.Prefix) bool { return p.Addr() == a }), err
@@ -301,7 +295,7 @@ func (h *Host) Has(a netip.Addr) (bool, error) {
 // AddAddress puts an address on eth0.
 func (h *Host) AddAddress(p netip.Prefix) error { return h.ns.addAddress(h.eth0, p) }
 
-// AddDefaultRoute sends what is not for the host's own networks to a router.
+// AddDefaultRoute adds a default route through a gateway.
 func (h *Host) AddDefaultRoute(via netip.Addr) error {
 	route := &netlink.Route{LinkIndex: h.eth0.Attrs().Index, Gw: via.AsSlice()}
 	if err := h.ns.links.RouteAdd(route); err != nil {
@@ -310,7 +304,7 @@ func (h *Host) AddDefaultRoute(via netip.Addr) error {
 	return nil
 }
 
-// SetSysctl sets one of the host's own settings, as in net.ipv4.ip_forward.
+// SetSysctl sets a per-namespace sysctl, such as net.ipv4.ip_forward.
 func (h *Host) SetSysctl(key, value string) error {
 	if err := h.ns.setSysctl(key, value); err != nil {
 		return fmt.Errorf("on %s: %w", h.name, err)
@@ -318,9 +312,8 @@ func (h *Host) SetSysctl(key, value string) error {
 	return nil
 }
 
-// RealServerDR makes the host a real server of a virtual address that is served by direct routing:
-// it takes packets to the address, and keeps quiet about having it (RFC 826 has no such case; the
-// kernel's ip-sysctl documentation has arp_ignore and arp_announce for it).
+// RealServerDR configures the host as a direct-routing real server: it accepts packets for the VIP, but does not advertise
+// it with ARP. See arp_ignore and arp_announce in the kernel's ip-sysctl documentation.
 func (h *Host) RealServerDR(vip netip.Addr) error {
 	for _, link := range []string{"all", "eth0"} {
 		err := errors.Join(

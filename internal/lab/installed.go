@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Installed reports what is missing to boot a guest, as the command that installs it.
+// Installed returns an error with the install command if a program that is needed to boot a guest is missing.
 func Installed() error { return checkInstalled(guestPackages()) }
 
 // guestPackages returns the packages of the programs that boot a guest.
@@ -22,7 +22,7 @@ func guestPackages() map[string]string {
 	}
 }
 
-// checkInstalled returns an error that names the packages of those programs that are not here.
+// checkInstalled returns an error that names the packages of missing programs.
 func checkInstalled(packages map[string]string) error {
 	var missing []string
 	for program, name := range packages {
@@ -37,7 +37,7 @@ func checkInstalled(packages map[string]string) error {
 	return fmt.Errorf("missing here: apt-get install %s", strings.Join(missing, " "))
 }
 
-// isInstalled tells whether a program can be started, also one that only root has in the path.
+// isInstalled reports whether a program is in PATH or in an sbin directory.
 func isInstalled(program string) bool {
 	for _, name := range []string{program, "/usr/sbin/" + program, "/sbin/" + program} {
 		if _, err := exec.LookPath(name); err == nil || errors.Is(err, exec.ErrDot) {

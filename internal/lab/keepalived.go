@@ -19,12 +19,11 @@ type Keepalived struct {
 	dir   string
 	log   LogBuffer
 	ended chan struct{}
-	err   error // how it ended; read after ended
+	err   error // exit error; valid after the process has exited
 }
 
-// StartKeepalived starts Debian's keepalived on the host with that configuration. Further arguments
-// are keepalived's own, such as --vrrp (its VRRP alone, which a kernel without IPVS wants). It runs
-// until Stop, Kill or the end of the context.
+// StartKeepalived starts Debian's keepalived on the host. args are passed to keepalived, such as --vrrp on a kernel without
+// IPVS. It runs until Stop or Kill is called, or ctx is canceled.
 func (h *Host) StartKeepalived(ctx context.Context, config string, args ...string) (*Keepalived, error) {
 	return h.StartKeepalivedWith(ctx, nil, config, args...)
 }
@@ -47,8 +46,8 @@ func (k *Keepalived) start(ctx context.Context, h *Host, wrapper []string, confi
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		return err
 	}
-	// In the foreground, with its log on standard error and pid files of its own: with the default ones only one could
-	// run on this machine, whatever its namespace.
+	// Run in the foreground, log to standard error, and use private PID files. The default ones would allow only one
+	// keepalived across all namespaces.
 	argv := []string{"keepalived", "--dont-fork", "--log-console", "--log-detail",
 		"--use-file", file,
 		"--pid", filepath.Join(k.dir, "keepalived.pid"),
@@ -73,8 +72,7 @@ func (k *Keepalived) start(ctx context.Context, h *Host, wrapper []string, confi
 	return nil
 }
 
-// Stop ends keepalived as an operator does (SIGTERM), and returns when it has ended. It removes its addresses and tells
-// its peers.
+// Stop sends SIGTERM to keepalived and waits for it to exit. keepalived removes its addresses and notifies its peers.
 func (k *Keepalived) Stop() error {
 	if err := k.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return fmt.Errorf("stop keepalived: %w", err)
@@ -86,10 +84,9 @@ func (k *Keepalived) Stop() error {
 	return nil
 }
 
-// Kill ends all its processes at once (SIGKILL), as a crash would. Its addresses and its IPVS table
-// stay in the kernel.
+// Kill sends SIGKILL to all keepalived processes, to simulate a crash. Its addresses and its IPVS table stay in the kernel.
 func (k *Keepalived) Kill() error {
-	// The whole group, because a surviving child would notice the end of its parent and clean up.
+	// The whole group, because a surviving child would notice that its parent died and clean up.
 	if err := syscall.Kill(-k.cmd.Process.Pid, syscall.SIGKILL); err != nil {
 		return fmt.Errorf("kill keepalived: %w", err)
 	}
@@ -97,14 +94,13 @@ func (k *Keepalived) Kill() error {
 	return nil
 }
 
-// PID returns its first process, which leads the process group of all.
+// PID returns the ID of the main process, which leads the process group.
 func (k *Keepalived) PID() int { return k.cmd.Process.Pid }
 
 // Log returns what it has logged.
 func (k *Keepalived) Log() string { return k.log.String() }
 
-// WaitForLog returns when a line of its log contains the text. The error has the log: keepalived has
-// ended, or the context has.
+// WaitForLog waits until a log line contains text. If keepalived exits or ctx is canceled first, the error includes the log.
 func (k *Keepalived) WaitForLog(ctx context.Context, text string) error {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()

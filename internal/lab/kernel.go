@@ -12,8 +12,7 @@ func HasIPVS() bool {
 	return err == nil
 }
 
-// HasRoot tells whether this process may make network namespaces: it is root, and not one that a
-// container keeps from it.
+// HasRoot reports whether this process can create network namespaces. Root in a container may not be able to.
 func HasRoot() bool {
 	return os.Geteuid() == 0 && onOwnThread(func() error { return unix.Unshare(unix.CLONE_NEWNET) }) == nil
 }

@@ -17,7 +17,7 @@ package lab
 
 import "context"
 
-// TB is what the lab wants of a test. *testing.T and *testing.B have it.
+// TB is the subset of testing.TB that the lab uses.
 type TB interface {
 	Helper()
 	Cleanup(func())

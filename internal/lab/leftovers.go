@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A network's name is the prefix of its namespaces' names, and the name of its folder. It says which
-// process made it, so that what a killed process left behind can be told from what is in use: the
-// list of all networks is the folder of namespaces, and there is no other.
+// A network's name is the name of its directory and the prefix of its namespaces. It includes the creator's PID, which
+// distinguishes the leftovers of a killed process from networks in use. The namespace directory is the only record of which
+// networks exist.
 const networkPrefix = "lvslab"
 
 // networkName returns the name of the nth network of a process.
@@ -23,11 +23,10 @@ func networkName(pid, n int) string {
 	return fmt.Sprintf("%s-%d-%d", networkPrefix, pid, n)
 }
 
-// networkFolder returns the path of a network's folder.
+// networkFolder returns the path of a network's directory.
 func networkFolder(network string) string { return filepath.Join("/run", network) }
 
-// networkOf returns the network that a namespace is of, and the process that made it. It is not ok
-// if no lab did.
+// networkOf returns a namespace's network and the PID of its creator. ok is false if the lab did not create it.
 func networkOf(namespace string) (network string, pid int, ok bool) {
 	parts := strings.SplitN(namespace, "-", 4)
 	if len(parts) != 4 || parts[0] != networkPrefix {
@@ -41,15 +40,14 @@ func networkOf(namespace string) (network string, pid int, ok bool) {
 	return networkName(pid, n), pid, err == nil
 }
 
-// removeLeftovers takes down the networks of processes that are gone. Nobody depends on its success.
+// removeLeftovers removes the networks of dead processes on a best-effort basis.
 func removeLeftovers() {
 	for _, name := range namespacesMadeBy(func(pid int) bool { return errors.Is(unix.Kill(pid, 0), unix.ESRCH) }) {
 		endNamespace(name)
 	}
 }
 
-// removeNetworksOf takes down all networks of a process. While it does, the process may still make
-// new ones, out of what remains of its tests.
+// removeNetworksOf removes all networks of a process. Its remaining tests may still be creating new ones.
 func removeNetworksOf(pid int) {
 	for range 100 {
 		names := namespacesMadeBy(func(p int) bool { return p == pid })
@@ -72,7 +70,7 @@ func namespacesMadeBy(wanted func(pid int) bool) (names []string) {
 	return names
 }
 
-// endNamespace ends the processes of a namespace, and takes its name and the network's folder away.
+// endNamespace kills the processes in a namespace, and removes the namespace and its network's directory.
 func endNamespace(name string) {
 	_ = killProcessesIn(name)
 	_ = removeNamespace(name)
@@ -81,11 +79,10 @@ func endNamespace(name string) {
 	}
 }
 
-// killTimeout is how long a killed process may take to end: it may be in a slow system call.
+// killTimeout is how long a killed process may take to exit: it may be in a slow system call.
 const killTimeout = 10 * time.Second
 
-// killProcessesIn ends all processes in the named namespaces but this one, and returns when they are
-// gone.
+// killProcessesIn kills all other processes in the named namespaces, and waits for them to exit.
 func killProcessesIn(names ...string) error {
 	inodes := map[uint64]bool{}
 	for _, name := range names {
@@ -102,13 +99,12 @@ func killProcessesIn(names ...string) error {
 			return fmt.Errorf("processes %v do not end", pids)
 		}
 		for _, pid := range pids {
-			_ = unix.Kill(pid, unix.SIGKILL) // it may have ended by itself
+			_ = unix.Kill(pid, unix.SIGKILL) // it may already have exited
 		}
 	}
 }
 
-// processesIn returns the processes that are in one of those namespaces or on their way to it. One
-// that has ended and is not waited for yet is in none.
+// processesIn returns the processes that are in one of the namespaces, or are entering one. Zombies are in no namespace.
 func processesIn(names []string, inodes map[uint64]bool) (pids []int, err error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
@@ -129,7 +125,7 @@ func processesIn(names []string, inodes map[uint64]bool) (pids []int, err error)
 	return pids, nil
 }
 
-// isEntering tells whether a process is the ip-netns of Host.Command, before it becomes the command.
+// isEntering reports whether a process is the ip netns exec of Host.Command, before it execs the command.
 func isEntering(pid string, names []string) bool {
 	arguments, err := os.ReadFile(filepath.Join("/proc", pid, "cmdline"))
 	if err != nil {
@@ -139,7 +135,7 @@ func isEntering(pid string, names []string) bool {
 	return len(argv) > 3 && argv[1] == "netns" && argv[2] == "exec" && slices.Contains(names, argv[3])
 }
 
-// inodeOf returns what tells one namespace from another (all are files of one file system).
+// inodeOf returns the inode number that identifies a namespace. All namespaces are on one file system.
 func inodeOf(path string) (uint64, error) {
 	var stat unix.Stat_t
 	if err := unix.Stat(path, &stat); err != nil {

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// LogBuffer is a bytes.Buffer for several goroutines.
+// LogBuffer is a bytes.Buffer that is safe for concurrent use.
 type LogBuffer struct {
 	mu  sync.Mutex
 	all bytes.Buffer

@@ -12,9 +12,8 @@ import (
 // clients.
 const claimPort = 65535
 
-// Loopback returns an address in 127.0.0.0/8 that no other test has meanwhile, in this process or another. So a closed
-// port there refuses connections until the test itself listens on it again. On 127.0.0.1 another test may get the same
-// port.
+// Loopback returns an address in 127.0.0.0/8 that no other test is using, in this process or another. So a closed port there
+// refuses connections until the test itself listens on it again. On 127.0.0.1 another test may get the same port.
 func Loopback(t TB) netip.Addr {
 	t.Helper()
 	for {

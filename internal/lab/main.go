@@ -12,58 +12,56 @@ import (
 	"syscall"
 )
 
-// Need is something that the tests of a package cannot do without.
+// Need is a prerequisite of a package's tests.
 type Need int
 
 const (
-	// NeedRoot is the right to make network namespaces.
+	// NeedRoot is permission to create network namespaces.
 	NeedRoot Need = iota
 	// NeedIPVS is NeedRoot and IPVS in the kernel.
 	NeedIPVS
 	// NeedKeepalived is Debian's keepalived.
 	NeedKeepalived
-	// NeedIPVSAdm is ipvsadm, the tool that operators read IPVS with.
+	// NeedIPVSAdm is ipvsadm.
 	NeedIPVSAdm
 	// NeedTcpdump is Debian's tcpdump.
 	NeedTcpdump
-	// NeedNginx is Debian's nginx, a web server as many run one.
+	// NeedNginx is Debian's nginx.
 	NeedNginx
 	// NeedRedis is Debian's Redis server.
 	NeedRedis
-	// NeedOwnMachine is a clock and a kernel that are nobody else's, for tests that change them: a guest's.
+	// NeedOwnMachine is a private kernel and clock, for tests that modify them. Such tests always run in a guest.
 	NeedOwnMachine
-	// NeedIptables is Debian's iptables, for rules of the older kind: a guest's kernel has no other.
+	// NeedIptables is Debian's iptables, for legacy rules, the only kind that the guest kernel supports.
 	NeedIptables
 	// NeedPrometheus is Debian's prometheus, with promtool.
 	NeedPrometheus
 	// NeedRouters is the routing daemons FRR and BIRD.
 	NeedRouters
-	// NeedGuest is what it takes to boot guests, for tests that do so themselves.
+	// NeedGuest is the tools for booting guests, for tests that do so themselves.
 	NeedGuest
-	// NeedMachine is what it takes to boot whole machines.
+	// NeedMachine is the tools for booting full VMs.
 	NeedMachine
 	// NeedStockKernel is a distribution's kernel in a guest, which has both IPVS and nftables, and the program nft.
 	NeedStockKernel
 )
 
-// Set to 1 by whoever has seen to it that everything is installed: what is missing then is a failure,
-// not a skip.
+// requiredVariable, if set to 1, makes a missing prerequisite a failure instead of a skip.
 const requiredVariable = "LVS_LAB_REQUIRED"
 
-// Main is the body of a TestMain: it runs the tests where what they need is there, and ends the
-// process with their exit status. Where the running kernel lacks something, this same test binary
-// runs in a guest, with the same flags and in the same folder. Where no guest can be booted either,
-// it says what is missing and skips all, with exit status 0, or 1 if LVS_LAB_REQUIRED=1.
+// Main implements TestMain: it runs the tests where their prerequisites are met, and exits with their status. If the running
+// kernel lacks a prerequisite, it reruns the test binary in a guest, with the same flags and working directory. If no guest
+// can boot, it prints what is missing and skips all tests. The exit status is then 0, or 1 if LVS_LAB_REQUIRED=1.
 //
-// A binary built with the race detector cannot run in a guest; it skips, and says so, always with
-// exit status 0: the same tests have to be run without the detector, too.
+// A binary built with the race detector cannot run in a guest. It reports a skip and always exits with status 0, so the same
+// tests must also be run without the detector.
 func Main(m interface{ Run() int }, needs ...Need) {
 	os.Exit(runTests(m, os.Stdout, needs))
 }
 
 const (
 	statusFailed      = 1
-	statusInterrupted = 130 // 128 + SIGINT, as a shell says it
+	statusInterrupted = 130 // 128 + SIGINT, as in a shell
 )
 
 func runTests(m interface{ Run() int }, output io.Writer, needs []Need) (exitStatus int) {
@@ -87,7 +85,7 @@ func runTests(m interface{ Run() int }, output io.Writer, needs []Need) (exitSta
 	return runInGuest(Guest{Stock: slices.Contains(needs, NeedStockKernel)}, output)
 }
 
-// runHere runs the tests in this process. An interrupted run takes down what its tests made.
+// runHere runs the tests in this process. An interrupted run removes the networks that its tests created.
 func runHere(m interface{ Run() int }) (exitStatus int) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -126,12 +124,12 @@ func skip(output io.Writer, missing error) (exitStatus int) {
 	return 0
 }
 
-// report says why nothing runs, in the words that a skipped test has, so that it is counted as one.
+// report prints why no tests run, in the format of a skipped test so that it is counted as one.
 func report(output io.Writer, missing error) {
 	_, _ = fmt.Fprintf(output, "--- SKIP: TestMain (0.00s)\n    lab: %v\n", missing)
 }
 
-// missingInKernel returns what the running kernel does not have or does not let us do.
+// missingInKernel returns an error if the running kernel lacks or denies a prerequisite.
 func missingInKernel(needs []Need) error {
 	for _, need := range needs {
 		switch need {

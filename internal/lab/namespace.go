@@ -15,14 +15,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Where ip-netns(8) keeps named namespaces, and finds ours.
+// namespaceDir is where ip-netns(8) keeps named namespaces.
 const namespaceDir = "/run/netns"
 
 // namespace is a named network namespace.
 type namespace struct {
 	name  string
 	file  netns.NsHandle
-	links *netlink.Handle // speaks to the kernel from inside
+	links *netlink.Handle // netlink handle inside the namespace
 }
 
 // newNamespace makes a namespace in which lo is up. The error is fs.ErrExist if the name is taken.
@@ -44,9 +44,8 @@ func newNamespace(name string) (*namespace, error) {
 	return ns, nil
 }
 
-// What every namespace begins with. IPv4's are inherited from the namespace that the program runs in
-// unless said otherwise, and IPv6 would hold a new address back for a second or more while it looks
-// for a duplicate (RFC 4862 §5.4).
+// initialSysctls are applied to every new namespace. Otherwise it would inherit the IPv4 settings of the program's
+// namespace, and IPv6 duplicate address detection would delay new addresses by a second or more (RFC 4862 §5.4).
 var initialSysctls = []struct{ key, value string }{
 	{"net.ipv4.ip_forward", "0"},
 	{"net.ipv4.conf.all.rp_filter", "0"},
@@ -78,7 +77,7 @@ func (ns *namespace) bringUp() (err error) {
 	return ns.links.LinkSetUp(lo)
 }
 
-// do calls fn on a thread of its own inside the namespace.
+// do calls fn on a dedicated thread inside the namespace.
 func (ns *namespace) do(fn func() error) error {
 	return onOwnThread(func() error {
 		if err := unix.Setns(int(ns.file), unix.CLONE_NEWNET); err != nil {
@@ -88,12 +87,12 @@ func (ns *namespace) do(fn func() error) error {
 	})
 }
 
-// setSysctl sets one of the settings below "net.", the only ones that a namespace has for itself.
+// setSysctl sets a sysctl under "net.", the only ones that are per network namespace.
 func (ns *namespace) setSysctl(key, value string) error {
 	if !strings.HasPrefix(key, "net.") {
 		return fmt.Errorf("set sysctl %s: it would be set for the whole machine", key)
 	}
-	// The folder shows the settings of the namespace of the thread that opens it.
+	// /proc/sys/net shows the settings of the namespace of the thread that opens it.
 	return ns.do(func() error {
 		path := filepath.Join("/proc/sys", strings.ReplaceAll(key, ".", "/"))
 		if err := os.WriteFile(path, []byte(value), 0o644); err != nil {
@@ -103,7 +102,7 @@ func (ns *namespace) setSysctl(key, value string) error {
 	})
 }
 
-// addAddress puts an address on a link of the namespace, usable at once.
+// addAddress adds an address to a link. It is usable immediately.
 func (ns *namespace) addAddress(link netlink.Link, p netip.Prefix) error {
 	address := &netlink.Addr{IPNet: &net.IPNet{
 		IP:   p.Addr().AsSlice(),
@@ -118,7 +117,7 @@ func (ns *namespace) addAddress(link netlink.Link, p netip.Prefix) error {
 	return nil
 }
 
-// remove takes the namespace down. Its links go with the last process and socket inside.
+// remove deletes the namespace. Its links disappear with its last process and socket.
 func (ns *namespace) remove() error {
 	if ns.links != nil {
 		ns.links.Close()
@@ -126,10 +125,10 @@ func (ns *namespace) remove() error {
 	return errors.Join(ns.file.Close(), removeNamespace(ns.name))
 }
 
-// removeNamespace removes the name of a namespace. A missing one is a success.
+// removeNamespace removes the name of a namespace. It succeeds if the name does not exist.
 func removeNamespace(name string) error {
 	path := filepath.Join(namespaceDir, name)
-	// EINVAL: the file is there, the namespace never was.
+	// EINVAL means that the file exists but was never mounted.
 	err := unix.Unmount(path, unix.MNT_DETACH)
 	if err != nil && !errors.Is(err, unix.EINVAL) && !errors.Is(err, unix.ENOENT) {
 		return fmt.Errorf("unmount %s: %w", path, err)
@@ -140,7 +139,7 @@ func removeNamespace(name string) error {
 	return nil
 }
 
-// addresses returns the addresses of a link but the link-local ones.
+// addresses returns the addresses of a link, except link-local ones.
 func (ns *namespace) addresses(link netlink.Link) ([]netip.Prefix, error) {
 	found, err := ns.list(link)
 	return slices.DeleteFunc(found, func(p netip.Prefix) bool { return p.Addr().IsLinkLocalUnicast() }), err
@@ -170,5 +169,5 @@ func (ns *namespace) list(link netlink.Link) (found []netip.Prefix, err error) {
 	return found, nil
 }
 
-// dumpAttempts is how often a list is read again that has changed while it was read.
+// dumpAttempts limits the retries of an interrupted netlink dump.
 const dumpAttempts = 10

@@ -23,9 +23,8 @@ type Network struct {
 	stop   func() bool // stops waiting for the context
 }
 
-// NewNetwork makes a switch without hosts. The network is taken down by Close or when the context
-// ends, whichever is first; Close should be called in either case, for it returns when all is gone.
-// It needs what HasRoot tells.
+// NewNetwork creates a switch without hosts. The network is removed by Close or when ctx is canceled. Call Close in either
+// case, to wait for the cleanup. HasRoot must be true.
 func NewNetwork(ctx context.Context) (*Network, error) {
 	removeLeftovers()
 	n := &Network{}
@@ -45,11 +44,10 @@ func NewNetwork(ctx context.Context) (*Network, error) {
 	return n, nil
 }
 
-// Start makes a switch for a test and takes the network down at its end.
+// Start creates a network that is removed when the test finishes.
 func Start(t TB) *Network {
 	t.Helper()
-	// Not the test's own context: that ends before the functions given to Cleanup run, which may
-	// still want the network.
+	// The test's context is canceled before its cleanup functions run, and those may still need the network.
 	n, err := NewNetwork(context.WithoutCancel(t.Context()))
 	if err != nil {
 		t.Fatalf("start a network: %v", err)
@@ -66,7 +64,7 @@ func (n *Network) addBridge() error {
 	if err := n.sw.setSysctl("net.ipv6.conf.default.disable_ipv6", "1"); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	// Snooping would hold back what nobody has joined, such as VRRP's adverts to a capturing host.
+	// Snooping would withhold multicast from hosts that have not joined the group, such as one that captures VRRP adverts.
 	snooping := false
 	bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0"}, MulticastSnooping: &snooping}
 	if err := n.sw.links.LinkAdd(bridge); err != nil {
@@ -76,8 +74,8 @@ func (n *Network) addBridge() error {
 	return n.sw.links.LinkSetUp(bridge)
 }
 
-// Dir returns the network's folder, for the files of what runs on its hosts. It is root's alone, and
-// goes with the network.
+// Dir returns a directory for the files of programs on the network's hosts. Only root can access it, and it is removed with
+// the network.
 func (n *Network) Dir() string { return networkFolder(n.name) }
 
 // AddHost plugs a new host into the switch. Its interface is eth0 and has the addresses. The name is
@@ -100,7 +98,7 @@ func (n *Network) AddHost(name string, addresses ...netip.Prefix) (*Host, error)
 	return h, nil
 }
 
-// Host is AddHost for tests: addresses are text, as in 192.0.2.11/24, and what fails ends the test.
+// Host is AddHost for tests. Addresses are strings such as 192.0.2.11/24, and an error fails the test.
 func (n *Network) Host(t TB, name string, addresses ...string) *Host {
 	t.Helper()
 	h, err := n.AddHost(name, Prefixes(t, addresses)...)
@@ -124,8 +122,7 @@ func Prefixes(t TB, addresses []string) []netip.Prefix {
 	return prefixes
 }
 
-// Close kills all processes on the hosts and takes the hosts and the switch down. It returns when
-// that is done, also if another call does it.
+// Close kills all processes on the hosts, and removes the hosts and the switch. Concurrent calls all wait for completion.
 func (n *Network) Close() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -145,6 +142,6 @@ func (n *Network) Close() error {
 		errs = append(errs, h.ns.remove())
 	}
 	errs = append(errs, os.RemoveAll(n.Dir()))
-	// The switch is last: its name keeps the network's from being used again.
+	// Remove the switch last, because it reserves the network's name.
 	return errors.Join(append(errs, n.sw.remove())...)
 }

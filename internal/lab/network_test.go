@@ -18,7 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// shortContext is a context for what should take no time at all, on a machine that may be busy.
+// shortContext returns a context for operations that should finish quickly, with a margin for a busy host.
 func shortContext(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -34,9 +34,8 @@ func connect(ctx context.Context, from *lab.Host, to string) error {
 	return c.Close()
 }
 
-// mustReach fails the test unless a connection from the host gets to an address at which somebody
-// listens. It takes as many tries as it needs: a host that has just looked for the address in vain
-// waits a second before it asks again (RFC 1122 §2.3.2.1).
+// mustReach fails the test unless the host can connect to a listening address. It retries, because a host waits a second
+// after a failed ARP request before it sends another (RFC 1122 §2.3.2.1).
 func mustReach(t *testing.T, from *lab.Host, to string) {
 	t.Helper()
 	for ctx := shortContext(t); ; {
@@ -50,7 +49,7 @@ func mustReach(t *testing.T, from *lab.Host, to string) {
 	}
 }
 
-// mustNotReach fails the test if a connection from the host gets to an address.
+// mustNotReach fails the test if the host can connect to an address.
 func mustNotReach(t *testing.T, from *lab.Host, to string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
@@ -172,7 +171,7 @@ func TestCommandIsItsOwnProcessAndEndsWithTheContext(t *testing.T) {
 		t.Errorf("the command is process %d, and Command started %d", pid, cmd.Process.Pid)
 	}
 	cancel()
-	// The pipe is at its end when the last that holds it has ended: sleep, too.
+	// The pipe reaches EOF only when all writers have exited, including sleep.
 	if _, err := io.ReadAll(out); err != nil {
 		t.Error(err)
 	}
@@ -235,7 +234,7 @@ func TestCloseLeavesNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// a process of another group, or one that is not there yet
+	// The process is in another process group, or has not started yet.
 	cmd := h.Command(t.Context(), "sh", "-c", "setsid sleep 1000 & wait")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

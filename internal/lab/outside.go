@@ -20,7 +20,7 @@ import (
 // as Terraform, runs outside: on the host, with connections that are made in the guest. The two talk over a channel
 // (channel.go).
 
-// outsideVariable is the environment variable with a folder that guest and host share.
+// outsideVariable is the environment variable with a directory that guest and host share.
 const outsideVariable = "LVS_LAB_OUTSIDE"
 
 // outsideProgram is a program that a guest runs on its host.
@@ -31,7 +31,7 @@ type outsideProgram struct {
 	Host int
 }
 
-// outsideMessage is a message about such a program: a part of its output, or its end.
+// outsideMessage is a message about such a program: a part of its output, or its exit status.
 type outsideMessage struct {
 	Output []byte
 	Ended  bool
@@ -58,7 +58,7 @@ var outside struct {
 	hosts []*Host
 }
 
-// MakeFolder makes a folder that guest and host share.
+// MakeFolder creates a directory that guest and host share.
 func MakeFolder() (string, error) { return os.MkdirTemp(os.Getenv(outsideVariable), "lvs-lab-") }
 
 // Folder is MakeFolder for as long as a test runs.
@@ -89,14 +89,13 @@ func (h *Host) RunClient(ctx context.Context, dir string, env []string, output i
 	return cmd.Run()
 }
 
-// runsOutside reports whether a program that works in a folder can run outside.
+// runsOutside reports whether a program with this working directory can run outside.
 func runsOutside(dir string) bool {
 	shared := os.Getenv(outsideVariable)
 	return shared != "" && strings.HasPrefix(dir, shared+"/")
 }
 
-// runOutside runs a program as if it were on the host, with the speed of the machine that the guest runs on. It sees
-// the guest's network by https alone.
+// runOutside runs a program outside the guest at native speed, as if it were on h. It reaches the guest's network only over HTTPS.
 func (h *Host) runOutside(ctx context.Context, dir string, env []string, output io.Writer, argv ...string) error {
 	outside.once.Do(func() { outside.line, outside.err = connectOutside() })
 	if outside.err != nil {
@@ -136,7 +135,7 @@ func (h *Host) runOutside(ctx context.Context, dir string, env []string, output 
 	}
 }
 
-// connectOutside opens the channel, and makes the connections that the host asks for.
+// connectOutside opens the channel, and dials the connections that the host requests.
 func connectOutside() (*yamux.Session, error) {
 	end, err := openChannel(os.Getenv(outsideVariable))
 	if err != nil {
@@ -183,12 +182,12 @@ func connectInside(stream net.Conn) {
 	relay(stream, conn)
 }
 
-// oneByteReader reads one byte at a time, so that nothing behind a message is lost.
+// oneByteReader reads one byte at a time, so that nothing after a message is lost.
 type oneByteReader struct{ io.Reader }
 
 func (r oneByteReader) Read(p []byte) (int, error) { return r.Reader.Read(p[:min(1, len(p))]) }
 
-// relay copies both ways until both ends are done, and closes them.
+// relay copies both ways until both directions are done, and closes them.
 func relay(a, b net.Conn) {
 	var both sync.WaitGroup
 	for _, way := range [][2]net.Conn{{a, b}, {b, a}} {
@@ -200,7 +199,7 @@ func relay(a, b net.Conn) {
 	both.Wait()
 }
 
-// serveOutside runs the programs of a guest until the channel ends.
+// serveOutside runs the programs of a guest until the channel closes.
 func serveOutside(ctx context.Context, line io.ReadWriteCloser) {
 	session, err := yamux.Server(line, channelConfig())
 	if err != nil {
@@ -224,7 +223,7 @@ func serveOutside(ctx context.Context, line io.ReadWriteCloser) {
 	}
 }
 
-// run runs the program on this machine, and ends it when the guest closes its stream.
+// run runs the program outside the guest, and kills it when the guest closes its stream.
 func (e outsideProgram) run(ctx context.Context, stream io.Reader, text io.Writer,
 	session *yamux.Session,
 ) outsideMessage {

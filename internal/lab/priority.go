@@ -11,13 +11,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/proctree"
 )
 
-// GoFirst has this process, and all that it has started and will start, go before the machine's other work, such as
-// compilers. It is for machines that have to answer each other within a moment, as real ones do, which share no processor.
-// It takes root.
+// GoFirst raises the scheduling priority of this process and all its current and future descendants above other work, such
+// as compilers. It lets VMs that share CPUs respond to each other as promptly as real hosts. It requires root.
 func GoFirst() error {
 	first := &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 1}
 	raised := map[int]bool{}
-	// A thread hands its priority on to those that it creates, also while the others get theirs.
+	// New threads inherit their creator's priority, which may not be raised yet, so repeat until there are no new ones.
 	for before := -1; before < len(raised); {
 		before = len(raised)
 		threads, err := threadsOf(os.Getpid())
@@ -28,7 +27,7 @@ func GoFirst() error {
 			if raised[id] {
 				continue
 			}
-			if err := unix.SchedSetAttr(id, first, 0); err != nil && !errors.Is(err, unix.ESRCH) { // it has ended
+			if err := unix.SchedSetAttr(id, first, 0); err != nil && !errors.Is(err, unix.ESRCH) { // the thread has exited
 				return fmt.Errorf("go before other processes: %w", os.NewSyscallError("sched_setattr", err))
 			}
 			raised[id] = true
@@ -37,11 +36,11 @@ func GoFirst() error {
 	return nil
 }
 
-// threadsOf returns the threads of a process and of all that come from it.
+// threadsOf returns the threads of a process and its descendants.
 func threadsOf(pid int) (threads []int, err error) {
 	processes, err := proctree.Descendants(pid)
 	for _, p := range processes {
-		tasks, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", p)) // it may have ended
+		tasks, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", p)) // it may have exited
 		for _, t := range tasks {
 			if id, err := strconv.Atoi(t.Name()); err == nil {
 				threads = append(threads, id)

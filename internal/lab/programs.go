@@ -8,12 +8,12 @@ import (
 	"slices"
 )
 
-// programsVariable is the environment variable with the folder of the built programs.
+// programsVariable is the environment variable with the directory of the built programs.
 const programsVariable = "LVS_LAB_PROGRAMS"
 
-// BuildPrograms builds the provider and the agent from the tree at root, into a folder of its bin/ and with these flags
-// of go build. Call it in TestMain before Main: inside the guest it only finds what was built outside, because a
-// compiler there takes minutes. Without flags it also accepts programs that LVS_LAB_PROGRAMS names.
+// BuildPrograms builds the provider and the agent from the tree at root, into a subdirectory of bin/, with the given go
+// build flags. Call it in TestMain before Main: inside the guest it only finds what was built outside, because a compiler
+// there takes minutes. Without flags it also accepts programs that LVS_LAB_PROGRAMS names.
 func BuildPrograms(root, folder string, flags ...string) error {
 	if os.Getenv(programsVariable) != "" && (len(flags) == 0 || os.Getenv(guestVariable) != "") {
 		return nil

@@ -13,7 +13,7 @@ type proxy struct {
 	url string
 }
 
-// startProxy starts one whose connections come from a host of the guest's network.
+// startProxy starts a proxy whose connections come from a host of the guest's network.
 func startProxy(open func() (net.Conn, error), host int) (*proxy, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

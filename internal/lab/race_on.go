@@ -2,6 +2,5 @@
 
 package lab
 
-// A binary with the race detector does not start in a guest: the detector wants memory at addresses
-// that the guest has not.
+// A binary with the race detector does not start in a guest: the detector maps memory outside the guest's address space.
 const raceDetector = true

@@ -36,7 +36,7 @@ func (g Guest) startStock(ctx context.Context, work string, serial *os.File) (ex
 	cmd.Stdout, cmd.Stderr, exited = output, output, make(chan struct{})
 	go func() {
 		defer close(exited)
-		_ = onOwnThread(func() error { // the guest ends with the thread that started it
+		_ = onOwnThread(func() error { // the guest exits with the thread that started it
 			err := cmd.Start()
 			if started <- err; err != nil {
 				return err

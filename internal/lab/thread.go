@@ -10,16 +10,15 @@ import (
 
 var errGoexit = errors.New("the function ended its goroutine instead of returning")
 
-// onOwnThread calls fn on a thread that runs nothing else and is thrown away afterwards, so that fn
-// may move it to another namespace. It returns when fn does.
+// onOwnThread calls fn on a dedicated thread that exits afterward, so that fn can switch namespaces. It waits for fn to return.
 func onOwnThread(fn func() error) error {
 	result := make(chan error, 1)
 	go func() {
 		err := errGoexit
 		defer func() { result <- err }()
-		runtime.LockOSThread() // and never unlocked: the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		if unix.Gettid() == os.Getpid() {
-			// The first thread cannot be thrown away. While it waits here, another serves.
+			// The main thread cannot be discarded. Keep it locked here, so that fn gets a different one.
 			defer runtime.UnlockOSThread()
 			err = onOwnThread(fn)
 			return

@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// unpacked is the folder that the files of a Debian package are below: unpacked, because installing it would start what is
-// in it, or installed.
+// unpacked is the root directory of a Debian package's files. The package is either installed, or only unpacked to avoid
+// starting its services.
 type unpacked string
 
-// findUnpacked returns where a tool of this repository is, or how to get it.
+// findUnpacked locates a development tool, or returns an error with installation instructions.
 func findUnpacked(tool, program string) (unpacked, error) {
 	self, _ := os.Getwd() // without one, the other places count
 	folders := []string{os.Getenv("LVS_LAB_" + strings.ToUpper(tool)), "/"}
@@ -28,10 +28,10 @@ func findUnpacked(tool, program string) (unpacked, error) {
 
 func (u unpacked) file(name string) string { return filepath.Join(string(u), name) }
 
-// environment has programs find the libraries beside them, and those in folders of these.
+// environment returns the variables that let programs find the package's libraries, including those in the given subdirectories.
 func (u unpacked) environment(folders ...string) []string {
 	var paths []string
-	libraries, _ := filepath.Glob(u.file("usr/lib/*-linux-gnu")) // the pattern is a good one
+	libraries, _ := filepath.Glob(u.file("usr/lib/*-linux-gnu")) // the pattern is valid
 	for _, l := range libraries {
 		paths = append(paths, l)
 		for _, f := range folders {

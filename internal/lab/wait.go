@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Patience is how long a test waits for what should happen at once. It is no limit that anybody has to keep: other tests
-// may keep the machine busy.
+// Patience is the timeout for events that should happen immediately. It is generous because other tests may load the host,
+// and is not a performance requirement.
 const Patience = 2 * time.Minute
 
 // PollInterval is the usual pause between attempts. It is longer in a guest, where polling takes the only CPU from the
