@@ -23,7 +23,7 @@ COMMAND runs on m1 as root; without one there is a shell on each. They see this 
 
 `
 
-// runMachines boots machines and runs a command on the first one, or lets somebody look around.
+// runMachines boots VMs, and runs a command on the first one or opens interactive shells.
 func runMachines(ctx context.Context, args []string) int {
 	flags := flag.NewFlagSet("lab machine", flag.ContinueOnError)
 	count := flags.Int("n", 1, "how many `machines`, up to 9")
@@ -78,10 +78,10 @@ func useMachines(ctx context.Context, count int, command []string) (status int, 
 	return 0, shells(ctx, machines)
 }
 
-// switchKey goes to the next machine: Ctrl-].
+// switchKey is Ctrl-], which switches to the next VM.
 const switchKey = 0x1d
 
-// shells runs a shell on each machine, one of which has the terminal, until one of them ends.
+// shells runs a shell on each VM until one exits. One shell at a time is attached to the terminal.
 func shells(ctx context.Context, machines []*machine.Machine) error {
 	size, err := unix.IoctlGetWinsize(int(os.Stdin.Fd()), unix.TIOCGWINSZ)
 	if err != nil {

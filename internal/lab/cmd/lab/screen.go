@@ -13,7 +13,7 @@ type screen struct {
 	shown int
 }
 
-// typeInto copies the keyboard to the terminal that is shown, and goes to the next one at the switch key.
+// typeInto forwards keyboard input to the visible terminal, and switches terminals on switchKey.
 func (s *screen) typeInto(keyboards []io.Writer) {
 	keys := make([]byte, 256)
 	for {
@@ -47,7 +47,7 @@ func (s *screen) next(count int) {
 	s.shown = (s.shown + 1) % count
 }
 
-// of returns where a terminal writes. What it writes while another one is shown is lost.
+// of returns the writer for a terminal. Output is discarded while another terminal is visible.
 func (s *screen) of(terminal int) io.Writer { return shownPart{s, terminal} }
 
 type shownPart struct {
