@@ -22,23 +22,23 @@ import (
 // directorPort is where the agents of the lab listen.
 const directorPort = 8443
 
-// Agent is what the directors of one network have in common.
+// Agent holds the settings that the directors of one network share.
 type Agent struct {
 	// Binary is the lvs-agent that runs.
 	Binary string
-	// Dir is where files, state and logs go, in a folder for each director.
+	// Dir has a subdirectory for each director's configuration, state and logs.
 	Dir string
-	// CA signs the certificates, Token lets clients in.
+	// CA signs the certificates, and Token authenticates clients.
 	CA    *lab.CA
 	Token string
-	// Options is more HCL for the agent's file.
+	// Options is appended to agent.hcl.
 	Options string
 	// Readers lets the directors read each other, as lvs-agent init does.
 	Readers bool
 }
 
-// Director is an lvs-agent on a host, installed as it would be on a real one: with a file, a
-// certificate, a token, and a folder that outlives the process.
+// Director is an lvs-agent on a lab host, installed as in production: with an agent.hcl, a certificate, a token and a
+// persistent state directory.
 type Director struct {
 	Host     *lab.Host
 	Endpoint string
@@ -48,9 +48,9 @@ type Director struct {
 	client *http.Client
 
 	process *exec.Cmd
-	ended   chan struct{} // closed when process has ended
+	ended   chan struct{} // closed when process exits
 	err     error         // error of the process
-	// pid is the process that runs. An upgrade replaces it.
+	// pid is the current process ID, which changes with an upgrade.
 	pid int
 }
 
@@ -107,7 +107,7 @@ func (a Agent) issueReader(dir string) error {
 
 // Start runs the agent and returns when it is ready.
 func (d *Director) Start(ctx context.Context) error {
-	// A file instead of a pipe, because the process after an upgrade goes on writing to it.
+	// A file instead of a pipe, because the process after an upgrade keeps writing to it.
 	log, err := os.OpenFile(d.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("start the agent of %s: %w", d.Host.Name(), err)
@@ -152,7 +152,7 @@ func (d *Director) Upgrade(ctx context.Context) error {
 	return awaitEnd(ctx, before)
 }
 
-// awaitEnd returns when a process has ended.
+// awaitEnd waits for a process to exit.
 func awaitEnd(ctx context.Context, pid int) error {
 	for isRunning(pid) {
 		select {
@@ -177,10 +177,10 @@ func (d *Director) StateDir() string { return filepath.Join(d.dir, "state") }
 func (d *Director) configFile() string { return filepath.Join(d.dir, "agent.hcl") }
 func (d *Director) logFile() string    { return filepath.Join(d.dir, "log") }
 
-// Kill ends the agent as a crash would (SIGKILL).
+// Kill sends SIGKILL to the agent, to simulate a crash.
 func (d *Director) Kill() error { return d.signal(syscall.SIGKILL) }
 
-// Stop ends the agent as an operator would (SIGTERM). It returns when it has ended.
+// Stop sends SIGTERM to the agent and waits for it to exit.
 func (d *Director) Stop() error {
 	if err := d.signal(syscall.SIGTERM); err != nil {
 		return err
@@ -195,7 +195,7 @@ func (d *Director) signal(s syscall.Signal) error {
 	if d.process == nil {
 		return nil
 	}
-	send := d.process.Process.Signal // after that, another process may have its number
+	send := d.process.Process.Signal // after that, the PID may be reused
 	if d.pid != d.process.Process.Pid {
 		send = func(os.Signal) error { return syscall.Kill(d.pid, s) }
 	}
@@ -212,7 +212,7 @@ func (d *Director) signal(s syscall.Signal) error {
 	return nil
 }
 
-// PID returns the process that runs, which leads a process group of its own, or 0.
+// PID returns the ID of the running process, which leads its own process group, or 0.
 func (d *Director) PID() int {
 	if d.process == nil {
 		return 0
@@ -229,7 +229,7 @@ func (d *Director) Log() string {
 	return string(text)
 }
 
-// Call sends a request to the API from the director's own host and returns the answer.
+// Call sends a request to the API from the director's own host and returns the response.
 func (d *Director) Call(ctx context.Context, method, path, body string) (status int, answer string, err error) {
 	return d.CallAs(ctx, d.agent.Token, method, path, body)
 }
@@ -257,7 +257,7 @@ func (d *Director) CallAs(ctx context.Context,
 	return response.StatusCode, string(data), err
 }
 
-// Metric returns the value of a metric without labels, as it stands on /metrics.
+// Metric returns the value of a metric without labels, as it appears on /metrics.
 func (d *Director) Metric(ctx context.Context, name string) (string, error) {
 	_, text, err := d.Call(ctx, http.MethodGet, "/metrics", "")
 	if err != nil {
@@ -271,7 +271,7 @@ func (d *Director) Metric(ctx context.Context, name string) (string, error) {
 	return "", fmt.Errorf("%s has no metric %s", d.Host.Name(), name)
 }
 
-// Table returns the kernel's IPVS table, as the ipvsadm commands that would make it, in order.
+// Table returns the kernel's IPVS table as sorted ipvsadm commands.
 func (d *Director) Table(ctx context.Context) (string, error) {
 	var text []byte
 	// Tests poll this, and in a guest the `ip netns exec` of Host.Output costs more than ipvsadm.
