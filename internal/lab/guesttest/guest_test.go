@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { lab.Main(m, lab.NeedGuest) }
 
-// soon is a context for what should come at once.
+// soon returns a context for operations that should finish quickly.
 func soon(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -67,7 +67,7 @@ func TestGuestLosesNothingOfALongOutput(t *testing.T) {
 	for i := 1; i <= 200_000; i++ {
 		want.WriteString(strconv.Itoa(i) + "\n")
 	}
-	// The one left behind keeps the output open; the guest halts all the same.
+	// The background process keeps the output open. The guest must still halt.
 	status, err := lab.Guest{}.Run(soon(t), &got, "sh", "-c", "sleep 1000 & seq 200000")
 	if err != nil || status != 0 {
 		t.Fatalf("exit status %d: %v", status, err)
@@ -129,7 +129,7 @@ func TestGuestRefusesNoCommand(t *testing.T) {
 	}
 }
 
-// Each process has registers of its own for numbers with a point. They go through ptrace.c at every switch.
+// Each process has its own floating-point registers, which pass through ptrace.c on every context switch.
 func TestGuestProcessesComputeApartFromEachOther(t *testing.T) {
 	t.Parallel()
 	var output bytes.Buffer
