@@ -23,7 +23,7 @@ func Descendants(pid int) (family []int, err error) {
 		}
 		stat, err := os.ReadFile(filepath.Join("/proc", entry.Name(), "stat"))
 		if err != nil {
-			continue // it has ended
+			continue // the process has exited
 		}
 		// The name, in parentheses, may have any character.
 		rest := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
