@@ -16,7 +16,7 @@ func CopyGrowing(name string, to io.Writer, done <-chan struct{}) error {
 		return err
 	}
 	defer func() { _ = f.Close() }()
-	// Plain reader and writer: the kernel's own copying from file to file is not for one that grows.
+	// Hide the file types, because in-kernel copying does not work for a growing file.
 	from, to := struct{ io.Reader }{f}, struct{ io.Writer }{to}
 	tick := time.NewTicker(followInterval)
 	defer tick.Stop()

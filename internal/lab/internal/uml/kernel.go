@@ -15,8 +15,8 @@ type Kernel struct {
 	Exited  chan struct{} // closed when the kernel has halted or was killed
 }
 
-// Start boots a kernel with these words on its command line and these files as its descriptors from 3 on.
-// The context's end ends it at once. It runs on a thread that `on` provides and that is used for nothing else.
+// Start boots a kernel with the given command line, and passes it the files as descriptors 3 and up. Canceling ctx kills it
+// immediately. The function on must provide a dedicated thread to start it from.
 func Start(ctx context.Context, on func(func() error) error, library string, files []*os.File,
 	words ...string,
 ) (*Kernel, error) {
@@ -25,9 +25,9 @@ func Start(ctx context.Context, on func(func() error) error, library string, fil
 	cmd.ExtraFiles = files
 	// A pipe, since the kernel polls its console and a file cannot be polled.
 	cmd.Stdout, cmd.Stderr = &kernel.Console, &kernel.Console
-	// TMPDIR is left out: the kernel's memory is a file, which it puts on /dev/shm unless told where.
+	// Omit TMPDIR, so that the kernel puts its memory file on /dev/shm.
 	cmd.Env = []string{"LD_PRELOAD=" + library, "PATH=" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME")}
-	// A group of its own: all of its processes end together. And the terminal's Ctrl-C reaches this program alone.
+	// A separate process group lets all of the kernel's processes be killed together, and shields them from Ctrl-C.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 5 * time.Second
@@ -42,8 +42,8 @@ func Start(ctx context.Context, on func(func() error) error, library string, fil
 			}
 			started <- err
 			if err == nil {
-				// How the process ends says nothing. The thread has to last as long: the kernel takes the end of the
-				// thread that made a child for the end of the parent.
+				// The exit status is meaningless. This thread must outlive the process, because Pdeathsig fires when the
+				// parent thread exits.
 				_ = cmd.Wait()
 			}
 			return nil

@@ -29,9 +29,8 @@ func librarySource() []byte {
 	return slices.Concat(ptraceSource, imageSource, faultSource, clockSource)
 }
 
-// PtraceLibrary returns the path of the library that the guest is started with; the C files in boot say what
-// for. It is compiled once a user, and again when its source changes. Where there is no folder for
-// such things it is compiled into fallback.
+// PtraceLibrary returns the path of the library that is preloaded into the guest kernel; see the C files in boot. It is
+// cached per user and recompiled when its source changes. Without a cache directory, it is compiled into fallback.
 func PtraceLibrary(ctx context.Context, fallback string) (string, error) {
 	sum := sha256.Sum256(librarySource())
 	name := "ptrace-" + hex.EncodeToString(sum[:8]) + ".so"
@@ -49,7 +48,7 @@ func PtraceLibrary(ctx context.Context, fallback string) (string, error) {
 	return library, nil
 }
 
-// CacheDir returns the lab's folder for what is made once, made if it was missing.
+// CacheDir returns the lab's cache directory, creating it if necessary.
 func CacheDir() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -66,8 +65,7 @@ func CacheDir() (string, error) {
 	return dir, errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
 
-// compile makes the library in a file of another name and renames it, so that nobody sees half of it
-// and any number of compilers may run at once.
+// compile builds the library in a temporary file and renames it, so that concurrent builds are safe.
 func compile(ctx context.Context, library string) error {
 	work, err := os.MkdirTemp(filepath.Dir(library), "compile-")
 	if err != nil {

@@ -8,7 +8,7 @@ type TailBuffer struct {
 	kept []byte
 }
 
-// enough for the report of a kernel's panic
+// tailSize is large enough for a kernel panic report.
 const tailSize = 16 << 10
 
 // Write never fails.
