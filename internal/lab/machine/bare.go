@@ -13,9 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
-// AddBare puts a machine without a disk on the switch. Its kernel, processes and interfaces are its own. Its files
-// are those of the machine that it runs on, but for /run and /dev/shm, so programs are there already. It boots in a second
-// or two, and has no services.
+// AddBare adds a diskless VM to the network. It has its own kernel, processes and interfaces, but uses the host's files
+// except for /run and /dev/shm, so nothing needs to be installed. It boots in a second or two, and runs no services.
 func AddBare(n *lab.Network, name string, addresses ...netip.Prefix) (*Machine, error) {
 	m, err := Add(n, name, addresses...)
 	if err == nil {
@@ -27,7 +26,7 @@ func AddBare(n *lab.Network, name string, addresses ...netip.Prefix) (*Machine, 
 //go:embed bare.sh
 var machineBare []byte
 
-// hostFiles returns the words by which the kernel finds the files of this machine.
+// hostFiles returns the kernel arguments for booting from the host's file system.
 func (m *Machine) hostFiles(context.Context) (words []string, err error) {
 	var script bytes.Buffer
 	script.Write(uml.InitPrologue)

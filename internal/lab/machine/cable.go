@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// cable connects an interface of a machine to a switch. Its port at the switch exists while the machine has power.
+// cable connects a VM's interface to a switch. The switch port exists while the VM is powered on.
 type cable struct {
 	network   *lab.Network
 	port      string // the switch's end
@@ -20,8 +20,7 @@ type cable struct {
 	cut       bool
 }
 
-// PlugInto gives the machine another interface, on any network, from its next boot on. Without addresses it is not
-// configured.
+// PlugInto adds an interface on any network, starting with the VM's next boot. Without addresses, it stays unconfigured.
 func (m *Machine) PlugInto(n *lab.Network, addresses ...netip.Prefix) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -31,8 +30,8 @@ func (m *Machine) PlugInto(n *lab.Network, addresses ...netip.Prefix) {
 		&cable{network: n, port: fmt.Sprintf("%c-%s", 'm'+rune(len(m.cables)), m.name), mac: mac, addresses: addresses})
 }
 
-// Cut makes the switch drop all packets from and to an interface, such as eth0. The interface keeps its carrier. The
-// cut lasts over reboots.
+// Cut makes the switch drop all packets from and to an interface, such as eth0. The interface keeps its carrier. The cut
+// persists across reboots.
 func (m *Machine) Cut(name string) error { return m.setCut(name, true) }
 
 // Restore undoes Cut.
@@ -57,7 +56,7 @@ func (m *Machine) setCut(name string, cut bool) error {
 	return fmt.Errorf("%s has no interface %s", m.name, name)
 }
 
-// plugIn makes the port and returns the machine's end. The port exists until the last copy of that is closed.
+// plugIn creates the port and returns the VM's end. The port exists until the last copy of that file is closed.
 func (c *cable) plugIn() (tap *os.File, err error) {
 	if tap, err = c.network.AddTap(c.port); err != nil {
 		return nil, fmt.Errorf("plug %s in: %w", c.port, err)

@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// AddCloud puts a new machine on the switch that cloud-init sets up from a NoCloud seed. netplan configures its network.
+// AddCloud adds a VM that cloud-init sets up from a NoCloud seed. netplan configures its network.
 func AddCloud(n *lab.Network, name string, address netip.Prefix, userData []byte) (*Machine, error) {
 	m, err := Add(n, name)
 	if err != nil {
@@ -30,12 +30,12 @@ func AddCloud(n *lab.Network, name string, address netip.Prefix, userData []byte
 	return m, err
 }
 
-// installSeed runs before cloud-init. The machine has no route to a mirror, so apt gets no sources.
+// installSeed runs before cloud-init. The VM has no route to a mirror, so apt gets no sources.
 const installSeed = `mkdir -p /var/lib/cloud/seed && cp -r /run/lab/nocloud /var/lib/cloud/seed/
 rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*
 `
 
-// Destroy shuts the machine down and deletes its disk, so that a new machine can have its name.
+// Destroy shuts down the VM and deletes its disk, so that its name can be reused.
 func (m *Machine) Destroy(ctx context.Context) error {
 	if _, err := m.Output(ctx, "systemctl", "poweroff"); err != nil && !errors.Is(err, errWentDown) {
 		return err

@@ -17,9 +17,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
-// commandChannel runs commands on a machine. Each command has a folder that both sides see. A serial line carries the
-// names of these folders: to the machine to start a command, and back when it has ended. serve.sh is the other
-// end.
+// commandChannel runs commands on a VM. Each command has a shared directory. A serial line carries the directory's name to
+// the VM to start the command, and back when the command exits. serve.sh is the other end.
 type commandChannel struct {
 	conn  net.Conn
 	share string
@@ -29,10 +28,10 @@ type commandChannel struct {
 	changed chan struct{} // closed at the next change of boots, and when the line is dead
 	dead    bool
 	count   int
-	running map[string]chan error // by folder: gets nil when the command has ended
+	running map[string]chan error // by directory; receives nil when the command exits
 }
 
-// errWentDown is the error of a command whose machine has stopped.
+// errWentDown is the error of a command whose VM has stopped.
 var errWentDown = errors.New("the machine went down before the command ended")
 
 func newCommandChannel(conn net.Conn, share string) *commandChannel {
@@ -43,7 +42,7 @@ func newCommandChannel(conn net.Conn, share string) *commandChannel {
 
 func (l *commandChannel) close() error { return l.conn.Close() }
 
-// listen reads from the machine until its kernel ends.
+// listen reads from the VM until its kernel exits.
 func (l *commandChannel) listen() {
 	lines := bufio.NewScanner(l.conn)
 	for lines.Scan() {
@@ -65,7 +64,7 @@ func (l *commandChannel) finish(name string) {
 	}
 }
 
-// reset ends all commands, because the machine has stopped or booted again.
+// reset fails all running commands after the VM has stopped or rebooted.
 func (l *commandChannel) reset(dead bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -86,7 +85,7 @@ func (l *commandChannel) bootCount() int {
 	return l.boots
 }
 
-// waitForBoot returns when the machine takes commands after its nth boot.
+// waitForBoot waits until the VM accepts commands after its nth boot.
 func (l *commandChannel) waitForBoot(ctx context.Context, n int) error {
 	for {
 		l.mu.Lock()
@@ -106,7 +105,7 @@ func (l *commandChannel) waitForBoot(ctx context.Context, n int) error {
 	}
 }
 
-// run runs a command and returns its exit status. What it prints arrives while it runs.
+// run runs a command, streams its output, and returns its exit status.
 func (l *commandChannel) run(ctx context.Context, c Command) (exitStatus int, err error) {
 	name, end := l.register()
 	dir := filepath.Join(l.share, name)
@@ -161,7 +160,7 @@ func (l *commandChannel) forget(name string) {
 	delete(l.running, name)
 }
 
-// write makes the folder of a command.
+// write creates a command's directory.
 func (l *commandChannel) write(dir string, c Command) error {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err

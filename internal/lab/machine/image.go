@@ -18,12 +18,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
-// machineFiles is what the disk of a machine is made of: the recipe and what it installs.
+// machineFiles contains the scripts that build VM disks, and the files that they install.
 //
 //go:embed build.sh lab.service
 var machineFiles embed.FS
 
-// recipe builds an image: a directory with the files that machines boot from.
+// recipe builds an image: a directory with the files that VMs boot from.
 type recipe struct {
 	files    embed.FS
 	script   []string // one of files, and its arguments
@@ -32,7 +32,7 @@ type recipe struct {
 	inputs []string
 }
 
-// machineImage returns the path of the disk that user-mode machines begin with.
+// machineImage returns the path of the base disk of user-mode VMs.
 func machineImage(ctx context.Context) (string, error) {
 	// The modules are on the disk and have to be those of the kernel that boots.
 	modules, err := filepath.Glob("/usr/lib/uml/modules/*")
@@ -43,7 +43,7 @@ func machineImage(ctx context.Context) (string, error) {
 	return filepath.Join(dir, "disk"), err
 }
 
-// image returns the image's directory. It is built once a user, in a minute or two, and again when the recipe changes.
+// image returns the image's directory. It is built once per user, in a minute or two, and again when the recipe changes.
 // Concurrent callers build it once.
 func (r recipe) image(ctx context.Context) (string, error) {
 	cache, err := uml.CacheDir()
@@ -70,7 +70,7 @@ func (r recipe) image(ctx context.Context) (string, error) {
 	return dir, nil
 }
 
-// name returns a name that changes with what the disk is made of.
+// name returns a cache key derived from the image's inputs.
 func (r recipe) name() (string, error) {
 	hash := sha256.New()
 	err := fs.WalkDir(r.files, ".", func(path string, entry fs.DirEntry, err error) error {
@@ -88,7 +88,7 @@ func (r recipe) name() (string, error) {
 	return fmt.Sprintf("machine-%x", hash.Sum(nil)[:8]), nil
 }
 
-// lockFile waits until nobody else holds the lock. It lasts until unlock is called or the process ends.
+// lockFile acquires an exclusive lock, which is held until unlock is called or the process exits.
 func lockFile(ctx context.Context, path string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -110,7 +110,7 @@ func lockFile(ctx context.Context, path string) (unlock func(), err error) {
 	}
 }
 
-// build makes the directory of an image. It appears when it is complete.
+// build creates an image's directory atomically.
 func (r recipe) build(ctx context.Context, dir string) error {
 	work, err := os.MkdirTemp(filepath.Dir(dir), "build-")
 	if err != nil {
@@ -141,7 +141,7 @@ func (r recipe) build(ctx context.Context, dir string) error {
 	return os.Rename(finished, dir)
 }
 
-// imageLifetime is how long an image is kept that nobody uses: another branch may want it tomorrow.
+// imageLifetime is how long an unused image is kept, because another branch may still need it.
 const imageLifetime = 7 * 24 * time.Hour
 
 // removeOldImages removes what earlier recipes have left.

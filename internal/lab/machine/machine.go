@@ -21,17 +21,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/internal/uml"
 )
 
-// Machine is a whole Debian with systemd, a disk, and a kernel of its own that has IPVS, on the switch of a Network. It
-// is an ordinary process (user-mode Linux) and boots in some seconds. Unlike a Host it shares no file, user, process or
-// module with the machine that it runs on, so it is what packages, units, users and reboots are tested on.
+// Machine is a Debian VM on a Network, with systemd, a disk and its own IPVS kernel. It runs as an ordinary process
+// (user-mode Linux) and boots in a few seconds. Unlike a Host, it shares no files, users, processes or modules with the
+// system that it runs on, so it can test packages, units, users and reboots.
 //
-// systemd-networkd manages its interfaces, eth0 and, where it was plugged into more networks, eth1 and so on. It takes
-// commands from its first second to its last, also while its cables are out.
+// systemd-networkd manages its interfaces: eth0, and eth1 and up for additional networks. It accepts commands from early
+// boot until shutdown, even while its links are cut.
 type Machine struct {
 	name      string
 	network   *lab.Network
-	dir       string // its disk, and share
-	share     string // what passes between it and the lab; its /run/lab
+	dir       string // contains the disk and share
+	share     string // shared directory, mounted at /run/lab
 	memory    string
 	bare      bool   // without a disk
 	stock     *Stock // nil for user-mode Linux
@@ -42,14 +42,14 @@ type Machine struct {
 	kernel *uml.Kernel // nil while the power is off
 	off    context.CancelFunc
 	line   *commandChannel
-	// terminal is the machine's ttyS1, for Shell.
+	// terminal is the VM's ttyS1, for Shell.
 	terminal net.Conn
 }
 
-// machineMemory is enough for a director and what people look around with. The host gives only what is used.
+// machineMemory is enough for a director and debugging tools. The host allocates only what is used.
 const machineMemory = "512M"
 
-// Add puts a new machine on the switch. Its eth0 has the addresses. PowerOn boots it.
+// Add adds a VM with the given addresses on eth0. Call PowerOn to boot it.
 func Add(n *lab.Network, name string, addresses ...netip.Prefix) (*Machine, error) {
 	m := &Machine{name: name, network: n, dir: filepath.Join(n.Dir(), "machine-"+name), memory: machineMemory}
 	m.share = filepath.Join(m.dir, "share")
@@ -60,7 +60,7 @@ func Add(n *lab.Network, name string, addresses ...netip.Prefix) (*Machine, erro
 	return m, nil
 }
 
-// Start is Add and PowerOn for tests. It returns when the machine has booted.
+// Start is Add and PowerOn for tests. It returns when the VM has booted.
 func Start(t lab.TB, n *lab.Network, name string, addresses ...string) *Machine {
 	t.Helper()
 	m, err := Add(n, name, lab.Prefixes(t, addresses)...)
@@ -73,7 +73,7 @@ func Start(t lab.TB, n *lab.Network, name string, addresses ...string) *Machine 
 	return m
 }
 
-// PowerOn boots machines, all at once, and returns when they have booted.
+// PowerOn boots VMs concurrently, and waits until all have booted.
 func PowerOn(ctx context.Context, machines ...*Machine) error {
 	var booting errgroup.Group
 	for _, m := range machines {
@@ -87,10 +87,10 @@ func PowerOn(ctx context.Context, machines ...*Machine) error {
 	return booting.Wait()
 }
 
-// Name returns the machine's name in its network, which is its hostname, too.
+// Name returns the VM's name, which is also its hostname.
 func (m *Machine) Name() string { return m.name }
 
-// PowerOn boots the machine. It returns when the machine takes commands, which is before its services run.
+// PowerOn boots the VM. It returns when the VM accepts commands, which is before its services start.
 func (m *Machine) PowerOn(ctx context.Context) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -189,7 +189,7 @@ func (m *Machine) boot(ctx context.Context) error {
 	return nil
 }
 
-// disk returns the words by which the kernel finds a Debian of its own.
+// disk returns the kernel arguments for booting from the VM's own disk.
 func (m *Machine) disk(ctx context.Context) (words []string, err error) {
 	image, err := machineImage(ctx)
 	if err != nil {
@@ -198,7 +198,7 @@ func (m *Machine) disk(ctx context.Context) (words []string, err error) {
 	if err := os.WriteFile(filepath.Join(m.share, "setup"), m.setup(), 0o644); err != nil {
 		return nil, err
 	}
-	// The kernel's words are divided by blanks, and the cache may be in a folder that has some.
+	// Kernel arguments cannot contain spaces, but the cache path may.
 	backing := filepath.Join(m.dir, "image")
 	if err := os.Symlink(image, backing); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, err
@@ -213,7 +213,7 @@ func (m *Machine) disk(ctx context.Context) (words []string, err error) {
 	}, nil
 }
 
-// PowerCut ends the machine as pulling its plug would: what it has not written to its disk is lost.
+// PowerCut simulates a power failure. Data that the VM has not flushed to disk is lost.
 func (m *Machine) PowerCut() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -226,8 +226,7 @@ func (m *Machine) PowerCut() error {
 	return errors.Join(m.line.close(), m.terminal.Close())
 }
 
-// Reboot has the machine shut down in order and boot again. It returns when the machine takes commands again, which is
-// before its services run.
+// Reboot reboots the VM cleanly. It returns when the VM accepts commands again, which is before its services start.
 func (m *Machine) Reboot(ctx context.Context) error {
 	line := m.commands()
 	boots := line.bootCount()
@@ -241,7 +240,7 @@ func (m *Machine) Reboot(ctx context.Context) error {
 	return nil
 }
 
-// WaitBooted returns when systemd has started what it wanted to start at boot.
+// WaitBooted waits until systemd has finished starting up.
 func (m *Machine) WaitBooted(ctx context.Context) error {
 	if m.bare {
 		return nil // there are no services
@@ -260,17 +259,16 @@ func (m *Machine) commands() *commandChannel {
 	return m.line
 }
 
-// Command is a command for a machine. Only Argv has to be there.
+// Command is a command to run on a VM. Only Argv is required.
 type Command struct {
 	Argv []string
-	// User runs it. Empty is root.
+	// User runs the command. It defaults to root.
 	User           string
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 }
 
-// Run runs a command on the machine. The exit status is the command's, 128 + n if signal n ended it; an error means
-// that it has none.
+// Run runs a command on the VM, and returns its exit status, or 128+n for signal n. An error means that there is no status.
 func (m *Machine) Run(ctx context.Context, c Command) (exitStatus int, err error) {
 	line := m.commands()
 	if line == nil {
@@ -283,7 +281,7 @@ func (m *Machine) Run(ctx context.Context, c Command) (exitStatus int, err error
 	return exitStatus, nil
 }
 
-// Output runs a command as root and returns its standard output. The error has what it wrote to standard error.
+// Output runs a command as root and returns its standard output. The error includes its standard error.
 func (m *Machine) Output(ctx context.Context, argv ...string) (string, error) {
 	return m.OutputAs(ctx, "", argv...)
 }
@@ -299,7 +297,7 @@ func (m *Machine) OutputAs(ctx context.Context, user string, argv ...string) (st
 	return stdout.String(), err
 }
 
-// WriteFile puts a file on the machine, and makes the folders that it wants.
+// WriteFile writes a file on the VM, creating parent directories as needed.
 func (m *Machine) WriteFile(ctx context.Context, path string, content io.Reader, mode os.FileMode) error {
 	var stderr bytes.Buffer
 	status, err := m.Run(ctx, Command{
@@ -312,32 +310,31 @@ func (m *Machine) WriteFile(ctx context.Context, path string, content io.Reader,
 	return err
 }
 
-// ReadFile returns a file of the machine.
+// ReadFile reads a file on the VM.
 func (m *Machine) ReadFile(ctx context.Context, path string) ([]byte, error) {
 	text, err := m.Output(ctx, "cat", path)
 	return []byte(text), err
 }
 
-// Mount shows a folder of this machine on the other one, until that boots again. What is written there is written here.
-// It needs user-mode Linux.
+// Mount mounts a host directory read-write in the VM until the next boot. It requires user-mode Linux.
 func (m *Machine) Mount(ctx context.Context, folder, at string) error {
 	_, err := m.Output(ctx, "mount", "--mkdir", "-t", "hostfs", "-o", folder, "lab", at)
 	return err
 }
 
-// Journal returns what a unit has logged since the machine was made.
+// Journal returns what a unit has logged since the VM was created.
 func (m *Machine) Journal(ctx context.Context, unit string) (string, error) {
 	return m.Output(ctx, "journalctl", "--no-pager", "--output=short-precise", "--unit="+unit)
 }
 
-// Has tells whether an address is on any interface of the machine.
+// Has reports whether an address is on any interface of the VM.
 func (m *Machine) Has(ctx context.Context, a netip.Addr) (bool, error) {
 	found, err := m.Output(ctx, "ip", "-oneline", "address", "show", "to", a.String())
 	return found != "", err
 }
 
-// setNonblocking is for a file that a kernel has as its interface, and would wait on with all that it does. It was
-// blocking since it was handed to the kernel's process: os/exec sees to that.
+// setNonblocking restores non-blocking mode on a tap, which os/exec clears when it passes the file to the kernel. A blocking
+// read would stall the whole VM.
 func setNonblocking(f *os.File) error {
 	raw, err := f.SyscallConn()
 	if err != nil {
@@ -346,7 +343,7 @@ func setNonblocking(f *os.File) error {
 	return errors.Join(raw.Control(func(fd uintptr) { err = unix.SetNonblock(int(fd), true) }), err)
 }
 
-// socketPair returns two ends of a connection. The first can be waited on.
+// socketPair returns a pair of connected sockets. The first is pollable.
 func socketPair() (ours net.Conn, theirs *os.File, err error) {
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

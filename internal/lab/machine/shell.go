@@ -7,8 +7,8 @@ import (
 	"io"
 )
 
-// Shell runs root's shell on the machine, on a terminal of its own, until it ends. What is typed comes from input, and
-// what the terminal shows goes to output; somebody else sees to it that input is not echoed here, too.
+// Shell runs an interactive root shell on the VM, connected to input and output, until the shell exits. The caller must
+// disable local echo.
 func (m *Machine) Shell(ctx context.Context, input io.Reader, output io.Writer, rows, columns uint16) error {
 	m.mu.Lock()
 	terminal := m.terminal

@@ -46,7 +46,7 @@ func (s *Stock) recipe() recipe {
 	return recipe{files: stockFiles, script: []string{"stock.sh", s.suite, s.packages}, products: []string{"disk", "kernel", "initrd"}}
 }
 
-// stockDisk returns the machine's copy-on-write disk, which it creates at the first boot.
+// stockDisk returns the VM's copy-on-write disk, which it creates at the first boot.
 func (m *Machine) stockDisk(ctx context.Context, image string) (string, error) {
 	disk := filepath.Join(m.dir, "disk")
 	if _, err := os.Stat(disk); err == nil {
