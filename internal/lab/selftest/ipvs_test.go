@@ -27,14 +27,14 @@ func TestKernelHasWhatWasNeeded(t *testing.T) {
 func TestGuestHasItsOwnTemporaryFolder(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("LVS_LAB_GUEST") == "" {
-		return // the kernel of this machine was good enough
+		return // the host's kernel has IPVS
 	}
 	if dir := os.TempDir(); dir != "/run/tmp" {
 		t.Errorf("temporary files go to %s, want the guest's /run/tmp", dir)
 	}
 }
 
-// A client, a director and two real servers; the director sends directly.
+// A client, a director and two real servers, with direct routing.
 func TestDirectorSpreadsConnections(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
