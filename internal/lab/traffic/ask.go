@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	// askTimeout is long enough for TCP to repeat what a busy machine or a takeover has lost.
+	// askTimeout allows TCP to retransmit packets that are lost on a busy host or during a takeover.
 	askTimeout = 20 * time.Second
-	// askers is how many requests are under way at a time.
+	// askers is the number of concurrent requests.
 	askers = 10
 )
 
-// Ask sends n requests to web servers, each on a new connection, and returns how often each server has answered.
+// Ask sends n HTTP requests, each on a new connection, and returns the number of responses from each server.
 func Ask(ctx context.Context, h *lab.Host, target netip.AddrPort, n int) (map[string]int, error) {
 	client := &http.Client{Timeout: askTimeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: h.DialContext}}
 	var mu sync.Mutex

@@ -16,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// EchoServer is a server on a host that answers every line with itself.
+// EchoServer is a TCP server that echoes its input.
 type EchoServer struct {
 	listener net.Listener
 
@@ -24,7 +24,7 @@ type EchoServer struct {
 	clients map[[2]netip.AddrPort]bool // both ends: a client may use a port for several addresses
 }
 
-// ListenEcho opens the port of an echo server on the host: connections are answered while Run runs.
+// ListenEcho opens an echo server's port on the host. Call Run to serve connections.
 func ListenEcho(ctx context.Context, h *lab.Host, at netip.AddrPort) (*EchoServer, error) {
 	l, err := h.Listen(ctx, "tcp", at.String())
 	if err != nil {
@@ -33,7 +33,7 @@ func ListenEcho(ctx context.Context, h *lab.Host, at netip.AddrPort) (*EchoServe
 	return &EchoServer{listener: l, clients: map[[2]netip.AddrPort]bool{}}, nil
 }
 
-// Clients returns who is connected to an address of the host.
+// Clients returns the clients that are connected to an address of the host.
 func (s *EchoServer) Clients(at netip.Addr) (clients []netip.AddrPort) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,7 +57,7 @@ func (s *EchoServer) greet(c net.Conn) (leave func()) {
 	}
 }
 
-// addressOf returns an end of a TCP connection.
+// addressOf converts the address of a TCP endpoint.
 func addressOf(a net.Addr) netip.AddrPort {
 	if tcp, ok := a.(*net.TCPAddr); ok {
 		return netip.AddrPortFrom(tcp.AddrPort().Addr().Unmap(), tcp.AddrPort().Port())
@@ -65,7 +65,7 @@ func addressOf(a net.Addr) netip.AddrPort {
 	return netip.AddrPort{}
 }
 
-// Run answers until the context ends, then closes the port and every connection.
+// Run serves until ctx is canceled, then closes the port and every connection.
 func (s *EchoServer) Run(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { _ = s.listener.Close() })
 	defer stop()
@@ -85,7 +85,7 @@ func (s *EchoServer) Run(ctx context.Context) error {
 			end := context.AfterFunc(ctx, func() { _ = c.Close() })
 			defer end()
 			defer func() { _ = c.Close() }()
-			_, _ = io.Copy(c, c) // a client that breaks off is the client's business
+			_, _ = io.Copy(c, c) // client disconnects are expected
 		})
 	}
 }
@@ -97,16 +97,16 @@ type Connections struct {
 	talking sync.WaitGroup
 
 	mu      sync.Mutex
-	failed  map[netip.AddrPort]error // by the client's end
+	failed  map[netip.AddrPort]error // by client address
 	answers []int                    // by connection; broken for one that has broken
 }
 
 const broken = -1
 
-// answerTimeout bounds one answer. The service may move meanwhile, and TCP retransmits.
+// answerTimeout bounds one round trip. The service may move meanwhile, and TCP retransmits.
 const answerTimeout = 30 * time.Second
 
-// Connect makes n connections from the host and begins to talk on them. They are closed by Close.
+// Connect opens n connections from the host and starts sending on them. The caller must call Close.
 func Connect(ctx context.Context, h *lab.Host, to netip.AddrPort, n int) (*Connections, error) {
 	talk, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &Connections{stop: stop, answers: make([]int, n), failed: map[netip.AddrPort]error{}}
@@ -130,14 +130,14 @@ func Connect(ctx context.Context, h *lab.Host, to netip.AddrPort, n int) (*Conne
 	return c, nil
 }
 
-// Close ends the connections, those that have broken, too.
+// Close closes all connections, including broken ones.
 func (c *Connections) Close() {
 	c.stop()
 	c.talking.Wait()
 }
 
-// WaitForAnswers returns when every connection has had an answer to a line that was sent after the call. The error says
-// which connections are broken, or that the context has ended.
+// WaitForAnswers waits until every connection has completed a round trip that began after the call. It returns an error if
+// connections are broken or ctx is canceled.
 func (c *Connections) WaitForAnswers(ctx context.Context) error {
 	err := c.Settle(ctx)
 	c.mu.Lock()
@@ -148,12 +148,12 @@ func (c *Connections) WaitForAnswers(ctx context.Context) error {
 	return err
 }
 
-// Settle returns when every connection has broken, or has had an answer to a line that was sent after the call.
+// Settle waits until every connection has broken, or has completed a round trip that began after the call.
 func (c *Connections) Settle(ctx context.Context) error {
 	before := c.progress()
 	for {
 		now := c.progress()
-		// The next answer may belong to an earlier line, and the one after it cannot.
+		// The next response may belong to an earlier line, and the one after it cannot.
 		waiting := 0
 		for i := range now {
 			if now[i] != broken && now[i] < before[i]+2 {
@@ -171,14 +171,14 @@ func (c *Connections) Settle(ctx context.Context) error {
 	}
 }
 
-// Broken returns the connections that have broken, by the client's end, and why.
+// Broken returns the error of each broken connection, by client address.
 func (c *Connections) Broken() map[netip.AddrPort]error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return maps.Clone(c.failed)
 }
 
-// progress returns how many answers each connection has had.
+// progress returns the number of responses on each connection.
 func (c *Connections) progress() []int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

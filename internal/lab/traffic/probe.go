@@ -17,8 +17,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// Probe is a client that asks a web server who it is, again and again, each time on a new connection
-// and without waiting for the answers before. It measures how long a service was away.
+// Probe measures outages. It sends HTTP requests at a steady rate, each on a new connection and without waiting for earlier
+// responses, and records which server responds.
 type Probe struct {
 	// MaxInterval, if set before Run, lets the probe slow down to this interval while responses are slow. On a host that is
 	// short of CPU, a fixed rate leaves guests no time for anything but forwarding. Failed requests do not slow it down,
@@ -30,30 +30,29 @@ type Probe struct {
 	every  time.Duration
 
 	mu       sync.Mutex
-	last     time.Time // of the last answer
+	last     time.Time // of the last response
 	gap      time.Duration
 	answers  map[string]int
 	failures int
 	latency  time.Duration // moving average over successful requests
-	changed  chan struct{} // closed at the next answer
+	changed  chan struct{} // closed at the next response
 }
 
-// How long a request waits for its answer. It is less than the kernel's first retransmission of a
-// SYN takes (1 s, RFC 6298 §2), so an answer is one to a request made when the service was there.
+// probeTimeout is shorter than the first SYN retransmission (1 s, RFC 6298 §2), so a response proves that the service was up
+// when the request was sent.
 const probeTimeout = 900 * time.Millisecond
 
-// NewProbe returns a probe that asks from the host. A gap is measured as exactly as `every` says. A
-// guest has no time for more than 50 requests a second.
+// NewProbe returns a probe that sends requests from h. The interval is also the resolution of measured gaps. A guest can
+// sustain at most 50 requests per second.
 func NewProbe(h *lab.Host, target netip.AddrPort, every time.Duration) *Probe {
 	return &Probe{host: h, target: target, every: every, answers: map[string]int{}, changed: make(chan struct{})}
 }
 
-// Run asks until the context ends. The error is one of the probe's own: that nobody answers is a
-// result.
+// Run sends requests until ctx is canceled. It returns only local errors: failed requests are recorded as results.
 func (p *Probe) Run(ctx context.Context) error {
 	var requests sync.WaitGroup
 	defer requests.Wait()
-	// A socket belongs to the namespace of the thread that opens it; whoever uses it may be anywhere.
+	// A socket belongs to the namespace of the thread that opens it, and any thread can then use it.
 	return p.host.Do(func() error {
 		interval := p.every
 		tick := time.NewTicker(interval)
@@ -94,29 +93,28 @@ func (p *Probe) recordLatency(latency time.Duration) {
 	p.latency += (latency - p.latency) / 8
 }
 
-// Gap returns the longest time between two answers, one after the other. An outage that has not ended
-// is not in it.
+// Gap returns the longest time between consecutive responses. It excludes an ongoing outage.
 func (p *Probe) Gap() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.gap
 }
 
-// Answers returns how often each server has answered.
+// Answers returns the number of responses from each server.
 func (p *Probe) Answers() map[string]int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return maps.Clone(p.answers)
 }
 
-// Failures returns how many requests had no answer. Those under way are not counted yet.
+// Failures returns the number of failed requests, excluding those in flight.
 func (p *Probe) Failures() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.failures
 }
 
-// Reset forgets all but the time of the last answer, so that the next gap begins there.
+// Reset clears the statistics. It keeps the time of the last response, where the next gap begins.
 func (p *Probe) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -124,7 +122,7 @@ func (p *Probe) Reset() {
 	clear(p.answers)
 }
 
-// WaitForAnswers returns when n more answers have come.
+// WaitForAnswers waits for n more responses.
 func (p *Probe) WaitForAnswers(ctx context.Context, n int) error {
 	for range n {
 		p.mu.Lock()
@@ -142,7 +140,7 @@ func (p *Probe) WaitForAnswers(ctx context.Context, n int) error {
 func (p *Probe) answered(by string, at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// Answers may overtake one another on their way to here.
+	// Responses can be recorded out of order.
 	if !p.last.IsZero() {
 		p.gap = max(p.gap, at.Sub(p.last))
 	}
@@ -171,7 +169,7 @@ func (p *Probe) request(socket int) {
 	p.answered(by, time.Now())
 }
 
-// startConnecting returns a socket whose connection is under way.
+// startConnecting returns a socket whose connection is in progress.
 func startConnecting(to netip.AddrPort) (socket int, err error) {
 	family := unix.AF_INET6
 	var address unix.Sockaddr = &unix.SockaddrInet6{Addr: to.Addr().As16(), Port: int(to.Port())}
@@ -190,17 +188,15 @@ func startConnecting(to netip.AddrPort) (socket int, err error) {
 	return socket, nil
 }
 
-// isUnreachable tells whether connecting failed for what is out there and not for what is here.
+// isUnreachable reports whether a connection failed because of the network, rather than a local error.
 func isUnreachable(err error) bool {
 	return errors.Is(err, unix.ENETUNREACH) || errors.Is(err, unix.EHOSTUNREACH) ||
 		errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.ENETDOWN)
 }
 
-// ask sends a request on a socket that is connecting, and returns the name in the answer. It closes
-// the socket.
+// ask sends a request on a socket that is connecting, and returns the server name in the response. It closes the socket.
 func ask(socket int, target netip.AddrPort) (name string, err error) {
-	// A file knows how to wait on any descriptor that can be polled; net has no way to take over a
-	// connection that is not there yet.
+	// os.File can wait on any pollable descriptor, but package net cannot adopt a socket that is still connecting.
 	conn := os.NewFile(uintptr(socket), target.String())
 	defer func() { _ = conn.Close() }()
 	if err := conn.SetDeadline(time.Now().Add(probeTimeout)); err != nil {
@@ -209,7 +205,7 @@ func ask(socket int, target netip.AddrPort) (name string, err error) {
 	if err := waitConnected(conn); err != nil {
 		return "", err
 	}
-	// HTTP/1.0: the server closes after the answer.
+	// HTTP/1.0: the server closes after the response.
 	if _, err := fmt.Fprintf(conn, "GET / HTTP/1.0\r\nHost: %s\r\n\r\n", target); err != nil {
 		return "", err
 	}
@@ -224,10 +220,10 @@ func ask(socket int, target netip.AddrPort) (name string, err error) {
 	return strings.TrimSpace(body), nil
 }
 
-// bytes of an answer; a name and HTTP's head
+// maxAnswer is enough bytes for the HTTP header and a host name.
 const maxAnswer = 4096
 
-// waitConnected returns when the connection is there or has failed.
+// waitConnected waits until the connection is established or fails.
 func waitConnected(conn *os.File) error {
 	raw, err := conn.SyscallConn()
 	if err != nil {

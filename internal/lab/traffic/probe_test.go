@@ -38,7 +38,7 @@ func TestProbeMeasuresTheGapAndNamesTheServer(t *testing.T) {
 			if err := probe.WaitForAnswers(shortContext(t), 10); err != nil {
 				t.Fatal(err)
 			}
-			// An answer may still be on its way when the outage begins.
+			// A response may still be in flight when the outage begins.
 			if gap, most := probe.Gap(), time.Since(began)+outage/2; gap < outage/2 || gap > most {
 				t.Errorf("gap of %v, want %v to %v", gap, outage/2, most)
 			}

@@ -16,16 +16,15 @@ import (
 // MissingPath is the only path for which a WebServer responds with status 404.
 const MissingPath = "/helthz"
 
-// WebServer is an HTTP server on a host that answers every request with the host's name, so that a
-// client sees who served it.
+// WebServer is an HTTP server on a host that responds to every request with the host's name, so that a client sees which
+// server handled it.
 type WebServer struct {
 	listener net.Listener
 	server   *http.Server
 }
 
-// ListenWeb opens the port of a web server on the host: connections are taken from now on, and
-// answered while Run runs. The unspecified address is all of the host's, those of a later time
-// included.
+// ListenWeb opens an HTTP port on the host. Connections queue until Run serves them. The unspecified address also covers
+// addresses that are added later.
 func ListenWeb(ctx context.Context, h *lab.Host, at netip.AddrPort) (*WebServer, error) {
 	l, err := h.Listen(ctx, "tcp", at.String())
 	if err != nil {
@@ -37,15 +36,15 @@ func ListenWeb(ctx context.Context, h *lab.Host, at netip.AddrPort) (*WebServer,
 			if r.URL.Path == MissingPath {
 				w.WriteHeader(http.StatusNotFound)
 			}
-			// An error is the client's, who has gone.
+			// An error means that the client has disconnected.
 			_, _ = io.WriteString(w, name+"\n")
 		}),
-		// Clients that go away in the middle are what the lab is for.
+		// Aborted connections are expected in the lab.
 		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError),
 	}}, nil
 }
 
-// Run answers until the context ends, then closes the port and every connection.
+// Run serves until ctx is canceled, then closes the port and every connection.
 func (s *WebServer) Run(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { _ = s.server.Close() })
 	defer stop()
@@ -55,7 +54,7 @@ func (s *WebServer) Run(ctx context.Context) error {
 	return nil
 }
 
-// ServeWeb answers on a port of the host, with IPv4 and IPv6, until stop or the end of the test.
+// ServeWeb serves HTTP on a port of the host, with IPv4 and IPv6, until stop or the end of the test.
 func ServeWeb(t lab.TB, h *lab.Host, port uint16) (stop func()) {
 	t.Helper()
 	web, err := ListenWeb(t.Context(), h, netip.AddrPortFrom(netip.IPv6Unspecified(), port))
