@@ -40,7 +40,7 @@ func (m *Mutex) acquire(exclusive bool) {
 	}
 }
 
-// TryLock locks m exclusively if nobody holds it or waits for it.
+// TryLock locks m exclusively if it has no holders or waiters.
 func (m *Mutex) TryLock() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
