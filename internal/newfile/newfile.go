@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Create makes a file that only its owner may read. If there is one, it returns an fs.ErrExist. When Create returns,
-// content and name are on disk. After another error there is no such file.
+// Create creates a file that only its owner can read, and syncs the file and its directory. It returns fs.ErrExist if the
+// file exists. After any other error, no file is left.
 func Create(path string, data []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -35,7 +35,7 @@ func Replace(path string, data []byte) (err error) {
 	}
 	owner := before.Sys().(*syscall.Stat_t)
 	next := path + ".new"
-	if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) { // somebody was interrupted
+	if err := os.Remove(next); err != nil && !errors.Is(err, fs.ErrNotExist) { // left by an interrupted call
 		return err
 	}
 	if err := Create(next, data); err != nil {
@@ -54,7 +54,7 @@ func Replace(path string, data []byte) (err error) {
 	return SyncFolder(filepath.Dir(path))
 }
 
-// SyncFolder writes the names in a folder to disk, so that they survive a power cut.
+// SyncFolder syncs a directory, so that its entries survive a power failure.
 func SyncFolder(path string) error {
 	folder, err := os.Open(path)
 	if err != nil {
