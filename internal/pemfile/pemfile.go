@@ -16,8 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/textfile"
 )
 
-// Certificates returns the certificates of a PEM text, and skips what it cannot read beside them. Without any it returns
-// an error.
+// Certificates returns the certificates in PEM data, skipping unreadable blocks. It returns an error if there are none.
 func Certificates(text []byte) ([]*x509.Certificate, error) {
 	blocks, err := decode(text)
 	if err != nil {
@@ -44,7 +43,7 @@ func Certificates(text []byte) ([]*x509.Certificate, error) {
 	return nil, err
 }
 
-// Pool returns the certificates of a PEM text as authorities to trust.
+// Pool returns the certificates of a PEM text as a pool of trusted CAs.
 func Pool(text []byte) (*x509.CertPool, error) {
 	certificates, err := Certificates(text)
 	if err != nil {
@@ -78,8 +77,8 @@ func Key(text []byte) (*pem.Block, error) {
 	return nil, missing(blocks, "private key")
 }
 
-// KeyPair returns a certificate with its key. The certificate may stand anywhere in its text: the chain is put into the
-// order that TLS wants, from the certificate up to its authority.
+// KeyPair returns a certificate with its key. The chain can be in any order: it is sorted from the leaf to the root, as TLS
+// requires.
 func KeyPair(certificate, key []byte) (tls.Certificate, error) {
 	chain, err := Certificates(certificate)
 	if err != nil {
