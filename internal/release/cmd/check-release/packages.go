@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// packaged are files that each package of the agent has, beside the program.
+// packaged lists the files that every agent package contains in addition to the binary.
 var packaged = []string{
 	"usr/lib/systemd/system/lvs-agent.service", "usr/lib/sysusers.d/lvs-agent.conf", "usr/lib/modules-load.d/lvs-agent.conf",
 	"usr/lib/systemd/system/lvs-agent-hide-keys.path", "usr/lib/systemd/system/lvs-agent-hide-keys.service",
@@ -62,7 +62,7 @@ func (r *release) checkPackage(name, platform string, unpack func([]byte) (map[s
 	r.checkProgram(name, platform, "usr/bin/lvs-agent", all)
 }
 
-// unpackDeb returns the files of a Debian package, and those that control it: an ar archive of two tar archives.
+// unpackDeb returns the data and control files of a Debian package, which is an ar archive of two tar archives.
 func unpackDeb(content []byte) (map[string]member, error) {
 	const magic, headerSize = "!<arch>\n", 60
 	rest, ok := bytes.CutPrefix(content, []byte(magic))
@@ -90,7 +90,7 @@ func unpackDeb(content []byte) (map[string]member, error) {
 	return all, nil
 }
 
-// unpackRPM returns the files of an rpm package: behind a lead and two headers there is a compressed cpio archive.
+// unpackRPM returns the files of an rpm package: after a lead and two headers there is a compressed cpio archive.
 func unpackRPM(content []byte) (map[string]member, error) {
 	const lead, headerStart, entrySize = 96, 16, 16
 	at := lead

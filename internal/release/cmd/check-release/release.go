@@ -22,13 +22,13 @@ import (
 
 const project = "terraform-provider-lvs"
 
-// release is a folder with the files of a release.
+// release is a directory with the files of a release.
 type release struct {
 	files fs.FS
-	// packages is the folder of the agent's packages. They are published from there.
+	// packages is the directory of the agent's packages. They are published from there.
 	packages fs.FS
 	version  string
-	// registryManifest is published under another name than it has in the repository.
+	// registryManifest is published under a different name than it has in the repository.
 	registryManifest []byte
 	// sums are the published checksums, by file.
 	sums map[string]string
@@ -123,7 +123,7 @@ func sumOf(content []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// checkManifest checks the manifest, which tells a registry which plugin protocol the provider speaks.
+// checkManifest checks the manifest, which declares which plugin protocol the provider speaks.
 func (r *release) checkManifest() {
 	name := r.manifestName()
 	content := r.published(name)
@@ -169,7 +169,7 @@ func (r *release) checkArchive(name, platform string, unpack func([]byte) (map[s
 	}
 }
 
-// checkProgram checks how a program was built. It returns nil if the file is none.
+// checkProgram checks how a program was built. It returns nil if the file is not a program.
 func (r *release) checkProgram(name, platform, program string, all map[string]member) *debug.BuildInfo {
 	if all[program].mode.Perm() != 0o755 {
 		r.errorf("%s: %s has the mode %s, want 0755", name, program, all[program].mode)
@@ -197,7 +197,7 @@ func settingOf(info *debug.BuildInfo, name string) string {
 	return ""
 }
 
-// checkSBOM checks that a list of parts (SBOM) has every module that the program was built from.
+// checkSBOM checks that an SBOM lists every module that the program was built from.
 func (r *release) checkSBOM(name string, info *debug.BuildInfo) {
 	content := r.published(name)
 	if content == nil {
