@@ -12,7 +12,7 @@ import (
 // Shortfall is what a director lacks for some VIPs that move together, compared with the other directors. It does not
 // depend on which of them holds the VIPs, so a move cannot reverse it.
 type Shortfall struct {
-	// Services are those that another director can serve and this one cannot. OwnService stands for its own programs.
+	// Services are those that another director can serve and this one cannot. OwnService represents its own programs.
 	Services map[string]Answer
 	// Outdated describes a missed apply or drain, or is "".
 	Outdated string

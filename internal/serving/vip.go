@@ -68,7 +68,7 @@ func claimFor(s *spec.Snapshot, v spec.VirtualServer) claim {
 	return claimOn(s, v.Address)
 }
 
-// claimOn returns a director's claim on a VIP. The zero address stands for any VIP.
+// claimOn returns a director's claim on a VIP. The zero address matches any VIP.
 func claimOn(s *spec.Snapshot, vip netip.Addr) (c claim) {
 	if s == nil {
 		return c

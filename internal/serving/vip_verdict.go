@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// vip is a VRRP instance or an anycast address across the cluster. It gets the same answers with or without virtual servers.
+// vip is a VRRP instance or an anycast address across the cluster. It gets the same verdicts with or without virtual servers.
 type vip struct {
 	Cluster
 	subject   spec.Subject
@@ -135,7 +135,7 @@ func lookUp[Spec, State any](all map[string]spec.Object[Spec, State], name strin
 	return "", false
 }
 
-// service is Yes unless the director's trackers, hooks or firewall stand in the way.
+// service is Yes unless the director's trackers, hooks or firewall prevent it from serving.
 func (c claim) service() Answer {
 	if c.local.Verdict == "" {
 		return yes()
