@@ -17,7 +17,7 @@ const retransmission = time.Second
 // unreachableAfter is when a connection attempt gives up, as it does on a LAN when ARP gets no reply.
 const unreachableAfter = 3 * time.Second
 
-// Network connects dialers and listeners. The zero value delivers everything at once.
+// Network connects dialers and listeners. The zero value delivers everything immediately.
 type Network struct {
 	// Route returns how long a segment takes now, or false if it is dropped. It must not call the network.
 	Route func(from, to netip.Addr) (delay time.Duration, ok bool)
