@@ -48,7 +48,7 @@ const checkInterval = 50 * time.Millisecond
 // tookLonger reports whether something that was seen from one observation to another took longer than allowed.
 func (s *site) tookLonger(d, may time.Duration) bool { return d > may+2*checkInterval }
 
-// watch observes the site until the context ends.
+// watch observes the site until ctx is canceled.
 func (r *checker) watch(ctx context.Context) {
 	told := map[string]string{}
 	for ctx.Err() == nil {
@@ -87,8 +87,8 @@ func (r *checker) watch(ctx context.Context) {
 
 func (m observation) has(a netip.Addr, host string) bool { return slices.Contains(m.holders[a], host) }
 
-// awaitRecovery returns when everything is as wanted, or when the time for that is over, and how long it took. Nothing
-// is written meanwhile.
+// awaitRecovery waits until the site has reached the desired state or the timeout expires, and returns the elapsed time.
+// Writes are paused meanwhile.
 func (r *checker) awaitRecovery(ctx context.Context) (took time.Duration) {
 	began := r.site.clock.Now()
 	for _, name := range directors() {

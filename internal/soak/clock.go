@@ -12,25 +12,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// clock measures how long the machine has had for what was to be done. It stands still while there is more to do than
-// there are processors, or the machine itself gets none. So a rule says how long something may take, and needs no
-// allowance for a slow machine.
+// clock measures only the time during which the host kept up with its work. It stops while the CPUs are saturated or the
+// guest is descheduled, so a rule's deadline needs no margin for a slow host.
 //
-// It knows from a thread that has a processor only when nobody else wants it (SCHED_IDLE): once that has slept and
-// woken, all that was due has been done.
+// It is driven by a SCHED_IDLE thread, which wakes only after all other runnable work is done.
 type clock struct{ now, lost atomic.Int64 }
 
 const clockTick = 10 * time.Millisecond
 
-// run has the clock go until the context ends.
+// run advances the clock until ctx is canceled.
 func (c *clock) run(ctx context.Context) error {
-	runtime.LockOSThread() // and never unlocked: nobody else is to have this thread
+	runtime.LockOSThread() // never unlocked, so no other goroutine runs at idle priority
 	idle := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_IDLE, Flags: unix.SCHED_FLAG_RESET_ON_FORK}
 	if err := unix.SchedSetAttr(0, &idle, 0); err != nil {
 		return fmt.Errorf("begin the clock: %w", os.NewSyscallError("sched_setattr", err))
 	}
 	for last := time.Now(); ctx.Err() == nil; {
-		// Not time.Sleep, which is another thread's work.
+		// time.Sleep would wait on another thread.
 		tick := unix.NsecToTimespec(int64(clockTick))
 		if err := unix.Nanosleep(&tick, nil); err != nil && !errors.Is(err, unix.EINTR) {
 			return fmt.Errorf("begin the clock: %w", os.NewSyscallError("nanosleep", err))
@@ -45,23 +43,23 @@ func (c *clock) run(ctx context.Context) error {
 	return nil
 }
 
-// Now returns the time that the machine has had since the clock began.
+// Now returns the time since the clock started, excluding stalls.
 func (c *clock) Now() time.Duration { return time.Duration(c.now.Load()) }
 
-// Lost returns the time for which the machine was held up.
+// Lost returns the total duration of stalls.
 func (c *clock) Lost() time.Duration { return time.Duration(c.lost.Load()) }
 
-// Sleep returns when the machine has had so much time, or the context has ended.
+// Sleep waits until the clock has advanced by d, or ctx is canceled.
 func (c *clock) Sleep(ctx context.Context, d time.Duration) {
 	for until := c.Now() + d; c.Now() < until && ctx.Err() == nil; {
 		select {
 		case <-ctx.Done():
-		case <-time.After(until - c.Now()): // it is never ahead of the time
+		case <-time.After(until - c.Now()): // the clock never runs faster than real time
 		}
 	}
 }
 
-// WithTimeout returns a context that ends when the machine has had so much time.
+// WithTimeout returns a context that is canceled when the clock has advanced by d.
 func (c *clock) WithTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {

@@ -19,11 +19,11 @@ import (
 //go:embed terraform
 var terraformFiles embed.FS
 
-// configuration is a Terraform configuration whose objects get other names and places.
+// configuration is a Terraform configuration whose objects are renamed and moved.
 type configuration struct {
 	terraform *director.Terraform
 	clock     *clock
-	variables string // the file of them
+	variables string // path of the variables file
 
 	mu      sync.Mutex // held while Terraform runs
 	wanted  wanted
@@ -32,7 +32,7 @@ type configuration struct {
 	applies int
 }
 
-// wanted is what the configuration asks for. Its names are those of variables.tf.
+// wanted holds the configuration's input variables, named as in variables.tf.
 type wanted struct {
 	Keyed  map[string]int `json:"keyed"`  // port of each server, by its key in Terraform
 	Listed []int          `json:"listed"` // ports of servers that Terraform counts
@@ -58,10 +58,10 @@ func newConfiguration(on *fixture.Site, k *clock, p Programs) (*configuration, e
 	return c, err
 }
 
-// applyTimeout is far more than an apply takes whose directors answer.
+// applyTimeout is far longer than an apply takes when the directors respond.
 const applyTimeout = 90 * time.Second
 
-// change changes what is wanted and applies it. That it fails while a director is away is no surprise.
+// change edits the variables and applies them. The apply is expected to fail while a director is down.
 func (c *configuration) change(ctx context.Context, how func(*wanted)) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -69,7 +69,7 @@ func (c *configuration) change(ctx context.Context, how func(*wanted)) error {
 	return c.apply(ctx)
 }
 
-// finish applies again what could not be applied.
+// finish retries a failed apply.
 func (c *configuration) finish(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

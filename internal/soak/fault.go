@@ -11,13 +11,13 @@ import (
 // A fault is something that happens to a host. Each is in a file of its own, fault_NAME.go, and in the list below.
 type fault struct {
 	name  string
-	says  string // what happens, for the list that people read
+	says  string // shown by ListFaults
 	hosts []string
 	// part is the part of the host that it affects. Two faults of the same part never overlap.
 	part string
-	// least and most bound how long it lasts; both are 0 for a fault that is over at once.
+	// least and most bound how long it lasts; both are 0 for an instantaneous fault.
 	least, most time.Duration
-	// effect is what it does to the host's part in the service, from its beginning until recovery.
+	// effect is the fault's impact on the host's service, from its start until recovery.
 	effect   effect
 	recovers time.Duration
 	// logs are regular expressions for the warnings and errors that it explains, on all directors.
@@ -39,19 +39,19 @@ func faults() []fault {
 	}
 }
 
-// effect is what a fault does to a host's part in the service.
+// effect is a fault's impact on a host's service.
 type effect int
 
 const (
-	// harmless: the host goes on as if nothing happened.
+	// harmless means that the host keeps serving.
 	harmless effect = iota
-	// absent: the host serves nobody, and others notice.
+	// absent means that the host stops serving, and its peers can detect that.
 	absent
-	// misleading: the host serves nobody, and others do not notice.
+	// misleading means that the host stops serving, and its peers cannot detect that.
 	misleading
 )
 
-// nothingLeaves are the logs of a fault that takes a host's interface away, perhaps while it announces its addresses.
+// nothingLeaves returns the log patterns of a fault that disables a host's interface, perhaps while it announces its addresses.
 func nothingLeaves() []string {
 	return []string{"unable to send an advert", "unable to announce the virtual addresses"}
 }

@@ -17,5 +17,5 @@ func cutOff() fault {
 
 func restore(_ context.Context, s *site, host string) error { return s.hosts[host].Restore() }
 
-// noticing is how long an agent may take to see that an interface is back, and that others are heard there.
+// noticing is how long an agent may take to detect that an interface is back and receives traffic.
 const noticing = 300 * time.Millisecond

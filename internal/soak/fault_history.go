@@ -59,8 +59,8 @@ func (t *faultHistory) healthySince(host string) (since time.Duration, ok bool) 
 	return c.wellSince, len(c.faults) == 0
 }
 
-// withoutFaultSince returns since when no host has misled the others. ok is false while one does. A host that is also
-// absent misleads nobody.
+// withoutFaultSince returns since when no host has misled the others. ok is false while one does. A host that is also absent
+// does not count.
 func (t *faultHistory) withoutFaultSince(hosts []string) (since time.Duration, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -13,7 +13,7 @@ func linkDown() fault {
 			return s.run(ctx, host, "ip link set eth0 down")
 		},
 		end: func(ctx context.Context, s *site, host string) error {
-			// An interface that is down loses its IPv6 addresses. Whoever gave them gives them again.
+			// An interface that is down loses its IPv6 addresses. Restore them as a network manager would.
 			return s.run(ctx, host, "ip link set eth0 up", "ip -6 addr replace "+s.ownIPv6(host)+" dev eth0 nodad")
 		},
 	}

@@ -15,5 +15,5 @@ func mute() fault {
 	}
 }
 
-// reannouncement is the longest time to a router's next announcement, if nobody heard those of the last 6 s.
+// reannouncement is the longest time to a router's next announcement, if those of the last 6 s were lost.
 const reannouncement = 3 * time.Second

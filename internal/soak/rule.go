@@ -38,7 +38,7 @@ func rules() []rule {
 type observation struct {
 	at      time.Duration           // by the clock of the run
 	holders map[netip.Addr][]string // the hosts that have each virtual address, by name
-	answers map[string]int          // how many answers the client has had from each service
+	answers map[string]int          // number of responses from each service
 }
 
 // ListRules returns a line for each rule.

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// addressesAreWanted: each virtual address is on the preferred router alone, and each host has its own.
+// addressesAreWanted checks that only the preferred router has each VIP, and that each host has its own address.
 func addressesAreWanted() rule {
 	return rule{
 		name: "addresses", says: "each virtual address is on its preferred router alone, and no host has lost " +

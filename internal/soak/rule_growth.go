@@ -16,7 +16,7 @@ type resources struct {
 	memory                     int64 // bytes
 }
 
-// nothingGrows: an agent at rest has what it had at rest before.
+// nothingGrows checks that an idle agent's resource usage does not grow.
 func nothingGrows() rule {
 	first := map[string]resources{}
 	return rule{
@@ -41,7 +41,7 @@ func nothingGrows() rule {
 	}
 }
 
-// What may come and go: connections of checks and clients, threads that Go keeps, and what it gives back late.
+// Tolerances for check and client connections, cached threads, and memory that Go releases late.
 const (
 	moreFiles      = 6
 	moreThreads    = 12
@@ -49,7 +49,7 @@ const (
 	moreMemory     = 24 << 20
 )
 
-// resourcesAtRest returns the least of several observations, to leave out what is under way.
+// resourcesAtRest returns the minimum of several samples, to exclude transient usage.
 func resourcesAtRest(ctx context.Context, d *node) (least resources) {
 	for i := range 5 {
 		f := resourcesOf(ctx, d)

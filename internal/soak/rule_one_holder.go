@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// oneHolder: two routers that hear each other both have an address for no longer than it takes one to speak and
-// the other to yield.
+// oneHolder checks that two connected routers share a VIP only for as long as it takes one to advertise and the other to yield.
 func oneHolder() rule {
 	type both struct {
 		address netip.Addr
@@ -33,7 +32,7 @@ func oneHolder() rule {
 							since[of] = m.at
 						}
 						if d := m.at - max(since[of], wellA, wellB); s.tookLonger(d, r.interval) {
-							since[of] = m.at + time.Hour // said once
+							since[of] = m.at + time.Hour // report only once
 							return fmt.Sprintf("%s and %s have both had %s for %s", b, a, of.address, d)
 						}
 					}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// served: the client is not left without an answer for longer than a takeover explains.
+// served checks that no client outage is longer than a takeover explains.
 func served() rule {
 	answers, since := map[string]int{}, map[string]time.Duration{}
 	return rule{
@@ -22,9 +22,9 @@ func served() rule {
 					continue
 				}
 				from := max(since[r.name], steady)
-				// The request that is answered first was sent when the address was back, or up to an interval later.
+				// The first successful request was sent when the address was back, or up to an interval later.
 				if host, d := s.overdue(r, from, m.at-2*probeInterval); host != "" {
-					since[r.name] = m.at + time.Hour // said once
+					since[r.name] = m.at + time.Hour // report only once
 					return fmt.Sprintf("%s has not answered for %s, though %s was well all the time", r.name, d+
 						2*probeInterval, host)
 				}
@@ -34,8 +34,7 @@ func served() rule {
 	}
 }
 
-// steadyServer returns since when a real server has been well, the one that has been for longest. It is not ok while
-// none is.
+// steadyServer returns the start of the longest current healthy period of any real server. ok is false if none is healthy.
 func (s *site) steadyServer() (since time.Duration, ok bool) {
 	for _, server := range []string{rs1, rs2} {
 		if well, isWell := s.history.healthySince(server); isWell && (!ok || well < since) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// someHolder: a router that hears nobody takes over when its Active_Down_Interval is over.
+// someHolder checks that a router that receives no adverts takes over after its Active_Down_Interval.
 func someHolder() rule {
 	since := map[string]time.Duration{}
 	return rule{
@@ -18,7 +18,7 @@ func someHolder() rule {
 					continue
 				}
 				if host, d := s.overdue(r, since[r.name], m.at); host != "" {
-					since[r.name] = m.at + time.Hour // said once
+					since[r.name] = m.at + time.Hour // report only once
 					return fmt.Sprintf("nobody has had %s for %s, though %s was well all the time", r.address.Addr(), d,
 						host)
 				}
@@ -28,8 +28,7 @@ func someHolder() rule {
 	}
 }
 
-// overdue returns a router that has been well since then, while none misled it, and for longer than it may take to
-// take over; and for how long.
+// overdue returns a router that should have taken over by now, and how long it has been healthy with no misleading peer.
 func (s *site) overdue(r virtualRouter, since, now time.Duration) (host string, d time.Duration) {
 	honest, ok := s.history.withoutFaultSince(r.hosts())
 	if !ok {

@@ -9,7 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// statusIsWanted: the API says that all is well, since it is.
+// statusIsWanted checks that the API reports a healthy site as healthy.
 func statusIsWanted() rule {
 	return rule{
 		name: "status", says: "the API says that all is well: roles, services, servers, and no drift",

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// tableIsWanted: the kernel's IPVS table is what the API and Terraform were asked for.
+// tableIsWanted checks that the kernel's IPVS table matches the desired state from the API and Terraform.
 func tableIsWanted() rule {
 	return rule{
 		name: "table", says: "the kernel's IPVS table is what was asked for, and all real servers are in it",
@@ -28,7 +28,7 @@ func tableIsWanted() rule {
 	}
 }
 
-// wantedTable returns the table as the ipvsadm commands that make it, in order.
+// wantedTable returns the expected table as sorted ipvsadm commands.
 func (s *site) wantedTable(name string) string {
 	var lines []string
 	add := func(format string, arguments ...any) { lines = append(lines, fmt.Sprintf(format+"\n", arguments...)) }

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// writesAreThere: what the API acknowledged is there, and what it refused is not.
+// writesAreThere checks that acknowledged writes are stored, and rejected writes are not.
 func writesAreThere() rule {
 	return rule{
 		name: "writes", says: "every acknowledged write is there, and no refused one",

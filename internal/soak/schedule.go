@@ -13,11 +13,10 @@ type Step struct {
 	At    time.Duration // since the round began
 	On    string        // the host
 	Fault string
-	For   time.Duration // how long it lasts; 0 for one that is over at once
+	For   time.Duration // 0 for an instantaneous fault
 }
 
-// Schedule is what happens in a run, round by round. Between two rounds nothing happens until everything is as
-// it is wanted.
+// Schedule lists the faults of a run, by round. Between rounds, the site must converge to the desired state.
 type Schedule [][]Step
 
 // rest is the line that ends a round.
@@ -44,7 +43,7 @@ func (s Schedule) String() string {
 	return strings.Join(lines, "; ")
 }
 
-// Parse reads a schedule. Its steps are separated by semicolons or line ends, and "rest" ends a round.
+// Parse reads a schedule. Its steps are separated by semicolons or newlines, and "rest" ends a round.
 func Parse(text string) (Schedule, error) {
 	var s Schedule
 	var round []Step
@@ -118,7 +117,7 @@ func overlap(a, b Step) bool {
 	return a.On == b.On && a.fault().part == b.fault().part && a.At < b.At+b.For+margin
 }
 
-// margin is what a fault is given to begin and to end in, before the next one may take hold of the same part.
+// margin is the time allowed for injecting and clearing a fault, before the next one can affect the same part.
 const margin = time.Second
 
 // randomRound makes a round of up to that many faults within its length.

@@ -41,7 +41,7 @@ func TestScheduleThatCannotHappenIsRefused(t *testing.T) {
 	}
 }
 
-// What fails needs two steps of different rounds; all others are left out, in few runs.
+// The failure needs two steps from different rounds. Shrinking removes all others in a few runs.
 func TestShrinkFindsTheShortestThatFails(t *testing.T) {
 	s, err := Parse("0s d1 killed 1s; 1s d2 killed 1s; 2s rs1 dies 1s; rest; 0s d1 upgraded; 1s d2 upgraded; rest; " +
 		"0s d1 cut 1s; 1s d2 cut 1s; 2s rs2 dies 1s; rest")

@@ -51,8 +51,8 @@ func virtualRouters() []virtualRouter {
 	}
 }
 
-// takeover is how long the host waits for an active router that says nothing more: its Active_Down_Interval
-// (RFC 9568 §6.1; RFC 3768 §6.1 comes to the same at an interval of a second).
+// takeover is how long the host waits for a silent active router: its Active_Down_Interval (RFC 9568 §6.1; RFC 3768 §6.1 is
+// equivalent at an interval of a second).
 func (r virtualRouter) takeover(host string) time.Duration {
 	return 3*r.interval + time.Duration(256-r.priorities[host])*r.interval/256
 }
@@ -99,7 +99,7 @@ type site struct {
 	history  *faultHistory
 	progress func(format string, arguments ...any)
 
-	round   []Step               // that happens
+	round   []Step               // the current round
 	largest map[string]resources // resources of each agent at rest, at most
 
 	tasks sync.WaitGroup
@@ -117,7 +117,7 @@ type Programs struct {
 	Agent, Provider, Terraform string
 }
 
-// build makes the site in the folder and returns when it serves.
+// build creates the site in dir, and waits until it serves.
 func build(ctx context.Context, p Programs, dir string, progress func(string, ...any)) (_ *site, err error) {
 	s := &site{
 		hosts: map[string]*lab.Host{}, directors: map[string]*node{}, servers: map[string]*fixture.Server{},
@@ -193,7 +193,7 @@ func (s *site) addHosts(ctx context.Context, agent, dir string) (err error) {
 	return err
 }
 
-// startAgent starts the agent of a director as a service manager does: again and again until it runs.
+// startAgent starts a director's agent, and retries as a service manager would.
 func (s *site) startAgent(ctx context.Context, name string) error {
 	for tries := 0; ; tries++ {
 		within, cancel := s.clock.WithTimeout(ctx, time.Minute)
@@ -226,7 +226,7 @@ func configure(ctx context.Context, name string, d *director.Director) error {
 				return err
 			}
 		}
-		beside := "" // what the guide has beside keepalived
+		beside := "" // settings for interoperating with keepalived
 		if r.priorities[third] > 0 {
 			beside = `"checksum_compatibility":"rfc5798","garp":{"refresh":"1s"},`
 		}

@@ -15,36 +15,36 @@ import (
 	"time"
 )
 
-// Settings say what a run is.
+// Settings configures a run.
 type Settings struct {
 	Programs
-	// Dir is an empty folder for everything that the run writes.
+	// Dir is an empty directory for everything that the run writes.
 	Dir string
-	// Output is told what happens, as it happens.
+	// Output receives progress messages.
 	Output io.Writer
-	// Schedule is what happens. Without one, Seed says it, for as long as Duration.
+	// Schedule lists the faults. If it is unset, faults are generated from Seed until Duration has passed.
 	Schedule Schedule
 	Seed     uint64
 	Duration time.Duration
-	// GoOn has the run go on when a rule is broken.
+	// GoOn continues the run after a rule is violated.
 	GoOn bool
 }
 
-// Finding is a rule that was broken.
+// Finding is a rule violation.
 type Finding struct {
 	Rule, What string
 }
 
-// Report is what came of a run.
+// Report is the result of a run.
 type Report struct {
-	Schedule Schedule // what happened, to the round that ended the run
+	Schedule Schedule // the rounds that ran
 	Findings []Finding
 	Rounds   int
 	Faults   map[string]int // how often each happened
 	Recovery time.Duration  // the longest
 	Largest  map[string]string
-	Lost     time.Duration // for how long the machine was held up
-	// Logs are what the agents have logged, by director, when a rule was broken that was not known to be.
+	Lost     time.Duration // total duration of host stalls
+	// Logs holds each director's agent log after an unexpected violation.
 	Logs map[string]string
 }
 
@@ -66,8 +66,8 @@ func (s Settings) round(n int, began time.Time) ([]Step, bool) {
 	return randomRound(random, 1+random.IntN(mostFaults)), n == 0 || time.Since(began) < s.Duration
 }
 
-// Run builds a site and has it live through the faults. It ends with the first round in which a rule is broken that
-// was not known to be, unless it is to go on. It needs a kernel with IPVS, and root. The error is one of the run's own.
+// Run builds a site and injects the faults. Unless GoOn is set, it stops after the first round with an unexpected violation.
+// It requires root and a kernel with IPVS. Violations are in the report: an error means that the run itself failed.
 func Run(ctx context.Context, settings Settings) (report Report, err error) {
 	began := time.Now()
 	var output sync.Mutex
@@ -119,8 +119,8 @@ func Run(ctx context.Context, settings Settings) (report Report, err error) {
 	return report, ctx.Err()
 }
 
-// runSteps has all steps happen, and returns when all are over. A fault that cannot be made good is one of the product,
-// such as an agent that does not start.
+// runSteps runs all steps and waits for them to finish. A fault that cannot be cleared, such as an agent that does not
+// restart, counts as a product failure.
 func (r *checker) runSteps(ctx context.Context, steps []Step) {
 	var all sync.WaitGroup
 	s := r.site

@@ -15,8 +15,8 @@ import (
 // writtenService is the virtual server whose real servers are written all the time.
 const writtenService = "written"
 
-// permanentServer is the one server of writtenService that the writer leaves alone. A new director delays preemption for
-// up to a minute while one of its services is empty.
+// permanentServer is the one server of writtenService that the writer never changes. A new director delays preemption for up
+// to a minute while one of its services is empty.
 const permanentServer = "192.0.2.21:999"
 
 // writer changes the real servers of one service of a director, and remembers what was acknowledged.
@@ -24,14 +24,14 @@ type writer struct {
 	director *director.Director
 
 	mu sync.Mutex // held while a request is under way
-	// weights are what each server may have: one weight, or several when a request was not answered. noServer
-	// stands for no server.
+	// weights holds each server's possible weights. There are several after a request without a response. noServer
+	// represents a deleted server.
 	weights               map[string][]int
 	acknowledged, refused int
 }
 
 const (
-	noServer       = -1 // the weight of a server that is not there
+	noServer       = -1 // the weight of a server that does not exist
 	writtenServers = 12
 	writePause     = time.Second
 )
@@ -40,7 +40,7 @@ func newWriter(d *director.Director) *writer {
 	return &writer{director: d, weights: map[string][]int{permanentServer: {1}}}
 }
 
-// run writes until the context ends.
+// run writes until ctx is canceled.
 func (w *writer) run(ctx context.Context, random *rand.Rand) {
 	for ctx.Err() == nil {
 		w.write(ctx, fmt.Sprintf("192.0.2.21:%d", 1000+random.IntN(writtenServers)), random.IntN(40)-8)
@@ -62,7 +62,7 @@ func (w *writer) write(ctx context.Context, server string, weight int) {
 	status, _, err := w.director.Call(context.WithoutCancel(ctx), method, "/v1/virtual-servers/"+writtenService+
 		"/real-servers/"+server, body)
 	switch {
-	case err != nil: // nobody knows
+	case err != nil: // the outcome is unknown
 		if len(w.weights[server]) == 0 {
 			w.weights[server] = []int{noServer}
 		}
