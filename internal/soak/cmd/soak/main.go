@@ -127,7 +127,7 @@ func (s settings) soakHere(ctx context.Context) (err error) {
 	return errors.Join(err, os.WriteFile(s.result, text, 0o600), os.RemoveAll(dir))
 }
 
-// soakInGuest boots a guest and runs there: each run begins on a new machine.
+// soakInGuest boots a guest and runs there: each run starts with a fresh kernel.
 func (s settings) soakInGuest(ctx context.Context, output io.Writer,
 	schedule soak.Schedule,
 ) (report soak.Report, err error) {
