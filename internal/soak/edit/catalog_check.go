@@ -46,7 +46,7 @@ func probeEdits(s scope, slow option, inScript bool) {
 	if inScript { // which has no real server
 		more, httpPort = `; address="192.0.2.25"`, "; port=80"
 	}
-	// target declares the attributes that say where a probe goes.
+	// target declares the attributes that select a probe's target.
 	target := func(kind, base, otherPort string, options ...option) scope {
 		probe := s.in(kind, with(base+more)).and(options...)
 		probe.right(`address="192.0.2.25"; port=` + otherPort)

@@ -67,7 +67,7 @@ func serverEdits(all scope) {
 
 	one := all.in("real_server.a", family("servers"), tagged("one"), when(func(c Config) bool { return c.has("real_server.a") }))
 	one.right(`weight=0; weight=7; backup=true; address="192.0.2.24"`)
-	one.each(Slip, `address="192.0.2.31"`, prepared(Config.resetChecks), // "up" asks for traffic before the first check
+	one.each(Slip, `address="192.0.2.31"`, prepared(Config.resetChecks), // "up" enables traffic before the first check
 		when(func(c Config) bool { return c.inherited("real_server.a", "initial_state") != "up" }))
 
 	g := all.in(group, family("servers"), when(Config.grouped))

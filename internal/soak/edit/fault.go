@@ -53,7 +53,7 @@ const (
 	TeamRequests  FaultKind = "team-requests"
 )
 
-// faultType says where a kind of fault makes sense.
+// faultType specifies where a kind of fault applies.
 type faultType struct {
 	kind FaultKind
 	// part is what it affects. A step has at most one fault per part and target.
