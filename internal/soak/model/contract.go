@@ -21,8 +21,8 @@ func (o Outcome) Check(r Report) error {
 	return fmt.Errorf("the violations are %v, want %q", all, o.Breaks)
 }
 
-// Contract returns outcomes that follow from the kernel alone. Both sites must produce them, which keeps
-// the simulated packet path true to the real one.
+// Contract returns outcomes that depend only on the kernel. Both sites must produce them, which keeps the simulated packet
+// path true to the real one.
 func Contract() map[string]Outcome {
 	// The client always hashes to the same server, so one of the deletes affects its reused port.
 	const deletes = "virtual_server.scheduler_flags=mh-fallback; +delete-server:1,2.1s,7s; +delete-server:2,2.1s,7s"

@@ -54,7 +54,7 @@ type excuses struct {
 	// lostServers lose their open connections. If forgotten is set, all servers may.
 	lostServers []string
 	forgotten   bool
-	// split is when directors cannot hear each other.
+	// split is when directors cannot receive each other's adverts.
 	split periods
 	// usurped is when a director holds the VIP without its servers, until it can have handed over: after it has won the
 	// election that ends its partition, or has been cut off.
@@ -74,7 +74,7 @@ func (e excuses) cover(l loss) bool {
 	return e.unserved.overlap(attempt) || e.withoutServers[l.service].overlap(attempt)
 }
 
-// contested stands for the times at which two reachable directors claim a VIP, so that both have to be able to serve.
+// contested labels the times at which two reachable directors claim a VIP, so that both have to be able to serve.
 const contested = "contested"
 
 // excusesFor derives the excuses of a step. The times are those at which its first apply and its repair ended.
@@ -205,7 +205,8 @@ func untilStandIn(failover episode, episodes []episode, slack time.Duration) (al
 	return all
 }
 
-// isLeaving reports whether a fault hits a director that is handing over its VIP, and so keeps it until it hears a successor.
+// isLeaving reports whether a fault hits a director that is handing over its VIP, and so keeps it until it receives a
+// successor's advert.
 func isLeaving(f episode, episodes []episode) bool {
 	return slices.ContainsFunc(episodes, func(e episode) bool {
 		return (e.Kind == edit.Shutdown || e.Kind == edit.Wipe || e.Kind == edit.Failover) && e.Target == f.Target && periods{e.period}.contain(f.from)

@@ -135,8 +135,8 @@ var knownFailures = []knownFailure{
 		example: "anycast/group/10: ipvs_settings.connection_sync.port=8849; +drain:1,1.1s,5s +shutdown:1,1.2s,1s +shutdown:2,1.2s,1s",
 	},
 	{
-		// A director cannot tell a saved plan from another one that is only half made, and follows the more careful of them.
-		// That may keep a server which the plan destroys, with a warning.
+		// A director cannot distinguish a saved plan from another one that is only half made, and follows the more careful
+		// of them. That may keep a server which the plan destroys, with a warning.
 		missing: "a plan ID in the apply of a saved plan",
 		rules:   []string{ruleRightEdits, ruleServed, ruleSurvival, ruleConvergence},
 		applies: func(s situation, detail string) bool {

@@ -56,7 +56,7 @@ type Job struct {
 	Unverified bool
 }
 
-// errDiverged ends a sequence after a violation that leaves the site in an unknown state.
+// errDiverged aborts a sequence after a violation that leaves the site in an unknown state.
 var errDiverged = errors.New("the site does not hold the configuration")
 
 // runner holds the state of a running job.

@@ -42,7 +42,7 @@ func (r *runner) undo(ctx context.Context, d *node, paths ...string) error {
 	})
 }
 
-// failOver moves the VIP off a director for a while. The director must refuse if only it has one of the VIP's services.
+// failOver moves the VIP off a director for a while. The director must reject the request if only it has one of the VIP's services.
 func (r *runner) failOver(ctx context.Context, d *node, f edit.Fault, t edit.Transition) error {
 	held, _ := d.Holds(t.Prepared.Targets()[edit.EditedService].Endpoint.Addr())
 	accepted := succeeded(r.send(ctx, d, Admin, http.MethodPost, t.Prepared.Carrier()+"/failover", ""))

@@ -49,7 +49,7 @@ type Director interface {
 	ShutDown() error
 	Crash() error
 	EraseDisk() error
-	// SetFault begins or ends a failure of the network, the disk or a process.
+	// SetFault injects or clears a failure of the network, the disk or a process.
 	SetFault(kind edit.FaultKind, active bool) error
 	// Holds reports whether a VIP is on an interface that is up.
 	Holds(vip netip.Addr) (bool, error)

@@ -13,7 +13,7 @@ import (
 // kernelMethods has the kernel's names of the forwarding methods.
 var kernelMethods = map[string]string{"dr": "Route", "nat": "Masq", "tunnel": "Tunnel"}
 
-// compareTable compares the kernel's IPVS table with a configuration, without asking the agent.
+// compareTable compares the kernel's IPVS table with a configuration, without querying the agent.
 func (d *node) compareTable(c edit.Config) error {
 	var want, optional []string
 	for _, s := range c.Services() {

@@ -12,8 +12,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// compareVerdicts checks what each running director says of each service against a client, in both directions. A settled site
-// with all its directors must also be free of alarms.
+// compareVerdicts checks each running director's verdict on each service against a client, in both directions. A settled
+// site with all its directors must also be free of alarms.
 func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled bool) error {
 	for _, d := range r.directors {
 		settled = settled && d.serves()
@@ -33,7 +33,7 @@ func (r *runner) compareVerdicts(ctx context.Context, c edit.Config, settled boo
 		for _, s := range c.Targets() {
 			verdict, known := verdictOn(report, c, s)
 			if staged, err := spec.ParseService(status.VirtualServers[s.Name].StagedEndpoint); err == nil {
-				s.Endpoint = netip.AddrPortFrom(staged.Address, uint16(staged.Port)) // the director says that it still serves there
+				s.Endpoint = netip.AddrPortFrom(staged.Address, uint16(staged.Port)) // the director reports that it still serves there
 			}
 			clientErr := r.request(s.Endpoint)
 			switch served := verdict.Served; {
