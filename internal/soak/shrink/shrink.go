@@ -42,7 +42,7 @@ func countSteps[T any](s [][]T) (n int) {
 	return n
 }
 
-// without leaves out some steps, counted over all rounds, and rounds that have none left.
+// without removes some steps, counted over all rounds, and rounds that have none left.
 func without[T any](s [][]T, at, size int) (shorter [][]T) {
 	n := 0
 	for _, round := range s {
