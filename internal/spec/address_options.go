@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// AddressOptions say more about one of the virtual addresses.
+// AddressOptions are the optional settings of one virtual address.
 type AddressOptions struct {
 	Interface string `json:"interface,omitempty" doc:"network interface for the address; defaults to the instance's"`
 	Label     string `json:"label,omitempty" maxLength:"15" doc:"label that ip and ifconfig show for the address, such as eth0:1; IPv4 only"`
@@ -17,7 +17,7 @@ type AddressOptions struct {
 // addressLabel is at most IFNAMSIZ - 1 bytes (linux/if.h). Tools separate the interface from the rest by a colon.
 var addressLabel = regexp.MustCompile(`^[A-Za-z0-9_.:@-]{1,15}$`)
 
-// label reports what is wrong with the label of an address; "" is none.
+// label validates an optional address label.
 func (e *FieldErrors) label(pointer, label string, of netip.Addr) {
 	switch {
 	case label == "":

@@ -13,8 +13,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// AnycastAddress is addresses that several directors serve at the same time. Each director announces them while it can
-// serve them, and routers spread connections over the directors (ECMP).
+// AnycastAddress is a set of addresses that several directors serve at the same time. Each director announces them while it
+// can serve them, and routers spread connections over the directors (ECMP).
 type AnycastAddress struct {
 	Addresses           []netip.Addr     `json:"addresses" doc:"the addresses, IPv4 or IPv6, without prefix length"`
 	AdvertiseBy         AdvertiseBy      `json:"advertise_by" enum:"bgp,kernel_route,none" required:"false" default:"bgp" doc:"how routers learn the addresses: bgp (from the agent), kernel_route (from a local routing daemon that redistributes kernel routes) or none (static routes)"`
@@ -27,10 +27,10 @@ type AnycastAddress struct {
 	Notify              map[string]Hook  `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
 }
 
-// AdvertiseBy says who tells routers of an address.
+// AdvertiseBy specifies how an address is announced to routers.
 type AdvertiseBy string
 
-// Who tells routers.
+// The announcement methods.
 const (
 	AdvertiseByBGP         AdvertiseBy = "bgp"
 	AdvertiseByKernelRoute AdvertiseBy = "kernel_route"
@@ -40,7 +40,7 @@ const (
 // AdvertiseFailure is what a director does with an address that it cannot serve.
 type AdvertiseFailure string
 
-// What a director does.
+// The failure actions.
 const (
 	Prepend  AdvertiseFailure = "prepend"
 	Withdraw AdvertiseFailure = "withdraw"
@@ -51,12 +51,12 @@ const (
 	maxWithdrawDelay     = 5 * time.Minute
 )
 
-// DefaultAnycastAddress returns an object in which everything that has a default has it.
+// DefaultAnycastAddress returns an object with all defaults applied.
 func DefaultAnycastAddress() AnycastAddress {
 	return AnycastAddress{AdvertiseBy: AdvertiseByBGP, WithdrawDelay: Duration(defaultWithdrawDelay)}
 }
 
-// UnmarshalJSONFrom fills in the defaults, and puts what are sets in order.
+// UnmarshalJSONFrom fills in the defaults, and sorts the lists that are sets.
 func (v *AnycastAddress) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	type plain AnycastAddress
 	*v = DefaultAnycastAddress()
@@ -67,7 +67,7 @@ func (v *AnycastAddress) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return err
 }
 
-// FailureAction returns what a director does that cannot serve the addresses.
+// FailureAction returns the action of a director that cannot serve the addresses.
 func (v *AnycastAddress) FailureAction() AdvertiseFailure {
 	switch {
 	case v.OnFailure != "":
@@ -80,7 +80,7 @@ func (v *AnycastAddress) FailureAction() AdvertiseFailure {
 
 func (v *AnycastAddress) secrets() []secretField { return hookSecrets(v.Notify) }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *AnycastAddress) Validate() FieldErrors {
 	var errs FieldErrors
 	if len(v.Addresses) == 0 {
@@ -172,13 +172,13 @@ func (s AnycastState) Serves() bool { return s == AnycastAdvertised || s == Anyc
 type AnycastAddressState struct {
 	State  AnycastState `json:"state" enum:"advertised,last_resort,withdrawn,no_peer," doc:"last_resort: it cannot serve, and routers use it only if no other director is left; no_peer: no router receives the routes; empty in a dry run of a create"`
 	Reason string       `json:"reason,omitempty" doc:"why it is not advertised"`
-	// Failover: the director leaves the address to others on request.
+	// Failover is set during a manual failover, which leaves the address to other directors.
 	Failover bool `json:"failover,omitzero" doc:"it is withdrawn on request, or about to be, and stays so until the failover is deleted or the agent restarts"`
-	// Waits is no trouble: after a start, a director first hears of health and of the others' connections.
+	// Waits is set after startup, while the director learns server health and the other directors' connections. It is not a problem.
 	Waits        bool      `json:"waits,omitzero" doc:"it is about to be advertised, and reason shows what the director is waiting for, for at most a minute"`
 	Since        time.Time `json:"since,omitzero" doc:"time of the last change of state"`
 	LocalService Answer    `json:"local_service,omitzero" doc:"why this director does not serve the addresses, or may not, according to its trackers and hooks; omitted if nothing is wrong"`
-	// Addresses are there for those who see no spec.
+	// Addresses are included for clients that do not read the spec.
 	Addresses []netip.Addr `json:"addresses,omitempty" doc:"the addresses that are in this state"`
 }
 

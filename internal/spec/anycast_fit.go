@@ -50,7 +50,8 @@ func (d Desired) WithLocalPeers(name string, v AnycastAddress, elsewhere []strin
 	return v
 }
 
-// deafTo says that none of the peers takes a route of the address's family, or "". Peers that do not exist yet may.
+// deafTo returns an error message if no peer accepts routes of the address's family, or "". Peers that do not exist yet are
+// assumed to accept them.
 func (d Desired) deafTo(v AnycastAddress, a netip.Addr) string {
 	if len(v.Peers) == 0 {
 		return ""
@@ -63,8 +64,8 @@ func (d Desired) deafTo(v AnycastAddress, a netip.Addr) string {
 	return fmt.Sprintf("%s is %s, and routes are advertised only to peers of the same address family: add a BGP peer of that family", a, FamilyOf(a))
 }
 
-// AnycastConflicts reports why an object cannot be beside the others because of an anycast address: it is one, or the
-// address is its own, or it would have directors disagree about the real server of a connection. v is a spec.
+// AnycastConflicts reports the conflicts of the spec v that involve an anycast address: v is one, uses the same address, or
+// would make directors choose different real servers for a connection.
 func (d Desired) AnycastConflicts(key string, v any) FieldErrors {
 	var errs FieldErrors
 	switch v := v.(type) {
@@ -153,7 +154,7 @@ func (d Desired) AnycastAt(a netip.Addr) string {
 // A router may send the next packet of a connection through another director, which has to choose the same real server.
 const otherDirector = "another director may receive the next packet of a connection to anycast address %q, "
 
-// disagreement reports what would have directors choose different real servers for one connection.
+// disagreement reports the settings that would make directors choose different real servers for one connection.
 func (v *VirtualServer) disagreement(anycast string) FieldErrors {
 	var errs FieldErrors
 	why := fmt.Sprintf(otherDirector, anycast)
@@ -181,7 +182,7 @@ func (v *VirtualServer) disagreement(anycast string) FieldErrors {
 	return errs
 }
 
-// disagreement is that of a virtual server for a single real server. Its own service does not count.
+// disagreement is the same check for a single real server. It ignores the settings of the server's service.
 func (v RealServer) disagreement(service *VirtualServer, anycast string) FieldErrors {
 	var errs FieldErrors
 	why := fmt.Sprintf(otherDirector, anycast)
@@ -200,7 +201,7 @@ func (v RealServer) disagreement(service *VirtualServer, anycast string) FieldEr
 	return errs
 }
 
-// disagreement is that of a virtual server for the settings of the machine.
+// disagreement is the same check for the host's IPVS settings.
 func (v *IPVSSettings) disagreement(anycast string) FieldErrors {
 	var errs FieldErrors
 	if v.Sysctls == nil {

@@ -21,7 +21,7 @@ func bgpPeer(change func(*BGPPeer)) BGPPeer {
 	return v
 }
 
-// begins fails the test unless there is one error, at that pointer and beginning so; "" is none.
+// begins fails the test unless there is exactly one error with that pointer and prefix. An empty prefix expects no error.
 func begins(t *testing.T, errs FieldErrors, pointer, text string) {
 	t.Helper()
 	if text == "" && len(errs) == 0 {
@@ -89,7 +89,7 @@ func TestValidateBGPPeer(t *testing.T) {
 	}
 }
 
-// Whichever of the two comes second is refused, and says which other object it is about.
+// The second object is rejected in either order, and the error names the first.
 func TestAnycastAddress_ExcludesWhatWouldHaveDirectorsDisagree(t *testing.T) {
 	t.Parallel()
 	server := netip.MustParseAddrPort("192.0.2.21:80")

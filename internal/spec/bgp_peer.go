@@ -12,8 +12,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// BGPPeer is a router to which a director announces addresses (BGP, RFC 4271). The director calls it, and takes no routes
-// from it.
+// BGPPeer is a router to which a director announces addresses (BGP, RFC 4271). The director initiates the session, and
+// imports no routes.
 type BGPPeer struct {
 	Address         netip.Addr `json:"address" doc:"address of the router; routes of its family are advertised to it"`
 	Interface       string     `json:"interface,omitempty" required:"false" doc:"interface through which a link-local IPv6 address is reached; only for such an address"`
@@ -30,7 +30,7 @@ type BGPPeer struct {
 	RouterID        netip.Addr `json:"router_id,omitzero" required:"false" doc:"BGP identifier of the director, written as an IPv4 address; defaults to the address of its sessions"`
 }
 
-// BFD says how soon the way to a router counts as cut: after multiplier intervals without a packet.
+// BFD configures failure detection. The path to a router is down after multiplier intervals without a packet.
 type BFD struct {
 	Interval   Duration `json:"interval" required:"false" doc:"default 300ms; time between two packets, 10ms to 10s"`
 	Multiplier int      `json:"multiplier" minimum:"2" maximum:"50" required:"false" default:"3" doc:"number of missed packets after which the session is down"`
@@ -48,7 +48,7 @@ const (
 	maxTCPKey          = 80 // TCP_MD5SIG_MAXKEYLEN
 )
 
-// DefaultBGPPeer returns a peer in which everything that has a default has it.
+// DefaultBGPPeer returns a peer with all defaults applied.
 func DefaultBGPPeer() BGPPeer { return BGPPeer{HoldTime: Duration(9 * time.Second)} }
 
 // DefaultBFD returns the defaults of BFD.
@@ -104,7 +104,7 @@ func (v *BGPPeer) secrets() []secretField {
 	return []secretField{{"/password", &v.Password, v.PasswordVersion}}
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *BGPPeer) Validate() FieldErrors {
 	var errs FieldErrors
 	v.validatePath(&errs)
@@ -139,7 +139,7 @@ func (v *BGPPeer) Validate() FieldErrors {
 	return errs
 }
 
-// validatePath checks the settings that say where the router is.
+// validatePath checks the settings that locate the router.
 func (v *BGPPeer) validatePath(errs *FieldErrors) {
 	if zone := v.Address.Zone(); zone != "" && needsZone(v.Address) {
 		errs.add("/address", "%s has a zone: remove it, and set interface to %q", v.Address, zone)

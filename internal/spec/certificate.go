@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A certificate gets a warning when it ends within certificateWarning, and within a certificateShare of its lifetime.
-// The second condition spares certificates that live for a day: programs renew them long before their last quarter.
+// A certificate gets a warning when it expires within certificateWarning, and within a certificateShare of its lifetime. The
+// second condition exempts short-lived certificates, which are renewed automatically long before their last quarter.
 const (
 	certificateWarning = 30 * 24 * time.Hour
 	certificateShare   = 4
@@ -19,7 +19,7 @@ type Certificate struct {
 	Ends   time.Time `json:"ends" doc:"when it expires"`
 }
 
-// EndsSoon says that a certificate has ended or ends soon: "ends on 2027-03-31". Otherwise it returns "".
+// EndsSoon describes the expiry of a certificate that has expired or expires soon. Otherwise it returns "".
 func EndsSoon(begins, ends, now time.Time) string {
 	day := ends.UTC().Format(time.DateOnly)
 	switch {

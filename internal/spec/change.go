@@ -56,8 +56,7 @@ func (d *Desired) Set(c Change) error {
 	return err
 }
 
-// version is a desired state while changes are made to it. It copies a map of the state before when it first writes to
-// it.
+// version is a copy-on-write view of a desired state. It copies each map on the first write.
 type version struct {
 	Desired
 	// own has the maps that are copied already. It is nil if none has to be.

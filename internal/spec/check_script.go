@@ -30,7 +30,7 @@ type CheckScript struct {
 	Fall     int      `json:"fall" minimum:"1" maximum:"255" required:"false" default:"1" doc:"consecutive failures needed to change from passing to failing"`
 }
 
-// Processes says which processes have to run on a director, and how many. Without a Process nothing is looked for.
+// Processes specifies which processes must run on a director, and how many. It has no effect if Process is unset.
 type Processes struct {
 	Process   string   `json:"process,omitzero" required:"false" doc:"instead of a command: passes while a process with this name (as ps -e shows it) or absolute path runs on the director; its exit is detected immediately, and its start at the next interval"`
 	Arguments []string `json:"arguments,omitempty" required:"false" doc:"with process: count only processes whose command line has these consecutive arguments"`
@@ -40,7 +40,7 @@ type Processes struct {
 // Needed returns how many have to run.
 func (p Processes) Needed() int { return max(1, p.Quorum) }
 
-// maxProcesses is more processes of a kind than a machine has.
+// maxProcesses exceeds any realistic number of matching processes.
 const maxProcesses = 10_000
 
 // validate reports what is wrong with the processes of a check script.
@@ -79,7 +79,7 @@ func ValidateTrackedFile(file string) error {
 	return nil
 }
 
-// Parts of a command's arguments that stand for the real server that is checked.
+// Placeholders in a command's arguments for the real server that is checked.
 const (
 	serverAddress = "${address}"
 	serverPort    = "${port}"
@@ -140,10 +140,10 @@ func (e *FieldErrors) content(at, text string) {
 	}
 }
 
-// left out in the request; no duration that a user can give
+// This value marks a duration that the request omits. A user cannot specify it.
 const unset Duration = -1
 
-// DefaultCheckScript returns a check script in which everything that has a fixed default has it.
+// DefaultCheckScript returns a check script with all constant defaults applied.
 func DefaultCheckScript() CheckScript {
 	return CheckScript{Interval: Duration(time.Second), Timeout: unset, Rise: 1, Fall: 1}
 }
@@ -161,8 +161,7 @@ func (v *CheckScript) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return nil
 }
 
-// Validate reports everything that is wrong with the values themselves. Whether the program is there
-// and may run only the director can tell.
+// Validate reports all invalid fields. Only the director can check that the program exists and is allowed.
 func (v *CheckScript) Validate() FieldErrors {
 	var errs FieldErrors
 	switch {

@@ -5,11 +5,10 @@ import (
 	"slices"
 )
 
-// ReaderName is the name (CN) in the certificate with which a director asks the others what they do. It may read, and
-// nothing else.
+// ReaderName is the common name of the certificate with which a director queries its partners. It has read-only access.
 const ReaderName = "lvs-agent-reader"
 
-// Cluster is what the directors of a cluster do, as one of them sees it.
+// Cluster is the status of all directors, as one of them sees it.
 type Cluster struct {
 	Directors []ClusterDirector `json:"directors" doc:"the responding director first, then the others that it knows, by name"`
 	// Serving is nil from an older agent.
@@ -22,21 +21,21 @@ type ClusterDirector struct {
 	Endpoint string  `json:"endpoint,omitempty" doc:"where it was queried; omitted for the responding director"`
 	Status   *Status `json:"status,omitzero" doc:"omitted while it cannot be reached"`
 	Error    string  `json:"error,omitempty" doc:"why it cannot be reached, and how to fix that"`
-	// Events are the latest, in their order, while somebody follows the cluster.
+	// Events are the latest events in order. They are collected only while a client follows the cluster.
 	Events []Event `json:"-"`
-	// Snapshot is nil if it could not be read. Error says why.
+	// Snapshot is nil if it could not be read. Error has the reason.
 	Snapshot *Snapshot `json:"-"`
-	// NoAccess means that the director may be fine, but there is no credential or endpoint to ask it with.
+	// NoAccess means that the director may be fine, but there is no credential or endpoint to query it with.
 	NoAccess bool `json:"-"`
 }
 
 // Partners are the other directors of a cluster: their endpoints, by name.
 type Partners map[string]string
 
-// maxPartners is several times what the largest clusters have. Each is asked by itself.
+// maxPartners is several times the size of the largest clusters. Each partner is queried separately.
 const maxPartners = 64
 
-// Validate reports what is wrong with the names. Endpoints are for internal/client to judge.
+// Validate checks the names. internal/client validates the endpoints.
 func (p Partners) Validate() (errs FieldErrors) {
 	if len(p) > maxPartners {
 		errs.add("", "there are %d partners: use at most %d", len(p), maxPartners)

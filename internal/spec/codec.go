@@ -11,9 +11,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Decode reads a request into v, strictly: unknown fields, names in another case, a name given twice,
-// null, invalid UTF-8, and anything behind the value are refused with a FieldErrors that points at the
-// place. What the request leaves out has its default.
+// Decode strictly decodes a request into v. It rejects unknown fields, names in the wrong case, duplicate names, null,
+// invalid UTF-8 and trailing data with a FieldErrors that points to the location. Omitted fields get their defaults.
 func Decode(data []byte, v any) error {
 	if len(bytes.TrimSpace(data)) == 0 {
 		return FieldErrors{{Detail: "the body is empty: send a JSON object"}}
@@ -48,8 +47,7 @@ func firstNull(data []byte) (jsontext.Pointer, bool) {
 	}
 }
 
-// DecodeAnswer reads the answer of a director. Unlike Decode it ignores unknown fields, so that a provider understands
-// a newer agent.
+// DecodeAnswer decodes a director's response. Unlike Decode it ignores unknown fields, so that a provider understands a newer agent.
 func DecodeAnswer(r io.Reader, v any) error { return json.UnmarshalRead(r, v) }
 
 // Encode returns the canonical JSON of v: fields in their order, maps sorted, no white space.

@@ -241,7 +241,7 @@ func TestETag_ChangesWithTheValue(t *testing.T) {
 	if ETag(one) != ETag(&one) || ETag(one) == ETag(other) {
 		t.Errorf("1: %s and %s, 2: %s", ETag(one), ETag(&one), ETag(other))
 	}
-	// A tag is kept by others, in Terraform's state: it must not change with a version of the agent.
+	// Terraform's state stores ETags, so they must be stable across agent versions.
 	if got, want := ETag(one), `"0f301e5e4dfbb55261f4fe9c2c5109fa"`; got != want {
 		t.Errorf("the tag of %+v is %s, was %s", one, got, want)
 	}
@@ -268,7 +268,7 @@ func FuzzDecode(f *testing.F) {
 			}
 			return
 		}
-		_ = validate(first) // it may find what it likes, but not panic
+		_ = validate(first) // it may report errors, but must not panic
 		canonical, err := EncodeWithSecrets(first)
 		if err != nil {
 			t.Fatalf("%q: encode: %v", document, err)
@@ -287,7 +287,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// validate asks whatever type the decoder was given.
+// validate calls the validation of the decoded type.
 func validate(v any) FieldErrors {
 	switch v := v.(type) {
 	case *VRRPInstance:

@@ -36,7 +36,7 @@ func ValidateIdempotencyKey(key string) error {
 	return nil
 }
 
-// CreatedBy reports whether the request of that idempotency key made the object, lately.
+// CreatedBy reports whether a recent request with that idempotency key created the object.
 func (d Desired) CreatedBy(kind Kind, key, idempotencyKey string, now time.Time) bool {
 	c, known := d.Creations[CreationKey(kind, key)]
 	return known && idempotencyKey != "" && c.IdempotencyKey == idempotencyKey && now.Sub(c.At) < CreationLasts

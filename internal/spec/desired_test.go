@@ -237,7 +237,7 @@ func TestDesiredWith_DoesNotChangeTheReceiver(t *testing.T) {
 		Change{Kind: KindVirtualServer, Key: "mail", Value: goodService()},
 		Change{Kind: KindRealServer, Key: "web/192.0.2.21:80", Value: RealServer{Weight: 9}},
 		Change{Kind: KindRealServer, Key: "web/192.0.2.22:80"},
-		Change{Kind: KindRealServer, Key: "web/192.0.2.99:80"}, // is not there, and stays away
+		Change{Kind: KindRealServer, Key: "web/192.0.2.99:80"}, // does not exist, and is not created
 		Change{Kind: KindCheckScript, Key: "b", Value: goodScript()},
 	)
 	if err != nil {

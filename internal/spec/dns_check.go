@@ -11,7 +11,7 @@ import (
 	"github.com/miekg/dns"
 )
 
-// DNSCheck asks the server a question, and looks at the code and the records of its answer.
+// DNSCheck sends a query, and checks the response code and records.
 type DNSCheck struct {
 	Address         netip.Addr `json:"address,omitzero" required:"false" doc:"destination address; defaults to the server's"`
 	Port            *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"destination port; defaults to the server's"`
@@ -22,7 +22,7 @@ type DNSCheck struct {
 	ExpectedAnswers []string   `json:"expected_answers,omitempty" required:"false" doc:"record data that the answer section must contain, as in a zone file, such as 192.0.2.1 or 10 mail.example.com; if omitted, only the response code is checked"`
 }
 
-// DNSTypes lists the types of records that a check may ask for.
+// DNSTypes lists the record types that a check can query.
 func DNSTypes() []string {
 	return []string{"A", "AAAA", "CAA", "CNAME", "DNSKEY", "DS", "HTTPS", "MX", "NAPTR", "NS", "PTR", "SOA", "SRV", "SVCB", "TLSA", "TXT"}
 }
@@ -32,7 +32,7 @@ func DNSRcodes() []string {
 	return []string{"NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"}
 }
 
-// DefaultDNSCheck returns a DNS check in which everything that has a default has it.
+// DefaultDNSCheck returns a DNS check with all defaults applied.
 func DefaultDNSCheck() DNSCheck {
 	return DNSCheck{Protocol: UDP, Type: "A", ExpectedRcode: "NOERROR"}
 }
@@ -47,7 +47,7 @@ func (v *DNSCheck) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 // maxAnswers is how many records a check may expect.
 const maxAnswers = 32
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *DNSCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.checkTarget(v.Address, v.Port)

@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// DefaultDrainTimeout bounds how long the connections of a real server that is removed are waited for.
+// DefaultDrainTimeout bounds the wait for the connections of a removed real server.
 const DefaultDrainTimeout = Duration(30 * time.Second)
 
 const maxDrainTimeout = Duration(24 * time.Hour)
@@ -51,8 +51,8 @@ func ValidateDrainTimeout(timeout Duration) FieldErrors {
 	return errs
 }
 
-// RemoveServer returns the changes that remove a real server: when its connections have ended, and after the timeout at
-// the latest. A timeout of 0 removes it at once.
+// RemoveServer returns the changes that remove a real server once its connections have closed or the timeout expires. A
+// timeout of 0 removes it immediately.
 func (d Desired) RemoveServer(key ServerKey, timeout Duration, now time.Time) []Change {
 	server, exists := d.RealServers.Get(key)
 	drain, draining := d.Drains.Get(key)
@@ -70,7 +70,7 @@ func (d Desired) RemoveServer(key ServerKey, timeout Duration, now time.Time) []
 	return changes
 }
 
-// PutServer returns the changes that add or edit a real server. They also end its removal, if one goes on.
+// PutServer returns the changes that add or edit a real server. They also cancel a removal in progress.
 func (d Desired) PutServer(key ServerKey, v RealServer) []Change {
 	changes := []Change{{Kind: KindRealServer, Key: key.String(), Value: v}}
 	if d.Drains[key.VirtualServer][key.Address].Removes() {

@@ -7,8 +7,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// FieldError is one thing wrong with a request: where, and in one sentence what is wrong and how to
-// mend it. It never repeats a whole value that might be a secret.
+// FieldError is one error in a request: its location, and a sentence with the problem and the fix. It never repeats a whole
+// value that might be a secret.
 type FieldError struct {
 	// Pointer is the JSON pointer of the field (RFC 6901). For a value in the URL it has the name of the Terraform
 	// attribute: /name, /address, /port, /virtual_server. "" is the object as a whole.

@@ -2,11 +2,11 @@ package spec
 
 import "time"
 
-// Event is something that happened on a director. Type says what, and Kind, Name and Server say to which object. One of
-// the fields below them has the details.
+// Event is something that happened on a director. Type identifies the event, and Kind, Name and Server identify the object.
+// One of the fields below them has the details.
 type Event struct {
-	// Revision numbers the events of a director, each one more than the one before. A restart goes on
-	// counting. It is not the revision of the desired state.
+	// Revision numbers a director's events consecutively, and continues across restarts. It is unrelated to the revision of
+	// the desired state.
 	Revision uint64    `json:"revision" doc:"sequence number of the event, which increases by one, also across restarts"`
 	Time     time.Time `json:"time" doc:"when it happened"`
 	Type     EventType `json:"type" enum:"agent_started,spec_changed,change_rejected,state_changed,failover_requested,failover_begun,failover_ended,drain_begun,drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,path_failed,path_restored,rolled_back,oddity_seen,drift_noticed,drift_repaired,events_lost"`
@@ -29,7 +29,7 @@ type EventType string
 
 // The types of events.
 const (
-	// EventAgentStarted is the first of every process. What happened while none ran has no event.
+	// EventAgentStarted is the first event of every process. There are no events for the time when no agent was running.
 	EventAgentStarted EventType = "agent_started"
 	// EventSpecChanged: an object was put or deleted.
 	EventSpecChanged EventType = "spec_changed"
@@ -37,14 +37,13 @@ const (
 	EventChangeRejected EventType = "change_rejected"
 	// EventFailoverRequested: a client requested a failover, or its end.
 	EventFailoverRequested EventType = "failover_requested"
-	// EventStateChanged: a VRRP instance, virtual server, real server or check script is not as it was.
+	// EventStateChanged: a VRRP instance, virtual server, real server or check script changed state.
 	EventStateChanged EventType = "state_changed"
-	// EventFailoverBegun and EventFailoverEnded: a VRRP instance hands over on request and stays away; it
-	// takes part again, on request, because the other router left, or because none took over.
+	// EventFailoverBegun and EventFailoverEnded: a VRRP instance leaves the election for a manual failover, and rejoins it
+	// on request, because the other router left, or because none took over.
 	EventFailoverBegun EventType = "failover_begun"
 	EventFailoverEnded EventType = "failover_ended"
-	// EventDrainBegun and EventDrainEnded: a real server gets no new connections on request; it was removed,
-	// or gets them again.
+	// EventDrainBegun and EventDrainEnded: a real server starts draining, and is then removed or returned to service.
 	EventDrainBegun EventType = "drain_begun"
 	EventDrainEnded EventType = "drain_ended"
 	// EventFailOpenBegun and EventFailOpenEnded: a virtual server starts and stops sending traffic to unhealthy servers.
@@ -58,20 +57,19 @@ const (
 	EventPathRestored EventType = "path_restored"
 	// EventRolledBack: a write stopped traffic, and the director restored the object.
 	EventRolledBack EventType = "rolled_back"
-	// EventOdditySeen: another router's configuration is at odds with ours. Once a minute at most for
-	// each instance and oddity.
+	// EventOdditySeen: another router's configuration does not match. It is published at most once a minute for each
+	// instance and type of mismatch.
 	EventOdditySeen EventType = "oddity_seen"
-	// EventDriftNoticed and EventDriftRepaired: somebody else changed what the kernel holds; it is as wanted
-	// again. Virtual addresses are put back as soon as they are missed: of these only the repair is told.
+	// EventDriftNoticed and EventDriftRepaired: another process changed the kernel's state, and the desired state was
+	// restored. Missing VIPs are restored immediately, so only their repair is published.
 	EventDriftNoticed  EventType = "drift_noticed"
 	EventDriftRepaired EventType = "drift_repaired"
-	// EventLost: the agent was too busy to note what happened to its VRRP instances. /v1/status has what
-	// came of it.
+	// EventLost: the agent was too busy to record some VRRP events. /v1/status has the resulting state.
 	EventLost EventType = "events_lost"
 )
 
-// EventDropped is in the stream alone: the reader was too slow, events that it has not read are gone,
-// and nothing more comes. It has no revision.
+// EventDropped appears only in the stream, as its last event: the reader was too slow, and unread events were discarded. It
+// has no revision.
 const EventDropped EventType = "dropped"
 
 // States of a real server in events. Those of a VRRP instance are InstanceState, those of a virtual server
@@ -95,7 +93,7 @@ type StateChange struct {
 	ActiveRouter      string `json:"active_router,omitempty" doc:"for a VRRP instance: primary address of the active router, as far as this director knows"`
 }
 
-// OddityEvent says how the adverts of another router do not match.
+// OddityEvent describes a mismatch in another router's adverts.
 type OddityEvent struct {
 	Oddity string `json:"oddity" enum:"checksum_rfc5798,virtual_router_id,address_list,interval,two_owners,version,authentication,ttl,destination,own,peer,checksum,count,address,hmac_missing,hmac_key,hmac_clock,hmac_replay,hmac_unexpected"`
 	Source string `json:"source" doc:"address of the other router"`
@@ -120,7 +118,7 @@ func (e Event) Repaired() Drift {
 		Field: e.Drift.Field, Actual: e.Drift.Actual, Want: e.Drift.Want, Repaired: e.Time}
 }
 
-// EventsStatus says which events a director can still tell.
+// EventsStatus is the range of events that a director still has.
 type EventsStatus struct {
 	Revision  uint64 `json:"revision" doc:"of the last event; 0 before the first"`
 	Compacted uint64 `json:"compacted" doc:"events up to this revision are no longer available: pass it to /v1/events?since= to read all retained events"`

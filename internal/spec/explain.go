@@ -14,7 +14,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// explain puts an error of the decoder into words for a person who does not know Go, and says where.
+// explain converts a decoder error to a message with a location and without Go terms.
 func explain(err error) FieldError {
 	if semantic, ok := errors.AsType[*json.SemanticError](err); ok {
 		return FieldError{Pointer: string(semantic.JSONPointer), Detail: explainValue(semantic)}
@@ -53,7 +53,7 @@ func explainValue(e *json.SemanticError) string {
 	return e.Err.Error() // of our own UnmarshalText
 }
 
-// fieldHint returns a hint for an unknown field: the field that was probably meant, or all that the object has.
+// fieldHint returns a hint for an unknown field: the field that was probably intended, or all that the object has.
 func fieldHint(object reflect.Type, name string) string {
 	var names []string
 	for _, f := range reflect.VisibleFields(object) {

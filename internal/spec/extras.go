@@ -33,7 +33,7 @@ type VirtualRoute struct {
 	OwnSource bool `json:"-"`
 }
 
-// RouteType is what the kernel does with packets for which a route is no way to anywhere.
+// RouteType is the type of a route that discards packets.
 type RouteType string
 
 // The types (rtnetlink(7)).
@@ -126,7 +126,7 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 	}
 }
 
-// validateWay reports what does not go with the type of a route, or with onlink.
+// validateWay reports fields that are incompatible with the route's type or with onlink.
 func (r VirtualRoute) validateWay(errs *FieldErrors, at string) {
 	if r.OnLink && !r.Via.IsValid() {
 		errs.add(at+"/onlink", "onlink requires a gateway: set via, or remove onlink")

@@ -2,7 +2,7 @@ package spec
 
 import "net/netip"
 
-// Facts describe a director's machine.
+// Facts describe a director's host.
 type Facts struct {
 	KernelRelease string                      `json:"kernel_release,omitempty" doc:"as uname -r prints it"`
 	Interfaces    map[string]NetworkInterface `json:"interfaces,omitempty" doc:"network interfaces, by name"`
@@ -10,7 +10,7 @@ type Facts struct {
 	Schedulers    []string                    `json:"schedulers,omitempty" doc:"IPVS schedulers that the kernel has or could load; omitted if /lib/modules does not show them"`
 }
 
-// NetworkInterface is a network interface of a machine.
+// NetworkInterface is a network interface of a host.
 type NetworkInterface struct {
 	Up        bool           `json:"up" doc:"it is administratively up"`
 	Running   bool           `json:"running" doc:"it has a carrier"`

@@ -28,7 +28,7 @@ const (
 // InitialStates lists every InitialState.
 func InitialStates() []string { return []string{string(InitialDown), string(InitialUp)} }
 
-// drawsAtWeight0 says why the scheduler would go on sending new connections to a server of weight 0, where they are
+// drawsAtWeight0 explains why the scheduler would keep sending new connections to a server of weight 0, where they are
 // dropped. It returns "" if the scheduler does not.
 func (v *VirtualServer) drawsAtWeight0() string {
 	switch {
@@ -49,7 +49,7 @@ func (v *VirtualServer) KeepsPlaces() bool { return v.Scheduler == "mh" && v.Fal
 // and mh need their fallback flag for that, which the agent sets meanwhile. dh has none.
 func (v *VirtualServer) CanDrain() bool { return v.Scheduler != "dh" }
 
-// cannotQuiesce says why weight 0 does not keep clients away from a server that fails, or "" when it does.
+// cannotQuiesce explains why weight 0 does not keep clients away from a server that fails, or "" when it does.
 func (v *VirtualServer) cannotQuiesce() string {
 	if why := v.drawsAtWeight0(); why != "" {
 		return why
@@ -61,11 +61,11 @@ func (v *VirtualServer) cannotQuiesce() string {
 	return ""
 }
 
-// FailureAction returns what becomes of a real server of the service that fails, and why.
+// FailureAction returns the action for a failed real server of the service, and the reason.
 func (v *VirtualServer) FailureAction(server RealServer) (action FailureAction, reason string) {
 	why := v.cannotQuiesce()
 	if why == "" && v.Persistence != nil && v.Resolve(server).OnFailure == "" {
-		// Not refused where it is asked for: with net.ipv4.vs.expire_quiescent_template it works.
+		// An explicit setting is accepted, because it works with net.ipv4.vs.expire_quiescent_template.
 		return Remove, "persistence keeps sending returning clients to a server with weight 0"
 	}
 	switch asked := v.Resolve(server).OnFailure; {

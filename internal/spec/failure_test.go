@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Every scheduler that may be asked for is one of which somebody has decided what weight 0 does.
+// The effect of weight 0 must be defined for every supported scheduler.
 func TestFailureAction_EverySchedulerHasOneAndAReason(t *testing.T) {
 	t.Parallel()
 	want := map[string]FailureAction{
@@ -100,7 +100,7 @@ func TestFailureAction_FallbackFlagAllowsQuiesce(t *testing.T) {
 	}
 }
 
-// Persistence brings the clients of a server of weight 0 back to it, unless a sysctl of the machine is set.
+// Persistence brings the clients of a server of weight 0 back to it, unless a sysctl is set.
 func TestFailureAction_PersistentServiceRemovesByDefault(t *testing.T) {
 	t.Parallel()
 	v := VirtualServer{Scheduler: "wrr", Protocol: TCP, Persistence: &Persistence{}}

@@ -7,9 +7,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// GARP says how often an active director announces its virtual addresses to the neighbours: by gratuitous
-// ARP, or by unsolicited neighbour advertisements for IPv6. A first round, of all addresses, always goes
-// out at once.
+// GARP specifies how often an active director announces its VIPs, by gratuitous ARP or, for IPv6, unsolicited neighbor
+// advertisements. The first round of all addresses is always sent immediately.
 type GARP struct {
 	Delay         Duration `json:"delay" required:"false" doc:"default 5s; time from the first round to the repeats, because a switch that is still recovering may miss the first"`
 	Repeat        int      `json:"repeat" minimum:"0" maximum:"100" required:"false" default:"5" doc:"number of further rounds after delay; 0 for a single announcement, otherwise rounds 1, 2, 4, 8, 16 and 32 s after the first one make up for lost packets"`
@@ -27,7 +26,7 @@ const (
 	maxGARPRate    = 100_000
 )
 
-// DefaultGARP returns what keepalived's users know as garp_master_delay 5 and garp_master_repeat 5.
+// DefaultGARP returns the equivalent of keepalived's garp_master_delay 5 and garp_master_repeat 5.
 func DefaultGARP() GARP {
 	return GARP{Delay: Duration(5 * time.Second), Repeat: 5, RefreshRepeat: 1, Rate: 1000}
 }

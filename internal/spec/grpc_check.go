@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// GRPCCheck asks the server's health service (grpc.health.v1) whether it serves.
+// GRPCCheck queries the server's gRPC health service (grpc.health.v1).
 type GRPCCheck struct {
 	Address netip.Addr `json:"address,omitzero" required:"false" doc:"address to connect to; defaults to the server's"`
 	Port    *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to connect to; defaults to the server's"`
@@ -13,7 +13,7 @@ type GRPCCheck struct {
 	TLS     *TLSCheck  `json:"tls,omitzero" required:"false" doc:"use TLS; plaintext if omitted"`
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *GRPCCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.checkTarget(v.Address, v.Port)

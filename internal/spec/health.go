@@ -2,18 +2,18 @@ package spec
 
 import "fmt"
 
-// Health is what health checks say of a real server or a check script, and what a quorum says of a service.
+// Health is the check result of a real server or check script, or the quorum state of a service.
 type Health int
 
-// The kinds of health. Something is of HealthUnknown until its first check has ended.
+// The health states. An object is HealthUnknown until its first check completes.
 const (
 	HealthUnknown Health = iota
 	Healthy
 	Unhealthy
 	// SuspectedUnhealthy has never passed a check and not yet failed often enough in a row to be Unhealthy.
 	SuspectedUnhealthy
-	// AssumedHealthy is not checked on this director at present, and no check has said anything of it before: a
-	// director that takes over its service must not begin with an empty table.
+	// AssumedHealthy means that this director is not checking the server and has no earlier result. It keeps a director from
+	// taking over a service with an empty table.
 	AssumedHealthy
 )
 

@@ -18,15 +18,15 @@ type HealthCheck struct {
 	Fall     int      `json:"fall" minimum:"1" maximum:"255" required:"false" default:"3" doc:"consecutive failures needed to mark a server unhealthy"`
 	// RetryInterval is nil if failed checks are repeated at Interval.
 	RetryInterval *Duration `json:"retry_interval,omitzero" required:"false" doc:"time from the end of a failed check to the next check, until the server passes or has failed fall times; 10ms to 24h; if omitted, interval applies"`
-	// OnlyWhenActive spares the real servers the checks of directors that do not need them.
+	// OnlyWhenActive suspends the checks on directors that do not need their results.
 	OnlyWhenActive bool `json:"only_when_active,omitzero" required:"false" doc:"run checks only while the service's VIP is active here; otherwise servers keep their last state, and one that was never checked counts as up; an address that belongs to no VRRP instance is always active; default false"`
-	// FlapDamping makes a server that fails again and again stay out for longer.
+	// FlapDamping keeps a server out of service for longer if it fails repeatedly.
 	FlapDamping bool `json:"flap_damping,omitzero" required:"false" doc:"after more than 3 failures in an hour, each further failure doubles the consecutive passes that a server needs to recover, up to 32 times as many; default false"`
 	Probes
 	Script *ScriptCheck `json:"script,omitzero" required:"false" doc:"a check script passes: it exits with 0, or its process runs"`
 	// RequireVIP adds a probe along the clients' path: see VirtualServer.VIPPath.
 	RequireVIP bool `json:"require_vip,omitzero" required:"false" doc:"the server must also respond on the VIP, reached by direct routing or through the tunnel as clients reach it; default false"`
-	// Of all kinds but script:
+	// The following fields apply to all kinds except script.
 	Source       string `json:"source,omitempty" required:"false" doc:"source address or outgoing network interface; if omitted, the director's routes decide"`
 	FirewallMark int64  `json:"firewall_mark,omitzero" minimum:"0" maximum:"4294967295" required:"false" doc:"mark to set on packets, for the director's firewall and routing rules; none if 0 or omitted"`
 }
@@ -37,7 +37,7 @@ type ScriptCheck struct {
 	DynamicWeight bool   `json:"dynamic_weight,omitzero" required:"false" default:"false" doc:"an exit status of 2 to 255 also passes, and sets the server's weight to the status minus 2; 0 passes with the server's own weight, and 1 fails"`
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *ScriptCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	if bad := ValidateName(v.Name); bad != nil {
@@ -48,14 +48,14 @@ func (v *ScriptCheck) Validate() FieldErrors {
 
 func (v *ScriptCheck) describe() kindCheck { return kindCheck{validate: v.Validate, external: true} }
 
-// DefaultHealthCheck returns a health check in which everything that has a default has it.
+// DefaultHealthCheck returns a health check with all defaults applied.
 func DefaultHealthCheck() HealthCheck {
 	interval := Duration(2 * time.Second)
 	return HealthCheck{Interval: interval, Timeout: DefaultCheckTimeout(interval), Rise: 1, Fall: 3}
 }
 
-// DefaultCheckTimeout returns the timeout of health checks that come at an interval, where none is given: a second, or
-// half the interval where that is no longer than a second.
+// DefaultCheckTimeout returns the default timeout for a check interval: one second, or half the interval if that is a second
+// or less.
 func DefaultCheckTimeout(interval Duration) Duration {
 	if usual := Duration(time.Second); usual < interval {
 		return usual
@@ -77,7 +77,7 @@ func (v *HealthCheck) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return nil
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *HealthCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.interval("/interval", v.Interval)
@@ -181,8 +181,8 @@ func (v *HealthCheck) admit(server netip.AddrPort) FieldErrors {
 	return errs
 }
 
-// speaks reports a check on the service's own port with a protocol that the service cannot speak. TCP and HTTP checks
-// of UDP services are fine: name servers answer on both, and HTTP/3 servers also speak HTTP/2.
+// speaks reports a check on the service's own port with a protocol that the service cannot speak. TCP and HTTP checks of UDP
+// services are fine: name servers listen on both, and HTTP/3 servers also speak HTTP/2.
 func (v *VirtualServer) speaks(errs *FieldErrors, at string, check *HealthCheck) {
 	if v.FirewallMark != 0 {
 		return // it has many ports

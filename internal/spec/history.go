@@ -46,7 +46,7 @@ type FieldEdit struct {
 	To    string `json:"to,omitempty" doc:"omitted if the field is no longer set"`
 }
 
-// HiddenValue stands for a value that is a secret, or often contains one.
+// HiddenValue replaces a value that is a secret, or often contains one.
 const HiddenValue = "(hidden)"
 
 // Bounds of one entry.

@@ -14,8 +14,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Hook is a program on the director, or a web server, that is told of events of a VRRP instance, or of a virtual server
-// and its real servers.
+// Hook is a program on the director, or a webhook endpoint, that receives the events of a VRRP instance, or of a virtual
+// server and its real servers.
 type Hook struct {
 	Command []string  `json:"command,omitempty" doc:"absolute path of a program in scripts.directory or named in agent.hcl, and its arguments; it runs without a shell, and reads the notification as JSON"`
 	Style   HookStyle `json:"style" enum:"event,keepalived,keepalived_group" required:"false" default:"event" doc:"what the program receives: event (JSON on standard input), keepalived (for a VRRP instance: the additional arguments 'INSTANCE name MASTER 150') or keepalived_group (for an instance in a sync group: 'GROUP group MASTER 0')"`
@@ -42,7 +42,7 @@ func (v *Hook) Covers(state string) bool {
 	return len(v.States) == 0 || slices.Contains(v.States, state)
 }
 
-// Webhook is a web server that gets events by POST.
+// Webhook is an HTTP endpoint that receives events by POST.
 type Webhook struct {
 	URL           string `json:"url" doc:"HTTP or HTTPS URL; the API returns it, so do not put a secret in it"`
 	Secret        Secret `json:"secret,omitempty" required:"false" doc:"key that signs the notification (HMAC-SHA256, as specified by standardwebhooks.com): text, or whsec_ and base64; write-only"`
@@ -50,7 +50,7 @@ type Webhook struct {
 	CACertPEM     string `json:"ca_cert_pem,omitempty" required:"false" doc:"PEM certificates of the CAs that are trusted to sign the server's certificate; defaults to the director's system CAs"`
 }
 
-// HookStyle says which arguments and input a program gets.
+// HookStyle specifies which arguments and input a program gets.
 type HookStyle string
 
 // The styles. keepalived's are what it gives to its notify scripts, after arguments of their own.
@@ -74,7 +74,7 @@ const (
 	minHookRepeat      = time.Second
 	maxHookRepeat      = 24 * time.Hour
 	maxHookSecret      = 16 << 10
-	// minSecret is what Standard Webhooks asks of a key, in bytes.
+	// minSecret is the minimum key length of Standard Webhooks, in bytes.
 	minSecret = 24
 	// secretPrefix begins a key that is written in base64.
 	secretPrefix = "whsec_"
@@ -85,12 +85,12 @@ func InstanceStates() []string {
 	return []string{string(InstanceInitialize), string(InstanceBackup), string(InstanceActive), string(InstanceFault)}
 }
 
-// VirtualServerStates lists the states of a virtual server and of its real servers that are told.
+// VirtualServerStates lists the states of a virtual server and of its real servers that hooks can subscribe to.
 func VirtualServerStates() []string {
 	return []string{ServiceUp, ServiceDown, ServerHealthy, ServerUnhealthy}
 }
 
-// DefaultHook returns a hook in which everything that has a default has it.
+// DefaultHook returns a hook with all defaults applied.
 func DefaultHook() Hook { return Hook{Style: HookEvent, Timeout: Duration(defaultHookTimeout)} }
 
 // UnmarshalJSONFrom fills in the defaults, and puts the states, which are a set, in order.
@@ -102,12 +102,12 @@ func (v *Hook) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return err
 }
 
-// Key returns the bytes that a notification is signed with; nil is not to sign.
+// Key returns the signing key, or nil if notifications are unsigned.
 func (v *Webhook) Key() []byte {
 	if encoded, ok := strings.CutPrefix(string(v.Secret), secretPrefix); ok {
 		key, err := base64.StdEncoding.DecodeString(encoded)
 		if err != nil {
-			return nil // Validate has refused it
+			return nil // Validate rejects this
 		}
 		return key
 	}
@@ -243,8 +243,7 @@ func withoutPassword(text string) string {
 	return text
 }
 
-// command reports what is wrong with a program and its arguments. There is a program. Its path is one of a director's,
-// whatever machine this is.
+// command validates a nonempty command. The path follows the director's conventions, regardless of the local operating system.
 func (e *FieldErrors) command(at string, command []string) {
 	if !path.IsAbs(command[0]) || path.Clean(command[0]) != command[0] {
 		e.add(at+"/0", "%q is not an absolute path without '.', '..' or extra slashes", command[0])

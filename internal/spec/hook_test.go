@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The hooks of an object, as JSON, and what is said about them.
+// Each case has an object's hooks as JSON, and the expected errors.
 func TestHooks_Validate(t *testing.T) {
 	t.Parallel()
 	const instance = `{"virtual_router_id":51,"interface":"eth0","virtual_addresses":["192.0.2.100/24"],"notify":NOTIFY}`

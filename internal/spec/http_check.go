@@ -15,7 +15,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// HTTPCheck sends requests to the server, one after the other, in clear or over TLS. All answers must be as expected.
+// HTTPCheck sends a sequence of HTTP or HTTPS requests. Every response must match its expectations.
 type HTTPCheck struct {
 	Address            netip.Addr          `json:"address,omitzero" required:"false" doc:"destination address; defaults to the server's"`
 	Port               *int                `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"destination port; defaults to the server's"`
@@ -27,7 +27,7 @@ type HTTPCheck struct {
 	AdditionalRequests []AdditionalRequest `json:"additional_requests,omitempty" required:"false" doc:"further requests, each on its own connection, at most 16; all must pass in every round"`
 }
 
-// HTTPRequest is one request, and the answer that passes.
+// HTTPRequest is one request and its expected response.
 type HTTPRequest struct {
 	Method         string            `json:"method" enum:"GET,HEAD,POST,PUT,OPTIONS" required:"false" default:"GET" doc:"method of the request"`
 	Path           string            `json:"path" required:"false" default:"/" doc:"path and query of the request, at most 8 KiB"`
@@ -65,15 +65,15 @@ type BasicAuth struct {
 	PasswordVersion int    `json:"password_wo_version,omitzero" required:"false" doc:"version number that you choose for password_wo; returned in responses"`
 }
 
-// What a check may say at most, in bytes.
+// Size limits of a check, in bytes.
 const (
 	maxCheckBody  = 64 << 10
 	maxCheckText  = 4 << 10
 	maxCheckMatch = 512
-	maxCheckLine  = 8 << 10 // of a request or a header; web servers read no longer ones
+	maxCheckLine  = 8 << 10 // of a request line or header; servers reject longer ones
 )
 
-// What a check may have at most.
+// Limits on the number of items in a check.
 const (
 	maxAdditionalRequests = 16
 	maxJSONValues         = 32
@@ -84,12 +84,12 @@ func HTTPMethods() []string {
 	return []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodOptions}
 }
 
-// DefaultHTTPCheck returns an HTTP check in which everything that has a default has it.
+// DefaultHTTPCheck returns an HTTP check with all defaults applied.
 func DefaultHTTPCheck() HTTPCheck {
 	return HTTPCheck{Version: HTTP11, HTTPRequest: DefaultHTTPRequest()}
 }
 
-// DefaultHTTPRequest returns a request in which everything that has a default has it.
+// DefaultHTTPRequest returns a request with all defaults applied.
 func DefaultHTTPRequest() HTTPRequest {
 	return HTTPRequest{Method: http.MethodGet, Path: "/", ExpectedStatus: []StatusRange{{First: 200, Last: 299}}}
 }
@@ -117,7 +117,7 @@ func (v *HTTPCheck) Requests() []HTTPRequest {
 	return all
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *HTTPCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.checkTarget(v.Address, v.Port)
@@ -140,7 +140,7 @@ func (v *HTTPCheck) Validate() FieldErrors {
 	return errs
 }
 
-// authorizedTwice reports requests that have an Authorization header beside basic authentication.
+// authorizedTwice reports requests that have an Authorization header in addition to basic authentication.
 func (e *FieldErrors) authorizedTwice(requests []HTTPRequest) {
 	for _, request := range requests {
 		for name := range request.Headers {
@@ -152,7 +152,7 @@ func (e *FieldErrors) authorizedTwice(requests []HTTPRequest) {
 	}
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *BasicAuth) Validate() FieldErrors {
 	var errs FieldErrors
 	switch control := func(r rune) bool { return r < ' ' || r == 0x7f }; {
@@ -215,7 +215,7 @@ func (v *HTTPRequest) ExpectsBody() bool {
 	return v.ExpectedBody != "" || v.ExpectedMatch != "" || v.UnexpectedMatch != "" || len(v.ExpectedJSON) > 0
 }
 
-// jsonValues reports what is no JSON pointer (RFC 6901), and values that are too long.
+// jsonValues reports invalid JSON pointers (RFC 6901), and values that are too long.
 func (e *FieldErrors) jsonValues(at string, values map[string]string) {
 	if len(values) > maxJSONValues {
 		e.add(at, "%d values are expected: use at most %d", len(values), maxJSONValues)
@@ -264,7 +264,7 @@ func (e *FieldErrors) match(at, expression string) {
 	}
 }
 
-// requestable reports whether a path and query can stand in an HTTP request as they are.
+// requestable reports whether a path and query are valid in an HTTP request without escaping.
 func requestable(path string) bool {
 	if !strings.HasPrefix(path, "/") || strings.ContainsAny(path, " \r\n\t#") {
 		return false

@@ -14,8 +14,8 @@ import (
 // IPVSSettingsKey is the key of a director's only IPVSSettings.
 const IPVSSettingsKey = "default"
 
-// IPVSSettings are settings of a director's machine that belong to IPVS. A setting that is left out stays as it is. One
-// that is removed later, or with the object, gets its original value back.
+// IPVSSettings are the host-wide IPVS settings of a director. An omitted setting is not changed. Removing a setting, or the
+// whole object, restores the original value.
 type IPVSSettings struct {
 	ConnectionSync *ConnectionSync `json:"connection_sync,omitzero" required:"false" doc:"synchronizes connections with other directors, so that they survive a failover"`
 	Timeouts       *IPVSTimeouts   `json:"timeouts,omitzero" required:"false" doc:"how long idle connections are kept"`
@@ -59,7 +59,7 @@ type IPVSSysctls struct {
 
 // Limits of the settings.
 const (
-	// The kernel refuses more seconds than INT_MAX / HZ, 24 days and 20 hours at 1000 Hz.
+	// The kernel rejects more seconds than INT_MAX / HZ, 24 days and 20 hours at 1000 Hz.
 	maxIPVSTimeout = 24 * 24 * time.Hour
 	// A backup takes no less than 1024, and a message over IPv6 no more than 65535 with its headers.
 	minSyncLength = 1024
@@ -78,8 +78,7 @@ func (v *ConnectionSync) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return json.UnmarshalDecode(dec, (*plain)(v))
 }
 
-// Validate reports everything that is wrong with the values themselves. Whether this kernel and machine
-// have what is set only the director can tell.
+// Validate reports all invalid fields. Only the director can check that its kernel and host support the settings.
 func (v *IPVSSettings) Validate() FieldErrors {
 	var errs FieldErrors
 	if s := v.ConnectionSync; s != nil {
@@ -161,7 +160,7 @@ func (d Desired) FitIPVSSettings(v IPVSSettings) Fit {
 	return fit
 }
 
-// unsynced reports a server that the kernel refuses while a sync daemon runs.
+// unsynced reports a server that the kernel rejects while a sync daemon runs.
 func (d Desired) unsynced(service VirtualServer, server netip.Addr) FieldErrors {
 	if d.IPVSSettings == nil || d.IPVSSettings.ConnectionSync == nil || !crossesFamilies(service, server) {
 		return nil

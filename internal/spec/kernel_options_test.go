@@ -196,7 +196,7 @@ func TestFitVirtualServer_FirewallMarkBelongsToOneService(t *testing.T) {
 	}
 }
 
-// Flags are a set: the order in which they come makes no other spec.
+// Flags are a set, so their order does not change the spec.
 func TestSchedulerFlags_AreSorted(t *testing.T) {
 	t.Parallel()
 	var one, other VirtualServer

@@ -36,7 +36,7 @@ type KindInfo struct {
 	Kind Kind
 	// Noun names one object in a sentence: "BGP peer".
 	Noun string
-	// Route is the API path of one object. {name} and {server} stand for the parts of its key.
+	// Route is the API path of one object. {name} and {server} are placeholders for the parts of its key.
 	Route string
 	// Label is the log key and metric label that holds {name}. A singleton has none.
 	Label string

@@ -19,11 +19,11 @@ type secretField struct {
 // password.
 type confidential interface{ secrets() []secretField }
 
-// LeftOut has the secrets that a request leaves out. An answer of the API never has secrets, so clients cannot send
-// them back. The director keeps a secret as long as its version stays the same.
+// LeftOut lists the secrets that a request omits. API responses never contain secrets, so clients cannot send them back. The
+// director keeps a secret as long as its version stays the same.
 type LeftOut []secretField
 
-// SecretsLeftOut returns the secrets that v, a pointer to a spec, leaves out.
+// SecretsLeftOut returns the secrets that v, a pointer to a spec, omits.
 func SecretsLeftOut(v any) (left LeftOut) {
 	if c, ok := v.(confidential); ok {
 		for _, s := range c.secrets() {
@@ -40,19 +40,19 @@ func (l LeftOut) Versioned() bool {
 	return slices.ContainsFunc(l, func(s secretField) bool { return s.version != 0 })
 }
 
-// SecretFate is what becomes of a secret that a request leaves out.
+// SecretFate is the outcome for a secret that a request omits.
 type SecretFate string
 
-// The fates.
+// The outcomes.
 const (
 	SecretKept    SecretFate = "kept"
-	SecretRemoved SecretFate = "removed" // its version is another one
+	SecretRemoved SecretFate = "removed" // its version has changed
 	SecretNone    SecretFate = "none"    // there is nothing to keep
 )
 
-// Keep copies the secrets from before, a pointer to the spec that the director has, or nil. A secret without a version
-// is only kept if all is true; otherwise to leave it out is to remove it. Keep returns what becomes of each secret, by
-// pointer. With all it also returns errors for versions whose secret the director does not have.
+// Keep copies the secrets from before, a pointer to the spec that the director has, or nil. A secret without a version is
+// only kept if all is true; otherwise omitting it removes it. Keep returns the outcome for each secret, by pointer. With all
+// it also returns errors for versions whose secret the director does not have.
 func (l LeftOut) Keep(before any, all bool) (fates map[string]SecretFate, missing FieldErrors) {
 	had := secretsByPointer(before)
 	fates = make(map[string]SecretFate, len(l))

@@ -61,7 +61,7 @@ func TestLeftOut_UnusedSecretIsNotKept(t *testing.T) {
 	}
 }
 
-// Every secret that there is has a version beside it, and is one that a director can keep.
+// Every secret has a version field, and can be preserved when it is omitted.
 func TestLeftOut_KnowsEverySecretField(t *testing.T) {
 	t.Parallel()
 	for _, v := range []any{&VRRPInstance{}, &VirtualServer{}, &RealServer{}, &RealServerGroup{}, &CheckScript{}, &IPVSSettings{}} {
@@ -86,7 +86,8 @@ func TestLeftOut_KnowsEverySecretField(t *testing.T) {
 	}
 }
 
-// fill makes up all that a value can hold. Each secret is its own pointer, which it adds, and has version 7.
+// fill populates every field of a value. It sets each secret to its own JSON pointer, records that pointer, and sets the
+// version to 7.
 func fill(t *testing.T, v reflect.Value, at string, secrets *[]string) {
 	t.Helper()
 	switch {

@@ -106,7 +106,7 @@ func (s *Snapshot) Missed(remembered []MissedChange) (pending []MissedChange) {
 	return pending
 }
 
-// mayBeNamed reports whether the provider may use a name for this director. It tells each one only the names of the others.
+// mayBeNamed reports whether the provider may use a name for this director. It sends each one only the names of the others.
 func (s *Snapshot) mayBeNamed(name string) bool {
 	_, other := s.Partners[name]
 	return !other

@@ -35,14 +35,13 @@ func (e *FieldErrors) reference(pointer, name string) {
 	}
 }
 
-// Names that differ in case alone are one name to a person: no two objects of a kind have them. A reference is written
-// as the name is.
+// Two objects of a kind cannot have names that differ only in case, because people confuse them. References are case-sensitive.
 
-// Lookalike returns the key of a map that is like name but for case, or "".
+// Lookalike returns the map key that differs from name only in case, or "".
 func Lookalike[V any](m map[string]V, name string) (like string) {
 	for other := range m {
 		if !sameEnd(other, name) {
-			continue // nearly all of thousands
+			continue // fast path for nearly all keys
 		}
 		if other != name && strings.EqualFold(other, name) && (like == "" || other < like) {
 			like = other
@@ -51,14 +50,14 @@ func Lookalike[V any](m map[string]V, name string) (like string) {
 	return like
 }
 
-// sameEnd reports whether two names are equally long and end alike but for case. A name may have ASCII alone.
+// sameEnd reports whether two names have the same length and ending, ignoring case. Names are ASCII.
 func sameEnd(a, b string) bool {
 	const lower = 'a' - 'A'
 	n := len(a)
 	return n == len(b) && (n == 0 || a[n-1]|lower == b[n-1]|lower)
 }
 
-// taken reports that an object of a kind has a name that is like a new one but for case.
+// taken reports a new name that differs from an existing one only in case.
 func taken[V any](errs *FieldErrors, what string, m map[string]V, name string) {
 	if _, exists := m[name]; exists {
 		return

@@ -6,11 +6,10 @@ import (
 	"unicode/utf8"
 )
 
-// MaxReason is how many bytes of an external text a reason quotes. Reasons go into logs and answers.
+// MaxReason is how many bytes of an external text a reason quotes. Reasons go into logs and responses.
 const MaxReason = 200
 
-// Printable puts a blank in the place of each character that is none to see, such as the control sequences of terminals and
-// marks that turn the direction of text.
+// Printable replaces each nonprintable character, such as a terminal control code or bidirectional override, with a space.
 func Printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {

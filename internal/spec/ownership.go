@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// Ownership says which Terraform resource owns an object: the one that created, took over or adopted it last.
-// Only an apply changes it. It is stored under OwnershipKey. An object that no resource wrote has no owner.
+// Ownership records which Terraform resource owns an object: the one that created, took over or adopted it last. Only an
+// apply changes it. It is stored under OwnershipKey. An object that no resource wrote has no owner.
 type Ownership struct {
 	// Owner is the id of the resource; "" is none.
 	Owner string `json:"owner,omitempty"`
-	// TakenOver says that the object was there before its owner.
+	// TakenOver means that the object existed before its owner.
 	TakenOver bool `json:"taken_over,omitzero"`
-	// Released says that the last owner was destroyed and the object stays for the resource that takes it over. A
-	// released virtual server is deleted with its last real server.
+	// Released means that the last owner was destroyed and the object stays for the resource that takes it over. A released
+	// virtual server is deleted with its last real server.
 	Released bool `json:"released,omitzero"`
 	// Formerly is the name that a virtual server or VRRP instance had before this one.
 	Formerly string `json:"formerly,omitempty"`
@@ -25,7 +25,7 @@ type Ownership struct {
 	Creator string `json:"creator,omitempty"`
 }
 
-// KeptReason says why an object still exists after its Terraform resource deleted it.
+// KeptReason explains why an object still exists after its Terraform resource deleted it.
 type KeptReason string
 
 // The reasons. The header Terraform-Kept returns them.
@@ -100,13 +100,13 @@ func (s *Snapshot) OwnershipOf(kind Kind, key string) OwnershipReport {
 // RecordsPlacement reports whether the agent stores Ownership.Directors. The same release added missed changes.
 func (s *Snapshot) RecordsPlacement() bool { return s.MissedChanges != nil }
 
-// BelongsOn reports whether an object of another director may be meant for the one with this snapshot too.
+// BelongsOn reports whether an object of another director may be intended for the one with this snapshot too.
 func (o Ownership) BelongsOn(s *Snapshot) bool {
 	return o.Directors == "" || slices.ContainsFunc(strings.Split(o.Directors, ","), s.mayBeNamed)
 }
 
-// SetOwner returns the changes that make a resource the owner of an object that it puts. An object that is put without
-// a resource is wanted all the same, and so not released any more.
+// SetOwner returns the changes that make a resource the owner of an object that it puts. A put without a resource also
+// clears Released.
 func (d Desired) SetOwner(kind Kind, key, owner string, exists bool) []Change {
 	return d.SetOwnerOn(kind, key, owner, d.Ownerships.Get(kind, key).Directors, exists)
 }

@@ -31,8 +31,8 @@ func (v *Persistence) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return json.UnmarshalDecode(dec, (*plain)(v))
 }
 
-// StillComing says, to go on after "no new connections", who connects to a server of weight 0 all the same; "" if nobody
-// does.
+// StillComing returns a clause to follow "no new connections", which names the clients that still reach a server with weight
+// 0. It returns "" if there are none.
 func (v *VirtualServer) StillComing() string {
 	if v.Persistence == nil {
 		return ""

@@ -7,7 +7,7 @@ type PingCheck struct {
 	Address netip.Addr `json:"address,omitzero" required:"false" doc:"destination address; defaults to the server's"`
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *PingCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.checkTarget(v.Address, nil)

@@ -5,8 +5,8 @@ import "net/netip"
 // MaxServersPerEdit bounds the size of a plan note. A larger edit takes several notes.
 const MaxServersPerEdit = 64
 
-// PlannedEdit is part of what one Terraform plan changes about an existing virtual server. All parts together let a
-// director tell the first half of a correct edit from a mistake.
+// PlannedEdit is part of what one Terraform plan changes about an existing virtual server. All parts together let a director
+// distinguish the first half of a correct edit from a mistake.
 type PlannedEdit struct {
 	Compound bool `json:"compound,omitzero" doc:"the service may be unable to serve between the writes of this plan"`
 

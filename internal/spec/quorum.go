@@ -69,7 +69,7 @@ func (v *VirtualServer) validateSorryServer() FieldErrors {
 	}
 	errs.within("/port", s.Port, 0, 65535)
 	if errs != nil || !v.identified() || !slices.Contains(ForwardingMethods(), string(server.Method(v))) {
-		return errs // what it has to fit is not there
+		return errs // there is no valid service to check it against
 	}
 	return v.admit(s.AddrPort(), server)
 }

@@ -73,7 +73,7 @@ func (d Desired) renameOwned(kind Kind, before, after string) []Change {
 	return append(changes, d.renamePlanNotes(kind, before, after)...)
 }
 
-// renameTracked returns the changes of VRRP instances and anycast addresses that track a virtual server which gets another name.
+// renameTracked returns the changes of VRRP instances and anycast addresses that track a renamed virtual server.
 func (d Desired) renameTracked(service, name string) (changes []Change) {
 	for _, instance := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
 		v := d.VRRPInstances[instance]
@@ -100,7 +100,7 @@ func (d Desired) renameTracked(service, name string) (changes []Change) {
 	return changes
 }
 
-// RenamedFrom returns the name that an object had before, unless there is another one of that name by now; "" is none.
+// RenamedFrom returns an object's former name, or "" if it has none or the name has been reused.
 func (d Desired) RenamedFrom(kind Kind, name string) string {
 	former := d.Ownerships.Get(kind, name).Formerly
 	if former == "" {
@@ -126,7 +126,7 @@ func (k *KindInfo) FitName(d Desired, before, after string) (errs FieldErrors) {
 	return errs
 }
 
-// Replaced returns the virtual server that a new one would replace: the same IPVS service under another name.
+// Replaced returns the virtual server that a new one would replace: the same IPVS service under a different name.
 func (d Desired) Replaced(name string, v VirtualServer) (service string, ok bool) {
 	if _, exists := d.VirtualServers[name]; exists {
 		return "", false

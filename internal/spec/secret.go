@@ -12,13 +12,13 @@ import (
 // EncodeWithSecrets writes it, for the disk and for requests to a director.
 type Secret string
 
-// MarshalText returns no text, so that answers leave the secret out.
+// MarshalText returns no text, so that responses omit the secret.
 func (Secret) MarshalText() ([]byte, error) { return nil, nil }
 
 // Format prints "(secret)".
 func (s Secret) Format(f fmt.State, _ rune) {
 	if s != "" {
-		_, _ = io.WriteString(f, "(secret)") // fmt has no way to hear of it
+		_, _ = io.WriteString(f, "(secret)") // Format cannot return an error
 	}
 }
 
@@ -28,7 +28,7 @@ func EncodeWithSecrets(v any) ([]byte, error) {
 		func(e *jsontext.Encoder, s Secret) error { return e.WriteToken(jsontext.String(string(s))) })))
 }
 
-// Equal reports whether two specs ask for the same, secrets included.
+// Equal reports whether two specs are equal, including their secrets.
 func Equal(a, b any) bool {
 	left, err := EncodeWithSecrets(a)
 	if err != nil {

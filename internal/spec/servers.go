@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// Servers has a value for each real server, by virtual server and then by address. So the values of one virtual server
-// are found without a look at the others, and two states share the maps of virtual servers that do not differ. A
-// virtual server without real servers has no entry.
+// Servers has a value for each real server, by virtual server and then by address. So the values of one virtual server are
+// found without scanning the others, and two states share the maps of virtual servers that do not differ. A virtual server
+// without real servers has no entry.
 type Servers[V any] map[string]map[netip.AddrPort]V
 
 // CollectServers returns the values of the sequence.
@@ -51,7 +51,7 @@ func (s Servers[V]) Count() (n int) {
 	return n
 }
 
-// All goes over the values, in no order.
+// All iterates over the values in no particular order.
 func (s Servers[V]) All() iter.Seq2[ServerKey, V] {
 	return func(yield func(ServerKey, V) bool) {
 		for name, servers := range s {

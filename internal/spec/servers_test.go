@@ -23,7 +23,7 @@ func TestServers_AreFoundByVirtualServerAndAddress(t *testing.T) {
 	c := s.Clone()
 	c.Put(first, 9)
 	c.Delete(other)
-	c.Delete(serverKey("ftp/192.0.2.21:21")) // is not there, and leaves no trace
+	c.Delete(serverKey("ftp/192.0.2.21:21")) // does not exist, and leaves no entry
 	if diff := cmp.Diff(Servers[int]{"web": {first.Address: 9, second.Address: 2}}, c, netipTypes); diff != "" {
 		t.Errorf("the copy (-want +got):\n%s", diff)
 	}
@@ -77,7 +77,7 @@ func with(services int) Desired {
 
 var oneWeight = Change{Kind: KindRealServer, Key: "service7/198.51.100.5:80", Value: RealServer{Weight: 5}}
 
-// What one server costs may not depend on what else there is: only the list of services is copied.
+// The cost of changing one server must not depend on the others: only the list of services is copied.
 func TestDesiredWith_CopiesOnlyTheChangedService(t *testing.T) {
 	// Not parallel: AllocsPerRun looks at the whole process.
 	cost := func(services int) float64 {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Serving says what the clients of a cluster get, as far as one director can tell.
+// Serving describes the service that a cluster's clients get, as seen by one director.
 type Serving struct {
 	Services         map[string]ServiceVerdict `json:"services" doc:"every virtual server that any director has, by name"`
 	VRRPInstances    map[string]ServiceVerdict `json:"vrrp_instances,omitempty" doc:"the VIPs of every VRRP instance, by name"`

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// SMTPCheck waits for the server's greeting, says EHLO and QUIT, and sends no mail (RFC 5321).
+// SMTPCheck waits for the server's greeting, and sends EHLO and QUIT but no mail (RFC 5321).
 type SMTPCheck struct {
 	Address  netip.Addr `json:"address,omitzero" required:"false" doc:"address to connect to; defaults to the server's"`
 	Port     *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to connect to; defaults to the server's"`
@@ -17,7 +17,7 @@ type SMTPCheck struct {
 	TLS      *TLSCheck  `json:"tls,omitzero" required:"false" doc:"use TLS from the start of the connection, as on port 465 (RFC 8314); disabled if omitted"`
 }
 
-// DefaultSMTPCheck returns an SMTP check in which everything that has a default has it.
+// DefaultSMTPCheck returns an SMTP check with all defaults applied.
 func DefaultSMTPCheck() SMTPCheck { return SMTPCheck{Hello: "localhost"} }
 
 // UnmarshalJSONFrom fills in the defaults.
@@ -27,7 +27,7 @@ func (v *SMTPCheck) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return json.UnmarshalDecode(dec, (*plain)(v))
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *SMTPCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.checkTarget(v.Address, v.Port)

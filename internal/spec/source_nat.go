@@ -68,7 +68,7 @@ func (d Desired) SourceNATServices() (names []string) {
 	return names
 }
 
-// SourceSeparation says why the source NAT address of a service may end up on another director than its VIP, or "".
+// SourceSeparation explains why the source NAT address of a service may end up on another director than its VIP, or "".
 func (d Desired) SourceSeparation(v *VirtualServer) string {
 	source := v.SourceAddress()
 	if !source.IsValid() || source == v.Address {

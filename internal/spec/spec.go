@@ -27,8 +27,8 @@ func (k ServerKey) Compare(o ServerKey) int {
 	return cmp.Or(cmp.Compare(k.VirtualServer, o.VirtualServer), k.Address.Compare(o.Address))
 }
 
-// ParseServerAddress reads the address:port of a real server as it stands in a URL or an import id.
-// Only the canonical form is taken, so that one server has one name.
+// ParseServerAddress reads the address:port of a real server as it appears in a URL or an import id. Only the canonical form
+// is accepted, so that one server has one name.
 func ParseServerAddress(s string) (netip.AddrPort, error) {
 	address, err := netip.ParseAddrPort(s)
 	if err != nil {
@@ -65,7 +65,7 @@ func serverKeyOrZero(id string) ServerKey {
 	return key
 }
 
-// unicast reports why an address cannot belong to one machine, or "".
+// unicast reports why an address cannot belong to a single host, or "".
 func unicast(a netip.Addr) string {
 	switch {
 	case !a.IsValid():

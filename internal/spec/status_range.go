@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// StatusRange is an HTTP status code or a range of them, both ends included. Its text is "204" or
-// "200-299".
+// StatusRange is an HTTP status code or an inclusive range of them. Its text is "204" or "200-299".
 type StatusRange struct{ First, Last int }
 
 // Contains reports whether a status code is in the range.

@@ -2,7 +2,7 @@ package spec
 
 import "net/netip"
 
-// TCPCheck connects to the server, and may talk to it.
+// TCPCheck connects to the server, and optionally exchanges data.
 type TCPCheck struct {
 	Address netip.Addr `json:"address,omitzero" required:"false" doc:"address to connect to; defaults to the server's"`
 	Port    *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"port to connect to; defaults to the server's"`
@@ -10,7 +10,7 @@ type TCPCheck struct {
 	Expect  string     `json:"expect,omitempty" required:"false" doc:"text that must appear in the first 64 KiB that the server sends, at most 4 KiB; if omitted, a successful connection passes"`
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *TCPCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.checkTarget(v.Address, v.Port)

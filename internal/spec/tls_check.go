@@ -15,7 +15,7 @@ import (
 // TLSVersion is a version of TLS.
 type TLSVersion string
 
-// The versions of TLS that a check may ask for.
+// The TLS versions that a check can require.
 const (
 	TLS12 TLSVersion = "1.2"
 	TLS13 TLSVersion = "1.3"
@@ -24,7 +24,7 @@ const (
 // TLSVersions lists every TLSVersion.
 func TLSVersions() []string { return []string{string(TLS12), string(TLS13)} }
 
-// TLSCheck is how a probe speaks TLS, and what it asks of the server's certificate.
+// TLSCheck configures a probe's TLS connection and the verification of the server's certificate.
 type TLSCheck struct {
 	ServerName          string     `json:"server_name,omitempty" required:"false" doc:"server name to request (SNI) and to verify the certificate against; defaults to the request's host without its port, or else the address"`
 	CACertPEM           string     `json:"ca_cert_pem,omitempty" required:"false" doc:"PEM certificates of the CAs that are trusted to sign the server's certificate; defaults to the director's system CAs"`
@@ -38,7 +38,7 @@ type TLSCheck struct {
 
 const longestValidity = 365 * 24 * time.Hour
 
-// DefaultTLSCheck returns a TLS check in which everything that has a default has it.
+// DefaultTLSCheck returns a TLS check with all defaults applied.
 func DefaultTLSCheck() TLSCheck { return TLSCheck{MinimumVersion: TLS12, Verify: true} }
 
 // UnmarshalJSONFrom fills in the defaults.
@@ -48,7 +48,7 @@ func (v *TLSCheck) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return json.UnmarshalDecode(dec, (*plain)(v))
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *TLSCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	if _, err := netip.ParseAddr(v.ServerName); err != nil && (!httpguts.ValidHostHeader(v.ServerName) || strings.ContainsAny(v.ServerName, ":/@?#%[]")) {
@@ -63,7 +63,7 @@ func (v *TLSCheck) Validate() FieldErrors {
 	return errs
 }
 
-// validateClient is about the certificate that the agent shows.
+// validateClient validates the client certificate.
 func (v *TLSCheck) validateClient(errs *FieldErrors) {
 	switch {
 	case v.ClientCertPEM == "" && v.ClientKeyPEM == "":
@@ -78,7 +78,7 @@ func (v *TLSCheck) validateClient(errs *FieldErrors) {
 	}
 }
 
-// authorities reports what is wrong with the certificates of a field, in PEM.
+// authorities validates a field with CA certificates in PEM.
 func (e *FieldErrors) authorities(pointer, text string) {
 	if text == "" {
 		return

@@ -31,7 +31,7 @@ const (
 	RemoteChecksum TunnelChecksum = "remote_checksum"
 )
 
-// TunnelOptions say how packets are encapsulated with the forwarding method Tunnel.
+// TunnelOptions specify how packets are encapsulated with the forwarding method Tunnel.
 type TunnelOptions struct {
 	Type     TunnelType     `json:"type" enum:"ipip,gue,gre" required:"false" default:"ipip" doc:"encapsulation type"`
 	Port     int            `json:"port,omitzero" minimum:"1" maximum:"65535" doc:"UDP port on which the real servers receive gue; required for gue, and not allowed otherwise"`
@@ -61,7 +61,7 @@ func (t TunnelType) checksums() []string {
 	return nil
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *TunnelOptions) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.oneOf("/type", string(v.Type), TunnelTypes())

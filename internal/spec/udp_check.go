@@ -5,8 +5,8 @@ import (
 	"net/netip"
 )
 
-// UDPCheck sends the server one datagram, and looks at what comes back. Where nothing is expected, it passes unless
-// the server's machine says that nobody listens (ICMP).
+// UDPCheck sends one datagram and checks the response. If no response is expected, it passes unless the server returns an
+// ICMP error.
 type UDPCheck struct {
 	Address   netip.Addr `json:"address,omitzero" required:"false" doc:"destination address; defaults to the server's"`
 	Port      *int       `json:"port,omitzero" required:"false" minimum:"1" maximum:"65535" doc:"destination port; defaults to the server's"`
@@ -19,7 +19,7 @@ type UDPCheck struct {
 // maxCheckHex is how many bytes may be given as hexadecimal digits.
 const maxCheckHex = 1 << 10
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *UDPCheck) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.checkTarget(v.Address, v.Port)
@@ -36,10 +36,10 @@ func (v *UDPCheck) Validate() FieldErrors {
 	return errs
 }
 
-// Payload is what is in the datagram.
+// Payload returns the data to send.
 func (v *UDPCheck) Payload() []byte { return bytesOf(v.Send, v.SendHex) }
 
-// Expected is what is in a datagram that comes back; empty where none needs to come.
+// Expected returns the expected response data. It is empty if no response is required.
 func (v *UDPCheck) Expected() []byte { return bytesOf(v.Expect, v.ExpectHex) }
 
 func bytesOf(text, digits string) []byte {
@@ -50,7 +50,7 @@ func bytesOf(text, digits string) []byte {
 	return decoded
 }
 
-// hex reports what is not bytes written as hexadecimal digits.
+// hex reports an invalid hexadecimal string.
 func (e *FieldErrors) hex(at, digits string) {
 	switch _, err := hex.DecodeString(digits); {
 	case err != nil:

@@ -59,7 +59,7 @@ func UnmanagedFor(caller string, all []UnmanagedObject) []UnmanagedObject {
 	return slices.DeleteFunc(slices.Clone(all), func(o UnmanagedObject) bool { return slices.Contains(o.ClaimedBy, caller) })
 }
 
-// Management says how a resource manages an object that it has never written to.
+// Management specifies how a resource manages an object that it has never written to.
 type Management string
 
 // The values of PlanIntent.Manages.

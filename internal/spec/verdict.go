@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// AllIsWell is the verdict on a director and on a cluster that nothing is wrong with.
+// AllIsWell is the verdict on a director or cluster without problems.
 const AllIsWell = "all is well"
 
 // Troubles counts what is wrong on a director, the worst first. It is "" if nothing is.

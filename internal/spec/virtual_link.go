@@ -24,15 +24,15 @@ func (v *VRRPInstance) VirtualLink() (l VirtualLink, has bool) {
 
 // VirtualLinkOf returns the network interface of a virtual router with its own MAC on another interface.
 //
-// Its name says family and VRID, and ends in 24 bits of a hash of the parent's name, so that the same VRID
-// on two interfaces makes two names of at most 15 bytes, all that the kernel takes.
+// The name contains the family, the VRID and a 24-bit hash of the parent's name. It is therefore distinct for each parent,
+// and fits the kernel's limit of 15 bytes.
 func VirtualLinkOf(parent string, virtualRouterID int, f Family) VirtualLink {
 	version := 4
 	if f == IPv6 {
 		version = 6
 	}
 	sum := fnv.New32a()
-	_, _ = sum.Write([]byte(parent)) // a hash takes everything
+	_, _ = sum.Write([]byte(parent)) // writing to a hash never fails
 	return VirtualLink{
 		Name:   fmt.Sprintf("vr%d-%d-%06x", version, virtualRouterID, sum.Sum32()>>8),
 		Parent: parent,

@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// Hears reports whether a director with this instance accepts the adverts of a director with the other one, if both are
-// on the same network. Two directors that do not hear one another are both active. Passwords are compared by
-// auth_pass_version and keys by ID, since answers do not have them.
+// Hears reports whether a director with this instance accepts the adverts of a director with the other one, if both are on
+// the same network. Two directors that reject each other's adverts are both active. Passwords are compared by
+// auth_pass_version and keys by ID, since responses omit secrets.
 //
-// A list of addresses may change on one director after the other, but not all of it at once: to a director without an
-// address in common the other one is another virtual router (SameVirtualRouter).
+// The address list can change on one director at a time, as long as one address stays. Directors with no address in common
+// are different virtual routers (SameVirtualRouter).
 func (v *VRRPInstance) Hears(o *VRRPInstance) bool {
 	switch {
 	case v.VirtualRouterID != o.VirtualRouterID, v.Family() != o.Family(), v.Version != o.Version:
@@ -28,9 +28,9 @@ func (v *VRRPInstance) Hears(o *VRRPInstance) bool {
 	return true
 }
 
-// SameVirtualRouter reports whether adverts with one virtual_router_id and these addresses are of one virtual router:
-// they have an address in common, or neither has any. Otherwise two networks happen to use the same id, and the role
-// of one says nothing about the addresses of the other.
+// SameVirtualRouter reports whether adverts with one virtual_router_id and these addresses belong to one virtual router:
+// they have an address in common, or neither has any. Otherwise two networks happen to use the same id, and the state of one
+// implies nothing about the addresses of the other.
 //
 // IPv6 link-local addresses count only where a list has no others. Many virtual routers have fe80::VRID, so two with
 // the same id have it in common.
@@ -44,7 +44,7 @@ func SameVirtualRouter(a, b []netip.Addr) bool {
 	})
 }
 
-// isUnique reports whether nobody else has the address by custom.
+// isUnique reports whether an address can be assumed to be unique to one virtual router.
 func isUnique(a netip.Addr) bool { return !a.Is6() || !a.IsLinkLocalUnicast() }
 
 // advertised are the addresses that adverts carry.

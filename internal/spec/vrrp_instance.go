@@ -47,7 +47,7 @@ type VRRPInstance struct {
 	Notify                map[string]Hook                 `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
 }
 
-// Track says how a tracked object changes the priority of an instance.
+// Track specifies how a tracked object changes the priority of an instance.
 type Track struct {
 	Weight  int  `json:"weight" minimum:"-253" maximum:"253" required:"false" default:"0" doc:"above 0: added while it passes; below 0: subtracted while it fails; 0: the instance is in fault while it fails"`
 	Inverse bool `json:"inverse,omitzero" required:"false" default:"false" doc:"inverts the weight: above 0, subtracted while it passes; below 0, added while it fails; 0: in fault while it passes"`
@@ -79,7 +79,7 @@ const (
 	maxInterfaceNameBytes = 15
 )
 
-// DefaultVRRPInstance returns an instance in which everything that has a default has it.
+// DefaultVRRPInstance returns an instance with all defaults applied.
 func DefaultVRRPInstance() VRRPInstance {
 	return VRRPInstance{
 		Version: VRRPv3, Priority: DefaultPriority, Preempt: true, AdvertisementInterval: Duration(defaultAdvertisement),
@@ -103,8 +103,7 @@ func (v *VRRPInstance) TracksPrimaryInterface() bool {
 	return v.TrackPrimaryInterface == nil || *v.TrackPrimaryInterface
 }
 
-// interfaceName is what the kernel takes as the name of a network interface (dev_valid_name), less
-// what nobody uses and shells trip over.
+// interfaceName matches the names that the kernel accepts (dev_valid_name), except unusual ones that would need shell quoting.
 var interfaceName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_.@-]*$`)
 
 func isInterfaceName(name string) bool {
@@ -115,7 +114,7 @@ func notAnInterface(name string) string {
 	return fmt.Sprintf("%q is not the name of a network interface: use at most %d letters, digits, '_', '.', '-'", name, maxInterfaceNameBytes)
 }
 
-// HasIdleWeight reports whether a tracker has a weight that cannot move the role, because no backup preempts.
+// HasIdleWeight reports whether a tracker has a weight that cannot cause a failover, because no backup preempts.
 func (v *VRRPInstance) HasIdleWeight() bool {
 	for _, tracks := range []map[string]Track{v.TrackScripts, v.TrackInterfaces, v.TrackVirtualServers} {
 		for _, t := range tracks {
@@ -127,7 +126,7 @@ func (v *VRRPInstance) HasIdleWeight() bool {
 	return false
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *VRRPInstance) Validate() FieldErrors {
 	var errs FieldErrors
 	errs.within("/virtual_router_id", v.VirtualRouterID, 1, 255)

@@ -10,7 +10,7 @@ import (
 
 // The numbers in the names are rows of agent/vrrp/CHECKLIST.md.
 
-// refused returns the pointers at which an instance that is changed so is refused.
+// refused returns the pointers of the validation errors of a modified instance.
 func refused(change func(*VRRPInstance)) (pointers []string) {
 	v := DefaultVRRPInstance()
 	v.VirtualRouterID, v.Interface = 51, "eth0"

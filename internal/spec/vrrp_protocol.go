@@ -7,12 +7,11 @@ import (
 	"time"
 )
 
-// ChecksumCompatibility says how the checksum of an IPv4 advert of VRRP version 3 is computed when it is
-// sent. Both ways are understood when they are received.
+// ChecksumCompatibility selects the checksum of outgoing IPv4 VRRPv3 adverts. Both variants are accepted on receipt.
 type ChecksumCompatibility string
 
-// The two ways: over the message alone (RFC 9568 §5.2.8), and with the pseudo-header that many read in
-// RFC 5798, keepalived among them.
+// The variants: over only the message (RFC 9568 §5.2.8), or with a pseudo-header, which is how keepalived and many others
+// interpret RFC 5798.
 const (
 	ChecksumRFC9568 ChecksumCompatibility = "rfc9568"
 	ChecksumRFC5798 ChecksumCompatibility = "rfc5798"
@@ -29,7 +28,7 @@ const (
 	VRRPv3 = 3
 	// MaxAuthPass is the length of version 2's authentication data in bytes (RFC 3768 §5.3.10).
 	MaxAuthPass = 8
-	// DefaultTTL is what tells an advert of a neighbour from one that was forwarded (RFC 9568 §5.1.1.3).
+	// DefaultTTL distinguishes a neighbor's advert from one that was forwarded (RFC 9568 §5.1.1.3).
 	DefaultTTL = 255
 	// Version 2 counts whole seconds, in a byte (RFC 3768 §5.3.7).
 	advertisementStepV2 = time.Second
@@ -108,7 +107,7 @@ func (v *VRRPInstance) validateInterval(errs *FieldErrors) {
 	}
 }
 
-// validateAuthPass never says what the password is.
+// validateAuthPass never includes the password in an error.
 func (v *VRRPInstance) validateAuthPass(errs *FieldErrors) {
 	switch {
 	case v.AuthPass == "":

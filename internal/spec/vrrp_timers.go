@@ -12,8 +12,8 @@ func SkewTime(version, priority int, activeInterval time.Duration) time.Duration
 	return time.Duration(256-priority) * activeInterval / 256
 }
 
-// ActiveDownInterval is how long a backup of that priority hears nothing before it takes over: three
-// intervals of the active router and its own Skew_Time (RFC 9568 §6.1).
+// ActiveDownInterval is how long a backup of that priority waits without adverts before it takes over: three intervals of
+// the active router and its own Skew_Time (RFC 9568 §6.1).
 func ActiveDownInterval(version, priority int, activeInterval time.Duration) time.Duration {
 	return 3*activeInterval + SkewTime(version, priority, activeInterval)
 }

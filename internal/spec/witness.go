@@ -25,7 +25,7 @@ type WitnessReport struct {
 	Results map[netip.AddrPort]Handshakes `json:"results" doc:"by endpoint"`
 }
 
-// Handshakes is the result of a series of TCP handshakes, which ends with the first failure.
+// Handshakes is the result of a series of TCP handshakes, which stops at the first failure.
 type Handshakes struct {
 	Outcome  HandshakeOutcome `json:"outcome" enum:"answered,refused,silent,unusable" doc:"of the last handshake; unusable if this director cannot be a witness for the endpoint"`
 	Answered int              `json:"answered" doc:"number of handshakes that got a SYN-ACK"`
@@ -45,7 +45,7 @@ const (
 	HandshakeUnusable HandshakeOutcome = "unusable"
 )
 
-// Unusable returns the result of a witness that cannot tell whether clients reach an endpoint.
+// Unusable returns the result of a witness that cannot determine whether clients reach an endpoint.
 func Unusable(reason string) Handshakes {
 	return Handshakes{Outcome: HandshakeUnusable, Reason: reason}
 }
