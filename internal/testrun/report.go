@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// testID identifies a test or subtest. With an empty Test it stands for the package's test binary.
+// testID identifies a test or subtest. With an empty Test it identifies the package's test binary.
 type testID struct{ Package, Test string }
 
 func (id testID) String() string { return strings.TrimSpace(id.Package + " " + id.Test) }
@@ -30,7 +30,7 @@ type status string
 const (
 	passed      status = "passed"
 	failed      status = "failed"
-	flaky       status = "flaky"       // failed, then passed alone
+	flaky       status = "flaky"       // failed, then passed in isolation
 	omitted     status = "omitted"     // by testmark.Long
 	repeat      status = "repeat"      // by testmark.Full
 	unavailable status = "unavailable" // by testmark.Unavailable
