@@ -12,17 +12,17 @@ import (
 	"unicode/utf16"
 )
 
-// ErrBinary is the error of data that is no text.
+// ErrBinary is returned for data that is not text.
 var ErrBinary = errors.New("it is not a text")
 
-// Byte-order marks, with which some programs begin a text.
+// Byte-order marks.
 var (
 	markUTF8    = []byte("\xef\xbb\xbf")
 	markUTF16LE = []byte("\xff\xfe")
 	markUTF16BE = []byte("\xfe\xff")
 )
 
-// Read returns the text of a file as Decode does. It refuses a file of more than limit bytes. Errors name the file.
+// Read returns the text of a file as Decode does. It rejects a file of more than limit bytes. Errors name the file.
 func Read(path string, limit int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -43,8 +43,8 @@ func Read(path string, limit int64) ([]byte, error) {
 	return text, nil
 }
 
-// Decode returns a text without its byte-order mark and with Unix line ends. UTF-16 becomes UTF-8, and other bytes stay
-// as they are. The error of data that is no text is an ErrBinary.
+// Decode returns a text without its byte-order mark and with Unix line endings. UTF-16 becomes UTF-8, and other bytes stay
+// as they are. It returns ErrBinary for data that is not text.
 func Decode(data []byte) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(data, markUTF8):
@@ -65,13 +65,13 @@ func Decode(data []byte) ([]byte, error) {
 		return data, nil
 	}
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
-	if !bytes.ContainsRune(data, '\n') { // the line ends of old Macs
+	if !bytes.ContainsRune(data, '\n') { // classic Mac OS line endings
 		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
 	}
 	return data, nil
 }
 
-// fromUTF16 returns a text in UTF-8. An odd byte at the end, which a cut file has, becomes U+FFFD.
+// fromUTF16 returns a text in UTF-8. An odd byte at the end, which a truncated file has, becomes U+FFFD.
 func fromUTF16(data []byte, order binary.ByteOrder) []byte {
 	units := make([]uint16, 0, len(data)/2+1)
 	for len(data) > 1 {
