@@ -141,7 +141,7 @@ func (p *process) importObject(ctx context.Context, resource, id string) (o obje
 	return o, err
 }
 
-// plan asks what becomes of an object. A null configuration plans its destruction.
+// plan plans the change of an object. A null configuration plans its destruction.
 func (p *process) plan(ctx context.Context, prior object, config value) (planned object, replace bool, err error) {
 	s := prior.schema
 	proposed, err := s.encode(propose(s.attributes, prior.value.Value, config.Value))
