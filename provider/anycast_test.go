@@ -57,7 +57,7 @@ func (j *requestLog) take() []string {
 	return requests
 }
 
-// A change that ends sessions goes to one director after another, and each is asked whether it announces again.
+// A change that resets sessions is applied to one director at a time, waiting for each to announce again.
 func TestSessionsAreChangedOneAfterAnother(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2", "d3")
@@ -95,7 +95,7 @@ func TestServiceThatDirectorsWouldDisagreeAboutIsRefusedAtPlan(t *testing.T) {
 	wantRefusal(t, config, `another director may receive the next packet of a connection to anycast address "web", and could not`)
 }
 
-// A director that joins has no address yet, and the others go on announcing theirs.
+// A director that joins has no address yet, and the others keep announcing theirs.
 func TestDirectorJoinsBesideAnAnycastAddress(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2", "d3")

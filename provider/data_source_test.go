@@ -14,8 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// expectDataSource checks a value of a data source. The path has slashes between its parts; "!" stands for a slash
-// inside a part.
+// expectDataSource checks a value of a data source. The path has slashes between its parts; "!" represents a slash inside a part.
 func expectDataSource(address, path string, want knownvalue.Check) statecheck.StateCheck {
 	steps := strings.Split(path, "/")
 	at := tfjsonpath.New(steps[0])
@@ -158,7 +157,7 @@ data "lvs_ipvs_table" "all" {}
 	})
 }
 
-// withoutIPVS answers like a director whose kernel has no IPVS.
+// withoutIPVS responds like a director whose kernel has no IPVS.
 func withoutIPVS(w http.ResponseWriter, _ *http.Request) bool {
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.WriteHeader(http.StatusServiceUnavailable)

@@ -58,7 +58,7 @@ func (d *testDirector) impose(change func()) {
 
 func (d *testDirector) holdInstances() {
 	for name := range d.store.Desired().VRRPInstances {
-		_ = d.routers.Hold(name, time.Hour) // an address owner is active at once
+		_ = d.routers.Hold(name, time.Hour) // an address owner is active immediately
 	}
 }
 
@@ -199,7 +199,7 @@ func (d *testDirector) setWarning(instance, text string) {
 	})
 }
 
-// receiveAdverts makes each status of the instance "web" count one more advert with this oddity.
+// receiveAdverts makes each status of the instance "web" count one more advert with this mismatch.
 func (d *testDirector) receiveAdverts(oddity string) {
 	var adverts atomic.Uint64
 	d.reportInstance("web", func(v *spec.VRRPInstanceStatus) {

@@ -120,7 +120,7 @@ func TestUnreachableDirectorIsSkippedWithOnUnreachableWarn(t *testing.T) {
 					expectStatus(o, "d2", placement.InSync)},
 			},
 			resource.TestStep{PreConfig: func() { d2.setFault(hangUp) }, Config: update, ConfigPlanChecks: noChanges()},
-			// It is gone from the only director that answers, and may exist on the other one.
+			// It is gone from the only director that responds, and may exist on the other one.
 			resource.TestStep{
 				PreConfig: func() { d1.change(o.kind, o.key, nil) }, Config: update,
 				ConfigPlanChecks: planChecks(plancheck.ExpectResourceAction(o.address, plancheck.ResourceActionUpdate)),

@@ -107,7 +107,7 @@ func (w workspace) write(t *testing.T, name, text string) {
 	}
 }
 
-// terraform runs a command. A plan with -detailed-exitcode ends with 2 when there is something to do.
+// terraform runs a command. A plan with -detailed-exitcode exits with status 2 if it has changes.
 func (w workspace) terraform(t *testing.T, arguments ...string) (output string, exitCode int) {
 	t.Helper()
 	if w.standIn != nil {
@@ -259,7 +259,7 @@ func validateWith(t *testing.T, tools, examples []string) {
 	}
 }
 
-// The guide "Drift" shows the plan after somebody has changed a weight on one director. `make drift-guide` writes it.
+// The guide "Drift" shows the plan after a manual weight change on one director. `make drift-guide` writes it.
 func TestPlanOfTheDriftGuide(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")

@@ -56,7 +56,7 @@ func TestFollowIsSetChangedAndImported(t *testing.T) {
 		resource.TestStep{Config: block + followConfig("web", bothMembers, byReference)},
 		resource.TestStep{PreConfig: has("web"), ResourceName: "lvs_virtual_server.test", ImportState: true,
 			ImportStateId: "web", ImportStateVerify: true, ImportStateVerifyIdentifierAttribute: "name"},
-		// The virtual server follows the instance under another name.
+		// The virtual server follows the renamed instance.
 		resource.TestStep{Config: block + followConfig("outside", bothMembers, byReference)},
 		resource.TestStep{PreConfig: has("outside"), Config: block + followConfig("outside", bothMembers, "")},
 		resource.TestStep{PreConfig: has(""), Config: block + followConfig("outside", bothMembers, ""),
@@ -85,7 +85,7 @@ func TestFollowedInstanceIsMissing(t *testing.T) {
 	)
 }
 
-// The first plan says it already, and every later one.
+// Every plan reports it, including the first.
 func TestRealServerThatIsADirectorIsAWarning(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")

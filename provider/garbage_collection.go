@@ -6,15 +6,14 @@ import (
 )
 
 const (
-	// heapGrowth is how much the heap grows between two garbage collections, in percent. A plan makes many short-lived
-	// values of large schemas. With 400 in the place of 100 the provider uses a quarter less processor time, and for 500
-	// real servers 80 MB more of memory.
+	// heapGrowth is the GOGC percentage. A plan allocates many short-lived values for large schemas. With 400 instead of
+	// 100, the provider uses a quarter less CPU time, and 80 MB more memory for 500 real servers.
 	heapGrowth = 400
-	// heapLimit is how much memory there may be before garbage is collected more often.
+	// heapLimit is the soft memory limit of the runtime.
 	heapLimit = 1 << 30
 )
 
-// collectGarbageLessOften saves processor time, unless the environment says how often garbage is collected.
+// collectGarbageLessOften trades memory for CPU time, unless the environment configures the garbage collector.
 func collectGarbageLessOften() {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(heapGrowth)

@@ -61,7 +61,7 @@ func TestIgnoredWeightStaysAsItIsOnEachDirector(t *testing.T) {
 					ConfigPlanChecks: noChanges(), PostApplyFunc: has(50, 50)},
 				resource.TestStep{PreConfig: weigh(50, original), Config: block + weightedServer(written+ignore),
 					ConfigPlanChecks: noChanges(), PostApplyFunc: has(50, original)},
-				// Another change leaves the weights alone, too.
+				// An unrelated change also preserves the weights.
 				resource.TestStep{Config: block + weightedServer(written+"\n  upper_threshold = 9"+ignore),
 					PostApplyFunc: has(50, original)},
 				resource.TestStep{Config: block + weightedServer(written), PostApplyFunc: has(original, original)},

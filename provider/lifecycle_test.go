@@ -95,7 +95,7 @@ func TestDestroySkipsAnUnreachableDirectorWithOnUnreachableWarn(t *testing.T) {
 	})
 }
 
-// A director that dies after the dry run is an error, because the plan said that it would get the object.
+// A director that dies after the dry run is an error, because the plan promised that it would get the object.
 func TestDirectorThatDiesAfterPreflightIsAnErrorWithOnUnreachableWarn(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, o objectCase, d1, d2 *testDirector, block string) {
@@ -229,7 +229,7 @@ func TestInterruptInTheMiddleOfACreateLeavesNothing(t *testing.T) {
 		for d1.store.Desired().CheckScripts["gateway"].Command == nil {
 			time.Sleep(10 * time.Millisecond) // d1 comes first
 		}
-		_, _ = io.Copy(io.Discard, r.Body) // a server notices only then that its client goes
+		_, _ = io.Copy(io.Discard, r.Body) // a server detects a disconnect only after reading the body
 		writing <- struct{}{}
 		select {
 		case <-r.Context().Done(): // the user interrupts, which cancels the provider's calls

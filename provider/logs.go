@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 )
 
-// logExchange writes a request to a director, and what came of it, to Terraform's log: see TF_LOG.
+// logExchange writes a request to a director, and its outcome, to Terraform's log: see TF_LOG.
 func logExchange(ctx context.Context, e client.Exchange) {
 	fields := map[string]any{"director": e.Director, "method": e.Method, "path": e.Path,
 		"duration_ms": e.Duration.Milliseconds()}
@@ -23,10 +23,10 @@ func logExchange(ctx context.Context, e client.Exchange) {
 	tflog.Debug(ctx, "Request to a director", fields)
 }
 
-// unreadLogs returns the environment variables that switch off the logs of the provider and the libraries below it, or
-// nil if the environment asks for logs of providers. These libraries write a line for each attribute at several steps.
-// Terraform parses all of them before it drops those that TF_LOG does not ask for. With a group of 5,000 servers that
-// takes two thirds of the provider's time.
+// unreadLogs returns the environment variables that switch off the logs of the provider and the libraries below it, or nil
+// if the environment enables provider logs. These libraries write a line for each attribute at several steps. Terraform
+// parses all of them before it drops those that TF_LOG does not select. With a group of 5,000 servers that takes two thirds
+// of the provider's time.
 func unreadLogs(environment []string) []string {
 	quiet := []string{"TF_LOG_PROVIDER_LVS", "TF_LOG_SDK", "TF_LOG_SDK_FRAMEWORK", "TF_LOG_SDK_PROTO"}
 	for _, entry := range environment {
@@ -39,7 +39,7 @@ func unreadLogs(environment []string) []string {
 	return quiet
 }
 
-// QuietLogs switches off the logs of the provider and the libraries below it, unless the environment asks for them. Call it
+// QuietLogs switches off the logs of the provider and the libraries below it, unless the environment enables them. Call it
 // before the provider starts.
 func QuietLogs() error {
 	for _, name := range unreadLogs(os.Environ()) {

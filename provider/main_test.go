@@ -12,13 +12,13 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 )
 
-// programs is the folder of the programs that the tests build.
+// programs is the directory of the programs that the tests build.
 var programs string
 
-// registry is where the tests' Terraform takes a provider from that is named without a host.
+// registry is the default registry host of the Terraform under test.
 var registry = "registry.terraform.io"
 
-// isOpenTofu tells whether it is OpenTofu.
+// isOpenTofu reports whether the binary under test is OpenTofu.
 var isOpenTofu bool
 
 // TestMain finds Terraform (TF_ACC_TERRAFORM_PATH, TERRAFORM, else the PATH). It removes the developer's own CLI
@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 		}
 		defer func() { _ = os.RemoveAll(dir) }()
 		programs = filepath.Join(dir, "programs")
-		// Providers come from an empty folder: the tests bring their own, and no registry is asked.
+		// Providers come from an empty directory: the tests bring their own, and no registry is contacted.
 		settings := filepath.Join(dir, "terraformrc")
 		if err := os.WriteFile(settings, fmt.Appendf(nil,
 			"provider_installation {\n  filesystem_mirror {\n    path = %q\n  }\n}\n", dir), 0o600); err != nil {

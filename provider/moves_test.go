@@ -15,7 +15,7 @@ import (
 
 var moves = flags.Int("moves", 9, "how many random changes of a configuration TestMovesTakeNothingOutOfService applies")
 
-// layout is a configuration of one service. Changes rename its resources, and the service has to go on.
+// layout is a configuration of one service. Changes rename its resources, and the service has to keep running.
 type layout struct {
 	service string // name of the virtual server
 	early   bool   // create_before_destroy

@@ -24,7 +24,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
-// objectCase is a resource of one kind, and changes of it by Terraform and by somebody else.
+// objectCase is a resource of one kind, and changes of it by Terraform and by another client.
 type objectCase struct {
 	kind      spec.Kind
 	key       string
@@ -32,7 +32,7 @@ type objectCase struct {
 	config    string
 	update    [2]string // text in config, and its replacement
 	updated   any
-	changed   any    // the value after somebody else's change
+	changed   any    // the value after another client's change
 	drift     string // the drift if it is on one director
 	attribute string // the attribute that shows it if it is on all
 	importID  string

@@ -55,7 +55,7 @@ func wantEmpty(t *testing.T, directors map[string]*testDirector) {
 	}
 }
 
-// endConnections makes connections end at once.
+// endConnections makes connections close immediately.
 func endConnections(directors map[string]*testDirector) {
 	for _, d := range directors {
 		d.busy.Store(false)
@@ -200,7 +200,7 @@ func TestRenamedDirectorKeepsItsObjects(t *testing.T) {
 			if output := w.must(t, "plan"); !strings.Contains(output, "No changes.") {
 				t.Errorf("the plan after it says:\n%s", output)
 			}
-			// Rename it back, and destroy it at once.
+			// Rename it back, and destroy it immediately.
 			w.override(t, providerBlock(directors))
 			endConnections(directors)
 			w.must(t, "destroy", "-auto-approve")

@@ -121,8 +121,8 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 
 const endpointDescription = "URL of the agent's API: `https://HOST:PORT`, `unix:///PATH`, or `http://HOST:PORT` on loopback."
 
-// accessAttributes returns the attributes for the access to a director: token and certificates. scope is what is said
-// about those of all directors.
+// accessAttributes returns the credential attributes of a director: token and certificates. scope is additional description
+// text for the provider-wide ones.
 func accessAttributes(scope string) map[string]schema.Attribute {
 	said := func(description, variable string) string {
 		if scope != "" {

@@ -103,7 +103,7 @@ func (m providerModel) cluster(lookup func(string) (string, bool), readFile func
 		}
 		d.HasHostID, c.Directors[name] = !hostID.IsNull(), d
 	}
-	if len(entries) > 1 || len(m.Directors.Elements()) > 0 { // a lone endpoint says nothing of others
+	if len(entries) > 1 || len(m.Directors.Elements()) > 0 { // a single endpoint implies nothing about partners
 		c.Introduce()
 	}
 	return c, nil

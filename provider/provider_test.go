@@ -79,7 +79,7 @@ func TestDirectorIsConfiguredByItsEntryAndTheBlock(t *testing.T) {
 	}
 }
 
-// What the block says comes before the environment.
+// The provider block takes precedence over the environment.
 func TestEverySettingHasAnEnvironmentVariable(t *testing.T) {
 	t.Parallel()
 	texts := map[string]func(*providerModel) *types.String{

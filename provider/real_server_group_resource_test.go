@@ -243,7 +243,7 @@ import {
 	)
 }
 
-// A group becomes single servers in one apply. The first of them ends the group.
+// A group becomes single servers in one apply. The first of them dissolves the group.
 func TestGroupBecomesServersOneByOneInOneApply(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
@@ -266,7 +266,7 @@ removed {
 	const first = "lvs_real_server.a"
 	runSteps(t,
 		resource.TestStep{Config: block + groupOf(`"192.0.2.21:80" = {}, "192.0.2.22:80" = {}`)},
-		// A single server does not end a group by accident. The error says how to do it.
+		// A single server does not dissolve a group by accident. The error explains how to do it.
 		resource.TestStep{
 			Config: config + forget,
 			ExpectError: errorWith("In the same apply, remove this configuration's lvs_real_server_group resources " +

@@ -48,7 +48,7 @@ resource "lvs_real_server" "other" {
 	}
 }
 
-// The service on the director may be about to change, so only the apply can tell.
+// The service on the director may be about to change, so only the apply can decide.
 func TestServerAndItsServiceMoveToAnotherPortInOneApply(t *testing.T) {
 	t.Parallel()
 	block := providerBlock(newDirectors(t, "d1", "d2"))

@@ -102,7 +102,7 @@ func TestNamesChangeInPlace(t *testing.T) {
 		resource.TestStep{Config: block + namedConfig("web", "web"), PostApplyFunc: named("web", "web")},
 		resource.TestStep{Config: block + namedConfig("outside", "www"), ConfigPlanChecks: planChecks(updates...),
 			PostApplyFunc: named("outside", "www")},
-		// What somebody else has renamed gets its name back.
+		// An apply reverts an external rename.
 		resource.TestStep{PreConfig: func() {
 			for _, d := range directors {
 				d.rename("www", "other")
@@ -114,7 +114,7 @@ func TestNamesChangeInPlace(t *testing.T) {
 	)
 }
 
-// rename gives a virtual server another name as another client would.
+// rename renames a virtual server as another client would.
 func (d *testDirector) rename(service, name string) {
 	d.update(func(is spec.Desired) []spec.Change { return spec.VirtualServerKind.Rename(is, service, name) })
 }

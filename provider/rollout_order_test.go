@@ -53,7 +53,7 @@ func writeOrder(t *testing.T, j *requestLog) (order []string) {
 // hasBackups reports whether some directors carry an object's traffic, and others do not.
 func hasBackups(k spec.Kind) bool {
 	switch k {
-	case spec.KindCheckScript: // carries no traffic, so all directors are changed at once
+	case spec.KindCheckScript: // carries no traffic, so all directors are changed concurrently
 		return false
 	case spec.KindBGPPeer, spec.KindAnycastAddress: // all directors serve at the same time: see anycast_test.go
 		return false

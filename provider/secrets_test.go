@@ -155,7 +155,7 @@ resource "lvs_vrrp_instance" "test" {
 	}
 }
 
-// The names that secrets had before they ended in _wo go on working. Whoever changes them changes nothing on a director.
+// The former secret attributes without _wo keep working. Switching to the new names changes nothing on a director.
 func TestFormerNamesOfSecrets(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")

@@ -14,7 +14,7 @@ import (
 
 const registryAddress = "registry.terraform.io/lvs-director/lvs"
 
-// Serve serves Terraform until it ends; with debug until it is stopped, for a debugger.
+// Serve serves the provider until Terraform exits. With debug, it runs until it is stopped, for use with a debugger.
 func Serve(version string, debug bool) error {
 	collectGarbageLessOften()
 	server, err := newServer(New(version)())
@@ -45,8 +45,7 @@ type protocolServer interface {
 	tfprotov6.ActionServer
 }
 
-// server lets the errors of types say which nested attribute they mean. Terraform shows no nested attribute, and the
-// framework's types leave the name out.
+// server adds attribute paths to type errors. Terraform does not show nested attributes, and the framework's types omit the name.
 type server struct{ protocolServer }
 
 func (s server) ValidateProviderConfig(ctx context.Context,
@@ -69,8 +68,8 @@ func (s server) ValidateResourceConfig(ctx context.Context,
 	return resp, err
 }
 
-// nameAttributes puts the path of a nested attribute before what is said about it, and points at the attribute that it
-// is nested in: Terraform would show another one of the same name.
+// nameAttributes prefixes a diagnostic with the path of its nested attribute, and points at the attribute that it is nested
+// in: Terraform would show another one of the same name.
 func nameAttributes(diags []*tfprotov6.Diagnostic) {
 	for _, d := range diags {
 		steps := d.Attribute.Steps()

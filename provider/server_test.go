@@ -8,8 +8,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 )
 
-// validate returns what the provider says of a configuration, a line for each: the attribute that Terraform shows, and
-// the text.
+// validate returns the diagnostics of a configuration, one per line, with the attribute that Terraform shows.
 func (r rpc) validate(typeName string, config map[string]any) []string {
 	r.t.Helper()
 	resp, err := r.server.ValidateResourceConfig(r.t.Context(), &tfprotov6.ValidateResourceConfigRequest{

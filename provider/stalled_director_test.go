@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// A director that accepts requests and never answers, or stops in the middle, is reported like one that is down.
+// A director that accepts requests and never responds, or stops in the middle, is reported like one that is down.
 func TestDirectorThatNeverAnswersIsGivenUpByName(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 )
 
-// toyProvider records how Terraform calls it. Its resource has a name, which forces replacement, a computed id, and a
-// value, which can ask for a fault.
+// toyProvider records how Terraform calls it. Its resource has a name, which forces replacement, a computed id, and a value,
+// which can trigger a fault.
 type toyProvider struct {
 	tf.ProviderServer // nil: no other call is expected
 
@@ -71,7 +71,7 @@ func (o toy) encode() (*tf.DynamicValue, error) {
 	return &wire, err
 }
 
-// record notes a call, and returns private data that tells where it came from.
+// record notes a call, and returns private data that identifies it.
 func (p *toyProvider) record(call string, before, after toy, private []byte) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -31,9 +31,9 @@ import (
 // providerFactories has the providers of a test by their names.
 type providerFactories = map[string]func() (tfprotov6.ProviderServer, error)
 
-// runCase runs the steps of a test as terraform-plugin-testing does, with a third of its Terraform commands: a plan,
-// its apply, and a plan that must have nothing to do. A command costs more than what the provider does in it. Cases
-// that ask for more than that are left to terraform-plugin-testing.
+// runCase runs the steps of a test as terraform-plugin-testing does, with a third of its Terraform commands: a plan, its
+// apply, and a plan that must have nothing to do. A command costs more than what the provider does in it. Cases that need
+// more than that are left to terraform-plugin-testing.
 //
 // The steps run on tfcore if it supports their configurations. Otherwise they need real Terraform, and the test is long.
 func runCase(t *testing.T, tune func(*lvsProvider), steps []resource.TestStep) {
@@ -78,7 +78,7 @@ func (c *testCase) runSteps(t *testing.T, steps ...resource.TestStep) {
 	}
 }
 
-// isPlain reports whether a step asks for nothing that testCase does not know.
+// isPlain reports whether testCase supports all fields of a step.
 func isPlain(step resource.TestStep) bool {
 	step.PreConfig, step.PostApplyFunc, step.Config, step.ExpectError, step.PlanOnly = nil, nil, "", nil, false
 	step.Taint, step.RefreshState, step.ExpectNonEmptyPlan, step.Destroy = nil, false, false, false
@@ -88,7 +88,7 @@ func isPlain(step resource.TestStep) bool {
 	return reflect.DeepEqual(step, resource.TestStep{})
 }
 
-// testCase is a folder with a configuration and its state.
+// testCase is a directory with a configuration and its state.
 type testCase struct {
 	workspace
 	tune   func(*lvsProvider)
@@ -311,7 +311,7 @@ func flatten(into map[string]string, path string, value any) {
 	}
 }
 
-// show reads the state, or a plan that stands in a file.
+// show reads the state, or a saved plan.
 func (c *testCase) show(t *testing.T, into json.Unmarshaler, file ...string) error {
 	t.Helper()
 	text, err := c.command(t, append([]string{"show", "-json"}, file...)...)
@@ -321,7 +321,7 @@ func (c *testCase) show(t *testing.T, into json.Unmarshaler, file ...string) err
 	return into.UnmarshalJSON([]byte(text))
 }
 
-// destroy ends a case as users do. What a test leaves behind it has to be able to remove.
+// destroy finishes a case with terraform destroy, which must succeed.
 func (c *testCase) destroy(t *testing.T) {
 	t.Helper()
 	if _, err := os.Stat(filepath.Join(c.dir, "terraform.tfstate")); errors.Is(err, os.ErrNotExist) &&

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The guide names the platforms that releases are built for, and the Terraform that examples ask for.
+// The guide names the platforms that releases are built for, and the Terraform version that the examples require.
 func TestGuideToSupportedVersionsIsTrue(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../templates/guides/supported.md.tmpl")

@@ -124,14 +124,14 @@ func (d *testDirector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// setFault lets a function answer requests before the API; nil removes it.
+// setFault lets a function handle requests before the API; nil removes it.
 func (d *testDirector) setFault(fault func(w http.ResponseWriter, r *http.Request) bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.fault = fault
 }
 
-// hangUp closes the connection without an answer.
+// hangUp closes the connection without a response.
 func hangUp(w http.ResponseWriter, _ *http.Request) bool {
 	connection, _, err := w.(http.Hijacker).Hijack()
 	if err == nil {
@@ -184,7 +184,7 @@ func (d *testDirector) takeRequests(prefix string) []string {
 	return requests
 }
 
-// wantNoWrites fails the test if a director was asked to change anything.
+// wantNoWrites fails the test if a director received a write.
 func wantNoWrites(t *testing.T, directors map[string]*testDirector) {
 	t.Helper()
 	for name, d := range directors {

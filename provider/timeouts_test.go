@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// stallOnWrites does not answer requests that change something, for longer than a test waits.
+// stallOnWrites blocks writes for longer than a test waits.
 func stallOnWrites(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method == http.MethodGet || r.URL.Query().Get("dry_run") == "true" {
 		return false

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// A director's machine is made, or made anew, by the same apply.
+// The same apply creates or replaces a director's host.
 func TestDirectorThatIsNotKnownAtPlanGetsEverythingInTheSameApply(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
@@ -50,7 +50,7 @@ data "lvs_directors" "all" {}
 	}
 	for i, step := range []struct{ config, change string }{
 		{config(1, "wlc", "d1", "d2"), "3 to add, 0 to change"},
-		{config(2, "sh", "d1", "d2"), "1 to add, 2 to change, 1 to destroy"}, // the machine is another one
+		{config(2, "sh", "d1", "d2"), "1 to add, 2 to change, 1 to destroy"}, // the host is replaced
 		{config(2, "sh"), "0 to add, 2 to change"},
 		{config(3, "rr", "d1", "d2"), "1 to add, 2 to change, 1 to destroy"}, // it is new to the provider as well
 	} {

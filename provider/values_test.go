@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 )
 
-// Modules pass on variables whose default is "" or 0. Terraform refuses an apply that answers null to them.
+// Modules pass on variables whose default is "" or 0. Terraform rejects an apply that returns null for them.
 func TestEmptyValueMeansOmitted(t *testing.T) {
 	t.Parallel()
 	runSteps(t, resource.TestStep{Config: providerBlock(newDirectors(t, "d1", "d2")) + `

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
 )
 
-// failRequests returns a fault that answers requests of a method with a problem.
+// failRequests returns a fault that responds to requests of a method with a problem.
 func failRequests(method string, status int, problem string) func(http.ResponseWriter, *http.Request) bool {
 	return func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method != method {
@@ -54,7 +54,7 @@ func TestUnknownFieldsOfANewerAgentAreIgnored(t *testing.T) {
 	runSteps(t, resource.TestStep{Config: config})
 }
 
-// newerAnswer adds an unknown field to every object in an answer.
+// newerAnswer adds an unknown field to every object in a response.
 type newerAnswer struct {
 	http.ResponseWriter
 	begun bool

@@ -65,8 +65,8 @@ func TestServiceOnATakenAddressIsAWarningAtPlanAndAnErrorAtApply(t *testing.T) {
 	}
 }
 
-// A real server is planned after its service. A plan that moves both to another port has nothing to warn of, and one
-// that moves the service alone would fail at apply.
+// A real server is planned after its service. A plan that moves both to another port has nothing to warn of, and one that
+// moves only the service would fail at apply.
 func TestServersAreHeldAgainstTheServiceAsItIsPlanned(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")

@@ -58,7 +58,7 @@ func TestChangeThatStopsAdvertsHoldsBackupsUntilTheActiveDirectorHasIt(t *testin
 			PreConfig: inOrder(wants("d2"+held, "d1"+putWeb, "d2"+putWeb), is("d2")),
 			Config:    instance("53", d1+", "+d2),
 		},
-		// A new director needs no hold, unless the others would not hear it any more.
+		// A new director needs no hold, unless the others would reject its adverts.
 		resource.TestStep{PreConfig: inOrder(wants("d1"+held, "d2"+putWeb, "d1"+putWeb), is("d1")),
 			Config: instance("53", all)},
 		// A director that loses the instance is changed before the active one: otherwise it would become active, too.

@@ -73,7 +73,7 @@ func TestUnicastPeersAreTheOtherMembers(t *testing.T) {
 			Config: routed, ConfigPlanChecks: noChanges(),
 		},
 		importStep(),
-		// Somebody has given d2 another peer.
+		// Another client has changed the peer of d2.
 		resource.TestStep{
 			PreConfig: func() {
 				v := directors["d2"].store.Desired().VRRPInstances["web"]
