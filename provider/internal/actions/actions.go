@@ -49,8 +49,8 @@ func (a *clusterAction) ready(diags *diag.Diagnostics) bool {
 	return a.cluster != nil
 }
 
-// AddErrors adds an error for each failure. Where on_unreachable allows it, a director that does not answer is a
-// warning, as long as another one has succeeded.
+// AddErrors adds an error for each failure. Where on_unreachable allows it, a director that does not respond is a warning,
+// as long as another one has succeeded.
 func (a *clusterAction) addErrors(diags *diag.Diagnostics, failed map[string]error, succeeded int) {
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		err := failed[name]

@@ -142,7 +142,7 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 		}))
 		return
 	}
-	// Terraform invokes an action for several servers at the same time. Each counts on those that are out already.
+	// Terraform invokes an action for several servers at the same time. Each must account for those that are already drained.
 	a.cluster.DrainLock.Lock()
 	if !a.enoughRemain(ctx, &resp.Diagnostics, directors, key, attribute.IntOr(m.MinRemaining, 0)) {
 		a.cluster.DrainLock.Unlock()
@@ -172,7 +172,7 @@ func (a *drainAction) report(resp *action.InvokeResponse, done cluster.Outcomes[
 	a.addErrors(&resp.Diagnostics, done.Errs(), len(done.Values()))
 }
 
-// enoughRemain reports whether so many other servers take connections on each director, and adds an error if not.
+// enoughRemain reports whether enough other servers take connections on each director, and adds an error if not.
 func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics, directors []*cluster.Director, leaving spec.ServerKey,
 	least int,
 ) bool {
@@ -208,7 +208,7 @@ func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics,
 	return !diags.HasError()
 }
 
-// awaitConnections waits until a server has no connections left, and tells how many there are from time to time.
+// awaitConnections waits until a server has no connections left, and periodically reports their number.
 func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeResponse, directors []*cluster.Director, server string,
 	wait time.Duration,
 ) {
@@ -224,7 +224,7 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 			return max(object.Status.ConnectionsLeft, object.Status.ActiveConnections), nil
 		})
 		a.addErrors(&resp.Diagnostics, left.Errs(), len(left.Values()))
-		// Directors that tell each other of connections all count them.
+		// With connection sync, every director counts the same connections.
 		most := slices.Max(append(slices.Collect(maps.Values(left.Values())), 0))
 		switch {
 		case resp.Diagnostics.HasError():

@@ -54,7 +54,7 @@ func (*failoverAction) Schema(_ context.Context, _ action.SchemaRequest, resp *a
 	}
 }
 
-// ConfigValidators has an action be about one object. That of an anycast address needs directors.
+// ConfigValidators requires exactly one object. An anycast address also requires directors.
 func (*failoverAction) ConfigValidators(context.Context) []action.ConfigValidator {
 	instance, address := path.MatchRoot("vrrp_instance"), path.MatchRoot("anycast_address")
 	return []action.ConfigValidator{
@@ -122,8 +122,8 @@ func (a *failoverAction) Invoke(ctx context.Context, req action.InvokeRequest, r
 	a.addErrors(&resp.Diagnostics, done.Errs(), 0)
 }
 
-// leaveAddress has directors leave an anycast address to the others, or announce it again. They do so one after another, so
-// that the last one that announces it knows that it is the last, and refuses.
+// leaveAddress makes directors withdraw an anycast address, or announce it again. It handles one director at a time, so that
+// the last one announcing can detect that and reject the request.
 func (a *failoverAction) leaveAddress(ctx context.Context, m failoverModel, resp *action.InvokeResponse) {
 	name := m.AnycastAddress.ValueString()
 	where := placement.Model{Directors: m.Directors}
