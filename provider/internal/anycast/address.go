@@ -58,7 +58,7 @@ func peersElsewhere(ctx context.Context, c *cluster.Cluster, v spec.AnycastAddre
 	})
 }
 
-// anycastAddressWarnings says why a director does not announce an address, and another one may.
+// anycastAddressWarnings explains why a director does not announce an address, and another one may.
 func anycastAddressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	is := s.AnycastAddresses[name].Status
 	if is.State == "" || is.State == spec.AnycastAdvertised || is.Waits || is.LocalService.Reason == spec.ReasonStandby {
@@ -70,7 +70,7 @@ func anycastAddressWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	}}
 }
 
-// anycastAddressFailure says why nobody reaches a director at an address.
+// anycastAddressFailure explains why clients cannot reach an address on a director.
 func anycastAddressFailure(s *spec.Snapshot, name string) (why, consequence string) {
 	is := s.AnycastAddresses[name].Status
 	if is.State == "" || is.State.Serves() || !is.IsTrouble() {

@@ -16,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
-// announcePoll is how often a director is asked whether it announces an address.
+// announcePoll is the polling interval while waiting for an announcement.
 const announcePoll = 200 * time.Millisecond
 
 // affectedAddresses names the anycast addresses that a change of an object may withdraw on a director.

@@ -40,8 +40,8 @@ func bgpPeerKind() lifecycle.Kind[spec.BGPPeer, spec.BGPPeerState] {
 	return k
 }
 
-// bgpPeerWarnings says why a director has no session with a peer, or what is wrong with it. Without an address there is
-// none to have.
+// bgpPeerWarnings explains why a director has no session with a peer, or what is wrong with it. Without an address no
+// session is expected.
 func bgpPeerWarnings(s *spec.Snapshot, name string) spec.Warnings {
 	is := s.BGPPeers[name].Status
 	switch {

@@ -100,8 +100,7 @@ func (m *bgpPeerModel) FromSpecs(actual map[string]spec.BGPPeer) {
 	m.SourceAddresses, m.RouterIDs = addressesOn(sources, m.SourceAddresses), addressesOn(ids, m.RouterIDs)
 }
 
-// addressesOn returns the addresses of directors. Those that stand in prior and are not on a director any more are left
-// out.
+// addressesOn returns the addresses of directors. It omits those in prior that a director no longer has.
 func addressesOn(actual map[string]netip.Addr, prior types.Map) types.Map {
 	values := map[string]attr.Value{}
 	for name, v := range prior.Elements() {

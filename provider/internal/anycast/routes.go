@@ -13,7 +13,7 @@ import (
 // route is one director's announcement of a VIP.
 type route struct {
 	vip netip.Addr
-	// router is the peer that has the route. The zero address stands for any router.
+	// router is the peer that has the route. The zero address matches any router.
 	router     netip.Addr
 	lastResort bool
 }
