@@ -102,7 +102,7 @@ func ListElements(v attr.Value) []attr.Value {
 	return nil
 }
 
-// NoSuchName says that there is no attribute of that name, and which ones there are.
+// NoSuchName returns the message for an unknown attribute, which lists the valid names.
 func NoSuchName[V any](name string, attributes map[string]V) string {
 	return fmt.Sprintf("there is no attribute %q: use %s", name,
 		strings.Join(slices.Sorted(maps.Keys(attributes)), ", "))

@@ -14,8 +14,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// FormerName is the description of an attribute that has another name today. The former name goes on working, without a
-// warning: whoever uses a module of somebody else could not answer it.
+// FormerName returns the description of a renamed attribute. The former name keeps working without a warning, because users
+// of a third-party module could not act on one.
 func FormerName(name string) string { return "Deprecated: use `" + name + "` instead." }
 
 // AddFormerSecret adds the former names of the secret NAME_wo and of its version.
@@ -40,7 +40,7 @@ func AddFormerSecret(attributes map[string]schema.Attribute, name string) {
 // ReadSecretVersion returns the version of a secret that has a former name.
 func ReadSecretVersion(version, former types.Int64) int { return IntOr(version, IntOr(former, 0)) }
 
-// SecretVersionValues returns the version of a secret under the name that it has in prior, and otherwise under today's.
+// SecretVersionValues returns the version of a secret under the name that it has in prior, and otherwise under the current name.
 func SecretVersionValues(n int, version, former types.Int64) (types.Int64, types.Int64) {
 	if former.IsNull() {
 		return IntValue(n, version), former
@@ -48,7 +48,7 @@ func SecretVersionValues(n int, version, former types.Int64) (types.Int64, types
 	return version, IntValue(n, former)
 }
 
-// ByAttributeName returns what a director says of a field, by the name that the configuration has for it.
+// ByAttributeName rewrites a director's message about a field to use the attribute's name in the configuration.
 func ByAttributeName(e spec.FieldError, at string) string {
 	if at != e.Pointer+"_wo" {
 		return e.Detail

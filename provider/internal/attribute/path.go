@@ -41,7 +41,7 @@ func Path(schemaType attr.Type, pointer string) path.Path {
 }
 
 // KnownAndValid reports whether the value at a path is known and valid for its type. The type reports an invalid value
-// itself, so another error about it would be one too many.
+// itself, so another error about it would be a duplicate.
 func KnownAndValid(ctx context.Context, config tfsdk.Config, at path.Path) bool {
 	for leaf := true; len(at.Steps()) > 0; at, leaf = at.ParentPath(), false {
 		var v attr.Value
@@ -56,8 +56,8 @@ func KnownAndValid(ctx context.Context, config tfsdk.Config, at path.Path) bool 
 	return true
 }
 
-// NameIfAbsent returns the name of an attribute that the configuration leaves out, to begin an error with: Terraform has
-// no line to show for it. Nested ones have their path before every error.
+// NameIfAbsent returns the name of an attribute that the configuration omits, as a prefix for an error: Terraform has no
+// line to show for it. Nested ones have their path before every error.
 func NameIfAbsent(ctx context.Context, config tfsdk.Config, at path.Path) string {
 	var v attr.Value
 	if len(at.Steps()) != 1 || config.GetAttribute(ctx, at, &v).HasError() || v == nil || !v.IsNull() {
@@ -67,7 +67,7 @@ func NameIfAbsent(ctx context.Context, config tfsdk.Config, at path.Path) string
 }
 
 // IsOmittedSecret reports whether a path is that of a write-only attribute without a value. Each director may have the
-// secret already, and says so at plan.
+// secret already, and reports that at plan.
 func IsOmittedSecret(ctx context.Context, config tfsdk.Config, at path.Path) bool {
 	attribute, diags := config.Schema.AttributeAtPath(ctx, at)
 	if diags.HasError() || !attribute.IsWriteOnly() {

@@ -41,14 +41,14 @@ func ObjectType(attributes func() map[string]schema.Attribute) func() types.Obje
 	})
 }
 
-// Name is the name of an object. Another name forces replacement.
+// Name is the name of an object. Changing it forces replacement.
 func Name(of string) schema.Attribute {
 	a := MutableName(of, "Changing the name forces replacement.")
 	a.PlanModifiers = []planmodifier.String{stringplanmodifier.RequiresReplace()}
 	return a
 }
 
-// MutableName is the name of an object that keeps its place in the kernel under another name.
+// MutableName is the name of an object that can be renamed in place.
 func MutableName(of, change string) schema.StringAttribute {
 	return schema.StringAttribute{
 		Required: true,
@@ -99,7 +99,7 @@ func Duration(def spec.Duration, description string) schema.Attribute {
 	}
 }
 
-// OptionalBool is a boolean without a default: the director leaves an omitted one alone.
+// OptionalBool is a boolean without a default: the director does not change an omitted setting.
 func OptionalBool(description string) schema.Attribute {
 	return schema.BoolAttribute{Optional: true, MarkdownDescription: description}
 }
