@@ -166,7 +166,7 @@ func checkScriptSchema(ctx context.Context) schema.Schema {
 			"timeout": schema.StringAttribute{
 				CustomType:    timetypes.GoDurationType{},
 				Optional:      true,
-				Computed:      true, // planned as the interval when omitted, so it is never unknown alone
+				Computed:      true, // defaults to the interval, so it is unknown only if the interval is
 				PlanModifiers: []planmodifier.String{unknownIfOmitted{}, attribute.UseStateForEqualDuration()},
 				MarkdownDescription: "Time after which the run fails and the program and its child processes are killed. " +
 					"Must be greater than `0s` and at most `interval`. Defaults to `interval`.",
