@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/longlock"
 )
 
-// UnreachablePolicy says what a plan or an apply does when a director does not answer.
+// UnreachablePolicy specifies what a plan or an apply does when a director does not respond.
 type UnreachablePolicy string
 
 // The values of on_unreachable.
@@ -21,7 +21,7 @@ const (
 	UnreachableIsWarning UnreachablePolicy = "warn"
 )
 
-// UnmanagedPolicy says how a plan reports objects that no resource manages.
+// UnmanagedPolicy specifies how a plan reports objects that no resource manages.
 type UnmanagedPolicy string
 
 // The values of on_unmanaged.

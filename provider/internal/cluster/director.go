@@ -19,7 +19,7 @@ type Director struct {
 	HasHostID bool
 	// Replaced is set if the plan creates or replaces that host. It reaches the present one, if any.
 	Replaced *Director
-	// Partners are the others of the cluster; nil where Terraform knows no cluster. told is done once it knows them.
+	// Partners are the other directors, or nil if the provider defines no cluster. told ensures that they are sent once.
 	Partners spec.Partners
 	told     longlock.Once
 	// introduced is set once IntroduceOthers has tried this director.
@@ -39,7 +39,7 @@ type Director struct {
 	notReady     *NotReadyError
 	// written holds what this provider instance has written since the snapshot: a spec, or nil for a deleted object.
 	written map[ObjectID]any
-	// names has the keys of objects that are to get another one, by that.
+	// names maps the new key of each object with a pending rename to its current key.
 	names map[ObjectID]string
 }
 
@@ -52,8 +52,8 @@ func NewDirector(c *client.Client) *Director {
 	return d
 }
 
-// Snapshot returns the director's snapshot, which it reads once. Callers that come meanwhile wait for that answer and
-// share it, failures included: five hundred resources must not wait five hundred times for a dead director.
+// Snapshot returns the director's snapshot, which it reads once. Concurrent callers share the result, failures included:
+// five hundred resources must not wait five hundred times for a dead director.
 func (d *Director) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -63,7 +63,7 @@ func (d *Director) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
 	if !d.hasRead {
 		d.read, d.etag, d.readErr = d.Client.SnapshotIfChanged(ctx, "")
 		d.readAt = time.Now()
-		// A canceled read says nothing about the director, so the next caller reads again.
+		// A canceled read implies nothing about the director, so the next caller reads again.
 		d.hasRead = !errors.Is(d.readErr, context.Canceled)
 	}
 	return d.read, d.readErr

@@ -42,7 +42,7 @@ func TestCanceledSnapshotIsReadAgain(t *testing.T) {
 
 func TestDirectorsAreAskedAtTheSameTime(t *testing.T) {
 	t.Parallel()
-	// Each director answers only after both have been asked.
+	// Each director responds only after both have received a request.
 	var both sync.WaitGroup
 	both.Add(2)
 	var directors []*Director

@@ -13,7 +13,7 @@ type ObjectID struct {
 	Key  string
 }
 
-// JoinKey returns the key of a real server, or the name alone if rest is empty.
+// JoinKey returns the key of a real server, or only the name if rest is empty.
 func JoinKey(service, rest string) string {
 	if rest == "" {
 		return service
@@ -33,7 +33,7 @@ func (d *Director) KeyOf(id ObjectID) string {
 	defer d.mu.Unlock()
 	key := d.names[id]
 	if id.Kind == spec.KindRealServer || id.Kind == spec.KindRealServerGroup {
-		// Its virtual server may have got the name since.
+		// Its virtual server may have been renamed since.
 		if name, renamed := d.names[ObjectID{spec.KindVirtualServer, NameIn(id.Key)}]; renamed && name == "" {
 			return id.Key
 		}
@@ -46,14 +46,14 @@ func (d *Director) SetKey(id ObjectID, key string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if was, known := d.names[id]; known && was == "" {
-		return // it has the name by now, and the snapshot is older
+		return // already renamed; the snapshot is stale
 	}
 	if key != id.Key {
 		d.names[id] = key
 	}
 }
 
-// Renamed notes that the director has given an object its name.
+// Renamed records that the director has renamed an object.
 func (d *Director) Renamed(id ObjectID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -24,14 +24,14 @@ func IsUndetermined(err error) bool {
 	return is
 }
 
-// NewUndeterminedDirector returns a director that cannot be asked in this plan.
+// NewUndeterminedDirector returns a director that cannot be queried in this plan.
 func NewUndeterminedDirector(name string) *Director {
 	d := NewDirector(nil)
 	d.Name = name
 	return d
 }
 
-// Determined reports whether the director can be asked.
+// Determined reports whether the director can be queried.
 func (d *Director) Determined() bool { return d.Client != nil }
 
 // warnOfUndetermined reports once which directors a plan skips.
