@@ -23,7 +23,7 @@ type Plan struct {
 	index index
 }
 
-// index answers questions for which the planned state would have to be searched.
+// index speeds up lookups in the planned state.
 type index struct {
 	// byEndpoint has the names of the services, by director and endpoint.
 	byEndpoint          map[string]string
@@ -44,7 +44,7 @@ func (p *Plan) with(use func(view)) {
 	p.state.Update(func(all plan.Directors) { use(view{all, &p.index}) })
 }
 
-// NewPlan returns a Plan. transfers tells a moved object from a deleted one.
+// NewPlan returns a Plan. transfers distinguishes a moved object from a deleted one.
 func NewPlan(state *plan.State, transfers *ownership.Transfers) *Plan {
 	return &Plan{state, transfers, index{byEndpoint: map[string]string{}, serverResources: map[string]string{}, referrers: map[cluster.ObjectID]string{}}}
 }
