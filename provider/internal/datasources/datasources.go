@@ -15,8 +15,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 )
 
-// clusterDataSource implements what all data sources share. They show the present state, so they ask the directors anew
-// each time and do not use the shared snapshot.
+// clusterDataSource implements what all data sources share. They show the current state, so they query the directors each
+// time and do not use the shared snapshot.
 type clusterDataSource struct {
 	// TypeName is the type name of the data source. title is its name in summaries of diagnostics.
 	typeName, title string
@@ -44,7 +44,7 @@ func (o *clusterDataSource) ready(diags *diag.Diagnostics) bool {
 	return o.cluster != nil
 }
 
-// readDirectors asks directors. Where on_unreachable allows it, a director that does not answer is left out with a
+// readDirectors queries directors. Where on_unreachable allows it, a director that does not respond is skipped with a
 // warning. Any other failure is an error.
 func readDirectors[T any](ctx context.Context, o *clusterDataSource, diags *diag.Diagnostics, names []string,
 	ask func(*client.Client, context.Context) (T, error),

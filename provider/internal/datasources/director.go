@@ -32,7 +32,7 @@ type directorModel struct {
 	directorFacts
 }
 
-// directorFacts has null for everything but reachable if the director does not answer.
+// directorFacts has null for everything but reachable if the director does not respond.
 type directorFacts struct {
 	Reachable     bool                      `tfsdk:"reachable"`
 	Version       *string                   `tfsdk:"version"`
@@ -157,7 +157,7 @@ func (s *directorsDataSource) Read(ctx context.Context, _ datasource.ReadRequest
 	resp.Diagnostics.Append(resp.State.SetAttribute(ctx, path.Root("directors"), all)...)
 }
 
-// factsOf returns the facts of a status; s is nil for a director that did not answer.
+// factsOf returns the facts of a status; s is nil for a director that did not respond.
 func factsOf(s *spec.Status) directorFacts {
 	if s == nil {
 		return directorFacts{}
