@@ -12,8 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 )
 
-// FromErrors returns the failures of directors. pointer says where a field that a director names is in the
-// configuration.
+// FromErrors returns the failures of directors. pointer maps an API field to its location in the configuration.
 func FromErrors(schemaType attr.Type, pointer func(director, field string) string,
 	failed map[string]error,
 ) List {
@@ -42,7 +41,7 @@ func FromErrors(schemaType attr.Type, pointer func(director, field string) strin
 	return c
 }
 
-// VerifyHint ends the error about a change that verification stopped.
+// VerifyHint is appended to the error about a change that verification stopped.
 const VerifyHint = "To apply it anyway, set verify_changes = false in the provider, or LVS_VERIFY_CHANGES=false."
 
 const regressionHint = "\n\nThe director rejected this change, so traffic is not affected. " + VerifyHint

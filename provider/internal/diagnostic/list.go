@@ -37,7 +37,7 @@ func (c *List) Add(director string, at path.Path, detail string) {
 	*c = append(*c, entry{at, detail, []string{director}})
 }
 
-// AddField adds what a director says of a field. at is where that stands in the configuration.
+// AddField adds a director's message about a field. at is the field's path in the configuration.
 func (c *List) AddField(director string, schemaType attr.Type, at string, e spec.FieldError) {
 	c.Add(director, attribute.Path(schemaType, at), attribute.ByAttributeName(e, at))
 }
@@ -56,8 +56,8 @@ func (c List) AddWarnings(diags *diag.Diagnostics, summary, because string) {
 	}
 }
 
-// shownAt returns the attribute at the top: Terraform shows its line, and for a nested one that of another attribute of
-// the same name.
+// shownAt returns the top-level attribute of a path. For a nested one, Terraform would show the line of another attribute
+// with the same name.
 func (c entry) shownAt() path.Path {
 	at := c.at
 	for len(at.Steps()) > 1 {
