@@ -6,8 +6,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// InKernel returns the drift of one object. A destination in the kernel that nobody asked for has no real server, so
-// it is drift of its virtual server.
+// InKernel returns the drift of one object. An unexpected destination in the kernel has no real server, so it is drift of
+// its virtual server.
 func InKernel(s *spec.Snapshot, k spec.Kind, key string) []spec.Drift {
 	var found []spec.Drift
 	switch k {
