@@ -101,7 +101,7 @@ func attributesOf(of attr.Type) map[string]attr.Type {
 	return nil
 }
 
-// unknownNames returns what is to be said of each name in a value that its type does not have.
+// unknownNames returns an error message for each name in a value that its type does not have.
 func unknownNames(at string, v attr.Value, of attr.Type) (said []string) {
 	if attribute.IsNullOrUnknown(v) {
 		return nil
