@@ -18,7 +18,7 @@ func checkTimeoutAttribute(usual spec.Duration) schema.Attribute {
 	return schema.StringAttribute{
 		CustomType:    timetypes.GoDurationType{},
 		Optional:      true,
-		Computed:      true, // planned from the interval when omitted, so it is never unknown alone
+		Computed:      true, // derived from the interval, so it is unknown only if the interval is
 		PlanModifiers: []planmodifier.String{checkTimeoutFromInterval{}, attribute.UseStateForEqualDuration()},
 		MarkdownDescription: "Time after which a check without a response fails. Must be greater than `0s`, and less " +
 			"than `interval` unless `retry_interval` is set. Defaults to `" + usual.String() + "`, or to half of " +
@@ -26,7 +26,7 @@ func checkTimeoutAttribute(usual spec.Duration) schema.Attribute {
 	}
 }
 
-// checkTimeoutFromInterval plans an omitted timeout from the interval beside it.
+// checkTimeoutFromInterval plans an omitted timeout from the check's interval.
 type checkTimeoutFromInterval struct{}
 
 func (checkTimeoutFromInterval) Description(context.Context) string {
