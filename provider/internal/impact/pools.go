@@ -29,7 +29,7 @@ type pool struct {
 	maintenance map[string]bool
 	// shrinks means that the plan takes a server out, and open that it has servers that are not known yet.
 	shrinks, open bool
-	// destroyed and kept say that a resource gives up the service itself, and that one plans it.
+	// destroyed and kept mean that a resource gives up the service itself, and that one plans it.
 	destroyed, kept bool
 }
 
