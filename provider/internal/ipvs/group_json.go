@@ -23,7 +23,7 @@ type requestEncoder struct {
 	errs spec.FieldErrors
 }
 
-// encode returns a value as it stands in a request, or nil if it is null or unknown. It converts primitive types as
+// encode returns a value as it appears in a request, or nil if it is null or unknown. It converts primitive types as
 // Terraform does for typed attributes.
 func (u *requestEncoder) encode(at jsontext.Pointer, v attr.Value, of tftypes.Type) any {
 	if attribute.IsNullOrUnknown(v) {
@@ -78,8 +78,8 @@ func (u *requestEncoder) encodeList(at jsontext.Pointer, all []attr.Value, of tf
 	return list
 }
 
-// placeholder returns a value for an unknown element of a list, so that the elements behind it keep their index. Errors
-// about it are dropped, so it only has to be of the right type.
+// placeholder returns a value for an unknown element of a list, so that the elements after it keep their index. Errors about
+// it are dropped, so it only has to be of the right type.
 func placeholder(of tftypes.Type) any {
 	switch {
 	case of != nil && of.Is(tftypes.Object{}):

@@ -60,7 +60,7 @@ func (m *realServerModel) addressPort() netip.AddrPort {
 	return netip.AddrPortFrom(attribute.ParseAddress(m.Address), uint16(attribute.IntOr(m.Port, 0)))
 }
 
-// CopyWriteOnly copies the values that Terraform passes in the configuration alone.
+// CopyWriteOnly copies the values that Terraform passes only in the configuration.
 func (m *realServerModel) CopyWriteOnly(config *realServerModel) {
 	m.configHealthCheck = config.HealthCheck
 }

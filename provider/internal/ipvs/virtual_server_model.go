@@ -58,7 +58,7 @@ func (m *virtualServerModel) SetName(name string) { m.Name = types.StringValue(n
 
 func (m *virtualServerModel) Key() string { return m.Name.ValueString() }
 
-// CopyWriteOnly copies the values that Terraform passes in the configuration alone.
+// CopyWriteOnly copies the values that Terraform passes only in the configuration.
 func (m *virtualServerModel) CopyWriteOnly(config *virtualServerModel) {
 	m.configHealthCheck, m.configNotify = config.HealthCheck, config.Notify
 }
