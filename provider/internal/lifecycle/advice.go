@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
 
-// addAdvice says what an object on several directors is not protected against. It uses the snapshots that Read has fetched.
+// addAdvice reports what an object on several directors is not protected against. It uses the snapshots that Read has fetched.
 func (r *clusterResource[Spec, State, M]) addAdvice(ctx context.Context, diags *diag.Diagnostics, m M, targets []*cluster.Director) {
 	if r.kind.Advice == nil || len(targets) < 2 {
 		return

@@ -17,8 +17,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
-// preflight asks all directors by a dry run whether they accept the change, before any is written to. It returns those
-// that do, and the names of unreachable ones that the plan allows to skip. prior is empty for a create.
+// preflight sends a dry run to all directors before writing to any. It returns those that accept the change, and the names
+// of unreachable ones that the plan allows to skip. prior is empty for a create.
 func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *diag.Diagnostics, schemaType attr.Type,
 	w *write[Spec], m M, prior *placement.Model,
 	verb string,
@@ -90,7 +90,7 @@ func hasConflict(asked cluster.Outcomes[bool]) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(asked.Errs())), func(err error) bool { return client.IsStatus(err, http.StatusConflict) })
 }
 
-// setWritten sets the model from the directors' answers, and returns the status of the object on each.
+// setWritten sets the model from the directors' responses, and returns the status of the object on each.
 func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spec,
 	skipped []string,
 ) map[string]*placement.Status {

@@ -26,7 +26,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vipmove"
 )
 
-// Delete deletes the object on every director that answers. A repeated destroy finishes the rest.
+// Delete deletes the object on every reachable director. A repeated destroy finishes the rest.
 func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resource.DeleteRequest,
 	resp *resource.DeleteResponse,
 ) {
@@ -48,7 +48,7 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 		return
 	}
 
-	// Delete it on all that answer.
+	// Delete it on all that are reachable.
 	down := r.unreachableDirectors(ctx, targets)
 	if r.rejectUnplannedDelete(ctx, &resp.Diagnostics, m, targets); resp.Diagnostics.HasError() {
 		return
@@ -109,7 +109,7 @@ func unplannedDirectors(p *placement.Model, targets []*cluster.Director) []*clus
 	})
 }
 
-// keptExplanations says why a destroy leaves an object in service, and how to delete it.
+// keptExplanations describes why a destroy leaves an object in service, and how to delete it.
 var keptExplanations = map[spec.KeptReason]string{
 	spec.KeptOtherOwner: "Another Terraform resource owns it: that resource imported, adopted or replaced it, or this " +
 		"state is older than the last apply. If no configuration manages it, import it and destroy it again.",
@@ -141,8 +141,8 @@ func (r *clusterResource[Spec, State, M]) warnOfKept(diags *diag.Diagnostics, ke
 	}
 }
 
-// awaitGone waits until a deleted object is gone from the directors, or serves again for another resource, and returns
-// the failures. The context ends the wait; limit is for the message.
+// awaitGone waits until a deleted object is gone from the directors, or serves again for another resource, and returns the
+// failures. The context bounds the wait; limit is for the message.
 func (r *clusterResource[Spec, State, M]) awaitGone(ctx context.Context, m M, directors []*cluster.Director,
 	limit time.Duration,
 ) map[string]error {
@@ -186,7 +186,7 @@ func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *c
 	return o, nil
 }
 
-// drainPoll is how often a director is asked whether an object is gone.
+// drainPoll is the polling interval while waiting for a deleted object to drain.
 const drainPoll = 500 * time.Millisecond
 
 func (k Kind[Spec, State]) awaitGone(ctx context.Context, d *cluster.Director, key string, limit time.Duration) error {

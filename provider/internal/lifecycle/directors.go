@@ -14,8 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
-// warnOfUnreachable turns failures of unreachable directors into warnings where on_unreachable says so, and returns the
-// others.
+// warnOfUnreachable turns failures of unreachable directors into warnings if on_unreachable allows it, and returns the others.
 func (r *clusterResource[Spec, State, M]) warnOfUnreachable(diags *diag.Diagnostics, failed map[string]error,
 	consequence string,
 ) map[string]error {
@@ -34,9 +33,8 @@ func (r *clusterResource[Spec, State, M]) warnOfUnreachable(diags *diag.Diagnost
 	return hard
 }
 
-// unreachableDirectors returns the directors that cannot be asked yet, and those that do not answer, where on_unreachable
-// makes that a warning. The shared
-// snapshot answers for all objects: waiting for a stalled director once is enough.
+// unreachableDirectors returns the directors that cannot be queried yet, and those that do not respond, where on_unreachable
+// makes that a warning. The shared snapshot is used for all objects: waiting for a stalled director once is enough.
 func (r *clusterResource[Spec, State, M]) unreachableDirectors(ctx context.Context,
 	targets []*cluster.Director,
 ) map[string]error {

@@ -19,7 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
-// dryRun reports at plan what a director would refuse at apply.
+// dryRun reports at plan what a director would reject at apply.
 func (r *clusterResource[Spec, State, M]) dryRun(ctx context.Context, resp *resource.ModifyPlanResponse,
 	config tfsdk.Config, plan M, existed bool, targets []*cluster.Director,
 ) {
@@ -109,8 +109,8 @@ func (r *clusterResource[Spec, State, M]) missingSecrets(schemaType attr.Type, m
 	return c
 }
 
-// splitConflicts separates conflicts with other objects of a director from other failures. During a plan a conflict is
-// no error yet, because the other objects may be about to change.
+// splitConflicts separates conflicts with other objects of a director from other failures. During a plan a conflict is not
+// an error yet, because the other objects may be about to change.
 func splitConflicts(failed map[string]error) (conflict, other map[string]error) {
 	conflict, other = map[string]error{}, map[string]error{}
 	for director, err := range failed {
@@ -123,20 +123,20 @@ func splitConflicts(failed map[string]error) (conflict, other map[string]error) 
 	return conflict, other
 }
 
-// refusal returns the error of a director that refuses fields.
+// refusal returns the error of a director that rejects fields.
 func refusal(director string, status int, errs spec.FieldErrors) error {
 	return &client.Error{Director: director, Op: "check",
 		Problem: spec.Problem{Status: status, Detail: errs.Error(), Errors: errs}}
 }
 
-// dryRunResult is what a director answers to a dry run.
+// dryRunResult is a director's response to a dry run.
 type dryRunResult struct {
 	warnings spec.Warnings
-	// secrets says what becomes of omitted secrets, by JSON pointer.
+	// secrets has the outcome for each omitted secret, by JSON pointer.
 	secrets map[string]spec.SecretFate
 }
 
-// dryRun reports what a director would answer to an object. An unresolved reference is no error, because the same apply
+// dryRun reports how a director would respond to a write. An unresolved reference is not an error, because the same apply
 // may create its target.
 func (k Kind[Spec, State]) dryRun(ctx context.Context, d *cluster.Director, limited bool, key string, v Spec,
 	o client.PutOptions,

@@ -43,8 +43,9 @@ func (r *clusterResource[Spec, State, M]) planEdit(ctx context.Context, resp *re
 	}
 }
 
-// rejectLostNote ends a plan if a director with traffic responded to the refresh, and then missed a note that it needs.
-// The apply could not tell, unlike in rejectUnplannedDelete. An apply plans again without a refresh, and only repeats notes.
+// rejectLostNote fails a plan if a director with traffic responded to the refresh, and then missed a note that it needs. The
+// apply could not detect that, unlike in rejectUnplannedDelete. An apply plans again without a refresh, and only repeats
+// notes.
 func (r *clusterResource[Spec, State, M]) rejectLostNote(ctx context.Context, resp *resource.ModifyPlanResponse, d *cluster.Director, m M, lost error) {
 	if !r.impact.IsRefreshed() || errors.As(lost, new(edits.OptionalNoteError)) {
 		return

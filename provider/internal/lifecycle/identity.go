@@ -21,7 +21,7 @@ type Identity struct {
 	Attributes map[string]identityschema.Attribute
 	// Parts splits a key. The values are canonical, because Terraform does not allow an identity to change.
 	Parts func(key string) (map[string]any, error)
-	// seed is the state of an import whose parts are no attributes. Terraform refuses an empty state.
+	// seed is the state of an import whose parts are not attributes. Terraform rejects an empty state.
 	seed map[string]attr.Value
 	// only is the ID of a kind that has exactly one object, or "".
 	only string

@@ -18,7 +18,7 @@ import (
 // Ignorable is a number that another program may set on each director, such as a weight that follows the load.
 // If the configuration lists it in ignore_changes, each director keeps its own value.
 //
-// Terraform does not tell a provider what is ignored. It validates the configuration as written, then plans with the
+// Terraform does not pass ignore_changes to a provider. It validates the configuration as written, then plans with the
 // state's value in its place. The two differ when the attribute is ignored, provided that the state differs from the
 // configuration whenever any director does.
 type Ignorable[Spec any] struct {
@@ -76,7 +76,7 @@ func (r *clusterResource[Spec, State, M]) keepIgnored(ctx context.Context, m M, 
 	return true
 }
 
-// isAsPlanned reports whether a director has the object as the model asks for it.
+// isAsPlanned reports whether a director has an object that matches the model.
 func (r *clusterResource[Spec, State, M]) isAsPlanned(ctx context.Context, m M, name string) bool {
 	d, known := r.cluster.Directors[name]
 	if !known || r.missed.Concerns(name) {

@@ -35,7 +35,7 @@ func (r *clusterResource[Spec, State, M]) ListResourceConfigSchema(_ context.Con
 		"they were created. It takes no arguments."}
 }
 
-// List returns the objects of all directors. Their attributes, if Terraform asks for them, are those of an import.
+// List returns the objects of all directors. Their attributes, if Terraform requests them, are those of an import.
 func (r *clusterResource[Spec, State, M]) List(ctx context.Context, req fwlist.ListRequest,
 	stream *fwlist.ListResultsStream,
 ) {

@@ -46,7 +46,7 @@ func (r *clusterResource[Spec, State, M]) noteWritten(ctx context.Context, diags
 	r.addBookkeepingWarnings(diags)
 }
 
-// addBookkeepingWarnings reports failures to tell the directors about each other.
+// addBookkeepingWarnings reports failures to send the directors information about each other.
 func (r *Run) addBookkeepingWarnings(diags *diag.Diagnostics) {
 	r.missed.AddWarnings(diags)
 	r.cluster.AddPartnerWarnings(diags)

@@ -12,13 +12,13 @@ import (
 type Model[Spec any] interface {
 	// Key identifies the object on a director: its name, or web/192.0.2.21:80.
 	Key() string
-	// ToSpec returns what a director is asked for.
+	// ToSpec returns the desired spec for a director.
 	ToSpec(director string) Spec
-	// DirectorsToValidate returns directors that have every different spec between them; "" is any director.
+	// DirectorsToValidate returns enough directors to cover every distinct spec. "" means any director.
 	DirectorsToValidate() []string
 	// Validate checks the spec of a director, as far as its values are known.
 	Validate(director string) spec.FieldErrors
-	// ConfigPointer returns where the field of a director's spec stands in the configuration.
+	// ConfigPointer maps a field of a director's spec to its location in the configuration.
 	ConfigPointer(director, pointer string) string
 	// TargetDirectors returns the directors that the configuration names, out of all of the provider. known is false
 	// while that depends on an unknown value.
@@ -29,7 +29,7 @@ type Model[Spec any] interface {
 	PrepareImport(actual map[string]Spec, all []string)
 	// FromSpecs sets the attributes from the specs of the directors. Where they differ, an attribute keeps its value.
 	FromSpecs(actual map[string]Spec)
-	// Placement returns the attributes that say on which directors the object is.
+	// Placement returns the attributes that select the object's directors.
 	Placement() *placement.Model
 	// OperationTimeouts returns how long a change of the object may take, and the name of that attribute.
 	OperationTimeouts() (of timeouts.Value, attribute string)
@@ -65,8 +65,8 @@ func (Defaults[Spec]) SetName(string) {}
 // Ignorable returns nil.
 func (Defaults[Spec]) Ignorable() *Ignorable[Spec] { return nil }
 
-// writeOnlyModel is a model with write-only attributes. Terraform passes their values in the configuration alone: they
-// are null in a plan and a state.
+// writeOnlyModel is a model with write-only attributes. Terraform passes their values only in the configuration: they are
+// null in a plan and a state.
 type writeOnlyModel[M any] interface{ CopyWriteOnly(config M) }
 
 func copyWriteOnly[M any](m, config M) {

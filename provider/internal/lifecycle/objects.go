@@ -10,13 +10,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
 )
 
-// observation is what one director has of an object.
+// observation is an object as read from one director.
 type observation[Spec any] struct {
 	spec   Spec
 	exists bool
 	// InKernel lists the differences between the director's kernel and its desired state.
 	kernelDrift []spec.Drift
-	// key is the object's key on the director, if that is another one; see renames.go.
+	// key is the object's key on the director, if it differs; see renames.go.
 	key string
 	// warnings, failure and consequence are those of Kind.
 	warnings             spec.Warnings
@@ -48,7 +48,7 @@ func (k Kind[Spec, State]) read(ctx context.Context, d *cluster.Director, key st
 	return seen, nil
 }
 
-// readAll returns the specs of the directors that answer and have the object, by name.
+// readAll returns the specs of the directors that respond and have the object, by name.
 func (k Kind[Spec, State]) readAll(ctx context.Context, directors []*cluster.Director, key string) map[string]Spec {
 	return existingSpecs(cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (observation[Spec], error) {
 		return k.read(ctx, d, key)
@@ -65,8 +65,8 @@ func existingSpecs[Spec any](seen map[string]observation[Spec]) map[string]Spec 
 	return specs
 }
 
-// readDraining returns a deleted object that waits for its connections to end. It counts as existing: an interrupted
-// destroy has to go on waiting, and a resource that wants the object can still take it back.
+// readDraining returns a deleted object that waits for its connections to close. It counts as existing: an interrupted
+// destroy has to keep waiting, and a resource that wants the object can still take it back.
 func (k Kind[Spec, State]) readDraining(ctx context.Context, d *cluster.Director, key string) (observation[Spec], error) {
 	object, err := k.collection(d.Client).Get(ctx, key)
 	if client.IsStatus(err, http.StatusNotFound) {
@@ -79,8 +79,7 @@ func (k Kind[Spec, State]) readDraining(ctx context.Context, d *cluster.Director
 	return observation[Spec]{spec: object.Spec, exists: true, kernelDrift: []spec.Drift{leaving}}, nil
 }
 
-// put writes an object and returns it as the director has stored it. An object that has another name there gets this one
-// first.
+// put writes an object and returns it as the director has stored it. It first renames the object if necessary.
 func (k Kind[Spec, State]) put(ctx context.Context, d *cluster.Director, key string, v Spec,
 	o client.PutOptions,
 ) (Spec, spec.Warnings, error) {
@@ -109,7 +108,7 @@ func (k Kind[Spec, State]) undo(ctx context.Context, d *cluster.Director, key st
 	return nil
 }
 
-// delete deletes an object, or returns why the director kept it. A missing one is a success.
+// delete deletes an object, or returns why the director kept it. It succeeds if the object does not exist.
 func (k Kind[Spec, State]) delete(ctx context.Context, d *cluster.Director, key string, o client.DeleteOptions) (spec.KeptReason, error) {
 	kept, err := k.collection(d.Client).Destroy(ctx, key, o)
 	if err == nil {

@@ -20,7 +20,7 @@ import (
 )
 
 // ModifyPlan plans the object as in sync on every director that the configuration names, so that any drift shows as a
-// difference. If there is something to change, it asks the directors by a dry run whether they accept it.
+// difference. If there is something to change, it validates the change with a dry run on the directors.
 func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse,
 ) {
@@ -67,8 +67,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		r.warnOfRemovedDirectors(ctx, &resp.Diagnostics, prior, names, ownership.Read(ctx, req.Private))
 	}
 
-	// Plan the object as in sync everywhere. A director that does not answer keeps its status, so that it alone makes
-	// no difference.
+	// Plan the object as in sync everywhere. An unreachable director keeps its status, so that it does not cause a diff by itself.
 	down := r.unreachableDirectors(ctx, targets)
 	maps.Copy(down, r.bootingDirectors(ctx, &resp.Diagnostics, targets, before))
 	r.cluster.AddDirectorWarnings(&resp.Diagnostics, targets)
@@ -90,12 +89,11 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	}
 	plan.Placement().SetStatuses(expected)
 	if !existed {
-		plan.Placement().DirectorStatus = types.MapUnknown(placement.StatusType()) // it would say in_sync in eight lines
+		plan.Placement().DirectorStatus = types.MapUnknown(placement.StatusType()) // it would show in_sync in eight lines
 	}
 	resp.Diagnostics.Append(resp.Plan.Set(ctx, plan)...)
 
-	// Find out whether another name is the same object, and tell the directors which ones pass from one resource to
-	// another.
+	// Detect a rename, and record on the directors which objects move between resources.
 	renames := existed && r.kind.identityKnown(resp.Plan) && r.planRename(ctx, resp, prior, plan, targets)
 	if existed && !renames {
 		r.requireReplacement(ctx, req, resp)
@@ -116,8 +114,8 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		r.planEdit(ctx, resp, plan, plan.Key())
 	}
 
-	// There is something to change, and only the apply can tell which directors get it. With on_unreachable = "warn",
-	// any of them may fail or return until then.
+	// There is something to change, and only the apply determines which directors get it. With on_unreachable = "warn", any
+	// of them may fail or return until then.
 	open := ignores || r.cluster.OnUnreachable == cluster.UnreachableIsWarning
 	if existed && (len(down) > 0 || open) {
 		for _, name := range names {
@@ -129,8 +127,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		resp.Diagnostics.Append(resp.Plan.Set(ctx, plan)...)
 	}
 
-	// Ask the other directors whether they accept it. Write-only values are in the configuration alone, so all of it
-	// has to be known.
+	// Send a dry run to the other directors. Write-only values exist only in the configuration, so it must be fully known.
 	if req.Config.Raw.IsFullyKnown() {
 		if replaces {
 			return // a replacement: Terraform plans it again, as a create

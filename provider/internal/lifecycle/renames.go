@@ -18,7 +18,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
-// Naming says how objects of a kind are renamed in place. The kernel, routers and clients do not see names, so a rename
+// Naming describes how objects of a kind are renamed in place. The kernel, routers and clients do not see names, so a rename
 // costs no traffic. A director also knows an object by its owner, so the next apply finishes a partial rename.
 type Naming[Spec any] struct {
 	// Attribute holds the name. It is "" for kinds that cannot be renamed.
@@ -43,7 +43,7 @@ func (r *clusterResource[Spec, State, M]) endpointOf(m M) string {
 	return r.kind.Naming.Endpoint(m.ToSpec(""))
 }
 
-// renamesInPlace reports whether a planned object is the prior one under another name.
+// renamesInPlace reports whether a planned object is a rename of the prior one.
 func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, prior, plan M, directors []*cluster.Director,
 	o ownership.Owner,
 ) bool {
@@ -67,8 +67,8 @@ func (r *clusterResource[Spec, State, M]) renamesInPlace(ctx context.Context, pr
 	})
 }
 
-// checkNameIsFree reports another object that has the planned name. It may be about to lose it, but Terraform knows no order
-// for the two.
+// checkNameIsFree reports another object that has the planned name. The same apply may free the name, but Terraform does not
+// order the two changes.
 func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, resp *resource.ModifyPlanResponse, prior, plan M,
 	directors []*cluster.Director, o ownership.Owner,
 ) {
@@ -90,8 +90,8 @@ func (r *clusterResource[Spec, State, M]) checkNameIsFree(ctx context.Context, r
 	}
 }
 
-// planRename reports whether the plan changes an object in place, under any name. It remembers another name for the objects
-// that refer to this one.
+// planRename reports whether the plan changes an object in place, under any name. It records a new name for the objects that
+// refer to this one.
 func (r *clusterResource[Spec, State, M]) planRename(ctx context.Context, resp *resource.ModifyPlanResponse, prior, plan M,
 	directors []*cluster.Director,
 ) bool {
@@ -119,7 +119,7 @@ func (r *clusterResource[Spec, State, M]) planRename(ctx context.Context, resp *
 	return true
 }
 
-// requireReplacement plans another object in the place of one with another name.
+// requireReplacement plans a name change as a replacement.
 func (r *clusterResource[Spec, State, M]) requireReplacement(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse,
 ) {
@@ -160,7 +160,8 @@ func (r *clusterResource[Spec, State, M]) ownedKey(s *spec.Snapshot, key string,
 	return ""
 }
 
-// followNames notes under which keys directors have an object that is to get the key of m. former is the one in the state.
+// followNames records the current key on each director of an object that will be renamed to the key of m. former is the key
+// in the state.
 func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, directors []*cluster.Director, m M, former string,
 	o ownership.Owner,
 ) {
@@ -185,7 +186,7 @@ func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, direc
 	}
 }
 
-// rename gives an object its name on a director that has it under another one.
+// rename renames an object on a director that still has it under a different name.
 func (k Kind[Spec, State]) rename(ctx context.Context, d *cluster.Director, key string, o client.PutOptions) error {
 	id := k.id(key)
 	if !k.Naming.ownName() || d.KeyOf(id) == key {
@@ -206,7 +207,7 @@ func renamingOwner(o client.PutOptions) string {
 	return o.Owner
 }
 
-// checkRename asks a director whether an object can get its name.
+// checkRename checks with a director that an object can be renamed.
 func (k Kind[Spec, State]) checkRename(ctx context.Context, d *cluster.Director, key string, o client.PutOptions) error {
 	if former := d.KeyOf(k.id(key)); k.Naming.ownName() && former != key {
 		return k.collection(d.Client).Rename(ctx, former, key, renamingOwner(o), true)
@@ -214,7 +215,7 @@ func (k Kind[Spec, State]) checkRename(ctx context.Context, d *cluster.Director,
 	return nil
 }
 
-// readNamed returns the object of a resource from a director, also if it has another name there.
+// readNamed returns the object of a resource from a director, even if it has a different name there.
 func (r *clusterResource[Spec, State, M]) readNamed(ctx context.Context, d *cluster.Director, key string,
 	o ownership.Owner,
 ) (observation[Spec], error) {
@@ -253,7 +254,7 @@ func (r *clusterResource[Spec, State, M]) followRename(m M, seen map[string]obse
 	}
 }
 
-// nameDrift returns the drift of an object that has another name on a director.
+// nameDrift returns the drift of an object that has a different name on a director.
 func (r *clusterResource[Spec, State, M]) nameDrift(on, want string) []spec.Drift {
 	if on == "" || on == want {
 		return nil

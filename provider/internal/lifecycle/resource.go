@@ -59,10 +59,10 @@ func (r *clusterResource[Spec, State, M]) Configure(_ context.Context, req resou
 	r.Run = run
 }
 
-// mayBeUnintended ends the summary of a warning about a valid but doubtful value.
+// mayBeUnintended is the suffix of the summary of a warning about a valid but doubtful value.
 const mayBeUnintended = " May Be Misconfigured"
 
-// ValidateConfig reports everything that is wrong with the values themselves. It asks no director.
+// ValidateConfig reports all invalid values without contacting a director.
 func (r *clusterResource[Spec, State, M]) ValidateConfig(ctx context.Context, req resource.ValidateConfigRequest,
 	resp *resource.ValidateConfigResponse,
 ) {

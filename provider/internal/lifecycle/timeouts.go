@@ -13,8 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 )
 
-// defaultTimeout bounds a change when the configuration does not. A director that does not answer is given up long
-// before, and drain_timeout usually ends a destroy.
+// defaultTimeout bounds a change when the configuration does not. Requests to an unreachable director time out much sooner,
+// and drain_timeout usually bounds a destroy.
 const defaultTimeout = 20 * time.Minute
 
 // TimeoutsModel holds the timeouts of a resource.
@@ -25,7 +25,7 @@ type TimeoutsModel struct {
 // OperationTimeouts returns the attribute and its name.
 func (p *TimeoutsModel) OperationTimeouts() (timeouts.Value, string) { return p.Timeouts, "timeouts" }
 
-// TimeoutDefaultText ends the first sentence in the description of a timeout.
+// TimeoutDefaultText completes the first sentence in the description of a timeout.
 const TimeoutDefaultText = ", such as `90s`. Defaults to `20m`."
 
 const startupText = " If set, it also replaces the two minutes for which a change waits for new real servers."
@@ -46,7 +46,7 @@ func TimeoutsAttribute(ctx context.Context) schema.Attribute {
 }
 
 // withTimeout bounds a change by the timeout of its operation; verb is Create, Update or Delete. The caller defers end,
-// which adds an error if the time was over.
+// which adds an error if the timeout expired.
 func (r *clusterResource[Spec, State, M]) withTimeout(ctx context.Context, diags *diag.Diagnostics, m M, verb string,
 	timeout func(timeouts.Value, context.Context, time.Duration) (time.Duration, diag.Diagnostics),
 ) (_ context.Context, limit time.Duration, end func()) {
