@@ -19,7 +19,7 @@ import (
 )
 
 // PlanCleanup returns what an apply would delete, by director. Terraform never calls a destroyed resource again, so the
-// first resource that asks gets the answer, and shows it as its own drift.
+// first resource that calls it gets the result, and shows it as its own drift.
 func (l *Log) PlanCleanup(ctx context.Context, diags *diag.Diagnostics, keepers []*cluster.Director) map[string]string {
 	defer l.lock(ctx, keepers)()
 	if l.planned {
