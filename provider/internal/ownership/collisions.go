@@ -7,8 +7,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
 
-// CollisionNotes returns a note for each object of a director that a create would take over. exists says whether the
-// director has an object with the same key.
+// CollisionNotes returns a note for each object of a director that a create would take over. exists is whether the director
+// has an object with the same key.
 func CollisionNotes(s *spec.Snapshot, created cluster.ObjectID, exists bool, endpoint string, by Heir) (notes []spec.PlanNoteRequest) {
 	for _, id := range collisions(s, created, exists, endpoint) {
 		notes = append(notes, NewNote(id, spec.PlanIntent{Keeps: true, Creates: by.Creates,

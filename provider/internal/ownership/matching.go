@@ -26,8 +26,8 @@ type transfer struct {
 	to   Heir
 }
 
-// detectRename finds out whether the virtual server of an endpoint gets another name. It returns the leaving objects
-// that may pass on with it.
+// detectRename detects whether the virtual server of an endpoint is renamed. It returns the leaving objects that may pass on
+// with it.
 func (e *directorTransfers) detectRename(endpoint string) []cluster.ObjectID {
 	before, after := e.formerNames[endpoint], e.newNames[endpoint]
 	if before == "" || after == "" || before == after {

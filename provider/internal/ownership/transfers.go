@@ -9,9 +9,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
 )
 
-// Transfers finds the objects that the current plan takes from one resource and gives to another: a for_each key
-// is renamed, a list grows at its front, a virtual server gets another name. For clients it is the same object, so it
-// has to stay in service. Terraform may plan either resource first.
+// Transfers finds the objects that the current plan takes from one resource and gives to another: a for_each key is renamed,
+// a list grows at its front, a virtual server is renamed. For clients it is the same object, so it has to stay in service.
+// Terraform may plan either resource first.
 type Transfers struct {
 	cluster *cluster.Cluster
 
