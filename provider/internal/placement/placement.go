@@ -1,5 +1,5 @@
-// Package placement implements directors and director_status, the attributes that say where an object is and whether
-// it is in sync there.
+// Package placement implements directors and director_status, the attributes that describe where an object is and whether it
+// is in sync there.
 package placement
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 )
 
-// Model holds the attributes of every resource that say on which directors the object is, and how it is there.
+// Model holds the attributes that select a resource's directors and report its status on each.
 type Model struct {
 	Directors      types.Set `tfsdk:"directors"`
 	DirectorStatus types.Map `tfsdk:"director_status"`
