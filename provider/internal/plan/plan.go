@@ -18,7 +18,7 @@ type State struct {
 	directors Directors
 }
 
-// Directors has the planned state by director. The name "" stands for Terraform's own state.
+// Directors has the planned state by director. The name "" represents Terraform's own state.
 type Directors map[string]*Director
 
 // Director is what the plan does on one director.
