@@ -56,7 +56,7 @@ type Writer[Spec any] struct {
 	Undo func(context.Context, *cluster.Director) error
 }
 
-// Result says how far a rollout got. A director that it did not reach has no outcome.
+// Result records how far a rollout got. A director that it did not reach has no outcome.
 type Result[Spec any] struct {
 	Written  cluster.Outcomes[Spec]
 	Removed  cluster.Outcomes[spec.KeptReason]
