@@ -55,7 +55,7 @@ func isOwnedThere(snapshots map[string]*spec.Snapshot, subject spec.Subject, dir
 	return false
 }
 
-// Claim tells the directors that a resource manages an object that it has never written to, as after an import.
+// Claim records on the directors that a resource manages an object that it has never written to, as after an import.
 func Claim(ctx context.Context, diags *diag.Diagnostics, directors []*cluster.Director, id cluster.ObjectID, resource string, how spec.Management) {
 	for _, d := range directors {
 		s, err := d.Snapshot(ctx)
