@@ -67,7 +67,7 @@ func (p *Plan) notes(d *cluster.Director, s *spec.Snapshot, c Change) (notes []n
 	on, planned, destroys := p.directors[d], c.After.VIPsOf(c.Planned), c.Planned == spec.Subject{}
 	on.destroyed[c.Present] = destroys
 	for _, vip := range on.present.VIPsOf(c.Present) {
-		// An update does not learn the ID of its plan, so even a plain removal needs a note to tell it from a move.
+		// An update does not learn the ID of its plan, so even a plain removal needs a note to distinguish it from a move.
 		if !slices.Contains(planned, vip) && (!destroys || on.taken[vip]) {
 			notes = append(notes, note{c.Present, spec.PlannedVIP{Address: vip}})
 		}
