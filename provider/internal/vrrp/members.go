@@ -32,7 +32,7 @@ func (m *instanceModel) DirectorsToValidate() []string {
 	return []string{""}
 }
 
-// ConfigPointer leads to the member of a director for priority, interface and addresses, if they stand there.
+// ConfigPointer maps priority, interface and addresses to a director's member, if they are set there.
 func (m *instanceModel) ConfigPointer(director, pointer string) string {
 	pointer = notify.WebhookPointer(m.Notify, m.authPassPointer(pointer))
 	member := "/members/" + director

@@ -61,7 +61,7 @@ func (m *instanceModel) SetName(name string) { m.Name = types.StringValue(name) 
 
 func (m *instanceModel) Key() string { return m.Name.ValueString() }
 
-// CopyWriteOnly copies the values that Terraform passes in the configuration alone.
+// CopyWriteOnly copies the values that Terraform passes only in the configuration.
 func (m *instanceModel) CopyWriteOnly(config *instanceModel) {
 	m.copySecrets(config.protocolModel)
 	m.configNotify = config.Notify

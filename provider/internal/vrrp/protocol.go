@@ -82,7 +82,7 @@ func (m *protocolModel) copySecrets(config protocolModel) {
 	m.configAuthPass = attribute.StringOr(config.AuthPassWO, attribute.StringOr[spec.Secret](config.AuthPass, ""))
 }
 
-// authPassPointer returns where the password stands in the configuration.
+// authPassPointer returns the password's location in the configuration.
 func (m *protocolModel) authPassPointer(pointer string) string {
 	if pointer == "/auth_pass" && m.AuthPass.IsNull() && m.AuthPassVersion.IsNull() {
 		return pointer + "_wo"

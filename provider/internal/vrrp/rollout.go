@@ -25,11 +25,11 @@ const (
 	holdMargin = 30 * time.Second
 	// electionMargin is added to the length of an election, for busy hosts.
 	electionMargin = 5 * time.Second
-	// electionPoll is how often a director is asked whether it is active.
+	// electionPoll is the polling interval while waiting for a director to become active.
 	electionPoll = 200 * time.Millisecond
 	// holderTimeout is how long a director whose adverts do not arrive has to confirm that it is active.
 	holderTimeout = 2 * time.Second
-	// advertPoll is how often a backup is asked whether it has received an advert.
+	// advertPoll is the polling interval while waiting for a backup to receive an advert.
 	advertPoll = 50 * time.Millisecond
 )
 
@@ -42,7 +42,7 @@ func planRollout(ctx context.Context, c rollout.Change[spec.VRRPInstance]) rollo
 	return planInOrder(ctx, c, before)
 }
 
-// planInOrder changes the backups first. It holds them if they would stop hearing the active director.
+// planInOrder changes the backups first. It holds them if they would stop accepting the active director's adverts.
 func planInOrder(ctx context.Context, c rollout.Change[spec.VRRPInstance], before map[string]spec.VRRPInstance) rollout.Plan {
 	after := map[string]spec.VRRPInstance{}
 	for _, d := range c.Keep {
@@ -75,9 +75,10 @@ func needsHold(before, after map[string]spec.VRRPInstance, backups []*cluster.Di
 	return causesSplitBrain(later, after)
 }
 
-// planWithHold plans a change that separates the active director from its backups until all have it. The backups get
-// it first, with a hold that prevents a split brain. The hold ends once the active director has the change, is active
-// again, and is heard. If the provider dies, the hold lasts until it expires and the backup hears that director.
+// planWithHold plans a change that separates the active director from its backups until all have it. The backups get it
+// first, with a hold that prevents a split brain. The hold is released once the active director has the change, is active
+// again, and its adverts arrive. If the provider dies, the hold lasts until it expires and the backup receives that
+// director's adverts.
 func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.Director) rollout.Plan {
 	batches := rollout.ActiveLast(idle, active)
 	backups, last := slices.Concat(batches[:len(batches)-1]...), batches[len(batches)-1]
@@ -178,8 +179,8 @@ func notActive(director, instance string, s spec.VRRPInstanceState, verify bool)
 	return diags
 }
 
-// causesSplitBrain reports whether a director with its new spec and another one with its old spec would not hear each
-// other. An instance that moves to another interface leaves its network, so it counts as well.
+// causesSplitBrain reports whether a director with its new spec and another one with its old spec would reject each other's
+// adverts. An instance that moves to another interface leaves its network, so it counts as well.
 func causesSplitBrain(before, after map[string]spec.VRRPInstance) bool {
 	for name, is := range before {
 		for other, willBe := range after {

@@ -162,7 +162,7 @@ func (m *instanceModel) additionalMembers() map[string]string {
 	return members
 }
 
-// locateUnicast returns where an address in a spec stands in the configuration.
+// locateUnicast maps an address in a spec to its location in the configuration.
 func (m *instanceModel) locateUnicast(director, pointer string) (at string, found bool) {
 	if pointer == "/unicast_source" {
 		return "/members/" + director + "/unicast_address", true

@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
-// instanceFailure says why a director cannot be active for an instance.
+// instanceFailure explains why a director cannot be active for an instance.
 func instanceFailure(s *spec.Snapshot, name string) (why, consequence string) {
 	instance := s.VRRPInstances[name].Status
 	if !instance.IsTrouble() {
