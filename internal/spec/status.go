@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -193,12 +194,13 @@ type VirtualServerStatus struct {
 	// AdditionalPorts and SourceAddress are those of the configuration that runs.
 	AdditionalPorts []string                    `json:"additional_ports,omitempty"`
 	SourceAddress   netip.Addr                  `json:"source_nat_address,omitzero" doc:"what real servers see instead of the client's address"`
+	AllowedNetworks int                         `json:"allowed_networks,omitzero" doc:"number of networks in clients.allow; omitted if all clients are accepted"`
 	Traffic         Traffic                     `json:"traffic" doc:"the kernel's counters, including removed servers"`
 	RealServers     map[string]RealServerStatus `json:"real_servers"`
 	WarningFields
 }
 
-// Extras describes the additional ports and the source NAT of the service, or returns "".
+// Extras describes the additional ports, the source NAT and the allowed clients of the service, or returns "".
 func (s VirtualServerStatus) Extras() string {
 	var parts []string
 	if len(s.AdditionalPorts) > 0 {
@@ -206,6 +208,9 @@ func (s VirtualServerStatus) Extras() string {
 	}
 	if s.SourceAddress.IsValid() {
 		parts = append(parts, "source NAT from "+s.SourceAddress.String())
+	}
+	if s.AllowedNetworks > 0 {
+		parts = append(parts, "allowed networks: "+strconv.Itoa(s.AllowedNetworks))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -67,6 +67,7 @@ type VirtualServer struct {
 	ForwardingMethod ForwardingMethod `json:"forwarding_method" enum:"nat,dr,tunnel" doc:"how packets reach the real servers; no default, because each method needs a different setup on the real servers"`
 	Tunnel           *TunnelOptions   `json:"tunnel,omitzero" required:"false" doc:"encapsulation for the forwarding method tunnel; defaults to IP in IP"`
 	SourceNAT        *SourceNAT       `json:"source_nat,omitzero" required:"false" doc:"with the forwarding method nat: also replace the client's address; needs nftables"`
+	Clients          *Clients         `json:"clients,omitzero" required:"false" doc:"restricts who can use the service; needs nftables; default: all clients"`
 	Persistence      *Persistence     `json:"persistence,omitzero" required:"false" doc:"keeps a client with its real server; without it each connection goes where the scheduler sends it"`
 	OnePacket        bool             `json:"one_packet,omitzero" required:"false" doc:"schedule each packet separately, for UDP services whose requests are one packet"`
 	HealthCheck      *HealthCheck     `json:"health_check,omitzero" required:"false" doc:"how real servers are checked; without it every server counts as healthy"`
@@ -102,6 +103,7 @@ func (v *VirtualServer) Validate() FieldErrors {
 	v.validateIdentity(&errs)
 	errs = append(errs, v.validateAdditionalPorts().Under("/additional_ports")...)
 	errs = append(errs, v.validateSourceNAT().Under("/source_nat")...)
+	errs = append(errs, v.validateClients().Under("/clients")...)
 	errs.oneOf("/protocol", string(v.Protocol), Protocols())
 	errs.oneOf("/scheduler", v.Scheduler, Schedulers())
 	v.validateSchedulerFlags(&errs)

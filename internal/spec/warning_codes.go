@@ -68,6 +68,7 @@ const (
 	WarningUnicastPeerRouted WarningCode = "unicast_peer_routed"
 	WarningPrefixTooShort    WarningCode = "prefix_too_short"
 	WarningObjectLimit       WarningCode = "object_limit"
+	WarningClientsCutOff     WarningCode = "clients_cut_off"
 )
 
 // Codes of advice on what a pair is not protected against.
