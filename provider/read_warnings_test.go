@@ -56,8 +56,8 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 		"server in maintenance": {"lvs_real_server", "web/192.0.2.21:80", func(d *testDirector) {
 			web(d)
 			rest(d)
-		}, "On d1 and d2: 192.0.2.21:80 is in maintenance and gets no new connections: run lvs-agent drain --undo web " +
-			"192.0.2.21:80 to return it to service."},
+		}, "On d1 and d2: 192.0.2.21:80 is in maintenance and gets no new connections: to return it to service, run:\n\n" +
+			"    lvs-agent drain --undo web 192.0.2.21:80"},
 		"server in maintenance to which clients come back": {"lvs_real_server", "web/192.0.2.21:80", func(d *testDirector) {
 			persistent := service.(spec.VirtualServer)
 			persistent.Persistence = new(spec.DefaultPersistence())
@@ -65,7 +65,7 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 			d.change(spec.KindRealServer, "web/192.0.2.21:80", realServerOf(1))
 			rest(d)
 		}, "gets no new connections, except from returning persistent clients, unless the sysctl " +
-			"expire_quiescent_template is set: run lvs-agent drain --undo"},
+			"expire_quiescent_template is set: to return it to service, run:\n\n    lvs-agent drain --undo"},
 		"server at work": {"lvs_real_server", "web/192.0.2.21:80", web, ""},
 		"group with one in maintenance": {"lvs_real_server_group", "web", func(d *testDirector) {
 			web(d)

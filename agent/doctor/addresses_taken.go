@@ -38,8 +38,8 @@ func addressesTaken() Cause {
 						Object: spec.Subject{Name: file},
 						Message: fmt.Sprintf("systemd-networkd manages %s with this file, and removes the VIPs whenever it restarts, as it "+
 							"does during package updates", iface),
-						Fix: fmt.Sprintf(`mkdir -p %s && printf '[Network]\nKeepConfiguration=static\n' >%s/lvs-agent.conf, which takes effect at its next start`,
-							more, more),
+						Fix: spec.FixByRunning("to prevent that from its next start on, run", "mkdir -p "+more,
+							`printf '[Network]\nKeepConfiguration=static\n' >`+more+"/lvs-agent.conf"),
 					})
 				}
 				if instance := d.restoredOn(iface); instance != "" && networkManagerHas("/", i.Index) {
@@ -47,7 +47,7 @@ func addressesTaken() Cause {
 						Object: spec.Subject{Name: iface},
 						Message: "NetworkManager manages this interface, and removes the VIPs whenever it activates the connection: the " +
 							"agent has had to restore some",
-						Fix: fmt.Sprintf("fail over to another director before such a change: lvs-agent failover %s", instance),
+						Fix: spec.FixByRunning("to fail over before such a change, run", "lvs-agent failover "+instance),
 					})
 				}
 			}

@@ -41,7 +41,7 @@ func advertsUnheard() Cause {
 				switch {
 				case heard.arrived[h.instance] > 0:
 					f.Message = fmt.Sprintf("the instance is active both here and on another router (%s), which does not receive this director's adverts", h.mac)
-					f.Fix = "run lvs-agent doctor there, too: its firewall may drop protocol 112"
+					f.Fix = spec.FixByRunning("its firewall may drop protocol 112; on that router, run", "lvs-agent doctor")
 				case v.Unicasts():
 					f.Fix = "check that each director lists the other's address as a unicast peer, and that the network between them allows IP protocol 112"
 				}

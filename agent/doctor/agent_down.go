@@ -19,19 +19,19 @@ func agentDown() Cause {
 			switch {
 			case d.Down != nil && d.Unstartable != nil:
 				f.Message = "the agent is not responding and would fail to start: " + d.Unstartable.Error()
-				f.Fix = "fix that, then run systemctl enable --now lvs-agent"
+				f.Fix = spec.FixByRunning("fix that, then run", "systemctl enable --now lvs-agent")
 			case d.Unstartable != nil:
 				f.Message = "the agent is running but would fail to restart: " + d.Unstartable.Error()
-				f.Fix = "fix that before the next restart, and confirm with lvs-agent validate"
+				f.Fix = spec.FixByRunning("fix that before the next restart, and confirm with", "lvs-agent validate")
 			case errors.Is(d.Down, fs.ErrNotExist) || errors.Is(d.Down, syscall.ECONNREFUSED):
 				f.Message = "the agent is not running"
-				f.Fix = "systemctl enable --now lvs-agent; if it exits again, see journalctl -u lvs-agent"
+				f.Fix = spec.FixByRunning("to start it and see why it stopped, run", "systemctl enable --now lvs-agent", "journalctl -u lvs-agent")
 			case d.Down != nil:
 				f.Message = "the agent is not responding: " + d.Down.Error()
-				f.Fix = "see journalctl -u lvs-agent"
+				f.Fix = spec.FixByRunning("to read its log, run", "journalctl -u lvs-agent")
 			case d.Status.Degraded != "":
 				f.Message = "the agent is degraded, so it does not change the kernel or join VRRP elections: " + d.Status.Degraded
-				f.Fix = "lvs-agent restore --from BACKUP; without a backup, run restore --empty, immediately followed by terraform apply"
+				f.Fix = spec.FixByRunning("without a backup, restore with --empty and apply immediately; otherwise run", "lvs-agent restore --from BACKUP")
 			default:
 				return nil, nil
 			}

@@ -20,7 +20,7 @@ func clockWrong() Cause {
 					all = append(all, spec.Warning{
 						Object:  spec.Subject{Name: c.File},
 						Message: fmt.Sprintf("the certificate is not valid yet according to this host's clock: it becomes valid at %s", c.Begins.UTC().Format(time.RFC3339)),
-						Fix:     "set the clock (timedatectl set-ntp true); if the clock is correct, the issuer's was ahead: renew the certificate",
+						Fix:     spec.FixByRunning("if the clock is correct, the issuer's was ahead, so renew the certificate; otherwise run", "timedatectl set-ntp true"),
 					})
 				}
 			}

@@ -28,7 +28,7 @@ func conntrackFull() Cause {
 			return spec.Warnings{{
 				Object:  spec.Subject{Name: "net.netfilter.nf_conntrack_max"},
 				Message: fmt.Sprintf("the limit is %d, and the table is more than 90%% full: at the limit, the kernel drops new connections", most),
-				Fix:     fmt.Sprintf("sysctl -w net.netfilter.nf_conntrack_max=%d, and persist it in /etc/sysctl.d", 2*most),
+				Fix:     sysctlFix(fmt.Sprintf("net.netfilter.nf_conntrack_max=%d", 2*most)),
 			}}, nil
 		},
 	}

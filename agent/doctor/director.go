@@ -155,5 +155,10 @@ func persistently(iface string, settings ...string) string {
 			all = append(all, "net.ipv4.conf."+of+"."+s)
 		}
 	}
-	return "sysctl -w " + strings.Join(all, " ") + ", and persist it in /etc/sysctl.d"
+	return sysctlFix(all...)
+}
+
+// sysctlFix returns the fix that sets kernel parameters, each given as NAME=VALUE.
+func sysctlFix(settings ...string) string {
+	return spec.FixByRunning("persist the change in /etc/sysctl.d, and run", "sysctl -w "+strings.Join(settings, " "))
 }

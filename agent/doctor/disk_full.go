@@ -43,7 +43,7 @@ func diskFull() Cause {
 			return spec.Warnings{{
 				Object:  spec.Subject{Name: d.StateDir},
 				Message: fmt.Sprintf("the file system is almost out of %s, and changes cannot be stored once it is full", what),
-				Fix:     "delete unneeded files: journalctl --vacuum-size=500M, apt clean",
+				Fix:     spec.FixByRunning("delete unneeded files, for example with", "journalctl --vacuum-size=500M"),
 			}}, nil
 		},
 	}

@@ -18,7 +18,7 @@ func ipvsMissing() Cause {
 			}
 			return spec.Warnings{{
 				Object: spec.Subject{Name: "IPVS"}, Message: d.Status.IPVS.Reason,
-				Fix: "if modprobe finds no module, " + kmod.InstallAdvice() + "; for a container, load it on the host",
+				Fix: "for a container, load the module on the host; if modprobe finds none, " + kmod.InstallFix(),
 			}}, nil
 		},
 	}

@@ -34,7 +34,8 @@ func keepalivedRuns() Cause {
 				Object: spec.Subject{Name: file},
 				Message: fmt.Sprintf("keepalived is running on this host with this file, which also contains %s: keepalived and the "+
 					"agent undo each other's changes", address),
-				Fix: "systemctl disable keepalived, then systemctl kill --signal=KILL keepalived, which leaves addresses and services in place",
+				Fix: spec.FixByRunning("to stop it and leave its addresses and services in place, run",
+					"systemctl disable keepalived", "systemctl kill --signal=KILL keepalived"),
 			}}, nil
 		},
 	}

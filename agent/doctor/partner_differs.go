@@ -32,7 +32,7 @@ func partnerDiffers() Cause {
 					all = append(all, spec.Warning{
 						Object:  spec.Subject{Name: where},
 						Message: "its desired state differs from this director's: " + spec.FirstN(odd, mostListed),
-						Fix:     "with both in the provider's directors, run terraform plan to see the differences and terraform apply to fix them",
+						Fix:     spec.FixByRunning("with both in the provider's directors, review and fix the differences with", "terraform apply"),
 					})
 				}
 			}

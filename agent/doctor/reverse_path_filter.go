@@ -47,7 +47,7 @@ func reversePathFilter() Cause {
 						Message: fmt.Sprintf("the value is 1 for this interface or for all, and the default route uses %s: packets from "+
 							"clients behind a router to VIPs on %s are dropped",
 							elsewhere, iface),
-						Fix: fmt.Sprintf("sysctl -w net.ipv4.conf.%s.rp_filter=2, and persist it in /etc/sysctl.d", strings.ReplaceAll(iface, ".", "/")),
+						Fix: sysctlFix(fmt.Sprintf("net.ipv4.conf.%s.rp_filter=2", strings.ReplaceAll(iface, ".", "/"))),
 					})
 				}
 			}

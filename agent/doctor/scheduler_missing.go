@@ -25,7 +25,7 @@ func schedulerMissing() Cause {
 					all = append(all, spec.Warning{
 						Object:  spec.KindVirtualServer.Named(name),
 						Message: fmt.Sprintf("this kernel has no scheduler %s, so the virtual server cannot be created", v.Scheduler),
-						Fix:     fmt.Sprintf("use another scheduler, or install the module ip_vs_%s: %s", v.Scheduler, kmod.InstallAdvice()),
+						Fix:     fmt.Sprintf("use another scheduler, or install the module ip_vs_%s: %s", v.Scheduler, kmod.InstallFix()),
 					})
 				}
 			}

@@ -30,15 +30,16 @@ func serverAnswersARP() Cause {
 					continue
 				}
 				named[one] = true
-				remedy := "on the server, run sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2, and persist both in /etc/sysctl.d"
+				remedy, command := "persist the change in /etc/sysctl.d", hideVIPFromARP
 				if h.address.Is6() {
-					remedy = fmt.Sprintf("on the server, move the address to lo, where neighbor discovery does not expose it: ip address "+
-						"add %s/128 dev lo, then remove it from the other interface", h.address)
+					remedy = "move the address from its interface to lo, where neighbor discovery does not expose it"
+					command = fmt.Sprintf("ip address add %s/128 dev lo", h.address)
 				}
 				all = append(all, spec.Warning{
 					Object:  spec.KindRealServer.Named(h.server.String()),
 					Message: fmt.Sprintf("the server replies to ARP or neighbor discovery for %s, so some clients bypass the director", h.address),
-					Fix:     fmt.Sprintf("%s; then ip neigh flush to %s on the clients' router", remedy, h.address),
+					Fix: spec.FixByRunning(fmt.Sprintf("fix the server, then flush %s from the neighbor cache of the clients' router. "+
+						"On the server, %s, and run", h.address, remedy), command),
 				})
 			}
 			return all, nil

@@ -9,6 +9,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// Parts of the fixes for real servers.
+const (
+	onServer       = "on the server, now and at every boot, run"
+	hideVIPFromARP = "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2"
+)
+
 func serverLacksAddress() Cause {
 	return Cause{
 		Name:    "server_lacks_address",
@@ -53,13 +59,12 @@ func serverLacksAddress() Cause {
 				case at.Is6():
 					f.Message = fmt.Sprintf("the server responds on its own address, but not on the VIP %s: it lacks the address, or its "+
 						"firewall drops the packets", at)
-					f.Fix = fmt.Sprintf("on the server, run ip address add %s/128 dev lo, and make it persistent", at)
+					f.Fix = spec.FixByRunning(onServer, fmt.Sprintf("ip address add %s/128 dev lo", at))
 				default:
 					f.Message = fmt.Sprintf("the server responds on its own address, but not on the VIP %s: it lacks the address, or its "+
 						"firewall drops the packets", at)
 					// In this order, or it answers ARP for the address meanwhile.
-					f.Fix = fmt.Sprintf("on the server, first run sysctl -w net.ipv4.conf.all.arp_ignore=1 "+
-						"net.ipv4.conf.all.arp_announce=2, then ip address add %s/32 dev lo, and make both persistent", at)
+					f.Fix = spec.FixByRunning(onServer, hideVIPFromARP, fmt.Sprintf("ip address add %s/32 dev lo", at))
 				}
 				// The address is missing for all services on it, and is named once.
 				if problem := (missing{a.key.Address.Addr(), f.Message}); !named[problem] {

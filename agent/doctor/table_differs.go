@@ -67,7 +67,8 @@ func (d *Director) compareTable(table map[spec.Identity]mobyipvs.Service, after 
 			all = append(all, spec.Warning{
 				Object:  spec.KindVirtualServer.Named(name),
 				Message: "the kernel's table differs from the agent's status: " + difference,
-				Fix:     "compare ipvsadm -Ln with lvs-agent status; check that the agent runs in this network namespace and that no other program writes the table",
+				Fix: spec.FixByRunning("check that the agent runs in this network namespace and that no other program writes the table; "+
+					"to compare them, run", "ipvsadm -Ln", "lvs-agent status"),
 			})
 		}
 	}

@@ -53,8 +53,8 @@ func tunnelTooNarrow() Cause {
 					Message: fmt.Sprintf("the server advertises an MSS of %d bytes, but only %d fit: the MTU of the path to it is %d, and "+
 						"the tunnel overhead is %d",
 						a.SegmentSize, fits, mtu, wrapping),
-					Fix: fmt.Sprintf("on the server, run %s -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss %d, and make it persistent",
-						firewall, fits),
+					Fix: spec.FixByRunning(onServer,
+						fmt.Sprintf("%s -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss %d", firewall, fits)),
 				}
 			}
 			return all, nil

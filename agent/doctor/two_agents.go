@@ -23,7 +23,7 @@ func twoAgents() Cause {
 				Object: spec.Subject{Name: "this host"},
 				Message: fmt.Sprintf("processes %s are all agents, and they undo each other's changes to the same services and addresses",
 					strings.Join(running, " and ")),
-				Fix: fmt.Sprintf("find their units with systemctl status %s, and disable all but one", strings.Join(running, " ")),
+				Fix: spec.FixByRunning("disable all but one; to find their units, run", "systemctl status "+strings.Join(running, " ")),
 			}}, nil
 		},
 	}

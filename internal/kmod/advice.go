@@ -9,21 +9,24 @@ import (
 )
 
 // InstallAdvice returns an instruction that installs the running kernel's network modules.
-func InstallAdvice() string { return installAdvice(os.DirFS("/")) }
+func InstallAdvice() string { return strings.Replace(InstallFix(), ":\n", " ", 1) }
+
+// InstallFix is InstallAdvice with the command on its own line, for the end of a warning's fix.
+func InstallFix() string { return installAdvice(os.DirFS("/")) }
 
 // installAdvice names packages with the kernel's release. Without it, they would install modules for the newest kernel.
 func installAdvice(root fs.FS) string {
 	kernel, ids := release(root), distributionIDs(root)
 	switch {
 	case slices.Contains(ids, "ubuntu") && strings.HasSuffix(kernel, "-kvm"): // built without IPVS
-		return "run apt install linux-generic, then fail over and boot that kernel instead of " + kernel
+		return "fail over and boot the generic kernel instead of " + kernel + "; to install it, run:\napt install linux-generic"
 	case slices.Contains(ids, "ubuntu"):
-		return fmt.Sprintf("run apt install --reinstall linux-modules-%s, and install linux-modules-extra-%[1]s if it exists", kernel)
+		return fmt.Sprintf("install linux-modules-extra-%s if it exists, and run:\napt install --reinstall linux-modules-%[1]s", kernel)
 	case slices.Contains(ids, "debian"):
-		return "run apt install --reinstall linux-image-" + kernel
+		return "run:\napt install --reinstall linux-image-" + kernel
 	case strings.Contains(kernel, "uek"), strings.Contains(kernel, "amzn"): // these have their own package names
 	case slices.Contains(ids, "rhel"), slices.Contains(ids, "fedora"):
-		return fmt.Sprintf("run dnf install kernel-modules-%s kernel-modules-extra-%[1]s", kernel)
+		return fmt.Sprintf("run:\ndnf install kernel-modules-%s kernel-modules-extra-%[1]s", kernel)
 	}
 	return fmt.Sprintf("install the package with the modules of kernel %s on the host", kernel)
 }

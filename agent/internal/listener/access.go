@@ -43,7 +43,7 @@ func (s *Set) clientsRemoved(c config.Config) error {
 var clientsRemovedWarning = spec.Warning{
 	Code: spec.WarningClientsRemoved, Object: spec.Subject{Name: "auth.clients"},
 	Message: "auth.clients was removed, so the certificates that it listed are rejected",
-	Fix:     "restore it and reload, or run lvs-agent upgrade to give every certificate from the client CA write access",
+	Fix:     spec.FixByRunning("restore it and reload; or, to give every certificate from the client CA write access, run", "lvs-agent upgrade"),
 }
 
 // AccessWarnings returns where access control differs from what the files on disk specify.
@@ -64,7 +64,7 @@ func (s *Set) AccessWarnings() (all spec.Warnings) {
 		if !config.Reloadable(name) && slices.Contains([]string{"auth", "tls", "scripts"}, block) {
 			all = append(all, spec.Warning{
 				Code: spec.WarningSettingPending, Object: spec.Subject{Name: name},
-				Message: name + " has changed, but its previous value still applies", Fix: "run lvs-agent upgrade",
+				Message: name + " has changed, but its previous value still applies", Fix: spec.FixByRunning("run", "lvs-agent upgrade"),
 			})
 		}
 	}

@@ -166,4 +166,4 @@ func firewallWarning(service string, drop flows.Drop) spec.Warning {
 	return spec.Warning{Code: spec.WarningFirewallDrops, Object: spec.KindVirtualServer.Named(service), Message: drop.Reason, Fix: fixFirewall}
 }
 
-const fixFirewall = "run lvs-agent doctor on this director, which prints the commands that allow it"
+var fixFirewall = spec.FixByRunning("for the commands that allow it, on this director run", "lvs-agent doctor")

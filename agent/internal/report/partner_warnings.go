@@ -46,13 +46,15 @@ func (r *Reporter) connectionSyncWarnings() (all spec.Warnings) {
 }
 
 func (r *Reporter) staleWarnings() (all spec.Warnings) {
-	const fix = "run terraform apply; if no resource is left, run lvs-agent catch-up on "
+	fix := func(director string) string {
+		return spec.FixByRunning("use lvs-agent catch-up on "+director+" if no resource is left, and otherwise run", "terraform apply")
+	}
 	if remembered := r.Monitor.Missed(); remembered != nil {
 		own := spec.NewSnapshot(r.Store.Desired(), spec.Status{})
 		own.Partners = r.Partners.Told()
 		if missed := own.Missed(remembered); missed != nil {
 			all = append(all, spec.Warning{
-				Code: spec.WarningStale, Fix: fix + "this director",
+				Code: spec.WarningStale, Fix: fix("this director"),
 				Message: "this director has missed changes to " + spec.DescribeMissed(missed) + ", so it takes traffic only if the others fail",
 			})
 		}
@@ -63,7 +65,7 @@ func (r *Reporter) staleWarnings() (all spec.Warnings) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(byDirector)) {
 		all = append(all, spec.Warning{
-			Code: spec.WarningPeerStale, Object: spec.Subject{Name: name}, Fix: "when it is back, " + fix + "it",
+			Code: spec.WarningPeerStale, Object: spec.Subject{Name: name}, Fix: "when it is back, " + fix("it"),
 			Message: fmt.Sprintf("director %s has missed changes to %s", name, spec.DescribeMissed(byDirector[name])),
 		})
 	}

@@ -99,7 +99,7 @@ func (r *Reporter) caKeyWarnings() spec.Warnings {
 	}
 	fix := "keep it on another host"
 	if os.Geteuid() != 0 {
-		fix = "chown root: " + key + ", or " + fix
+		fix = spec.FixByRunning(fix+", or run", "chown root: "+key)
 	}
 	return spec.Warnings{{
 		Code: spec.WarningCAKeyReadable, Object: spec.Subject{Name: key}, Fix: fix,
@@ -114,7 +114,7 @@ func (*Reporter) exposedKeyWarnings() (all spec.Warnings) {
 		if info, err := os.Stat(path); err == nil && info.Size() > 0 {
 			all = append(all, spec.Warning{
 				Code: spec.WarningKeyExposed, Object: spec.Subject{Name: path},
-				Message: path + " is visible to programs that the service runs as root", Fix: "run lvs-agent hide-keys",
+				Message: path + " is visible to programs that the service runs as root", Fix: spec.FixByRunning("run", "lvs-agent hide-keys"),
 			})
 		}
 	}

@@ -16,7 +16,7 @@ func TestWriteMustKeepTheLevelOfTheService(t *testing.T) {
 	const hysteresis = `"quorum":{"weight":3,"hysteresis":1}`
 	scenarios{
 		"correct check":                      {write(st.Web(newCheck), "runs 1 2"), probed(1)},
-		"typo":                               {write(st.Web(typo), "rejected: 2 real servers fail the health check, such as 10.0.0.1:80: status 404. If the check is for")},
+		"typo":                               {write(st.Web(typo), "rejected: 2 real servers fail the health check, such as 10.0.0.1:80: status 404. The current check passes, so review health_check.http.path")},
 		"unverified typo":                    {write(st.Web(typo), "runs 1 2", unverified)},
 		"dry run":                            {write(st.Web(typo), "runs 1 2", dryRun), probed(0)},
 		"harmless changes":                   {write(st.Web(`"scheduler":"rr"`), "runs 1 2"), write(st.Weight(1, 5), "runs 1*5 2"), write(st.Server(1), "runs 1 2"), write(st.Server(90), "runs 1 2 90"), probed(0)},

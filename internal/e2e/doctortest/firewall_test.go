@@ -40,8 +40,9 @@ func (p *pair) statefulFirewall(t *testing.T) {
 	for _, f := range p.examine(t, p.D1).Findings {
 		t.Log(f)
 		found = append(found, f.Name+" "+f.Where)
-		_, commands, _ := strings.Cut(f.Remedy, "\n")
-		shell(t, p.D1.Host, commands)
+		if _, commands, _ := strings.Cut(f.Remedy, "\n"); f.Name != "serving" {
+			shell(t, p.D1.Host, commands)
+		}
 	}
 	if want := []string{
 		"firewall_closed virtual server dr4", "firewall_tracking virtual server dr4", "firewall_tracking virtual server tunnel4",

@@ -35,7 +35,7 @@ func (p *pair) followDoctor(t *testing.T) {
 	if before == 0 {
 		t.Error("systemd-networkd was restarted, and took no virtual address")
 	}
-	command, _, _ := strings.Cut(found[0].Remedy, ", which")
+	_, command, _ := strings.Cut(found[0].Remedy, "\n")
 	shell(t, p.d1, command+"\nsystemctl restart systemd-networkd")
 	if found := examine().Findings; len(found) > 0 {
 		t.Errorf("after %s there is %q", command, found)

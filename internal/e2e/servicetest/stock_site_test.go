@@ -151,13 +151,18 @@ func (s *stockSite) wantDropped(t *testing.T, services ...[]string) {
 	}
 }
 
-// runPrinted runs the commands that doctor has printed.
+// runPrinted runs the commands that doctor has printed for the firewall.
 func (s *stockSite) runPrinted(t *testing.T, printed [2]string) {
 	t.Helper()
 	var scripts [2]string
 	for i, text := range printed {
-		for _, line := range printedCommand.FindAllStringSubmatch(text, -1) {
-			scripts[i] += line[1]
+		for finding := range strings.SplitSeq(text, "\n\n") {
+			if about := firewallFinding.FindString(finding); about == "" || strings.Contains(about, "director d") {
+				continue // the commands of other findings may be for other hosts
+			}
+			for _, line := range printedCommand.FindAllStringSubmatch(finding+"\n", -1) {
+				scripts[i] += line[1]
+			}
 		}
 	}
 	s.onBoth(t, scripts[0], scripts[1])

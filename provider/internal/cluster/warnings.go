@@ -18,7 +18,7 @@ func (c *Cluster) AddDirectorWarnings(diags *diag.Diagnostics, directors []*Dire
 	}
 	for _, d := range directors {
 		for _, w := range d.warnings() {
-			c.warnOnce(diags, "Director Reports a Warning", fmt.Sprintf("director %s: %s", d.Name, w))
+			c.warnOnce(diags, "Director Reports a Warning", fmt.Sprintf("director %s: %s", d.Name, w.Paragraph()))
 		}
 		for _, w := range d.clientCertificateWarnings() {
 			c.warnOnce(diags, "Client Certificate Expires", w.String()+".")

@@ -43,7 +43,7 @@ func maintenanceWarning(s *spec.Snapshot, service, address string) spec.Warning 
 	return spec.Warning{
 		Code: spec.WarningServerInMaintenance, Object: spec.KindRealServer.Named(service + "/" + address),
 		Message: fmt.Sprintf("%s is in maintenance and gets no new connections%s", address, v.StillComing()),
-		Fix:     fmt.Sprintf("run lvs-agent drain --undo %s %s to return it to service", service, address),
+		Fix:     spec.FixByRunning("to return it to service, run", fmt.Sprintf("lvs-agent drain --undo %s %s", service, address)),
 	}
 }
 

@@ -52,11 +52,19 @@ func (k Kind[Spec, State]) render(m Model[Spec], warnings spec.Warnings) (shown 
 		if s, ok := m.(suppressor); ok && s.suppresses(w.Code) {
 			continue
 		}
-		text := w.String() + "."
+		text := w.Paragraph()
 		if _, ok := k.Suppressible[w.Code]; ok {
-			text += fmt.Sprintf(" If this is intentional, set meant = [%q].", w.Code)
+			text = joinSentences(text, fmt.Sprintf("If this is intentional, set meant = [%q].", w.Code))
 		}
 		shown = append(shown, spec.FieldError{Pointer: w.Pointer, Detail: text})
 	}
 	return shown
+}
+
+// joinSentences joins texts into one paragraph, or into several if one has commands on their own lines.
+func joinSentences(texts ...string) string {
+	if paragraph := strings.Join(texts, " "); !strings.Contains(paragraph, "\n") {
+		return paragraph
+	}
+	return strings.Join(texts, "\n\n")
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/path"
@@ -177,7 +176,7 @@ func (r *clusterResource[Spec, State, M]) addReadWarnings(diags *diag.Diagnostic
 			texts = append(texts, w.Detail)
 		}
 		if texts != nil {
-			c.Add(name, path.Empty(), strings.Join(texts, " "))
+			c.Add(name, path.Empty(), joinSentences(texts...))
 		}
 	}
 	c.AddWarnings(diags, r.kind.Title+" Needs Attention", "")
