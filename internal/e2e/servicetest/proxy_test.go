@@ -17,8 +17,13 @@ import (
 const localServicesGuide = "../../../templates/guides/local-services.md.tmpl"
 
 // proxies has the script that makes each proxy respond with its host's name, and to /healthz as in the guide.
+//
+// Without maxconn, each new HAProxy worker initializes tables for 524,288 descriptors while no worker accepts connections.
+// In a VM on a busy host, that makes a reload an outage of several seconds, which rightly moves the VIP.
 var proxies = map[string]string{
 	"haproxy": `cat >>/etc/haproxy/haproxy.cfg <<END
+global
+  maxconn 1000
 frontend web
   bind :80
   monitor-uri /healthz
