@@ -8,6 +8,7 @@ import (
 	"testing"
 )
 
+// Only the sample's slow test kills mutants. Its unrelated test would kill the first survivor if it ran.
 func TestScoreCountsOnlyMutantsThatCompile(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
@@ -21,8 +22,10 @@ return n + 1, s + s
 return 0, s + "!"
 }`,
 		"f_test.go": `package sample
-import "testing"
-func TestF(t *testing.T) { if n, _ := f(1, "a"); n != 2 { t.Fail() } }`,
+import ("os"; "testing"; "time")
+func TestUnrelated(t *testing.T) { if os.Getenv("LVS_MUTANT") == "0" { t.Fail() } }
+func TestQuick(t *testing.T) { f(1, "a") }
+func TestSlow(t *testing.T) { time.Sleep(110 * time.Millisecond); if n, _ := f(1, "a"); n != 2 { t.Fail() } }`,
 		"list.json": `{"files":[{"file_name":"f.go","mutations":[
 {"type":"CONDITIONALS_BOUNDARY","line":4,"column":8}, {"type":"CONDITIONALS_NEGATION","line":4,"column":8},
 {"type":"INVERT_LOGICAL","line":4,"column":12}, {"type":"CONDITIONALS_NEGATION","line":4,"column":17},

@@ -11,6 +11,24 @@ import (
 // selector is the environment variable that activates one mutant of a shared binary.
 const selector = "LVS_MUTANT"
 
+// If selector is set to surveying, the binary prints reachedPrefix and the index of each mutant whose condition it evaluates.
+const (
+	surveying     = "survey"
+	reachedPrefix = "reached mutant"
+)
+
+// selection is the file that a shared binary adds to its package. It takes the package's name and the number of mutants.
+const selection = `package %s
+import ("os"; "sync/atomic")
+var activeMutant = os.Getenv("` + selector + `")
+var reachedMutants [%d]atomic.Bool
+func isActiveMutant(index int, name string) bool {
+	if activeMutant == "` + surveying + `" && !reachedMutants[index].Swap(true) {
+		println("` + reachedPrefix + `", index)
+	}
+	return activeMutant == name
+}`
+
 // overlay maps paths to the contents that replace them in a build.
 type overlay map[string]string
 
@@ -49,8 +67,7 @@ func shared(mutants []mutant) overlay {
 	for _, m := range mutants {
 		if s := m.file; files[s.Name()] == "" {
 			files[s.Name()] = s.between(s.tree.FileStart, s.tree.Pos()) + s.selectable(s.tree, mutants)
-			files[filepath.Join(filepath.Dir(s.Name()), "active_mutant.go")] = fmt.Sprintf(
-				`package %s; import "os"; var activeMutant = os.Getenv(%q)`, s.tree.Name, selector)
+			files[filepath.Join(filepath.Dir(s.Name()), "active_mutant.go")] = fmt.Sprintf(selection, s.tree.Name, len(mutants))
 		}
 	}
 	return files
@@ -71,7 +88,7 @@ func (s *source) selectable(root ast.Node, mutants []mutant) string {
 		for i, m := range mutants {
 			if m.file == s && m.pos == e.OpPos && m.isCondition() {
 				mutated := fmt.Sprintf("(%s) %s (%s)", s.between(e.X.Pos(), e.X.End()), m.to, s.between(e.Y.Pos(), e.Y.End()))
-				text = fmt.Sprintf(`(activeMutant == "%d" && (%s) || activeMutant != "%d" && (%s))`, i, mutated, i, text)
+				text = fmt.Sprintf(`(isActiveMutant(%[1]d, "%[1]d") && (%[2]s) || activeMutant != "%[1]d" && (%[3]s))`, i, mutated, text)
 			}
 		}
 		out.WriteString(s.between(copied, e.Pos()) + text)

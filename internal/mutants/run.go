@@ -10,6 +10,7 @@ import (
 	"os/exec" //nolint:depguard // a development tool
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -32,7 +33,7 @@ const (
 // runner builds and runs the tests of the package in dir. It writes only to scratch.
 type runner struct {
 	dir, scratch string
-	timeout      time.Duration
+	tests        []surveyedTest
 }
 
 func runAll(ctx context.Context, dir string, mutants []mutant) ([]result, error) {
@@ -41,15 +42,13 @@ func runAll(ctx context.Context, dir string, mutants []mutant) ([]result, error)
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
-	r := runner{dir, scratch, 10 * time.Minute}
+	r := runner{dir: dir, scratch: scratch}
 	if err := r.build(ctx, "shared", shared(mutants)); err != nil {
 		return nil, err
 	}
-	began := time.Now()
-	if baseline, err := r.test(ctx, "shared", ""); err != nil || baseline != survived {
-		return nil, errors.Join(errors.New("the package needs tests that pass without a mutation"), err)
+	if r.tests, err = r.survey(ctx); err != nil {
+		return nil, err
 	}
-	r.timeout = minTimeout + timeoutFactor*time.Since(began)
 	results := make([]result, len(mutants))
 	for i, m := range mutants {
 		if results[i], err = r.try(ctx, i, m); err != nil {
@@ -61,7 +60,7 @@ func runAll(ctx context.Context, dir string, mutants []mutant) ([]result, error)
 
 func (r runner) try(ctx context.Context, index int, m mutant) (result, error) {
 	if m.isCondition() {
-		return r.test(ctx, "shared", strconv.Itoa(index))
+		return r.test(ctx, "shared", index, m)
 	}
 	if m.concatenates() {
 		return invalid, nil
@@ -72,7 +71,7 @@ func (r runner) try(ctx context.Context, index int, m mutant) (result, error) {
 	} else if err != nil {
 		return invalid, err
 	}
-	return r.test(ctx, "single", "")
+	return r.test(ctx, "single", index, m)
 }
 
 func (r runner) build(ctx context.Context, binary string, files overlay) error {
@@ -97,11 +96,28 @@ func (r runner) build(ctx context.Context, binary string, files overlay) error {
 	return nil
 }
 
-func (r runner) test(ctx context.Context, binary, active string) (result, error) {
-	limited, cancel := context.WithTimeout(ctx, r.timeout)
-	defer cancel()
-	cmd := exec.CommandContext(limited, filepath.Join(r.scratch, binary), "-test.short", "-test.failfast")
+func (r runner) command(ctx context.Context, binary, active string, flags ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, filepath.Join(r.scratch, binary), append(flags, "-test.short", "-test.failfast")...)
 	cmd.Dir, cmd.Env = r.dir, append(os.Environ(), selector+"="+active, "TMPDIR="+r.scratch)
+	return cmd
+}
+
+func (r runner) test(ctx context.Context, binary string, index int, m mutant) (result, error) {
+	for _, b := range batches(r.tests, index, m) {
+		if len(b.names) == 0 {
+			continue
+		}
+		if outcome, err := r.testBatch(ctx, binary, index, b); outcome != survived || err != nil {
+			return outcome, err
+		}
+	}
+	return survived, nil
+}
+
+func (r runner) testBatch(ctx context.Context, binary string, index int, b batch) (result, error) {
+	limited, cancel := context.WithTimeout(ctx, minTimeout+timeoutFactor*b.took)
+	defer cancel()
+	cmd := r.command(limited, binary, strconv.Itoa(index), "-test.run=^("+strings.Join(b.names, "|")+")$")
 	cmd.Stdout = onFailure(cancel)
 	err := cmd.Run()
 	switch _, failed := errors.AsType[*exec.ExitError](err); {

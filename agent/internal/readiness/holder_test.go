@@ -14,7 +14,7 @@ import (
 
 var web = spec.KindVRRPInstance.Named("web")
 
-// holderRun is what a Holder did during an hour.
+// holderRun is what a Holder did during its run.
 type holderRun struct {
 	yields  []time.Duration
 	standIn bool
@@ -22,14 +22,21 @@ type holderRun struct {
 }
 
 // runHolder runs a Holder whose election was at a time before its start. other returns the partner at a time.
-func runHolder(t *testing.T, own *spec.Snapshot, election time.Duration, other func(time.Duration) *spec.Snapshot) (run holderRun) {
+// The run outlasts the longest wait in this package.
+func runHolder(t *testing.T, own *spec.Snapshot, election time.Duration, other func(time.Duration) *spec.Snapshot) holderRun {
+	return runHolderFor(t, max(maxBusy, maxHoldDown)+time.Minute, own, election, other)
+}
+
+func runHolderFor(t *testing.T, length time.Duration, own *spec.Snapshot, election time.Duration,
+	other func(time.Duration) *spec.Snapshot,
+) (run holderRun) {
 	synctest.Test(t, func(t *testing.T) {
 		began, sources := time.Now(), sourcesOf(own, nil, connsync.State{})
 		sources.Others = func(context.Context) serving.Cluster {
 			run.reads++
 			return serving.Cluster{"d2": other(time.Since(began))}
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		ctx, cancel := context.WithTimeout(t.Context(), length)
 		defer cancel()
 		_ = (&Holder{
 			Gate: New(Config{Sources: sources}), Polled: sources, Partners: func() spec.Partners { return spec.Partners{"d2": "there"} },
@@ -147,7 +154,7 @@ func TestWinnerOfASplitBrainYieldsAsSoonAsItReadsTheOther(t *testing.T) {
 
 func TestRepeatedYieldsAreHeldDownEverLonger(t *testing.T) {
 	t.Parallel()
-	yields := runHolder(t, director(spec.InstanceActive, 150, 0, failing), time.Hour, always(backupDirector(100, healthy))).yields
+	yields := runHolderFor(t, time.Hour, director(spec.InstanceActive, 150, 0, failing), time.Hour, always(backupDirector(100, healthy))).yields
 	for i, want := 1, minHoldDown; i < 8; i, want = i+1, min(2*want, maxHoldDown) {
 		if gap := yields[i] - yields[i-1]; gap < want || gap > want+maxPoll {
 			t.Errorf("yield %d follows after %s, want %s", i, gap, want)
