@@ -22,6 +22,9 @@ func TestChecklist_EveryRowHasATest(t *testing.T) {
 	}
 	proved := map[string]bool{}
 	err = filepath.WalkDir("../..", func(path string, _ fs.DirEntry, err error) error {
+		if path == "../../bin" { // it has the tests of released versions
+			return fs.SkipDir
+		}
 		if err == nil && strings.HasSuffix(path, "_test.go") {
 			err = collectRows(path, proved)
 		}
