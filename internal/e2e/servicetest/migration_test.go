@@ -170,7 +170,7 @@ func (m *migration) wantAfterReboot(t *testing.T, runs, rests string) {
 	m.wantAllAsBefore(t)
 }
 
-// follow runs the commands of some steps, and looks after the clients after each.
+// follow runs the commands of some steps, and checks the clients after each command that can change a director.
 func (m *migration) follow(t *testing.T, steps []guideStep) {
 	t.Helper()
 	for _, step := range steps {
@@ -185,7 +185,10 @@ func (m *migration) follow(t *testing.T, steps []guideStep) {
 				t.Errorf("there are warnings:\n%s", output)
 			}
 			took := time.Since(began)
-			m.wantAnswers(t, c.line)
+			// A check takes two seconds, and covers all commands since the previous check.
+			if c.prompt != "$" || strings.Contains(c.line, "terraform apply") {
+				m.wantAnswers(t, c.line)
+			}
 			t.Logf("%5.1f s, longest gap so far %4d ms: %s %s", took.Seconds(), m.client.Gap().Milliseconds(), c.prompt, c.line)
 		}
 	}

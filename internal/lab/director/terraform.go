@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
@@ -81,6 +82,9 @@ func newTerraform(h *lab.Host, binary, configuration, dir, installation string,
 		}
 	}
 	t.env = append(t.env, "TF_CLI_CONFIG_FILE="+settings, "TF_IN_AUTOMATION=1", "TF_INPUT=0", "CHECKPOINT_DISABLE=1")
+	if testing.Testing() { // to save CPU time; benchmarks and demos keep the defaults
+		t.env = append(t.env, "GOGC=400", "TF_DISABLE_PLUGIN_TLS=1")
+	}
 	for name, value := range variables {
 		t.env = append(t.env, "TF_VAR_"+name+"="+value)
 	}

@@ -3,6 +3,7 @@
 # that holds a command and its input. Its output and exit status go to the same folder, and then its name back.
 cd /run/lab
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LC_CTYPE=C.UTF-8
+export SYSTEMCTL_SKIP_SYSV=1 # or enabling a unit that also has an init script would reload systemd three times
 unset LANG # or every program would load a dozen locale files
 unset INVOCATION_ID JOURNAL_STREAM SYSTEMD_EXEC_PID # the service's, not the command's
 # Timer slack for commands and for the services that systemd starts: see uml.InitPrologue.
