@@ -19,7 +19,8 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -tags=grpcnotrace -gcflags=all=-dwarf=false -ldflags=-w
 
 # Compilers, linters and Terraform use a fifth less CPU with less frequent garbage collection.
-build lint generate unit generate-check lab testacc testacc-long quick test-build lab-build race-build $(TOOLS)/%: export GOGC := 400
+build lint generate unit unit-long generate-check lab testacc testacc-long quick test-build lab-build race-build mutants \
+  test-tools build-variants $(TOOLS)/%: export GOGC := 400
 
 .DEFAULT_GOAL := help
 .PHONY: help
@@ -69,7 +70,7 @@ checks: ## run what does not depend on timing: the linters, the alert rules, the
 .PHONY: test-long
 test-long: lab-tools acc-tools ## run the long tests that the last `make test` omitted, and each real-kernel and systemd scenario
 	@rm -f $(foreach suite,$(LONG_SUITES),'$(REPORT)/$(suite).report')
-	@$(call in-turn,builds-and-tools unit-and-acc-long lab-scenarios lab-emulated lab-cluster); \
+	@$(call in-turn,builds-and-tools unit-and-acc-long 'lab-scenarios FILLER=$(SIMULATION)' lab-emulated lab-cluster); \
 	  $(SUMMARY) -complete $(SHORT_SUITES) $(LONG_SUITES); exit $$status
 
 # Each of these pairs parts that would leave a CPU idle. Only the first runs compilers.

@@ -2,8 +2,9 @@
 
 # Packages whose tests need a kernel with IPVS (the host's or a guest's). The slowest come first, so that none runs alone at
 # the end.
-GUEST := $(addprefix ./internal/e2e/,servicetest monitoringtest pairtest containertest mistaketest convertedtest examples doctortest) \
-  ./internal/soak/cmd/... ./agent/.../kerneltest $(addprefix ./internal/,e2e/... lab/... demo/...)
+SLOW_GUEST := $(addprefix ./internal/e2e/,servicetest monitoringtest pairtest containertest mistaketest convertedtest examples doctortest) \
+  ./internal/soak/cmd/...
+GUEST := $(SLOW_GUEST) ./agent/.../kerneltest $(addprefix ./internal/,e2e/... lab/... demo/...)
 
 # Their short tests are the main job: Terraform sets up a pair that serves clients through a failover, and IPVS is programmed.
 MAIN := ./internal/e2e/examples ./agent/ipvs/kerneltest
@@ -22,10 +23,17 @@ CLUSTER := ./internal/demo/cmd/demo-cluster ./internal/soak/cmd/model
 
 # An emulated CPU needs a whole host CPU. Two guests divide the tests by this pattern.
 EMULATED      := ./internal/e2e/stocktest
-EMULATED_HALF := ^Test(Example|Apply|Additional)
+EMULATED_HALF := ^Test(Example|Apply)
 
 # Slow packages that start no goroutine and share no state, which the race detector omits.
 SEQUENTIAL := ./internal/soak/edit ./internal/doctest ./agent/vrrp/internal/election
+
+# The same for slow tests in other packages.
+SEQUENTIAL_TESTS := ^Test(Checklist_|NoPrefixOfATokenFile|RankingDependsNeither)
+
+# Its tests run on one thread and a simulated clock. test-long makes it the FILLER of lab-scenarios, whose last
+# minutes would leave a CPU idle.
+SIMULATION := ./agent/internal/sim
 
 # How many lab packages run at a time. Each keeps almost half a CPU busy.
 LAB_JOBS ?= $(shell echo $$(($$(nproc) * 2)))
@@ -64,7 +72,7 @@ SHARING = mkdir -p '$(REPORT)' && flock --shared --close '$(REPORT)/lock'
 
 UNIT     = ./...
 NOT_UNIT = $(GUEST) $(TOOLING) ./provider $(if $(filter ./...,$(ONLY)),$(WIRE))
-NOT_RACE = $(GUEST) $(TOOLING) ./agent/internal/sim $(SEQUENTIAL)
+NOT_RACE = $(GUEST) $(TOOLING) $(SIMULATION) $(SEQUENTIAL)
 ACC      = $(if $(filter ./...,$(ONLY)),./provider,./provider/...)
 CGO_ENV  = export CGO_ENABLED=$(if $(RACE),1,0)
 ACC_ENV  = $(CGO_ENV) TF_ACC=1 TF_ACC_TERRAFORM_PATH='$(TERRAFORM)' TOFU='$(TOFU)'
@@ -105,7 +113,7 @@ unit: unit-tools ## run the unit tests; ONLY=./agent/store, RACE=-race, LVS_ALL_
 	@$(CGO_ENV); $(call run-suite,unit,$(UNIT),$(NOT_UNIT),-- -p 4 -parallel 4 $(RACE) $(SHORT))
 
 unit-long: unit-tools
-	@$(CGO_ENV); $(call run-suite,unit-long,$(UNIT),$(NOT_UNIT),-omitted-by unit -- -parallel 4 $(RACE))
+	@$(CGO_ENV); $(call run-suite,unit-long,$(UNIT),$(NOT_UNIT) $(SIMULATION),-omitted-by unit -- -parallel 4 $(RACE))
 
 wire: needed unit-tools ## run the tests that use network namespaces; CI runs them in test-race
 	@$(CGO_ENV); $(call run-suite,wire,$(WIRE),,-- -p 3 -parallel 4 $(RACE))
@@ -143,7 +151,7 @@ lab-main: lab-tools
 	@$(LAB_ENV); $(call run-suite,main,$(MAIN),,-- -short)
 
 lab-scenarios: lab-tools ## run each real-kernel and systemd scenario, as CI does; ONLY=./internal/e2e/pairtest, LAB_JOBS=2
-	@$(LAB_ENV); $(call run-suite,scenarios,$(GUEST),$(CLUSTER) $(EMULATED) $(TOOLING),-- -p $(LAB_JOBS))
+	@$(LAB_ENV); $(call run-suite,scenarios,$(SLOW_GUEST) $(FILLER) $(GUEST),$(CLUSTER) $(EMULATED) $(TOOLING),-- -p $(LAB_JOBS))
 
 lab-emulated: lab-tools
 	@$(MAKE) -k -j2 --output-sync=target emulated-run emulated-skip
@@ -165,7 +173,7 @@ race-unit race-provider race-wire: RACE := -race
 # By default, each test binary and each of its child processes sleeps for a second before it exits.
 race-unit race-provider race-wire: export GORACE := atexit_sleep_ms=50
 race-unit: unit-tools
-	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_RACE) $(WIRE) ./provider,-- -p 4 -parallel 4 -race $(SHORT))
+	@$(CGO_ENV); $(call run-suite,race,$(UNIT),$(NOT_RACE) $(WIRE) ./provider,-- -p 4 -parallel 4 -race -skip '$(SEQUENTIAL_TESTS)' $(SHORT))
 
 race-provider: acc-tools
 	@$(ACC_ENV); $(call run-suite,race-provider,./provider,,-- -parallel 4 -race -run '^TestConcurrent')
