@@ -3,7 +3,7 @@ version: "2"
 run:
   timeout: 10m
   build-tags: [grpcnotrace, stock]
-  # Another clone on this machine may be at it, too.
+  # Another clone on this host may be linted concurrently.
   allow-parallel-runners: true
 
 linters:
@@ -285,7 +285,7 @@ linters:
             - pkg: os/exec
               desc: the daemon starts programs only through agent/sandbox
     errcheck:
-      # Where text for a person goes nobody is left to be told.
+      # There is nowhere to report a failure to print.
       exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln]
     forbidigo:
       forbid:

@@ -67,7 +67,7 @@ checksum:
       name_template: "{{ .ProjectName }}_{{ .Version }}_manifest.json"
     - glob: bin/packages/* # deb and rpm
 
-# A detached, binary signature is what the registries verify. GPG_FINGERPRINT says whose.
+# A detached, binary signature is what the registries verify. GPG_FINGERPRINT selects the key.
 signs:
   - artifacts: checksum
     args: [--batch, --local-user, "{{ .Env.GPG_FINGERPRINT }}", --output, "${signature}", --detach-sign, "${artifact}"]
@@ -78,7 +78,7 @@ release:
     owner: lvs-director
     name: terraform-provider-lvs
   extra_files: *extra
-  draft: true # somebody looks at it, and publishes
+  draft: true # a maintainer reviews and publishes it
 
 changelog:
   disable: true # CHANGELOG.md is written by hand
