@@ -13,7 +13,7 @@ import (
 // parseAddress reads ADDRESS or ADDRESS:PORT from --address. "" is the host's first address.
 func parseAddress(text string, port uint16) (netip.AddrPort, error) {
 	if text == "" {
-		all, err := machineAddresses()
+		all, err := hostAddresses()
 		if err != nil {
 			return netip.AddrPort{}, err
 		}
@@ -34,8 +34,8 @@ func parseAddress(text string, port uint16) (netip.AddrPort, error) {
 	return both, nil
 }
 
-// machineAddresses returns this host's reachable addresses: the default source address first, then IPv4 before IPv6.
-func machineAddresses() ([]netip.Addr, error) {
+// hostAddresses returns this host's reachable addresses: the default source address first, then IPv4 before IPv6.
+func hostAddresses() ([]netip.Addr, error) {
 	interfaces, err := net.Interfaces()
 	if err != nil {
 		return nil, fmt.Errorf("list this host's addresses: %w", err)

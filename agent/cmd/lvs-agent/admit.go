@@ -27,8 +27,8 @@ const (
 	joinCheckTimeout = time.Minute
 )
 
-// errCodeEnded is returned when a join code expires unused.
-var errCodeEnded = errors.New("no director joined within ten minutes, and the join code has expired: run lvs-agent admit again")
+// errCodeExpired is returned when a join code expires unused.
+var errCodeExpired = errors.New("no director joined within ten minutes, and the join code has expired: run lvs-agent admit again")
 
 func admitCommand() *cobra.Command {
 	a := admission{joinCommand: "lvs-agent init"}
@@ -77,7 +77,7 @@ func (a admission) run(cmd *cobra.Command) (guest install.Director, err error) {
 		return guest, err
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "On the new director, as root, within ten minutes:\n\n    %s --join '%s'\n\n", a.joinCommand, invitation.Code())
-	ctx, cancel := context.WithTimeoutCause(cmd.Context(), admitTimeout, errCodeEnded)
+	ctx, cancel := context.WithTimeoutCause(cmd.Context(), admitTimeout, errCodeExpired)
 	defer cancel()
 	name, err := invitation.Wait(ctx)
 	if errors.Is(err, context.Canceled) {

@@ -21,8 +21,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// needsLook is the exit status of a conversion with remarks that need review.
-const needsLook exitStatus = 3
+// exitNeedsReview is the exit status of a conversion with remarks that need review.
+const exitNeedsReview exitStatus = 3
 
 // exitStatus is an error that carries only an exit status.
 type exitStatus int
@@ -80,7 +80,7 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 				summarize(cmd.ErrOrStderr(), result)
 			}
 			if result.Looks() {
-				return needsLook
+				return exitNeedsReview
 			}
 			return nil
 		},
@@ -88,7 +88,7 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 	cmd.Flags().StringVar(&out, "out", "", "output directory for main.tf, variables.tf and, if needed, programs.hcl; existing "+
 		"files are never overwritten")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the files and remarks as JSON")
-	cmd.Flags().BoolVar(&comparing, "compare", false, "compare the result with the keepalived running on this host; the file defaults to "+usualFile)
+	cmd.Flags().BoolVar(&comparing, "compare", false, "compare the result with the keepalived running on this host; the file defaults to "+defaultKeepalivedFile)
 	cmd.MarkFlagsMutuallyExclusive("out", "json")
 	cmd.MarkFlagsMutuallyExclusive("out", "compare")
 	return cmd

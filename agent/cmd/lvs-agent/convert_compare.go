@@ -24,8 +24,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// usualFile is the default path of keepalived's configuration.
-const usualFile = "/etc/keepalived/keepalived.conf"
+// defaultKeepalivedFile is the default path of keepalived's configuration.
+const defaultKeepalivedFile = "/etc/keepalived/keepalived.conf"
 
 // comparison is what --compare prints.
 type comparison struct {
@@ -37,7 +37,7 @@ type comparison struct {
 // compare compares the converted configuration with the state of this host.
 func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 	if len(args) == 0 {
-		args = []string{usualFile}
+		args = []string{defaultKeepalivedFile}
 	}
 	files := inputs(args)
 	if files[0].Director == "" {
@@ -47,7 +47,7 @@ func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	machine, unseen := readMachine(cmd.Context(), expected)
+	machine, unseen := readHostState(cmd.Context(), expected)
 	c := comparison{expected.Compare(machine), unseen}
 	if asJSON {
 		err = json.MarshalWrite(cmd.OutOrStdout(), c, jsontext.Multiline(true))
@@ -58,7 +58,7 @@ func compare(cmd *cobra.Command, args []string, asJSON bool) error {
 	case err != nil:
 		return err
 	case c.Differ():
-		return needsLook
+		return exitNeedsReview
 	case len(unseen) > 0:
 		return errors.New("the comparison is incomplete")
 	}
@@ -89,8 +89,8 @@ func printComparison(w io.Writer, c comparison) {
 	}
 }
 
-// readMachine reads the host's state without changing it, and lists what it could not read.
-func readMachine(ctx context.Context, expected *keepalived.Expected) (m keepalived.Machine, unseen []string) {
+// readHostState reads the host's state without changing it, and lists what it could not read.
+func readHostState(ctx context.Context, expected *keepalived.Expected) (m keepalived.Machine, unseen []string) {
 	cannot := func(what string, err error) {
 		if err == nil {
 			return
@@ -115,17 +115,17 @@ func readMachine(ctx context.Context, expected *keepalived.Expected) (m keepaliv
 	for name, one := range facts.Interfaces {
 		m.Addresses[name] = one.Addresses
 	}
-	m.Routes, err = link.RoutesOf(keepalivedsRoutes)
+	m.Routes, err = link.RoutesOf(keepalivedRouteProtocol)
 	cannot("routes", err)
 	// Skip missing interfaces. The comparison reports that they have no adverts.
 	there := slices.DeleteFunc(expected.Interfaces(), func(name string) bool { return m.Addresses[name] == nil })
-	m.Adverts, err = hearAdverts(ctx, expected, there)
+	m.Adverts, err = captureAdverts(ctx, expected, there)
 	cannot("VRRP adverts", err)
 	return m, unseen
 }
 
-// keepalivedsRoutes is keepalived's route protocol number (rt_protos in iproute2).
-const keepalivedsRoutes = 18
+// keepalivedRouteProtocol is keepalived's route protocol number (rt_protos in iproute2).
+const keepalivedRouteProtocol = 18
 
 // readServices reads the kernel's IPVS table. If IPVS is not loaded, it returns nothing and does not load it.
 func readServices(ctx context.Context) ([]keepalived.KernelService, error) {
@@ -178,15 +178,15 @@ func kernelService(key ipvs.ServiceKey, s ipvs.Service) keepalived.KernelService
 	return v
 }
 
-// hearAdverts captures adverts until every instance has had time to send one.
-func hearAdverts(ctx context.Context, expected *keepalived.Expected, interfaces []string) ([]keepalived.Advert, error) {
+// captureAdverts captures adverts until every instance has had time to send one.
+func captureAdverts(ctx context.Context, expected *keepalived.Expected, interfaces []string) ([]keepalived.Advert, error) {
 	ctx, cancel := context.WithTimeout(ctx, expected.Patience())
 	defer cancel()
 	type result struct {
 		keepalived.Advert
 		err error
 	}
-	heard := make(chan result)
+	results := make(chan result)
 	for _, name := range interfaces {
 		observer, err := vrrp.Observe(name)
 		if err != nil {
@@ -197,7 +197,7 @@ func hearAdverts(ctx context.Context, expected *keepalived.Expected, interfaces 
 			for ctx.Err() == nil {
 				a, err := observer.Next(ctx)
 				select {
-				case heard <- result{advertOn(name, a), err}:
+				case results <- result{advertOn(name, a), err}:
 				case <-ctx.Done():
 				}
 			}
@@ -208,7 +208,7 @@ func hearAdverts(ctx context.Context, expected *keepalived.Expected, interfaces 
 	enough := time.After(expected.Interval())
 	for waited := len(interfaces) == 0; !waited || !expected.Heard(all); {
 		select {
-		case r := <-heard:
+		case r := <-results:
 			if r.err != nil && ctx.Err() == nil {
 				return nil, r.err
 			}

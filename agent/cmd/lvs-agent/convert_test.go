@@ -38,7 +38,7 @@ func names(t *testing.T, dir string) []string {
 	return all
 }
 
-func TestConvertSaysByItsStatusWhetherSomebodyHasToLook(t *testing.T) {
+func TestConvertExitStatusShowsWhetherReviewIsNeeded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := func(name, text string) string {
@@ -68,13 +68,13 @@ func TestConvertSaysByItsStatusWhetherSomebodyHasToLook(t *testing.T) {
 		t.Errorf("routine remarks: %v\n%s", err, diagnostics)
 	}
 	_, diagnostics, err = run(odd)
-	if !errors.Is(err, needsLook) || !strings.Contains(diagnostics, odd+":4: prioritiy 150: keepalived ignores this word: priority was probably intended") {
+	if !errors.Is(err, exitNeedsReview) || !strings.Contains(diagnostics, odd+":4: prioritiy 150: keepalived ignores this word: priority was probably intended") {
 		t.Errorf("a misspelt word: %v\n%s", err, diagnostics)
 	}
-	if out, _, err = run("--json", odd); !errors.Is(err, needsLook) || !strings.Contains(out, `"line": 4`) {
+	if out, _, err = run("--json", odd); !errors.Is(err, exitNeedsReview) || !strings.Contains(out, `"line": 4`) {
 		t.Errorf("--json: %v\n%s", err, out)
 	}
-	if _, _, err = run(file("other.conf", "frontend web\n")); err == nil || errors.Is(err, needsLook) {
+	if _, _, err = run(file("other.conf", "frontend web\n")); err == nil || errors.Is(err, exitNeedsReview) {
 		t.Errorf("another program's file: %v", err)
 	}
 	if _, _, err = run(plain, "--out", filepath.Join(dir, "lvs")); err != nil {
@@ -87,7 +87,7 @@ func TestConvertSaysByItsStatusWhetherSomebodyHasToLook(t *testing.T) {
 		t.Errorf("a plain file becomes %q", files)
 	}
 	notifying := file("notifying.conf", strings.Replace(plainInstance, "priority", "notify /etc/keepalived/tell.sh\n\tpriority", 1))
-	if _, _, err = run(notifying, "--out", filepath.Join(dir, "with-programs")); !errors.Is(err, needsLook) {
+	if _, _, err = run(notifying, "--out", filepath.Join(dir, "with-programs")); !errors.Is(err, exitNeedsReview) {
 		t.Errorf("a program: %v", err)
 	}
 	if files := names(t, filepath.Join(dir, "with-programs")); !slices.Contains(files, "programs.hcl") {

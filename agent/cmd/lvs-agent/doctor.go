@@ -25,11 +25,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// isIll is the exit status when something is wrong with a director.
-const isIll exitStatus = 1
+// exitUnhealthy is the exit status when something is wrong with a director.
+const exitUnhealthy exitStatus = 1
 
 func doctorCommand() *cobra.Command {
-	var p patient
+	var p doctorTarget
 	var asJSON bool
 	var meant []string
 	cmd := &cobra.Command{
@@ -56,7 +56,7 @@ func doctorCommand() *cobra.Command {
 				printReport(cmd.OutOrStdout(), report)
 			}
 			if len(report.Findings) > 0 {
-				return isIll
+				return exitUnhealthy
 			}
 			return nil
 		},
@@ -69,20 +69,20 @@ func doctorCommand() *cobra.Command {
 	return cmd
 }
 
-// patient is the director that doctor examines.
-type patient struct {
+// doctorTarget is the director that doctor examines.
+type doctorTarget struct {
 	file     string
 	partners []string
 }
 
-func (p patient) look(ctx context.Context) *doctor.Director {
+func (p doctorTarget) look(ctx context.Context) *doctor.Director {
 	d := &doctor.Director{StateDir: config.DefaultStateDir, Run: sandbox.SystemOutput}
 	d.Partners = func(ctx context.Context) ([]*spec.Snapshot, error) { return p.readPartners(ctx, d.Own) }
 	c, err := config.Load(p.file)
 	if d.Unstartable = err; err == nil {
 		d.StateDir, d.Listen = c.StateDir, c.Listen
 	}
-	d.Down = p.ask(ctx, d)
+	d.Down = p.queryAgent(ctx, d)
 	if d.Own != nil {
 		d.PartnerEndpoints = partner.Known(&c, d.Own.Partners)
 	}
@@ -92,8 +92,8 @@ func (p patient) look(ctx context.Context) *doctor.Director {
 	return d
 }
 
-// ask queries the agent for its desired state and status.
-func (p patient) ask(ctx context.Context, d *doctor.Director) error {
+// queryAgent queries the agent for its desired state and status.
+func (p doctorTarget) queryAgent(ctx context.Context, d *doctor.Director) error {
 	local, err := (&connection{file: p.file}).open()
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func (p patient) ask(ctx context.Context, d *doctor.Director) error {
 }
 
 // judgeNamed returns the verdict on this director and those of --partner, or nil if none is named or one cannot be read.
-func (p patient) judgeNamed(ctx context.Context, own *spec.Snapshot) *spec.Serving {
+func (p doctorTarget) judgeNamed(ctx context.Context, own *spec.Snapshot) *spec.Serving {
 	if len(p.partners) == 0 {
 		return nil
 	}
@@ -135,7 +135,7 @@ func (p patient) judgeNamed(ctx context.Context, own *spec.Snapshot) *spec.Servi
 }
 
 // readPartners reads the directors of --partner, or else the known ones.
-func (p patient) readPartners(ctx context.Context, own *spec.Snapshot) (all []*spec.Snapshot, err error) {
+func (p doctorTarget) readPartners(ctx context.Context, own *spec.Snapshot) (all []*spec.Snapshot, err error) {
 	c, err := config.Load(p.file)
 	if err != nil {
 		return nil, err
@@ -164,7 +164,7 @@ func (p patient) readPartners(ctx context.Context, own *spec.Snapshot) (all []*s
 }
 
 // open connects to another director. Only a director that the operator has named gets a token.
-func (p patient) open(c *config.Config, name, endpoint string) (*client.Client, error) {
+func (p doctorTarget) open(c *config.Config, name, endpoint string) (*client.Client, error) {
 	if len(p.partners) == 0 {
 		return partner.Reader(c, name, endpoint)
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/doctor"
 )
 
-func TestDoctorSaysWhereWhyAndWhatToDo(t *testing.T) {
+func TestDoctorReportsLocationCauseAndFix(t *testing.T) {
 	t.Parallel()
-	var said strings.Builder
-	printReport(&said, doctor.Report{
+	var output strings.Builder
+	printReport(&output, doctor.Report{
 		Findings: []doctor.Finding{
 			{Where: "lvs-agent", Cause: "it would not start: this\nand that", Remedy: "mend that"},
 			{Where: "real server web/192.0.2.21:80", Cause: "it fails its health check: connection refused"},
@@ -31,13 +31,13 @@ real server web/192.0.2.21:80
 
 not checked: partner_differs: name it
 `
-	if diff := cmp.Diff(want, said.String()); diff != "" {
+	if diff := cmp.Diff(want, output.String()); diff != "" {
 		t.Errorf("said (-want +got):\n%s", diff)
 	}
 }
 
 // If no agent is running, doctor explains why.
-func TestDoctorReadsTheFileOfAnAgentThatDoesNotRun(t *testing.T) {
+func TestDoctorReadsTheConfigOfAStoppedAgent(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "agent.hcl")
 	for text, want := range map[string]string{
@@ -47,7 +47,7 @@ func TestDoctorReadsTheFileOfAnAgentThatDoesNotRun(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		d := patient{file: file}.look(t.Context())
+		d := doctorTarget{file: file}.look(t.Context())
 		if d.Down == nil || (d.Unstartable != nil) != (want != "") || want != "" && !strings.Contains(d.Unstartable.Error(), want) {
 			t.Errorf("%s: it is down for %v, and would not start for %v", text, d.Down, d.Unstartable)
 		}

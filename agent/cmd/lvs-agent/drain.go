@@ -114,11 +114,11 @@ func (d drain) onOne(director *client.Client, own *spec.Snapshot, hasPartners bo
 // onAll changes every director that has the server. One that is down does not stop it, but a rejected credential does.
 func (d drain) onAll(directors []*client.Client) error {
 	ctx, snapshots, errs := d.cmd.Context(), make([]*spec.Snapshot, len(directors)), make([]error, len(directors))
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, director := range directors {
-		asking.Go(func() { snapshots[i], errs[i] = d.preflight(ctx, director) })
+		wg.Go(func() { snapshots[i], errs[i] = d.preflight(ctx, director) })
 	}
-	asking.Wait()
+	wg.Wait()
 	for _, err := range errs {
 		if client.IsStatus(err, http.StatusUnauthorized) || client.IsStatus(err, http.StatusForbidden) {
 			return fmt.Errorf("nothing was changed: %w", err)

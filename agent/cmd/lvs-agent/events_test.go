@@ -77,14 +77,14 @@ func TestFollowerReconnectsAndReportsLostEvents(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		var asked []string
+		var requests []string
 		director := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/v1/status" {
 				fmt.Fprint(w, `{"version":"1.0.0","events":{"revision":9,"compacted":7}}`)
 				return
 			}
 			since := r.URL.Query().Get("since")
-			if asked = append(asked, since); len(asked) > 4 {
+			if requests = append(requests, since); len(requests) > 4 {
 				cancel()
 				return
 			}
@@ -120,7 +120,7 @@ func TestFollowerReconnectsAndReportsLostEvents(t *testing.T) {
 		if err := f.run(ctx); err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff([]string{"1", "2", "7", "8", "8"}, asked); diff != "" {
+		if diff := cmp.Diff([]string{"1", "2", "7", "8", "8"}, requests); diff != "" {
 			t.Errorf("asked for events since (-want +got):\n%s", diff)
 		}
 		if got := strings.Count(out.String(), "agent_started"); got != 2 {
@@ -134,7 +134,7 @@ func TestFollowerReconnectsAndReportsLostEvents(t *testing.T) {
 	})
 }
 
-func TestFollowerFailsIfTheDirectorNeverAnswered(t *testing.T) {
+func TestFollowerFailsIfTheDirectorNeverResponded(t *testing.T) {
 	t.Parallel()
 	for name, status := range map[string]int{"refused": http.StatusUnauthorized, "silent": 0} {
 		t.Run(name, func(t *testing.T) {

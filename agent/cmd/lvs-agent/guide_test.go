@@ -11,7 +11,7 @@ import (
 )
 
 // The guide has a section for each command, which lists exactly its flags.
-func TestGuideToTheCommandLineIsTrue(t *testing.T) {
+func TestCommandLineGuideIsAccurate(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../templates/guides/command-line.md.tmpl")
 	if err != nil {

@@ -46,7 +46,7 @@ func initCommand() *cobra.Command {
 			if d.Address, err = parseAddress(address, apiPort); err != nil {
 				return err
 			}
-			d.Others, _ = machineAddresses() // without any there is --address
+			d.Others, _ = hostAddresses() // without any there is --address
 			if err := d.Make(cmd.Context()); err != nil {
 				return err
 			}

@@ -105,11 +105,11 @@ func TestInitCreatesTwoDirectorsForOneClient(t *testing.T) {
 				t.Errorf("with the %s: %v", name, err)
 			}
 		}
-		stranger, err := client.New(client.Config{Endpoint: endpoint, CACert: ca})
+		anonymous, err := client.New(client.Config{Endpoint: endpoint, CACert: ca})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := stranger.Status(t.Context()); !client.IsStatus(err, 401) {
+		if _, err := anonymous.Status(t.Context()); !client.IsStatus(err, 401) {
 			t.Errorf("without either: %v", err)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// logPatience is how long a goroutine waits for its line to be written. Later lines do not wait until it is.
-	logPatience = 10 * time.Millisecond
+	// logWriteTimeout is how long a goroutine waits for its line to be written. Later lines do not wait until it is.
+	logWriteTimeout = 10 * time.Millisecond
 	// logBacklog bounds the bytes that wait for a blocked reader.
 	logBacklog = 1 << 20
 	// logFlushTimeout is how long an exiting process waits for the backlog.
@@ -46,7 +46,7 @@ func (o *logOutput) Write(line []byte) (int, error) {
 	}
 	o.mu.Unlock()
 	if !behind {
-		o.flush(logPatience)
+		o.flush(logWriteTimeout)
 	}
 	return len(line), nil
 }

@@ -19,7 +19,7 @@ func TestBlockedLogDelaysOneLineAndCountsWhatItDrops(t *testing.T) {
 		for range logBacklog/len(line) + 7 {
 			_, _ = io.WriteString(o, line)
 		}
-		if waited := time.Since(began); waited != logPatience {
+		if waited := time.Since(began); waited != logWriteTimeout {
 			t.Errorf("the writers waited for %s", waited)
 		}
 		go func() {

@@ -82,17 +82,17 @@ func TestWatchdogBearsAnUpgradeBetweenTwoMessages(t *testing.T) {
 	}
 }
 
-// atWork is a healthy agent.
-type atWork struct {
+// healthyAgent is a healthy agent.
+type healthyAgent struct {
 	started  chan struct{}
 	warnings func() []string
 	delay    time.Duration
 }
 
-func (a atWork) Started() <-chan struct{}     { return a.started }
-func (a atWork) WithdrawDelay() time.Duration { return a.delay }
-func (a atWork) Alive()                       {}
-func (a atWork) Warnings() []string           { return a.warnings() }
+func (a healthyAgent) Started() <-chan struct{}     { return a.started }
+func (a healthyAgent) WithdrawDelay() time.Duration { return a.delay }
+func (a healthyAgent) Alive()                       {}
+func (a healthyAgent) Warnings() []string           { return a.warnings() }
 
 // Not parallel, because it changes the environment.
 func TestServiceStatusContainsWarnings(t *testing.T) {
@@ -105,18 +105,18 @@ func TestServiceStatusContainsWarnings(t *testing.T) {
 	t.Setenv("NOTIFY_SOCKET", path)
 	started := make(chan struct{})
 	close(started)
-	var mended atomic.Bool
-	a := atWork{started, func() []string {
-		if mended.Load() {
+	var fixed atomic.Bool
+	a := healthyAgent{started, func() []string {
+		if fixed.Load() {
 			return nil
 		}
 		return []string{"the port is in use", "a certificate ends"}
 	}, time.Minute}
 	ctx, end := context.WithCancel(t.Context())
 	defer end()
-	told := make(chan struct{})
+	notified := make(chan struct{})
 	go func() {
-		defer close(told)
+		defer close(notified)
 		notifyManager(ctx, a, slog.New(slog.DiscardHandler))
 	}()
 	buffer := make([]byte, 1024)
@@ -126,16 +126,16 @@ func TestServiceStatusContainsWarnings(t *testing.T) {
 		if got := string(buffer[:n]); err != nil || got != want {
 			t.Fatalf("told %q (%v), want %q", got, err, want)
 		}
-		mended.Store(want != "READY=1")
+		fixed.Store(want != "READY=1")
 		if want == "STATUS=" {
 			end()
 		}
 	}
-	<-told
+	<-notified
 }
 
 // Not parallel, because it changes the environment.
-func TestServiceManagerIsNotifiedOfAStopOnlyWhenTheProcessEnds(t *testing.T) {
+func TestServiceManagerIsNotifiedOfAStopOnlyOnExit(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "notify")
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
@@ -156,22 +156,22 @@ func TestServiceManagerIsNotifiedOfAStopOnlyWhenTheProcessEnds(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			ctx, end := context.WithCancelCause(t.Context())
-			told := make(chan struct{})
+			notified := make(chan struct{})
 			go func() {
-				defer close(told)
-				notifyManager(ctx, atWork{started, func() []string { return nil }, 0}, slog.New(slog.DiscardHandler))
+				defer close(notified)
+				notifyManager(ctx, healthyAgent{started, func() []string { return nil }, 0}, slog.New(slog.DiscardHandler))
 			}()
 			buffer := make([]byte, 1024)
 			var got []string
-			read := func(patience time.Duration) {
-				_ = manager.SetReadDeadline(time.Now().Add(patience))
+			read := func(timeout time.Duration) {
+				_ = manager.SetReadDeadline(time.Now().Add(timeout))
 				if n, err := manager.Read(buffer); err == nil {
 					got = append(got, string(buffer[:n]))
 				}
 			}
 			read(20 * time.Second)
 			end(tt.cause)
-			<-told
+			<-notified
 			read(50 * time.Millisecond) // earlier messages have arrived by now
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("told (-want +got):\n%s", diff)

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestJournalIsToldPriorities(t *testing.T) {
+func TestJournalReceivesPriorities(t *testing.T) {
 	t.Parallel()
 	var got strings.Builder
 	log := slog.New(newPriorityHandler(&got, func(w io.Writer) slog.Handler {

@@ -28,7 +28,7 @@ func runCommand() *cobra.Command {
 		Short: "Run the agent in the foreground",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			asked := onUpgradeSignal()
+			requests := onUpgradeSignal()
 			from, err := handover.FromEnvironment()
 			if err != nil {
 				return err
@@ -40,7 +40,7 @@ func runCommand() *cobra.Command {
 				}
 				return err
 			}
-			leaveRoomForAdverts()
+			raiseGOMAXPROCS()
 			level := &slog.LevelVar{}
 			output := &logOutput{to: os.Stderr}
 			defer output.flush(logFlushTimeout)
@@ -65,7 +65,7 @@ func runCommand() *cobra.Command {
 			}
 			a, err := newAgent(cmd.Context(), c, from, log)
 			for err == nil {
-				err = runOne(cmd.Context(), a, next, asked, reload, log)
+				err = runOne(cmd.Context(), a, next, requests, reload, log)
 				switch {
 				case errors.Is(err, agent.ErrHandedOver):
 					return nil
@@ -107,20 +107,20 @@ func runOne(
 	ctx context.Context,
 	a *agent.Agent,
 	next handover.Program,
-	asked <-chan os.Signal,
+	requests <-chan os.Signal,
 	reload func() (config.Config, error),
 	log *slog.Logger,
 ) (err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	var telling sync.WaitGroup
-	telling.Go(func() { notifyManager(ctx, a, log) })
+	var notifying sync.WaitGroup
+	notifying.Go(func() { notifyManager(ctx, a, log) })
 	a.Upgradable(next, func(pid int) { notifyOfSuccessor(pid, log) })
-	telling.Go(func() { upgradeWhenAsked(ctx, a, asked) })
+	notifying.Go(func() { upgradeOnSignal(ctx, a, requests) })
 	stop := serveReloads(ctx, a, reload, log)
 	defer func() {
 		cancel(err)
 		stop()
-		telling.Wait()
+		notifying.Wait()
 	}()
 	return a.Run(ctx)
 }

@@ -139,7 +139,7 @@ func statusCommand() *cobra.Command {
 			}
 			wrong, err := reportWhenWell(cmd.Context(), view.ScreenOf(cmd.OutOrStdout()), wait, report)
 			if err == nil && wrong && check {
-				return isIll
+				return exitUnhealthy
 			}
 			return err
 		},

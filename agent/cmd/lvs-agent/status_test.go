@@ -25,7 +25,7 @@ func statusAt(t *testing.T, path, name string) {
 	t.Cleanup(func() { _ = server.Close() })
 }
 
-func TestStatusOfTheClusterIsWhatOneDirectorKnows(t *testing.T) {
+func TestClusterStatusComesFromOneDirector(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "api.sock")
 	socket, err := net.Listen("unix", path)
@@ -40,9 +40,9 @@ func TestStatusOfTheClusterIsWhatOneDirectorKnows(t *testing.T) {
 	})}
 	go func() { _ = server.Serve(socket) }()
 	t.Cleanup(func() { _ = server.Close() })
-	said, err := command(t, "status", "--cluster", "unix://"+path)
-	if err != nil || !strings.HasPrefix(said, "d2 cannot be reached\n") || !strings.Contains(said, "d2  connection refused") {
-		t.Errorf("it says %q, %v", said, err)
+	output, err := command(t, "status", "--cluster", "unix://"+path)
+	if err != nil || !strings.HasPrefix(output, "d2 cannot be reached\n") || !strings.Contains(output, "d2  connection refused") {
+		t.Errorf("it says %q, %v", output, err)
 	}
 	if _, err := command(t, "status", "--cluster", "--check", "unix://"+path); err == nil {
 		t.Error("a director is missing, and --check does not fail")
@@ -66,16 +66,16 @@ func TestCommandsFindTheLocalAgent(t *testing.T) {
 	statusAt(t, filepath.Join(dir, "api.sock"), "here")
 	statusAt(t, filepath.Join(dir, "other.sock"), "other")
 	other := "unix://" + filepath.Join(dir, "other.sock")
-	said, err := command(t, "status", "--config", file)
-	if err != nil || !strings.HasPrefix(said, "here ") || !strings.Contains(said, "WARNING: the certificate ends\n") {
-		t.Errorf("it says %q, %v", said, err)
+	output, err := command(t, "status", "--config", file)
+	if err != nil || !strings.HasPrefix(output, "here ") || !strings.Contains(output, "WARNING: the certificate ends\n") {
+		t.Errorf("it says %q, %v", output, err)
 	}
-	said, err = command(t, "status", "--config", file, "--endpoint", other)
-	if err != nil || !strings.HasPrefix(said, "other ") {
-		t.Errorf("with --endpoint it says %q, %v", said, err)
+	output, err = command(t, "status", "--config", file, "--endpoint", other)
+	if err != nil || !strings.HasPrefix(output, "other ") {
+		t.Errorf("with --endpoint it says %q, %v", output, err)
 	}
 	t.Setenv("LVS_ENDPOINT", other)
-	if said, err := command(t, "status", "--config", file); err != nil || !strings.HasPrefix(said, "other ") {
-		t.Errorf("with LVS_ENDPOINT it says %q, %v", said, err)
+	if output, err := command(t, "status", "--config", file); err != nil || !strings.HasPrefix(output, "other ") {
+		t.Errorf("with LVS_ENDPOINT it says %q, %v", output, err)
 	}
 }

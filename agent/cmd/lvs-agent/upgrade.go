@@ -66,16 +66,16 @@ func currentProgram(capabilities []uintptr) handover.Program {
 
 // onUpgradeSignal returns a channel for SIGUSR2. After the call the signal no longer terminates this process.
 func onUpgradeSignal() <-chan os.Signal {
-	asked := make(chan os.Signal, 1)
-	signal.Notify(asked, syscall.SIGUSR2)
-	return asked
+	requests := make(chan os.Signal, 1)
+	signal.Notify(requests, syscall.SIGUSR2)
+	return requests
 }
 
-// upgradeWhenAsked upgrades the agent after each signal, until ctx is canceled. The agent logs the result.
-func upgradeWhenAsked(ctx context.Context, a *agent.Agent, asked <-chan os.Signal) {
+// upgradeOnSignal upgrades the agent after each signal, until ctx is canceled. The agent logs the result.
+func upgradeOnSignal(ctx context.Context, a *agent.Agent, requests <-chan os.Signal) {
 	for {
 		select {
-		case <-asked:
+		case <-requests:
 			_, _ = a.Upgrade(ctx)
 		case <-ctx.Done():
 			return
