@@ -17,8 +17,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// answer is the status of a director, or why there is none.
-type answer struct {
+// directorStatus is the status of a director, or why there is none.
+type directorStatus struct {
 	name   string
 	status *spec.Status
 	err    error
@@ -28,30 +28,30 @@ type answer struct {
 
 // Query reads the status of all directors concurrently.
 func Query(ctx context.Context, directors []*client.Client, endpoints []string) Cluster {
-	answers := make(Cluster, len(directors))
-	var asking sync.WaitGroup
+	responses := make(Cluster, len(directors))
+	var wg sync.WaitGroup
 	for i, d := range directors {
-		asking.Go(func() {
+		wg.Go(func() {
 			status, err := d.Status(ctx)
 			_, address, _ := strings.Cut(endpoints[i], "://")
-			answers[i] = answer{name: cmp.Or(address, endpoints[i]), status: status, err: err}
+			responses[i] = directorStatus{name: cmp.Or(address, endpoints[i]), status: status, err: err}
 			if err == nil {
-				answers[i].name = status.Name
-				answers[i].snapshot, answers[i].err = d.Snapshot(ctx)
+				responses[i].name = status.Name
+				responses[i].snapshot, responses[i].err = d.Snapshot(ctx)
 			}
 		})
 	}
-	asking.Wait()
-	return answers
+	wg.Wait()
+	return responses
 }
 
 // Cluster holds the responses of several directors.
-type Cluster []answer
+type Cluster []directorStatus
 
 // ClusterOf returns the directors as one of them reports them.
 func ClusterOf(seen spec.Cluster) (all Cluster) {
 	for _, d := range seen.Directors {
-		a := answer{name: d.Name, status: d.Status}
+		a := directorStatus{name: d.Name, status: d.Status}
 		if d.Status == nil {
 			a.err = errors.New(d.Error)
 		}
@@ -111,11 +111,11 @@ func (c Cluster) names(list func(*spec.Status) []string) []string {
 // print prints the directors side by side: a row for each object, and a column for each director.
 func (c Cluster) print(to Screen, served *spec.Serving) {
 	verdict := c.verdict(served)
-	to.paragraph(colourOfVerdict(verdict), verdict)
+	to.paragraph(verdictColor(verdict), verdict)
 	printServing(to, served)
 	fmt.Fprintln(to)
 
-	directors := table{states: 1, until: 2, paint: colourOfVerdict}
+	directors := table{states: 1, until: 2, paint: verdictColor}
 	names := make([]string, len(c))
 	for i, a := range c {
 		names[i] = a.name
@@ -157,8 +157,8 @@ func (c Cluster) print(to Screen, served *spec.Serving) {
 		servers := c.names(func(s *spec.Status) []string { return slices.Collect(maps.Keys(s.VirtualServers[name].RealServers)) })
 		for _, server := range servers {
 			row(&services, []string{"", server}, func(s *spec.Status) string {
-				r, there := s.VirtualServers[name].RealServers[server]
-				if !there {
+				r, exists := s.VirtualServers[name].RealServers[server]
+				if !exists {
 					return "-"
 				}
 				if r.Drain != nil {
@@ -177,7 +177,7 @@ func (c Cluster) print(to Screen, served *spec.Serving) {
 }
 
 // state describes a director's health, or why it did not respond.
-func (a answer) state() string {
+func (a directorStatus) state() string {
 	if unreachable, is := errors.AsType[*client.UnreachableError](a.err); is {
 		return unreachable.Reason()
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 // director returns the response of a director that has web in that state, with one real server.
-func director(name string, state spec.InstanceState, connections uint64) answer {
-	return answer{name: name, status: &spec.Status{
+func director(name string, state spec.InstanceState, connections uint64) directorStatus {
+	return directorStatus{name: name, status: &spec.Status{
 		Name: name, IPVS: spec.IPVSStatus{Available: true},
 		VRRPInstances: map[string]spec.VRRPInstanceStatus{"web": {VRRPInstanceState: spec.VRRPInstanceState{State: state}}},
 		VirtualServers: map[string]spec.VirtualServerStatus{"web": {
@@ -56,9 +56,9 @@ web                            up                      up
 	}
 }
 
-func TestClusterIsAnErrorIfNobodyAnswers(t *testing.T) {
+func TestClusterIsAnErrorIfNoDirectorResponds(t *testing.T) {
 	t.Parallel()
-	dead := answer{name: "192.0.2.12:8443", err: errors.New("no answer")}
+	dead := directorStatus{name: "192.0.2.12:8443", err: errors.New("no answer")}
 	if err := (Cluster{dead}).Err(); err == nil {
 		t.Error("nobody answers, and that is no error")
 	}

@@ -21,8 +21,8 @@ type Screen struct {
 	io.Writer
 	// columns is the terminal width, or 0 if it is unlimited.
 	columns int
-	// colours enables colored output. Color is never the only indicator.
-	colours bool
+	// colors enables colored output. Color is never the only indicator.
+	colors bool
 }
 
 // ScreenOf returns the screen that a writer writes to. A pipe or a file has neither width nor colors.
@@ -39,34 +39,34 @@ func ScreenOf(w io.Writer) Screen {
 	return Screen{w, int(size.Col), kind != "" && kind != "dumb" && os.Getenv("NO_COLOR") == ""}
 }
 
-// colour is a text style, as an SGR parameter (ECMA-48).
-type colour string
+// color is a text style, as an SGR parameter (ECMA-48).
+type color string
 
 // The colors.
 const (
-	plain  colour = ""
-	bold   colour = "1"
-	red    colour = "31"
-	green  colour = "32"
-	yellow colour = "33"
+	plain  color = ""
+	bold   color = "1"
+	red    color = "31"
+	green  color = "32"
+	yellow color = "33"
 )
 
-func (s Screen) paint(c colour, text string) string {
-	if c == plain || !s.colours || text == "" {
+func (s Screen) paint(c color, text string) string {
+	if c == plain || !s.colors || text == "" {
 		return text
 	}
 	return "\x1b[" + string(c) + "m" + text + "\x1b[0m"
 }
 
 // paragraph prints text, wrapped to the screen's width.
-func (s Screen) paragraph(c colour, text string) {
+func (s Screen) paragraph(c color, text string) {
 	for _, line := range wrap(spec.Printable(text), s.columns) {
 		fmt.Fprintln(s, s.paint(c, line))
 	}
 }
 
 // warning prints a warning and its fix after a label.
-func (s Screen) warning(c colour, label string, w spec.Warning) {
+func (s Screen) warning(c color, label string, w spec.Warning) {
 	text, commands := w.Parts()
 	s.paragraph(c, label+text)
 	s.commands(commands)
@@ -85,7 +85,7 @@ type table struct {
 	rows [][]string
 	// Cells in the column range from states to until are colored by paint, or by the state that they start with.
 	states, until int
-	paint         func(string) colour
+	paint         func(string) color
 	// noted means that the last column contains sentences. nested means that each row uses only one of the first two cells.
 	noted, nested bool
 	// commands are printed below the row with that index.
@@ -125,10 +125,10 @@ func (s Screen) table(t table) {
 	}
 	paint := t.paint
 	if paint == nil {
-		paint = colourOfState
+		paint = stateColor
 	}
 	for n, line := range lines {
-		about := func(i int, text string) colour {
+		about := func(i int, text string) color {
 			switch {
 			case n < heads:
 				return bold
@@ -165,7 +165,7 @@ func nest(lines [][]string) (nested [][]string) {
 }
 
 // row prints cells side by side.
-func (s Screen) row(cells []string, widths []int, colourOf func(int, string) colour) {
+func (s Screen) row(cells []string, widths []int, colorOf func(int, string) color) {
 	wrapped := make([][]string, len(cells))
 	height := 1
 	for i, text := range cells {
@@ -176,7 +176,7 @@ func (s Screen) row(cells []string, widths []int, colourOf func(int, string) col
 		line, blanks := "", 0
 		for i, parts := range wrapped {
 			if n < len(parts) && parts[n] != "" {
-				line += strings.Repeat(" ", blanks) + s.paint(colourOf(i, cells[i]), parts[n])
+				line += strings.Repeat(" ", blanks) + s.paint(colorOf(i, cells[i]), parts[n])
 				blanks = -runewidth.StringWidth(parts[n])
 			}
 			blanks += widths[i] + gap
@@ -194,7 +194,7 @@ func fit(lines [][]string, columns, names, room int) (widths []int, readable boo
 			widths[i] = max(widths[i], runewidth.StringWidth(text))
 			indent := len(text) - len(strings.TrimLeft(text, " "))
 			for word := range strings.FieldsSeq(text) {
-				words[i] = max(words[i], indent+leastWidth(word))
+				words[i] = max(words[i], indent+minWidth(word))
 			}
 		}
 	}
@@ -227,8 +227,8 @@ func narrow(widths, least []int, room int) {
 	}
 }
 
-// leastWidth returns the minimum column width for a word. Long words can break after punctuation.
-func leastWidth(word string) (least int) {
+// minWidth returns the minimum column width for a word. Long words can break after punctuation.
+func minWidth(word string) (least int) {
 	const long = 15 // maximum length of an IPv4 address
 	if runewidth.StringWidth(word) <= long {
 		return runewidth.StringWidth(word)
@@ -287,8 +287,8 @@ func wrap(text string, width int) (lines []string) {
 	return append(lines, indent+line)
 }
 
-// colourOfState returns the color of a text that begins with a state.
-func colourOfState(text string) colour {
+// stateColor returns the color of a text that begins with a state.
+func stateColor(text string) color {
 	state, more, _ := strings.Cut(text, ",")
 	switch state {
 	case spec.AllIsWell, spec.ServiceUp, spec.ServerHealthy, spec.Healthy.String(), string(spec.InstanceActive),

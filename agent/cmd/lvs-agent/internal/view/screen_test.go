@@ -68,10 +68,10 @@ shop-green-frontend      down       0
 // At any width, no line overflows, no text is lost, and the only escape sequences are colors.
 func TestTablesFitEveryWindow(t *testing.T) {
 	t.Parallel()
-	colours := regexp.MustCompile(`\x1b\[(1|31|32|33|0)m`)
+	colors := regexp.MustCompile(`\x1b\[(1|31|32|33|0)m`)
 	letters := func(text string) map[rune]int {
 		count := map[rune]int{}
-		for _, r := range colours.ReplaceAllString(text, "") {
+		for _, r := range colors.ReplaceAllString(text, "") {
 			if r != ' ' && r != '\n' {
 				count[r]++
 			}
@@ -89,7 +89,7 @@ func TestTablesFitEveryWindow(t *testing.T) {
 	for columns := 60; columns <= 200; columns++ {
 		text := show(columns)
 		for line := range strings.Lines(text) {
-			line = strings.TrimSuffix(colours.ReplaceAllString(line, ""), "\n")
+			line = strings.TrimSuffix(colors.ReplaceAllString(line, ""), "\n")
 			if strings.ContainsFunc(line, func(r rune) bool { return r < ' ' || r == 0x7f || r == '\u202e' }) {
 				t.Fatalf("%q sends more than text", line)
 			}
@@ -121,7 +121,7 @@ func TestWrap(t *testing.T) {
 }
 
 // Not parallel, because it changes the environment.
-func TestColoursAreForTerminalsThatHaveThem(t *testing.T) {
+func TestColorsRequireTerminalSupport(t *testing.T) {
 	read, write, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

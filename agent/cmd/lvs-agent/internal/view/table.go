@@ -14,7 +14,7 @@ import (
 // PrintStatus prints a status as tables. verdict may be nil. Ages are relative to now.
 func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time) {
 	troubles := strings.Trim(verdict.Troubles()+"; "+s.Troubles(), "; ")
-	to.table(table{rows: [][]string{{s.Name, cmp.Or(troubles, spec.AllIsWell)}}, states: 1, until: 2, paint: colourOfVerdict})
+	to.table(table{rows: [][]string{{s.Name, cmp.Or(troubles, spec.AllIsWell)}}, states: 1, until: 2, paint: verdictColor})
 	to.paragraph(plain, fmt.Sprintf("lvs-agent %s, %s data plane, IPVS %s, revision %d", s.Version, s.Dataplane,
 		ipvsVersion(s.IPVS), s.Revision))
 	if s.Degraded != "" {
@@ -57,7 +57,7 @@ func printServing(to Screen, verdict *spec.Serving) {
 	}
 }
 
-func colourOfVerdict(verdict string) colour {
+func verdictColor(verdict string) color {
 	if verdict == spec.AllIsWell {
 		return green
 	}

@@ -32,15 +32,15 @@ func Watch(ctx context.Context, terminal io.Writer, show func(Screen) error) err
 		if err != nil {
 			return errNoTerminal
 		}
-		var picture bytes.Buffer
+		var frame bytes.Buffer
 		on := ScreenOf(file)
-		on.Writer = &picture
+		on.Writer = &frame
 		if err := show(on); err != nil {
-			picture.Reset()
+			frame.Reset()
 			on.paragraph(red, err.Error()) // the next one may succeed
 		}
 		if ctx.Err() == nil { // discard an interrupted frame
-			if _, err := io.WriteString(file, redraw(picture.String(), int(size.Row))); err != nil {
+			if _, err := io.WriteString(file, redraw(frame.String(), int(size.Row))); err != nil {
 				return err
 			}
 		}

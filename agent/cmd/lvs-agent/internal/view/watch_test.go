@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestPictureFitsTheTerminal(t *testing.T) {
+func TestFrameFitsTheTerminal(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		text string
