@@ -346,7 +346,7 @@ func (f file) config() (Config, error) {
 // Validate reports all errors that can be detected without opening files or sockets.
 func (c Config) Validate() error {
 	var errs []error
-	refuse := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
+	reject := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 
 	word := func(key, value string, allowed ...string) {
 		for _, a := range allowed {
@@ -354,7 +354,7 @@ func (c Config) Validate() error {
 				return
 			}
 		}
-		refuse("%s: %q is not known: use %s", key, value, strings.Join(quoted(allowed), " or "))
+		reject("%s: %q is not known: use %s", key, value, strings.Join(quoted(allowed), " or "))
 	}
 	word("dataplane", c.Dataplane, DataplaneKernel, DataplaneMemory)
 	word("drift_policy", c.DriftPolicy, DriftRepair, DriftReport)
@@ -369,71 +369,71 @@ func (c Config) Validate() error {
 			word(fmt.Sprintf("auth.clients[%q]", name), c.Auth.Clients[name], ScopeRead, ScopeWrite)
 		}
 		if c.Auth.Clients != nil && (c.TLS == nil || c.TLS.ClientCAFile == "") {
-			refuse("auth.clients: client certificates require tls.client_ca_file: add it, or use token_file")
+			reject("auth.clients: client certificates require tls.client_ca_file: add it, or use token_file")
 		}
 		if c.Auth.Clients == nil && c.Auth.TokenFile == "" {
-			refuse("auth: no client could authenticate: add token_file = \"/etc/lvs-agent/tokens\"")
+			reject("auth: no client could authenticate: add token_file = \"/etc/lvs-agent/tokens\"")
 		}
 	}
 	if c.Name == "" || strings.ContainsAny(c.Name, " \t\r\n\"") {
-		refuse("name: %q is empty or contains whitespace or quotes", c.Name)
+		reject("name: %q is empty or contains whitespace or quotes", c.Name)
 	}
 	if c.ResyncInterval < time.Second {
-		refuse("resync_interval: %s is too short: use 1s or more", c.ResyncInterval)
+		reject("resync_interval: %s is too short: use 1s or more", c.ResyncInterval)
 	}
 	hold := func(key string, d time.Duration) {
 		if d < 0 || d > maxHold {
-			refuse("%s: %s is out of range: use 0s to %s", key, d, maxHold)
+			reject("%s: %s is out of range: use 0s to %s", key, d, maxHold)
 		}
 	}
 	hold("startup_hold", c.StartupHold)
 	hold("link_up_hold", c.LinkUpHold)
 	if d := c.AddressLifetime; d != 0 && (d < minAddressLifetime || d > maxAddressLifetime || d%time.Second != 0) {
-		refuse("address_lifetime: %s is out of range: use 5s to 1h in whole seconds, or 0s for VIPs that never expire", d)
+		reject("address_lifetime: %s is out of range: use 5s to 1h in whole seconds, or 0s for VIPs that never expire", d)
 	}
 	if c.Limits.Objects < 1 {
-		refuse("limits.objects: %d is out of range: use 1 or more", c.Limits.Objects)
+		reject("limits.objects: %d is out of range: use 1 or more", c.Limits.Objects)
 	}
 	if c.Limits.Connections < minConnections {
-		refuse("limits.connections: %d is out of range: use %d or more", c.Limits.Connections, minConnections)
+		reject("limits.connections: %d is out of range: use %d or more", c.Limits.Connections, minConnections)
 	}
 	if !filepath.IsAbs(c.StateDir) {
-		refuse("state_dir: %q is not an absolute path", c.StateDir)
+		reject("state_dir: %q is not an absolute path", c.StateDir)
 	}
 	if !filepath.IsAbs(c.Scripts.Directory) {
-		refuse("scripts.directory: %q is not an absolute path", c.Scripts.Directory)
+		reject("scripts.directory: %q is not an absolute path", c.Scripts.Directory)
 	}
 	for _, file := range c.TrackedFiles {
 		if err := spec.ValidateTrackedFile(file); err != nil {
-			refuse("tracked_files: %w", err)
+			reject("tracked_files: %w", err)
 		}
 	}
 	if d := c.Scripts.Limits.CPUTime; d < minScriptCPUTime || d > maxScriptCPUTime || d%time.Second != 0 {
-		refuse("scripts.cpu_time: %s is out of range: use %s to %s, in whole seconds", d, minScriptCPUTime, maxScriptCPUTime)
+		reject("scripts.cpu_time: %s is out of range: use %s to %s, in whole seconds", d, minScriptCPUTime, maxScriptCPUTime)
 	}
 	if n := c.Scripts.Limits.Memory; n < minScriptMemory || n > maxScriptMemory {
-		refuse("scripts.memory: %q is out of range: use 16MiB to 1024GiB", *c.Scripts.Memory)
+		reject("scripts.memory: %q is out of range: use 16MiB to 1024GiB", *c.Scripts.Memory)
 	}
 	if n := c.Scripts.Limits.Processes; n < minProcesses || n > maxProcesses {
-		refuse("scripts.processes: %d is out of range: use %d to %d", n, minProcesses, maxProcesses)
+		reject("scripts.processes: %d is out of range: use %d to %d", n, minProcesses, maxProcesses)
 	}
 	if err := c.validateListen(); err != nil {
 		errs = append(errs, err)
 	}
 	for _, wrong := range spec.Partners(c.Partners.Endpoints).Validate() {
-		refuse("partners.endpoints: %s", wrong.Detail)
+		reject("partners.endpoints: %s", wrong.Detail)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Partners.Endpoints)) {
 		if err := client.CheckEndpoint(c.Partners.Endpoints[name]); err != nil {
-			refuse("partners.endpoints[%q]: %w", name, err)
+			reject("partners.endpoints[%q]: %w", name, err)
 		}
 	}
 	if c.MetricsListen != "" {
 		switch host, err := hostPort(c.MetricsListen); {
 		case err != nil:
-			refuse("metrics.listen: %w", err)
-		case everyAddress(host):
-			refuse("metrics.listen: %s is a wildcard address, and this listener requires no token: use a specific address, such as 127.0.0.1%s", c.MetricsListen, c.MetricsListen[strings.LastIndexByte(c.MetricsListen, ':'):])
+			reject("metrics.listen: %w", err)
+		case isWildcard(host):
+			reject("metrics.listen: %s is a wildcard address, and this listener requires no token: use a specific address, such as 127.0.0.1%s", c.MetricsListen, c.MetricsListen[strings.LastIndexByte(c.MetricsListen, ':'):])
 		}
 	}
 	return errors.Join(errs...)
@@ -524,8 +524,8 @@ func hostPort(s string) (host string, err error) {
 	return host, nil
 }
 
-// everyAddress reports whether host is a wildcard listen address.
-func everyAddress(host string) bool {
+// isWildcard reports whether host is a wildcard listen address.
+func isWildcard(host string) bool {
 	if host == "" {
 		return true
 	}
@@ -547,14 +547,14 @@ func loopback(host string) bool {
 	return err == nil && a.IsLoopback()
 }
 
-// maxMistakes limits how many diagnostics an error lists. A file in the wrong format can produce one per line.
-const maxMistakes = 20
+// maxDiagnostics limits how many diagnostics an error lists. A file in the wrong format can produce one per line.
+const maxDiagnostics = 20
 
 // explain formats HCL diagnostics with their file, line and suggested fix.
 func explain(path string, diagnostics hcl.Diagnostics) error {
 	var errs []error
 	for i, d := range diagnostics {
-		if i == maxMistakes {
+		if i == maxDiagnostics {
 			errs = append(errs, fmt.Errorf("%s: %d more errors", path, len(diagnostics)-i))
 			break
 		}

@@ -144,7 +144,7 @@ func TestParseFillsInDefaults(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejects(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ src, want string }{
 		"a misspelt key, with its line and the nearest known": {"\nlisten_ = \"127.0.0.1:1\"", `agent.hcl:2: Unsupported argument: An argument named "listen_" is not expected here. Did you mean "listen"?`},

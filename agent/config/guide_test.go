@@ -19,7 +19,7 @@ var (
 )
 
 // The guide lists exactly the settings of agent.hcl. Each code span in its table is a default or a valid value.
-func TestGuideToTheFileIsTrue(t *testing.T) {
+func TestConfigGuideIsAccurate(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../templates/guides/agent-file.md.tmpl")
 	if err != nil {
@@ -56,7 +56,7 @@ func TestGuideToTheFileIsTrue(t *testing.T) {
 }
 
 // The packaged example is valid when uncommented, and its values are the defaults unless marked "such as".
-func TestExampleOfThePackagesIsTrue(t *testing.T) {
+func TestPackagedExampleIsAccurate(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../packaging/agent.hcl")
 	if err != nil {

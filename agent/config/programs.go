@@ -55,7 +55,7 @@ func decode(path string, src []byte, into *file) ([]Program, hcl.Diagnostics) {
 	if diagnostics.HasErrors() {
 		return nil, diagnostics
 	}
-	content, rest, mistakes := parsed.Body.PartialContent(programBlocks)
+	content, rest, diags := parsed.Body.PartialContent(programBlocks)
 	diagnostics = gohcl.DecodeBody(rest, nil, into)
 	var programs []Program
 	for _, block := range content.Blocks {
@@ -65,7 +65,7 @@ func decode(path string, src []byte, into *file) ([]Program, hcl.Diagnostics) {
 		}
 		programs = append(programs, p)
 	}
-	for _, d := range mistakes { // a block without a path, or with two
+	for _, d := range diags { // a block without a path, or with two
 		programs = append(programs, Program{Mistake: explain(path, hcl.Diagnostics{d})})
 	}
 	return programs, diagnostics

@@ -53,7 +53,7 @@ func TestLoadReadsTheSameHoweverTheFileWasSaved(t *testing.T) {
 	}
 }
 
-func TestParseRefusesDeepNesting(t *testing.T) {
+func TestParseRejectsDeepNesting(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	for name, part := range map[string]string{
@@ -91,10 +91,10 @@ func TestParseReadsALongFile(t *testing.T) {
 	}
 }
 
-func TestParseNamesTheFirstMistakes(t *testing.T) {
+func TestParseReportsTheFirstErrors(t *testing.T) {
 	t.Parallel()
 	_, err := Parse("agent.hcl", []byte(strings.Repeat("nme = 1\n", 1000)))
-	if err == nil || strings.Count(err.Error(), "\n") != maxMistakes || !strings.HasSuffix(err.Error(), " more errors") {
+	if err == nil || strings.Count(err.Error(), "\n") != maxDiagnostics || !strings.HasSuffix(err.Error(), " more errors") {
 		t.Errorf("error %v", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // Scripts share the agent's cgroup, and the Go runtime exits if it cannot start a thread. A script that starts when the
 // limit is reached briefly has twice the limit.
-func TestUnitLeavesTheAgentThreadsBesideItsScripts(t *testing.T) {
+func TestUnitTaskLimitCoversAgentAndScripts(t *testing.T) {
 	t.Parallel()
 	unit, err := os.ReadFile("../packaging/lvs-agent.service")
 	if err != nil {
