@@ -17,9 +17,9 @@ func between(t *testing.T) (*Successor, int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ended := make(chan struct{})
-	close(ended)
-	s := &Successor{conn: ours, ended: ended}
+	exited := make(chan struct{})
+	close(exited)
+	s := &Successor{conn: ours, exited: exited}
 	t.Cleanup(s.Release)
 	return s, theirs
 }
@@ -44,7 +44,7 @@ func TestStepsPassTheStateInOrder(t *testing.T) {
 	if p.Version() != "1" || p.StatePath() != "/state.db" {
 		t.Errorf("offered are version %q and %q", p.Version(), p.StatePath())
 	}
-	if _, there := p.Listener("api"); there {
+	if _, exists := p.Listener("api"); exists {
 		t.Error("a socket that nobody offered is there")
 	}
 	if err := p.Confirm(Prepared, "2"); err != nil {
@@ -79,7 +79,7 @@ func TestStepsPassTheStateInOrder(t *testing.T) {
 }
 
 // The other program may be another version, or no agent at all.
-func TestInvalidOffersAreRefusedWithAReason(t *testing.T) {
+func TestInvalidOffersAreRejectedWithAReason(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		offer, want string

@@ -41,7 +41,7 @@ type Successor struct {
 	conn    *connection
 	process *os.Process
 	version string
-	ended   <-chan struct{} // closed when the process exits
+	exited  <-chan struct{} // closed when the process exits
 }
 
 // Start starts a process to take over the state at the given path, and offers it the sockets.
@@ -83,7 +83,7 @@ func Start(p Program, place string, sockets []Listener) (_ *Successor, err error
 	if err != nil {
 		return nil, errors.Join(err, syscall.Kill(pid, syscall.SIGKILL))
 	}
-	s := &Successor{conn: ours, process: process, ended: processEnded(process)}
+	s := &Successor{conn: ours, process: process, exited: processExited(process)}
 	if err := ours.send(
 		message{Step: Offer, Protocol: Protocol, Version: p.Version, StatePath: place, Listeners: names},
 		nil,
@@ -94,8 +94,8 @@ func Start(p Program, place string, sockets []Listener) (_ *Successor, err error
 	return s, nil
 }
 
-// processEnded returns a channel that is closed when p exits. p is not a child of this process.
-func processEnded(p *os.Process) <-chan struct{} {
+// processExited returns a channel that is closed when p exits. p is not a child of this process.
+func processExited(p *os.Process) <-chan struct{} {
 	gone := make(chan struct{})
 	go func() {
 		defer close(gone)
@@ -158,7 +158,7 @@ func (s *Successor) Await(ctx context.Context, step Step, atMost time.Duration) 
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("the new agent was not %s within %s", step, spec.Duration(atMost))
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):
-		return s.explainEnd(step)
+		return s.explainExit(step)
 	case err != nil:
 		return err
 	case m.Step == Refused:
@@ -175,10 +175,10 @@ func (s *Successor) Await(ctx context.Context, step Step, atMost time.Duration) 
 // goneTimeout bounds the wait for a process that has closed its connection.
 const goneTimeout = time.Second
 
-// explainEnd returns why the new process has closed its connection.
-func (s *Successor) explainEnd(step Step) error {
+// explainExit returns why the new process has closed its connection.
+func (s *Successor) explainExit(step Step) error {
 	select {
-	case <-s.ended:
+	case <-s.exited:
 		return fmt.Errorf(
 			"the new agent exited before it was %s: see its log; a version that cannot take over never reports that it is %[1]s",
 			step,
@@ -191,7 +191,7 @@ func (s *Successor) explainEnd(step Step) error {
 // Kill kills the new process and waits for it to exit.
 func (s *Successor) Kill() {
 	_ = s.process.Kill() // it may already have exited
-	<-s.ended
+	<-s.exited
 	_ = s.conn.conn.Close()
 }
 
