@@ -19,8 +19,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// patience is the timeout for expected events. It is long because the host may be busy.
-const patience = 30 * time.Second
+// waitTimeout is the timeout for expected events. It is long because the host may be busy.
+const waitTimeout = 30 * time.Second
 
 // director is a host with an agent, which is replaced by new processes.
 type director struct {
@@ -137,7 +137,7 @@ func (d *director) log() string {
 }
 
 func (d *director) client() *http.Client {
-	return &http.Client{Timeout: patience, Transport: &http.Transport{
+	return &http.Client{Timeout: waitTimeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "unix", filepath.Join(d.dir, "agent.sock"))
@@ -145,7 +145,7 @@ func (d *director) client() *http.Client {
 	}}
 }
 
-func (d *director) call(method, path, body string) (status int, answer string, err error) {
+func (d *director) call(method, path, body string) (status int, reply string, err error) {
 	request, err := http.NewRequestWithContext(d.t.Context(), method, "http://director"+path, strings.NewReader(body))
 	if err != nil {
 		return 0, "", err
@@ -161,18 +161,18 @@ func (d *director) call(method, path, body string) (status int, answer string, e
 
 func (d *director) put(path, body string) {
 	d.t.Helper()
-	status, answer, err := d.call(http.MethodPut, path, body)
+	status, response, err := d.call(http.MethodPut, path, body)
 	if err != nil || status != http.StatusCreated && status != http.StatusOK {
-		d.t.Fatalf("PUT %s: %d %s %v", path, status, answer, err)
+		d.t.Fatalf("PUT %s: %d %s %v", path, status, response, err)
 	}
 }
 
 // status returns the director's status.
 func (d *director) status() (s spec.Status) {
 	d.t.Helper()
-	_, answer, err := d.call(http.MethodGet, "/v1/status", "")
+	_, response, err := d.call(http.MethodGet, "/v1/status", "")
 	if err == nil {
-		err = spec.DecodeAnswer(strings.NewReader(answer), &s)
+		err = spec.DecodeAnswer(strings.NewReader(response), &s)
 	}
 	if err != nil {
 		d.t.Fatal(err)
@@ -187,7 +187,7 @@ func (d *director) web() spec.VRRPInstanceStatus {
 }
 
 // tryUpgrade runs `lvs-agent upgrade` and returns its output.
-func (d *director) tryUpgrade() (said string, err error) {
+func (d *director) tryUpgrade() (output string, err error) {
 	out, err := exec.CommandContext(
 		d.t.Context(),
 		lab.Program("lvs-agent"),
@@ -201,15 +201,15 @@ func (d *director) tryUpgrade() (said string, err error) {
 // upgrade upgrades the agent, and returns when the old process has exited.
 func (d *director) upgrade() {
 	d.t.Helper()
-	said, err := d.tryUpgrade()
+	output, err := d.tryUpgrade()
 	if err != nil {
-		d.t.Fatalf("upgrade %s: %v\n%s", d.host.Name(), err, said)
+		d.t.Fatalf("upgrade %s: %v\n%s", d.host.Name(), err, output)
 	}
 	before := d.pid
 	if d.pid, err = strconv.Atoi(
-		strings.TrimSpace(said[strings.LastIndex(strings.TrimSpace(said), " ")+1:]),
+		strings.TrimSpace(output[strings.LastIndex(strings.TrimSpace(output), " ")+1:]),
 	); err != nil {
-		d.t.Fatalf("it said %q", said)
+		d.t.Fatalf("it said %q", output)
 	}
 	if d.pid == before {
 		d.t.Fatalf("process %d took over from itself", before)
@@ -232,7 +232,7 @@ func runs(pid int) bool {
 
 func (d *director) await(what string, is func() bool) {
 	d.t.Helper()
-	for deadline := time.Now().Add(patience); !is(); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); !is(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			d.t.Fatalf("waited in vain until %s\n%s", what, d.log())
 		}

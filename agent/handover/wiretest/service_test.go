@@ -18,8 +18,8 @@ const nobody = 65534
 
 // manager receives the messages of sd_notify(3).
 type manager struct {
-	mu   sync.Mutex
-	told []string
+	mu       sync.Mutex
+	messages []string
 }
 
 func startManager(t *testing.T, path string) *manager {
@@ -41,7 +41,7 @@ func startManager(t *testing.T, path string) *manager {
 				return // closed
 			}
 			m.mu.Lock()
-			m.told = append(m.told, strings.Split(string(buffer[:n]), "\n")[0])
+			m.messages = append(m.messages, strings.Split(string(buffer[:n]), "\n")[0])
 			m.mu.Unlock()
 		}
 	})
@@ -52,11 +52,11 @@ func startManager(t *testing.T, path string) *manager {
 	return m
 }
 
-// heard returns the distinct messages in order, and whether there were any for the watchdog.
-func (m *manager) heard() (states string, watchdog bool) {
+// received returns the distinct messages in order, and whether there were any for the watchdog.
+func (m *manager) received() (states string, watchdog bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, state := range m.told {
+	for _, state := range m.messages {
 		if state == "WATCHDOG=1" {
 			watchdog = true
 			continue
@@ -82,7 +82,7 @@ func parent(t *testing.T, pid int) (of int) {
 func (m *manager) forget() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.told = nil
+	m.messages = nil
 }
 
 // The agent runs like its service: as an ordinary user with ambient capabilities, which its programs do not get. The
@@ -123,7 +123,7 @@ func TestUpgrade_ServiceKeepsCapabilitiesAndNotifiesItsManager(t *testing.T) {
 	manager := parent(t, d.pid)
 	d.await(
 		"the watchdog is told",
-		func() bool { states, watchdog := m.heard(); return states == "READY=1" && watchdog },
+		func() bool { states, watchdog := m.received(); return states == "READY=1" && watchdog },
 	)
 	for range 2 {
 		m.forget()
@@ -134,7 +134,7 @@ func TestUpgrade_ServiceKeepsCapabilitiesAndNotifiesItsManager(t *testing.T) {
 		}
 		d.await(
 			"the manager knows the next one, which tells its watchdog",
-			func() bool { states, watchdog := m.heard(); return states == want && watchdog },
+			func() bool { states, watchdog := m.received(); return states == want && watchdog },
 		)
 	}
 	if got := d.web(); got.State != "active" {
@@ -158,10 +158,10 @@ func TestUpgrade_ServiceKeepsCapabilitiesAndNotifiesItsManager(t *testing.T) {
 	}
 	d.await("another one took over", func() bool { return !runs(d.pid) })
 	d.await("the manager knows it", func() bool {
-		states, _ := m.heard()
+		states, _ := m.received()
 		return strings.HasPrefix(states, "MAINPID=") && strings.HasSuffix(states, " READY=1")
 	})
-	states, _ := m.heard()
+	states, _ := m.received()
 	if _, err := fmt.Sscanf(states, "MAINPID=%d READY=1", &d.pid); err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestUpgrade_ServiceKeepsCapabilitiesAndNotifiesItsManager(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.await("it stopped", func() bool { return !runs(d.pid) })
-	d.await("the manager knows it", func() bool { states, _ := m.heard(); return states == "STOPPING=1" })
+	d.await("the manager knows it", func() bool { states, _ := m.received(); return states == "STOPPING=1" })
 	if all, err := d.host.Addresses(); err != nil || strings.Contains(fmt.Sprint(all), "192.0.2.100") {
 		t.Errorf("what stopped in order left %v, %v", all, err)
 	}

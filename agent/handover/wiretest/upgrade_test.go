@@ -65,11 +65,11 @@ func TestUpgrade_IsInvisibleToKeepalivedAndClients(t *testing.T) {
 	begun := len(wire.of(51))
 
 	stop := make(chan struct{})
-	var asking sync.WaitGroup
-	var asked [2]int
+	var wg sync.WaitGroup
+	var requests [2]int
 	for i, change := range []bool{false, true} {
-		asking.Go(func() {
-			for ; ; asked[i]++ {
+		wg.Go(func() {
+			for ; ; requests[i]++ {
 				select {
 				case <-stop:
 					return
@@ -77,9 +77,9 @@ func TestUpgrade_IsInvisibleToKeepalivedAndClients(t *testing.T) {
 				}
 				method, path, body := http.MethodGet, "/v1/snapshot", ""
 				if change {
-					method, path, body = http.MethodPut, fmt.Sprintf("/v1/check-scripts/s%d", asked[i]), script
+					method, path, body = http.MethodPut, fmt.Sprintf("/v1/check-scripts/s%d", requests[i]), script
 				}
-				status, answer, err := d.call(method, path, body)
+				status, response, err := d.call(method, path, body)
 				if err != nil || status/100 != 2 {
 					t.Errorf(
 						"%s: %s %s: %d %s %v",
@@ -87,7 +87,7 @@ func TestUpgrade_IsInvisibleToKeepalivedAndClients(t *testing.T) {
 						method,
 						path,
 						status,
-						answer,
+						response,
 						err,
 					)
 					return
@@ -102,7 +102,7 @@ func TestUpgrade_IsInvisibleToKeepalivedAndClients(t *testing.T) {
 		time.Sleep(3 * interval)
 	}
 	close(stop)
-	asking.Wait()
+	wg.Wait()
 
 	adverts := wire.of(51)[begun:]
 	for _, a := range adverts {
@@ -115,8 +115,8 @@ func TestUpgrade_IsInvisibleToKeepalivedAndClients(t *testing.T) {
 		upgrades,
 		len(adverts),
 		longestGap(adverts),
-		asked[0],
-		asked[1],
+		requests[0],
+		requests[1],
 	)
 	if log := k.Log(); strings.Contains(log, "Entering MASTER STATE") {
 		t.Errorf("keepalived took over:\n%s", log)
@@ -126,8 +126,8 @@ func TestUpgrade_IsInvisibleToKeepalivedAndClients(t *testing.T) {
 	if want.Path = got.Path; got.VRRPInstanceState != want.VRRPInstanceState { // the new process queries its witness again
 		t.Errorf("%+v became %+v", want, got)
 	}
-	if got := len(after.CheckScripts); got != asked[1] {
-		t.Errorf("of %d scripts that were put %d are there", asked[1], got)
+	if got := len(after.CheckScripts); got != requests[1] {
+		t.Errorf("of %d scripts that were put %d are there", requests[1], got)
 	}
 	if has, err := d.host.Has(netip.MustParseAddr("192.0.2.100")); err != nil || !has {
 		t.Errorf("the address is there: %t, %v", has, err)
@@ -222,7 +222,7 @@ func TestUpgrade_OldAgentContinuesIfTheNewOneFails(t *testing.T) {
 	agent := lab.Program("lvs-agent")
 	for name, tt := range map[string]struct {
 		spoil func()
-		mend  func()
+		fix   func()
 		want  string
 	}{
 		"it ends at once":      {spoil: func() { d.installScript("exit 3") }, want: "the new agent exited before it was prepared"},
@@ -248,28 +248,28 @@ func TestUpgrade_OldAgentContinuesIfTheNewOneFails(t *testing.T) {
 			},
 			want: "the new agent was not taken within 3s",
 		},
-		"its configuration is bad": {spoil: func() { d.configure("nonsense = 1") }, mend: func() { d.configure("") }, want: "nonsense"},
+		"its configuration is bad": {spoil: func() { d.configure("nonsense = 1") }, fix: func() { d.configure("") }, want: "nonsense"},
 	} {
 		before := d.status().Revision
 		tt.spoil()
-		said, err := d.tryUpgrade()
-		if err == nil || !strings.Contains(said, tt.want) {
-			t.Errorf("%s: it said %q (%v), want %q", name, said, err, tt.want)
+		output, err := d.tryUpgrade()
+		if err == nil || !strings.Contains(output, tt.want) {
+			t.Errorf("%s: it said %q (%v), want %q", name, output, err, tt.want)
 		}
-		if tt.mend != nil {
-			tt.mend()
+		if tt.fix != nil {
+			tt.fix()
 		}
 		if got := d.status().Revision; got != before {
 			t.Errorf("%s: revision %d became %d", name, before, got)
 		}
 		d.put("/v1/check-scripts/gateway", script)
-		if status, answer, err := d.call(
+		if status, response, err := d.call(
 			http.MethodDelete,
 			"/v1/check-scripts/gateway",
 			"",
 		); err != nil ||
 			status != http.StatusNoContent {
-			t.Errorf("%s: DELETE: %d %s %v", name, status, answer, err)
+			t.Errorf("%s: DELETE: %d %s %v", name, status, response, err)
 		}
 		d.install(agent)
 	}
