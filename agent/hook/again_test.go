@@ -23,7 +23,7 @@ func TestHooksContinueAfterARestartOfRun(t *testing.T) {
 	t.Cleanup(func() { _ = s.Close() })
 	d := newDirector(t, s, map[string]spec.Hook{"all": script(nil)})
 	fails := atomic.Bool{}
-	teller := &recorder{answer: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
+	teller := &recorder{respond: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
 		if fails.Load() {
 			return Undelivered, errors.New("connection refused")
 		}
@@ -51,10 +51,10 @@ func TestHooksContinueAfterARestartOfRun(t *testing.T) {
 	await(func() bool { return len(teller.lines()) == untold+2 })
 	stop()
 
-	var told []string
+	var received []string
 	for _, line := range teller.lines() {
 		if line != "vrrp_instance/web/all untold active" {
-			told = append(told, line)
+			received = append(received, line)
 		}
 	}
 	want := []string{
@@ -62,7 +62,7 @@ func TestHooksContinueAfterARestartOfRun(t *testing.T) {
 		"vrrp_instance/web/all told active",
 		"vrrp_instance/web/all told fault",
 	}
-	if diff := cmp.Diff(want, told); diff != "" {
+	if diff := cmp.Diff(want, received); diff != "" {
 		t.Errorf("told (-want +got):\n%s", diff)
 	}
 }

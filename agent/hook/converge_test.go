@@ -82,7 +82,7 @@ func (c *cloud) expect(t *testing.T, d time.Duration, least, most int, succeeded
 	c.calls = 0
 }
 
-func TestRetryEndsWithSuccessOrWithTheState(t *testing.T) {
+func TestRetryStopsOnSuccessOrStateChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCloud(t, "backup", moveHook(true, 0))

@@ -69,13 +69,13 @@ func (d *hookDefinitions) find(o object, desired spec.Desired) spec.Desired {
 	if until, gone := d.until[o]; gone && !time.Now().Before(until) {
 		return desired
 	}
-	return d.previous[o] // also if the event of the deletion has not been read yet
+	return d.previous[o] // even if the deletion event has not been read yet
 }
 
 // exists reports whether the state has the object.
 func exists(o object, in spec.Desired) bool {
-	there, _ := in.Has(o.kind, o.name)
-	return there
+	present, _ := in.Has(o.kind, o.name)
+	return present
 }
 
 // objectOf returns the object whose hooks get an event.

@@ -73,7 +73,7 @@ type attempt struct {
 
 // deliver makes an attempt when there is a free slot.
 func (d *deliveries) deliver(id spec.HookID, a attempt) (Result, error) {
-	d.hooks.journal.sync(diskPatience) // so that a crash loses no notification, and repeats at most the last one
+	d.hooks.journal.sync(diskTimeout) // so that a crash loses no notification, and repeats at most the last one
 	d.hooks.awaitTurn(d.ctx, id, a)
 	end, err := d.hooks.concurrency.acquire(d.ctx, a.hook, a.failing)
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// patience is the timeout for expected events. It is long because the host may be busy.
-const patience = 20 * time.Second
+// waitTimeout is the timeout for expected events. It is long because the host may be busy.
+const waitTimeout = 20 * time.Second
 
 // became returns the event of a new state.
 func became(kind spec.Kind, name, server, to string) spec.Event {
@@ -36,9 +36,9 @@ func became(kind spec.Kind, name, server, to string) spec.Event {
 
 func instanceBecame(to string) spec.Event { return became(spec.KindVRRPInstance, "web", "", to) }
 
-// await waits for a condition, up to patience.
+// await waits for a condition, up to waitTimeout.
 func await(so func() bool) {
-	for deadline := time.Now().Add(patience); !so() && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(waitTimeout); !so() && time.Now().Before(deadline); {
 		time.Sleep(time.Millisecond)
 	}
 }
@@ -109,16 +109,16 @@ func running(t *testing.T, h *Hooks) (stop func()) {
 
 // recorder is a Notifier that records its calls. The test provides the results.
 type recorder struct {
-	answer func(ctx context.Context, id spec.HookID, n spec.Notification) (Result, error)
+	respond func(ctx context.Context, id spec.HookID, n spec.Notification) (Result, error)
 
-	mu   sync.Mutex
-	told []string
+	mu       sync.Mutex
+	received []string
 }
 
 func (r *recorder) Notify(ctx context.Context, id spec.HookID, _ spec.Hook, n spec.Notification) (Result, error) {
 	result, err := Delivered, error(nil)
-	if r.answer != nil {
-		result, err = r.answer(ctx, id, n)
+	if r.respond != nil {
+		result, err = r.respond(ctx, id, n)
 	}
 	words := []string{"untold", "told", "refused"}
 	line := fmt.Sprintf("%s %s %s", id, words[result], n.Event.Type)
@@ -130,17 +130,17 @@ func (r *recorder) Notify(ctx context.Context, id spec.HookID, _ spec.Hook, n sp
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.told = append(r.told, line)
+	r.received = append(r.received, line)
 	return result, err
 }
 
 func (r *recorder) lines() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.told)
+	return slices.Clone(r.received)
 }
 
-func TestHooksGetTheEventsTheyAskFor(t *testing.T) {
+func TestHooksReceiveSubscribedEvents(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{
@@ -181,7 +181,7 @@ func TestSlowHookGetsEventsInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"bad": script(nil), "good": script(nil)})
 		begin, failures := time.Now(), atomic.Uint64{}
-		teller := &recorder{answer: func(_ context.Context, id spec.HookID, _ spec.Notification) (Result, error) {
+		teller := &recorder{respond: func(_ context.Context, id spec.HookID, _ spec.Notification) (Result, error) {
 			if id.Name == "bad" && time.Since(begin) < 10*time.Minute {
 				failures.Add(1)
 				return Undelivered, errors.New("connection refused")
@@ -217,13 +217,13 @@ func TestSlowHookGetsEventsInOrder(t *testing.T) {
 	})
 }
 
-func TestChangedHookIsRetriedAtOnce(t *testing.T) {
+func TestChangedHookIsRetriedImmediately(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"pager": script(nil)})
-		var mended atomic.Bool
-		teller := &recorder{answer: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
-			if mended.Load() {
+		var fixed atomic.Bool
+		teller := &recorder{respond: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
+			if fixed.Load() {
 				return Delivered, nil
 			}
 			return Undelivered, errors.New("404 Not Found")
@@ -232,7 +232,7 @@ func TestChangedHookIsRetriedAtOnce(t *testing.T) {
 		running(t, h)
 		d.log.Publish(instanceBecame("active"))
 		time.Sleep(time.Hour)
-		mended.Store(true)
+		fixed.Store(true)
 		d.put(t, map[string]spec.Hook{"pager": script(nil)})
 		synctest.Wait()
 		if got := h.Status()["vrrp_instance/web/pager"]; got.Delivered != 1 || got.Reason != "" {
@@ -245,7 +245,7 @@ func TestDeletedHookGetsNothingMore(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"pager": script(nil)})
-		teller := &recorder{answer: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
+		teller := &recorder{respond: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
 			return Undelivered, errors.New("404 Not Found")
 		}}
 		h := d.hooks(teller)
@@ -272,7 +272,7 @@ func TestHookOfADeletedInstanceGetsItsLastEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"route": script(nil), "deaf": script(nil)})
 		var groups []string
-		teller := &recorder{answer: func(_ context.Context, id spec.HookID, n spec.Notification) (Result, error) {
+		teller := &recorder{respond: func(_ context.Context, id spec.HookID, n spec.Notification) (Result, error) {
 			if id.Name == "deaf" {
 				return Undelivered, errors.New("connection refused")
 			}
@@ -295,10 +295,10 @@ func TestHookOfADeletedInstanceGetsItsLastEvent(t *testing.T) {
 		time.Sleep(time.Second)
 		d.log.Publish(instanceBecame("initialize"))
 		synctest.Wait()
-		var told []string
+		var received []string
 		for _, line := range teller.lines() {
 			if line != "vrrp_instance/web/deaf untold active" {
-				told = append(told, line)
+				received = append(received, line)
 			}
 		}
 		want := []string{
@@ -306,7 +306,7 @@ func TestHookOfADeletedInstanceGetsItsLastEvent(t *testing.T) {
 			"vrrp_instance/web/route told fault",
 			"vrrp_instance/web/route told initialize",
 		}
-		if diff := cmp.Diff(want, told); diff != "" {
+		if diff := cmp.Diff(want, received); diff != "" {
 			t.Errorf("told (-want +got):\n%s", diff)
 		}
 		if diff := cmp.Diff([]string{"all", "all", "all"}, groups); diff != "" {
@@ -333,7 +333,7 @@ func TestRejectedNotificationIsDroppedAndReported(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"pager": script(nil)})
-		teller := &recorder{answer: func(_ context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
+		teller := &recorder{respond: func(_ context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
 			if n.Event.State.To == "backup" {
 				return Rejected, errors.New("400 Bad Request")
 			}
@@ -365,7 +365,7 @@ func TestQueueIsBoundedAndCountsLosses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"pager": script(nil)})
 		hang := make(chan struct{})
-		teller := &recorder{answer: func(_ context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
+		teller := &recorder{respond: func(_ context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
 			if n.Event.State.To == "first" {
 				<-hang
 			}
@@ -444,7 +444,7 @@ func TestConcurrentDeliveriesAreLimited(t *testing.T) {
 				}
 				d := newDirector(t, store.InMemory(), all)
 				var now atomic.Int64
-				teller := &recorder{answer: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
+				teller := &recorder{respond: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
 					if n := now.Add(1); n > tt.most {
 						t.Errorf("%d at once", n)
 					}
@@ -476,7 +476,7 @@ func TestFailingHooksDoNotDelayOthers(t *testing.T) {
 			all[fmt.Sprint("silent", n)] = webhook("http://192.0.2.1/")
 		}
 		d := newDirector(t, store.InMemory(), all)
-		teller := &recorder{answer: func(_ context.Context, id spec.HookID, _ spec.Notification) (Result, error) {
+		teller := &recorder{respond: func(_ context.Context, id spec.HookID, _ spec.Notification) (Result, error) {
 			if id.Name == "good" {
 				return Delivered, nil
 			}
@@ -505,7 +505,7 @@ func TestRetryDelayIsResetAfterADelivery(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"pager": script(nil)})
 		begin, second := time.Now(), 0
 		var failed, again time.Time
-		teller := &recorder{answer: func(_ context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
+		teller := &recorder{respond: func(_ context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
 			if n.Event.State.To == "backup" {
 				if time.Since(begin) < time.Hour {
 					return Undelivered, errors.New("connection refused")
@@ -574,7 +574,7 @@ func TestStopDeliversPendingEvents(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"pager": script(nil)})
-		teller := &recorder{answer: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
+		teller := &recorder{respond: func(context.Context, spec.HookID, spec.Notification) (Result, error) {
 			time.Sleep(time.Second)
 			return Delivered, nil
 		}}
@@ -594,7 +594,7 @@ func TestStopWaitsForHooksUpToALimit(t *testing.T) {
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"hangs": script(nil), "fails": script(nil)})
 		stop := running(
 			t,
-			d.hooks(&recorder{answer: func(ctx context.Context, id spec.HookID, _ spec.Notification) (Result, error) {
+			d.hooks(&recorder{respond: func(ctx context.Context, id spec.HookID, _ spec.Notification) (Result, error) {
 				if id.Name == "hangs" {
 					<-ctx.Done()
 				}
@@ -625,7 +625,7 @@ func TestNextAgentDeliversWhatAKilledOneLeft(t *testing.T) {
 		t.Cleanup(func() { _ = s.Close() })
 		d := newDirector(t, s, map[string]spec.Hook{"pager": script(nil)})
 		reached := make(chan struct{})
-		h := d.hooks(&recorder{answer: func(ctx context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
+		h := d.hooks(&recorder{respond: func(ctx context.Context, _ spec.HookID, n spec.Notification) (Result, error) {
 			if n.Event.State.To == "active" {
 				close(reached)
 				<-ctx.Done()
@@ -637,7 +637,7 @@ func TestNextAgentDeliversWhatAKilledOneLeft(t *testing.T) {
 		d.log.Publish(instanceBecame("backup"), instanceBecame("active"), instanceBecame("fault"))
 		select {
 		case <-reached:
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Fatal("the second notification was not tried")
 		}
 

@@ -7,8 +7,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// diskPatience is how long a delivery waits for the disk. A takeover must not depend on it.
-const diskPatience = time.Second
+// diskTimeout is how long a delivery waits for the disk. A takeover must not depend on it.
+const diskTimeout = time.Second
 
 // journal writes changes to the NotificationStore in order, and without blocking its callers.
 type journal struct {
@@ -17,7 +17,7 @@ type journal struct {
 	mu sync.Mutex
 	// next collects the changes that arrive during a write. It is nil if there are none.
 	next *batch
-	// last is the newest batch, and writingSince when the write under way began, or zero.
+	// last is the newest batch, and writingSince when the write in progress began, or zero.
 	last         *batch
 	writingSince time.Time
 }
@@ -74,7 +74,7 @@ func (j *journal) write() {
 }
 
 // sync returns when all changes so far are written, or when a write has taken this long.
-func (j *journal) sync(patience time.Duration) {
+func (j *journal) sync(timeout time.Duration) {
 	j.mu.Lock()
 	last, since := j.last, j.writingSince
 	j.mu.Unlock()
@@ -83,6 +83,6 @@ func (j *journal) sync(patience time.Duration) {
 	}
 	select {
 	case <-last.written:
-	case <-time.After(patience - time.Since(since)):
+	case <-time.After(timeout - time.Since(since)):
 	}
 }

@@ -27,7 +27,7 @@ func TestFrozenDiskDelaysHooksOnce(t *testing.T) {
 		h := New(Config{Events: d.log, Desired: d.store.Desired, Store: disk, Notifier: programs})
 		running(t, h)
 		d.log.Publish(instanceBecame("backup"))
-		time.Sleep(diskPatience)
+		time.Sleep(diskTimeout)
 		d.log.Publish(instanceBecame("active"))
 		synctest.Wait()
 		if got := programs.lines(); len(got) != 2 || len(h.Status()) != 1 {

@@ -48,8 +48,8 @@ func webhook(url string) spec.Hook {
 	return v
 }
 
-// tell sends one notification, and returns the text for the user.
-func tell(t *testing.T, w *Network, v spec.Hook) string {
+// notifyOnce sends one notification, and returns the text for the user.
+func notifyOnce(t *testing.T, w *Network, v spec.Hook) string {
 	t.Helper()
 	result, err := w.Notify(t.Context(), pager, v, notification)
 	text := map[Result]string{Undelivered: "untold", Delivered: "told", Rejected: "refused"}[result]
@@ -99,7 +99,7 @@ func TestWebhookIsSignedJSON(t *testing.T) {
 	v.Webhook.Secret = secret
 	w := NewNetwork(nil)
 	for range 2 {
-		if got := tell(t, w, v); got != "told" {
+		if got := notifyOnce(t, w, v); got != "told" {
 			t.Error(got)
 		}
 	}
@@ -108,7 +108,7 @@ func TestWebhookIsSignedJSON(t *testing.T) {
 	}
 }
 
-func TestWebhookAnswers(t *testing.T) {
+func TestWebhookResponses(t *testing.T) {
 	t.Parallel()
 	hang := make(chan struct{})
 	mux := http.NewServeMux()
@@ -150,7 +150,7 @@ func TestWebhookAnswers(t *testing.T) {
 			if strings.HasSuffix(at, "hangs") {
 				v.Timeout = spec.Duration(200 * time.Millisecond)
 			}
-			if diff := cmp.Diff(want, tell(t, NewNetwork(nil), v)); diff != "" {
+			if diff := cmp.Diff(want, notifyOnce(t, NewNetwork(nil), v)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
@@ -162,11 +162,11 @@ func TestWebhookTrustsTheConfiguredCA(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(server.Close)
 	v := webhook(server.URL)
-	if got := tell(t, NewNetwork(nil), v); !strings.Contains(got, "untold: tls: failed to verify certificate") {
+	if got := notifyOnce(t, NewNetwork(nil), v); !strings.Contains(got, "untold: tls: failed to verify certificate") {
 		t.Error(got)
 	}
 	v.Webhook.CACertPEM = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
-	if got := tell(t, NewNetwork(nil), v); got != "told" {
+	if got := notifyOnce(t, NewNetwork(nil), v); got != "told" {
 		t.Error(got)
 	}
 }
@@ -257,7 +257,7 @@ func TestProgramGetsTheEvent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, path, out := scripts(t, tt.body)
 			v := script(func(v *spec.Hook) { v.Command, v.Style = []string{path, "own"}, tt.style })
-			if got := tell(t, w, v); got != "told" {
+			if got := notifyOnce(t, w, v); got != "told" {
 				t.Error(got)
 			}
 			got, err := os.ReadFile(out)
@@ -280,11 +280,11 @@ func TestProgramResults(t *testing.T) {
 		change  func(path string) error
 		want    string
 	}{
-		"fails":          {"echo no route; exit 3", patience, nil, "told: exit status 3: no route AS"},
+		"fails":          {"echo no route; exit 3", waitTimeout, nil, "told: exit status 3: no route AS"},
 		"hangs":          {"sleep 60", 200 * time.Millisecond, nil, "told: timed out after 200ms AS"},
-		"becomes unsafe": {"exit 0", patience, func(path string) error { return os.Chmod(path, 0o777) }, "untold: PATH is writable by other users (mode 0777): chmod go-w PATH"},
-		"is not there":   {"exit 0", patience, os.Remove, "untold: PATH: does not exist on this director: put the program there"},
-		"reads no input": {"exec <&-; exit 0", patience, nil, "told"},
+		"becomes unsafe": {"exit 0", waitTimeout, func(path string) error { return os.Chmod(path, 0o777) }, "untold: PATH is writable by other users (mode 0777): chmod go-w PATH"},
+		"is not there":   {"exit 0", waitTimeout, os.Remove, "untold: PATH: does not exist on this director: put the program there"},
+		"reads no input": {"exec <&-; exit 0", waitTimeout, nil, "told"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, path, _ := scripts(t, tt.body)
@@ -296,7 +296,7 @@ func TestProgramResults(t *testing.T) {
 			v := script(func(v *spec.Hook) { v.Command, v.Timeout = []string{path}, spec.Duration(tt.timeout) })
 			if diff := cmp.Diff(
 				tt.want,
-				asWhom.ReplaceAllString(strings.ReplaceAll(tell(t, w, v), path, "PATH"), "AS"),
+				asWhom.ReplaceAllString(strings.ReplaceAll(notifyOnce(t, w, v), path, "PATH"), "AS"),
 			); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}

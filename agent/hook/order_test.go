@@ -21,7 +21,7 @@ func TestProgramsOfDifferentRolesRunInOrder(t *testing.T) {
 		only := func(state string) spec.Hook { return script(func(v *spec.Hook) { v.States = []string{state} }) }
 		d := newDirector(t, store.InMemory(), map[string]spec.Hook{"up": only("active"), "down": only("backup"), "broken": only("fault"), "all": script(nil)})
 		var order []string
-		running(t, d.hooks(&recorder{answer: func(_ context.Context, id spec.HookID, _ spec.Notification) (Result, error) {
+		running(t, d.hooks(&recorder{respond: func(_ context.Context, id spec.HookID, _ spec.Notification) (Result, error) {
 			switch id.Name {
 			case "broken":
 				return Undelivered, errors.New("no such file")
@@ -54,7 +54,7 @@ func TestProgramsOfAVirtualServerRunInOrderForEachSubject(t *testing.T) {
 		d := newDirector(t, store.InMemory(), hooks)
 		var mu sync.Mutex
 		var order []string
-		running(t, d.hooks(&recorder{answer: func(_ context.Context, id spec.HookID, n spec.Notification) (Result, error) {
+		running(t, d.hooks(&recorder{respond: func(_ context.Context, id spec.HookID, n spec.Notification) (Result, error) {
 			time.Sleep(takes[id.Name])
 			mu.Lock()
 			defer mu.Unlock()

@@ -22,8 +22,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxAnswer is the maximum number of bytes to read from a response.
-const maxAnswer = 1 << 10
+// maxResponse is the maximum number of bytes to read from a response.
+const maxResponse = 1 << 10
 
 // post sends a notification in the format of Standard Webhooks (https://www.standardwebhooks.com), for which receivers
 // can use existing libraries.
@@ -56,7 +56,7 @@ func (w *Network) post(ctx context.Context, id spec.HookID, v spec.Hook, n spec.
 
 // webhookResult classifies a response.
 func webhookResult(response *http.Response) (Result, error) {
-	text, _ := io.ReadAll(io.LimitReader(response.Body, maxAnswer)) // the status decides, and the text only explains it
+	text, _ := io.ReadAll(io.LimitReader(response.Body, maxResponse)) // the status decides, and the text only explains it
 	if response.StatusCode/100 == 2 {
 		return Delivered, nil
 	}
