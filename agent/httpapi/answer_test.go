@@ -42,18 +42,18 @@ func TestStatusCodeShowsWhetherTheChangeIsStored(t *testing.T) {
 		}
 		f.handler = newTestHandler(t, config)
 		answer := f.call(t, http.MethodPut, "/v1/virtual-servers/web", putWeb)
-		said, err := io.ReadAll(answer.Body)
+		output, err := io.ReadAll(answer.Body)
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, stored := f.store.Desired().VirtualServers["web"]
-		if stored != c.stored || answer.StatusCode != c.want || strings.Contains(string(said), "is stored") != stored {
-			t.Errorf("%s: stored %t, answered %d: %s", name, stored, answer.StatusCode, said)
+		if stored != c.stored || answer.StatusCode != c.want || strings.Contains(string(output), "is stored") != stored {
+			t.Errorf("%s: stored %t, answered %d: %s", name, stored, answer.StatusCode, output)
 		}
 	}
 }
 
-func TestCanceledRequestIsNoError(t *testing.T) {
+func TestCanceledRequestIsNotAnError(t *testing.T) {
 	t.Parallel()
 	f := newUnstartedFixture()
 	var log bytes.Buffer
@@ -62,8 +62,8 @@ func TestCanceledRequestIsNoError(t *testing.T) {
 	f.handler = newTestHandler(t, config)
 	f.applyErr = fmt.Errorf("wait: %w", context.Canceled)
 	f.call(t, http.MethodPut, "/v1/virtual-servers/web", putWeb)
-	if said := log.String(); strings.Contains(said, "level=ERROR") || !strings.Contains(said, "a client disconnected") {
-		t.Errorf("the log is\n%s", said)
+	if output := log.String(); strings.Contains(output, "level=ERROR") || !strings.Contains(output, "a client disconnected") {
+		t.Errorf("the log is\n%s", output)
 	}
 }
 
@@ -78,9 +78,9 @@ func TestReadyzListsWarnings(t *testing.T) {
 	f.handler = newTestHandler(t, config)
 	for _, want := range []string{"ok\nwarning: no change can be stored: there is no room\n", "ok\n"} {
 		answer := f.call(t, http.MethodGet, "/readyz", "")
-		said, err := io.ReadAll(answer.Body)
-		if err != nil || answer.StatusCode != http.StatusOK || string(said) != want {
-			t.Errorf("answered %d: %q, %v, want %q", answer.StatusCode, said, err, want)
+		output, err := io.ReadAll(answer.Body)
+		if err != nil || answer.StatusCode != http.StatusOK || string(output) != want {
+			t.Errorf("answered %d: %q, %v, want %q", answer.StatusCode, output, err, want)
 		}
 		warnings = nil
 	}

@@ -22,10 +22,10 @@ type authenticator struct {
 	tokens *Tokens
 	// clients returns the scopes of client certificates by name. nil gives every verified certificate the scope
 	// write.
-	clients  func() map[string]Scope
-	refusals *refusalCounter
-	log      *slog.Logger
-	next     http.Handler
+	clients    func() map[string]Scope
+	rejections *rejectionCounter
+	log        *slog.Logger
+	next       http.Handler
 }
 
 func newAuthenticator(c Config, next http.Handler) http.Handler {
@@ -33,7 +33,7 @@ func newAuthenticator(c Config, next http.Handler) http.Handler {
 }
 
 func authenticating(next http.Handler, tokens *Tokens, clients func() map[string]Scope, log *slog.Logger) http.Handler {
-	a := &authenticator{tokens: tokens, clients: clients, refusals: newRefusalCounter(), log: log, next: next}
+	a := &authenticator{tokens: tokens, clients: clients, rejections: newRejectionCounter(), log: log, next: next}
 	// A web page in a browser on this host must not be able to change anything.
 	return withRequestID(http.NewCrossOriginProtection().Handler(a))
 }
@@ -43,41 +43,41 @@ func (a *authenticator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.next.ServeHTTP(w, r)
 		return
 	}
-	who, refusal := a.authorize(r)
-	if refusal == nil {
+	who, rejection := a.authorize(r)
+	if rejection == nil {
 		a.serveUntilRevoked(w, r, who)
 		return
 	}
-	if refusal.Status == http.StatusUnauthorized {
+	if rejection.Status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", "Bearer")
 		if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
 			w.Header().Set("Connection", "close") // presenting another certificate takes a new handshake
 		}
 	}
 	source := sourceOf(r)
-	if !a.refusals.add(source, time.Now()) {
-		w.Header().Set("Retry-After", strconv.Itoa(int(refusalWindow.Seconds())))
-		writeProblem(w, http.StatusTooManyRequests, "too many requests from "+source+" were rejected, wait a minute: "+refusal.Detail)
+	if !a.rejections.add(source, time.Now()) {
+		w.Header().Set("Retry-After", strconv.Itoa(int(rejectionWindow.Seconds())))
+		writeProblem(w, http.StatusTooManyRequests, "too many requests from "+source+" were rejected, wait a minute: "+rejection.Detail)
 		return
 	}
 	a.log.Warn("refused a request", "source", source, "caller", who.name, "method", r.Method, "path", r.URL.Path,
-		"status", refusal.Status)
-	writeProblem(w, refusal.Status, refusal.Detail)
+		"status", rejection.Status)
+	writeProblem(w, rejection.Status, rejection.Detail)
 }
 
 // authorize returns the caller of a request, and a problem unless the caller may send it now.
 func (a *authenticator) authorize(r *http.Request) (caller, *problem) {
-	who, refusal := a.authenticate(r)
+	who, rejection := a.authenticate(r)
 	switch {
-	case refusal != nil, who.scope == ScopeWrite, isReadOnly(r), who.limit != nil && isServerRoute(r):
+	case rejection != nil, who.scope == ScopeWrite, isReadOnly(r), who.limit != nil && isServerRoute(r):
 	case who.limit != nil:
-		refusal = newProblem(http.StatusForbidden,
+		rejection = newProblem(http.StatusForbidden,
 			fmt.Sprintf("token %q may change only real servers (%s): use a token or a certificate with the scope write", who.name, who.limit), nil)
 	default:
-		refusal = newProblem(http.StatusForbidden,
+		rejection = newProblem(http.StatusForbidden,
 			fmt.Sprintf("%s is read-only: use a token or a certificate with the scope write", who.name), nil)
 	}
-	return who, refusal
+	return who, rejection
 }
 
 // isHealthProbe reports whether a request needs no authentication and is never rejected for overload.
@@ -110,7 +110,7 @@ func (a *authenticator) authenticate(r *http.Request) (caller, *problem) {
 		return who, newProblem(http.StatusForbidden,
 			fmt.Sprintf("the certificate of %q is not listed in auth.clients in agent.hcl", who.name), nil)
 	case a.tokens == nil:
-		if !asksForLoopback(r) {
+		if !hasLoopbackHost(r) {
 			return who, newProblem(http.StatusMisdirectedRequest, "this agent listens on loopback: connect to 127.0.0.1, [::1] or localhost", nil)
 		}
 		return caller{name: "anybody", source: who.source, scope: ScopeWrite}, nil
@@ -144,8 +144,8 @@ func (a *authenticator) scopeOf(name string) Scope {
 	return ""
 }
 
-// asksForLoopback reports whether a request on a loopback address also names loopback as its host. This prevents DNS rebinding.
-func asksForLoopback(r *http.Request) bool {
+// hasLoopbackHost reports whether a request on a loopback address also names loopback as its host. This prevents DNS rebinding.
+func hasLoopbackHost(r *http.Request) bool {
 	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	if !ok || !local.IP.IsLoopback() {
 		return true

@@ -27,7 +27,7 @@ func line(name, scope, secret, expiry string) string {
 	return fmt.Sprintf("%s %s sha256:%x %s\n", name, scope, sha256.Sum256([]byte(secret)), expiry)
 }
 
-func TestExpiredTokenIsRefused(t *testing.T) {
+func TestExpiredTokenIsRejected(t *testing.T) {
 	t.Parallel()
 	tokens, err := ParseTokens([]byte(line("old", "write", "one", "2020-01-01") +
 		line("new", "write", "two", "2999-12-31T23:59:59Z")))
@@ -148,7 +148,7 @@ func TestClientCertificatesHaveTheScopesOfTheirNames(t *testing.T) {
 	}
 }
 
-func TestLoopbackRefusesOtherHostNames(t *testing.T) {
+func TestLoopbackRejectsOtherHostNames(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	for host, want := range map[string]int{
@@ -167,7 +167,7 @@ func TestLoopbackRefusesOtherHostNames(t *testing.T) {
 	}
 }
 
-func TestRefusedRequestsAreLoggedUpToALimit(t *testing.T) {
+func TestRejectedRequestsAreLoggedUpToALimit(t *testing.T) {
 	t.Parallel()
 	tokens, err := ParseTokens([]byte(line("a", "write", "secret", "")))
 	if err != nil {
@@ -176,7 +176,7 @@ func TestRefusedRequestsAreLoggedUpToALimit(t *testing.T) {
 	var log bytes.Buffer
 	f := newFixture(t)
 	f.handler = newAuthenticator(Config{Tokens: tokens, Log: slog.New(slog.NewTextHandler(&log, nil))}, f.handler)
-	for range maxExplainedRefusals {
+	for range maxLoggedRejections {
 		f.want(t, http.StatusUnauthorized, "GET", "/v1/status", "", "Authorization", "Bearer wrong-secret")
 	}
 	for range 3 {
@@ -186,7 +186,7 @@ func TestRefusedRequestsAreLoggedUpToALimit(t *testing.T) {
 		}
 	}
 	f.want(t, http.StatusOK, "GET", "/v1/status", "", "Authorization", "Bearer secret") // one client cannot lock out others
-	if got := strings.Count(log.String(), "refused a request"); got != maxExplainedRefusals ||
+	if got := strings.Count(log.String(), "refused a request"); got != maxLoggedRejections ||
 		!strings.Contains(log.String(), "source=192.0.2.1 ") {
 		t.Errorf("%d lines: %s", got, log.String())
 	}
@@ -195,10 +195,10 @@ func TestRefusedRequestsAreLoggedUpToALimit(t *testing.T) {
 	}
 }
 
-func TestRefusalsAreCountedByNetworkAndWindow(t *testing.T) {
+func TestRejectionsAreCountedByNetworkAndWindow(t *testing.T) {
 	t.Parallel()
-	f, now := newRefusalCounter(), time.Now()
-	for range maxExplainedRefusals {
+	f, now := newRejectionCounter(), time.Now()
+	for range maxLoggedRejections {
 		f.add("2001:db8::1", now)
 	}
 	if f.add("2001:db8::2", now) {
@@ -207,7 +207,7 @@ func TestRefusalsAreCountedByNetworkAndWindow(t *testing.T) {
 	if !f.add("2001:db8:0:1::2", now) || !f.add("192.0.2.1", now) {
 		t.Error("others are counted with it")
 	}
-	if !f.add("2001:db8::1", now.Add(refusalWindow)) {
+	if !f.add("2001:db8::1", now.Add(rejectionWindow)) {
 		t.Error("it lasts for ever")
 	}
 	for n := range 2 * maxSources {

@@ -36,7 +36,7 @@ func (fullDiskStore) Update(func(spec.Desired) ([]spec.Change, error)) (spec.Des
 		&store.DiskFullError{Path: "state.db", Err: syscall.ENOSPC})
 }
 
-func TestFullDiskAnswers507(t *testing.T) {
+func TestFullDiskReturns507(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.handler = newTestHandler(t,

@@ -26,7 +26,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-func TestInvalidBodyIsRefused(t *testing.T) {
+func TestInvalidBodyIsRejected(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		body   string
@@ -75,7 +75,7 @@ func TestInvalidBodyIsRefused(t *testing.T) {
 	}
 }
 
-func TestInvalidNameIsRefused(t *testing.T) {
+func TestInvalidNameIsRejected(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		path   string // the name, as it appears in the URL
@@ -123,7 +123,7 @@ func (z *zeros) Read(p []byte) (int, error) {
 	return copy(p, bytes.Repeat([]byte(" "), len(p))), nil
 }
 
-func TestABodyOfAGigabyteIsRefusedBeforeItIsRead(t *testing.T) {
+func TestABodyOfAGigabyteIsRejectedBeforeItIsRead(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	address := listening(t, 0, f.handler)
@@ -176,7 +176,7 @@ func TestTokenInTheURLIsIgnored(t *testing.T) {
 	}
 }
 
-func TestAnExpiredClientCertificateIsRefused(t *testing.T) {
+func TestAnExpiredClientCertificateIsRejected(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	ca, err := lab.NewCA(dir)
@@ -188,8 +188,8 @@ func TestAnExpiredClientCertificateIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, tt := range map[string]struct {
-		until   time.Time
-		refused bool
+		until    time.Time
+		rejected bool
 	}{
 		"expired": {time.Now().Add(-time.Minute), true},
 		"good":    {time.Now().Add(time.Hour), false},
@@ -205,7 +205,7 @@ func TestAnExpiredClientCertificateIsRefused(t *testing.T) {
 			if err == nil {
 				_ = answer.Body.Close()
 			}
-			if refused := err != nil; refused != tt.refused || refused &&
+			if rejected := err != nil; rejected != tt.rejected || rejected &&
 				!strings.Contains(err.Error(), "expired certificate") {
 				t.Errorf("it was let in: %t, %v", err == nil, err)
 			}
@@ -238,7 +238,7 @@ func selfSigned(t *testing.T, until time.Time) (tls.Certificate, string) {
 }
 
 // Invalid HTTP closes only its own connection.
-func TestInvalidHTTPIsRefused(t *testing.T) {
+func TestInvalidHTTPIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	address := listening(t, 0, f.handler)

@@ -49,8 +49,8 @@ func (g *bodyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		memory.release()
 	}
 	_, _ = io.Copy(io.Discard, source) // a client that is still sending would get a reset instead of the response
-	if refusal := reauthorize(r.Context()); refusal != nil {
-		err = refusal
+	if rejection := reauthorize(r.Context()); rejection != nil {
+		err = rejection
 	}
 	if err != nil {
 		rejectBody(w, err)

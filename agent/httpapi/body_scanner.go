@@ -79,8 +79,8 @@ func (s *bodyScanner) Read(p []byte) (int, error) {
 	n, err := s.source.Read(p[:min(len(p), chunkSize-len(*last))])
 	*last = append(*last, p[:n]...)
 	s.size += int64(n)
-	if refusal := s.charge(int64(n) * costPerByte); refusal != nil {
-		return 0, refusal
+	if rejection := s.charge(int64(n) * costPerByte); rejection != nil {
+		return 0, rejection
 	}
 	return n, err
 }

@@ -36,9 +36,9 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 		OperationID: "tell-partners", Method: http.MethodPut, Path: "/v1/partners", DefaultStatus: http.StatusNoContent,
 		Summary:     "Set the endpoints of the other directors, by name",
 		Description: "The Terraform provider calls this when it makes a change. Endpoints in agent.hcl take precedence.",
-	}, func(ctx context.Context, told spec.Partners) (*struct{}, error) {
-		errs := told.Validate()
-		for name, endpoint := range told {
+	}, func(ctx context.Context, endpoints spec.Partners) (*struct{}, error) {
+		errs := endpoints.Validate()
+		for name, endpoint := range endpoints {
 			if err := client.CheckEndpoint(endpoint); err != nil {
 				errs = append(errs, spec.FieldError{Pointer: "/" + name, Detail: err.Error()})
 			}
@@ -46,11 +46,11 @@ func registerCluster(h huma.API, a *api, partners Partners) {
 		if errs != nil {
 			return nil, invalidFields(http.StatusUnprocessableEntity, errs)
 		}
-		if err := partners.Tell(told); err != nil {
+		if err := partners.Tell(endpoints); err != nil {
 			return nil, a.errorBeforeStore(err, "store the endpoints of the other directors")
 		}
 		a.snapshots.Invalidate()
-		a.writeAudit(ctx, "received the endpoints of the other directors", slog.String("audit", "partners"), slog.Any("partners", told))
+		a.writeAudit(ctx, "received the endpoints of the other directors", slog.String("audit", "partners"), slog.Any("partners", endpoints))
 		return nil, nil
 	})
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
-// connectionPatience is how long a new connection is protected from eviction before its first request, and how long a
+// evictionGrace is how long a new connection is protected from eviction before its first request, and how long a
 // connection waits for a free slot. It lets a burst of clients be served without dropping any.
-const connectionPatience = 2 * time.Second
+const evictionGrace = 2 * time.Second
 
 // connections limits the connections of a listener. At the limit, a new connection evicts the oldest one that has sent no
 // request, or else the one that has been idle longest, so idle clients cannot lock out others. A connection with a request
@@ -51,7 +51,7 @@ func (c *connections) connState(conn net.Conn, state http.ConnState) {
 	defer c.mu.Unlock()
 	switch state {
 	case http.StateNew:
-		if !c.awaitRoom() {
+		if !c.awaitSlot() {
 			c.log.Warn("rejected a connection: the limit is reached, and every connection has a request in progress", "limit", c.limit.Load())
 			closeSocket(conn)
 			return
@@ -70,13 +70,13 @@ func (c *connections) connState(conn net.Conn, state http.ConnState) {
 	}
 }
 
-// awaitRoom waits briefly for a free slot, and reports whether there is one. The caller holds the lock, which is released
+// awaitSlot waits briefly for a free slot, and reports whether there is one. The caller holds the lock, which is released
 // while waiting.
-func (c *connections) awaitRoom() bool {
-	patience := time.NewTimer(connectionPatience)
-	defer patience.Stop()
+func (c *connections) awaitSlot() bool {
+	timeout := time.NewTimer(evictionGrace)
+	defer timeout.Stop()
 	for waiting := true; ; {
-		if limit := int(c.limit.Load()); limit == 0 || len(c.all) < limit || c.makeRoom() {
+		if limit := int(c.limit.Load()); limit == 0 || len(c.all) < limit || c.evictOldest() {
 			return true
 		}
 		if !waiting {
@@ -85,7 +85,7 @@ func (c *connections) awaitRoom() bool {
 		c.mu.Unlock()
 		select {
 		case <-c.changed:
-		case <-patience.C:
+		case <-timeout.C:
 			waiting = false
 		}
 		c.mu.Lock()
@@ -106,13 +106,13 @@ func (c *connections) move(conn net.Conn, in *order.List) {
 	}
 }
 
-// makeRoom closes the connection that has been unused or idle for longest, and reports whether there was one. A new one
+// evictOldest closes the connection that has been unused or idle for longest, and reports whether there was one. A new one
 // gets some time for its first request.
-func (c *connections) makeRoom() bool {
+func (c *connections) evictOldest() bool {
 	for _, from := range []*order.List{&c.unused, &c.idle} {
 		if first := from.Front(); first != nil {
 			conn, _ := first.Value.(net.Conn)
-			if from == &c.unused && time.Since(c.all[conn].since) < connectionPatience {
+			if from == &c.unused && time.Since(c.all[conn].since) < evictionGrace {
 				continue
 			}
 			c.move(conn, nil)

@@ -46,7 +46,7 @@ func TestRepeatedCreateSucceedsAfterARestart(t *testing.T) {
 	f.want(t, http.StatusPreconditionFailed, "PUT", servicePath, service, "If-None-Match", "*", "Idempotency-Key", "k1")
 }
 
-func TestInvalidIdempotencyKeyIsRefused(t *testing.T) {
+func TestInvalidIdempotencyKeyIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	for _, key := range []string{strings.Repeat("k", 256), "k\xff", "kä", "k\tk"} {

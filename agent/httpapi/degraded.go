@@ -11,9 +11,9 @@ func pathsWhileDegraded() []string {
 	return []string{"/livez", "/readyz", "/metrics", "/v1/status", "/v1/cluster", "/v1/serving", servedPath, "/v1/ipvs-table", "/v1/events"}
 }
 
-// refuseWhileDegraded is the middleware that responds with 503 while the desired state is not known. A 404 would make
+// rejectWhileDegraded is the middleware that responds with 503 while the desired state is not known. A 404 would make
 // Terraform create everything again.
-func refuseWhileDegraded(reason error, next http.Handler) http.Handler {
+func rejectWhileDegraded(reason error, next http.Handler) http.Handler {
 	if reason == nil {
 		return next
 	}

@@ -108,13 +108,13 @@ func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r r
 	case k.deleteChanges != nil:
 		o.Changes, err = k.deleteChanges(d, key, r)
 	case exists || r.drain != nil:
-		o.Changes, err = deleteAlone(k.Kind, key, r)
+		o.Changes, err = deleteSingle(k.Kind, key, r)
 	}
 	return o, err
 }
 
-// deleteAlone returns the change that deletes an object without dependents.
-func deleteAlone(kind spec.Kind, key string, r request) ([]spec.Change, error) {
+// deleteSingle returns the change that deletes an object without dependents.
+func deleteSingle(kind spec.Kind, key string, r request) ([]spec.Change, error) {
 	if r.drain != nil {
 		return nil, newProblem(http.StatusUnprocessableEntity, "drain: only real servers have connections to drain", nil)
 	}
@@ -157,7 +157,7 @@ func deleteService(d spec.Desired, key string, r request) ([]spec.Change, error)
 	servers, removing := d.ServersOf(key), d.Removing(key)
 	switch last := len(servers)+len(removing) == 0; {
 	case !last && !r.cascade && r.resource.ID != "" && r.resource.ServersAreManaged(d, key):
-		// Terraform destroys the servers, too, and the service goes with the last one
+		// Terraform destroys the servers, too, and the service is deleted with the last one
 		return deleteWithLastServer(d, key)
 	case !last && !r.cascade:
 		return nil, hasServersProblem(key, servers, removing)

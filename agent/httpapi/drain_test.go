@@ -87,7 +87,7 @@ func TestDrainTimeoutComesFromRequestServerOrService(t *testing.T) {
 	}
 }
 
-func TestPutEndsTheDrainOfAServer(t *testing.T) {
+func TestPutCancelsTheDrainOfAServer(t *testing.T) {
 	t.Parallel()
 	f := newBusyFixture(t)
 	f.want(t, http.StatusAccepted, "DELETE", serverURL, "")
@@ -100,7 +100,7 @@ func TestPutEndsTheDrainOfAServer(t *testing.T) {
 	f.want(t, http.StatusNotFound, "GET", serverURL, "")
 }
 
-func TestBadDrainIsRefused(t *testing.T) {
+func TestBadDrainIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newBusyFixture(t)
 	for path, want := range map[string]string{

@@ -2,7 +2,7 @@ package httpapi
 
 import "strings"
 
-// entityTags is the value of If-Match or If-None-Match: *, or a list of tags (RFC 9110 §13.1). "" is no header.
+// entityTags is the value of If-Match or If-None-Match: *, or a list of tags (RFC 9110 §13.1). "" means that the header is absent.
 type entityTags string
 
 // hasStrong reports whether the tag is in the list of an If-Match. Weak tags (W/"…") do not count, because a proxy may

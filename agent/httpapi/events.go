@@ -79,14 +79,14 @@ func registerEvents(h huma.API, a *api, events Events) {
 
 // startRevision returns the revision after which a stream begins.
 func startRevision(in *eventsInput, events Events) (uint64, error) {
-	said, name := in.LastEventID, "Last-Event-ID"
-	if said == "" {
-		said, name = in.Since, "since"
+	output, name := in.LastEventID, "Last-Event-ID"
+	if output == "" {
+		output, name = in.Since, "since"
 	}
-	if said == "" {
+	if output == "" {
 		return events.Status().Revision, nil
 	}
-	after, err := strconv.ParseUint(said, 10, 64)
+	after, err := strconv.ParseUint(output, 10, 64)
 	if err != nil {
 		return 0, newProblem(http.StatusBadRequest, name+" is not a revision: send the numeric id of the last event that was read", nil)
 	}

@@ -109,7 +109,7 @@ func (f *fixture) follow(ctx context.Context, path string) (r *reader, ended cha
 	return r, ended
 }
 
-func TestStreamSendsWhatHappenedSinceAndWhatHappens(t *testing.T) {
+func TestStreamSendsPastAndLiveEvents(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, events := withEvents(t)
@@ -260,7 +260,7 @@ func TestStreamResumesAfterARevision(t *testing.T) {
 	}
 }
 
-func TestTooManyReadersAreRefused(t *testing.T) {
+func TestTooManyReadersAreRejected(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, _ := withEvents(t)
@@ -288,7 +288,7 @@ func TestTooManyReadersAreRefused(t *testing.T) {
 	})
 }
 
-func TestHeadOfTheStreamEnds(t *testing.T) {
+func TestHeadRequestForTheStreamReturns(t *testing.T) {
 	t.Parallel()
 	f, _ := withEvents(t)
 	f.want(t, http.StatusOK, "HEAD", "/v1/events", "")
@@ -380,7 +380,7 @@ func TestWaitingRequestsShareOneSnapshot(t *testing.T) {
 	})
 }
 
-func TestInvalidWaitIsRefused(t *testing.T) {
+func TestInvalidWaitIsRejected(t *testing.T) {
 	t.Parallel()
 	f, _ := withEvents(t)
 	for _, wait := range []string{"soon", "-1s", "2m", "30"} {
@@ -397,7 +397,7 @@ func TestInvalidWaitIsRefused(t *testing.T) {
 
 // Over real connections, because the timeouts of ordinary requests must not apply to streams, and a shutdown has to close
 // them immediately.
-func TestStreamOutlastsTheLimitsAndEndsWithTheServer(t *testing.T) {
+func TestStreamOutlastsTimeoutsAndClosesOnShutdown(t *testing.T) {
 	t.Parallel()
 	f, events := withEvents(t)
 	server, err := Listen("127.0.0.1:0", TLSFiles{}, nil, 0, f.handler, slog.New(slog.DiscardHandler))

@@ -51,7 +51,7 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 		}
 		a.requests.failover(ctx, k.Kind.Named(in.Name), "start")
 		if err := of.Failover(ctx, in.Name); err != nil {
-			return nil, a.refuseFailover(err, k.Kind, in.Name)
+			return nil, a.rejectFailover(err, k.Kind, in.Name)
 		}
 		a.snapshots.Invalidate()
 		a.audit(ctx, "failover", k.Kind, in.Name, "", "")
@@ -67,7 +67,7 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 		}
 		a.requests.failover(ctx, k.Kind.Named(in.Name), "undo")
 		if err := of.EndFailover(in.Name); err != nil {
-			return nil, a.refuseFailover(err, k.Kind, in.Name)
+			return nil, a.rejectFailover(err, k.Kind, in.Name)
 		}
 		a.snapshots.Invalidate()
 		a.audit(ctx, "end failover", k.Kind, in.Name, "", "")
@@ -75,7 +75,7 @@ func registerFailover[Spec, State any](h huma.API, a *api, k objectKind[Spec, St
 	})
 }
 
-func (a *api) refuseFailover(err error, kind spec.Kind, name string) error {
+func (a *api) rejectFailover(err error, kind spec.Kind, name string) error {
 	if conflict, ok := errors.AsType[*Conflict](err); ok {
 		return newProblem(http.StatusConflict, conflict.Reason, nil)
 	}

@@ -14,34 +14,34 @@ import (
 // fakeRouters records its calls, and fails on request.
 type fakeRouters struct {
 	err   error
-	asked []string
+	calls []string
 }
 
 func (f *fakeRouters) Failover(_ context.Context, name string) error {
-	f.asked = append(f.asked, "failover "+name)
+	f.calls = append(f.calls, "failover "+name)
 	return f.err
 }
 
 func (f *fakeRouters) EndFailover(name string) error {
-	f.asked = append(f.asked, "take part "+name)
+	f.calls = append(f.calls, "take part "+name)
 	return f.err
 }
 
 func (f *fakeRouters) Hold(name string, atMost time.Duration) error {
-	f.asked = append(f.asked, "hold "+name+" "+atMost.String())
+	f.calls = append(f.calls, "hold "+name+" "+atMost.String())
 	return f.err
 }
 
-func (f *fakeRouters) EndHold(name string) { f.asked = append(f.asked, "end hold "+name) }
+func (f *fakeRouters) EndHold(name string) { f.calls = append(f.calls, "end hold "+name) }
 
-func TestFailoverAnswersWithTheInstanceOrTheReason(t *testing.T) {
+func TestFailoverReturnsTheInstanceOrTheReason(t *testing.T) {
 	t.Parallel()
 	const path = instancePath + "/failover"
 	for name, test := range map[string]struct {
 		err           error
 		method        string
 		status        int
-		answer, asked string
+		answer, calls string
 	}{
 		"done": {nil, "POST", http.StatusOK, `"status":{"state":"active"`, "failover web"},
 		"nobody took over": {&Conflict{"nobody took over"}, "POST", http.StatusConflict, `"detail":"nobody took over"`,
@@ -61,17 +61,17 @@ func TestFailoverAnswersWithTheInstanceOrTheReason(t *testing.T) {
 			f.want(t, http.StatusNotFound, test.method, addresses+"/failover", "")
 			f.want(t, http.StatusCreated, "PUT", addresses, `{"addresses":["203.0.113.100"],"advertise_by":"none"}`)
 			f.want(t, test.status, test.method, addresses+"/failover", "")
-			if want := []string{strings.Replace(test.asked, "web", "all", 1)}; !slices.Equal(routers.asked, want) {
-				t.Errorf("asked for %q, want %q", routers.asked, want)
+			if want := []string{strings.Replace(test.calls, "web", "all", 1)}; !slices.Equal(routers.calls, want) {
+				t.Errorf("asked for %q, want %q", routers.calls, want)
 			}
-			routers.asked = nil
+			routers.calls = nil
 			f.want(t, http.StatusNotFound, test.method, path, "")
 			f.want(t, http.StatusCreated, "PUT", instancePath, instance)
 			if got := f.want(t, test.status, test.method, path, ""); !strings.Contains(got, test.answer) {
 				t.Errorf("answered %s, want %s in it", got, test.answer)
 			}
-			if got := strings.Join(routers.asked[1:], ", "); got != test.asked {
-				t.Errorf("asked for %q, want %q", got, test.asked)
+			if got := strings.Join(routers.calls[1:], ", "); got != test.calls {
+				t.Errorf("asked for %q, want %q", got, test.calls)
 			}
 		})
 	}

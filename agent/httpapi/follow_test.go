@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestFollowedInstanceHasToBeThereAndStays(t *testing.T) {
+func TestFollowedInstanceMustExistAndCannotBeDeleted(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	follower := strings.Replace(service, "{", `{"follow":"web",`, 1)

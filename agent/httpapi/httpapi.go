@@ -172,7 +172,7 @@ func Routes(c Config) http.Handler {
 	mux.Handle("GET /metrics", MetricsHandler(c.Director, c.Collectors...))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
 	budget := newMemoryBudget()
-	return refuseWhileDegraded(c.Degraded, queueReads(budget, a.store, &bodyGuard{routes: mux, budget: budget, maxServers: a.maxServers}))
+	return rejectWhileDegraded(c.Degraded, queueReads(budget, a.store, &bodyGuard{routes: mux, budget: budget, maxServers: a.maxServers}))
 }
 
 // register adds the operations. It has no other effect, because it runs again for the OpenAPI document.

@@ -27,7 +27,7 @@ import (
 // fakeDirector applies immediately, and fails on request.
 type fakeDirector struct {
 	applied  atomic.Int64
-	refuse   spec.FieldErrors
+	reject   spec.FieldErrors
 	applyErr error
 	ready    error
 	name     atomic.Value // string; d1 unless stored
@@ -36,7 +36,7 @@ type fakeDirector struct {
 	busy     bool // connections of real servers do not end
 }
 
-func (f *fakeDirector) Check(context.Context, any) spec.FieldErrors { return f.refuse }
+func (f *fakeDirector) Check(context.Context, any) spec.FieldErrors { return f.reject }
 func (f *fakeDirector) Apply(context.Context, spec.Kind, string) error {
 	f.applied.Add(1)
 	if !f.busy {
@@ -206,7 +206,7 @@ func TestObjectsAreCreatedReadChangedAndDeleted(t *testing.T) {
 	}
 }
 
-func TestAnswerHasSpecStatusAndETag(t *testing.T) {
+func TestResponseHasSpecStatusAndETag(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	got := f.want(t, http.StatusCreated, "PUT", instancePath, instance)
@@ -356,10 +356,10 @@ func TestInvalidInputChangesNothing(t *testing.T) {
 	}
 }
 
-func TestSpecThatTheMachineRefusesIsNotStored(t *testing.T) {
+func TestSpecThatTheHostRejectsIsNotStored(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.refuse = spec.FieldErrors{{Pointer: "/interface", Detail: "eth9 does not exist"}}
+	f.reject = spec.FieldErrors{{Pointer: "/interface", Detail: "eth9 does not exist"}}
 	body := f.want(t, http.StatusUnprocessableEntity, "PUT", instancePath, instance)
 	if !strings.Contains(body, `"errors":[{"pointer":"/interface","detail":"eth9 does not exist"}]`) {
 		t.Errorf("answered %s", body)
@@ -424,7 +424,7 @@ func TestReferencedCheckScriptCanBeDeleted(t *testing.T) {
 	f.want(t, http.StatusNoContent, "DELETE", scriptPath, "")
 }
 
-func TestSnapshotAnswersNotModified(t *testing.T) {
+func TestSnapshotReturnsNotModified(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.want(t, http.StatusCreated, "PUT", servicePath, service)
@@ -528,7 +528,7 @@ func TestFileOfOneWordIsAToken(t *testing.T) {
 	}
 }
 
-func TestParseTokensRefuses(t *testing.T) {
+func TestParseTokensRejects(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ text, want string }{
 		"nothing":       {"# none\n", "no token"},
@@ -564,7 +564,7 @@ func FuzzParseTokens(f *testing.F) {
 	})
 }
 
-func TestDryRunReturnsWarningsOfTheMachine(t *testing.T) {
+func TestDryRunReturnsHostWarnings(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.handler = newTestHandler(t,

@@ -110,7 +110,7 @@ func dial(t *testing.T, address string) net.Conn {
 	return conn
 }
 
-func TestUnusedConnectionsMakeRoomForOthers(t *testing.T) {
+func TestUnusedConnectionsAreEvicted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const limit = 50
@@ -147,7 +147,7 @@ func TestUnusedConnectionsMakeRoomForOthers(t *testing.T) {
 	})
 }
 
-func TestEachClientOfABurstIsAnswered(t *testing.T) {
+func TestEachClientOfABurstIsServed(t *testing.T) {
 	t.Parallel()
 	const limit, clients = 16, 400
 	address := listening(t, limit, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
@@ -169,10 +169,10 @@ func TestEachClientOfABurstIsAnswered(t *testing.T) {
 func TestBusyConnectionIsNotClosedForAnother(t *testing.T) {
 	t.Parallel()
 	const limit = 4
-	underWay, goOn := make(chan struct{}), make(chan struct{})
+	inFlight, proceed := make(chan struct{}), make(chan struct{})
 	address := listening(t, limit, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		underWay <- struct{}{}
-		<-goOn
+		inFlight <- struct{}{}
+		<-proceed
 	}))
 	conns := make([]net.Conn, limit)
 	for i := range conns {
@@ -180,21 +180,21 @@ func TestBusyConnectionIsNotClosedForAnother(t *testing.T) {
 		if _, err := fmt.Fprint(conns[i], "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
 			t.Fatal(err)
 		}
-		<-underWay
+		<-inFlight
 	}
 	if n, err := dial(t, address).Read(make([]byte, 1)); err == nil {
 		t.Errorf("one more was answered with %d bytes", n)
 	}
-	close(goOn)
+	close(proceed)
 	for _, conn := range conns {
 		if _, err := conn.Read(make([]byte, 1)); err != nil {
 			t.Errorf("one with a request under way was closed: %v", err)
 		}
 	}
 	go func() {
-		<-underWay
+		<-inFlight
 	}()
-	late := dial(t, address) // in the place of an idle one
+	late := dial(t, address) // evicts an idle one
 	if _, err := fmt.Fprint(late, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -203,13 +203,13 @@ func TestBusyConnectionIsNotClosedForAnother(t *testing.T) {
 	}
 }
 
-func TestOverloadAnswers503AndHealthProbesWork(t *testing.T) {
+func TestOverloadReturns503AndHealthProbesWork(t *testing.T) {
 	t.Parallel()
-	underWay, goOn := make(chan struct{}), make(chan struct{})
+	inFlight, proceed := make(chan struct{}), make(chan struct{})
 	handler := limitRequests(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if !isHealthProbe(r) {
-			underWay <- struct{}{}
-			<-goOn
+			inFlight <- struct{}{}
+			<-proceed
 		}
 	}))
 	var requests sync.WaitGroup
@@ -221,28 +221,28 @@ func TestOverloadAnswers503AndHealthProbesWork(t *testing.T) {
 	begin := func(n int, body func() io.Reader) {
 		for range n {
 			requests.Go(func() { send("/v1/virtual-servers/web/real-servers", body()) })
-			<-underWay
+			<-inFlight
 		}
 	}
-	refused := func(what string, body io.Reader) {
+	rejected := func(what string, body io.Reader) {
 		t.Helper()
 		if w := send("/v1/virtual-servers/web/real-servers", body); w.Code != http.StatusServiceUnavailable ||
 			w.Header().Get("Retry-After") != "1" || w.Header().Get("Content-Type") != problemType {
 			t.Errorf("%s was answered %d %v", what, w.Code, w.Header())
 		}
 	}
-	unsaid := func() io.Reader { return io.MultiReader() } // of unknown length
-	begin(maxLargeRequests, unsaid)
-	refused("another that may be large", unsaid())
-	refused("another that is large", strings.NewReader(strings.Repeat("x", MaxBody+1)))
+	unsized := func() io.Reader { return io.MultiReader() } // of unknown length
+	begin(maxLargeRequests, unsized)
+	rejected("another that may be large", unsized())
+	rejected("another that is large", strings.NewReader(strings.Repeat("x", MaxBody+1)))
 	begin(maxRequests-maxLargeRequests, func() io.Reader { return strings.NewReader("") })
-	refused("one more", strings.NewReader(""))
+	rejected("one more", strings.NewReader(""))
 	if w := send("/livez", nil); w.Code != http.StatusOK {
 		t.Errorf("/livez answered %d", w.Code)
 	}
-	close(goOn)
+	close(proceed)
 	requests.Wait()
-	requests.Go(func() { <-underWay })
+	requests.Go(func() { <-inFlight })
 	if w := send("/", nil); w.Code != http.StatusOK {
 		t.Errorf("after it all answered %d", w.Code)
 	}

@@ -98,7 +98,7 @@ func TestTrafficMetricsHaveTheLabelsOfNodeExporter(t *testing.T) {
 // manyServers returns a service whose series span several chunks. Each server has a different weight.
 func manyServers() services {
 	servers := map[string]spec.RealServerStatus{}
-	for i := range 2*maxPiece + 1 {
+	for i := range 2*maxChunk + 1 {
 		servers[fmt.Sprintf("198.51.%d.%d:80", 100+i>>8, i&255)] =
 			spec.RealServerStatus{RealServerState: spec.RealServerState{Healthy: true, Weight: i}}
 	}
@@ -136,7 +136,7 @@ func TestMetricsOfManyServersAreTheSameInEveryFormat(t *testing.T) {
 		if before == nil {
 			before = found
 		}
-		if diff := cmp.Diff(before, found); diff != "" || len(found) < 10*maxPiece {
+		if diff := cmp.Diff(before, found); diff != "" || len(found) < 10*maxChunk {
 			t.Errorf("%q: %d series (-first +this):\n%s", header, len(found), diff)
 		}
 	}
@@ -180,7 +180,7 @@ func series(t *testing.T, answer string, format expfmt.Format) map[string]string
 	}
 }
 
-func TestIdleServersAreLeftOutOnRequest(t *testing.T) {
+func TestIdleServersAreOmittedOnRequest(t *testing.T) {
 	t.Parallel()
 	healthy := spec.RealServerState{Healthy: true, Weight: 1}
 	m := services{"web": {RealServers: map[string]spec.RealServerStatus{
@@ -209,7 +209,7 @@ func TestIdleServersAreLeftOutOnRequest(t *testing.T) {
 	}
 	if answer := scrape(t, m, "?idle_servers=nope"); answer.StatusCode != http.StatusBadRequest {
 		t.Errorf("idle_servers=nope was answered %d", answer.StatusCode)
-	} else if said := text(t, answer.Body); !strings.Contains(said, "write idle_servers=false") {
-		t.Errorf("idle_servers=nope was answered %s", said)
+	} else if output := text(t, answer.Body); !strings.Contains(output, "write idle_servers=false") {
+		t.Errorf("idle_servers=nope was answered %s", output)
 	}
 }

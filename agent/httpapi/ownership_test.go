@@ -15,8 +15,8 @@ import (
 
 const transferOfServer = `{"plan":"p1","kind":"real_server","key":"web/192.0.2.21:80","owner":"a"}`
 
-// ask is want for a Terraform resource. The query has what is sent in headers.
-func (f *fixture) ask(t *testing.T, status int, method, target, body string, headers ...string) {
+// wantAsResource is want for a Terraform resource. The query has what is sent in headers.
+func (f *fixture) wantAsResource(t *testing.T, status int, method, target, body string, headers ...string) {
 	t.Helper()
 	path, query, _ := strings.Cut(target, "?")
 	for parameter := range strings.SplitSeq(query, "&") {
@@ -40,11 +40,11 @@ func (f *fixture) serves(t *testing.T, after string) {
 func TestTransferredObjectStaysInService(t *testing.T) {
 	t.Parallel()
 	create := func(t *testing.T, f *fixture) {
-		f.ask(t, http.StatusOK, "PUT", serverURL+"?owner=b", server, "If-None-Match", "*")
+		f.wantAsResource(t, http.StatusOK, "PUT", serverURL+"?owner=b", server, "If-None-Match", "*")
 		f.serves(t, "create")
 	}
 	destroy := func(t *testing.T, f *fixture) {
-		f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
+		f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
 		f.serves(t, "destroy")
 	}
 	for name, halves := range map[string][]func(*testing.T, *fixture){
@@ -55,9 +55,9 @@ func TestTransferredObjectStaysInService(t *testing.T) {
 			t.Parallel()
 			f := newFixture(t)
 			f.busy = true
-			f.ask(t, http.StatusCreated, "PUT", servicePath, service)
-			f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-			f.ask(t, http.StatusNoContent, "POST", transfersPath, transferOfServer)
+			f.wantAsResource(t, http.StatusCreated, "PUT", servicePath, service)
+			f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+			f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transferOfServer)
 			for _, half := range halves {
 				half(t, f)
 			}
@@ -65,7 +65,7 @@ func TestTransferredObjectStaysInService(t *testing.T) {
 				got.Released {
 				t.Errorf("it belongs to %+v", got)
 			}
-			f.ask(t, http.StatusAccepted, "DELETE", serverURL+"?owner=b&plan=p2", "")
+			f.wantAsResource(t, http.StatusAccepted, "DELETE", serverURL+"?owner=b&plan=p2", "")
 		})
 	}
 }
@@ -73,29 +73,29 @@ func TestTransferredObjectStaysInService(t *testing.T) {
 func TestOnlyTheOwnerDeletesAnObject(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.ask(t, http.StatusCreated, "PUT", servicePath, service)
-	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-	f.ask(t, http.StatusPreconditionFailed, "PUT", serverURL+"?owner=b", server, "If-None-Match", "*")
+	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath, service)
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+	f.wantAsResource(t, http.StatusPreconditionFailed, "PUT", serverURL+"?owner=b", server, "If-None-Match", "*")
 	// an update takes over nothing
-	f.ask(t, http.StatusOK, "PUT", serverURL+"?owner=b", strings.Replace(server, "{", `{"upper_threshold":9,`, 1))
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=b", "")
+	f.wantAsResource(t, http.StatusOK, "PUT", serverURL+"?owner=b", strings.Replace(server, "{", `{"upper_threshold":9,`, 1))
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=b", "")
 	f.serves(t, "a delete by another resource")
-	f.ask(t, http.StatusOK, "PUT", serverURL+"?owner=b&adopt=true", server)
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
+	f.wantAsResource(t, http.StatusOK, "PUT", serverURL+"?owner=b&adopt=true", server)
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
 	f.serves(t, "a delete by the resource that had it before")
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=b&undo=true", "")
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=b&undo=true", "")
 	f.serves(t, "the end of a create that had taken it over")
-	f.ask(t, http.StatusOK, "PUT", serverURL+"?owner=c", server, "If-None-Match", "*") // it has no owner
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=c", "")
+	f.wantAsResource(t, http.StatusOK, "PUT", serverURL+"?owner=c", server, "If-None-Match", "*") // it has no owner
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=c", "")
 	if d := f.store.Desired(); d.RealServers.Count() != 0 || len(d.Ownerships["real_server web"]) != 0 {
 		t.Errorf("after its owner deleted it: %+v", d)
 	}
 	// A request without an owner comes from an operator, or from an older provider.
-	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL, "")
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL, "")
 	// An object without an owner belongs to any resource that has it in its state.
-	f.ask(t, http.StatusCreated, "PUT", serverURL, server)
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL, server)
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
 	if n := f.store.Desired().RealServers.Count(); n != 0 {
 		t.Errorf("%d servers are left", n)
 	}
@@ -104,43 +104,43 @@ func TestOnlyTheOwnerDeletesAnObject(t *testing.T) {
 func TestVirtualServerDestroyedFirstGoesWithItsLastServer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.ask(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
-	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-	f.ask(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v", "")
+	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v", "")
 	f.serves(t, "destroy of the virtual server")
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
 	if d := f.store.Desired(); len(d.VirtualServers) != 0 || len(d.Ownerships) != 0 {
 		t.Errorf("left: %+v", d)
 	}
 	// A released server without a new owner is deleted.
-	f.ask(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
-	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-	f.ask(t, http.StatusNoContent, "POST", transfersPath, transferOfServer)
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
+	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+	f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transferOfServer)
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
 	f.serves(t, "destroy of a server that passes on")
-	f.ask(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v", "")
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v", "")
 	if d := f.store.Desired(); len(d.VirtualServers) != 0 || len(d.Ownerships) != 0 {
 		t.Errorf("left: %+v", d)
 	}
 	// A server that another resource wants stays.
-	f.ask(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
-	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-	f.ask(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v", "")
-	f.ask(t, http.StatusOK, "PUT", servicePath, service)
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
-	f.ask(t, http.StatusOK, "GET", servicePath, "")
+	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v", "")
+	f.wantAsResource(t, http.StatusOK, "PUT", servicePath, service)
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
+	f.wantAsResource(t, http.StatusOK, "GET", servicePath, "")
 }
 
-func TestInvalidTransferIsRefused(t *testing.T) {
+func TestInvalidTransferIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.ask(t, http.StatusNotFound, "POST", transfersPath, transferOfServer)
-	f.ask(t, http.StatusCreated, "PUT", servicePath, service)
-	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=b", server)
-	f.ask(t, http.StatusConflict, "POST", transfersPath, transferOfServer)
-	f.ask(t, http.StatusUnprocessableEntity, "POST", transfersPath, `{"kind":"real_server","key":"web/192.0.2.21:80"}`)
-	f.ask(t, http.StatusBadRequest, "PUT", serverURL+"?owner=/", server)
-	f.ask(t, http.StatusBadRequest, "DELETE", serverURL+"?owner=a&plan=/", "")
+	f.wantAsResource(t, http.StatusNotFound, "POST", transfersPath, transferOfServer)
+	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath, service)
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=b", server)
+	f.wantAsResource(t, http.StatusConflict, "POST", transfersPath, transferOfServer)
+	f.wantAsResource(t, http.StatusUnprocessableEntity, "POST", transfersPath, `{"kind":"real_server","key":"web/192.0.2.21:80"}`)
+	f.wantAsResource(t, http.StatusBadRequest, "PUT", serverURL+"?owner=/", server)
+	f.wantAsResource(t, http.StatusBadRequest, "DELETE", serverURL+"?owner=a&plan=/", "")
 }
 
 // A rename in Terraform does not change the service for the kernel or for clients, so nothing is removed.
@@ -152,27 +152,27 @@ func TestRenamedVirtualServerKeepsItsService(t *testing.T) {
 			t.Parallel()
 			f := newFixture(t)
 			f.busy = true
-			f.ask(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
-			f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-			f.ask(t, http.StatusCreated, "PUT", strings.Replace(serverURL, "21:", "22:", 1)+"?owner=b", server)
-			f.ask(t, http.StatusConflict, "PUT", renamed+"?owner=w", service, "If-None-Match", "*")
-			f.ask(t, http.StatusNoContent, "POST", transfersPath, transfer)
-			f.ask(t, http.StatusNoContent, "POST", transfersPath, transferOfServer)
+			f.wantAsResource(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
+			f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+			f.wantAsResource(t, http.StatusCreated, "PUT", strings.Replace(serverURL, "21:", "22:", 1)+"?owner=b", server)
+			f.wantAsResource(t, http.StatusConflict, "PUT", renamed+"?owner=w", service, "If-None-Match", "*")
+			f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transfer)
+			f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transferOfServer)
 			if destroyed {
-				f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
-				f.ask(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v&plan=p1", "")
+				f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
+				f.wantAsResource(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v&plan=p1", "")
 			}
-			f.ask(t, http.StatusOK, "PUT", renamed+"?owner=w", service, "If-None-Match", "*")
-			f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
-			f.ask(t, http.StatusOK, "PUT", strings.Replace(serverURL, "web", "www", 1)+"?owner=c", server,
+			f.wantAsResource(t, http.StatusOK, "PUT", renamed+"?owner=w", service, "If-None-Match", "*")
+			f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
+			f.wantAsResource(t, http.StatusOK, "PUT", strings.Replace(serverURL, "web", "www", 1)+"?owner=c", server,
 				"If-None-Match", "*")
-			f.ask(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v&plan=p1", "")
+			f.wantAsResource(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v&plan=p1", "")
 			d := f.store.Desired()
 			if len(d.VirtualServers) != 1 || len(d.RealServers["www"]) != 2 || d.Drains.Count() != 0 {
 				t.Fatalf("after the rename: %+v", d)
 			}
 			// The other server is deleted, under the name that its resource knows.
-			f.ask(t, http.StatusAccepted, "DELETE", strings.Replace(serverURL, "21:", "22:", 1)+"?owner=b&plan=p1", "")
+			f.wantAsResource(t, http.StatusAccepted, "DELETE", strings.Replace(serverURL, "21:", "22:", 1)+"?owner=b&plan=p1", "")
 			if d := f.store.Desired(); len(d.RealServers["www"]) != 1 {
 				t.Errorf("%d servers are left", len(d.RealServers["www"]))
 			}
@@ -204,7 +204,7 @@ func orders(calls []call) (all [][]call) {
 }
 
 // apply sends the calls of a plan, and checks the service after each.
-func (f *fixture) apply(t *testing.T, plan string, calls []call, look func(spec.Desired) error) {
+func (f *fixture) apply(t *testing.T, plan string, calls []call, check func(spec.Desired) error) {
 	t.Helper()
 	for i, c := range calls {
 		headers := []string{"Terraform-Owner", c.owner, "If-None-Match", "*"}
@@ -214,7 +214,7 @@ func (f *fixture) apply(t *testing.T, plan string, calls []call, look func(spec.
 		answer := f.call(t, c.method, c.path, c.body, headers...)
 		body, err := io.ReadAll(answer.Body)
 		if err == nil && answer.StatusCode < 300 {
-			err = look(f.store.Desired())
+			err = check(f.store.Desired())
 		}
 		if err != nil || answer.StatusCode >= 300 {
 			t.Fatalf("call %d of %v answered %d %s: %v", i+1, calls, answer.StatusCode, body, err)
@@ -286,7 +286,7 @@ func TestServersAndGroupReplaceEachOtherInAnyOrder(t *testing.T) {
 				f.busy = true
 				f.apply(t, "p0", is, anything)
 				for _, transfer := range test.transfers {
-					f.ask(t, http.StatusNoContent, "POST", transfersPath, transfer)
+					f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transfer)
 				}
 				f.apply(t, "p1", order, served)
 				if d := f.store.Desired(); d.RealServers.Count() != 2 || d.Drains.Count() != 1 ||

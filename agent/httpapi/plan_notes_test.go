@@ -15,8 +15,8 @@ import (
 func withOwnedServer(t *testing.T) (writer, reader *fixture) {
 	t.Helper()
 	f := newFixture(t)
-	f.ask(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
-	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
 	return f, f.readOnly(t, f.config())
 }
 
@@ -64,14 +64,14 @@ func TestOnlyThePlannedCreateTakesAnObjectOver(t *testing.T) {
 			f, reader := withOwnedServer(t)
 			for _, note := range []string{noteAboutServer("p1", "A", movesToXY), noteAboutServer("p2", "B", createsXY),
 				noteAboutServer("p3", "A", createsXY), noteAboutServer("p4", "C", createsXY)} {
-				reader.ask(t, http.StatusOK, "POST", planNotesPath, note)
+				reader.wantAsResource(t, http.StatusOK, "POST", planNotesPath, note)
 			}
-			f.ask(t, test.want, "PUT", serverURL+"?owner=b&"+test.request, server, "If-None-Match", "*")
+			f.wantAsResource(t, test.want, "PUT", serverURL+"?owner=b&"+test.request, server, "If-None-Match", "*")
 		})
 	}
 }
 
-func TestDeleteRemovesAnObjectOrSaysWhyNot(t *testing.T) {
+func TestDeleteRemovesAnObjectOrReportsWhyNot(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		owner, plan, run string
@@ -87,8 +87,8 @@ func TestDeleteRemovesAnObjectOrSaysWhyNot(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f, _ := withOwnedServer(t)
-			f.ask(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p1", "A", movesToXY))
-			f.ask(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p2", "A", destroysA))
+			f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p1", "A", movesToXY))
+			f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p2", "A", destroysA))
 			for range 2 { // the client repeats a request whose response was lost
 				got := f.call(t, "DELETE", serverURL, "", "Terraform-Owner", test.owner, "Terraform-Plan", test.plan,
 					"Terraform-Workspace", "A", "Terraform-Run", test.run).Header.Get("Terraform-Kept")
@@ -107,27 +107,27 @@ func TestReadOnlyTransfersChangeNoOutcome(t *testing.T) {
 	before := f.want(t, http.StatusOK, "GET", "/v1/snapshot", "")
 	for _, transfer := range []string{transferOfServer, `{"plan":"p1","kind":"virtual_server","key":"web","owner":"v"}`,
 		`{"plan":"p1","kind":"real_server","key":"web/192.0.2.21:80","to":"b"}`} {
-		reader.ask(t, http.StatusNoContent, "POST", transfersPath, transfer)
+		reader.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transfer)
 	}
 	if after := f.want(t, http.StatusOK, "GET", "/v1/snapshot", ""); after != before {
 		t.Errorf("the snapshot changed from\n%s\nto\n%s", before, after)
 	}
-	f.ask(t, http.StatusPreconditionFailed, "PUT", servicePath+"?owner=w", service, "If-None-Match", "*")
-	f.ask(t, http.StatusPreconditionFailed, "PUT", serverURL+"?owner=c", `{"weight":77}`, "If-None-Match", "*")
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=b&workspace=B", "")
+	f.wantAsResource(t, http.StatusPreconditionFailed, "PUT", servicePath+"?owner=w", service, "If-None-Match", "*")
+	f.wantAsResource(t, http.StatusPreconditionFailed, "PUT", serverURL+"?owner=c", `{"weight":77}`, "If-None-Match", "*")
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=b&workspace=B", "")
 	f.serves(t, "a delete by the resource that a reader named")
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=*", "")
-	f.ask(t, http.StatusNotFound, "GET", serverURL, "")
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=*", "")
+	f.wantAsResource(t, http.StatusNotFound, "GET", serverURL, "")
 }
 
 func TestImportOfAnOlderProviderCountsOnlyWhenItWrites(t *testing.T) {
 	t.Parallel()
 	for _, owner := range []string{"a", "imported"} {
 		f, _ := withOwnedServer(t)
-		f.ask(t, http.StatusNoContent, "POST", transfersPath,
+		f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath,
 			`{"plan":"p1","kind":"real_server","key":"web/192.0.2.21:80","to":"imported"}`)
-		f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?plan=p2&owner="+owner, "")
-		f.ask(t, http.StatusNotFound, "GET", serverURL, "")
+		f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?plan=p2&owner="+owner, "")
+		f.wantAsResource(t, http.StatusNotFound, "GET", serverURL, "")
 	}
 }
 
@@ -156,17 +156,17 @@ func TestReadScopeAllowsExactlyTheRealDryRuns(t *testing.T) {
 	}
 	reader.want(t, http.StatusForbidden, "PUT", instancePath+"?dry_run=true", instance, "If-Match", `"guess"`)
 	reader.want(t, http.StatusConflict, "PUT", instancePath+"2?dry_run=true&hold=30s", instance)
-	if after := f.store.Desired().Revision; after != before || routers.asked != nil {
-		t.Errorf("a reader changed the revision from %d to %d, and requested %v", before, after, routers.asked)
+	if after := f.store.Desired().Revision; after != before || routers.calls != nil {
+		t.Errorf("a reader changed the revision from %d to %d, and requested %v", before, after, routers.calls)
 	}
 }
 
 func TestSavedPlanMovesWhatAnOlderProviderImported(t *testing.T) {
 	t.Parallel()
 	f, _ := withOwnedServer(t)
-	f.ask(t, http.StatusNoContent, "POST", transfersPath,
+	f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath,
 		`{"plan":"p0","kind":"real_server","key":"web/192.0.2.21:80","to":"imported"}`)
-	f.ask(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p1", "A", `"destroys":true,"owner":"imported",`+createsXY))
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=imported&plan=*&workspace=A&run=later", "")
+	f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, noteAboutServer("p1", "A", `"destroys":true,"owner":"imported",`+createsXY))
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=imported&plan=*&workspace=A&run=later", "")
 	f.serves(t, "the destroy of the move")
 }

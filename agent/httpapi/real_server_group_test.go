@@ -14,7 +14,7 @@ const (
 	group    = `{"servers":{"192.0.2.21:80":{"weight":1},"192.0.2.22:80":{}}}`
 )
 
-func TestGroupIsAllRealServersAtOnce(t *testing.T) {
+func TestGroupManagesAllRealServers(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.want(t, http.StatusUnprocessableEntity, "PUT", groupURL, group) // without its service
@@ -54,7 +54,7 @@ func TestGroupAndSingleServersExcludeOneAnother(t *testing.T) {
 	if _, owned := f.store.Desired().Group("web"); owned {
 		t.Error("the group was made over somebody's server")
 	}
-	f.want(t, http.StatusOK, "PUT", groupURL, `{"servers":{"192.0.2.21:80":{}}}`) // on purpose, and with what is there
+	f.want(t, http.StatusOK, "PUT", groupURL, `{"servers":{"192.0.2.21:80":{}}}`) // an intentional takeover of the existing server
 	if _, owned := f.store.Desired().Group("web"); !owned {
 		t.Error("the server that is there was not taken over")
 	}
@@ -126,21 +126,21 @@ func TestTenThousandServersAreOneRequest(t *testing.T) {
 	}
 }
 
-// A server of a group has no owner of its own, nor has it one after the group has ended.
+// A server of a group has no individual owner, even after the group is dissolved.
 func TestGroupTakesOverServersOfOtherOwners(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	owners := func() int { return len(f.store.Desired().Ownerships[spec.OwnershipKey(spec.KindRealServer, "web")]) }
-	f.ask(t, http.StatusCreated, "PUT", servicePath, service)
-	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-	f.ask(t, http.StatusPreconditionFailed, "PUT", groupURL+"?owner=g", group, "If-None-Match", "*")
-	f.ask(t, http.StatusOK, "PUT", groupURL+"?owner=g", group)
-	f.ask(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
+	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath, service)
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+	f.wantAsResource(t, http.StatusPreconditionFailed, "PUT", groupURL+"?owner=g", group, "If-None-Match", "*")
+	f.wantAsResource(t, http.StatusOK, "PUT", groupURL+"?owner=g", group)
+	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a", "")
 	if d := f.store.Desired(); d.RealServers.Count() != 2 || owners() != 0 {
 		t.Errorf("after the group came: %+v", d)
 	}
-	f.ask(t, http.StatusNoContent, "POST", transfersPath, strings.Replace(transferOfServer, `"a"`, `"g"`, 1))
-	f.ask(t, http.StatusOK, "PUT", groupURL+"?owner=g", `{"servers":{"192.0.2.22:80":{}}}`)
+	f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, strings.Replace(transferOfServer, `"a"`, `"g"`, 1))
+	f.wantAsResource(t, http.StatusOK, "PUT", groupURL+"?owner=g", `{"servers":{"192.0.2.22:80":{}}}`)
 	if owners() != 0 {
 		t.Errorf("after a server left it: %v", f.store.Desired().Ownerships)
 	}

@@ -8,15 +8,15 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-func TestRenameKeepsWhatBelongsToAnObjectAndWhatRefersToIt(t *testing.T) {
+func TestRenameKeepsChildrenAndReferences(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.busy = true
-	f.ask(t, http.StatusCreated, "PUT", instancePath+"?owner=i", instance)
-	f.ask(t, http.StatusCreated, "PUT", servicePath+"?owner=v", strings.Replace(service, "{", `{"follow":"web",`, 1))
-	f.ask(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-	f.ask(t, http.StatusOK, "PUT", instancePath+"?owner=i", strings.Replace(instance, "{", `{"track_virtual_servers":{"web":{"weight":-9}},`, 1))
-	f.ask(t, http.StatusCreated, "PUT", settingsPath, strings.Replace(settings, `"eth0"`, `"eth0","follow":"web"`, 1))
+	f.wantAsResource(t, http.StatusCreated, "PUT", instancePath+"?owner=i", instance)
+	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath+"?owner=v", strings.Replace(service, "{", `{"follow":"web",`, 1))
+	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
+	f.wantAsResource(t, http.StatusOK, "PUT", instancePath+"?owner=i", strings.Replace(instance, "{", `{"track_virtual_servers":{"web":{"weight":-9}},`, 1))
+	f.wantAsResource(t, http.StatusCreated, "PUT", settingsPath, strings.Replace(settings, `"eth0"`, `"eth0","follow":"web"`, 1))
 
 	f.want(t, http.StatusOK, "POST", servicePath+"/rename?to=www&dry_run=true", "")
 	if f.store.Desired().VirtualServers["www"].Port != 0 {
@@ -46,7 +46,7 @@ func TestRenameKeepsWhatBelongsToAnObjectAndWhatRefersToIt(t *testing.T) {
 	}
 }
 
-func TestRenameIsRefused(t *testing.T) {
+func TestRenameIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.want(t, http.StatusCreated, "PUT", servicePath, service)

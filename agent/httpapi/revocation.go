@@ -21,12 +21,12 @@ func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request
 	defer cancel()
 	original := r.Clone(ctx) // the watcher may still read it when the handler returns
 	ctx = context.WithValue(ctx, reauthorizeKey{}, func() *problem {
-		_, refusal := a.authorize(original)
-		if refusal != nil {
+		_, rejection := a.authorize(original)
+		if rejection != nil {
 			a.log.Warn("closed a request whose credentials are no longer valid", "source", who.source, "caller", who.name,
 				"method", original.Method, "path", original.URL.Path)
 		}
-		return refusal
+		return rejection
 	})
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
 		watcher := time.AfterFunc(reauthorizeInterval, func() {

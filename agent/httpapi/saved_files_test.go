@@ -45,7 +45,7 @@ func TestTokensAreTheSameHoweverTheFileWasSaved(t *testing.T) {
 	}
 }
 
-func TestTokenFileThatIsTooLongIsRefused(t *testing.T) {
+func TestTokenFileThatIsTooLongIsRejected(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "tokens")
 	text := append(bytes.Repeat([]byte("#"), maxTokenFile), "\n"+line("a", "write", "one", "")...)

@@ -9,9 +9,9 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// maxPiece is how many series of a metric are buffered in the text format. The other formats are length-prefixed, and need
+// maxChunk is how many series of a metric are buffered in the text format. The other formats are length-prefixed, and need
 // the whole metric.
-const maxPiece = 256
+const maxChunk = 256
 
 // seriesWriter writes metrics of very many series each. For every metric call begin, add for each series, and end.
 type seriesWriter struct {
@@ -20,9 +20,9 @@ type seriesWriter struct {
 	wanted func(name string) bool
 
 	labels []string
-	piece  dto.MetricFamily // some series of the metric
-	series []*dto.Metric    // those of piece, and others to use again
-	later  bool             // the metric has begun in an earlier piece
+	chunk  dto.MetricFamily // some series of the metric
+	series []*dto.Metric    // those of chunk, and others to use again
+	later  bool             // the metric has begun in an earlier chunk
 	skip   bool             // it is not wanted
 	text   bytes.Buffer
 	err    error
@@ -34,7 +34,7 @@ func (w *seriesWriter) begin(name, help string, counter bool, labels []string) {
 	if counter {
 		kind = dto.MetricType_COUNTER
 	}
-	w.piece = dto.MetricFamily{Name: &name, Help: &help, Type: &kind}
+	w.chunk = dto.MetricFamily{Name: &name, Help: &help, Type: &kind}
 	w.labels, w.series, w.later, w.skip = labels, nil, false, !w.wanted(name)
 }
 
@@ -43,8 +43,8 @@ func (w *seriesWriter) add(value float64, labels ...string) {
 	if w.skip || w.err != nil || math.IsNaN(value) {
 		return
 	}
-	n := len(w.piece.Metric)
-	if n == maxPiece && w.format.FormatType() == expfmt.TypeTextPlain {
+	n := len(w.chunk.Metric)
+	if n == maxChunk && w.format.FormatType() == expfmt.TypeTextPlain {
 		w.flush()
 		n = 0
 	}
@@ -60,7 +60,7 @@ func (w *seriesWriter) add(value float64, labels ...string) {
 	} else {
 		*s.Gauge.Value = value
 	}
-	w.piece.Metric = w.series[:n+1]
+	w.chunk.Metric = w.series[:n+1]
 }
 
 func (w *seriesWriter) newSeries() *dto.Metric {
@@ -68,7 +68,7 @@ func (w *seriesWriter) newSeries() *dto.Metric {
 	for _, name := range w.labels {
 		s.Label = append(s.Label, &dto.LabelPair{Name: &name, Value: new(string)})
 	}
-	if w.piece.GetType() == dto.MetricType_COUNTER {
+	if w.chunk.GetType() == dto.MetricType_COUNTER {
 		s.Counter = &dto.Counter{Value: new(float64)}
 	} else {
 		s.Gauge = &dto.Gauge{Value: new(float64)}
@@ -78,17 +78,17 @@ func (w *seriesWriter) newSeries() *dto.Metric {
 
 // end finishes a metric, and returns the first error so far.
 func (w *seriesWriter) end() error {
-	if len(w.piece.Metric) > 0 {
+	if len(w.chunk.Metric) > 0 {
 		w.flush()
 	}
 	return w.err
 }
 
-// flush writes the piece.
+// flush writes the chunk.
 func (w *seriesWriter) flush() {
 	w.text.Reset()
 	if w.err == nil {
-		w.err = expfmt.NewEncoder(&w.text, w.format).Encode(&w.piece)
+		w.err = expfmt.NewEncoder(&w.text, w.format).Encode(&w.chunk)
 	}
 	text := w.text.Bytes()
 	if w.later { // the TYPE line appears once, before the first series
@@ -97,5 +97,5 @@ func (w *seriesWriter) flush() {
 	if w.err == nil {
 		_, w.err = w.out.Write(text)
 	}
-	w.piece.Metric, w.piece.Help, w.later = nil, nil, true
+	w.chunk.Metric, w.chunk.Help, w.later = nil, nil, true
 }

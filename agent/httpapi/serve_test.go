@@ -123,7 +123,7 @@ func pool(t *testing.T, ca *lab.CA) *x509.CertPool {
 	return p
 }
 
-func TestListenRefusesMissingFiles(t *testing.T) {
+func TestListenRejectsMissingFiles(t *testing.T) {
 	t.Parallel()
 	if _, err := Listen("127.0.0.1:0", TLSFiles{Cert: "/none", Key: "/none"}, nil, 0, http.NotFoundHandler(),
 		slog.New(slog.DiscardHandler)); err == nil {

@@ -96,11 +96,11 @@ func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Durati
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	look := time.NewTicker(snapshotPoll)
-	defer look.Stop()
+	check := time.NewTicker(snapshotPoll)
+	defer check.Stop()
 	fresh := time.Now()
 	for {
-		happened := a.nextEvent()
+		published := a.nextEvent()
 		s := a.snapshots.Current(ctx, fresh)
 		if !tags.hasWeak(s.ETag) {
 			return s
@@ -108,9 +108,9 @@ func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Durati
 		select {
 		case <-ctx.Done():
 			return s
-		case <-look.C:
+		case <-check.C:
 			fresh = time.Now().Add(-snapshotPoll / 2)
-		case <-happened:
+		case <-published:
 			fresh = time.Now()
 			time.Sleep(eventBatchDelay)
 		}

@@ -42,8 +42,8 @@ func (f TLSFiles) Certificates() (all []spec.Certificate) {
 		return all
 	}
 	c := spec.Certificate{File: f.ClientCA}
-	authorities, _ := pemfile.Certificates(data)
-	for _, a := range authorities {
+	roots, _ := pemfile.Certificates(data)
+	for _, a := range roots {
 		if a.NotAfter.After(c.Ends) {
 			c.Begins, c.Ends = a.NotBefore, a.NotAfter
 		}
