@@ -20,16 +20,16 @@ import (
 )
 
 const (
-	// authorityLifetime is long, because no certificate can outlive its CA.
-	authorityLifetime = 10 * 365 * 24 * time.Hour
+	// caLifetime is long, because no certificate can outlive its CA.
+	caLifetime = 10 * 365 * 24 * time.Hour
 	// certificateLifetime is slightly below the 825 days that current clients accept.
 	certificateLifetime = 820 * 24 * time.Hour
 	// clockSkew is how far a certificate is backdated, because the clocks of other hosts may be behind.
 	clockSkew = time.Hour
 )
 
-// authority is the CA of a cluster.
-type authority struct {
+// clusterCA is the CA of a cluster.
+type clusterCA struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 }
@@ -37,58 +37,58 @@ type authority struct {
 // keyPair is a certificate with its key, as PEM.
 type keyPair struct{ cert, key []byte }
 
-// inOneFile concatenates the certificate and key, so that a reader never sees a mismatched pair.
-func (p keyPair) inOneFile() []byte { return slices.Concat(p.cert, p.key) }
+// combinedPEM concatenates the certificate and key, so that a reader never sees a mismatched pair.
+func (p keyPair) combinedPEM() []byte { return slices.Concat(p.cert, p.key) }
 
-func newAuthority(now time.Time) (authority, keyPair, error) {
-	template := newTemplate("lvs-agent CA", now, authorityLifetime)
+func newCA(now time.Time) (clusterCA, keyPair, error) {
+	template := newTemplate("lvs-agent CA", now, caLifetime)
 	template.IsCA, template.BasicConstraintsValid, template.MaxPathLenZero = true, true, true
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	key, secret, err := newKey()
 	if err != nil {
-		return authority{}, keyPair{}, err
+		return clusterCA{}, keyPair{}, err
 	}
-	self := authority{cert: template, key: key}
+	self := clusterCA{cert: template, key: key}
 	cert, err := self.sign(template, key.Public())
 	if err != nil {
-		return authority{}, keyPair{}, err
+		return clusterCA{}, keyPair{}, err
 	}
 	self.cert, err = parseCertificate(cert)
 	return self, keyPair{cert, secret}, err
 }
 
-// openAuthority loads the CA from dir.
-func openAuthority(dir string) (authority, []byte, error) {
+// loadCA loads the CA from dir.
+func loadCA(dir string) (clusterCA, []byte, error) {
 	cert, err := os.ReadFile(filepath.Join(dir, caFile))
 	if err != nil {
-		return authority{}, nil, fmt.Errorf("read the CA: %w", err)
+		return clusterCA{}, nil, fmt.Errorf("read the CA: %w", err)
 	}
 	secret, err := os.ReadFile(filepath.Join(dir, caKeyFile))
 	if err != nil {
-		return authority{}, nil, fmt.Errorf("read the CA key: %w: it is on the first director unless you moved it: set --ca to "+
+		return clusterCA{}, nil, fmt.Errorf("read the CA key: %w: it is on the first director unless you moved it: set --ca to "+
 			"the directory that contains it and ca.pem", err)
 	}
-	a := authority{}
+	a := clusterCA{}
 	if a.cert, err = parseCertificate(cert); err != nil {
-		return authority{}, nil, fmt.Errorf("read %s: %w", filepath.Join(dir, caFile), err)
+		return clusterCA{}, nil, fmt.Errorf("read %s: %w", filepath.Join(dir, caFile), err)
 	}
 	block, err := pemfile.Key(secret)
 	if err != nil {
-		return authority{}, nil, fmt.Errorf("read %s: %w", filepath.Join(dir, caKeyFile), err)
+		return clusterCA{}, nil, fmt.Errorf("read %s: %w", filepath.Join(dir, caKeyFile), err)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		return authority{}, nil, fmt.Errorf("read %s: %w", filepath.Join(dir, caKeyFile), err)
+		return clusterCA{}, nil, fmt.Errorf("read %s: %w", filepath.Join(dir, caKeyFile), err)
 	}
 	var ok bool
 	if a.key, ok = key.(*ecdsa.PrivateKey); !ok || !a.key.PublicKey.Equal(a.cert.PublicKey) {
-		return authority{}, nil, fmt.Errorf("%s is not the key of %s", caKeyFile, caFile)
+		return clusterCA{}, nil, fmt.Errorf("%s is not the key of %s", caKeyFile, caFile)
 	}
 	return a, cert, nil
 }
 
 // issue creates a key and signs its certificate.
-func (a authority) issue(template *x509.Certificate) (keyPair, error) {
+func (a clusterCA) issue(template *x509.Certificate) (keyPair, error) {
 	key, secret, err := newKey()
 	if err != nil {
 		return keyPair{}, err
@@ -98,7 +98,7 @@ func (a authority) issue(template *x509.Certificate) (keyPair, error) {
 }
 
 // sign returns the certificate of a public key, as PEM.
-func (a authority) sign(template *x509.Certificate, public crypto.PublicKey) ([]byte, error) {
+func (a clusterCA) sign(template *x509.Certificate, public crypto.PublicKey) ([]byte, error) {
 	if template.NotAfter.After(a.cert.NotAfter) { // clients would reject it once the CA expires
 		template.NotAfter = a.cert.NotAfter
 	}

@@ -43,10 +43,10 @@ var bundledFiles = []string{caFile, tokensFile, serverFile, serverKeyFile, reade
 // CreateCA writes a CA and Terraform's credentials to a standalone directory. It does nothing if a CA exists.
 func CreateCA(dir string) (created bool, err error) {
 	if _, err := os.Lstat(filepath.Join(dir, caFile)); !errors.Is(err, fs.ErrNotExist) {
-		_, _, err := openAuthority(dir)
+		_, _, err := loadCA(dir)
 		return false, err
 	}
-	_, files, err := Director{}.authority(time.Now())
+	_, files, err := Director{}.clusterCA(time.Now())
 	if err == nil {
 		err = os.MkdirAll(dir, 0o700)
 	}

@@ -25,17 +25,17 @@ import (
 
 // The files in a director's configuration directory.
 const (
-	ConfigFile    = "agent.hcl"
-	caFile        = "ca.pem"
-	caKeyFile     = "ca-key.pem"
-	serverFile    = "server.pem"
-	serverKeyFile = "server-key.pem"
-	readerFile    = "reader.pem" // includes the private key
-	clientFile    = "client.pem"
-	clientKeyFile = "client-key.pem"
-	tokensFile    = "tokens"
-	tokenFile     = "token"
-	stateFolder   = "state"
+	ConfigFile     = "agent.hcl"
+	caFile         = "ca.pem"
+	caKeyFile      = "ca-key.pem"
+	serverFile     = "server.pem"
+	serverKeyFile  = "server-key.pem"
+	readerFile     = "reader.pem" // includes the private key
+	clientFile     = "client.pem"
+	clientKeyFile  = "client-key.pem"
+	tokensFile     = "tokens"
+	tokenFile      = "token"
+	stateDirectory = "state"
 )
 
 // clientName is the name in the certificate and token that the first director gets for Terraform.
@@ -99,7 +99,7 @@ func (d Director) Make(ctx context.Context) error {
 		return err
 	}
 	d.Dir = dir
-	if err := d.makeRoom(); err != nil {
+	if err := d.prepareDir(); err != nil {
 		return err
 	}
 	files, err := d.files(ctx, time.Now())
@@ -125,8 +125,8 @@ func (d Director) Make(ctx context.Context) error {
 	return nil
 }
 
-// makeRoom creates the directory and checks that the files can be written, so that a join code is not wasted.
-func (d Director) makeRoom() error {
+// prepareDir creates the directory and checks that the files can be written, so that a join code is not wasted.
+func (d Director) prepareDir() error {
 	names := AgentFiles()
 	if d.isFirst() {
 		names = append(names, caKeyFile, clientFile, clientKeyFile, tokenFile)
@@ -139,7 +139,7 @@ func (d Director) makeRoom() error {
 			)
 		}
 	}
-	err := makeFolder(d.Dir)
+	err := makeDir(d.Dir)
 	if err == nil {
 		err = unix.Access(d.Dir, unix.W_OK)
 	}
@@ -149,9 +149,9 @@ func (d Director) makeRoom() error {
 	return err
 }
 
-// makeFolder creates a directory that all users can traverse, regardless of the umask. It contains the script directory, and
+// makeDir creates a directory that all users can traverse, regardless of the umask. It contains the script directory, and
 // scripts run as a different user.
-func makeFolder(path string) error {
+func makeDir(path string) error {
 	if _, err := os.Stat(path); err == nil {
 		return nil
 	}
@@ -178,7 +178,7 @@ func (d Director) files(ctx context.Context, now time.Time) (files []file, err e
 
 // sign returns the files of a director whose certificate is signed here.
 func (d Director) sign(now time.Time) ([]file, error) {
-	ca, files, err := d.authority(now)
+	ca, files, err := d.clusterCA(now)
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +188,7 @@ func (d Director) sign(now time.Time) ([]file, error) {
 	}
 	reader, err := ca.issue(clientTemplate(spec.ReaderName, now))
 	return append(files, file{serverFile, server.cert}, file{serverKeyFile, server.key},
-		file{readerFile, reader.inOneFile()}), err
+		file{readerFile, reader.combinedPEM()}), err
 }
 
 // addresses returns the IP addresses for the certificate.
@@ -202,29 +202,29 @@ func (d Director) addresses() (all []netip.Addr) {
 	return all
 }
 
-// authority creates or reads the cluster's CA, and returns it with its files.
-func (d Director) authority(now time.Time) (authority, []file, error) {
+// clusterCA creates or reads the cluster's CA, and returns it with its files.
+func (d Director) clusterCA(now time.Time) (clusterCA, []file, error) {
 	if d.Join != "" {
 		if _, err := os.Stat(d.Join); err != nil {
-			return authority{}, nil, fmt.Errorf("%q is neither a join code from lvs-agent admit nor a directory: %w", d.Join, err)
+			return clusterCA{}, nil, fmt.Errorf("%q is neither a join code from lvs-agent admit nor a directory: %w", d.Join, err)
 		}
-		ca, cert, err := openAuthority(d.Join)
+		ca, cert, err := loadCA(d.Join)
 		if err != nil {
-			return authority{}, nil, err
+			return clusterCA{}, nil, err
 		}
 		tokens, err := os.ReadFile(filepath.Join(d.Join, tokensFile))
 		if err != nil {
-			return authority{}, nil, fmt.Errorf("read the tokens of the first director: %w", err)
+			return clusterCA{}, nil, fmt.Errorf("read the tokens of the first director: %w", err)
 		}
 		return ca, []file{{caFile, cert}, {tokensFile, tokens}}, nil
 	}
-	ca, files, err := newAuthority(now)
+	ca, files, err := newCA(now)
 	if err != nil {
-		return authority{}, nil, err
+		return clusterCA{}, nil, err
 	}
 	client, err := ca.issue(clientTemplate(clientName, now))
 	if err != nil {
-		return authority{}, nil, err
+		return clusterCA{}, nil, err
 	}
 	token := rand.Text()
 	return ca, []file{
@@ -278,5 +278,5 @@ func (d Director) stateDir() string {
 	if d.isDefaultDir() {
 		return "/var/lib/lvs-agent"
 	}
-	return filepath.Join(d.Dir, stateFolder)
+	return filepath.Join(d.Dir, stateDirectory)
 }

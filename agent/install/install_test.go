@@ -20,7 +20,7 @@ func director(dir string) Director {
 	return Director{Dir: dir, Name: "d1", Address: netip.MustParseAddrPort("192.0.2.11:8443")}
 }
 
-func TestConfigInTheDefaultFolderUsesThePackagesUsers(t *testing.T) {
+func TestConfigInTheDefaultDirectoryUsesThePackagesUsers(t *testing.T) {
 	t.Parallel()
 	for dir, want := range map[string]struct{ user, state string }{
 		"/etc/lvs-agent": {"lvs-check", "/var/lib/lvs-agent"},
@@ -38,7 +38,7 @@ func TestConfigInTheDefaultFolderUsesThePackagesUsers(t *testing.T) {
 }
 
 // It contains the script directory, and scripts run as a different user.
-func TestFolderCanBeEnteredAndNoFileReadByOthers(t *testing.T) {
+func TestDirectoryIsTraversableAndFilesArePrivate(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "etc", "lvs-agent")
 	if err := director(dir).Make(t.Context()); err != nil {
@@ -162,12 +162,12 @@ func TestRenewedCertificatesKeepTheirNames(t *testing.T) {
 	if info, err := os.Stat(filepath.Join(second, serverKeyFile)); err != nil || info.Mode().Perm() != 0o640 {
 		t.Errorf("the key is mode %v, %v", info.Mode(), err)
 	}
-	stranger := filepath.Join(t.TempDir(), "other")
-	if err := director(stranger).Make(t.Context()); err != nil {
+	otherCluster := filepath.Join(t.TempDir(), "other")
+	if err := director(otherCluster).Make(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	before := load(first, serverFile)
-	if _, err := Renew(first, stranger); err == nil || !strings.Contains(err.Error(), "was not issued by the CA") {
+	if _, err := Renew(first, otherCluster); err == nil || !strings.Contains(err.Error(), "was not issued by the CA") {
 		t.Errorf("by another CA: %v", err)
 	}
 	if !load(first, serverFile).Equal(before) {

@@ -33,7 +33,7 @@ const (
 type Invitation struct {
 	// name is the director that invites.
 	name     string
-	ca       authority
+	ca       clusterCA
 	caCert   []byte
 	tokens   []byte
 	code     code
@@ -57,8 +57,8 @@ type joinRequest struct {
 	Listen netip.AddrPort `json:"listen,omitzero"`
 }
 
-// joinAnswer contains the new director's files. All but the tokens are PEM.
-type joinAnswer struct {
+// joinResponse contains the new director's files. All but the tokens are PEM.
+type joinResponse struct {
 	CACert      []byte `json:"ca_cert"`
 	Certificate []byte `json:"certificate"`
 	// Reader is omitted by older agents.
@@ -71,7 +71,7 @@ type joinAnswer struct {
 func Invite(dir, ca, name string, address netip.AddrPort) (*Invitation, error) {
 	i := &Invitation{name: name, joined: make(chan struct{})}
 	var err error
-	if i.ca, i.caCert, err = openAuthority(ca); err != nil {
+	if i.ca, i.caCert, err = loadCA(ca); err != nil {
 		return nil, err
 	}
 	if i.tokens, err = os.ReadFile(filepath.Join(dir, tokensFile)); err != nil {
@@ -143,12 +143,12 @@ func (i *Invitation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	name, answer, err := i.admit(request, time.Now())
+	name, response, err := i.admit(request, time.Now())
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return
 	}
-	if err := json.MarshalWrite(w, answer); err != nil {
+	if err := json.MarshalWrite(w, response); err != nil {
 		return // the director did not get the response, and can retry
 	}
 	i.guest, i.listen = name, request.Listen
@@ -156,41 +156,41 @@ func (i *Invitation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // admit returns the requester's name and the response. The error is addressed to the new director's operator.
-func (i *Invitation) admit(r joinRequest, now time.Time) (name string, answer joinAnswer, err error) {
-	refuse := func(format string, args ...any) (string, joinAnswer, error) {
-		return "", joinAnswer{}, fmt.Errorf(format, args...)
+func (i *Invitation) admit(r joinRequest, now time.Time) (name string, response joinResponse, err error) {
+	reject := func(format string, args ...any) (string, joinResponse, error) {
+		return "", joinResponse{}, fmt.Errorf(format, args...)
 	}
 	if i.guest != "" || subtle.ConstantTimeCompare(r.Secret, i.code.secret[:]) != 1 {
-		return refuse("the join code is no longer valid: run lvs-agent admit again")
+		return reject("the join code is no longer valid: run lvs-agent admit again")
 	}
 	if r.Clock.Sub(now).Abs() > clockSkew {
-		return refuse("the clock shows %s on this host, but on %s it shows %s, so certificates would not be valid: correct the wrong "+
+		return reject("the clock shows %s on this host, but on %s it shows %s, so certificates would not be valid: correct the wrong "+
 			"clock, for example with timedatectl set-ntp true, and run the same command again", r.Clock.UTC().Format(time.DateTime),
 			i.name, now.UTC().Format(time.DateTime))
 	}
 	request, err := parseRequest(r.CertificateRequest)
 	if err != nil {
-		return refuse("cannot parse the certificate request: %w", err)
+		return reject("cannot parse the certificate request: %w", err)
 	}
 	name = request.Subject.CommonName
 	if name == i.name || name == "" {
-		return refuse("the name %q is already in use: run the same command with a different --name", name)
+		return reject("the name %q is already in use: run the same command with a different --name", name)
 	}
 	cert, err := i.ca.sign(serverTemplate(name, addressesOf(request.IPAddresses), now), request.PublicKey)
 	if err != nil {
-		return refuse("%w", err)
+		return reject("%w", err)
 	}
-	answer = joinAnswer{CACert: i.caCert, Certificate: cert, Tokens: i.tokens}
+	response = joinResponse{CACert: i.caCert, Certificate: cert, Tokens: i.tokens}
 	if r.ReaderRequest == nil {
-		return name, answer, nil // older agents request no reader certificate
+		return name, response, nil // older agents request no reader certificate
 	}
 	if request, err = parseRequest(r.ReaderRequest); err == nil {
-		answer.Reader, err = i.ca.sign(clientTemplate(spec.ReaderName, now), request.PublicKey)
+		response.Reader, err = i.ca.sign(clientTemplate(spec.ReaderName, now), request.PublicKey)
 	}
 	if err != nil {
-		return refuse("cannot sign the reader certificate: %w", err)
+		return reject("cannot sign the reader certificate: %w", err)
 	}
-	return name, answer, nil
+	return name, response, nil
 }
 
 // parseRequest parses a CSR and verifies its signature.

@@ -22,8 +22,8 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// errStranger indicates that the server is not the director that issued the join code.
-var errStranger = errors.New("the certificate does not match the join code")
+// errFingerprintMismatch indicates that the server is not the director that issued the join code.
+var errFingerprintMismatch = errors.New("the certificate does not match the join code")
 
 // join generates private keys, requests certificates from the first director, and returns the new director's files.
 func (c code) join(ctx context.Context, name string, listen netip.AddrPort, addresses []netip.Addr) ([]file, error) {
@@ -47,37 +47,37 @@ func (c code) join(ctx context.Context, name string, listen netip.AddrPort, addr
 	if err != nil {
 		return nil, err
 	}
-	answer, err := c.send(ctx, joinRequest{
+	response, err := c.send(ctx, joinRequest{
 		Secret: c.secret[:], Clock: time.Now(), CertificateRequest: request, ReaderRequest: readerRequest, Listen: listen,
 	})
 	if err != nil {
 		return nil, err
 	}
 	files := []file{
-		{caFile, answer.CACert}, {tokensFile, answer.Tokens}, {serverFile, answer.Certificate}, {serverKeyFile, secret},
+		{caFile, response.CACert}, {tokensFile, response.Tokens}, {serverFile, response.Certificate}, {serverKeyFile, secret},
 	}
-	if answer.Reader != nil {
-		files = append(files, file{readerFile, keyPair{answer.Reader, readerSecret}.inOneFile()})
+	if response.Reader != nil {
+		files = append(files, file{readerFile, keyPair{response.Reader, readerSecret}.combinedPEM()})
 	}
 	return files, nil
 }
 
 // send sends a request to the director that issued the code, after verifying its certificate fingerprint.
-func (c code) send(ctx context.Context, r joinRequest) (answer joinAnswer, err error) {
+func (c code) send(ctx context.Context, r joinRequest) (reply joinResponse, err error) {
 	body, err := json.Marshal(r)
 	if err != nil {
-		return joinAnswer{}, err
+		return joinResponse{}, err
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+c.address.String(), bytes.NewReader(body))
 	if err != nil {
-		return joinAnswer{}, err
+		return joinResponse{}, err
 	}
 	transport := &http.Transport{TLSClientConfig: &tls.Config{
 		MinVersion:         tls.VersionTLS13,
 		InsecureSkipVerify: true, // #nosec G402 -- the code vouches for the certificate, and not a CA
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if sha256.Sum256(s.PeerCertificates[0].Raw) != c.fingerprint {
-				return errStranger
+				return errFingerprintMismatch
 			}
 			return nil
 		},
@@ -85,17 +85,17 @@ func (c code) send(ctx context.Context, r joinRequest) (answer joinAnswer, err e
 	defer transport.CloseIdleConnections()
 	response, err := (&http.Client{Transport: transport, Timeout: joinTimeout}).Do(request)
 	if err != nil {
-		return joinAnswer{}, c.explain(err)
+		return joinResponse{}, c.explain(err)
 	}
 	defer func() { _ = response.Body.Close() }()
 	if response.StatusCode != http.StatusOK {
 		text, err := io.ReadAll(io.LimitReader(response.Body, maxJoinRequest))
-		return joinAnswer{}, errors.Join(fmt.Errorf("the first director rejected the request: %s", strings.TrimSpace(string(text))), err)
+		return joinResponse{}, errors.Join(fmt.Errorf("the first director rejected the request: %s", strings.TrimSpace(string(text))), err)
 	}
-	if err := json.UnmarshalRead(response.Body, &answer); err != nil {
-		return joinAnswer{}, fmt.Errorf("read the first director's response: %w: run lvs-agent admit there again", err)
+	if err := json.UnmarshalRead(response.Body, &reply); err != nil {
+		return joinResponse{}, fmt.Errorf("read the first director's response: %w: run lvs-agent admit there again", err)
 	}
-	return answer, nil
+	return reply, nil
 }
 
 // explain adds the likely cause and a fix to a connection error.
@@ -104,7 +104,7 @@ func (c code) explain(err error) error {
 		err = e.Err
 	}
 	switch {
-	case errors.Is(err, errStranger):
+	case errors.Is(err, errFingerprintMismatch):
 		return fmt.Errorf("the join code does not match the lvs-agent admit running at %s: copy the most recent code",
 			c.address)
 	case errors.Is(err, syscall.ECONNREFUSED):

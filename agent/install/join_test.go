@@ -82,7 +82,7 @@ func TestCodeLetsOneDirectorJoin(t *testing.T) {
 	}
 }
 
-func TestCodeEndsWithItsTime(t *testing.T) {
+func TestCodeExpires(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "d1")
 	if err := director(dir).Make(t.Context()); err != nil {
@@ -169,14 +169,14 @@ func TestDirectorJoinsWithoutAReadersCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := i.code.send(t.Context(), joinRequest{Secret: i.code.secret[:], Clock: time.Now(), CertificateRequest: request})
-	if err != nil || answer.Certificate == nil || answer.Reader != nil {
-		t.Errorf("an earlier version that joins gets %v, %v", answer, err)
+	response, err := i.code.send(t.Context(), joinRequest{Secret: i.code.secret[:], Clock: time.Now(), CertificateRequest: request})
+	if err != nil || response.Certificate == nil || response.Reader != nil {
+		t.Errorf("an earlier version that joins gets %v, %v", response, err)
 	}
 }
 
 // The code remains valid after each rejection.
-func TestJoiningDirectorIsToldWhatIsWrong(t *testing.T) {
+func TestJoinErrorsExplainTheProblem(t *testing.T) {
 	t.Parallel()
 	i, ended := invite(t)
 	namesake := guest(t, i.Code())
@@ -216,7 +216,7 @@ func TestJoiningDirectorIsToldWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestCodesAreTold(t *testing.T) {
+func TestCodesAreRecognized(t *testing.T) {
 	t.Parallel()
 	for _, address := range []string{"192.0.2.11:8444", "[2001:db8::1]:8444"} {
 		c := newCode(netip.MustParseAddrPort(address), []byte("certificate"))
@@ -227,9 +227,9 @@ func TestCodesAreTold(t *testing.T) {
 			t.Errorf("half of %s: %v, %v", c, isCode, err)
 		}
 	}
-	for _, folder := range []string{"/root/d1", "d1", "", "../d1/"} {
-		if _, isCode, err := parseCode(folder); isCode || err != nil {
-			t.Errorf("%s is a folder: %v, %v", folder, isCode, err)
+	for _, dir := range []string{"/root/d1", "d1", "", "../d1/"} {
+		if _, isCode, err := parseCode(dir); isCode || err != nil {
+			t.Errorf("%s is a folder: %v, %v", dir, isCode, err)
 		}
 	}
 }

@@ -111,22 +111,22 @@ func AddMissing(dir, ca string) ([]Renewed, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	signer, _, err := openAuthority(ca)
+	signer, _, err := loadCA(ca)
 	if err != nil {
 		return nil, err
 	}
-	if err := isOf(signer, server, ca); err != nil {
+	if err := checkIssuer(signer, server, ca); err != nil {
 		return nil, err
 	}
-	reader, ends, err := signer.issueReader(time.Now())
+	reader, expires, err := signer.issueReader(time.Now())
 	if err != nil {
 		return nil, err
 	}
-	return []Renewed{{File: path, Ends: ends}}, replaceOrCreate(path, reader, server)
+	return []Renewed{{File: path, Ends: expires}}, replaceOrCreate(path, reader, server)
 }
 
-// isOf returns an error unless signer issued the certificate at path. ca is the signer's directory.
-func isOf(signer authority, path, ca string) error {
+// checkIssuer returns an error unless signer issued the certificate at path. ca is the signer's directory.
+func checkIssuer(signer clusterCA, path, ca string) error {
 	cert, err := readCertificate(path)
 	if err != nil {
 		return err
@@ -138,7 +138,7 @@ func isOf(signer authority, path, ca string) error {
 }
 
 // issueReader returns a reader certificate with its key, and its expiry time.
-func (a authority) issueReader(now time.Time) (data []byte, ends time.Time, err error) {
+func (a clusterCA) issueReader(now time.Time) (data []byte, expires time.Time, err error) {
 	reader, err := a.issue(clientTemplate(spec.ReaderName, now))
 	if err != nil {
 		return nil, time.Time{}, err
@@ -147,7 +147,7 @@ func (a authority) issueReader(now time.Time) (data []byte, ends time.Time, err 
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	return reader.inOneFile(), cert.NotAfter, nil
+	return reader.combinedPEM(), cert.NotAfter, nil
 }
 
 // Renew replaces the certificates and keys that init created in dir, for the same names and addresses. ca is the directory
@@ -157,7 +157,7 @@ func Renew(dir, ca string) ([]Renewed, error) { return Renewal{Dir: dir}.WithCA(
 // WithCA is Renew. A certificate whose key is kept elsewhere is renewed for that key.
 func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 	dir := r.Dir
-	signer, _, err := openAuthority(ca)
+	signer, _, err := loadCA(ca)
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +182,7 @@ func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 			continue
 		}
 		if err == nil {
-			err = isOf(signer, path, ca)
+			err = checkIssuer(signer, path, ca)
 		}
 		if err != nil {
 			return nil, err
@@ -214,12 +214,12 @@ func (r Renewal) WithCA(ca string) ([]Renewed, error) {
 	}
 	server := filepath.Join(dir, serverFile)
 	if _, err := os.Stat(server); err == nil { // the directory belongs to a director, not to Terraform
-		reader, ends, err := signer.issueReader(now)
+		reader, expires, err := signer.issueReader(now)
 		if err != nil {
 			return nil, err
 		}
 		path := filepath.Join(dir, readerFile)
-		changes, renewed = append(changes, change{path, reader}), append(renewed, Renewed{File: path, Ends: ends})
+		changes, renewed = append(changes, change{path, reader}), append(renewed, Renewed{File: path, Ends: expires})
 	}
 	for _, c := range changes {
 		if err := replaceOrCreate(c.path, c.data, server); err != nil {

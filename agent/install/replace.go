@@ -23,8 +23,8 @@ func contentOf(files []file, name string) []byte {
 // trusts reports whether a director's ca.pem has the CA that signed a certificate.
 func trusts(dir string, cert *x509.Certificate) bool {
 	data, _ := os.ReadFile(filepath.Join(dir, caFile)) // a missing file trusts nothing
-	authorities, _ := pemfile.Certificates(data)
-	return slices.ContainsFunc(authorities, func(ca *x509.Certificate) bool { return cert.CheckSignatureFrom(ca) == nil })
+	roots, _ := pemfile.Certificates(data)
+	return slices.ContainsFunc(roots, func(ca *x509.Certificate) bool { return cert.CheckSignatureFrom(ca) == nil })
 }
 
 // replaceCredentials gives an installed director new certificates. With those of another CA, it also gets that CA and its

@@ -48,7 +48,7 @@ func TestRenewalWithOfflineKeysAddsAnAddress(t *testing.T) {
 	}
 }
 
-func TestRenewalAtAnotherCAMovesThere(t *testing.T) {
+func TestRenewalWithAnotherCASwitchesToIt(t *testing.T) {
 	t.Parallel()
 	dir, other := installed(t), installed(t)
 	oldTokens := contents(t, dir, tokensFile)
