@@ -86,7 +86,7 @@ func checkKinds(all *index) map[string]checkKind {
 			requests.read(all, u, s.body)
 			u.end(s)
 		}},
-		{name: "nb_get_retry", take: says(saidRetry, number(checkRetries, func(c *check, n int) { c.retry = &n }))},
+		{name: "nb_get_retry", take: withSource(sourceRetry, number(checkRetries, func(c *check, n int) { c.retry = &n }))},
 		{name: "virtualhost", take: argument(func(c *check, _ *statement, value string) { c.host = value })},
 		{name: "http_protocol", idle: "agents use HTTP/1.1"},
 		{name: "enable_sni", idle: "agents always send the host name"},
@@ -137,7 +137,7 @@ func checkKinds(all *index) map[string]checkKind {
 			{name: "misc_timeout", take: wholeSeconds(bounds{high: maxSeconds}, func(c *check, d spec.Duration) { c.limit = &d })},
 			{name: "misc_dynamic", take: func(c *check, s *statement) {
 				if c.dynamic = true; len(s.words) > 1 {
-					c.look(s, "an exit status of 2 to 255 only sets the weight, to the status minus 2")
+					c.todo(s, "an exit status of 2 to 255 only sets the weight, to the status minus 2")
 				}
 			}},
 			{name: "user", take: func(c *check, s *statement) { replace(c, s); c.user = s }},
@@ -174,7 +174,7 @@ func readTarget(c *check, s *statement, value string) {
 func readRecordType(c *check, s *statement, value string) {
 	value = strings.ToUpper(value)
 	if !slices.Contains([]string{"A", "AAAA", "CNAME", "DNSKEY", "MX", "NS", "RRSIG", "SOA", "TXT"}, value) {
-		c.look(s, "keepalived ignores it: it does not know this record type")
+		c.todo(s, "keepalived ignores it: it does not know this record type")
 		return
 	}
 	replace(c, s)
@@ -184,7 +184,7 @@ func readRecordType(c *check, s *statement, value string) {
 func readPayload(c *check, s *statement) {
 	digits := strings.Join(s.words[1:], "")
 	if _, err := hex.DecodeString(digits); err != nil || digits == "" {
-		c.look(s, "keepalived ignores it: these are not hexadecimal bytes")
+		c.todo(s, "keepalived ignores it: these are not hexadecimal bytes")
 		return
 	}
 	c.UDP.SendHex = strings.ToLower(digits)
@@ -227,7 +227,7 @@ func urlWords(all *index) vocabulary[*url] {
 
 func readDigest(u *url, s *statement, digits string) {
 	if sum, err := hex.DecodeString(digits); err != nil || len(sum) != 16 {
-		u.look(s, "keepalived ignores it: an MD5 digest has 32 hexadecimal digits")
+		u.todo(s, "keepalived ignores it: an MD5 digest has 32 hexadecimal digits")
 		return
 	}
 	u.request.ExpectedDigest = spec.Digest(strings.ToLower(digits))
@@ -238,7 +238,7 @@ func readDigest(u *url, s *statement, digits string) {
 
 func readRegex(u *url, s *statement) {
 	if len(s.arguments()) != 1 {
-		u.look(s, "keepalived ignores it: the expression must be one word, or in quotes")
+		u.todo(s, "keepalived ignores it: the expression must be one word, or in quotes")
 		return
 	}
 	if strings.Contains(s.text, `\`) {
@@ -253,7 +253,7 @@ func readStatusCodes(u *url, s *statement) {
 	for _, value := range s.words[1:] {
 		var r spec.StatusRange
 		if err := r.UnmarshalText([]byte(value)); err != nil || r.First < 100 || r.Last > 599 || r.First > r.Last {
-			u.look(s, "keepalived ignores %q: it is not a status code", value)
+			u.todo(s, "keepalived ignores %q: it is not a status code", value)
 			continue
 		}
 		u.codes = append(u.codes, r)
@@ -263,7 +263,7 @@ func readStatusCodes(u *url, s *statement) {
 // end adds the request to its check.
 func (u *url) end(s *statement) {
 	if u.request.Path == "" {
-		u.look(s, "keepalived ignores it: it has no path")
+		u.todo(s, "keepalived ignores it: it has no path")
 		return
 	}
 	if u.codes != nil {

@@ -58,7 +58,7 @@ type Comparison struct {
 }
 
 // Differ reports whether there is a difference that is not transient.
-func (c *Comparison) Differ() bool { return remarks(c.Differences).looks() }
+func (c *Comparison) Differ() bool { return remarks(c.Differences).hasTODO() }
 
 // Expected is the state that the converted configuration specifies for one director.
 type Expected struct {
@@ -68,7 +68,7 @@ type Expected struct {
 	file      string
 	instances []expectedInstance
 	services  []*balanced
-	leftOut   []Remark // by the conversion
+	omitted   []Remark // by the conversion
 }
 
 // expectedInstance is an instance as the director will have it.
@@ -104,7 +104,7 @@ func expect(inputs []Input, texts [][]byte, include func(string) ([]byte, error)
 			x.services = append(x.services, b)
 		}
 	}
-	x.leftOut = c.result().Remarks
+	x.omitted = c.result().Remarks
 	return x, nil
 }
 
@@ -157,7 +157,7 @@ func (x *Expected) unobservable() {
 			observed[position{r.File, r.Line}] = true
 		}
 	}
-	for _, r := range x.leftOut {
+	for _, r := range x.omitted {
 		if r.differs && !observed[position{r.File, r.Line}] {
 			r.Detail = "it cannot be checked on this host, and convert reports: " + r.Detail
 			x.remarks = append(x.remarks, r)
@@ -169,7 +169,7 @@ func (x *Expected) unobservable() {
 			x.note(v.rules[0].at, "its rules are not checked: compare them with the output of ip rule")
 		}
 		if len(names) > 0 {
-			x.note(v.at, "its reaction to a failure of %s cannot be checked on a running host", described(names))
+			x.note(v.at, "its reaction to a failure of %s cannot be checked on a running host", joinNames(names))
 		}
 	}
 }
@@ -177,7 +177,7 @@ func (x *Expected) unobservable() {
 // unexpected reports an object that exists on the host but not in the configuration. If the conversion omitted the object,
 // it reuses the remark about that line.
 func (x *Expected) unexpected(what string, statement string, meaning string) {
-	for _, r := range x.leftOut {
+	for _, r := range x.omitted {
 		if statement != "" && (r.Text == statement || strings.HasPrefix(r.Text, statement+" ")) && r.Look {
 			r.Detail = what + ", and the conversion omits it: " + r.Detail
 			x.remarks = append(x.remarks, r)

@@ -19,7 +19,7 @@ func (x *Expected) compareServices(kernels []KernelService) {
 		endpoint := b.Endpoint()
 		k, has := there[endpoint]
 		if !has {
-			x.look(b.at, "the kernel has no service %s: %s", endpoint, reread)
+			x.todo(b.at, "the kernel has no service %s: %s", endpoint, reread)
 			continue
 		}
 		delete(there, endpoint)
@@ -44,16 +44,16 @@ func (k KernelService) statement() string {
 
 func (x *Expected) compareService(b *balanced, k KernelService) {
 	if b.Scheduler != k.Scheduler {
-		x.look(b.at.find("lvs_sched", "lb_algo"), "the kernel has the scheduler %s, and an agent sets %s", k.Scheduler, b.Scheduler)
+		x.todo(b.at.find("lvs_sched", "lb_algo"), "the kernel has the scheduler %s, and an agent sets %s", k.Scheduler, b.Scheduler)
 	}
 	if !slices.Equal(b.SchedulerFlags, k.SchedulerFlags) {
-		x.look(b.at.find(spec.SchedulerFlags()...), "the kernel has the scheduler flags %q, and an agent sets %q", k.SchedulerFlags, b.SchedulerFlags)
+		x.todo(b.at.find(spec.SchedulerFlags()...), "the kernel has the scheduler flags %q, and an agent sets %q", k.SchedulerFlags, b.SchedulerFlags)
 	}
 	if b.OnePacket != k.OnePacket {
-		x.look(b.at.find("ops"), "one_packet is %t in the kernel, and an agent sets %t", k.OnePacket, b.OnePacket)
+		x.todo(b.at.find("ops"), "one_packet is %t in the kernel, and an agent sets %t", k.OnePacket, b.OnePacket)
 	}
 	if mine, kernels := persistence(b.Persistence), persistence(k.Persistence); mine != kernels {
-		x.look(b.at.find("persistence_timeout", "persistence_granularity", "persistence_engine"),
+		x.todo(b.at.find("persistence_timeout", "persistence_granularity", "persistence_engine"),
 			"the kernel has the persistence %s, and an agent sets %s: clients may change their real server", kernels, mine)
 	}
 }
@@ -83,12 +83,12 @@ func (x *Expected) compareServers(b *balanced, k KernelService) {
 		case checked:
 			x.note(r.at, "it is down: a check has taken it out of the kernel's table")
 		default:
-			x.look(r.at, "the kernel's service %s lacks it, and no check took it out: %s", b.Endpoint(), reread)
+			x.todo(r.at, "the kernel's service %s lacks it, and no check took it out: %s", b.Endpoint(), reread)
 		}
 	}
 	for _, key := range k.keys() {
 		if !known[key] {
-			x.look(b.at, "the kernel's service has the real server %s, which is not in the configuration: an agent removes it; is it missing from the file?", key)
+			x.todo(b.at, "the kernel's service has the real server %s, which is not in the configuration: an agent removes it; is it missing from the file?", key)
 		}
 	}
 }
@@ -117,15 +117,15 @@ func (x *Expected) compareServer(b *balanced, r *server, actual spec.RealServer)
 	case check != nil && actual.Weight == 0 && action == spec.Quiesce:
 		x.note(r.at, "it is down: it has the weight 0, because a check fails")
 	default:
-		x.look(r.at.find("weight"), "the kernel has the weight %d, and an agent sets %d", actual.Weight, r.Weight)
+		x.todo(r.at.find("weight"), "the kernel has the weight %d, and an agent sets %d", actual.Weight, r.Weight)
 	}
 	if mine := r.Method(&b.VirtualServer); mine != actual.ForwardingMethod {
-		x.look(r.at.find("lvs_method"), "the kernel has the forwarding method %s, and an agent sets %s", actual.ForwardingMethod, mine)
+		x.todo(r.at.find("lvs_method"), "the kernel has the forwarding method %s, and an agent sets %s", actual.ForwardingMethod, mine)
 	} else if mine == spec.Tunnel && actual.Tunnel != nil && r.TunnelOptions(&b.VirtualServer) != *actual.Tunnel {
-		x.look(r.at.find("lvs_method"), "the kernel has the tunnel %s, and an agent sets %s", render(fieldsOf(actual.Tunnel)), render(fieldsOf(r.TunnelOptions(&b.VirtualServer))))
+		x.todo(r.at.find("lvs_method"), "the kernel has the tunnel %s, and an agent sets %s", render(fieldsOf(actual.Tunnel)), render(fieldsOf(r.TunnelOptions(&b.VirtualServer))))
 	}
 	if r.UpperThreshold != actual.UpperThreshold || r.LowerThreshold != actual.LowerThreshold {
-		x.look(r.at.find("uthreshold", "lthreshold"), "the kernel has the thresholds %d and %d, and an agent sets %d and %d",
+		x.todo(r.at.find("uthreshold", "lthreshold"), "the kernel has the thresholds %d and %d, and an agent sets %d and %d",
 			actual.UpperThreshold, actual.LowerThreshold, r.UpperThreshold, r.LowerThreshold)
 	}
 }

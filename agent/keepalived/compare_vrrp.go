@@ -17,22 +17,22 @@ func (v expectedInstance) isOf(a Advert) bool {
 func (x *Expected) compareInstances(m Machine) {
 	active := false
 	for _, v := range x.instances {
-		var sent, heard []Advert
+		var sent, received []Advert
 		for _, a := range m.Adverts {
 			switch {
 			case !v.isOf(a):
 			case a.Sent:
 				sent = append(sent, a)
 			default:
-				heard = append(heard, a)
+				received = append(received, a)
 			}
 		}
 		here := x.compareAddresses(v, m)
-		x.compareRole(v, m, here, sent, heard)
+		x.compareRole(v, m, here, sent, received)
 		for _, a := range sent {
 			x.compareAdvert(v, a)
 		}
-		for _, a := range heard {
+		for _, a := range received {
 			x.compareAdvert(v, a)
 		}
 		if here {
@@ -102,18 +102,18 @@ func (x *Expected) compareAddresses(v expectedInstance, m Machine) (here bool) {
 		at := v.statementOf(f.Prefix)
 		switch {
 		case f.on == "":
-			x.look(at, "%s is on no interface, and other addresses of the instance are: %s", f.Prefix, reread)
+			x.todo(at, "%s is on no interface, and other addresses of the instance are: %s", f.Prefix, reread)
 		case f.on != f.location.on && !v.VirtualMAC:
-			x.look(at, "%s is on %s, and an agent puts it on %s", f.Prefix, f.on, f.location.on)
+			x.todo(at, "%s is on %s, and an agent puts it on %s", f.Prefix, f.on, f.location.on)
 		case f.as != f.Prefix:
-			x.look(at, "%s is present as %s: an agent treats that as the host's own address, and rejects the instance while it is present", f.Prefix, f.as)
+			x.todo(at, "%s is present as %s: an agent treats that as the host's own address, and rejects the instance while it is present", f.Prefix, f.as)
 		}
 	}
 	return true
 }
 
 // compareRole adds a remark on whether the director is active.
-func (x *Expected) compareRole(v expectedInstance, m Machine, here bool, sent, heard []Advert) {
+func (x *Expected) compareRole(v expectedInstance, m Machine, here bool, sent, received []Advert) {
 	stopped := slices.ContainsFunc(sent, func(a Advert) bool { return a.Priority == 0 })
 	switch {
 	case len(v.locations()) == 0 && (m.Adverts == nil || len(sent) > 0):
@@ -122,18 +122,18 @@ func (x *Expected) compareRole(v expectedInstance, m Machine, here bool, sent, h
 		x.note(v.at, "none of its addresses is here: the director is backup, or the instance is in fault")
 	case stopped:
 		x.note(v.at, "the director is giving up the active role right now")
-	case here && len(heard) > 0 && len(sent) > 0:
-		x.look(v.at, "%s also sends adverts: two directors are active", heard[0].Source)
-	case here && len(heard) > 0:
-		x.look(v.at, "its addresses are here, and %s is active: they were added manually, or keepalived exited without removing them", heard[0].Source)
+	case here && len(received) > 0 && len(sent) > 0:
+		x.todo(v.at, "%s also sends adverts: two directors are active", received[0].Source)
+	case here && len(received) > 0:
+		x.todo(v.at, "its addresses are here, and %s is active: they were added manually, or keepalived exited without removing them", received[0].Source)
 	case here && len(sent) == 0:
-		x.look(v.at, "its addresses are here, and no router sends adverts: keepalived exited without removing them, or has another virtual_router_id")
+		x.todo(v.at, "its addresses are here, and no router sends adverts: keepalived exited without removing them, or has another virtual_router_id")
 	case len(sent) > 0 && !here:
-		x.look(v.at, "keepalived sends adverts, and none of the addresses is here: another program removed them; an agent restores them")
-	case len(heard) > 0 && !here:
-		x.note(v.at, "the director is backup: %s is active", heard[0].Source)
+		x.todo(v.at, "keepalived sends adverts, and none of the addresses is here: another program removed them; an agent restores them")
+	case len(received) > 0 && !here:
+		x.note(v.at, "the director is backup: %s is active", received[0].Source)
 	case !here:
-		x.look(v.at, "no router sends adverts for it, and its addresses are not here: the instance is in fault (keepalived's log says why), or keepalived has not read it")
+		x.todo(v.at, "no router sends adverts for it, and its addresses are not here: the instance is in fault (keepalived's log says why), or keepalived has not read it")
 	}
 }
 
@@ -147,39 +147,39 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 		who, and = a.Source.String()+" sends", "and an agent here sends"
 	}
 	if a.Version != v.Version {
-		x.look(v.at.find("version"), "%s version %d, %s %d: routers drop adverts of another version, and both are active", who, a.Version, and, v.Version)
+		x.todo(v.at.find("version"), "%s version %d, %s %d: routers drop adverts of another version, and both are active", who, a.Version, and, v.Version)
 		return
 	}
 	if mine := v.AdvertisementInterval.Std(); a.Interval != mine {
-		x.look(v.at.find("advert_int"), "%s an advert every %s, %s one every %s: version 2 drops adverts with another interval", who, a.Interval, and, mine)
+		x.todo(v.at.find("advert_int"), "%s an advert every %s, %s one every %s: version 2 drops adverts with another interval", who, a.Interval, and, mine)
 	}
 	mine := make([]netip.Addr, len(v.VirtualAddresses))
 	for i, p := range v.VirtualAddresses {
 		mine[i] = p.Addr()
 	}
 	if more, missing := missingFrom(mine, a.Addresses), missingFrom(a.Addresses, mine); len(more)+len(missing) > 0 || len(mine) != len(a.Addresses) {
-		x.look(v.at.find("virtual_ipaddress"), "%s the addresses %s, %s %s: keepalived up to 2.3.2 drops adverts with another list, and both are active",
+		x.todo(v.at.find("virtual_ipaddress"), "%s the addresses %s, %s %s: keepalived up to 2.3.2 drops adverts with another list, and both are active",
 			who, listed(a.Addresses), and, listed(mine))
 	}
 	if a.Version == spec.VRRPv2 && a.Password != v.AuthPass {
-		x.look(v.at.find("authentication"), "%s %s, %s %s: routers drop adverts with another one, and both are active",
+		x.todo(v.at.find("authentication"), "%s %s, %s %s: routers drop adverts with another one, and both are active",
 			who, passwordIs(a.Password, v.AuthPass), and, passwordIs(v.AuthPass, ""))
 	}
 	if a.Version == spec.VRRPv3 && a.Source.Is4() && a.PseudoHeader != (v.ChecksumCompatibility == spec.ChecksumRFC5798) {
-		x.look(v.at.find("v3_checksum_as_v2"), "%s a different checksum than checksum_compatibility = %q selects: keepalived drops adverts with the other checksum", who, v.ChecksumCompatibility)
+		x.todo(v.at.find("v3_checksum_as_v2"), "%s a different checksum than checksum_compatibility = %q selects: keepalived drops adverts with the other checksum", who, v.ChecksumCompatibility)
 	}
 	if !a.Sent {
 		return
 	}
 	if a.Destination.IsMulticast() == (len(v.UnicastPeers) > 0) {
-		x.look(v.at.find("unicast_peer"), "%s to %s, and in the file it has %d unicast peers: routers that expect the other kind receive no adverts", who, a.Destination, len(v.UnicastPeers))
+		x.todo(v.at.find("unicast_peer"), "%s to %s, and in the file it has %d unicast peers: routers that expect the other kind receive no adverts", who, a.Destination, len(v.UnicastPeers))
 	}
 	switch {
 	case a.Priority == v.Priority:
 	case v.moves():
 		x.note(v.at.find("priority"), "it is %d right now, because of what the instance tracks", a.Priority)
 	default:
-		x.look(v.at.find("priority"), "%s the priority %d, %s %d", who, a.Priority, and, v.Priority)
+		x.todo(v.at.find("priority"), "%s the priority %d, %s %d", who, a.Priority, and, v.Priority)
 	}
 }
 
@@ -230,8 +230,8 @@ func (x *Expected) unexpectedAdverts(m Machine) {
 	}
 }
 
-// wayOf returns a route with all defaults made explicit.
-func wayOf(r spec.VirtualRoute, on string) spec.VirtualRoute {
+// normalizeRoute returns a route with all defaults made explicit.
+func normalizeRoute(r spec.VirtualRoute, on string) spec.VirtualRoute {
 	if r.Type != "" {
 		return spec.VirtualRoute{Destination: r.Destination, Type: r.Type, Metric: r.Metric, Table: r.Table}
 	}
@@ -241,7 +241,7 @@ func wayOf(r spec.VirtualRoute, on string) spec.VirtualRoute {
 
 func (x *Expected) compareRoutes(v expectedInstance, m Machine) {
 	for i, r := range v.VirtualRoutes {
-		want := wayOf(r, v.Interface)
+		want := normalizeRoute(r, v.Interface)
 		at := v.at.find("virtual_routes")
 		if i < len(v.routes) {
 			at = v.routes[i].at
@@ -249,9 +249,9 @@ func (x *Expected) compareRoutes(v expectedInstance, m Machine) {
 		same := slices.IndexFunc(m.Routes, func(o spec.VirtualRoute) bool { return sameRoute(o, want) })
 		switch {
 		case same < 0:
-			x.look(at, "the kernel does not have this keepalived route: %s", reread)
+			x.todo(at, "the kernel does not have this keepalived route: %s", reread)
 		case m.Routes[same] != want:
-			x.look(at, "the kernel has the route %s, and an agent sets %s", shownRoute(m.Routes[same]), shownRoute(want))
+			x.todo(at, "the kernel has the route %s, and an agent sets %s", shownRoute(m.Routes[same]), shownRoute(want))
 		}
 	}
 }

@@ -95,8 +95,8 @@ func retryInterval(checks []*check, outer timing, interval spec.Duration) *spec.
 		if *cmp.Or(t.retry, &c.defaults.retries) == 0 {
 			continue
 		}
-		t.took(saidRetryDelay)
-		at := cmp.Or(t.said[saidRetryDelay], c.at)
+		t.markUsed(sourceRetryDelay)
+		at := cmp.Or(t.sources[sourceRetryDelay], c.at)
 		written := *cmp.Or(t.retryDelay, new(cmp.Or(spec.Duration(c.defaults.retryDelay), *cmp.Or(t.loop, new(defaultLoop)))))
 		delay := min(max(written, shortest), longest)
 		switch {
@@ -197,13 +197,13 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 	default:
 		one := c.scriptHealth(h, r, v, d)
 		if one != nil {
-			t.took(saidLoop)
-			t.took(saidRetry)
+			t.markUsed(sourceLoop)
+			t.markUsed(sourceRetry)
 		}
 		return one
 	}
-	for _, what := range []int{saidLoop, saidTimeout, saidRetry} {
-		t.took(what)
+	for _, what := range []int{sourceLoop, sourceTimeout, sourceRetry} {
+		t.markUsed(what)
 	}
 	return &h
 }
@@ -212,7 +212,7 @@ func (c *check) health(r *server, v *service, d *director) *spec.HealthCheck {
 func (c *check) scriptHealth(h spec.HealthCheck, r *server, v *service, d *director) *spec.HealthCheck {
 	switch {
 	case c.script == nil:
-		c.look(c.at, "keepalived ignores it: it runs nothing")
+		c.todo(c.at, "keepalived ignores it: it runs nothing")
 		return nil
 	case c.script.shell != "":
 		c.leave(c.at, "omitted, so the server counts as healthy: %s", needsShell)
@@ -257,7 +257,7 @@ func (d *director) checkScript(c *check) string {
 // completeHTTP combines the requests, and reports whether there are any.
 func (c *check) completeHTTP(r *server, v *service) bool {
 	if len(c.requests) == 0 {
-		c.look(c.at, "keepalived ignores it: it has no url with a path")
+		c.todo(c.at, "keepalived ignores it: it has no url with a path")
 		return false
 	}
 	get := *c.HTTP

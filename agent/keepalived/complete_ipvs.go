@@ -78,7 +78,7 @@ func (d *director) addressGroups() map[string]*addressGroup {
 func (v *service) completeFamily() {
 	if s := v.SorryServer; s != nil && !v.admits(s.Address, v.sorry) {
 		v.SorryServer = nil
-		v.look(v.sorryAt, "omitted, as in keepalived: the service is %s", v.Family)
+		v.todo(v.sorryAt, "omitted, as in keepalived: the service is %s", v.Family)
 	}
 	if v.Family != "" || v.group != "" {
 		return
@@ -226,7 +226,7 @@ func (v *service) completeIdentity() {
 	}
 	v.Family = ""
 	if !v.protocolSet {
-		v.look(v.at, "it has no protocol, which is UDP for keepalived")
+		v.todo(v.at, "it has no protocol, which is UDP for keepalived")
 	}
 }
 
@@ -265,9 +265,9 @@ func (v *service) completeFailure(checked bool) {
 	}
 	if v.inhibit {
 		v.OnFailure = spec.Quiesce
-		if why := v.refusesQuiesce(); why != "" {
+		if why := v.whyNoQuiesce(); why != "" {
 			v.OnFailure = spec.Remove
-			v.look(v.at, "inhibit_on_failure is omitted: %s", why)
+			v.todo(v.at, "inhibit_on_failure is omitted: %s", why)
 		}
 	}
 	for _, r := range v.servers {
@@ -281,9 +281,9 @@ func (v *service) completeFailure(checked bool) {
 		}
 		if r.OnFailure = spec.Remove; *r.inhibit {
 			r.OnFailure = spec.Quiesce
-			if why := v.refusesQuiesce(); why != "" {
+			if why := v.whyNoQuiesce(); why != "" {
 				r.OnFailure = ""
-				v.look(r.at, "inhibit_on_failure is omitted: %s", why)
+				v.todo(r.at, "inhibit_on_failure is omitted: %s", why)
 			}
 		}
 	}
@@ -307,11 +307,11 @@ func (v *service) shareServers() {
 	}
 }
 
-// refusesQuiesce returns the reason why failed servers cannot be quiesced, or "".
-func (v *service) refusesQuiesce() string {
-	asked := v.VirtualServer
-	asked.OnFailure = spec.Quiesce
-	for _, e := range asked.Validate() {
+// whyNoQuiesce returns the reason why failed servers cannot be quiesced, or "".
+func (v *service) whyNoQuiesce() string {
+	quiesced := v.VirtualServer
+	quiesced.OnFailure = spec.Quiesce
+	for _, e := range quiesced.Validate() {
 		if e.Pointer == "/on_failure" {
 			return e.Detail
 		}
@@ -363,7 +363,7 @@ func (v *service) completeSorryServer() {
 	for _, r := range v.servers {
 		if r.address == s.Address && r.port == s.Port {
 			v.SorryServer = nil
-			v.look(v.sorryAt, "omitted, because it is one of the real servers: when all checks fail, no server responds; use another host")
+			v.todo(v.sorryAt, "omitted, because it is one of the real servers: when all checks fail, no server responds; use another host")
 			return
 		}
 	}

@@ -90,7 +90,7 @@ func (d *director) joinGroups() {
 				continue
 			}
 			if found++; v.group != nil {
-				v.look(g.at, "%s is already in another sync group", v.name)
+				v.todo(g.at, "%s is already in another sync group", v.name)
 				continue
 			}
 			v.group, v.SyncGroup, g.instances = g, objectName(g.name), append(g.instances, v)
@@ -101,7 +101,7 @@ func (d *director) joinGroups() {
 			continue
 		}
 		if found < len(g.members) {
-			g.look(g.at, "some of its members are not instances")
+			g.todo(g.at, "some of its members are not instances")
 		}
 		g.resolve(d)
 		first := g.instances[0]
@@ -149,7 +149,7 @@ func (v *instance) complete(d *director) {
 	}
 	v.completeTracking(d)
 	if v.HasIdleWeight() {
-		v.look(v.noPreempt, "with it, a tracked weight never causes a failover, as in keepalived: to fail over, remove preempt = false or use weight = 0")
+		v.todo(v.noPreempt, "with it, a tracked weight never causes a failover, as in keepalived: to fail over, remove preempt = false or use weight = 0")
 	}
 }
 
@@ -181,18 +181,18 @@ func (v *instance) completeAddresses() {
 	}
 	if v.VirtualMAC && len(v.AddressesOn()[v.Interface]) == 0 {
 		v.VirtualMAC = false
-		v.look(v.at, "use_vmac has no effect: no address is on %s, where it could have the virtual MAC", v.Interface)
+		v.todo(v.at, "use_vmac has no effect: no address is on %s, where it could have the virtual MAC", v.Interface)
 	}
 	if v.family == spec.IPv6 && len(v.VirtualAddresses) > 0 && !v.VirtualAddresses[0].Addr().IsLinkLocalUnicast() {
 		first := slices.IndexFunc(v.VirtualAddresses, func(p netip.Prefix) bool { return p.Addr().IsLinkLocalUnicast() })
 		if first > 0 {
 			p := v.VirtualAddresses[first]
 			v.VirtualAddresses = slices.Insert(slices.Delete(v.VirtualAddresses, first, first+1), 0, p)
-			v.look(v.at, "its link-local address comes first here, as RFC 9568 requires: every keepalived in the virtual router needs the same list first")
+			v.todo(v.at, "its link-local address comes first here, as RFC 9568 requires: every keepalived in the virtual router needs the same list first")
 		} else {
 			p := netip.MustParsePrefix(fmt.Sprintf("fe80::%x/64", v.VirtualRouterID))
 			v.VirtualAddresses = slices.Insert(v.VirtualAddresses, 0, p)
-			v.look(v.at, "%s is new: the first address is link-local, as RFC 9568 requires; every keepalived in the virtual router needs the same list first", p)
+			v.todo(v.at, "%s is new: the first address is link-local, as RFC 9568 requires; every keepalived in the virtual router needs the same list first", p)
 		}
 	}
 }
@@ -235,7 +235,7 @@ func (v *instance) completeVersion(g *globals) {
 	}
 	v.ChecksumCompatibility = cmp.Or(v.ChecksumCompatibility, g.checksum)
 	if v.ChecksumCompatibility == spec.ChecksumRFC9568 {
-		v.look(v.at, "a keepalived before 2.2.8 ignores v3_checksum_as_v2, drops adverts with this checksum, and both are active: "+
+		v.todo(v.at, "a keepalived before 2.2.8 ignores v3_checksum_as_v2, drops adverts with this checksum, and both are active: "+
 			`set checksum_compatibility = "rfc5798" until no such keepalived is left`)
 	}
 }
@@ -256,7 +256,7 @@ func (v *instance) completePriority() {
 	switch {
 	case v.owner:
 		v.Priority = spec.OwnerPriority - 1
-		v.look(v.at, "its priority is 254: 255 is for a host that owns the addresses, even while it is not active")
+		v.todo(v.at, "its priority is 254: 255 is for a host that owns the addresses, even while it is not active")
 	case v.Priority == 0:
 		v.Priority = spec.DefaultPriority
 	}
@@ -273,7 +273,7 @@ func (v *instance) completeAccept(strict bool) {
 		v.AcceptMode = true
 		v.differ(v.at, "no_accept requires version 3: packets to the addresses are accepted")
 	case strict && (v.accept == nil || v.Version == spec.VRRPv2):
-		v.look(v.at, "vrrp_strict made keepalived drop packets to its addresses, including ping: an agent accepts them")
+		v.todo(v.at, "vrrp_strict made keepalived drop packets to its addresses, including ping: an agent accepts them")
 	}
 }
 

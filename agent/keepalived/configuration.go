@@ -49,7 +49,7 @@ func (c *configuration) name() {
 	for _, r := range c.routers {
 		name := names.unique(objectName(r.name))
 		if name != r.name && r.seesName() {
-			r.look(r.at, "its name is %s here, and programs receive that name: update any that compare it", name)
+			r.todo(r.at, "its name is %s here, and programs receive that name: update any that compare it", name)
 		}
 		r.name, r.label = name, routers.unique(label(name))
 	}
@@ -91,21 +91,21 @@ func (c *configuration) mergeSettings() {
 			}
 			first, own := *c.settings.ConnectionSync, *sync
 			if own.Interface = first.Interface; own != first {
-				d.look(g.sync, "%s has different connection sync parameters: those of the first director apply to all", d.name)
+				d.todo(g.sync, "%s has different connection sync parameters: those of the first director apply to all", d.name)
 			}
 		}
 		if t := g.settings.Timeouts; t != nil && !spec.Equal(t, c.settings.Timeouts) {
 			if c.settings.Timeouts == nil {
 				c.settings.Timeouts = t
 			} else {
-				d.look(g.timeouts, "they differ: those of the first director apply to all")
+				d.todo(g.timeouts, "they differ: those of the first director apply to all")
 			}
 		}
 	}
 	if c.settings != nil {
 		for _, d := range c.directors {
 			if c.settings.ConnectionSync != nil && c.syncOn[d.name] == "" {
-				c.look(c.at, "%s has no connection sync, but other directors do: it is enabled for all", d.name)
+				c.todo(c.at, "%s has no connection sync, but other directors do: it is enabled for all", d.name)
 			}
 		}
 	}
@@ -149,7 +149,7 @@ func (c *configuration) validate() {
 		c.remarks = append(c.remarks, r.remarks...)
 		return true
 	})
-	sideBySide(c.services, func(_ int, some []*balanced) {
+	inParallel(c.services, func(_ int, some []*balanced) {
 		for _, b := range some {
 			b.validate()
 		}
@@ -162,7 +162,7 @@ func (c *configuration) validate() {
 	})
 	if c.settings != nil {
 		if errs := c.settings.Validate(); errs != nil {
-			c.look(c.at, "not converted: %s", errs)
+			c.todo(c.at, "not converted: %s", errs)
 			c.settings = nil
 		}
 	}
@@ -234,7 +234,7 @@ func (r *router) unicasts() bool {
 
 // result renders the output files.
 func (c *configuration) result() *Result {
-	w := &writer{defaults: newDefaults(), c: c, folder: commonFolder(c.directors)}
+	w := &writer{defaults: newDefaults(), c: c, dir: commonDir(c.directors)}
 	w.write()
 	result := &Result{Main: w.main(), Variables: w.variables(), Programs: programsFile(c.granted, c.files), Remarks: w.all.sorted()}
 	for _, d := range c.directors {
@@ -243,8 +243,8 @@ func (c *configuration) result() *Result {
 	return result
 }
 
-// described joins names into an English list.
-func described(names []string) string {
+// joinNames joins names into an English list.
+func joinNames(names []string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")
 	}

@@ -29,7 +29,7 @@ type Result struct {
 }
 
 // Looks reports whether any remark needs review before the configuration is used.
-func (r *Result) Looks() bool { return remarks(r.Remarks).looks() }
+func (r *Result) Looks() bool { return remarks(r.Remarks).hasTODO() }
 
 // maxDirectors is how many directors one configuration may have.
 const maxDirectors = 64
@@ -105,7 +105,7 @@ func configure(inputs []Input, texts [][]byte, include func(string) ([]byte, err
 		ids := r.ids
 		if one = one && (len(inputs) == 1 || r.included == 0); len(ids) == 0 || !one {
 			if len(ids) > 0 && !slices.Contains(ids, name) {
-				d.look(&statement{text: "@" + strings.Join(ids, ", @"), at: position{d.file, 1}},
+				d.todo(&statement{text: "@" + strings.Join(ids, ", @"), at: position{d.file, 1}},
 					"no line in these files applies to %s: name the directors as the file does, such as %s=%s", name, ids[0], filepath.Base(d.file))
 			}
 			directors = append(directors, d)
@@ -179,7 +179,7 @@ func (d *director) completeSync() {
 			continue
 		}
 		if g.sync != nil {
-			ignored := v.look
+			ignored := v.todo
 			if g.settings.ConnectionSync.Interface == v.sync.word(1) {
 				ignored = v.note
 			}
@@ -198,7 +198,7 @@ func (d *director) completeSync() {
 	case i >= 0 && g.syncID == nil:
 		g.syncID = &d.instances[i].VirtualRouterID
 	case i < 0 && g.follow != "":
-		g.look(g.sync, "there is no instance %q: both sync daemons always run", g.follow)
+		g.todo(g.sync, "there is no instance %q: both sync daemons always run", g.follow)
 		g.follow = ""
 	}
 	if g.syncID != nil {
@@ -242,7 +242,7 @@ func (d *director) completeMails() {
 		case s.words[0] == "router_id":
 			g.idle(s, "a director's name is in the provider's configuration")
 		case sends && alerts && s.words[0] == "notification_email":
-			g.look(s, noMails)
+			g.todo(s, noMails)
 		default:
 			g.idle(s, "no mail is sent")
 		}

@@ -56,13 +56,13 @@ func TestSamplesBecomeConfigurations(t *testing.T) {
 }
 
 // The example in the guide "Migrating from keepalived" matches the output of convert.
-func TestExampleIsWhatConvertWrites(t *testing.T) {
+func TestExampleMatchesConvertOutput(t *testing.T) {
 	t.Parallel()
-	folder := "../../examples/migrate-from-keepalived"
+	dir := "../../examples/migrate-from-keepalived"
 	inputs := []Input{{"d1", "d1/keepalived.conf"}, {"d2", "d2/keepalived.conf"}}
 	texts := make([][]byte, len(inputs))
 	for i, in := range inputs {
-		text, err := os.ReadFile(filepath.Join(folder, in.File))
+		text, err := os.ReadFile(filepath.Join(dir, in.File))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,8 +75,8 @@ func TestExampleIsWhatConvertWrites(t *testing.T) {
 	if result.Looks() {
 		t.Errorf("somebody has to look at: %v", result.Remarks)
 	}
-	wantFile(t, filepath.Join(folder, "lvs/main.tf"), result.Main)
-	wantFile(t, filepath.Join(folder, "lvs/variables.tf"), result.Variables)
+	wantFile(t, filepath.Join(dir, "lvs/main.tf"), result.Main)
+	wantFile(t, filepath.Join(dir, "lvs/variables.tf"), result.Variables)
 }
 
 // wantFile compares the output of convert with a golden file, or updates that file.
@@ -108,15 +108,15 @@ var (
 )
 
 // lost reports whether a line can be removed, or its last word changed, without changing the output.
-func lost(lines []string, n int, says func(text string) string) bool {
-	meant := withoutComment(strings.TrimSpace(lines[n]))
-	end := len(strings.TrimRight(meant, "{} \""))
+func lost(lines []string, n int, outputOf func(text string) string) bool {
+	code := withoutComment(strings.TrimSpace(lines[n]))
+	end := len(strings.TrimRight(code, "{} \""))
 	if end == 0 {
 		return false
 	}
-	whole, with := says(strings.Join(lines, "\n")), slices.Clone(lines)
-	with[n] = meant[:end] + "7" + meant[end:]
-	return says(strings.Join(slices.Delete(slices.Clone(lines), n, n+1), "\n")) == whole && says(strings.Join(with, "\n")) == whole
+	whole, with := outputOf(strings.Join(lines, "\n")), slices.Clone(lines)
+	with[n] = code[:end] + "7" + code[end:]
+	return outputOf(strings.Join(slices.Delete(slices.Clone(lines), n, n+1), "\n")) == whole && outputOf(strings.Join(with, "\n")) == whole
 }
 
 func TestNoLineIsLostInSilence(t *testing.T) {
@@ -132,7 +132,7 @@ func TestNoLineIsLostInSilence(t *testing.T) {
 			texts[i] = text
 		}
 		for i := range inputs {
-			says := func(text string) string {
+			outputOf := func(text string) string {
 				all := slices.Clone(texts)
 				all[i] = []byte(text)
 				result, err := convert(inputs, all, readFile)
@@ -143,7 +143,7 @@ func TestNoLineIsLostInSilence(t *testing.T) {
 			}
 			lines := strings.Split(string(texts[i]), "\n")
 			for n, line := range lines {
-				if !strings.Contains(line, "auth_pass") && lost(lines, n, says) {
+				if !strings.Contains(line, "auth_pass") && lost(lines, n, outputOf) {
 					t.Errorf("%s: %q can be left out or changed, and nothing says so", name, line)
 				}
 			}
@@ -170,7 +170,7 @@ func instanceOf(name string, id int, lines string) string {
 	return fmt.Sprintf("vrrp_instance %s {\n interface eth%d\n virtual_router_id %[2]d\n virtual_ipaddress {\n 192.0.2.%[2]d\n }\n%[3]s\n}\n", name, id, lines)
 }
 
-func TestDirectorsAndObjectsAreToldApart(t *testing.T) {
+func TestDirectorsAndObjectsAreDistinguished(t *testing.T) {
 	t.Parallel()
 	password := func(word string) string { return "authentication {\n auth_type PASS\n auth_pass " + word + "\n}" }
 	server := func(check string) string {
@@ -336,14 +336,14 @@ func FuzzConvert(f *testing.F) {
 		}
 		lines := strings.Split(first, "\n")
 		n := int(line) % len(lines)
-		says := func(text string) string {
+		outputOf := func(text string) string {
 			result, err := converted(text)
 			if err != nil {
 				return err.Error()
 			}
 			return textOf(result)
 		}
-		if lost(lines, n, says) {
+		if lost(lines, n, outputOf) {
 			t.Fatalf("%q can be left out or changed, and nothing says so:\n%s", lines[n], whole.Main)
 		}
 	})

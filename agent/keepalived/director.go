@@ -234,7 +234,7 @@ func readWeight(v *script, s *statement, text string) {
 	}
 	v.inverse = v.inverse || s.word(2) == "reverse"
 	if rest := s.words[2:]; len(rest) > 0 && rest[0] != "reverse" {
-		v.look(s, "keepalived ignores %q", strings.Join(rest, " "))
+		v.todo(s, "keepalived ignores %q", strings.Join(rest, " "))
 	}
 }
 
@@ -297,7 +297,7 @@ func readEndpoints(d *director, s *statement) []endpoint {
 			n, ok := markOf(d, one, one.word(1))
 			family, known := map[string]spec.Family{"": "", "inet": spec.IPv4, "inet6": spec.IPv6}[one.word(2)]
 			if !ok || !known {
-				d.look(one, "omitted: a firewall mark is a decimal number above 0, optionally followed by inet or inet6")
+				d.todo(one, "omitted: a firewall mark is a decimal number above 0, optionally followed by inet or inet6")
 				continue
 			}
 			e.mark, e.family = n, family
@@ -307,7 +307,7 @@ func readEndpoints(d *director, s *statement) []endpoint {
 		port, ok := portOf(d, one, one.word(1))
 		addresses, err := addressRange(one.words[0])
 		if err != nil || !ok || len(addresses) == 0 {
-			d.look(one, "omitted: it is not a valid address or range with a port, or has more than %d addresses", maxRange)
+			d.todo(one, "omitted: it is not a valid address or range with a port, or has more than %d addresses", maxRange)
 			continue
 		}
 		for _, a := range addresses {

@@ -152,7 +152,7 @@ func readMinimalGARP(g *globals, s *statement, on bool) {
 // readSync reads lvs_sync_daemon INTERFACE [INSTANCE [ID]] [inst INSTANCE] [id ID] [maxlen N] [port N] [ttl N] [group A].
 func readSync(g *globals, s *statement) {
 	if g.sync != nil || len(s.words) < 2 {
-		g.look(s, "keepalived ignores it: it has no interface, or is the second one")
+		g.todo(s, "keepalived ignores it: it has no interface, or is the second one")
 		return
 	}
 	sync := spec.DefaultConnectionSync()
@@ -180,7 +180,7 @@ func readSync(g *globals, s *statement) {
 			if a, err := netip.ParseAddr(value); err == nil && a.IsMulticast() {
 				sync.Group = a
 			} else {
-				g.look(s, "keepalived ignores %s %s", word, value)
+				g.todo(s, "keepalived ignores %s %s", word, value)
 			}
 		default:
 			switch i {
@@ -189,7 +189,7 @@ func readSync(g *globals, s *statement) {
 			case 3:
 				read(word, 0, 255, setID)
 			default:
-				g.look(s, "keepalived ignores %q", word)
+				g.todo(s, "keepalived ignores %q", word)
 			}
 			continue
 		}
@@ -209,7 +209,7 @@ func readTimeouts(g *globals, s *statement) {
 		word := s.words[i]
 		field := map[string]**spec.Duration{"tcp": &timeouts.TCP, "tcpfin": &timeouts.TCPFin, "udp": &timeouts.UDP}[word]
 		if i++; field == nil || i == len(s.words) {
-			g.look(s, "keepalived ignores %q", word)
+			g.todo(s, "keepalived ignores %q", word)
 			i--
 			continue
 		}

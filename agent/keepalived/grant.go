@@ -29,7 +29,7 @@ func userOf(to noted, s *statement, words []string) string {
 		return ""
 	}
 	if group := strings.Join(words[1:], " "); group != "" && group != words[0] {
-		to.list().look(s, "an agent runs programs with only the user's own group: is that %s?", group)
+		to.list().todo(s, "an agent runs programs with only the user's own group: is that %s?", group)
 	}
 	return words[0]
 }
@@ -81,7 +81,7 @@ func (c *configuration) grants() []*grant {
 	}
 	for _, g := range found.all {
 		if !g.copied {
-			g.first.look(g.calls[0].by, "%s", g.todo())
+			g.first.todo(g.calls[0].by, "%s", g.todo())
 		}
 	}
 	all := slices.DeleteFunc(found.all, func(g *grant) bool { return g.copied })
@@ -112,7 +112,7 @@ func (r *remarks) grant(found *grantList, lines []use, command []string) {
 			g = &grant{path: command[0], positions: map[string]int{}, exact: u.ofSystem, copied: !u.ofSystem && !path.IsAbs(u.from), first: r}
 			found.all, found.byPath[g.path] = append(found.all, g), g
 			if g.copied {
-				r.look(u.at, "copy %s to %s on each director, where an agent runs programs, without privileges", u.from, scriptsFolder)
+				r.todo(u.at, "copy %s to %s on each director, where an agent runs programs, without privileges", u.from, scriptsDir)
 			}
 		}
 		g.add(r, one)
@@ -158,8 +158,8 @@ func (g *grant) home() string {
 	return ""
 }
 
-func hiddenHome(folder string) string {
-	return "the agent's service cannot access " + folder + ": move the program, or set ProtectHome=read-only with systemctl edit lvs-agent"
+func hiddenHome(dir string) string {
+	return "the agent's service cannot access " + dir + ": move the program, or set ProtectHome=read-only with systemctl edit lvs-agent"
 }
 
 // programsFile returns the lines for agent.hcl, or "".

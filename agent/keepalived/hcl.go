@@ -166,8 +166,8 @@ func (d defaults) without(o, usual object) object {
 				continue
 			}
 		case nested:
-			before, there := usual.get(f.name).(object)
-			if there && equalValues(inner, before) {
+			before, exists := usual.get(f.name).(object)
+			if exists && equalValues(inner, before) {
 				continue
 			}
 			f.value = d.without(inner, d[f.name])

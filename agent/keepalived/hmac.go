@@ -9,8 +9,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// standInKey takes the place of each secret in a spec, so that comparing or writing the spec cannot reveal one.
-var standInKey = spec.Secret(strings.Repeat("x", 32))
+// placeholderKey takes the place of each secret in a spec, so that comparing or writing the spec cannot reveal one.
+var placeholderKey = spec.Secret(strings.Repeat("x", 32))
 
 func hmacWord(all *index) keyword[*instance] {
 	type word = keyword[*instance]
@@ -38,7 +38,7 @@ func hmacWord(all *index) keyword[*instance] {
 func oneOf(names []string, set func(v *instance, name string)) func(*instance, *statement) {
 	return value(func(v *instance, s *statement, name string) {
 		if !slices.Contains(names, name) {
-			v.look(s, "keepalived ignores it: the value must be one of %s", strings.Join(names, ", "))
+			v.todo(s, "keepalived ignores it: the value must be one of %s", strings.Join(names, ", "))
 			return
 		}
 		replace(v, s)
@@ -51,13 +51,13 @@ func readKey(v *instance, s *statement) {
 	id, size := itoa(n), len((&spec.HMACKey{Secret: spec.Secret(s.word(2))}).Bytes())
 	switch {
 	case n < 1 || n > 255 || rest != "":
-		v.look(s, "keepalived ignores it: a key needs an ID from 1 to 255")
+		v.todo(s, "keepalived ignores it: a key needs an ID from 1 to 255")
 	case (size < 32 || size > 64) && !strings.HasPrefix(s.word(2), "file:"):
-		v.look(s, "keepalived ignores it: a key has 32 to 64 bytes")
+		v.todo(s, "keepalived ignores it: a key has 32 to 64 bytes")
 	case v.keys[id] != nil:
-		v.look(s, "keepalived ignores it: key %s is already defined", id)
+		v.todo(s, "keepalived ignores it: key %s is already defined", id)
 	default:
-		v.keys[id], v.AuthHMAC.Keys[id] = s, &spec.HMACKey{Secret: standInKey}
+		v.keys[id], v.AuthHMAC.Keys[id] = s, &spec.HMACKey{Secret: placeholderKey}
 	}
 }
 
@@ -68,7 +68,7 @@ func (v *instance) completeHMAC(strict bool) {
 		return
 	case a.Keys[itoa(a.ActiveKey)] == nil:
 		v.AuthHMAC, v.keys = nil, nil
-		v.look(at, "omitted, as in keepalived: active_key names no valid key, so adverts are not authenticated")
+		v.todo(at, "omitted, as in keepalived: active_key names no valid key, so adverts are not authenticated")
 		return
 	case strict && a.Mode != spec.HMACEnforce:
 		a.Mode = spec.HMACEnforce
@@ -89,7 +89,7 @@ func (v *instance) completeHMAC(strict bool) {
 func (r *router) compareKeys(first, m member) {
 	for _, id := range slices.Sorted(maps.Keys(m.keys)) {
 		if other := first.keys[id]; other != nil && other.word(2) != m.keys[id].word(2) {
-			r.look(m.keys[id], "%s and %s differ in key %s, so they may reject each other's adverts: set the correct one", first.director, m.director, id)
+			r.todo(m.keys[id], "%s and %s differ in key %s, so they may reject each other's adverts: set the correct one", first.director, m.director, id)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func (w *writer) hmac(r *router) object {
 		if file, is := strings.CutPrefix(s.word(2), "file:"); is {
 			description = fmt.Sprintf("Key %s of auth_hmac: the contents of %s, without the final newline.", id, file)
 		}
-		secret := w.ask(variable{name: r.label + "_hmac_key_" + id, description: description, secret: true})
+		secret := w.declare(variable{name: r.label + "_hmac_key_" + id, description: description, secret: true})
 		keys.set(id, object{{"secret_wo", secret}})
 	}
 	fields := w.without(fieldsOf(r.AuthHMAC), fieldsOf(spec.DefaultAuthHMAC()))

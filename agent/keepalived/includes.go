@@ -82,13 +82,13 @@ func (r *lineReader) addIncluded(s *statement, pattern string) error {
 	}
 	switch {
 	case r.include == nil:
-		r.look(s, "it is not read: nothing can be included here")
+		r.todo(s, "it is not read: nothing can be included here")
 		return nil
 	case r.depth == maxIncludeDepth:
-		r.look(s, "it is not read: includes are nested more than %d deep", maxIncludeDepth)
+		r.todo(s, "it is not read: includes are nested more than %d deep", maxIncludeDepth)
 		return nil
 	case strings.HasPrefix(pattern, `"`):
-		r.look(s, "keepalived takes the quotes as part of the name, and reads nothing: to convert the files, remove the quotes")
+		r.todo(s, "keepalived takes the quotes as part of the name, and reads nothing: to convert the files, remove the quotes")
 		return nil
 	}
 	patterns := alternatives(pattern)
@@ -128,12 +128,12 @@ func (r *lineReader) find(s *statement, pattern string) []dualPath {
 	wanted := filepath.Join(start.local, rest)
 	files, err := glob(start, rest)
 	if err != nil {
-		r.look(s, "%q is not a valid pattern: %v", pattern, err)
+		r.todo(s, "%q is not a valid pattern: %v", pattern, err)
 		return nil
 	}
 	if len(files) == 0 && r.tree.single && filepath.IsAbs(pattern) {
 		if files, _ = glob(dualPath{"/", "/"}, pattern); len(files) > 0 {
-			r.look(s, "it is read from this host: if that is not the director, copy the director's files to %s", shownName(wanted))
+			r.todo(s, "it is read from this host: if that is not the director, copy the director's files to %s", shownName(wanted))
 		}
 	}
 	if len(files) == 0 {
@@ -142,7 +142,7 @@ func (r *lineReader) find(s *statement, pattern string) []dualPath {
 		if _, err := os.Stat(dir); err == nil && strings.Contains(filepath.Base(rest), "*") && filepath.Dir(rest) != "." {
 			r.note(s, "no file in %s matches", shownName(dir))
 		} else {
-			r.look(s, "%s is missing: copy it from the director, and convert again", shownName(wanted))
+			r.todo(s, "%s is missing: copy it from the director, and convert again", shownName(wanted))
 		}
 	}
 	return slices.DeleteFunc(files, func(file dualPath) bool {
@@ -152,7 +152,7 @@ func (r *lineReader) find(s *statement, pattern string) []dualPath {
 		}
 		executable := info.Mode()&0o111 != 0
 		if executable {
-			r.look(s, "keepalived skips %s, because it is executable: if only this copy is, run chmod a-x on it", shownName(file.local))
+			r.todo(s, "keepalived skips %s, because it is executable: if only this copy is, run chmod a-x on it", shownName(file.local))
 		}
 		return executable
 	})

@@ -103,10 +103,10 @@ func TestNoDirectorGetsTheFilesOfThisHost(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		said := result.Main + fmt.Sprint(result.Remarks)
-		missing := slices.DeleteFunc(c.want, func(text string) bool { return strings.Contains(said, text) })
+		output := result.Main + fmt.Sprint(result.Remarks)
+		missing := slices.DeleteFunc(c.want, func(text string) bool { return strings.Contains(output, text) })
 		if len(missing) > 0 || strings.Contains(result.Main, `"own"`) != c.readOwn || !result.Looks() {
-			t.Errorf("%d directors: %q is missing, or own.conf is not read as expected:\n%s", len(c.inputs), missing, said)
+			t.Errorf("%d directors: %q is missing, or own.conf is not read as expected:\n%s", len(c.inputs), missing, output)
 		}
 	}
 }

@@ -74,56 +74,56 @@ func (v *service) forwarding() forwarding { return forwarding{v.ForwardingMethod
 type timing struct {
 	loop, timeout, retryDelay *spec.Duration
 	retry                     *int
-	// said holds the statement that set each field.
-	said [4]*statement
+	// sources holds the statement that set each field.
+	sources [4]*statement
 }
 
-// Indexes into timing.said.
+// Indexes into timing.sources.
 const (
-	saidLoop = iota
-	saidTimeout
-	saidRetry
-	saidRetryDelay
+	sourceLoop = iota
+	sourceTimeout
+	sourceRetry
+	sourceRetryDelay
 )
 
 // or fills unset fields from outer.
 func (t timing) or(outer timing) timing {
 	if t.loop == nil {
-		t.loop, t.said[saidLoop] = outer.loop, outer.said[saidLoop]
+		t.loop, t.sources[sourceLoop] = outer.loop, outer.sources[sourceLoop]
 	}
 	if t.timeout == nil {
-		t.timeout, t.said[saidTimeout] = outer.timeout, outer.said[saidTimeout]
+		t.timeout, t.sources[sourceTimeout] = outer.timeout, outer.sources[sourceTimeout]
 	}
 	if t.retry == nil {
-		t.retry, t.said[saidRetry] = outer.retry, outer.said[saidRetry]
+		t.retry, t.sources[sourceRetry] = outer.retry, outer.sources[sourceRetry]
 	}
 	if t.retryDelay == nil {
-		t.retryDelay, t.said[saidRetryDelay] = outer.retryDelay, outer.said[saidRetryDelay]
+		t.retryDelay, t.sources[sourceRetryDelay] = outer.retryDelay, outer.sources[sourceRetryDelay]
 	}
 	return t
 }
 
-// took marks a setting as used by a check.
-func (t timing) took(what int) {
-	if t.said[what] != nil {
-		t.said[what].used = true
+// markUsed marks a setting as used by a check.
+func (t timing) markUsed(what int) {
+	if t.sources[what] != nil {
+		t.sources[what].used = true
 	}
 }
 
 // unused adds a remark for each setting that no check uses.
 func (t timing) unused(r *remarks) {
-	for _, s := range t.said {
+	for _, s := range t.sources {
 		if s != nil && !s.used {
 			r.idle(s, "no check uses that value")
 		}
 	}
 }
 
-// says wraps a parser to record the statement if its value is valid.
-func says[T timed](what int, take func(T, *statement)) func(T, *statement) {
+// withSource wraps a parser to record the statement if its value is valid.
+func withSource[T timed](what int, take func(T, *statement)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if take(to, s); s.counts {
-			to.times().said[what] = s
+			to.times().sources[what] = s
 		}
 	}
 }
@@ -145,10 +145,10 @@ var (
 // timingWords returns the keywords that are valid in a virtual server, a real server and a check.
 func timingWords[T timed](retries bounds) []keyword[T] {
 	return []keyword[T]{
-		{name: "delay_loop", take: says(saidLoop, seconds(positiveTime, func(to T, d spec.Duration) { to.times().loop = &d }))},
-		{name: "connect_timeout", take: says(saidTimeout, seconds(span{time.Microsecond, maxUnsigned * time.Microsecond}, func(to T, d spec.Duration) { to.times().timeout = &d }))},
-		{name: "retry", take: says(saidRetry, number(retries, func(to T, n int) { to.times().retry = &n }))},
-		{name: "delay_before_retry", take: says(saidRetryDelay, seconds(anyTime, func(to T, d spec.Duration) { to.times().retryDelay = &d }))},
+		{name: "delay_loop", take: withSource(sourceLoop, seconds(positiveTime, func(to T, d spec.Duration) { to.times().loop = &d }))},
+		{name: "connect_timeout", take: withSource(sourceTimeout, seconds(span{time.Microsecond, maxUnsigned * time.Microsecond}, func(to T, d spec.Duration) { to.times().timeout = &d }))},
+		{name: "retry", take: withSource(sourceRetry, number(retries, func(to T, n int) { to.times().retry = &n }))},
+		{name: "delay_before_retry", take: withSource(sourceRetryDelay, seconds(anyTime, func(to T, d spec.Duration) { to.times().retryDelay = &d }))},
 		{name: "warmup", idle: "first checks are staggered automatically"},
 	}
 }
@@ -158,7 +158,7 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 	list := append(timingWords[*service](serverRetries),
 		word{name: "lvs_sched", also: []string{"lb_algo"}, take: value(func(v *service, s *statement, value string) {
 			if !slices.Contains(spec.Schedulers(), value) {
-				v.look(s, "keepalived ignores it and uses %s: it is not a kernel scheduler", v.Scheduler)
+				v.todo(s, "keepalived ignores it and uses %s: it is not a kernel scheduler", v.Scheduler)
 				return
 			}
 			replace(v, s)
@@ -171,7 +171,7 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 		word{name: "protocol", take: argument(func(v *service, s *statement, value string) {
 			p := spec.Protocol(strings.ToLower(value))
 			if !slices.Contains(spec.Protocols(), string(p)) {
-				v.look(s, "keepalived ignores it: it must be tcp, udp or sctp")
+				v.todo(s, "keepalived ignores it: it must be tcp, udp or sctp")
 				return
 			}
 			v.Protocol, v.protocolSet = p, true
@@ -179,11 +179,11 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 		word{name: "ip_family", take: argument(func(v *service, s *statement, value string) {
 			family, known := map[string]spec.Family{"inet": spec.IPv4, "inet6": spec.IPv6}[value]
 			if !known {
-				v.look(s, "keepalived ignores it: it must be inet or inet6")
+				v.todo(s, "keepalived ignores it: it must be inet or inet6")
 				return
 			}
 			if v.Family != "" && v.Family != family {
-				v.look(s, "keepalived ignores it: the service is already %s", v.Family)
+				v.todo(s, "keepalived ignores it: the service is already %s", v.Family)
 				return
 			}
 			if v.Family = family; v.Address.IsValid() {
@@ -215,7 +215,7 @@ func serviceWords(all *index, server vocabulary[*server]) vocabulary[*service] {
 		word{name: "sorry_server_inhibit", idle: "the sorry server is out of the table while the others serve"},
 		word{name: "sorry_server_lvs_method", take: func(v *service, s *statement) {
 			if v.SorryServer == nil {
-				v.look(s, "keepalived ignores it: it appears before the sorry server")
+				v.todo(s, "keepalived ignores it: it appears before the sorry server")
 				return
 			}
 			v.sorry, v.sorryOwn = readMethod(v, s, v.sorry), true
@@ -265,7 +265,7 @@ func serverWords(all *index, checks map[string]checkKind) vocabulary[*server] {
 			kind.words.read(all, c, s.body)
 			if c.SMTP != nil { // only this kind inherits its timeout where it is defined
 				now := c.timing.or(v.timing).or(*v.outer)
-				c.timeout, c.said[saidTimeout] = cmp.Or(now.timeout, new(defaultTimeout)), now.said[saidTimeout]
+				c.timeout, c.sources[sourceTimeout] = cmp.Or(now.timeout, new(defaultTimeout)), now.sources[sourceTimeout]
 			}
 			v.checks = append(v.checks, c)
 		}})
@@ -312,7 +312,7 @@ func readGranularity(v *service, s *statement, value string) {
 	}
 	mask, err := netip.ParseAddr(value)
 	if _, rest := leadingInteger(value); rest != "" && (err != nil || !mask.Is4()) {
-		v.look(s, "keepalived ignores it: it is not a netmask")
+		v.todo(s, "keepalived ignores it: it is not a netmask")
 		return
 	}
 	ones, _ := net.IPMask(mask.AsSlice()).Size()
@@ -329,7 +329,7 @@ func readGranularity(v *service, s *statement, value string) {
 func readMethod(to noted, s *statement, before forwarding) forwarding {
 	method, known := map[string]spec.ForwardingMethod{"NAT": spec.NAT, "DR": spec.DirectRouting, "TUN": spec.Tunnel}[s.word(1)]
 	if !known {
-		to.list().look(s, "keepalived ignores it: it must be NAT, DR or TUN")
+		to.list().todo(s, "keepalived ignores it: it must be NAT, DR or TUN")
 		return before
 	}
 	replace(to, s)
@@ -356,7 +356,7 @@ func readMethod(to noted, s *statement, before forwarding) forwarding {
 		}
 	}
 	if !valid || tunnel.Validate() != nil {
-		to.list().look(s, "keepalived ignores what follows %s: these are not valid tunnel options", s.word(1))
+		to.list().todo(s, "keepalived ignores what follows %s: these are not valid tunnel options", s.word(1))
 		return forwarding{method, before.tunnel}
 	}
 	return forwarding{method, &tunnel}

@@ -36,12 +36,12 @@ type vocabulary[T noted] map[string]keyword[T]
 type index struct {
 	blocks map[string][]string
 	here   map[string]string
-	// asked counts the searches for spelling suggestions.
-	asked int
+	// suggestions counts the searches for spelling suggestions.
+	suggestions int
 }
 
-// maxAsked limits the searches for spelling suggestions. A file with more unknown words has a bigger problem than typos.
-const maxAsked = 500
+// maxSuggestions limits the searches for spelling suggestions. A file with more unknown words has a bigger problem than typos.
+const maxSuggestions = 500
 
 // words builds a vocabulary and adds it to the index.
 func words[T noted](all *index, block string, list ...keyword[T]) vocabulary[T] {
@@ -71,14 +71,14 @@ func (v vocabulary[T]) read(all *index, to T, body []*statement) {
 		}
 		seen[k.number] = seen[k.number] || known
 		switch {
-		case !known && formerly[s.words[0]]:
+		case !known && obsoleteKeywords[s.words[0]]:
 			to.list().idle(s, "keepalived no longer supports this word, and ignores it")
 		case !known && strings.HasPrefix(s.words[0], "//"):
 			to.list().idle(s, "keepalived ignores it: a comment begins with # or !")
 		case !known && s.words[0] == "nb_get_retry":
 			to.list().note(s, "keepalived reads it only in HTTP_GET and SSL_GET, so it has no effect: for more retries, raise fall")
 		case !known:
-			to.list().look(s, "%s", all.unknown(s.words[0], v.names))
+			to.list().todo(s, "%s", all.unknown(s.words[0], v.names))
 		case k.take != nil:
 			s.read = true
 			k.take(to, s)
@@ -110,8 +110,8 @@ func replace(to noted, s *statement) {
 	}
 }
 
-// formerly lists obsolete keywords that still appear in files.
-var formerly = map[string]bool{"lvs_id": true, "nat_mask": true}
+// obsoleteKeywords lists obsolete keywords that still appear in files.
+var obsoleteKeywords = map[string]bool{"lvs_id": true, "nat_mask": true}
 
 // unknown returns the remark for a keyword that is unknown in a block, with a suggestion if there is one.
 func (x *index) unknown(word string, names func() []string) string {
@@ -120,25 +120,25 @@ func (x *index) unknown(word string, names func() []string) string {
 		slices.Sort(blocks)
 		return ignored + " here: it belongs in " + strings.Join(slices.Compact(blocks), ", ")
 	}
-	if x.asked++; x.asked > maxAsked {
+	if x.suggestions++; x.suggestions > maxSuggestions {
 		return ignored + ", which it does not know"
 	}
-	meant := closest(word, names())
-	if meant == "" {
-		meant = closest(word, slices.Sorted(maps.Keys(x.blocks)))
+	candidate := closest(word, names())
+	if candidate == "" {
+		candidate = closest(word, slices.Sorted(maps.Keys(x.blocks)))
 	}
-	if meant == "" {
+	if candidate == "" {
 		return ignored + ", which it does not know"
 	}
-	if job := x.here[meant]; job != "" {
-		return ignored + ": " + meant + " was probably intended, which is " + job + " here"
+	if job := x.here[candidate]; job != "" {
+		return ignored + ": " + candidate + " was probably intended, which is " + job + " here"
 	}
-	return ignored + ": " + meant + " was probably intended"
+	return ignored + ": " + candidate + " was probably intended"
 }
 
 // closest returns the most similar word in list, or "". It tolerates a transposition, or edits to a quarter of the letters.
 func closest(word string, list []string) string {
-	best, meant := len(word)/4+1, ""
+	best, candidate := len(word)/4+1, ""
 	if len(word) > 4 {
 		best = max(best, 3)
 	}
@@ -150,10 +150,10 @@ func closest(word string, list []string) string {
 			continue // the difference in length is already too large
 		}
 		if d := levenshtein.Distance(strings.ToLower(word), strings.ToLower(one), nil); d < best {
-			best, meant = d, one
+			best, candidate = d, one
 		}
 	}
-	return meant
+	return candidate
 }
 
 // argument returns a parser for a keyword with a single argument.
@@ -178,7 +178,7 @@ func value[T noted](set func(to T, s *statement, value string)) func(T, *stateme
 func valueWithOptions[T noted](set func(to T, s *statement, value string)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if len(s.words) < 2 {
-			to.list().look(s, "it has no value: keepalived ignores it")
+			to.list().todo(s, "it has no value: keepalived ignores it")
 			return
 		}
 		set(to, s, s.words[1])
@@ -194,7 +194,7 @@ func isTrue(s *statement) bool {
 func boolean[T noted](set func(to T, s *statement, on bool)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if isTrue(s) && !slices.Contains([]string{"", "true", "on", "yes"}, s.word(1)) {
-			to.list().look(s, "keepalived ignores it: the value must be true, on, yes, false, off or no")
+			to.list().todo(s, "keepalived ignores it: the value must be true, on, yes, false, off or no")
 			return
 		}
 		replace(to, s)
@@ -206,7 +206,7 @@ func boolean[T noted](set func(to T, s *statement, on bool)) func(T, *statement)
 func once[T noted](isSet func(T) bool, take func(T, *statement)) func(T, *statement) {
 	return func(to T, s *statement) {
 		if isSet(to) {
-			to.list().look(s, "keepalived ignores it: only the first %s counts", s.words[0])
+			to.list().todo(s, "keepalived ignores it: only the first %s counts", s.words[0])
 			return
 		}
 		take(to, s)

@@ -40,7 +40,7 @@ func (r *lineReader) read(name string, text []byte) error {
 		return tooLarge(name)
 	}
 	if bare := bytes.TrimRight(text, "\r\n"); !bytes.Contains(bare, []byte("\n")) && bytes.Contains(bare, []byte("\r")) {
-		r.look(&statement{text: "CR line ends", at: position{name, 1}}, "keepalived reads this file as one line, so it runs another configuration")
+		r.todo(&statement{text: "CR line ends", at: position{name, 1}}, "keepalived reads this file as one line, so it runs another configuration")
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
 	lines, err := decode(name, text)
@@ -51,7 +51,7 @@ func (r *lineReader) read(name string, text []byte) error {
 	for i, written := range lines {
 		text, at := withoutComment(written), position{name, i + 1}
 		if len(text) >= keepalivedLine {
-			r.look(&statement{text: "a long line", at: at}, "it is converted, but keepalived cannot read lines of %d bytes or more", keepalivedLine)
+			r.todo(&statement{text: "a long line", at: at}, "it is converted, but keepalived cannot read lines of %d bytes or more", keepalivedLine)
 		}
 		if err := r.add(text, at, 0); err != nil {
 			return err
@@ -81,7 +81,7 @@ func (r *lineReader) add(text string, at position, depth int) error {
 	s := statement{text: text, at: at}
 	if depth > maxDepth {
 		s.text, _, _ = strings.Cut(text, " ") // the rest may be a password
-		r.look(&s, "it repeats or includes itself endlessly, so it is omitted")
+		r.todo(&s, "it repeats or includes itself endlessly, so it is omitted")
 		return nil
 	}
 	if text[0] == '@' {

@@ -52,7 +52,7 @@ func TestLinesAreThoseThatKeepalivedReads(t *testing.T) {
 }
 
 // Recursive input must neither hang nor exhaust memory.
-func TestEndlessTextEnds(t *testing.T) {
+func TestRecursiveInputTerminates(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	for _, text := range []string{
@@ -73,7 +73,7 @@ func TestEndlessTextEnds(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoConfigurationIsRefused(t *testing.T) {
+func TestNonConfigurationInputIsRejected(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"":                                   "a.conf is empty",

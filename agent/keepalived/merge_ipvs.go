@@ -53,7 +53,7 @@ func balancedServices(directors []*director) []*balanced {
 				b.remarks = append(b.remarks, v.remarks...)
 			default:
 				if len(at[key]) > 0 {
-					v.look(v.at, "%s and %s differ in it (%s), so each keeps its own: if that is a mistake, make them equal",
+					v.todo(v.at, "%s and %s differ in it (%s), so each keeps its own: if that is a mistake, make them equal",
 						strings.Join(at[key][0].directors, ", "), d.name, at[key][0].difference(v))
 				}
 				at[key] = append(at[key], one)
@@ -106,8 +106,8 @@ func (b *balanced) same(v *service) bool { return b.difference(v) == "" }
 
 // difference describes how a service differs from b, or returns "".
 func (b *balanced) difference(v *service) string {
-	if here, there := b.keys(), v.keys(); !slices.Equal(here, there) {
-		return "real servers " + join(here) + " and " + join(there)
+	if here, exists := b.keys(), v.keys(); !slices.Equal(here, exists) {
+		return "real servers " + join(here) + " and " + join(exists)
 	}
 	mine, others := fieldsOf(b.VirtualServer), fieldsOf(v.VirtualServer)
 	if names := mine.differences(others); len(names) > 0 {

@@ -40,7 +40,7 @@ func checkScripts(directors []*director) []*checkScript {
 				all[i].remarks = append(all[i].remarks, s.remarks...)
 				usual, own := fieldsOf(all[i].CheckScript), fieldsOf(s.CheckScript)
 				first := usual.differences(own)[0]
-				all[i].look(s.at, "%s and %s differ in this script (%s %s and %s): that of %[1]s runs on all directors",
+				all[i].todo(s.at, "%s and %s differ in this script (%s %s and %s): that of %[1]s runs on all directors",
 					all[i].director, d.name, first, shownValue(usual.get(first)), shownValue(own.get(first)))
 			}
 		}

@@ -81,7 +81,7 @@ func (r *router) merge(directors int) {
 		r.compare()
 		r.checkPriorities()
 	} else if directors > 1 {
-		r.look(r.at, "only %s has an instance with the ID %d: no director can take over from it", r.members[0].director, r.VirtualRouterID)
+		r.todo(r.at, "only %s has an instance with the ID %d: no director can take over from it", r.members[0].director, r.VirtualRouterID)
 	}
 	r.mergeUnicast()
 }
@@ -90,11 +90,11 @@ func (r *router) merge(directors int) {
 func (r *router) mergeAddresses() {
 	for _, m := range r.members[1:] {
 		if missing := missingFrom(m.VirtualAddresses, r.VirtualAddresses); len(missing) > 0 {
-			r.look(m.at, "%s lacks %s, which others have: all directors get it; keepalived up to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right",
+			r.todo(m.at, "%s lacks %s, which others have: all directors get it; keepalived up to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right",
 				m.director, join(missing))
 		}
 		if more := missingFrom(r.VirtualAddresses, m.VirtualAddresses); len(more) > 0 {
-			r.look(m.at, "only %s has %s: all directors get it; keepalived up to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right",
+			r.todo(m.at, "only %s has %s: all directors get it; keepalived up to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right",
 				m.director, join(more))
 			r.VirtualAddresses = append(slices.Clone(r.VirtualAddresses), more...)
 			r.addOptions(more, m.AddressOptions)
@@ -122,16 +122,16 @@ func (r *router) mergeExcluded(m member) {
 		at := slices.IndexFunc(m.ExcludedAddresses, func(y spec.ExcludedAddress) bool { return y.Address == x.Address })
 		switch {
 		case at < 0 && !slices.Contains(m.VirtualAddresses, x.Address):
-			r.look(m.at, "%s lacks %s, which others have: all directors get it", m.director, x.Address)
+			r.todo(m.at, "%s lacks %s, which others have: all directors get it", m.director, x.Address)
 		case at >= 0 && m.ExcludedAddresses[at] != x:
-			r.look(m.at, "%s has %s with a different interface or label than %s, whose settings apply to all", m.director, x.Address, r.members[0].director)
+			r.todo(m.at, "%s has %s with a different interface or label than %s, whose settings apply to all", m.director, x.Address, r.members[0].director)
 		}
 	}
 	for _, x := range m.ExcludedAddresses {
 		if slices.ContainsFunc(r.ExcludedAddresses, func(y spec.ExcludedAddress) bool { return y.Address == x.Address }) || slices.Contains(r.VirtualAddresses, x.Address) {
 			continue
 		}
-		r.look(m.at, "only %s has %s: all directors get it", m.director, x.Address)
+		r.todo(m.at, "only %s has %s: all directors get it", m.director, x.Address)
 		r.ExcludedAddresses = append(slices.Clone(r.ExcludedAddresses), x)
 	}
 }
@@ -165,7 +165,7 @@ func (r *router) mergePreemption() {
 			r.note(cmp.Or(m.noPreempt, m.preemptDelay, first.noPreempt, first.preemptDelay, m.at), "it has no effect on %s, which has the lowest priority and never preempts", m.director)
 			continue
 		}
-		r.look(m.at, "%s and %s differ in preemption: the setting of %s applies to all", first.director, m.director, first.director)
+		r.todo(m.at, "%s and %s differ in preemption: the setting of %s applies to all", first.director, m.director, first.director)
 	}
 }
 
@@ -175,20 +175,20 @@ func (r *router) mergeTracks(kind string, of func(*spec.VRRPInstance) *map[strin
 	from := map[string]string{} // the director whose setting is used
 	for _, m := range r.members {
 		for tracked, track := range *of(&m.VRRPInstance) {
-			if _, there := all[tracked]; !there {
+			if _, exists := all[tracked]; !exists {
 				all[tracked], from[tracked] = track, m.director
 			}
 		}
 	}
 	for _, tracked := range slices.Sorted(maps.Keys(all)) {
 		for _, m := range r.members {
-			track, there := (*of(&m.VRRPInstance))[tracked]
+			track, exists := (*of(&m.VRRPInstance))[tracked]
 			switch {
-			case !there && kind == "interface" && tracked == m.Interface: // always tracked
-			case !there:
-				r.look(m.at, "%s does not track the %s %s, and others do: all directors track it", m.director, kind, tracked)
+			case !exists && kind == "interface" && tracked == m.Interface: // always tracked
+			case !exists:
+				r.todo(m.at, "%s does not track the %s %s, and others do: all directors track it", m.director, kind, tracked)
 			case track != all[tracked]:
-				r.look(m.at, "%s gives the %s %s the weight %d, and %s %d: the latter applies to all", m.director, kind, tracked, track.Weight, from[tracked], all[tracked].Weight)
+				r.todo(m.at, "%s gives the %s %s the weight %d, and %s %d: the latter applies to all", m.director, kind, tracked, track.Weight, from[tracked], all[tracked].Weight)
 			}
 		}
 	}
@@ -207,13 +207,13 @@ func (r *router) compare() {
 		fields := fieldsOf(m.VRRPInstance)
 		for _, name := range usual.differences(fields) {
 			if !own[name] {
-				r.look(m.at, "%s differs: %s for %s, %s for %s, whose value applies to all",
+				r.todo(m.at, "%s differs: %s for %s, %s for %s, whose value applies to all",
 					name, shownValue(fields.get(name)), m.director, shownValue(usual.get(name)), first.director)
 			}
 		}
 		r.compareKeys(first, m)
 		if m.AuthPass != first.AuthPass {
-			r.look(m.at, "%s and %s have different passwords, so they ignore each other's adverts and both are active: set the correct one", first.director, m.director)
+			r.todo(m.at, "%s and %s have different passwords, so they ignore each other's adverts and both are active: set the correct one", first.director, m.director)
 		}
 	}
 }
@@ -230,14 +230,14 @@ func (r *router) checkPriorities() {
 	byPriority := slices.SortedFunc(slices.Values(r.members), func(a, b member) int { return cmp.Compare(b.Priority, a.Priority) })
 	first, second := byPriority[0], byPriority[1]
 	if first.Priority == second.Priority {
-		r.look(second.at, "%s and %s have the same priority: the higher address wins; give each a different priority", first.director, second.director)
+		r.todo(second.at, "%s and %s have the same priority: the higher address wins; give each a different priority", first.director, second.director)
 		return
 	}
 	for _, tracks := range []map[string]spec.Track{r.TrackScripts, r.TrackInterfaces} {
 		for _, tracked := range slices.Sorted(maps.Keys(tracks)) {
 			weight := max(tracks[tracked].Weight, -tracks[tracked].Weight)
 			if weight != 0 && weight <= first.Priority-second.Priority {
-				r.look(first.at, "the weight %d of %s can never cause a failover at the priorities %d and %d: use more than %d",
+				r.todo(first.at, "the weight %d of %s can never cause a failover at the priorities %d and %d: use more than %d",
 					tracks[tracked].Weight, tracked, first.Priority, second.Priority, first.Priority-second.Priority)
 			}
 		}
@@ -270,7 +270,7 @@ func (r *router) mergeUnicast() {
 			}
 		}
 		if len(m.UnicastPeers) == 0 {
-			r.look(m.at, "%s has no unicast peers, but others do: all directors use unicast", m.director)
+			r.todo(m.at, "%s has no unicast peers, but others do: all directors use unicast", m.director)
 		}
 	}
 }

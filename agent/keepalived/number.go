@@ -47,16 +47,16 @@ func (b bounds) read(to noted, s *statement, text string) (int, bool) {
 	invalid := n < b.low || n > b.high || b.strict && rest != ""
 	switch {
 	case invalid && b.resets:
-		to.list().look(s, "keepalived uses %d: %q is not an integer from %d to %d", b.fallback, text, b.low, b.high)
+		to.list().todo(s, "keepalived uses %d: %q is not an integer from %d to %d", b.fallback, text, b.low, b.high)
 		return b.fallback, true
 	case invalid:
-		to.list().look(s, "keepalived ignores %q: it is not an integer from %d to %d", text, b.low, b.high)
+		to.list().todo(s, "keepalived ignores %q: it is not an integer from %d to %d", text, b.low, b.high)
 		return 0, false
 	case b.limit > 0 && n > b.limit:
 		to.list().differ(s, "%d exceeds the maximum of an agent: %d is used", n, b.limit)
 		return b.limit, true
 	case rest != "" && (rest == text || strings.ContainsAny(rest, "0123456789")):
-		to.list().look(s, "keepalived reads %q as %d, which is used here: check that this is intended", text, n)
+		to.list().todo(s, "keepalived reads %q as %d, which is used here: check that this is intended", text, n)
 	case rest != "":
 		to.list().note(s, "keepalived reads %q as %d", text, n)
 	}
@@ -104,7 +104,7 @@ func (p span) read(to noted, s *statement, text string) (spec.Duration, bool) {
 		return 0, false
 	}
 	if strings.HasPrefix(text, "-") || actual < p.low || actual > p.high {
-		to.list().look(s, "keepalived ignores %q: it is not a valid number of seconds", text)
+		to.list().todo(s, "keepalived ignores %q: it is not a valid number of seconds", text)
 		return 0, false
 	}
 	if digits != text {

@@ -10,14 +10,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// scriptsFolder is the directory of the programs that an agent can run without a program block.
-const scriptsFolder = "/etc/lvs-agent/scripts"
+// scriptsDir is the directory of the programs that an agent can run without a program block.
+const scriptsDir = "/etc/lvs-agent/scripts"
 
 // program is a keepalived command converted for the agent. One of process, command and shell is set.
 type program struct {
 	process spec.Processes
 	// command keeps its original path, which agent.hcl must allow. A program without an absolute path must be copied to
-	// scriptsFolder.
+	// scriptsDir.
 	command []string
 	from    string
 	// ofSystem is set for a program such as curl or an interpreter, which agent.hcl allows only with these arguments.
@@ -93,18 +93,18 @@ func programOf(line string) program {
 	switch {
 	case path.IsAbs(p.from):
 		p.command[0] = path.Clean(p.from)
-	case p.ofSystem && slices.Contains(administrators, name):
+	case p.ofSystem && slices.Contains(sbinPrograms, name):
 		p.command[0] = path.Join("/usr/sbin", name)
 	case p.ofSystem:
 		p.command[0] = path.Join("/usr/bin", name)
 	default:
-		p.command[0] = path.Join(scriptsFolder, name)
+		p.command[0] = path.Join(scriptsDir, name)
 	}
 	return p
 }
 
-// administrators lists the programs that are assumed to be in /usr/sbin if a command has no path.
-var administrators = []string{"arping", "conntrack", "conntrackd", "ethtool", "ifconfig", "ip", "ip6tables", "ipset", "ipvsadm", "iptables", "nft", "service", "sysctl"}
+// sbinPrograms lists the programs that are assumed to be in /usr/sbin if a command has no path.
+var sbinPrograms = []string{"arping", "conntrack", "conntrackd", "ethtool", "ifconfig", "ip", "ip6tables", "ipset", "ipvsadm", "iptables", "nft", "service", "sysctl"}
 
 func isShell(name string) bool {
 	return slices.Contains([]string{"sh", "bash", "dash", "ash"}, path.Base(name))
@@ -116,7 +116,7 @@ func isInterpreter(name string) bool {
 	return isShell(name) || strings.HasPrefix(base, "python") || slices.Contains([]string{"perl", "ruby", "php", "node"}, base)
 }
 
-// ofSystem reports whether a program belongs to the system, and so is not copied to scriptsFolder.
+// ofSystem reports whether a program belongs to the system, and so is not copied to scriptsDir.
 func ofSystem(name string) bool {
 	if !strings.Contains(name, "/") {
 		return path.Ext(name) == ""
@@ -161,7 +161,7 @@ func processOf(argv []string) (spec.Processes, bool) {
 }
 
 // needsShell is the remark for a command that is omitted because it needs a shell.
-const needsShell = "it needs a shell: write a script for it in " + scriptsFolder
+const needsShell = "it needs a shell: write a script for it in " + scriptsDir
 
 // forEachServer replaces the real server's address and port in the arguments with ${address} and ${port}, so that one script
 // checks all servers. A number is treated as the port only if the address appears too.

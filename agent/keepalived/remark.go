@@ -39,14 +39,14 @@ func (r Remark) String() string {
 // remarks is the list of remarks about one object.
 type remarks []Remark
 
-// look adds a remark that needs review.
-func (r *remarks) look(s *statement, format string, args ...any) {
+// todo adds a remark that needs review.
+func (r *remarks) todo(s *statement, format string, args ...any) {
 	r.add(s, s.shown(false), true, format, args...)
 }
 
 // differ adds a TODO about a known difference in behavior. A comparison reports it, too.
 func (r *remarks) differ(s *statement, format string, args ...any) {
-	r.look(s, format, args...)
+	r.todo(s, format, args...)
 	(*r)[len(*r)-1].differs = true
 }
 
@@ -66,8 +66,8 @@ func (r *remarks) leave(s *statement, format string, args ...any) {
 	r.add(s, s.shown(true), true, format, args...)
 }
 
-func (r *remarks) add(s *statement, text string, look bool, format string, args ...any) {
-	remark := Remark{File: s.at.file, Line: s.at.line, Text: text, Detail: fmt.Sprintf(format, args...), Look: look}
+func (r *remarks) add(s *statement, text string, todo bool, format string, args ...any) {
+	remark := Remark{File: s.at.file, Line: s.at.line, Text: text, Detail: fmt.Sprintf(format, args...), Look: todo}
 	*r = append(*r, remark)
 }
 
@@ -77,7 +77,7 @@ const noMails = "no mail is sent: alert on the metrics and events of the agents"
 // alert reads a smtp_alert.
 func (r *remarks) alert(s *statement) {
 	if isTrue(s) {
-		r.look(s, noMails)
+		r.todo(s, noMails)
 		return
 	}
 	r.idle(s, "no mail is sent")
@@ -101,5 +101,5 @@ func (r remarks) sorted() remarks {
 	return distinct(all)
 }
 
-// looks reports whether any remark needs review.
-func (r remarks) looks() bool { return slices.ContainsFunc(r, func(x Remark) bool { return x.Look }) }
+// hasTODO reports whether any remark needs review.
+func (r remarks) hasTODO() bool { return slices.ContainsFunc(r, func(x Remark) bool { return x.Look }) }

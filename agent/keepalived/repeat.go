@@ -27,14 +27,14 @@ func (r *lineReader) repeat(s *statement, depth int) error {
 	}
 	rows := rowsOf(list)
 	if !closed || !opened || len(rows) < 2 || !areNames(rows[0]) {
-		r.look(s, "this is not ~SEQ(VAR, START, STEP, END) or ~LST(VAR, VALUE, ...): keepalived ignores it")
+		r.todo(s, "this is not ~SEQ(VAR, START, STEP, END) or ~LST(VAR, VALUE, ...): keepalived ignores it")
 		return nil
 	}
 	names, count, row := rows[0], len(rows)-1, func(i int) []string { return rows[1+i] }
 	if strings.HasPrefix(kind, "~SEQ") {
 		var ok bool
 		if count, row, ok = sequence(rows[1:], strings.HasPrefix(kind, "~SEQx")); !ok {
-			r.look(s, "these are not numbers from START to END: keepalived ignores it")
+			r.todo(s, "these are not numbers from START to END: keepalived ignores it")
 			return nil
 		}
 	}

@@ -46,7 +46,7 @@ func readRoute(v *instance, s *statement) (r route, ok bool) {
 			r.Interface = value
 		case "metric", "priority", "preference":
 			if r.Metric, ok = (bounds{high: maxUnsigned, strict: true}).read(v, s, value); !ok {
-				v.look(s, "omitted, as in keepalived: its metric is invalid")
+				v.todo(s, "omitted, as in keepalived: its metric is invalid")
 				return r, false
 			}
 		case "table":
@@ -77,7 +77,7 @@ func readRoute(v *instance, s *statement) (r route, ok bool) {
 			continue
 		}
 		if err != nil {
-			v.look(s, "omitted: %s %s cannot be read", word, value)
+			v.todo(s, "omitted: %s %s cannot be read", word, value)
 			return r, false
 		}
 		i++
@@ -110,12 +110,12 @@ func (r *route) setDestination(v *instance, text string) bool {
 	}
 	p, err := parsePrefix(v, r.at, text)
 	if err != nil {
-		v.look(r.at, "omitted: %s", err)
+		v.todo(r.at, "omitted: %s", err)
 		return false
 	}
 	for _, a := range []netip.Addr{r.Via, r.Source} {
 		if a.IsValid() && a.Is4() != p.Addr().Is4() {
-			v.look(r.at, "omitted, as in keepalived: it mixes IPv4 and IPv6")
+			v.todo(r.at, "omitted, as in keepalived: it mixes IPv4 and IPv6")
 			return false
 		}
 	}

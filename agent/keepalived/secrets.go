@@ -12,7 +12,7 @@ const passwordWord = "auth_pass"
 // secretWords are keywords whose arguments are never shown.
 var secretWords = map[string]bool{passwordWord: true, "password": true, "key": true}
 
-// isSecret reports whether a keyword's arguments are secret, also if it is misspelled.
+// isSecret reports whether a keyword's arguments are secret, even if it is misspelled.
 func isSecret(word string) bool {
 	return secretWords[word] || closest(word, []string{passwordWord, "password"}) != ""
 }
@@ -64,7 +64,7 @@ func (d *director) checkPasswords(text []byte, include func(string) ([]byte, err
 		}
 		for _, mark := range []string{"!", "#"} {
 			if bytes.Contains(lines[s.at.line-1], []byte(s.word(1)+mark)) {
-				v.look(s, "keepalived cuts the password at the first ! or #, which starts a comment: give only the part before it")
+				v.todo(s, "keepalived cuts the password at the first ! or #, which starts a comment: give only the part before it")
 			}
 		}
 	}

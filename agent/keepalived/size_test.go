@@ -31,7 +31,7 @@ func services() []byte {
 }
 
 // Oversized input is rejected or omitted early. BenchmarkConvert measures the time for large files.
-func TestTooMuchOfOneThingIsRefusedOrNamed(t *testing.T) {
+func TestOversizedInputIsRejectedOrReported(t *testing.T) {
 	t.Parallel()
 	times := func(n int, piece func(i int) string) string {
 		var b strings.Builder
@@ -56,7 +56,7 @@ func TestTooMuchOfOneThingIsRefusedOrNamed(t *testing.T) {
 		},
 		"blocks": {"vrrp_instance a {\n" + strings.Repeat("x {", maxNesting), "nested deeper than keepalived supports"},
 		"words": {
-			instanceOf("a", 1, times(maxAsked+1, func(i int) string { return fmt.Sprintf("prioritiy %d\n", i) })),
+			instanceOf("a", 1, times(maxSuggestions+1, func(i int) string { return fmt.Sprintf("prioritiy %d\n", i) })),
 			"a.conf:507: prioritiy 500: keepalived ignores this word, which it does not know",
 		},
 		"the same word": {
@@ -65,12 +65,12 @@ func TestTooMuchOfOneThingIsRefusedOrNamed(t *testing.T) {
 		},
 	} {
 		result, err := convert([]Input{{File: "a.conf"}}, [][]byte{[]byte(tt.text)}, nil)
-		said := fmt.Sprint(err)
+		output := fmt.Sprint(err)
 		if err == nil {
-			said = strings.ReplaceAll(result.Main, "\n#  ", "") + fmt.Sprint(result.Remarks)
+			output = strings.ReplaceAll(result.Main, "\n#  ", "") + fmt.Sprint(result.Remarks)
 		}
-		if !strings.Contains(said, tt.want) {
-			t.Errorf("%s: want %q:\n%.2000s", name, tt.want, said)
+		if !strings.Contains(output, tt.want) {
+			t.Errorf("%s: want %q:\n%.2000s", name, tt.want, output)
 		}
 	}
 }

@@ -89,14 +89,14 @@ func parse(lines []line) (top []*statement, odd remarks) {
 	for _, l := range lines {
 		here := open[len(open)-1]
 		if len(open) > maxNesting {
-			odd.look(here.of, "it is omitted, with everything after it: blocks are nested deeper than keepalived supports")
+			odd.todo(here.of, "it is omitted, with everything after it: blocks are nested deeper than keepalived supports")
 			return top, odd
 		}
 		switch l.text {
 		case "{":
 			body := *here.body
 			if len(body) == 0 || body[len(body)-1].block {
-				odd.look(&statement{text: l.text, at: l.at}, "no keyword precedes this brace: keepalived ignores it")
+				odd.todo(&statement{text: l.text, at: l.at}, "no keyword precedes this brace: keepalived ignores it")
 				continue
 			}
 			of := body[len(body)-1]
@@ -104,7 +104,7 @@ func parse(lines []line) (top []*statement, odd remarks) {
 			open = append(open, level{of, &of.body})
 		case "}":
 			if len(open) == 1 {
-				odd.look(&statement{text: l.text, at: l.at}, "there is one closing brace too many: keepalived ignores it")
+				odd.todo(&statement{text: l.text, at: l.at}, "there is one closing brace too many: keepalived ignores it")
 				continue
 			}
 			open = open[:len(open)-1]
@@ -118,13 +118,13 @@ func parse(lines []line) (top []*statement, odd remarks) {
 			s := &all[len(all)-1]
 			secrets.redact(s, here.of)
 			if !closed {
-				odd.look(s, "a quote is not closed: keepalived ignores what follows it")
+				odd.todo(s, "a quote is not closed: keepalived ignores what follows it")
 			}
 			*here.body = append(*here.body, s)
 		}
 	}
 	for _, l := range open[1:] {
-		odd.look(l.of, "its closing brace is missing")
+		odd.todo(l.of, "its closing brace is missing")
 	}
 	return top, odd
 }

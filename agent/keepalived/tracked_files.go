@@ -63,7 +63,7 @@ func (c *configuration) trackedFiles() (files []string) {
 	for _, s := range c.scripts {
 		if s.File != "" && seen.add(s.File) {
 			files = append(files, s.File)
-			s.look(s.at.find("file"), "allow the agent to read it: add %q to tracked_files in agent.hcl on each director, and give the file mode 0644", s.File)
+			s.todo(s.at.find("file"), "allow the agent to read it: add %q to tracked_files in agent.hcl on each director, and give the file mode 0644", s.File)
 		}
 	}
 	slices.Sort(files)

@@ -35,7 +35,7 @@ func readTracked(to noted, s *statement) []tracked {
 		t := tracked{name: one.words[0], at: one}
 		if len(one.words) > 1 {
 			if one.words[1] != "weight" || len(one.words) == 2 {
-				to.list().look(one, "keepalived ignores the whole line, so it is not tracked: only weight N may follow the name")
+				to.list().todo(one, "keepalived ignores the whole line, so it is not tracked: only weight N may follow the name")
 				continue
 			}
 			if n, ok := (bounds{low: -254, high: 254}).read(to, one, one.words[2]); ok {
@@ -46,7 +46,7 @@ func readTracked(to noted, s *statement) []tracked {
 				t.inverse, rest = new(option == "reverse"), rest[1:]
 			}
 			if len(rest) > 0 {
-				to.list().look(one, "keepalived ignores %q", strings.Join(rest, " "))
+				to.list().todo(one, "keepalived ignores %q", strings.Join(rest, " "))
 			}
 		}
 		list = append(list, t)
@@ -93,9 +93,9 @@ func (v *instance) trackers(d *director) (all []tracker) {
 		for _, t := range kind.lines {
 			switch i, found := d.scriptIndex.trackable[scriptBlock{kind.block, t.name}]; {
 			case !found:
-				v.look(t.at, "keepalived ignores it: no %s of this name runs anything", kind.block)
+				v.todo(t.at, "keepalived ignores it: no %s of this name runs anything", kind.block)
 			case i >= v.definedScripts:
-				v.look(t.at, "not tracked, because keepalived ignores a %s that is defined below its use: to track it, move it up and convert again", kind.block)
+				v.todo(t.at, "not tracked, because keepalived ignores a %s that is defined below its use: to track it, move it up and convert again", kind.block)
 			default:
 				add(t, d.scripts[i])
 			}
@@ -135,7 +135,7 @@ func (v *instance) completeTracking(d *director) {
 		isScript := t.script != nil && t.script.at.words[0] == "vrrp_script"
 		switch {
 		case t.Weight != 0 && isScript && v.group != nil && !v.group.weighted:
-			v.look(t.at, "not tracked, because keepalived ignores a script with a weight in a sync group without sync_group_tracking_weight")
+			v.todo(t.at, "not tracked, because keepalived ignores a script with a weight in a sync group without sync_group_tracking_weight")
 		case t.Weight != 0 && isScript && v.owner:
 			v.note(t.at, noOwnerWeights)
 		default:

@@ -143,7 +143,7 @@ func (r *lineReader) predefined(text string, line *statement) (value []string, l
 		return nil, 0
 	}
 	if doubt != "" && !strings.HasPrefix(line.text, "router_id") {
-		r.look(&statement{text: written, at: line.at}, "it is taken as %q: %s", is, doubt)
+		r.todo(&statement{text: written, at: line.at}, "it is taken as %q: %s", is, doubt)
 	}
 	return []string{is}, len(written)
 }

@@ -203,7 +203,7 @@ func hostOf(to noted, s *statement, text string) (netip.Addr, bool) {
 	a, err := netip.ParseAddr(text)
 	switch {
 	case err != nil:
-		to.list().look(s, "keepalived ignores it: it is not an IP address")
+		to.list().todo(s, "keepalived ignores it: it is not an IP address")
 	case more:
 		to.list().note(s, "a host's address has no prefix length")
 	}
@@ -241,7 +241,7 @@ func readPeerTTL(v *instance, s *statement) int {
 		case option == "max_ttl":
 			v.differ(s, "max_ttl is not supported: an agent also accepts adverts with a higher TTL")
 		default:
-			v.look(s, "keepalived ignores %q and what follows it", option)
+			v.todo(s, "keepalived ignores %q and what follows it", option)
 			return least
 		}
 	}
@@ -251,7 +251,7 @@ func readPeerTTL(v *instance, s *statement) int {
 // admits reports whether an address is of the instance's family. The first address sets the family.
 func (v *instance) admits(s *statement, a netip.Addr) bool {
 	if v.family = cmp.Or(v.family, spec.FamilyOf(a)); v.family != spec.FamilyOf(a) {
-		v.look(s, "omitted, as in keepalived: the instance is %s; create a separate instance for it", v.family)
+		v.todo(s, "omitted, as in keepalived: the instance is %s; create a separate instance for it", v.family)
 		return false
 	}
 	return true
@@ -281,7 +281,7 @@ func readVersion(v *instance, s *statement, value string) {
 
 func readAuthType(v *instance, s *statement, value string) {
 	if value != "PASS" && value != "AH" {
-		v.look(s, "keepalived ignores it: the type must be PASS or AH")
+		v.todo(s, "keepalived ignores it: the type must be PASS or AH")
 		return
 	}
 	replace(v, s)
@@ -330,18 +330,18 @@ func addressWords() map[string]struct {
 func readAddresses(v *instance, s *statement, excluded bool) {
 	for _, one := range s.body {
 		if len(v.addresses) > 2*spec.MaxAddresses {
-			v.look(one, "omitted, with all that follow: an instance has at most %d addresses", spec.MaxAddresses)
+			v.todo(one, "omitted, with all that follow: an instance has at most %d addresses", spec.MaxAddresses)
 			return
 		}
 		p, err := parsePrefix(v, one, one.words[0])
 		if err != nil {
-			v.look(one, "keepalived ignores it: %s", err)
+			v.todo(one, "keepalived ignores it: %s", err)
 			v.misread = one
 			continue
 		}
 		a := address{Prefix: p, excluded: excluded, at: one}
 		if why := a.readOptions(v); why != "" {
-			v.look(one, "keepalived ignores the whole address: %s", why)
+			v.todo(one, "keepalived ignores the whole address: %s", why)
 			continue
 		}
 		if excluded || v.admits(one, p.Addr()) {
@@ -361,7 +361,7 @@ func (a *address) readOptions(v *instance) string {
 		option, known := options[word]
 		switch {
 		case !known:
-			v.look(s, "keepalived ignores %q: each address needs its own line", word)
+			v.todo(s, "keepalived ignores %q: each address needs its own line", word)
 		case option.argument && i+1 == len(s.words):
 			return word + " has no value"
 		case word == "dev" && a.on != "":
@@ -426,7 +426,7 @@ func hookWord(name string, style spec.HookStyle, states ...spec.InstanceState) f
 			v.Notify = map[string]spec.Hook{}
 		}
 		if _, twice := v.Notify[name]; twice {
-			v.look(s, "keepalived ignores a second script for the same event")
+			v.todo(s, "keepalived ignores a second script for the same event")
 			return
 		}
 		v.Notify[name] = hook
@@ -443,7 +443,7 @@ func readHook(to noted, s *statement, style spec.HookStyle) (spec.Hook, *use) {
 	hook.Style, hook.Timeout = style, longestHook
 	words := s.arguments()
 	if len(words) == 0 {
-		to.list().look(s, "it has no value: keepalived ignores it")
+		to.list().todo(s, "it has no value: keepalived ignores it")
 		return hook, nil
 	}
 	line := words[0]
@@ -457,7 +457,7 @@ func readHook(to noted, s *statement, style spec.HookStyle) (spec.Hook, *use) {
 		return hook, nil
 	}
 	if len(p.command) == 0 {
-		to.list().look(s, "it names no program: keepalived ignores it")
+		to.list().todo(s, "it names no program: keepalived ignores it")
 		return hook, nil
 	}
 	hook.Command = p.command

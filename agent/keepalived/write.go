@@ -17,10 +17,10 @@ type writer struct {
 	all  remarks
 	text strings.Builder
 	// parts follow the text.
-	parts []string
-	asks  []variable
-	// folder is the common directory of all input files. Comments omit it from file names.
-	folder string
+	parts    []string
+	declared []variable
+	// dir is the common directory of all input files. Comments omit it from file names.
+	dir string
 	// last caches the fields of the previous virtual server, except its address and port.
 	last struct {
 		of     spec.VirtualServer
@@ -55,8 +55,8 @@ func (w *writer) main() string {
 	for _, d := range w.c.directors {
 		files = append(files, d.name)
 	}
-	head := "# The configuration of keepalived on " + described(files) + ", written by lvs-agent convert.\n"
-	if w.all.looks() {
+	head := "# The configuration of keepalived on " + joinNames(files) + ", written by lvs-agent convert.\n"
+	if w.all.hasTODO() {
 		head += "# Lines that need review are marked TODO.\n"
 	}
 	head += `
@@ -98,7 +98,7 @@ variable "ca_cert_file" {
   default = null
 }
 `, quote("Where the agent of each director listens, such as { "+strings.Join(example, ", ")+" }."))
-	for _, v := range w.asks {
+	for _, v := range w.declared {
 		fmt.Fprintf(&b, "\nvariable %q {\n  description = %s\n  type = string\n", v.name, quote(v.description))
 		if v.secret {
 			b.WriteString("  sensitive = true\n  ephemeral = true\n")
@@ -108,10 +108,10 @@ variable "ca_cert_file" {
 	return string(hclwrite.Format([]byte(b.String())))
 }
 
-// ask declares a variable if it is new, and returns a reference to it.
-func (w *writer) ask(v variable) expression {
-	if !slices.ContainsFunc(w.asks, func(o variable) bool { return o.name == v.name }) {
-		w.asks = append(w.asks, v)
+// declare declares a variable if it is new, and returns a reference to it.
+func (w *writer) declare(v variable) expression {
+	if !slices.ContainsFunc(w.declared, func(o variable) bool { return o.name == v.name }) {
+		w.declared = append(w.declared, v)
 	}
 	return expression("var." + v.name)
 }
@@ -126,10 +126,10 @@ func (w *writer) comment(of *statement, about remarks) {
 	about = about.sorted()
 	w.all = append(w.all, about...)
 	for _, part := range []struct {
-		look bool
+		todo bool
 		mark string // prefix of the generated comment
 	}{{true, "TODO "}, {false, ""}} {
-		for _, r := range w.together(about, "", func(r Remark) bool { return r.Look == part.look && !r.idle }) {
+		for _, r := range w.groupRemarks(about, "", func(r Remark) bool { return r.Look == part.todo && !r.idle }) {
 			text := r.String()
 			if of != nil && r.File == w.place(of.at) && r.Text == of.shown(false) { // already printed above
 				text = r.Detail
@@ -138,7 +138,7 @@ func (w *writer) comment(of *statement, about remarks) {
 		}
 	}
 	var idle []string
-	for _, r := range w.together(about, file, func(r Remark) bool { return r.idle }) {
+	for _, r := range w.groupRemarks(about, file, func(r Remark) bool { return r.idle }) {
 		idle = append(idle, r.Text+" ("+r.File+")")
 	}
 	if idle != nil {
@@ -146,23 +146,23 @@ func (w *writer) comment(of *statement, about remarks) {
 	}
 }
 
-// together returns the remarks of one kind. It merges identical remarks and lists their positions in File, omitting the file
+// groupRemarks returns the remarks of one kind. It merges identical remarks and lists their positions in File, omitting the file
 // name known.
-func (w *writer) together(all remarks, known string, kind func(Remark) bool) remarks {
-	type saying struct{ text, detail string }
+func (w *writer) groupRemarks(all remarks, known string, kind func(Remark) bool) remarks {
+	type remarkKey struct{ text, detail string }
 	var one remarks
 	var at []places
-	index := map[saying]int{}
+	index := map[remarkKey]int{}
 	for _, r := range all {
 		if !kind(r) {
 			continue
 		}
-		key := saying{r.Text, r.Detail}
+		key := remarkKey{r.Text, r.Detail}
 		if r.idle {
 			key.detail = ""
 		}
-		i, there := index[key]
-		if !there {
+		i, exists := index[key]
+		if !exists {
 			i = len(one)
 			index[key] = i
 			one, at = append(one, r), append(at, places{known: known})
@@ -209,19 +209,19 @@ func (p *places) String() string {
 
 // place formats a position in its shortest unambiguous form.
 func (w *writer) place(p position) string {
-	p.file = strings.TrimPrefix(p.file, w.folder)
+	p.file = strings.TrimPrefix(p.file, w.dir)
 	return p.String()
 }
 
-// commonFolder returns the common directory of all directors' files with a trailing slash, or "".
-func commonFolder(directors []*director) string {
+// commonDir returns the common directory of all directors' files with a trailing slash, or "".
+func commonDir(directors []*director) string {
 	common := ""
 	for i, d := range directors {
-		folder := d.file[:strings.LastIndex(d.file, "/")+1]
+		dir := d.file[:strings.LastIndex(d.file, "/")+1]
 		if i == 0 {
-			common = folder
+			common = dir
 		}
-		for !strings.HasPrefix(folder, common) {
+		for !strings.HasPrefix(dir, common) {
 			common = common[:strings.LastIndex(strings.TrimSuffix(common, "/"), "/")+1]
 		}
 	}
@@ -367,7 +367,7 @@ func (w *writer) password(r *router) expression {
 			description = fmt.Sprintf("The first %d bytes of auth_pass in %s", spec.MaxAuthPass, w.place(password.at))
 		}
 	}
-	return w.ask(variable{name: name, description: description + ".", secret: true})
+	return w.declare(variable{name: name, description: description + ".", secret: true})
 }
 
 // unicastAddress returns where a member sends its adverts from. keepalived may leave that to the kernel.
@@ -375,7 +375,7 @@ func (w *writer) unicastAddress(m member) any {
 	if m.UnicastSource.IsValid() {
 		return m.UnicastSource.String()
 	}
-	return w.ask(variable{
+	return w.declare(variable{
 		name:        label(m.director) + "_" + label(objectName(m.Interface)) + "_unicast_address",
 		description: fmt.Sprintf("Source address for the adverts of %s on %s: keepalived.conf has no unicast_src_ip.", m.director, m.Interface),
 	})

@@ -11,8 +11,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// sideBySide splits the services, of which there may be thousands, among all CPUs, and waits for the work to finish.
-func sideBySide(all []*balanced, work func(part int, some []*balanced)) {
+// inParallel splits the services, of which there may be thousands, among all CPUs, and waits for the work to finish.
+func inParallel(all []*balanced, work func(part int, some []*balanced)) {
 	var working sync.WaitGroup
 	size := len(all)/runtime.GOMAXPROCS(0) + 1
 	for i, some := range slices.Collect(slices.Chunk(all, size)) {
@@ -24,9 +24,9 @@ func sideBySide(all []*balanced, work func(part int, some []*balanced)) {
 // services writes the virtual servers with their real servers.
 func (w *writer) services() {
 	parts := make([]writer, runtime.GOMAXPROCS(0))
-	sideBySide(w.c.services, func(i int, some []*balanced) {
+	inParallel(w.c.services, func(i int, some []*balanced) {
 		part := &parts[i]
-		*part = writer{defaults: w.defaults, c: w.c, folder: w.folder}
+		*part = writer{defaults: w.defaults, c: w.c, dir: w.dir}
 		part.text.Grow(600 * len(some))
 		for _, b := range some {
 			part.service(b)
