@@ -63,7 +63,7 @@ func TestAdmission(t *testing.T) {
 			root := t.TempDir()
 			dir, out := filepath.Join(root, "dir"), filepath.Join(root, "out")
 			for _, path := range []string{dir, out} {
-				makeFolder(t, path, 0o755)
+				makeDir(t, path, 0o755)
 			}
 			tt.layout(t, dir, out)
 			place := strings.NewReplacer("DIR", dir, "OUT", out)
@@ -173,7 +173,7 @@ func TestAccountMayRun(t *testing.T) {
 
 func TestCheckReportsThePointerOfTheProgram(t *testing.T) {
 	t.Parallel()
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	program("DIR/good", 0o755)(t, dir, "")
 	for name, tt := range map[string]struct {
 		sandbox *Sandbox
@@ -196,7 +196,7 @@ func TestCheckReportsThePointerOfTheProgram(t *testing.T) {
 	}
 }
 
-// withoutUser returns a sandbox whose user does not exist, also if this process may not change users.
+// withoutUser returns a sandbox whose user does not exist, even if this process may not change users.
 func withoutUser(dir string) *Sandbox {
 	s := New(Config{Directory: dir})
 	s.user = "no-such-user"
@@ -233,7 +233,7 @@ func program(path string, perm fs.FileMode) layout {
 func folder(path string, perm fs.FileMode) layout {
 	return func(t *testing.T, dir, out string) {
 		t.Helper()
-		makeFolder(t, strings.NewReplacer("DIR", dir, "OUT", out).Replace(path), perm)
+		makeDir(t, strings.NewReplacer("DIR", dir, "OUT", out).Replace(path), perm)
 	}
 }
 
@@ -256,7 +256,7 @@ func link(to, path string) layout {
 	}
 }
 
-func makeFolder(t *testing.T, path string, perm fs.FileMode) {
+func makeDir(t *testing.T, path string, perm fs.FileMode) {
 	t.Helper()
 	if err := os.Mkdir(path, 0o755); err != nil {
 		t.Fatal(err)

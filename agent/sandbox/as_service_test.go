@@ -14,7 +14,7 @@ import (
 
 // A caller that is not root keeps its own privileges.
 func TestAsServiceTakesOnItsRights(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	unit := "#!/bin/sh\n/bin/cat <<'X'\nLoadState=loaded\nUser=nobody\nSupplementaryGroups=daemon\n" +
 		"AmbientCapabilities=cap_net_admin\nCapabilityBoundingSet=cap_net_admin cap_net_raw\nX\n"
 	private, shared := filepath.Join(dir, "private"), filepath.Join(dir, "shared")

@@ -8,7 +8,7 @@ import (
 
 func TestEachCallHasItsOwnRights(t *testing.T) {
 	needSwitch(t)
-	path := write(t, scriptFolder(t), "granted", whoAndWhat)
+	path := write(t, scriptDir(t), "granted", printPrivileges)
 	s := granting(t, Grant{Program: path, User: "daemon", Capabilities: []string{"net_admin"}, Calls: []Call{
 		{Arguments: []string{}},
 		{Arguments: []string{"start", "a"}, User: "root"},
@@ -28,7 +28,7 @@ func TestEachCallHasItsOwnRights(t *testing.T) {
 		"start a b": rejected,
 	} {
 		line := append([]string{path}, strings.Fields(arguments)...)
-		if got, _, _ := strings.Cut(runScript(t, s, patience, line...), " (run"); got != want {
+		if got, _, _ := strings.Cut(runScript(t, s, waitTimeout, line...), " (run"); got != want {
 			t.Errorf("%q: got %s, want %s", arguments, got, want)
 		}
 	}
@@ -50,7 +50,7 @@ func TestAmbiguousCallsAllowNothing(t *testing.T) {
 		if errs := s.GrantErrors(); len(errs) != 1 || errs[0].Error() != want {
 			t.Errorf("got %v, want %s", errs, want)
 		}
-		if got := runScript(t, s, patience, "/bin/true", "a"); got != want {
+		if got := runScript(t, s, waitTimeout, "/bin/true", "a"); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -15,4 +15,4 @@ func IsKeeper(arguments []string) bool { return IsSupervisor(arguments) }
 // Keep is the former name of Supervise.
 //
 // Deprecated: Use [Supervise].
-func Keep(requests io.Reader, answers io.Writer) error { return Supervise(requests, answers) }
+func Keep(requests io.Reader, responses io.Writer) error { return Supervise(requests, responses) }

@@ -23,7 +23,7 @@ const (
 )
 
 func TestProcessesThatLeaveTheSessionAreKilled(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := newSandbox(t, dir, "nobody")
 	for name, way := range map[string]string{"daemon": daemon, "daemon that knows nothing of its past": bareDaemon, "daemons of daemons": generations} {
 		for end, tt := range map[string]struct{ body, want string }{
@@ -61,7 +61,7 @@ func TestProcessesThatLeaveTheSessionAreKilled(t *testing.T) {
 
 // The background processes of one script are not killed with another one.
 func TestEndOfAScriptDoesNotAffectOthers(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	note := noteIn(t, dir)
 	s := newSandbox(t, dir, "nobody")
 	ctx, cancel := context.WithCancel(t.Context())
@@ -75,7 +75,7 @@ func TestEndOfAScriptDoesNotAffectOthers(t *testing.T) {
 	)
 	other := write(t, dir, "other", "sleep 60 & setsid sleep 60 &")
 	for range 3 {
-		if got := runScript(t, s, patience, other); got != "passed" {
+		if got := runScript(t, s, waitTimeout, other); got != "passed" {
 			t.Fatal(got)
 		}
 	}
@@ -92,8 +92,8 @@ func TestEndOfAScriptDoesNotAffectOthers(t *testing.T) {
 	}
 }
 
-func TestScriptsAreKilledWhenTheAgentEnds(t *testing.T) {
-	dir := scriptFolder(t)
+func TestScriptsAreKilledWhenTheAgentExits(t *testing.T) {
+	dir := scriptDir(t)
 	note := noteIn(t, dir)
 	s := newSandbox(t, dir, "nobody")
 	path := write(t, dir, "escape", daemon+"sleep 60")
@@ -117,14 +117,14 @@ func TestScriptsAreKilledWhenTheAgentEnds(t *testing.T) {
 
 // A script has the same user as the supervisor, and may signal it.
 func TestScriptThatKillsTheSupervisorIsKilled(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := newSandbox(t, dir, "nobody")
 	note := noteIn(t, dir)
-	got := runScript(t, s, patience, write(t, dir, "kill", daemon+written+"kill -KILL $PPID; sleep 60"), note)
+	got := runScript(t, s, waitTimeout, write(t, dir, "kill", daemon+written+"kill -KILL $PPID; sleep 60"), note)
 	if diff := cmp.Diff("the program supervisor exited: signal: killed", got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if got := runScript(t, s, patience, write(t, dir, "next", "exit 0")); got != "passed" {
+	if got := runScript(t, s, waitTimeout, write(t, dir, "next", "exit 0")); got != "passed" {
 		t.Errorf("the next script: %s", got)
 	}
 	if err := unix.Kill(readPID(t, note), 0); err == nil {
@@ -134,7 +134,7 @@ func TestScriptThatKillsTheSupervisorIsKilled(t *testing.T) {
 
 // A supervisor that does not respond is replaced.
 func TestScriptThatStopsTheSupervisorIsKilled(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := newSandbox(t, dir, "nobody")
 	got := runScript(t, s, time.Second, write(t, dir, "stop", "kill -STOP $PPID; sleep 60"))
 	if diff := cmp.Diff("context deadline exceeded", got); diff != "" {
@@ -143,14 +143,14 @@ func TestScriptThatStopsTheSupervisorIsKilled(t *testing.T) {
 	await(
 		t,
 		"the next script passes",
-		func() bool { return runScript(t, s, patience, write(t, dir, "next", "exit 0")) == "passed" },
+		func() bool { return runScript(t, s, waitTimeout, write(t, dir, "next", "exit 0")) == "passed" },
 	)
 }
 
 // Hanging scripts must not affect others, nor count towards the user's processes.
-func TestManyScriptsAtOnce(t *testing.T) {
+func TestManyConcurrentScripts(t *testing.T) {
 	const many = 200
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := newSandbox(t, dir, "nobody")
 	path := write(t, dir, "hang", `echo >>"$1"; exec sleep 60`)
 	note := noteIn(t, dir)
@@ -164,7 +164,7 @@ func TestManyScriptsAtOnce(t *testing.T) {
 	if err != nil || len(threads) > many/2 {
 		t.Errorf("there are %d threads for %d scripts: %v", len(threads), many, err)
 	}
-	if got := runScript(t, s, patience, write(t, dir, "pass", "exit 0")); got != "passed" {
+	if got := runScript(t, s, waitTimeout, write(t, dir, "pass", "exit 0")); got != "passed" {
 		t.Error(got)
 	}
 	cancel()
@@ -189,9 +189,9 @@ func onlySupervisor(t *testing.T, s *Sandbox) *supervisor {
 
 func await(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !condition(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); !condition(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("waited %s in vain until %s", patience, what)
+			t.Fatalf("waited %s in vain until %s", waitTimeout, what)
 		}
 	}
 }

@@ -50,11 +50,11 @@ func (s *Sandbox) SetGrants(all []Grant) {
 		found[g.Program] = g
 	}
 	s.grants.Store(&found)
-	s.endIdle()
+	s.retireUnused()
 }
 
-// endIdle retires the supervisors whose privileges are no longer configured. Each exits after its last program.
-func (s *Sandbox) endIdle() {
+// retireUnused retires the supervisors whose privileges are no longer configured. Each exits after its last program.
+func (s *Sandbox) retireUnused() {
 	needed := map[rights]bool{}
 	for _, g := range *s.grants.Load() {
 		for _, one := range g.perCall() {
@@ -125,7 +125,7 @@ func (s *Sandbox) rights(g Grant, agent capabilities) (rights, error) {
 		return rights{}, fmt.Errorf(
 			"the agent's service does not have %s itself: %s",
 			strings.Join(missing.names(), ", "),
-			widenService(missing),
+			capabilityAdvice(missing),
 		)
 	}
 	return r, nil

@@ -25,7 +25,7 @@ func granting(t *testing.T, grants ...Grant) *Sandbox {
 		}
 	}
 	s := New(Config{
-		Directory: scriptFolder(t), User: "nobody", Grants: grants,
+		Directory: scriptDir(t), User: "nobody", Grants: grants,
 		Limits: Limits{CPUTime: spec.Duration(time.Minute), Memory: 1 << 30, Processes: 10_000},
 	})
 	t.Cleanup(func() {
@@ -44,8 +44,8 @@ func needSwitch(t *testing.T) {
 	}
 }
 
-// whoAndWhat prints the user and the capabilities of a program's child.
-const whoAndWhat = `sh -c 'echo "$(id -un) $(sed -n "s/^CapEff:.0*//p" /proc/$$/status)"'; exit 1`
+// printPrivileges prints the user and the capabilities of a program's child.
+const printPrivileges = `sh -c 'echo "$(id -un) $(sed -n "s/^CapEff:.0*//p" /proc/$$/status)"'; exit 1`
 
 func TestGrantedProgramHasItsRights(t *testing.T) {
 	needSwitch(t)
@@ -63,8 +63,8 @@ func TestGrantedProgramHasItsRights(t *testing.T) {
 		"root without capabilities": {Grant{User: "root", Capabilities: []string{}}, "root "},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := scriptFolder(t)
-			tt.grant.Program = write(t, dir, "granted", whoAndWhat)
+			dir := scriptDir(t)
+			tt.grant.Program = write(t, dir, "granted", printPrivileges)
 			s := granting(t, tt.grant)
 			if errs := s.GrantErrors(); errs != nil {
 				t.Error(errs)
@@ -72,7 +72,7 @@ func TestGrantedProgramHasItsRights(t *testing.T) {
 			if errs := s.Check(Command{Line: []string{tt.grant.Program}}); errs != nil {
 				t.Error(errs)
 			}
-			got, _, _ := strings.Cut(runScript(t, s, patience, tt.grant.Program), " (run")
+			got, _, _ := strings.Cut(runScript(t, s, waitTimeout, tt.grant.Program), " (run")
 			if diff := cmp.Diff(strings.TrimSpace("exit status 1: "+tt.want), got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -86,15 +86,15 @@ func TestOthersGetNothingFromAGrant(t *testing.T) {
 	s := granting(t, Grant{Program: "/bin/true", User: "root"})
 	dir := s.admission.directory
 	link("/bin/true", filepath.Join(dir, "link"))(t, "", "")
-	other := write(t, dir, "other", whoAndWhat)
-	if got := runScript(t, s, patience, "/bin/../bin/true"); got != "passed" {
+	other := write(t, dir, "other", printPrivileges)
+	if got := runScript(t, s, waitTimeout, "/bin/../bin/true"); got != "passed" {
 		t.Errorf("the granted program: %s", got)
 	}
-	if got := runScript(t, s, patience, other); got != "exit status 1: nobody" {
+	if got := runScript(t, s, waitTimeout, other); got != "exit status 1: nobody" {
 		t.Errorf("another program: %s", got)
 	}
 	for _, path := range []string{"/usr/bin/env", filepath.Join(dir, "link")} {
-		if got := runScript(t, s, patience, path); !strings.Contains(got, "outside") {
+		if got := runScript(t, s, waitTimeout, path); !strings.Contains(got, "outside") {
 			t.Errorf("%s: %s", path, got)
 		}
 	}
@@ -102,7 +102,7 @@ func TestOthersGetNothingFromAGrant(t *testing.T) {
 
 // Adding or removing a grant takes effect on the next run.
 func TestGrantsCanBeReplaced(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	path := write(t, dir, "granted", "exit 0")
 	s := granting(t)
 	for _, all := range [][]Grant{{{Program: path}}, nil, {{Program: path, Place: "agent.hcl:3", Mistake: errors.New("a mistake")}}} {
@@ -111,7 +111,7 @@ func TestGrantsCanBeReplaced(t *testing.T) {
 			want = "a mistake"
 		}
 		s.SetGrants(all)
-		if got := runScript(t, s, patience, path); !strings.Contains(got, want) {
+		if got := runScript(t, s, waitTimeout, path); !strings.Contains(got, want) {
 			t.Errorf("with %v it says %s, want %s", all, got, want)
 		}
 	}
@@ -120,12 +120,12 @@ func TestGrantsCanBeReplaced(t *testing.T) {
 // A program keeps its privileges until it exits. After that, no process has them.
 func TestWithdrawnRightsEndWithTheProgram(t *testing.T) {
 	needSwitch(t)
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	note := noteIn(t, dir)
 	path := write(t, dir, "granted", `echo $PPID >"$1"; while [ -s "$1" ]; do sleep 0.01; done`)
 	s := granting(t, Grant{Program: path, User: "daemon"})
 	done := make(chan string, 1)
-	go func() { done <- runScript(t, s, patience, path, note) }()
+	go func() { done <- runScript(t, s, waitTimeout, path, note) }()
 	await(t, "it runs", func() bool { text, _ := os.ReadFile(note); return strings.HasSuffix(string(text), "\n") })
 	supervisor := readPID(t, note)
 	s.SetGrants(nil)
@@ -142,7 +142,7 @@ func TestWithdrawnRightsEndWithTheProgram(t *testing.T) {
 }
 
 func TestGrantMayFixArguments(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	path := write(t, dir, "granted", `echo "$*"; exit 1`)
 	s := granting(t, Grant{Program: path, Arguments: []string{"-0", "haproxy"}})
 	refused := fmt.Sprintf(`agent.hcl:1: program %q: arguments allows nothing but command = [%[1]q, "-0", "haproxy"]`, path)
@@ -165,7 +165,7 @@ func TestGrantMayFixArguments(t *testing.T) {
 	}
 }
 
-func TestMistakesInGrants(t *testing.T) {
+func TestInvalidGrants(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		layout layout
@@ -196,10 +196,10 @@ func TestMistakesInGrants(t *testing.T) {
 			if name == "its user may not run it" {
 				needSwitch(t)
 			}
-			root := scriptFolder(t)
+			root := scriptDir(t)
 			dir, out := filepath.Join(root, "dir"), filepath.Join(root, "out")
-			makeFolder(t, dir, 0o755)
-			makeFolder(t, out, 0o755)
+			makeDir(t, dir, 0o755)
+			makeDir(t, out, 0o755)
 			tt.layout(t, dir, out)
 			tt.grant.Program = strings.ReplaceAll(tt.grant.Program, "DIR", dir)
 			tt.grant.Place = "agent.hcl:7"
@@ -233,7 +233,7 @@ func TestTwoGrantsForOneProgramAreAMistake(t *testing.T) {
 	if len(errs) != 1 || errs[0].Error() != want {
 		t.Errorf("got %v, want %s", errs, want)
 	}
-	if got := runScript(t, s, patience, "/bin/true"); got != want {
+	if got := runScript(t, s, waitTimeout, "/bin/true"); got != want {
 		t.Errorf("it runs: %s", got)
 	}
 }
@@ -244,7 +244,7 @@ func TestGrantBeyondTheService(t *testing.T) {
 		t.Skip("it takes root")
 	}
 	cmd := service(t, "-test.v", "-test.run", "^(TestGrantedProgramHasItsRights|TestMissingCapability|"+
-		"TestProgramThatBecomesAnotherUserIsEnded)$")
+		"TestProgramThatSwitchesUserIsKilled)$")
 	cmd.Env = append(cmd.Env, "IN_SERVICE=1")
 	out, err := cmd.CombinedOutput()
 	if err != nil || strings.Count(string(out), "\n--- PASS: ") != 3 {
@@ -263,24 +263,24 @@ func TestMissingCapability(t *testing.T) {
 	if errs := s.GrantErrors(); len(errs) != 1 || errs[0].Error() != want {
 		t.Errorf("got %v, want %s", errs, want)
 	}
-	if diff := cmp.Diff(want, runScript(t, s, patience, "/bin/true")); diff != "" {
+	if diff := cmp.Diff(want, runScript(t, s, waitTimeout, "/bin/true")); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
 // Programs that may change their user cannot leave processes behind either, nor disturb others.
-func TestProgramThatBecomesAnotherUserIsEnded(t *testing.T) {
+func TestProgramThatSwitchesUserIsKilled(t *testing.T) {
 	needSwitch(t)
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	note := noteIn(t, dir)
 	const as = `setpriv --reuid 2 --clear-groups sh -c 'echo $$ >"$1"; exec sleep 60' sh "$1" >/dev/null 2>&1 &` + "\n"
 	long := write(t, dir, "long", "("+as+")\n"+written+"sleep 1; kill -0 $(cat $1)")
 	short := write(t, dir, "short", "exit 0")
 	s := granting(t, Grant{Program: long, User: "root"}, Grant{Program: short, User: "root"})
 	done := make(chan string, 1)
-	go func() { done <- runScript(t, s, patience, long, note) }()
+	go func() { done <- runScript(t, s, waitTimeout, long, note) }()
 	await(t, "it runs as another user", func() bool { text, _ := os.ReadFile(note); return len(text) > 0 })
-	if got := runScript(t, s, patience, short); got != "passed" {
+	if got := runScript(t, s, waitTimeout, short); got != "passed" {
 		t.Errorf("a program beside it: %s", got)
 	}
 	if got := <-done; got != "passed" {
@@ -290,8 +290,8 @@ func TestProgramThatBecomesAnotherUserIsEnded(t *testing.T) {
 }
 
 // Scripts that were written for keepalived may start daemons. The error must report that these are killed.
-func TestLeftoversAreTold(t *testing.T) {
-	dir := scriptFolder(t)
+func TestLeftoversAreReported(t *testing.T) {
+	dir := scriptDir(t)
 	note := noteIn(t, dir)
 	s := newSandbox(t, dir, "nobody")
 	line := []string{write(t, dir, "daemon", daemon+written+"exit $2"), note, "0"}

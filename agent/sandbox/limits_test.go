@@ -15,7 +15,7 @@ import (
 )
 
 func TestErrorNamesTheLimitThatAScriptExceeded(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	limits := Limits{CPUTime: spec.Duration(time.Second), Memory: 64 << 20, Processes: 10_000}
 	few := limits
 	few.Processes = 60
@@ -37,7 +37,7 @@ func TestErrorNamesTheLimitThatAScriptExceeded(t *testing.T) {
 				l = few // without root, the limit includes the other processes of the user
 			}
 			s := limited(t, dir, "nobody", l)
-			got := strings.ReplaceAll(runScript(t, s, patience, path), path, "SCRIPT")
+			got := strings.ReplaceAll(runScript(t, s, waitTimeout, path), path, "SCRIPT")
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -47,7 +47,7 @@ func TestErrorNamesTheLimitThatAScriptExceeded(t *testing.T) {
 
 // The supervisor must survive a fork bomb.
 func TestForkBombIsContained(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := limited(t, dir, "nobody", Limits{CPUTime: spec.Duration(time.Minute), Memory: 1 << 30, Processes: 300})
 	bomb := write(t, dir, "bomb", `"$0" & setsid "$0" & "$0"`)
 	if diff := cmp.Diff("context deadline exceeded", runScript(t, s, 2*time.Second, bomb)); diff != "" {
@@ -63,7 +63,7 @@ func TestForkBombIsContained(t *testing.T) {
 		}
 		return found == 0
 	})
-	if got := runScript(t, s, patience, write(t, dir, "pass", "exit 0")); got != "passed" {
+	if got := runScript(t, s, waitTimeout, write(t, dir, "pass", "exit 0")); got != "passed" {
 		t.Errorf("the next script: %s", got)
 	}
 }
@@ -96,9 +96,9 @@ func TestProgramInheritsTheProcessLimit(t *testing.T) {
 
 // The supervisor's threads alone exceed this limit.
 func TestScriptThatDoesNotForkRunsAtTheProcessLimit(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := limited(t, dir, "nobody", Limits{CPUTime: spec.Duration(time.Minute), Memory: 1 << 30, Processes: 1})
-	if got := runScript(t, s, patience, write(t, dir, "pass", "exit 0")); got != "passed" {
+	if got := runScript(t, s, waitTimeout, write(t, dir, "pass", "exit 0")); got != "passed" {
 		t.Error(got)
 	}
 }
@@ -139,7 +139,7 @@ func TestLimitsApplyWithoutRoot(t *testing.T) {
 }
 
 // A program can switch users before its limits are applied. It must still be attributed to its run.
-func TestProgramIsMarkedFromItsBirth(t *testing.T) {
+func TestProgramIsMarkedAtStart(t *testing.T) {
 	s := &supervisorProcess{leaders: map[int]uint64{}}
 	if err := markChildren(supervisorMark, 7); err != nil {
 		t.Fatal(err)

@@ -68,7 +68,7 @@ func (s *Sandbox) remedy(r request, with rights, output string) string {
 	}
 	const files = 1 << unix.CAP_DAC_OVERRIDE
 	if missing := files &^ permittedCapabilities(); missing != 0 {
-		return "root is subject to file permissions there: to override them, " + widenService(missing)
+		return "root is subject to file permissions there: to override them, " + capabilityAdvice(missing)
 	}
 	return ""
 }

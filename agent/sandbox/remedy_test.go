@@ -12,7 +12,7 @@ import (
 // The reason of a failure is usually in the last line. Some programs print a stack trace after it.
 func TestErrorContainsTheLastLineOfOutput(t *testing.T) {
 	t.Parallel()
-	for name, tt := range map[string]struct{ said, want string }{
+	for name, tt := range map[string]struct{ text, want string }{
 		"python":  {"Traceback (most recent call last):\n  File \"/c\", line 1, in <module>\n    open('/x')\nFileNotFoundError: '/x'\n", "FileNotFoundError: '/x'"},
 		"java":    {"Exception in thread \"main\" a.B: no\n\tat c.D.e(D.java:5)\nCaused by: f.G: refused\n\tat h.I.j(I.java:7)\n\t... 1 more\n", "Caused by: f.G: refused"},
 		"node":    {"/c.js:1\nthrow new Error('no')\n^\n\nError: no\n    at Object.<anonymous> (/c.js:1:7)\n\nNode.js v18.19.0\n", "Error: no"},
@@ -21,7 +21,7 @@ func TestErrorContainsTheLastLineOfOutput(t *testing.T) {
 		"silent":  {"\n", ""},
 	} {
 		var o output
-		for _, b := range []byte(tt.said) { // in any pieces
+		for _, b := range []byte(tt.text) { // in any pieces
 			_, _ = o.Write([]byte{b})
 		}
 		if diff := cmp.Diff(tt.want, o.line()); diff != "" {
@@ -31,7 +31,7 @@ func TestErrorContainsTheLastLineOfOutput(t *testing.T) {
 }
 
 func TestErrorNamesTheUserAndARemedy(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := newSandbox(t, dir, "nobody")
 	as := "(run as " + (&account{name: "nobody"}).String()
 	if !maySwitchUser() {
@@ -43,7 +43,7 @@ func TestErrorNamesTheUserAndARemedy(t *testing.T) {
 		"echo '/x: Read-only file system'; exit 1": "exit status 1: /x: Read-only file system " + as + ", without capabilities; the agent's service cannot write there: add the directory to ReadWritePaths= with systemctl edit lvs-agent)",
 		"echo looking; exec sleep 60":              "context deadline exceeded: looking " + as + ", without capabilities)",
 	} {
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 		if body == "echo looking; exec sleep 60" {
 			ctx, cancel = context.WithTimeout(t.Context(), 2*time.Second)
 		}
@@ -67,7 +67,7 @@ func TestRemedyGrantsWhatIsMissing(t *testing.T) {
 	if permittedCapabilities().has(unix.CAP_DAC_OVERRIDE) {
 		missing = ""
 	} else {
-		missing += widenService(1 << unix.CAP_DAC_OVERRIDE)
+		missing += capabilityAdvice(1 << unix.CAP_DAC_OVERRIDE)
 	}
 	for _, tt := range []struct {
 		with    rights
@@ -108,11 +108,11 @@ func TestProgramsMayPingByDefault(t *testing.T) {
 }
 
 func TestFilesOfScriptsAreReadable(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	if got := runScript(
 		t,
 		newSandbox(t, dir, "nobody"),
-		patience,
+		waitTimeout,
 		write(t, dir, "mask", "[ $(umask) = 0022 ]"),
 	); got != "passed" {
 		t.Error(got)

@@ -19,9 +19,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// scriptFolder returns a script directory with typical permissions. All users can traverse its parents, because scripts may
+// scriptDir returns a script directory with typical permissions. All users can traverse its parents, because scripts may
 // run as a different user than the test.
-func scriptFolder(t *testing.T) string {
+func scriptDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, above := range []string{dir, filepath.Dir(dir)} {
@@ -60,8 +60,8 @@ func limited(t *testing.T, dir, user string, l Limits) *Sandbox {
 }
 
 const (
-	// patience is the timeout for expected events. It is long because the host may be busy.
-	patience = 20 * time.Second
+	// waitTimeout is the timeout for expected events. It is long because the host may be busy.
+	waitTimeout = 20 * time.Second
 	// brief is how long to wait for something that should not happen.
 	brief = 100 * time.Millisecond
 )
@@ -87,7 +87,7 @@ var asWhom = regexp.MustCompile(`\(run as [\w-]+, without capabilities(; )?`)
 // Tests that write and run programs are not parallel. A child of another test may still have the file open for writing
 // between fork and exec, and then it cannot be executed.
 func TestScriptResults(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := newSandbox(t, dir, "nobody")
 	noInterpreter := filepath.Join(dir, "no-interpreter")
 	noFormat := filepath.Join(dir, "no-format")
@@ -105,32 +105,32 @@ func TestScriptResults(t *testing.T) {
 		timeout time.Duration
 		want    string
 	}{
-		"passes":                      {[]string{write(t, dir, "pass", "exit 0")}, patience, "passed"},
-		"passes and talks":            {[]string{write(t, dir, "talk", "echo all is well; echo really >&2")}, patience, "passed"},
-		"fails":                       {[]string{write(t, dir, "fail", "exit 3")}, patience, "exit status 3"},
-		"fails and says why":          {[]string{write(t, dir, "why", "echo trying; echo no database; echo; exit 1")}, patience, "exit status 1: no database"},
-		"says why on stderr":          {[]string{write(t, dir, "err", "echo no route >&2; exit 1")}, patience, "exit status 1: no route"},
-		"is killed by a signal":       {[]string{write(t, dir, "sig", "kill -TERM $$")}, patience, "signal: terminated"},
+		"passes":                      {[]string{write(t, dir, "pass", "exit 0")}, waitTimeout, "passed"},
+		"passes and talks":            {[]string{write(t, dir, "talk", "echo all is well; echo really >&2")}, waitTimeout, "passed"},
+		"fails":                       {[]string{write(t, dir, "fail", "exit 3")}, waitTimeout, "exit status 3"},
+		"fails and says why":          {[]string{write(t, dir, "why", "echo trying; echo no database; echo; exit 1")}, waitTimeout, "exit status 1: no database"},
+		"says why on stderr":          {[]string{write(t, dir, "err", "echo no route >&2; exit 1")}, waitTimeout, "exit status 1: no route"},
+		"is killed by a signal":       {[]string{write(t, dir, "sig", "kill -TERM $$")}, waitTimeout, "signal: terminated"},
 		"hangs":                       {[]string{write(t, dir, "hang", "sleep 60")}, brief, "context deadline exceeded"},
 		"ignores polite signals":      {[]string{write(t, dir, "ignore", "trap '' TERM HUP INT; sleep 60; sleep 60")}, brief, "context deadline exceeded"},
-		"floods":                      {[]string{write(t, dir, "flood", "head -c 10000000 /dev/zero | tr '\\0' a; exit 1")}, patience, "exit status 1: " + strings.Repeat("a", spec.MaxReason) + "…"},
-		"reads its input":             {[]string{write(t, dir, "read", "read x || echo nothing to read; exit 1")}, patience, "exit status 1: nothing to read"},
-		"takes arguments as given":    {[]string{write(t, dir, "args", `echo "$#:$1:$2"; exit 1`), "a b; exit 0", "$HOME"}, patience, "exit status 1: 2:a b; exit 0:$HOME"},
-		"names an interpreter":        {[]string{noInterpreter}, patience, noInterpreter + ": the interpreter in its first line does not exist on this director"},
-		"is not a program":            {[]string{noFormat}, patience, noFormat + " is neither an executable for this host nor a script: begin it with a line such as #!/bin/sh"},
-		"has Windows line ends":       {[]string{windows}, patience, "start " + windows + ": its first line has a Windows line ending: save it with Unix line endings"},
-		"has a byte-order mark":       {[]string{marked}, patience, "start " + marked + ": it begins with an invisible byte-order mark: save it as UTF-8 without one"},
-		"is not there":                {[]string{filepath.Join(dir, "none")}, patience, filepath.Join(dir, "none") + ": does not exist on this director: put the program there"},
-		"is nothing":                  {nil, patience, "there is no command"},
-		"works in the root folder":    {[]string{write(t, dir, "pwd", "pwd; exit 1")}, patience, "exit status 1: /"},
-		"leads a session":             {[]string{write(t, dir, "sid", `[ "$(cut -d' ' -f6 /proc/$$/stat)" = $$ ]`)}, patience, "passed"},
-		"has no group but its own":    {[]string{write(t, dir, "grp", `[ "$(id -G)" = "$(id -g)" ] || { id; exit 1; }`)}, patience, "passed"},
-		"can gain nothing":            {[]string{write(t, dir, "nnp", `grep -q '^NoNewPrivs:.1' /proc/$$/status`)}, patience, "passed"},
-		"has no capability":           {[]string{write(t, dir, "cap", `grep -c '^Cap\(Inh\|Prm\|Eff\|Bnd\|Amb\):.0*$' /proc/$$/status; exit 1`)}, patience, "exit status 1: 5"},
-		"cannot look into the keeper": {[]string{write(t, dir, "peek", "cat /proc/$PPID/environ >/dev/null 2>&1 || exit 7")}, patience, "exit status 7"},
-		"cannot speak for others":     {[]string{write(t, dir, "forge", "(echo '{}' >/proc/$PPID/fd/1) 2>/dev/null || exit 7")}, patience, "exit status 7"},
-		"is not spared as the agent":  {[]string{write(t, dir, "oom", "[ $(cat /proc/self/oom_score_adj) = 0 ]")}, patience, "passed"},
-		"has only PATH":               {[]string{write(t, dir, "env", `tr '\0' ' ' </proc/$$/environ; exit 1`)}, patience, "exit status 1: PATH=/usr/sbin:/usr/bin:/sbin:/bin"},
+		"floods":                      {[]string{write(t, dir, "flood", "head -c 10000000 /dev/zero | tr '\\0' a; exit 1")}, waitTimeout, "exit status 1: " + strings.Repeat("a", spec.MaxReason) + "…"},
+		"reads its input":             {[]string{write(t, dir, "read", "read x || echo nothing to read; exit 1")}, waitTimeout, "exit status 1: nothing to read"},
+		"takes arguments as given":    {[]string{write(t, dir, "args", `echo "$#:$1:$2"; exit 1`), "a b; exit 0", "$HOME"}, waitTimeout, "exit status 1: 2:a b; exit 0:$HOME"},
+		"names an interpreter":        {[]string{noInterpreter}, waitTimeout, noInterpreter + ": the interpreter in its first line does not exist on this director"},
+		"is not a program":            {[]string{noFormat}, waitTimeout, noFormat + " is neither an executable for this host nor a script: begin it with a line such as #!/bin/sh"},
+		"has Windows line ends":       {[]string{windows}, waitTimeout, "start " + windows + ": its first line has a Windows line ending: save it with Unix line endings"},
+		"has a byte-order mark":       {[]string{marked}, waitTimeout, "start " + marked + ": it begins with an invisible byte-order mark: save it as UTF-8 without one"},
+		"is not there":                {[]string{filepath.Join(dir, "none")}, waitTimeout, filepath.Join(dir, "none") + ": does not exist on this director: put the program there"},
+		"is nothing":                  {nil, waitTimeout, "there is no command"},
+		"works in the root folder":    {[]string{write(t, dir, "pwd", "pwd; exit 1")}, waitTimeout, "exit status 1: /"},
+		"leads a session":             {[]string{write(t, dir, "sid", `[ "$(cut -d' ' -f6 /proc/$$/stat)" = $$ ]`)}, waitTimeout, "passed"},
+		"has no group but its own":    {[]string{write(t, dir, "grp", `[ "$(id -G)" = "$(id -g)" ] || { id; exit 1; }`)}, waitTimeout, "passed"},
+		"can gain nothing":            {[]string{write(t, dir, "nnp", `grep -q '^NoNewPrivs:.1' /proc/$$/status`)}, waitTimeout, "passed"},
+		"has no capability":           {[]string{write(t, dir, "cap", `grep -c '^Cap\(Inh\|Prm\|Eff\|Bnd\|Amb\):.0*$' /proc/$$/status; exit 1`)}, waitTimeout, "exit status 1: 5"},
+		"cannot look into the keeper": {[]string{write(t, dir, "peek", "cat /proc/$PPID/environ >/dev/null 2>&1 || exit 7")}, waitTimeout, "exit status 7"},
+		"cannot speak for others":     {[]string{write(t, dir, "forge", "(echo '{}' >/proc/$PPID/fd/1) 2>/dev/null || exit 7")}, waitTimeout, "exit status 7"},
+		"is not spared as the agent":  {[]string{write(t, dir, "oom", "[ $(cat /proc/self/oom_score_adj) = 0 ]")}, waitTimeout, "passed"},
+		"has only PATH":               {[]string{write(t, dir, "env", `tr '\0' ' ' </proc/$$/environ; exit 1`)}, waitTimeout, "exit status 1: PATH=/usr/sbin:/usr/bin:/sbin:/bin"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if diff := cmp.Diff(tt.want, runScript(t, s, tt.timeout, tt.command...)); diff != "" {
@@ -141,22 +141,22 @@ func TestScriptResults(t *testing.T) {
 }
 
 func TestScriptRunsAsItsUser(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	who := write(t, dir, "who", "id -un; exit 1")
 	want := "exit status 1: nobody"
 	if !maySwitchUser() {
 		want = "exit status 1: " + strings.TrimPrefix(
-			runScript(t, newSandbox(t, dir, ""), patience, who),
+			runScript(t, newSandbox(t, dir, ""), waitTimeout, who),
 			"exit status 1: ",
 		)
 	}
-	if diff := cmp.Diff(want, runScript(t, newSandbox(t, dir, "nobody"), patience, who)); diff != "" {
+	if diff := cmp.Diff(want, runScript(t, newSandbox(t, dir, "nobody"), waitTimeout, who)); diff != "" {
 		t.Errorf("user (-want +got):\n%s", diff)
 	}
 }
 
 func TestScriptGetsArgumentsEnvironmentAndInput(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	path := write(t, dir, "given", `echo "$LVS_NAME $(cat)"; exit 1`)
 	got := text(
 		newSandbox(
@@ -175,7 +175,7 @@ func TestScriptGetsArgumentsEnvironmentAndInput(t *testing.T) {
 
 // Input that a script does not read must not keep it from exiting.
 func TestScriptNeedNotReadItsInput(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	path := write(t, dir, "deaf", "exit 0")
 	if got := text(
 		newSandbox(
@@ -192,7 +192,7 @@ func TestScriptNeedNotReadItsInput(t *testing.T) {
 }
 
 func TestExitErrorHasTheStatus(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := newSandbox(t, dir, "nobody")
 	for body, want := range map[string]ExitError{
 		"echo low; exit 12": {Status: 12, Line: "low"},
@@ -208,7 +208,7 @@ func TestExitErrorHasTheStatus(t *testing.T) {
 
 // A script's children are killed when it exits or times out.
 func TestNoProcessRemainsAfterAScript(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := newSandbox(t, dir, "nobody")
 	for name, tt := range map[string]struct {
 		body    string
@@ -216,9 +216,9 @@ func TestNoProcessRemainsAfterAScript(t *testing.T) {
 		want    string
 	}{
 		"hangs with a grandchild":                {`(sleep 60 & echo $! >"$1"; wait) & wait`, time.Second, "context deadline exceeded"},
-		"ends before its child":                  {`sleep 60 & echo $! >"$1"`, patience, "passed"},
-		"fails before its child":                 {`sleep 60 & echo $! >"$1"; exit 1`, patience, "exit status 1"},
-		"ends before a child that holds no pipe": {`sleep 60 >/dev/null 2>&1 & echo $! >"$1"`, patience, "passed"},
+		"ends before its child":                  {`sleep 60 & echo $! >"$1"`, waitTimeout, "passed"},
+		"fails before its child":                 {`sleep 60 & echo $! >"$1"; exit 1`, waitTimeout, "exit status 1"},
+		"ends before a child that holds no pipe": {`sleep 60 >/dev/null 2>&1 & echo $! >"$1"`, waitTimeout, "passed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			note := noteIn(t, dir)
@@ -233,7 +233,7 @@ func TestNoProcessRemainsAfterAScript(t *testing.T) {
 
 // Check returns the same errors as Run.
 func TestCheckReportsCommandsThatCannotStart(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	s := newSandbox(t, dir, "nobody")
 	closed := filepath.Join(dir, "closed")
 	if err := os.Mkdir(closed, 0o700); err != nil {
@@ -260,14 +260,14 @@ func TestCheckReportsCommandsThatCannotStart(t *testing.T) {
 		if got != want {
 			t.Errorf("%s: %s, want %s", path, got, want)
 		}
-		if run := runScript(t, s, patience, path); run != want {
+		if run := runScript(t, s, waitTimeout, path); run != want {
 			t.Errorf("%s runs: %s, want %s", path, run, want)
 		}
 	}
 }
 
-func TestScriptEndsWithItsContext(t *testing.T) {
-	dir := scriptFolder(t)
+func TestScriptIsKilledOnCancel(t *testing.T) {
+	dir := scriptDir(t)
 	path := write(t, dir, "hang", "sleep 60")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	time.AfterFunc(brief, func() { cancel(errors.New("the agent stops")) })
@@ -284,17 +284,17 @@ func TestScriptEndsWithItsContext(t *testing.T) {
 }
 
 func TestScriptThatOthersCanWriteDoesNotRun(t *testing.T) {
-	dir := scriptFolder(t)
+	dir := scriptDir(t)
 	path := write(t, dir, "pass", "exit 0")
 	s := newSandbox(t, dir, "nobody")
-	if got := runScript(t, s, patience, path); got != "passed" {
+	if got := runScript(t, s, waitTimeout, path); got != "passed" {
 		t.Fatal(got)
 	}
 	if err := os.Chmod(path, 0o777); err != nil {
 		t.Fatal(err)
 	}
 	want := fmt.Sprintf("%s is writable by other users (mode 0777): chmod go-w %s", path, path)
-	if diff := cmp.Diff(want, runScript(t, s, patience, path)); diff != "" {
+	if diff := cmp.Diff(want, runScript(t, s, waitTimeout, path)); diff != "" {
 		t.Errorf("reason (-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff(
@@ -373,7 +373,7 @@ func readPID(t *testing.T, path string) int {
 // awaitGone waits until a process has exited. It may still be a zombie.
 func awaitGone(t *testing.T, pid int) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(time.Millisecond) {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if errors.Is(err, fs.ErrNotExist) {
 			return

@@ -53,8 +53,8 @@ var takenBy = []struct {
 	{"PrivateDevices", 1<<unix.CAP_MKNOD | 1<<unix.CAP_SYS_RAWIO},
 }
 
-// widenService describes how to give capabilities to the agent's service, which is bounded by its unit.
-func widenService(missing capabilities) string {
+// capabilityAdvice describes how to give capabilities to the agent's service, which is bounded by its unit.
+func capabilityAdvice(missing capabilities) string {
 	list := "CAP_" + strings.ToUpper(strings.Join(missing.names(), " CAP_"))
 	lines := "AmbientCapabilities=" + list + " and CapabilityBoundingSet=" + list
 	for _, by := range takenBy {

@@ -13,8 +13,8 @@ func TestServiceBoundsGrants(t *testing.T) {
 	const unit = "LoadState=loaded\nUser=%s\nAmbientCapabilities=%s\n" +
 		"CapabilityBoundingSet=cap_kill cap_setgid cap_setuid cap_net_admin cap_sys_time\n"
 	for name, tt := range map[string]struct {
-		says string // of systemctl
-		want string // what the service lacks
+		output string // of systemctl
+		want   string // what the service lacks
 	}{
 		"as an ordinary user": {fmt.Sprintf(unit, "lvs-agent", "cap_setgid cap_setuid cap_net_admin"), "sys_time, bpf"},
 		"as root":             {fmt.Sprintf(unit, "root", ""), "bpf"},
@@ -25,8 +25,8 @@ func TestServiceBoundsGrants(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			if tt.says != "" {
-				text := fmt.Sprintf("#!/bin/sh\n/bin/cat <<'X'\n%sX\n", tt.says)
+			if tt.output != "" {
+				text := fmt.Sprintf("#!/bin/sh\n/bin/cat <<'X'\n%sX\n", tt.output)
 				if err := os.WriteFile(filepath.Join(dir, "systemctl"), []byte(text), 0o755); err != nil { // #nosec G306 -- a program
 					t.Fatal(err)
 				}

@@ -34,7 +34,7 @@ const pipeGrace = 100 * time.Millisecond
 // supervisorProcess is the process between the agent and its programs. It has the same user and privileges as the programs,
 // so they gain nothing by compromising it.
 type supervisorProcess struct {
-	answers struct {
+	responses struct {
 		sync.Mutex
 		io.Writer
 	}
@@ -45,7 +45,7 @@ type supervisorProcess struct {
 
 // Supervise runs the programs that the agent requests, until the agent closes the connection or dies. Then it kills all
 // programs and returns.
-func Supervise(requests io.Reader, answers io.Writer) error {
+func Supervise(requests io.Reader, responses io.Writer) error {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("become the subreaper of orphaned processes: %w", err)
 	}
@@ -73,7 +73,7 @@ func Supervise(requests io.Reader, answers io.Writer) error {
 	}
 
 	k := &supervisorProcess{jobs: make(chan func()), leaders: map[int]uint64{}}
-	k.answers.Writer = answers
+	k.responses.Writer = responses
 	go k.runJobs()
 	reserveThreads()
 	all, cancel := context.WithCancel(context.Background())
@@ -247,7 +247,7 @@ func (s *supervisorProcess) reply(a response) {
 	if err != nil {
 		text, _ = json.Marshal(response{Run: a.Run, Unstarted: err.Error()})
 	}
-	s.answers.Lock()
-	defer s.answers.Unlock()
-	_, _ = s.answers.Write(append(text, '\n')) // if this fails, the agent has exited
+	s.responses.Lock()
+	defer s.responses.Unlock()
+	_, _ = s.responses.Write(append(text, '\n')) // if this fails, the agent has exited
 }

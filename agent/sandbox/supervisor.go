@@ -55,7 +55,7 @@ func startSupervisor(with rights) (*supervisor, error) {
 	cmd.Env = []string{searchPath}
 	cmd.Stdin, cmd.Stderr = stdin, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: with.as.credential(), AmbientCaps: with.capabilities.numbers()}
-	answers, err := cmd.StdoutPipe()
+	responses, err := cmd.StdoutPipe()
 	if err == nil {
 		err = startConfined(cmd, with)
 	}
@@ -70,13 +70,13 @@ func startSupervisor(with rights) (*supervisor, error) {
 		return nil, fmt.Errorf("start the program supervisor: %w", err)
 	}
 	k := &supervisor{cmd: cmd, requests: requests, ended: make(chan struct{}), waiting: map[uint64]chan response{}}
-	go k.readResponses(answers)
+	go k.readResponses(responses)
 	return k, nil
 }
 
 // readResponses passes responses to their callers until the process exits.
-func (s *supervisor) readResponses(answers io.Reader) {
-	decoder := jsontext.NewDecoder(answers)
+func (s *supervisor) readResponses(responses io.Reader) {
+	decoder := jsontext.NewDecoder(responses)
 	var broken error
 	for {
 		var a response
@@ -116,9 +116,9 @@ func (s *supervisor) failure() error {
 
 // run runs a program until it exits or ctx is canceled.
 func (s *supervisor) run(ctx context.Context, r request) (response, error) {
-	answered := make(chan response, 1)
+	replies := make(chan response, 1)
 	s.mu.Lock()
-	s.waiting[r.Run] = answered
+	s.waiting[r.Run] = replies
 	s.mu.Unlock()
 	defer func() {
 		s.mu.Lock()
@@ -130,7 +130,7 @@ func (s *supervisor) run(ctx context.Context, r request) (response, error) {
 		return response{}, err
 	}
 	select {
-	case a := <-answered:
+	case a := <-replies:
 		return a, nil
 	case <-s.ended:
 		return response{}, s.err
@@ -142,7 +142,7 @@ func (s *supervisor) run(ctx context.Context, r request) (response, error) {
 	late := time.NewTimer(endTimeout)
 	defer late.Stop()
 	select {
-	case a := <-answered:
+	case a := <-replies:
 		return a, nil
 	case <-s.ended:
 		return response{}, s.err
