@@ -21,8 +21,8 @@ import (
 // are used already.
 const skippedRevisions = 1 << 40
 
-// errNothingKept is returned for a backup of an in-memory store.
-var errNothingKept = errors.New("there is no state to back up")
+// errInMemory is returned for a backup of an in-memory store.
+var errInMemory = errors.New("there is no state to back up")
 
 // Backup writes a consistent copy of the file for Restore. The copy contains secrets.
 func (s *Store) Backup(w io.Writer) error {
@@ -30,7 +30,7 @@ func (s *Store) Backup(w io.Writer) error {
 		return s.degraded
 	}
 	if s.db == nil {
-		return errNothingKept
+		return errInMemory
 	}
 	err := s.db.View(func(tx *bbolt.Tx) error {
 		_, err := tx.WriteTo(w)
@@ -114,7 +114,7 @@ func replaceFile(path string, fill func(fresh string) error) (before string, err
 	if err := old.writeTo(fresh); err != nil {
 		return "", err
 	}
-	if err := giveToAgent(fresh); err != nil {
+	if err := chownToAgent(fresh); err != nil {
 		return "", fmt.Errorf("change the owner of the restored state to the agent's user: %w", err)
 	}
 	if _, err := os.Lstat(path); err == nil {
@@ -129,16 +129,16 @@ func replaceFile(path string, fill func(fresh string) error) (before string, err
 	return before, newfile.SyncFolder(filepath.Dir(path))
 }
 
-// giveToAgent gives a file that root created to the owner of its directory, because the agent may run as another user.
-func giveToAgent(path string) error {
+// chownToAgent gives a file that root created to the owner of its directory, because the agent may run as another user.
+func chownToAgent(path string) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}
-	folder, err := os.Stat(filepath.Dir(path))
+	dir, err := os.Stat(filepath.Dir(path))
 	if err != nil {
 		return err
 	}
-	owner := folder.Sys().(*syscall.Stat_t)
+	owner := dir.Sys().(*syscall.Stat_t)
 	return os.Chown(path, int(owner.Uid), int(owner.Gid))
 }
 

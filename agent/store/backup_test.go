@@ -103,8 +103,8 @@ func TestRestore_KeepsNewerLedgersAndNotifications(t *testing.T) {
 // An agent that found no file after a crash would start with an empty state.
 func TestRestore_LeavesAFileAtEveryMoment(t *testing.T) {
 	t.Parallel()
-	folder := t.TempDir()
-	path := filepath.Join(folder, "state.db")
+	dir := t.TempDir()
+	path := filepath.Join(dir, "state.db")
 	if err := open(t, path).Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func TestRestore_LeavesAFileAtEveryMoment(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unix.Close(watch) })
-	if _, err := unix.InotifyAddWatch(watch, folder, unix.IN_MOVED_FROM|unix.IN_MOVED_TO|unix.IN_DELETE); err != nil {
+	if _, err := unix.InotifyAddWatch(watch, dir, unix.IN_MOVED_FROM|unix.IN_MOVED_TO|unix.IN_DELETE); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := RestoreEmpty(path); err != nil {
@@ -144,12 +144,12 @@ func TestRestore_LeavesAFileAtEveryMoment(t *testing.T) {
 }
 
 // root restores the file, but the agent runs as another user.
-func TestRestore_GivesTheFileToTheOwnerOfTheFolder(t *testing.T) {
+func TestRestore_GivesTheFileToTheOwnerOfTheDirectory(t *testing.T) {
 	t.Parallel()
-	folder := t.TempDir()
-	path := filepath.Join(folder, "state.db")
+	dir := t.TempDir()
+	path := filepath.Join(dir, "state.db")
 	if os.Geteuid() == 0 { // any other user already owns both
-		if err := os.Chown(folder, 12345, 12346); err != nil {
+		if err := os.Chown(dir, 12345, 12346); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -165,13 +165,13 @@ func TestRestore_GivesTheFileToTheOwnerOfTheFolder(t *testing.T) {
 			stat := info.Sys().(*syscall.Stat_t)
 			return [2]uint32{stat.Uid, stat.Gid}
 		}
-		if diff := cmp.Diff(owner(folder), owner(path)); diff != "" {
+		if diff := cmp.Diff(owner(dir), owner(path)); diff != "" {
 			t.Errorf("owner (-folder +state):\n%s", diff)
 		}
 	}
 }
 
-func TestRestore_RefusesOtherFiles(t *testing.T) {
+func TestRestore_RejectsOtherFiles(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "state.db")
 	s := open(t, path)

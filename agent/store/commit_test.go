@@ -45,8 +45,8 @@ func TestUpdate_ConcurrentWritersShareACommit(t *testing.T) {
 	const writers = 100
 	path := filepath.Join(t.TempDir(), "state.db")
 	s := open(t, path)
-	var told []uint64
-	s.OnStored(func(d spec.Desired, _ []spec.Change) { told = append(told, d.Revision) })
+	var notified []uint64
+	s.OnStored(func(d spec.Desired, _ []spec.Change) { notified = append(notified, d.Revision) })
 	release := blocked(t, s)
 	var all sync.WaitGroup
 	write := func(n int) {
@@ -68,8 +68,8 @@ func TestUpdate_ConcurrentWritersShareACommit(t *testing.T) {
 	before := s.db.Stats()
 	release()
 	all.Wait()
-	if got := s.Desired().Revision; got != writers+1 || len(told) != writers+1 || told[writers] != writers+1 {
-		t.Errorf("revision %d, told %v", got, told)
+	if got := s.Desired().Revision; got != writers+1 || len(notified) != writers+1 || notified[writers] != writers+1 {
+		t.Errorf("revision %d, told %v", got, notified)
 	}
 	after := s.db.Stats()
 	if got := after.TxStats.GetWrite() - before.TxStats.GetWrite(); got > 40 {

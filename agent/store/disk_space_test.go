@@ -62,28 +62,28 @@ func TestFullDisk_ChangeFailsAndTheStateStays(t *testing.T) {
 	}
 }
 
-func TestUnwritable_ReportsAFullDiskUntilThereIsRoom(t *testing.T) {
+func TestUnwritable_ReportsAFullDiskUntilSpaceIsFreed(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := InMemory()
-		folder := filepath.Join(t.TempDir(), "full") // nothing can be written there: it does not exist
-		s.space.wrote(filepath.Join(folder, "state.db"), errors.New("no service of that name"))
+		dir := filepath.Join(t.TempDir(), "full") // nothing can be written there: it does not exist
+		s.space.wrote(filepath.Join(dir, "state.db"), errors.New("no service of that name"))
 		if err := s.Unwritable(); err != nil {
 			t.Errorf("after an error that is not the system's: %v", err)
 		}
-		s.space.wrote(filepath.Join(folder, "state.db"), &DiskFullError{Err: fmt.Errorf("write: %w", syscall.ENOSPC)})
+		s.space.wrote(filepath.Join(dir, "state.db"), &DiskFullError{Err: fmt.Errorf("write: %w", syscall.ENOSPC)})
 		time.Sleep(time.Hour)
 		if err := s.Unwritable(); !errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("error is %v, want %v", err, syscall.ENOSPC)
 		}
-		if err := os.Mkdir(folder, 0o700); err != nil {
+		if err := os.Mkdir(dir, 0o700); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(probePause)
 		if err := s.Unwritable(); err != nil {
 			t.Errorf("with room again: %v", err)
 		}
-		if left, err := os.ReadDir(folder); len(left) > 0 || err != nil {
+		if left, err := os.ReadDir(dir); len(left) > 0 || err != nil {
 			t.Errorf("%v is left, %v", left, err)
 		}
 	})

@@ -92,7 +92,7 @@ func (s *Store) makePrivate(path string) error {
 // explained returns an error that explains why a file cannot be used, and what to do. An error that does not come from the
 // system means that the file is damaged.
 func explained(path string, err error) error {
-	folder := filepath.Dir(path)
+	dir := filepath.Dir(path)
 	_, system := errors.AsType[syscall.Errno](err)
 	switch {
 	case err == nil:
@@ -100,11 +100,11 @@ func explained(path string, err error) error {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return fmt.Errorf("open %s: another process has locked it: is an lvs-agent already running?", path)
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("open %s: the directory %s does not exist: create it, or set state_dir", path, folder)
+		return fmt.Errorf("open %s: the directory %s does not exist: create it, or set state_dir", path, dir)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("open %s: permission denied: %s and its contents must belong to the user that lvs-agent runs as", path, folder)
+		return fmt.Errorf("open %s: permission denied: %s and its contents must belong to the user that lvs-agent runs as", path, dir)
 	case errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("open %s: %s is on a read-only file system: mount it read-write, or set state_dir", path, folder)
+		return fmt.Errorf("open %s: %s is on a read-only file system: mount it read-write, or set state_dir", path, dir)
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return &DiskFullError{Path: path, Err: err}
 	case system:

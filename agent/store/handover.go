@@ -29,7 +29,7 @@ const copySuffix = ".lent"
 // cannot read. After an error nothing has changed.
 func (s *Store) Suspend() error {
 	if s.db == nil {
-		return errNothingKept
+		return errInMemory
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()

@@ -72,10 +72,10 @@ func TestMigrate_FailureChangesNothing(t *testing.T) {
 	if err := LedgerOf[string](s, "services").Record("web"); err != nil {
 		t.Fatal(err)
 	}
-	refusal := errors.New("no")
+	rejection := errors.New("no")
 	spoil := func(w *writer) error { return w.put(bucketLedger, []byte("services"), []byte("[]")) }
-	err := migrate(s.db, append(migrations(), spoil, func(*writer) error { return refusal }))
-	if !errors.Is(err, refusal) {
+	err := migrate(s.db, append(migrations(), spoil, func(*writer) error { return rejection }))
+	if !errors.Is(err, rejection) {
 		t.Fatalf("error %v", err)
 	}
 	if err := s.Close(); err != nil {

@@ -35,7 +35,7 @@ func (l *Ledger[T]) Entries() ([]T, error) {
 	return slices.Clone(l.last.all), err
 }
 
-// Record adds entries. It writes nothing if all are there already.
+// Record adds entries. It writes nothing if all already exist.
 func (l *Ledger[T]) Record(entries ...T) error {
 	l.store.ledgerMu.Lock()
 	defer l.store.ledgerMu.Unlock()

@@ -114,12 +114,12 @@ func TestUpdate_DeletesObjects(t *testing.T) {
 	}
 }
 
-func TestUpdate_RefusedByDecideChangesNothing(t *testing.T) {
+func TestUpdate_RejectedByDecideChangesNothing(t *testing.T) {
 	t.Parallel()
 	s := open(t, filepath.Join(t.TempDir(), "state.db"))
-	refusal := errors.New("no")
-	_, err := s.Update(func(spec.Desired) ([]spec.Change, error) { return changes(), refusal })
-	if !errors.Is(err, refusal) {
+	rejection := errors.New("no")
+	_, err := s.Update(func(spec.Desired) ([]spec.Change, error) { return changes(), rejection })
+	if !errors.Is(err, rejection) {
 		t.Fatalf("error %v, want the refusal", err)
 	}
 	if _, err := s.Update(give(spec.Change{Kind: "nonsense", Key: "x", Value: 1})); err == nil {
@@ -148,7 +148,7 @@ func TestDesired_ReturnedStateDoesNotChange(t *testing.T) {
 	}
 }
 
-func TestOpen_RefusesWithAReason(t *testing.T) {
+func TestOpen_RejectsWithAReason(t *testing.T) {
 	t.Parallel()
 	t.Run("a folder that is not there", func(t *testing.T) {
 		t.Parallel()
