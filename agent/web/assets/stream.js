@@ -1,6 +1,6 @@
 // The stream of what happens. An EventSource could not send a token, so it is read by hand.
 
-// The director says something every 2 seconds.
+// The director sends a heartbeat every 2 seconds.
 const silence = 6000;
 const retry = 1000;
 
