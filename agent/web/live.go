@@ -16,11 +16,11 @@ import (
 )
 
 // livePath is the path of the page's update stream.
-const livePath = folder + "live"
+const livePath = assetPrefix + "live"
 
 const (
-	// maxLookers limits the open pages. Each holds a connection and the last state that it was sent.
-	maxLookers = 32
+	// maxViewers limits the open pages. Each holds a connection and the last state that it was sent.
+	maxViewers = 32
 	// frameInterval is the minimum time between messages, which coalesces bursts of events.
 	frameInterval = 150 * time.Millisecond
 	// heartbeat is the keepalive interval. The page gives up after three missed heartbeats.
@@ -42,18 +42,18 @@ type Live struct {
 	source Source
 	// untilShutdown returns a context that is canceled with the request, or when the server shuts down.
 	untilShutdown func(context.Context) (context.Context, context.CancelFunc)
-	lookers       chan struct{}
+	viewers       chan struct{}
 
 	mu sync.Mutex
 	// drawn caches the page state for the status whose change channel is of. All open pages share it.
-	drawn *picture
+	drawn *pageState
 	of    <-chan struct{}
 	memo  *memory
 }
 
 // NewLive returns a Live that streams from source.
 func NewLive(source Source, untilShutdown func(context.Context) (context.Context, context.CancelFunc)) *Live {
-	return &Live{source: source, untilShutdown: untilShutdown, lookers: make(chan struct{}, maxLookers), memo: newMemory()}
+	return &Live{source: source, untilShutdown: untilShutdown, viewers: make(chan struct{}, maxViewers), memo: newMemory()}
 }
 
 // Handler serves the stream to authenticated clients. All other requests go to next.
@@ -64,10 +64,10 @@ func (l *Live) Handler(next http.Handler) http.Handler {
 			return
 		}
 		select {
-		case l.lookers <- struct{}{}:
-			defer func() { <-l.lookers }()
+		case l.viewers <- struct{}{}:
+			defer func() { <-l.viewers }()
 		default:
-			http.Error(w, fmt.Sprintf("%d status pages are already open: close one", maxLookers), http.StatusServiceUnavailable)
+			http.Error(w, fmt.Sprintf("%d status pages are already open: close one", maxViewers), http.StatusServiceUnavailable)
 			return
 		}
 		l.serve(w, r)
@@ -89,8 +89,8 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	if out.send(":\n\n") != nil { // confirms to the page that it is authenticated
 		return
 	}
-	for before := (*picture)(nil); ; {
-		now, changed := l.picture()
+	for before := (*pageState)(nil); ; {
+		now, changed := l.pageState()
 		if now != nil && now != before {
 			text := now.since(before)
 			before = now
@@ -113,8 +113,8 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// picture returns the current page state, or nil before the first responses.
-func (l *Live) picture() (*picture, <-chan struct{}) {
+// pageState returns the current page state, or nil before the first responses.
+func (l *Live) pageState() (*pageState, <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	seen, changed := l.source.Picture()

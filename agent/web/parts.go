@@ -279,26 +279,26 @@ func (l *list) addService(director, name string, v spec.VirtualServerStatus) {
 	if v.State == spec.ServiceDegraded {
 		l.add(signBad, director, fmt.Sprintf("virtual server %s is degraded: %s", name, v.Reason))
 	}
-	var ill []string
+	var unhealthy []string
 	for server, r := range v.RealServers {
 		if r.IsTrouble() {
-			ill = append(ill, server)
+			unhealthy = append(unhealthy, server)
 		}
 	}
-	slices.Sort(ill)
+	slices.Sort(unhealthy)
 	switch {
-	case len(ill) == 1:
-		l.add(signBad, director, fmt.Sprintf("%s: real server %s is unhealthy: %s", name, ill[0], v.RealServers[ill[0]].Reason))
-	case len(ill) > 1:
-		l.add(signBad, director, fmt.Sprintf("%s: %d of %d real servers are unhealthy, such as %s: %s", name, len(ill),
-			len(v.RealServers), ill[0], v.RealServers[ill[0]].Reason))
+	case len(unhealthy) == 1:
+		l.add(signBad, director, fmt.Sprintf("%s: real server %s is unhealthy: %s", name, unhealthy[0], v.RealServers[unhealthy[0]].Reason))
+	case len(unhealthy) > 1:
+		l.add(signBad, director, fmt.Sprintf("%s: %d of %d real servers are unhealthy, such as %s: %s", name, len(unhealthy),
+			len(v.RealServers), unhealthy[0], v.RealServers[unhealthy[0]].Reason))
 	case v.State == spec.ServiceDown:
 		l.add(signBad, director, fmt.Sprintf("virtual server %s is down: it has too few real servers", name))
 	}
 }
 
-// happening is one or more events that belong together.
-type happening struct {
+// eventRow is one or more events that belong together.
+type eventRow struct {
 	Time time.Time `json:"time"`
 	// Where names the directors that reported it.
 	Where string `json:"where"`
@@ -308,29 +308,29 @@ type happening struct {
 }
 
 const (
-	// maxHappenings is how many the page shows.
-	maxHappenings = 30
-	// togetherWithin is the time within which events of a kind are shown as one.
-	togetherWithin = 3 * time.Second
+	// maxEventRows is how many the page shows.
+	maxEventRows = 30
+	// groupingWindow is the time within which events of a kind are shown as one.
+	groupingWindow = 3 * time.Second
 )
 
 // events returns the recent events, newest first. Directors see the same servers, so their events are shown together.
-func events(c spec.Cluster) []happening {
-	type told struct {
+func events(c spec.Cluster) []eventRow {
+	type reportedEvent struct {
 		spec.Event
 		by string
 	}
-	var all []told
+	var all []reportedEvent
 	for _, d := range c.Directors {
 		for _, e := range d.Events {
 			if !e.IsBookkeeping() {
-				all = append(all, told{e, d.Name})
+				all = append(all, reportedEvent{e, d.Name})
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b told) int { return b.Time.Compare(a.Time) })
-	shown := []happening{}
-	// last has the latest happening of each kind, with the objects that it is about.
+	slices.SortStableFunc(all, func(a, b reportedEvent) int { return b.Time.Compare(a.Time) })
+	shown := []eventRow{}
+	// last has the latest row of each kind, with the objects that it is about.
 	type group struct {
 		at      int
 		objects map[string]bool
@@ -349,7 +349,7 @@ func events(c spec.Cluster) []happening {
 			kind += "/" + e.by // each director has its own state
 		}
 		key := e.Name + "/" + e.Server
-		if g, known := last[kind]; known && shown[g.at].Time.Sub(e.Time) < togetherWithin {
+		if g, known := last[kind]; known && shown[g.at].Time.Sub(e.Time) < groupingWindow {
 			if !g.objects[key] {
 				g.objects[key] = true
 				shown[g.at].More++
@@ -359,11 +359,11 @@ func events(c spec.Cluster) []happening {
 			}
 			continue
 		}
-		if len(shown) == maxHappenings {
+		if len(shown) == maxEventRows {
 			break
 		}
 		last[kind] = group{len(shown), map[string]bool{key: true}}
-		shown = append(shown, happening{Time: e.Time, Where: e.by, Text: e.Text()})
+		shown = append(shown, eventRow{Time: e.Time, Where: e.by, Text: e.Text()})
 	}
 	return shown
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// picture is what the page shows, in pieces that are sent when they change.
-type picture struct {
+// pageState is what the page shows, in pieces that are sent when they change.
+type pageState struct {
 	// parts are small: the verdict, directors, addresses, problems and events. Each is JSON.
 	parts map[string]string
 	// rows has the services and real servers by their number, without their counters. Each is JSON.
@@ -62,8 +62,8 @@ type progress struct {
 }
 
 // draw builds the page state from the cluster's status.
-func draw(c spec.Cluster, memo *memory, now time.Time) *picture {
-	p := &picture{parts: map[string]string{}, rows: map[int]string{}, counts: map[int]counts{}, lines: map[int][]uint64{}}
+func draw(c spec.Cluster, memo *memory, now time.Time) *pageState {
+	p := &pageState{parts: map[string]string{}, rows: map[int]string{}, counts: map[int]counts{}, lines: map[int][]uint64{}}
 	headline := struct {
 		Text  string   `json:"text"`
 		Well  bool     `json:"well"`
@@ -86,7 +86,7 @@ func draw(c spec.Cluster, memo *memory, now time.Time) *picture {
 	return p
 }
 
-func (p *picture) part(name string, value any) { p.parts[name] = encode(value) }
+func (p *pageState) part(name string, value any) { p.parts[name] = encode(value) }
 
 func encode(value any) string {
 	data, err := spec.Encode(value)
@@ -107,10 +107,10 @@ type message struct {
 }
 
 // since returns the update from before, which may be nil, to p. It returns "" if nothing has changed.
-func (p *picture) since(before *picture) string {
+func (p *pageState) since(before *pageState) string {
 	m := message{Parts: map[string]jsontext.Value{}, Rows: map[int]jsontext.Value{}, Counts: map[int][5]uint64{}}
 	if before == nil {
-		before = &picture{}
+		before = &pageState{}
 		m.Lines = p.lines
 	}
 	for name, part := range p.parts {

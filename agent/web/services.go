@@ -15,7 +15,7 @@ import (
 )
 
 // addService adds a service and its real servers.
-func (p *picture) addService(c spec.Cluster, name string, memo *memory) {
+func (p *pageState) addService(c spec.Cluster, name string, memo *memory) {
 	of := map[string]spec.VirtualServerStatus{}
 	for _, d := range c.Directors {
 		if d.Status != nil {
@@ -27,7 +27,7 @@ func (p *picture) addService(c spec.Cluster, name string, memo *memory) {
 	holders := carriers(c, name)
 	id := memo.number(name)
 	var total counts
-	healthy, ill, servers := 0, false, map[string]bool{}
+	healthy, unhealthy, servers := 0, false, map[string]bool{}
 	for _, service := range of {
 		for server := range service.RealServers {
 			servers[server] = true
@@ -46,7 +46,7 @@ func (p *picture) addService(c spec.Cluster, name string, memo *memory) {
 		if r.Sign == signOK {
 			healthy++
 		}
-		ill = ill || r.Sign == signBad
+		unhealthy = unhealthy || r.Sign == signBad
 		number := memo.number(key)
 		p.rows[number], p.counts[number] = encode(r), count
 		total.connections += count.connections
@@ -61,7 +61,7 @@ func (p *picture) addService(c spec.Cluster, name string, memo *memory) {
 		r.showVerdict(c.Serving.Services[name])
 	}
 	r.State += fmt.Sprintf(", %d of %d healthy", healthy, len(servers))
-	if ill && r.Sign == signOK {
+	if unhealthy && r.Sign == signOK {
 		r.Sign = signWarn
 	}
 	p.rows[id], p.counts[id], p.lines[id] = encode(r), total, memo.line(name, total.rate)
@@ -137,7 +137,7 @@ func listens(i spec.Identity) string {
 // realServer summarizes a real server's status. directors is the number of directors that have its service.
 func realServer(seen map[string]spec.RealServerStatus, directors int, holders []string, memo *memory, key string) (row, counts) {
 	r, count := row{Sign: signOK, State: spec.ServerHealthy}, counts{}
-	var ill, unchecked, drained, standby []string
+	var unhealthy, unchecked, drained, standby []string
 	var check *spec.CheckFacts
 	var drain *spec.DrainState
 	var left uint64
@@ -163,7 +163,7 @@ func realServer(seen map[string]spec.RealServerStatus, directors int, holders []
 		case s.Standby:
 			standby = append(standby, director)
 		case !s.Healthy:
-			ill = append(ill, director)
+			unhealthy = append(unhealthy, director)
 			r.Note = cmp.Or(r.Note, s.Reason)
 		}
 	}
@@ -183,10 +183,10 @@ func realServer(seen map[string]spec.RealServerStatus, directors int, holders []
 	case drain != nil:
 		r.Sign, r.State = signLeave, fmt.Sprintf("leaving, %d left", left)
 		r.Left = memo.drain(key, drain.Since, left, drain.Deadline)
-	case len(ill) > 0:
+	case len(unhealthy) > 0:
 		r.Sign, r.State = signBad, spec.ServerUnhealthy
-		if len(ill) < len(seen) {
-			r.State += " on " + strings.Join(ill, " and ")
+		if len(unhealthy) < len(seen) {
+			r.State += " on " + strings.Join(unhealthy, " and ")
 		}
 	case len(standby) > 0:
 		r.Sign, r.State = signIdle, spec.ReasonStandby

@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// folder is the URL prefix of everything except the page itself.
-const folder = "/page/"
+// assetPrefix is the URL prefix of everything except the page itself.
+const assetPrefix = "/page/"
 
 //go:embed assets
 var assets embed.FS
@@ -57,7 +57,7 @@ func fileOf(r *http.Request) (name string, ok bool) {
 	if r.URL.Path == "/" {
 		return "index.html", strings.Contains(r.Header.Get("Accept"), "text/html")
 	}
-	return strings.CutPrefix(r.URL.Path, folder)
+	return strings.CutPrefix(r.URL.Path, assetPrefix)
 }
 
 // secure sets the browser security headers of a response.

@@ -78,7 +78,7 @@ func two(active string, change func(map[string]spec.RealServerStatus)) spec.Clus
 	return c
 }
 
-func TestPageIsSentWhatHasChanged(t *testing.T) {
+func TestPageReceivesOnlyChanges(t *testing.T) {
 	t.Parallel()
 	memo, now := newMemory(), time.Now()
 	first := draw(two("d1", nil), memo, now)
@@ -123,7 +123,7 @@ func TestRealServersAreAsAllDirectorsSeeThem(t *testing.T) {
 	}
 }
 
-func TestPageSaysWhyADirectorIsActive(t *testing.T) {
+func TestPageExplainsWhyADirectorIsActive(t *testing.T) {
 	t.Parallel()
 	set := func(c spec.Cluster, director int, change func(*spec.VRRPInstanceStatus)) spec.Cluster {
 		v := c.Directors[director].Status.VRRPInstances["web"]
@@ -194,7 +194,7 @@ func TestAnycastAddressesAreShownOnEachDirector(t *testing.T) {
 	}
 }
 
-func TestWhatDirectorsTellAtTheSameTimeIsOneLine(t *testing.T) {
+func TestSimultaneousEventsAreGrouped(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	died := func(server string, after time.Duration) spec.Event {
@@ -269,7 +269,7 @@ func TestPageOmitsBookkeepingAndKeepsDifferentChangesApart(t *testing.T) {
 		change(spec.KindVRRPInstance, &spec.EditSummary{Action: "deleted"}),
 	}
 	got := events(spec.Cluster{Directors: []spec.ClusterDirector{{Name: "d1", Events: all}, {Name: "d2", Events: all}}})
-	want := []happening{{Where: "d1, d2", Text: "VRRP instance web: created by ci"}, {Where: "d1, d2", Text: "VRRP instance web: deleted by ci"}}
+	want := []eventRow{{Where: "d1, d2", Text: "VRRP instance web: created by ci"}, {Where: "d1, d2", Text: "VRRP instance web: deleted by ci"}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("events (-want +got):\n%s", diff)
 	}
