@@ -88,7 +88,7 @@ func (c BarChart) SVG() string {
 		chartWidth, y, html.EscapeString(c.Alt()), chartStyle, chartWidth-1, y-1, b.String())
 }
 
-// bar draws the median of a program, and a line from its least to its greatest value.
+// bar draws the median of a program, and a line from its minimum to its maximum.
 func bar(v Values, y int, scale float64) string {
 	const from = chartMargin + nameWidth
 	class := "peer"

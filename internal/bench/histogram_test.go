@@ -15,7 +15,7 @@ late_seconds_bucket{le="0.01"} 200
 late_seconds_bucket{le="+Inf"} 201
 `
 
-func TestQuantileIsOfWhatWasAdded(t *testing.T) {
+func TestQuantileCoversOnlyNewObservations(t *testing.T) {
 	t.Parallel()
 	before, err := ReadHistogram(earlier, "late_seconds")
 	if err != nil {

@@ -57,8 +57,8 @@ func ThisMachine() Machine {
 			m.addVersion(program, string(output))
 		}
 	}
-	if said, err := lab.FRRVersion(); err == nil {
-		m.addVersion("FRR", said)
+	if text, err := lab.FRRVersion(); err == nil {
+		m.addVersion("FRR", text)
 	}
 	if build, ok := debug.ReadBuildInfo(); ok {
 		for _, module := range build.Deps {
@@ -71,8 +71,8 @@ func ThisMachine() Machine {
 }
 
 // addVersion extracts the version from a program's output.
-func (m Machine) addVersion(program, said string) {
-	if found := regexp.MustCompile(`\d+(\.\d+)+`).FindString(said); found != "" {
+func (m Machine) addVersion(program, output string) {
+	if found := regexp.MustCompile(`\d+(\.\d+)+`).FindString(output); found != "" {
 		m.Versions[program] = found
 	}
 }

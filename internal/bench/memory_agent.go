@@ -57,8 +57,8 @@ func (a *MemoryAgent) waitUntilReady(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			said, _ := os.ReadFile(a.log.Name())
-			return fmt.Errorf("%w; it said:\n%s", context.Cause(ctx), said)
+			output, _ := os.ReadFile(a.log.Name())
+			return fmt.Errorf("%w; it said:\n%s", context.Cause(ctx), output)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Resident returns the resident memory of a process in bytes, or 0 if the process has ended.
+// Resident returns the resident memory of a process in bytes, or 0 if the process has exited.
 func Resident(pid int) int64 { return pages(pid, 1) }
 
 // FilePages returns the part of Resident that is pages of files, above all of the program. The kernel can take them back at

@@ -134,7 +134,7 @@ func Programs(lines []Line) (all []string) {
 	return all
 }
 
-// Cell returns the median of a program, and its least and greatest value if there were several runs.
+// Cell returns the median of a program, and its minimum and maximum if there were several runs.
 func (l Line) Cell(program string) string {
 	for _, v := range l.Of {
 		if v.Program != program {
