@@ -16,10 +16,10 @@ import (
 
 // client is a minimal HTTP client with one persistent connection. It shares the CPU with the agent under test.
 type client struct {
-	conn   *tls.Conn
-	answer *bufio.Reader
-	host   string
-	token  string
+	conn     *tls.Conn
+	response *bufio.Reader
+	host     string
+	token    string
 }
 
 func (p *pair) dial(ctx context.Context, endpoint string) (*client, error) {
@@ -29,7 +29,7 @@ func (p *pair) dial(ctx context.Context, endpoint string) (*client, error) {
 		return nil, err
 	}
 	conn := tls.Client(plain, p.tls)
-	return &client{conn: conn, answer: bufio.NewReader(conn), host: host, token: p.Agent.Token}, conn.HandshakeContext(ctx)
+	return &client{conn: conn, response: bufio.NewReader(conn), host: host, token: p.Agent.Token}, conn.HandshakeContext(ctx)
 }
 
 // request returns the text of a request. Each line of header ends with CR LF.
@@ -43,14 +43,14 @@ func (c *client) do(request []byte, want int) (etag string, err error) {
 	if _, err := c.conn.Write(request); err != nil {
 		return "", err
 	}
-	r, err := http.ReadResponse(c.answer, nil)
+	r, err := http.ReadResponse(c.response, nil)
 	if err != nil {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, r.Body.Close()) }()
 	if r.StatusCode != want {
-		said, _ := io.ReadAll(io.LimitReader(r.Body, 1000))
-		return "", fmt.Errorf("it answered %d %s", r.StatusCode, said)
+		output, _ := io.ReadAll(io.LimitReader(r.Body, 1000))
+		return "", fmt.Errorf("it answered %d %s", r.StatusCode, output)
 	}
 	_, err = io.Copy(io.Discard, r.Body)
 	return r.Header.Get("ETag"), err

@@ -63,9 +63,9 @@ func newPair(ctx context.Context, s settings, dir string) (_ *pair, err error) {
 			body := fmt.Sprintf(
 				`{"virtual_router_id":%d,"interface":"eth0","priority":%d,"advertisement_interval":%q,`+
 					`"virtual_addresses":["198.18.1.%d/16"]}`, vrid, d.priority, interval, vrid)
-			status, answer, err := d.Call(ctx, http.MethodPut, "/v1/vrrp-instances/v"+strconv.Itoa(vrid), body)
+			status, response, err := d.Call(ctx, http.MethodPut, "/v1/vrrp-instances/v"+strconv.Itoa(vrid), body)
 			if err != nil || status != http.StatusCreated {
-				return nil, errors.Join(err, fmt.Errorf("the agent answered %d %s", status, answer))
+				return nil, errors.Join(err, fmt.Errorf("the agent answered %d %s", status, response))
 			}
 		}
 		if err := p.adverts.waitForActive(ctx, s.routers, bench.Address1()); err != nil {
