@@ -83,7 +83,7 @@ func awaitFirstResults(ctx context.Context, c *check.Checker, d spec.Desired) er
 // hasExpectedHealth reports whether a server is healthy, or unhealthy if nothing listens on its port.
 func hasExpectedHealth(c *check.Checker, key spec.ServerKey) bool {
 	health, _ := c.Server(key)
-	if key.Address.Port() == portNobody {
+	if key.Address.Port() == portClosed {
 		return health == spec.Unhealthy
 	}
 	return health == spec.Healthy

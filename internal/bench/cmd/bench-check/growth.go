@@ -25,7 +25,7 @@ func measureGrowth(ctx context.Context, s settings, r *bench.Report) (err error)
 	d.VirtualServers["pages"] = spec.VirtualServer{HealthCheck: &http}
 	d.VirtualServers["dead"] = spec.VirtualServer{HealthCheck: &tcp}
 	for i := range s.servers / 10 {
-		for service, port := range map[string]uint16{"pages": portHTTP, "dead": portNobody} {
+		for service, port := range map[string]uint16{"pages": portHTTP, "dead": portClosed} {
 			d.RealServers.Put(spec.ServerKey{VirtualServer: service,
 				Address: netip.AddrPortFrom(serverAddress(i), port)}, spec.DefaultRealServer())
 		}

@@ -36,10 +36,10 @@ type settings struct {
 }
 
 // parts are the parts that can be measured, in that order.
-func parts() []string { return append(usualParts(), "growth") }
+func parts() []string { return append(defaultParts(), "growth") }
 
-// usualParts are the parts that take no more than a minute each.
-func usualParts() []string { return []string{"tcp", "http", "detection", "cost", "deaths"} }
+// defaultParts are the parts that take no more than a minute each.
+func defaultParts() []string { return []string{"tcp", "http", "detection", "cost", "deaths"} }
 
 // Values of -inside: the processes that a measurement consists of.
 const (
@@ -122,7 +122,7 @@ func measure(ctx context.Context, s settings, wanted []string) (status int, err 
 
 func readFlags() (s settings, wanted []string, err error) {
 	flag.StringVar(&s.agent, "agent", filepath.Join("bin", "lvs-agent"), "the agent's program")
-	s.parts = bench.PartsFlag("check", parts(), usualParts())
+	s.parts = bench.PartsFlag("check", parts(), defaultParts())
 	flag.DurationVar(&s.duration, "duration", 30*time.Second, "how long each load lasts; 10m for the part growth")
 	flag.IntVar(&s.tcp, "tcp", 5000, "TCP checks a second of the part tcp")
 	flag.IntVar(&s.http, "http", 2000, "HTTP checks a second of the part http")

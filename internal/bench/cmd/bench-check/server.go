@@ -18,7 +18,7 @@ import (
 const (
 	portTCP    = 8080
 	portHTTP   = 8081
-	portNobody = 8082
+	portClosed = 8082
 )
 
 // serverAddress returns the ith loopback address. One listener serves them all.
@@ -74,7 +74,7 @@ func serve(ctx context.Context) error {
 		return err
 	}
 	go accept(tcp, func(c net.Conn) { _ = c.Close() })
-	go accept(http, func(c net.Conn) { go answer(c) })
+	go accept(http, func(c net.Conn) { go respond(c) })
 	if _, err := os.Stdout.WriteString("ready\n"); err != nil {
 		return err
 	}
@@ -97,8 +97,8 @@ func accept(l net.Listener, do func(net.Conn)) {
 	}
 }
 
-// answer responds to any request with a short page.
-func answer(c net.Conn) {
+// respond responds to any request with a short page.
+func respond(c net.Conn) {
 	defer func() { _ = c.Close() }()
 	request := make([]byte, 4<<10)
 	if _, err := c.Read(request); err == nil {
