@@ -83,13 +83,13 @@ func buildAgents(ctx context.Context, dir, revision string) (err error) {
 func command(ctx context.Context, dir string, argv ...string) error {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Dir = dir
-	if said, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", strings.Join(argv, " "), err, said)
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", strings.Join(argv, " "), err, output)
 	}
 	return nil
 }
 
-// measure has an agent do all the work once.
+// measure runs the whole workload once on an agent.
 func measure(ctx context.Context, dir, agent string, round int) (map[string]bench.Report, error) {
 	reports := filepath.Join(dir, fmt.Sprintf("%s-%d", agent, round))
 	for _, argv := range work() {

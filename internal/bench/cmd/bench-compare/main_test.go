@@ -6,7 +6,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/bench"
 )
 
-func TestCompare_TellsAChangeFromNoise(t *testing.T) {
+func TestCompare_DistinguishesAChangeFromNoise(t *testing.T) {
 	t.Parallel()
 	rounds := func(values ...float64) (all []map[string]bench.Report) {
 		for _, v := range values {
