@@ -99,9 +99,9 @@ func (p *pair) configureAgent(ctx context.Context, d *director.Director) error {
 		{fmt.Sprintf("virtual-servers/web/real-servers/%s:%d", serverAddress(), port), `{"weight":1}`},
 		{"vrrp-instances/web", fmt.Sprintf(`{"interface":"eth0","virtual_router_id":1,"priority":%d,"virtual_addresses":["%s/16"]}`, priority, vip())},
 	} {
-		status, answer, err := d.Call(ctx, http.MethodPut, "/v1/"+put[0], put[1])
+		status, response, err := d.Call(ctx, http.MethodPut, "/v1/"+put[0], put[1])
 		if err != nil || status >= http.StatusMultipleChoices {
-			return errors.Join(fmt.Errorf("PUT %s: %d %s", put[0], status, answer), err)
+			return errors.Join(fmt.Errorf("PUT %s: %d %s", put[0], status, response), err)
 		}
 	}
 	return nil
