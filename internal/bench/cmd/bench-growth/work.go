@@ -23,7 +23,7 @@ func createServices(ctx context.Context, d *client.Client, _ *bench.MemoryAgent,
 	return createServicesOf(ctx, d, n, perService)
 }
 
-// createServicesOf makes n virtual servers with a group of so many real servers each.
+// createServicesOf creates n virtual servers, each with a group of real servers of the given size.
 func createServicesOf(ctx context.Context, d *client.Client, n, servers int) error {
 	for i := range n {
 		name := fmt.Sprintf("web-%d", i)
