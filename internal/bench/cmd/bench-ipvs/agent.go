@@ -113,8 +113,8 @@ func (a *agent) stop(failure error) error {
 	_ = a.cmd.Process.Signal(syscall.SIGTERM)
 	<-a.ended
 	if failure != nil {
-		said, _ := os.ReadFile(a.log.Name())
-		failure = fmt.Errorf("%w; the agent said:\n%s", failure, said[max(0, len(said)-2000):])
+		output, _ := os.ReadFile(a.log.Name())
+		failure = fmt.Errorf("%w; the agent said:\n%s", failure, output[max(0, len(output)-2000):])
 	}
 	return errors.Join(failure, a.log.Close())
 }

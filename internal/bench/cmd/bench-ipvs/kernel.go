@@ -35,7 +35,7 @@ func (n namespace) run(ctx context.Context, input string, argv ...string) error 
 	return command(ctx, input, append([]string{"ip", "netns", "exec", string(n)}, argv...)...)
 }
 
-// remove removes the namespace, also after the context has ended.
+// remove removes the namespace, even if the context is canceled.
 func (n namespace) remove(ctx context.Context) error {
 	return command(context.WithoutCancel(ctx), "", "ip", "netns", "delete", string(n))
 }

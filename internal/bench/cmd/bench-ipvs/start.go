@@ -62,8 +62,8 @@ func startWithoutChecks(ctx context.Context, s settings, dir string, wanted ipvs
 		defer func() { err = a.stop(err) }()
 		var written time.Time
 		if err := a.waitUntil(ctx, "it had written the table", func() bool {
-			said, _ := os.ReadFile(a.log.Name())
-			found := regexp.MustCompile(`time=(\S+) .*"changed the kernel's table"`).FindSubmatch(said)
+			output, _ := os.ReadFile(a.log.Name())
+			found := regexp.MustCompile(`time=(\S+) .*"changed the kernel's table"`).FindSubmatch(output)
 			if found != nil {
 				written, _ = time.Parse(time.RFC3339, string(found[1]))
 			}
