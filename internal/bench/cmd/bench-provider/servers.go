@@ -29,7 +29,7 @@ func measureServers(ctx context.Context, c *cluster, r *bench.Report) error {
 	if err != nil {
 		return err
 	}
-	asked := c.requests()
+	requests := c.requests()
 	createdEmpty, err := empty.run(ctx, "plan")
 	if err != nil {
 		return err
@@ -44,7 +44,7 @@ func measureServers(ctx context.Context, c *cluster, r *bench.Report) error {
 	}
 	what := fmt.Sprintf("%d real servers on two directors", c.servers)
 	add(r, what+": plan to create them", costs{created}, costs{createdEmpty}, bench.Bound{}, bench.Bound{})
-	r.Add("  requests to the directors", bench.Number, bench.Bound{}, bench.Ours(float64(asked)))
+	r.Add("  requests to the directors", bench.Number, bench.Bound{}, bench.Ours(float64(requests)))
 	add(r, what+": apply", costs{applied}, costs{appliedEmpty}, bench.Bound{}, bench.Bound{})
 	if err := c.comparePlans(ctx, r, what, ours, empty); err != nil {
 		return err
