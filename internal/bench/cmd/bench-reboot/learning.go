@@ -77,7 +77,7 @@ func (s *site) learn(ctx context.Context, n int, empty float64, r *bench.Report)
 		return err
 	}
 	var match []string
-	for deadline := time.Now().Add(patience); match == nil; time.Sleep(3 * time.Second) {
+	for deadline := time.Now().Add(waitTimeout); match == nil; time.Sleep(3 * time.Second) {
 		journal, err := shell(ctx, d2, "journalctl --boot --unit=lvs-agent --output=cat")
 		if match = learnedLine.FindStringSubmatch(journal); err != nil || time.Now().After(deadline) {
 			return errors.Join(fmt.Errorf("d2 has not learned the connections:\n%s", journal), err)

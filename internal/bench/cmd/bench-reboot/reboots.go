@@ -93,15 +93,15 @@ func (s *site) rebootInTurn(ctx context.Context, n int) (lost losses, err error)
 
 func countBroken(idle []net.Conn) float64 {
 	var broken atomic.Int64
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, conn := range idle {
 		time.Sleep(2 * time.Millisecond) // a burst would overflow the VM's interface
-		asking.Go(func() {
+		wg.Go(func() {
 			if traffic.Echo(conn) != nil {
 				broken.Add(1)
 			}
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	return float64(broken.Load())
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab/traffic"
 )
 
-// patience bounds each wait for the directors.
-const patience = 3 * time.Minute
+// waitTimeout bounds each wait for the directors.
+const waitTimeout = 3 * time.Minute
 
 // service is an echo service on a VIP. Its real servers listen on port 7.
 type service struct {
@@ -127,7 +127,7 @@ func shell(ctx context.Context, m *machine.Machine, script string) (string, erro
 // awaitPreferred returns when d1 has had all VIPs for a while, and d2 none.
 func (s *site) awaitPreferred(ctx context.Context) error {
 	const settle = 5 * time.Second
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(time.Second) {
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(time.Second) {
 		_, first := shell(ctx, s.directors[0], "test $(ip address | grep -c '[.:]100/') = 2")
 		_, second := shell(ctx, s.directors[1], "! ip address | grep -q '[.:]100/'")
 		if first == nil && second == nil {
