@@ -59,8 +59,8 @@ func (p *pair) start(ctx context.Context, d, partner *director.Director, priorit
 		"/v1/vrrp-instances/web": fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,"virtual_addresses":["198.18.1.1/16"]}`,
 			priority),
 	} {
-		if status, answer, err := d.Call(ctx, http.MethodPut, path, body); err != nil || status >= http.StatusMultipleChoices {
-			return errors.Join(err, fmt.Errorf("PUT %s: %d %s", path, status, answer))
+		if status, response, err := d.Call(ctx, http.MethodPut, path, body); err != nil || status >= http.StatusMultipleChoices {
+			return errors.Join(err, fmt.Errorf("PUT %s: %d %s", path, status, response))
 		}
 	}
 	return nil
