@@ -82,7 +82,7 @@ func addressTakeovers(ctx context.Context, s settings, dir string, virtualMAC bo
 }
 
 func (p *pair) addressTakeover(ctx context.Context, v virtualRouters, client *sweeper) (time.Duration, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	if err := p.waitForElection(ctx, v); err != nil {
 		return 0, err
@@ -191,20 +191,20 @@ func (s *sweeper) reset() {
 func (s *sweeper) waitForAll(ctx context.Context) (last time.Time, err error) {
 	for {
 		s.mu.Lock()
-		answered := len(s.first)
+		replied := len(s.first)
 		for _, at := range s.first {
 			if at.After(last) {
 				last = at
 			}
 		}
 		s.mu.Unlock()
-		if answered == len(s.targets) {
+		if replied == len(s.targets) {
 			return last, nil
 		}
 		select {
 		case <-time.After(2 * time.Millisecond):
 		case <-ctx.Done():
-			return time.Time{}, fmt.Errorf("%d of %d addresses answer: %w", answered, len(s.targets),
+			return time.Time{}, fmt.Errorf("%d of %d addresses answer: %w", replied, len(s.targets),
 				context.Cause(ctx))
 		}
 	}

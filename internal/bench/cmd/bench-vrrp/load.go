@@ -17,8 +17,8 @@ import (
 const (
 	// quiet is how long all virtual routers must be stable before an election counts as finished.
 	quiet = 3 * time.Second
-	// electionPatience bounds the wait for the end of an election. With keepalived an election may never settle on a busy host.
-	electionPatience = time.Minute
+	// electionTimeout bounds the wait for the end of an election. With keepalived an election may never settle on a busy host.
+	electionTimeout = time.Minute
 )
 
 // costPeriods is how many times the cost is measured, one period after another.
@@ -136,7 +136,7 @@ func (p *pair) startInTurn(ctx context.Context, v virtualRouters) error {
 
 // waitForElection waits until the preferred program has been active for all virtual routers for a while.
 func (p *pair) waitForElection(ctx context.Context, v virtualRouters) error {
-	ctx, cancel := context.WithTimeout(ctx, electionPatience)
+	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
 	defer cancel()
 	return p.wire.waitForActive(ctx, v.count, bench.Address1(), quiet)
 }

@@ -131,9 +131,9 @@ func (a *agent) failover(ctx context.Context, method string) error {
 }
 
 func (a *agent) call(ctx context.Context, method, path, body string) error {
-	status, answer, err := a.Call(ctx, method, path, body)
+	status, reply, err := a.Call(ctx, method, path, body)
 	if err == nil && status >= http.StatusMultipleChoices {
-		err = fmt.Errorf("%s %s: the agent answered %d %s", method, path, status, answer)
+		err = fmt.Errorf("%s %s: the agent answered %d %s", method, path, status, reply)
 	}
 	return err
 }

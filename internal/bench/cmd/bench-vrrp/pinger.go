@@ -38,7 +38,7 @@ type pinger struct {
 	last    time.Time // arrival of the last reply
 	gap     time.Duration
 	stall   time.Duration
-	answers int
+	replies int
 }
 
 func startPinger(h *lab.Host, target netip.Addr) (*pinger, error) {
@@ -96,14 +96,14 @@ func (p *pinger) received(at time.Time, datagram []byte) {
 		p.gap = max(p.gap, at.Sub(p.last))
 	}
 	p.last = at
-	p.answers++
+	p.replies++
 }
 
 // reset begins a new measurement. It keeps the time of the last reply, so that a gap that has begun counts.
 func (p *pinger) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.gap, p.stall, p.answers = 0, 0, 0
+	p.gap, p.stall, p.replies = 0, 0, 0
 }
 
 // result returns the longest time without a reply since reset, and how late the client itself was.
@@ -113,16 +113,16 @@ func (p *pinger) result() (gap, stall time.Duration) {
 	return p.gap, p.stall
 }
 
-// waitForAnswers waits for n more replies.
-func (p *pinger) waitForAnswers(ctx context.Context, n int) error {
+// waitForReplies waits for n more replies.
+func (p *pinger) waitForReplies(ctx context.Context, n int) error {
 	p.mu.Lock()
-	until := p.answers + n
+	until := p.replies + n
 	p.mu.Unlock()
 	for {
 		p.mu.Lock()
-		answered := p.answers >= until
+		replied := p.replies >= until
 		p.mu.Unlock()
-		if answered {
+		if replied {
 			return nil
 		}
 		select {

@@ -19,10 +19,10 @@ const (
 	hardCutBound = 1.05
 	// stopBound is the maximum outage after a graceful stop.
 	stopBound = 20 * time.Millisecond
-	// enoughAnswers is how many replies show that the service is back.
-	enoughAnswers = 30
-	// patience bounds the wait for anything.
-	patience = time.Minute
+	// enoughReplies is how many replies show that the service is back.
+	enoughReplies = 30
+	// waitTimeout bounds the wait for anything.
+	waitTimeout = time.Minute
 	// retries is how often a run is repeated in which the client itself was late.
 	retries = 20
 )
@@ -117,7 +117,7 @@ func (p *pair) takeover(ctx context.Context, how string, interval time.Duration)
 	}
 	defer func() { err = errors.Join(err, client.close()) }()
 	for range retries {
-		ctx, cancel := context.WithTimeout(ctx, patience)
+		ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 		gap, stall, err := p.takeoverOnce(ctx, client, how, interval)
 		cancel()
 		// With long intervals the same delay changes the result less. Busy cores delay every process.
@@ -139,7 +139,7 @@ func (p *pair) takeoverOnce(ctx context.Context, client *pinger, how string,
 	if err := p.wire.waitForActive(ctx, 1, bench.Address1(), max(2*interval, 500*time.Millisecond)); err != nil {
 		return 0, 0, err
 	}
-	if err := client.waitForAnswers(ctx, enoughAnswers); err != nil {
+	if err := client.waitForReplies(ctx, enoughReplies); err != nil {
 		return 0, 0, err
 	}
 	client.reset()
@@ -158,7 +158,7 @@ func (p *pair) takeoverOnce(ctx context.Context, client *pinger, how string,
 	if err != nil {
 		return 0, 0, err
 	}
-	if err := client.waitForAnswers(ctx, enoughAnswers); err != nil {
+	if err := client.waitForReplies(ctx, enoughReplies); err != nil {
 		return 0, 0, err
 	}
 	gap, stall = client.result()

@@ -38,7 +38,7 @@ func (p *pair) upgrade(ctx context.Context) error {
 	if !ok {
 		return errors.New("only an agent can be upgraded in place")
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	if err := active.Upgrade(ctx); err != nil {
 		return err

@@ -27,11 +27,11 @@ type wire struct {
 	transitions int
 	// lastTransition is the time of the last transition of any virtual router.
 	lastTransition time.Time
-	// lastHeard is the time of the preferred director's last advert for each virtual router. silence is the longest
+	// lastReceived is the time of the preferred director's last advert for each virtual router. silence is the longest
 	// time between two of them for any one virtual router, since resetSilence.
-	lastHeard map[byte]time.Time
-	silence   time.Duration
-	waiting   map[chan advert]func(advert) bool
+	lastReceived map[byte]time.Time
+	silence      time.Duration
+	waiting      map[chan advert]func(advert) bool
 }
 
 // advert is a received advert.
@@ -46,7 +46,7 @@ const vrrpProtocol = 112
 
 // watch records the adverts that the host receives until close.
 func watch(h *lab.Host) (*wire, error) {
-	w := &wire{ended: make(chan struct{}), senders: map[byte]netip.Addr{}, lastHeard: map[byte]time.Time{},
+	w := &wire{ended: make(chan struct{}), senders: map[byte]netip.Addr{}, lastReceived: map[byte]time.Time{},
 		lastTransition: time.Now(), waiting: map[chan advert]func(advert) bool{}}
 	err := h.Do(func() (err error) {
 		if w.fd, err = bench.TimedSocket(vrrpProtocol); err != nil {
@@ -93,10 +93,10 @@ func (w *wire) record(a advert) {
 		w.senders[a.vrid] = a.source
 	}
 	if a.source == bench.Address1() {
-		if last, known := w.lastHeard[a.vrid]; known {
+		if last, known := w.lastReceived[a.vrid]; known {
 			w.silence = max(w.silence, a.at.Sub(last))
 		}
-		w.lastHeard[a.vrid] = a.at
+		w.lastReceived[a.vrid] = a.at
 	}
 	for c, match := range w.waiting {
 		if match(a) {
@@ -162,7 +162,7 @@ func (w *wire) resetSilence() {
 	defer w.mu.Unlock()
 	now := time.Now()
 	for vrid := range w.senders {
-		w.lastHeard[vrid] = now
+		w.lastReceived[vrid] = now
 	}
 	w.silence = 0
 }
@@ -171,7 +171,7 @@ func (w *wire) resetSilence() {
 func (w *wire) longestSilence() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, at := range w.lastHeard {
+	for _, at := range w.lastReceived {
 		w.silence = max(w.silence, time.Since(at))
 	}
 	return w.silence
