@@ -36,7 +36,7 @@ func TestAwaitDoesNotRetryARejectedToken(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	_, err := newClient(t, answer(http.StatusUnauthorized, problemJSON, "{}")).Await(ctx, func(Stage) {})
+	_, err := newClient(t, respondWith(http.StatusUnauthorized, problemJSON, "{}")).Await(ctx, func(Stage) {})
 	if !IsStatus(err, http.StatusUnauthorized) || ctx.Err() != nil {
 		t.Errorf("%v, %v", err, ctx.Err())
 	}

@@ -33,8 +33,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// answer returns a handler that always sends the same response.
-func answer(status int, contentType, body string) http.HandlerFunc {
+// respondWith returns a handler that always sends the same response.
+func respondWith(status int, contentType, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", contentType)
 		w.WriteHeader(status)
@@ -79,7 +79,7 @@ func TestRequestsAreThoseOfTheAPI(t *testing.T) {
 			w.WriteHeader(http.StatusNoContent)
 			return
 		}
-		answer(http.StatusOK, "application/json", okServer)(w, r)
+		respondWith(http.StatusOK, "application/json", okServer)(w, r)
 	})
 	ctx := t.Context()
 	key := spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort("[2001:db8::1]:80")}.String()
@@ -138,7 +138,7 @@ func TestEveryRequestIsObserved(t *testing.T) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
-		answer(http.StatusOK, "application/json", okServer)(w, r)
+		respondWith(http.StatusOK, "application/json", okServer)(w, r)
 	}))
 	t.Cleanup(server.Close)
 	var seen []string
@@ -167,34 +167,34 @@ func TestErrorNamesDirectorOperationAndRemedy(t *testing.T) {
 		want    string
 	}{
 		"wrong token": {
-			answer(401, problemJSON, `{"title":"Unauthorized","detail":"the token is not known"}`),
+			respondWith(401, problemJSON, `{"title":"Unauthorized","detail":"the token is not known"}`),
 			"director d1: read virtual server web: it rejected the token: set token (or LVS_TOKEN) to one of the " +
 				"agent's tokens, or use a client certificate (the token is not known)",
 		},
 		"read-only token": {
-			answer(403, problemJSON, `{"title":"Forbidden"}`),
+			respondWith(403, problemJSON, `{"title":"Forbidden"}`),
 			"director d1: read virtual server web: the token is not permitted to do that: use one with the write scope",
 		},
-		"detail": {answer(409, problemJSON, `{"title":"Conflict","detail":"it has servers"}`), "director d1: " +
+		"detail": {respondWith(409, problemJSON, `{"title":"Conflict","detail":"it has servers"}`), "director d1: " +
 			"read virtual server web: it has servers"},
-		"fields": {answer(422, problemJSON, `{"errors":[{"pointer":"/port","detail":"too big"}]}`),
+		"fields": {respondWith(422, problemJSON, `{"errors":[{"pointer":"/port","detail":"too big"}]}`),
 			"director d1: read virtual server web: port: too big"},
-		"title": {answer(500, problemJSON, `{"title":"Internal Server Error"}`), "director d1: read virtual " +
+		"title": {respondWith(500, problemJSON, `{"title":"Internal Server Error"}`), "director d1: read virtual " +
 			"server web: Internal Server Error"},
-		"bare":    {answer(500, problemJSON, `{}`), "director d1: read virtual server web: it responded with status 500"},
-		"cut off": {answer(500, problemJSON, `{"title":`), "the response (500 Internal Server Error) is truncated or malformed"},
-		"another's 404": {answer(404, "text/html", `<html>`), "the response (404 Not Found) is not from lvs-agent: " +
+		"bare":    {respondWith(500, problemJSON, `{}`), "director d1: read virtual server web: it responded with status 500"},
+		"cut off": {respondWith(500, problemJSON, `{"title":`), "the response (500 Internal Server Error) is truncated or malformed"},
+		"another's 404": {respondWith(404, "text/html", `<html>`), "the response (404 Not Found) is not from lvs-agent: " +
 			"is http://127.0.0.1:"},
-		"another's 200": {answer(200, "text/html", `<html>`), "the response is not from lvs-agent: is " +
+		"another's 200": {respondWith(200, "text/html", `<html>`), "the response is not from lvs-agent: is " +
 			"http://127.0.0.1:"},
-		"another's API": {answer(200, "application/json", `{"items":[]}`), "the response is not from lvs-agent: is " +
+		"another's API": {respondWith(200, "application/json", `{"items":[]}`), "the response is not from lvs-agent: is " +
 			"http://127.0.0.1:"},
-		"empty": {answer(200, "application/json", ``), "the response is not from lvs-agent"},
+		"empty": {respondWith(200, "application/json", ``), "the response is not from lvs-agent"},
 		"redirect": {http.RedirectHandler("https://192.0.2.1/", http.StatusFound).ServeHTTP, "the response (302 " +
 			"Found) is not from lvs-agent"},
 		"too long": {
 			// the client hangs up
-			func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, maxAnswer+2)) },
+			func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, maxResponse+2)) },
 			"the response is longer than 64 MiB",
 		},
 	} {
@@ -227,7 +227,7 @@ func TestConcurrentCallsAreLimited(t *testing.T) {
 		defer func() { mu.Lock(); busy--; mu.Unlock() }()
 		<-full
 		time.Sleep(50 * time.Millisecond) // give excess calls time to arrive
-		answer(200, "application/json", okServer)(w, r)
+		respondWith(200, "application/json", okServer)(w, r)
 	})
 	var wg sync.WaitGroup
 	for range 4 * maxCalls {
@@ -251,7 +251,7 @@ func TestKnownSnapshotIsNotSentAgain(t *testing.T) {
 			return
 		}
 		w.Header().Set("ETag", `"1"`)
-		answer(200, "application/json", `{"name":"d1","version":"test"}`)(w, r)
+		respondWith(200, "application/json", `{"name":"d1","version":"test"}`)(w, r)
 	})
 	s, etag, err := c.SnapshotIfChanged(t.Context(), "")
 	if err != nil || s == nil || etag != `"1"` {
@@ -266,7 +266,7 @@ func TestKnownSnapshotIsNotSentAgain(t *testing.T) {
 }
 
 // The agent never sends a 304 to a request without If-None-Match.
-func TestUnaskedNotModifiedIsAnError(t *testing.T) {
+func TestUnsolicitedNotModifiedIsAnError(t *testing.T) {
 	t.Parallel()
 	c := newClient(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotModified) })
 	if _, err := c.Snapshot(t.Context()); err == nil || !strings.Contains(err.Error(), "not from lvs-agent") {
@@ -274,9 +274,9 @@ func TestUnaskedNotModifiedIsAnError(t *testing.T) {
 	}
 }
 
-func TestAnswersOfAnotherServerAreRefused(t *testing.T) {
+func TestResponsesOfAnotherServerAreRejected(t *testing.T) {
 	t.Parallel()
-	c := newClient(t, answer(200, "application/json", `{}`))
+	c := newClient(t, respondWith(200, "application/json", `{}`))
 	_, err := c.Snapshot(t.Context())
 	_, err2 := c.Status(t.Context())
 	for _, err := range []error{err, err2} {
@@ -295,41 +295,41 @@ func TestOnly502To504AreRetried(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
 			t.Parallel()
-			var asked atomic.Int32
+			var requests atomic.Int32
 			c := newClient(t, func(w http.ResponseWriter, r *http.Request) {
-				asked.Add(1)
+				requests.Add(1)
 				if body, err := io.ReadAll(r.Body); err != nil || string(body) != `{"weight":1}` {
 					t.Errorf("body is %q, %v", body, err)
 				}
-				answer(status, problemJSON, `{"detail":"no"}`)(w, r)
+				respondWith(status, problemJSON, `{"detail":"no"}`)(w, r)
 			})
 			_, err := c.RealServers().Put(t.Context(), "web/192.0.2.21:80", spec.RealServer{Weight: 1}, PutOptions{})
-			if !IsStatus(err, status) || asked.Load() != want {
-				t.Errorf("asked %d times, want %d; error is %v", asked.Load(), want, err)
+			if !IsStatus(err, status) || requests.Load() != want {
+				t.Errorf("asked %d times, want %d; error is %v", requests.Load(), want, err)
 			}
 		})
 	}
 }
 
-func TestRetryWaitsAsLongAsTheAnswerAsks(t *testing.T) {
+func TestRetryHonorsRetryAfter(t *testing.T) {
 	t.Parallel()
-	const asked = time.Second
+	const requests = time.Second
 	var first time.Time
 	var second time.Duration
 	c := newClient(t, func(w http.ResponseWriter, r *http.Request) {
 		if first.IsZero() {
 			first = time.Now()
 			w.Header().Set("Retry-After", "1")
-			answer(http.StatusServiceUnavailable, problemJSON, `{"detail":"no"}`)(w, r)
+			respondWith(http.StatusServiceUnavailable, problemJSON, `{"detail":"no"}`)(w, r)
 			return
 		}
 		second = time.Since(first)
-		answer(http.StatusOK, "application/json", okServer)(w, r)
+		respondWith(http.StatusOK, "application/json", okServer)(w, r)
 	})
 	if _, err := c.RealServers().Get(t.Context(), "web/192.0.2.21:80"); err != nil {
 		t.Fatal(err)
 	}
-	if second < asked {
+	if second < requests {
 		t.Errorf("it asked again after %s", second)
 	}
 	huge := &http.Response{StatusCode: http.StatusServiceUnavailable, Header: http.Header{"Retry-After": {"3600"}}}
@@ -340,12 +340,12 @@ func TestRetryWaitsAsLongAsTheAnswerAsks(t *testing.T) {
 
 func TestBrokenConnectionIsRetried(t *testing.T) {
 	t.Parallel()
-	var asked atomic.Int32
+	var requests atomic.Int32
 	c := newClient(t, func(w http.ResponseWriter, r *http.Request) {
-		if asked.Add(1) < 3 {
+		if requests.Add(1) < 3 {
 			panic(http.ErrAbortHandler)
 		}
-		answer(http.StatusOK, "application/json", okServer)(w, r)
+		respondWith(http.StatusOK, "application/json", okServer)(w, r)
 	})
 	if _, err := c.RealServers().Put(t.Context(), "web/192.0.2.21:80", spec.RealServer{Weight: 9},
 		PutOptions{}); err != nil {
@@ -359,7 +359,7 @@ func TestSilentDirectorIsUnreachable(t *testing.T) {
 	stalled := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 	stuck := httptest.NewServer(http.HandlerFunc(stalled))
 	t.Cleanup(stuck.Close)
-	plain := httptest.NewServer(answer(200, "", ""))
+	plain := httptest.NewServer(respondWith(200, "", ""))
 	t.Cleanup(plain.Close)
 	secure := newTLSServer(t, &tls.Config{Certificates: []tls.Certificate{certificate(t, "127.0.0.1").pair}})
 	other := certificate(t, "other.example")
@@ -442,7 +442,7 @@ func TestUnixSocketWorks(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := &httptest.Server{Listener: listener,
-		Config: &http.Server{Handler: answer(200, "application/json", okServer)}}
+		Config: &http.Server{Handler: respondWith(200, "application/json", okServer)}}
 	server.Start()
 	t.Cleanup(server.Close)
 	c := dialed(t, Config{Name: "d1", Endpoint: "unix://" + socket})
@@ -457,7 +457,7 @@ func TestTokenIsTheSameHoweverItWasSaved(t *testing.T) {
 		if got := r.Header.Get("Authorization"); got != "Bearer secret" {
 			t.Errorf("Authorization: %q", got)
 		}
-		answer(200, "application/json", okServer)(w, r)
+		respondWith(200, "application/json", okServer)(w, r)
 	}))
 	t.Cleanup(server.Close)
 	for _, token := range []string{"secret", "secret\n", "secret\r\n", "\ufeffsecret ", "\xff\xfesecret\r\n", " secret"} {
@@ -468,7 +468,7 @@ func TestTokenIsTheSameHoweverItWasSaved(t *testing.T) {
 	}
 }
 
-func TestInvalidConfigIsRefused(t *testing.T) {
+func TestInvalidConfigIsRejected(t *testing.T) {
 	t.Parallel()
 	mine := certificate(t, "me")
 	for want, config := range map[string]Config{
@@ -492,7 +492,7 @@ type tlsServer struct {
 
 func newTLSServer(t *testing.T, config *tls.Config) tlsServer {
 	t.Helper()
-	server := httptest.NewUnstartedServer(answer(200, "application/json", okServer))
+	server := httptest.NewUnstartedServer(respondWith(200, "application/json", okServer))
 	server.TLS = config
 	server.Config.ErrorLog = log.New(io.Discard, "", 0) // some tests provoke failed handshakes
 	server.StartTLS()

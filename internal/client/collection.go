@@ -158,12 +158,12 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	if err != nil {
 		return nil, fmt.Errorf("encode %s %s: %w", c.kind.Kind, key, err)
 	}
-	leftOut := spec.SecretsLeftOut(&v)
+	omitted := spec.SecretsLeftOut(&v)
 	r := request{method: http.MethodPut, path: c.path(key), body: body}
 	r.query = parameters{"dry_run": flag(o.DryRun), "ungroup": flag(o.Ungroup)}.query()
 	r.header = o.Origin.header(parameters{
 		"Idempotency-Key":     o.IdempotencyKey,
-		"Keep-Secrets":        flag(leftOut != nil),
+		"Keep-Secrets":        flag(omitted != nil),
 		"Peers-Elsewhere":     strings.Join(o.Elsewhere, ","),
 		"Shared-VIPs":         spec.Join(o.SharedVIPs, ","),
 		"Terraform-Adopt":     flag(o.Adopt),
@@ -179,7 +179,7 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	if o.Verify {
 		c.client.verify(&r)
 		if c.kind.Kind == spec.KindCheckScript { // even a dry run waits for the script
-			r.patience = trialTimeouts * c.client.timeout
+			r.minTimeout = trialTimeouts * c.client.timeout
 		}
 	}
 	if o.CreateOnly {
@@ -189,7 +189,7 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 		r.query.Set("hold", o.Hold.String())
 	}
 	object, err := c.object(ctx, c.op(op, key), r)
-	if err == nil && o.DryRun && leftOut.Versioned() && object.Secrets == nil {
+	if err == nil && o.DryRun && omitted.Versioned() && object.Secrets == nil {
 		return nil, &Error{Director: c.client.name, Op: c.op(op, key),
 			Problem: spec.Problem{Status: http.StatusUnprocessableEntity,
 				Detail: "its agent is older than this provider and would remove an omitted secret: upgrade lvs-agent there, or set the " +
@@ -251,7 +251,7 @@ func (c Collection[Spec, State]) object(ctx context.Context, op string, r reques
 		return nil, err
 	}
 	if object.ETag == "" {
-		return nil, c.client.unexpectedAnswer(op, http.StatusOK, errors.New("no etag"))
+		return nil, c.client.unexpectedResponse(op, http.StatusOK, errors.New("no etag"))
 	}
 	return &object, nil
 }

@@ -60,14 +60,14 @@ func (e *Error) detail() string {
 
 // IsStatus reports whether err is an error response with that HTTP status.
 func IsStatus(err error, status int) bool {
-	answer, ok := errors.AsType[*Error](err)
-	return ok && answer.Problem.Status == status
+	apiErr, ok := errors.AsType[*Error](err)
+	return ok && apiErr.Problem.Status == status
 }
 
 // IsRegression reports whether a director rejected a verified write because it would stop traffic.
 func IsRegression(err error) bool {
-	answer, ok := errors.AsType[*Error](err)
-	return ok && answer.Problem.Type == spec.ProblemRegression
+	apiErr, ok := errors.AsType[*Error](err)
+	return ok && apiErr.Problem.Type == spec.ProblemRegression
 }
 
 // UnreachableError means that no valid response arrived: the host or the agent is down, too slow, or not the expected one.
@@ -107,8 +107,8 @@ func (c *Client) unreachable(op string, err error) error {
 	return &UnreachableError{Director: c.name, Endpoint: c.endpoint, Op: op, Err: err, proxy: c.proxy}
 }
 
-// answeredError converts an error response, which may come from a server other than lvs-agent.
-func (c *Client) answeredError(op string, resp *http.Response, answer []byte) error {
+// responseError converts an error response, which may come from a server other than lvs-agent.
+func (c *Client) responseError(op string, resp *http.Response, data []byte) error {
 	e := &Error{Director: c.name, Op: op, Problem: spec.Problem{Status: resp.StatusCode, Title: resp.Status}}
 	media, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")) // an invalid type is not problem+json either
 	if media != "application/problem+json" {
@@ -117,7 +117,7 @@ func (c *Client) answeredError(op string, resp *http.Response, answer []byte) er
 		return e
 	}
 	var p spec.Problem
-	if err := spec.DecodeAnswer(bytes.NewReader(answer), &p); err != nil {
+	if err := spec.DecodeAnswer(bytes.NewReader(data), &p); err != nil {
 		e.Problem.Detail = fmt.Sprintf("the response (%s) is truncated or malformed: %v", resp.Status, err)
 		return e
 	}
@@ -126,8 +126,8 @@ func (c *Client) answeredError(op string, resp *http.Response, answer []byte) er
 	return e
 }
 
-// unexpectedAnswer returns the error for a successful response that is not from lvs-agent.
-func (c *Client) unexpectedAnswer(op string, status int, why error) error {
+// unexpectedResponse returns the error for a successful response that is not from lvs-agent.
+func (c *Client) unexpectedResponse(op string, status int, why error) error {
 	return &Error{Director: c.name, Op: op, Problem: spec.Problem{Status: status,
 		Detail: fmt.Sprintf("the response is not from lvs-agent: is %s the right endpoint? (%v)", c.endpoint, why)}}
 }

@@ -56,23 +56,23 @@ func (c *Client) readEvents(ctx context.Context, since uint64, alive func(), yie
 		return c.unreachable(op, err)
 	}
 	request.Header.Set("Accept", "text/event-stream, application/problem+json")
-	c.introduce(request.Header)
-	answer, err := c.http.HTTPClient.Do(request)
+	c.setIdentityHeaders(request.Header)
+	resp, err := c.http.HTTPClient.Do(request)
 	if err != nil {
 		return c.unreachable(op, cause(ctx, err))
 	}
-	defer func() { _ = answer.Body.Close() }() // the rest is not needed
-	if answer.StatusCode != http.StatusOK {
-		text, err := io.ReadAll(io.LimitReader(answer.Body, maxEvent))
+	defer func() { _ = resp.Body.Close() }() // the rest is not needed
+	if resp.StatusCode != http.StatusOK {
+		text, err := io.ReadAll(io.LimitReader(resp.Body, maxEvent))
 		if err != nil {
 			return c.unreachable(op, cause(ctx, err))
 		}
-		return c.answeredError(op, answer, text)
+		return c.responseError(op, resp, text)
 	}
-	if media := answer.Header.Get("Content-Type"); !strings.HasPrefix(media, "text/event-stream") {
-		return c.unexpectedAnswer(op, answer.StatusCode, errors.New("it is "+media+", not an event stream"))
+	if media := resp.Header.Get("Content-Type"); !strings.HasPrefix(media, "text/event-stream") {
+		return c.unexpectedResponse(op, resp.StatusCode, errors.New("it is "+media+", not an event stream"))
 	}
-	lines := bufio.NewScanner(answer.Body)
+	lines := bufio.NewScanner(resp.Body)
 	lines.Buffer(nil, maxEvent)
 	for lines.Scan() {
 		alive()
@@ -82,7 +82,7 @@ func (c *Client) readEvents(ctx context.Context, since uint64, alive func(), yie
 		}
 		var e spec.Event
 		if err := spec.DecodeAnswer(bytes.NewReader(data), &e); err != nil {
-			return c.unexpectedAnswer(op, answer.StatusCode, err)
+			return c.unexpectedResponse(op, resp.StatusCode, err)
 		}
 		if !yield(e) {
 			return nil

@@ -36,7 +36,7 @@ func TestEventsAreReadUntilTheStreamEnds(t *testing.T) {
 			r.Header.Get("Authorization"); got != "/v1/events?since=16 Bearer letmein" {
 			t.Errorf("asked for %s", got)
 		}
-		answer(http.StatusOK, "text/event-stream", twoEvents)(w, r)
+		respondWith(http.StatusOK, "text/event-stream", twoEvents)(w, r)
 	})
 	got, err := collect(t.Context(), c, 16)
 	if err != nil {
@@ -55,16 +55,16 @@ func TestEventsAreReadUntilTheStreamEnds(t *testing.T) {
 func TestBrokenEventStreamReturnsTheReason(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		answer http.HandlerFunc
-		events int
-		is     func(error) bool
+		handler http.HandlerFunc
+		events  int
+		is      func(error) bool
 	}{
-		"gone": {answer(http.StatusGone, problemJSON, `{"title":"Gone","status":410,"detail":"they are gone"}`), 0,
+		"gone": {respondWith(http.StatusGone, problemJSON, `{"title":"Gone","status":410,"detail":"they are gone"}`), 0,
 			func(err error) bool { return IsStatus(err, http.StatusGone) }},
-		"no agent": {answer(http.StatusOK, "text/html", "<html>"), 0, func(err error) bool {
+		"no agent": {respondWith(http.StatusOK, "text/html", "<html>"), 0, func(err error) bool {
 			return IsStatus(err, http.StatusOK)
 		}},
-		"no event": {answer(http.StatusOK, "text/event-stream", "data: {\n\n"), 0, func(err error) bool {
+		"no event": {respondWith(http.StatusOK, "text/event-stream", "data: {\n\n"), 0, func(err error) bool {
 			return IsStatus(err, http.StatusOK)
 		}},
 		"broken off":   {breakOff, 1, IsUnreachable},
@@ -73,7 +73,7 @@ func TestBrokenEventStreamReturnsTheReason(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			events, err := collect(t.Context(), newClient(t, tt.answer), 0)
+			events, err := collect(t.Context(), newClient(t, tt.handler), 0)
 			if err == nil || !tt.is(err) || len(events) != tt.events {
 				t.Errorf("%d events, then %v", len(events), err)
 			}

@@ -27,14 +27,14 @@ type observer struct {
 // RoundTrip implements http.RoundTripper.
 func (o observer) RoundTrip(r *http.Request) (*http.Response, error) {
 	began := time.Now()
-	answer, err := o.Transport.RoundTrip(r)
+	resp, err := o.Transport.RoundTrip(r)
 	if o.config.Observe != nil {
 		e := Exchange{Director: o.config.Name, Method: r.Method, Path: r.URL.RequestURI(), Err: err,
 			Duration: time.Since(began)}
-		if answer != nil {
-			e.Status = answer.StatusCode
+		if resp != nil {
+			e.Status = resp.StatusCode
 		}
 		o.config.Observe(r.Context(), e)
 	}
-	return answer, err
+	return resp, err
 }

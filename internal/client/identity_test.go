@@ -49,7 +49,7 @@ func TestCertificateNeedsTheAddressOrTheIdentity(t *testing.T) {
 			if tt.untrusted {
 				_, ca = selfSigned(t, template)
 			}
-			server := httptest.NewUnstartedServer(answer(http.StatusOK, "application/json", `{"version":"test"}`))
+			server := httptest.NewUnstartedServer(respondWith(http.StatusOK, "application/json", `{"version":"test"}`))
 			server.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}
 			server.StartTLS()
 			defer server.Close()

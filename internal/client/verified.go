@@ -21,7 +21,7 @@ const (
 func (c *Client) verify(r *request) {
 	r.header.Set(verifyHeader, "true")
 	if !r.query.Has("dry_run") {
-		r.patience = trialTimeouts * c.timeout
+		r.minTimeout = trialTimeouts * c.timeout
 	}
 }
 

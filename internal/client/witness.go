@@ -26,6 +26,6 @@ func (c Collection[Spec, State]) Undo(ctx context.Context, key string, origin Or
 
 // IsRolledBack reports whether a director has rolled a write back because it stopped traffic.
 func IsRolledBack(err error) bool {
-	answer, ok := errors.AsType[*Error](err)
-	return ok && answer.Problem.RolledBack
+	apiErr, ok := errors.AsType[*Error](err)
+	return ok && apiErr.Problem.RolledBack
 }
