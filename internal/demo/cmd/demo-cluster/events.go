@@ -4,7 +4,7 @@ package main
 type event struct {
 	title         string
 	cluster, pair []step
-	// mayFail: connections that are made until a loss is noticed go nowhere.
+	// mayFail is set if new connections fail until the loss is detected.
 	mayFail bool
 }
 

@@ -78,15 +78,15 @@ func on(action, name string, do func(*vm, context.Context) error) step {
 	return step{action + " " + name, func(ctx context.Context, g *group) error { return do(g.directors[name], ctx) }}
 }
 
-func starts(name string) step     { return alone(on("start", name, (*vm).start)) }
-func isUpgraded(name string) step { return alone(on("upgrade", name, (*vm).upgrade)) }
+func starts(name string) step     { return serialized(on("start", name, (*vm).start)) }
+func isUpgraded(name string) step { return serialized(on("upgrade", name, (*vm).upgrade)) }
 func stops(name string) step      { return on("stop", name, (*vm).stop) }
 func isKilled(name string) step   { return on("kill", name, (*vm).kill) }
 func isCutOff(name string) step   { return on("disconnect", name, (*vm).isCutOff) }
 func comesBack(name string) step  { return on("reconnect", name, (*vm).comesBack) }
 
-// alone wraps a step so that no other agent starts concurrently.
-func alone(s step) step {
+// serialized wraps a step so that no other agent starts concurrently.
+func serialized(s step) step {
 	return step{s.name, func(ctx context.Context, g *group) error {
 		g.site.starting.Lock()
 		defer g.site.starting.Unlock()
@@ -115,10 +115,10 @@ func hops(names ...string) step {
 			return err
 		}
 		return g.await(ctx, func() (bool, string) {
-			heard, err := g.site.frr.Run(ctx, "bfdd", "show bfd peers brief")
+			bfdPeers, err := g.site.frr.Run(ctx, "bfdd", "show bfd peers brief")
 			for _, name := range names {
-				if !regexp.MustCompile(regexp.QuoteMeta(g.directors[name].address.String()) + ` +up`).MatchString(heard) {
-					return false, fmt.Sprintf("the router does not hear %s by BFD: %v\n%s", name, err, heard)
+				if !regexp.MustCompile(regexp.QuoteMeta(g.directors[name].address.String()) + ` +up`).MatchString(bfdPeers) {
+					return false, fmt.Sprintf("the router does not hear %s by BFD: %v\n%s", name, err, bfdPeers)
 				}
 			}
 			return true, ""

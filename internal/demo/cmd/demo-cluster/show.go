@@ -55,7 +55,7 @@ func show(ctx context.Context, events []event) (err error) {
 	fmt.Printf("%-52s   %9s %7s %9s   %9s %7s %9s\n", "", "broken", "failed", "gap", "broken", "failed", "gap")
 	for _, e := range events {
 		// Each event starts from the state that the previous one left, so the first failure aborts the run.
-		if err := s.happens(ctx, e); err != nil {
+		if err := s.runEvent(ctx, e); err != nil {
 			return err
 		}
 	}
@@ -64,8 +64,8 @@ func show(ctx context.Context, events []event) (err error) {
 	return nil
 }
 
-// happens runs an event on the cluster and the pair, and prints what the client saw. It returns an error if the cluster misbehaved.
-func (s *site) happens(ctx context.Context, e event) error {
+// runEvent runs an event on the cluster and the pair, and prints what the client saw. It returns an error if the cluster misbehaved.
+func (s *site) runEvent(ctx context.Context, e event) error {
 	var cluster, pair result
 	err := both(s, func(g *group) (err error) {
 		switch {
