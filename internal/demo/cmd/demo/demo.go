@@ -28,7 +28,7 @@ const (
 	backupPriority   = 100
 	probeInterval    = 20 * time.Millisecond
 	maxFailoverRatio = 1.3 // of the theoretical takeover time
-	patience         = 30 * time.Second
+	waitTimeout      = 30 * time.Second
 	writesMetric     = "lvs_ipvs_writes_total"
 )
 
@@ -54,7 +54,7 @@ func (d *demo) run(ctx context.Context) (err error) {
 		{"A client, two directors and two real servers on one switch", d.build},
 		{"An lvs-agent on each director, with TLS and a token", d.startAgents},
 		{"terraform init and apply of examples/ha-pair-dr", d.apply},
-		{"The client sends requests to " + service.String(), d.ask},
+		{"The client sends requests to " + service.String(), d.startClient},
 		{"ipvsadm -Ln on both directors", d.tables},
 		{"terraform apply again", d.applyAgain},
 		{"terraform apply with a typo in the health check: " + traffic.MissingPath, d.typo},
@@ -93,7 +93,7 @@ func (d *demo) build(ctx context.Context) (_ string, err error) {
 }
 
 func (d *demo) startAgents(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	if err := errors.Join(d.D1.Start(ctx), d.D2.Start(ctx)); err != nil {
 		return "", err
@@ -112,8 +112,8 @@ func (d *demo) apply(ctx context.Context) (string, error) {
 	return line(output, "Apply complete"), nil
 }
 
-// ask starts the client, which sends requests until the end, and waits until both servers have responded.
-func (d *demo) ask(ctx context.Context) (string, error) {
+// startClient starts the client, which sends requests until the end, and waits until both servers have responded.
+func (d *demo) startClient(ctx context.Context) (string, error) {
 	// Errors show up as missing responses. The probe stops when ctx is canceled.
 	d.tasks.Go(func() { _ = d.probe.Run(ctx) })
 	if err := d.waitUntil(ctx, "both servers answer", func() (bool, error) {
@@ -181,9 +181,9 @@ func (d *demo) failover(ctx context.Context) (string, error) {
 	if err := d.waitUntil(ctx, "d2 holds the VIP", func() (bool, error) { return holds(d.D2) }); err != nil {
 		return "", fmt.Errorf("%w\n%s", err, d.D2.Log())
 	}
-	answering, cancel := context.WithTimeout(ctx, patience)
+	responding, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
-	if err := d.probe.WaitForAnswers(answering, 5); err != nil {
+	if err := d.probe.WaitForAnswers(responding, 5); err != nil {
 		return "", err
 	}
 	got, err := d.table(ctx, d.D2)
@@ -213,7 +213,7 @@ func (d *demo) restart(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	starting, cancel := context.WithTimeout(ctx, patience)
+	starting, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	if err := errors.Join(d.D2.Kill(), d.D2.Start(starting)); err != nil {
 		return "", err
@@ -245,12 +245,12 @@ func (d *demo) restart(ctx context.Context) (string, error) {
 
 // specs lists the objects that a director was sent, with their ETags. The status of the objects is omitted.
 func (d *demo) specs(ctx context.Context, node *director.Director) (string, error) {
-	_, answer, err := node.Call(ctx, "GET", "/v1/snapshot", "")
+	_, response, err := node.Call(ctx, "GET", "/v1/snapshot", "")
 	if err != nil {
 		return "", err
 	}
 	var snapshot spec.Snapshot
-	if err := spec.DecodeAnswer(strings.NewReader(answer), &snapshot); err != nil {
+	if err := spec.DecodeAnswer(strings.NewReader(response), &snapshot); err != nil {
 		return "", err
 	}
 	var lines []string
@@ -272,7 +272,7 @@ func (d *demo) comeBack(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	starting, cancel := context.WithTimeout(ctx, patience)
+	starting, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	if err := errors.Join(d.D1.Start(starting), d.D1.Host.Restore()); err != nil {
 		return "", err
@@ -292,9 +292,9 @@ func (d *demo) comeBack(ctx context.Context) (string, error) {
 }
 
 func (d *demo) drift(ctx context.Context) (string, error) {
-	status, answer, err := d.D2.Call(ctx, "PUT", "/v1/virtual-servers/web/real-servers/192.0.2.22:80", `{"weight":9}`)
+	status, response, err := d.D2.Call(ctx, "PUT", "/v1/virtual-servers/web/real-servers/192.0.2.22:80", `{"weight":9}`)
 	if err != nil || status != 200 {
-		return "", fmt.Errorf("PUT answered %d %s: %w", status, answer, err)
+		return "", fmt.Errorf("PUT answered %d %s: %w", status, response, err)
 	}
 	changes, plan, err := d.tf.HasChanges(ctx)
 	if err != nil {
@@ -374,14 +374,14 @@ func holds(node *director.Director) (bool, error) {
 
 // waitUntil polls until the condition holds.
 func (d *demo) waitUntil(ctx context.Context, what string, condition func() (bool, error)) error {
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for {
 		ok, err := condition()
 		if err != nil || ok {
 			return err
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("waited %s until %s", patience, what)
+			return fmt.Errorf("waited %s until %s", waitTimeout, what)
 		}
 		select {
 		case <-ctx.Done():

@@ -22,7 +22,7 @@ func (d *demo) typo(ctx context.Context) (string, error) {
 	if err == nil || !strings.Contains(output, "404") {
 		return "", fmt.Errorf("the apply did not fail with the reason of the check:\n%s", output)
 	}
-	waiting, cancel := context.WithTimeout(ctx, patience)
+	waiting, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	if err := d.probe.WaitForAnswers(waiting, requestsAfterTypo); err != nil {
 		return "", err
