@@ -16,12 +16,12 @@ const root = "../.."
 var (
 	// namedPath matches a repository path in a text: `agent/agent.go`, `rollout_order.go`, `internal/spec`.
 	namedPath = regexp.MustCompile("`((?:agent|provider|internal)/[a-z0-9_/.-]+|[a-z0-9_]+\\.go)`")
-	// listedFolder matches a line of the list of packages in DESIGN.md. Indented entries are in agent/.
-	listedFolder = regexp.MustCompile(`(?m)^(  )?([a-z][a-z0-9/-]*)/ {2,}\S`)
+	// listedDir matches a line of the list of packages in DESIGN.md. Indented entries are in agent/.
+	listedDir = regexp.MustCompile(`(?m)^(  )?([a-z][a-z0-9/-]*)/ {2,}\S`)
 )
 
 // Every path in the developer documentation exists, and the package list is complete.
-func TestDesignNamesWhatThereIs(t *testing.T) {
+func TestDesignMatchesTheSourceTree(t *testing.T) {
 	t.Parallel()
 	var paths, packages []string
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -30,7 +30,7 @@ func TestDesignNamesWhatThereIs(t *testing.T) {
 		}
 		path = filepath.ToSlash(strings.TrimPrefix(path, root))
 		paths = append(paths, path)
-		if folder, _ := filepath.Split(path); d != nil && d.IsDir() && slices.Contains([]string{"/agent/", "/internal/", "/provider/internal/"}, folder) {
+		if dir, _ := filepath.Split(path); d != nil && d.IsDir() && slices.Contains([]string{"/agent/", "/internal/", "/provider/internal/"}, dir) {
 			packages = append(packages, path)
 		}
 		return err
@@ -56,16 +56,16 @@ func TestDesignNamesWhatThereIs(t *testing.T) {
 		packages = slices.DeleteFunc(packages, func(p string) bool { // the provider's are in a table
 			return strings.HasPrefix(p, "/provider/") && strings.Contains(string(text), "`"+p[1:]+"`")
 		})
-		for _, match := range listedFolder.FindAllStringSubmatch(string(text), -1) {
-			folder := "/" + match[2]
+		for _, match := range listedDir.FindAllStringSubmatch(string(text), -1) {
+			dir := "/" + match[2]
 			if match[1] != "" {
-				folder = "/agent" + folder
+				dir = "/agent" + dir
 			}
-			if !slices.Contains(paths, folder) {
-				t.Errorf("%s: there is no package %s", page, folder)
+			if !slices.Contains(paths, dir) {
+				t.Errorf("%s: there is no package %s", page, dir)
 			}
 			packages = slices.DeleteFunc(packages, func(p string) bool {
-				return p == folder || strings.HasPrefix(folder, p+"/")
+				return p == dir || strings.HasPrefix(dir, p+"/")
 			})
 		}
 	}
