@@ -175,12 +175,12 @@ func (c *comparison) stopFirst(t *testing.T, restart func()) {
 }
 
 // withoutCalls removes the notify calls from a snapshot, because they differ after a failover.
-func withoutCalls(picture string) string {
-	return regexp.MustCompile(`(?m)^\ttold .*\n`).ReplaceAllString(picture, "")
+func withoutCalls(snapshot string) string {
+	return regexp.MustCompile(`(?m)^\ttold .*\n`).ReplaceAllString(snapshot, "")
 }
 
 // addresses counts the addresses in a snapshot.
-func addresses(picture string) int { return strings.Count(picture, "\taddress ") }
+func addresses(snapshot string) int { return strings.Count(snapshot, "\taddress ") }
 
 func (c *comparison) each(do func(*side)) {
 	do(c.keepalived)
@@ -199,7 +199,7 @@ func (c *comparison) wantSame(t *testing.T, when string, shows func(string) bool
 			}
 		})
 		time.Sleep(round)
-		now := c.pictures(t)
+		now := c.snapshots(t)
 		if now == before && now[0] == now[1] && shows(now[0]) {
 			t.Logf("%s: the same after %s\n%s", when, time.Since(began).Round(time.Millisecond), now[0])
 			return now[0]
@@ -211,13 +211,13 @@ func (c *comparison) wantSame(t *testing.T, when string, shows func(string) bool
 	}
 }
 
-// pictures returns a snapshot of the running directors on each side.
-func (c *comparison) pictures(t *testing.T) (both [2]string) {
+// snapshots returns a snapshot of the running directors on each side.
+func (c *comparison) snapshots(t *testing.T) (both [2]string) {
 	t.Helper()
 	for i, w := range []*side{c.keepalived, c.agents} {
 		for _, d := range w.directors {
 			if d.running {
-				both[i] += d.picture(t, c.sample.follows())
+				both[i] += d.snapshot(t, c.sample.follows())
 			}
 		}
 	}

@@ -20,9 +20,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// picture returns a text snapshot of a director: its kernel state, its adverts since the last snapshot, and its latest
+// snapshot returns a text snapshot of a director: its kernel state, its adverts since the last snapshot, and its latest
 // notify calls. If services follow an instance, a backup's table is omitted.
-func (d *node) picture(t *testing.T, follows bool) string {
+func (d *node) snapshot(t *testing.T, follows bool) string {
 	t.Helper()
 	var lines []string
 	err := d.host.Do(func() error {
@@ -136,8 +136,8 @@ func routeLines() (lines []string, err error) {
 type adverts struct {
 	mu   sync.Mutex
 	seen []string
-	// farewells are those with priority 0.
-	farewells []string
+	// resignations are those with priority 0.
+	resignations []string
 }
 
 // take returns the distinct adverts since the last call.
@@ -153,7 +153,7 @@ func (a *adverts) take() []string {
 func (a *adverts) lastOnes() []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.Sorted(slices.Values(a.farewells))
+	return slices.Sorted(slices.Values(a.resignations))
 }
 
 // captureAdverts records the adverts that leave a host, by any interface.
@@ -201,12 +201,12 @@ func captureAdverts(t *testing.T, h *lab.Host) *adverts {
 	return a
 }
 
-func (a *adverts) add(line string, farewell bool) {
+func (a *adverts) add(line string, resignation bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	to := &a.seen
-	if farewell {
-		to = &a.farewells
+	if resignation {
+		to = &a.resignations
 	}
 	if !slices.Contains(*to, line) {
 		*to = append(*to, line)
@@ -240,7 +240,7 @@ func onlyVRRP(socket int) error {
 func htons(n uint16) uint16 { return n<<8 | n>>8 }
 
 // describe formats an advert packet, and reports whether it has priority 0.
-func describe(packet []byte) (line string, farewell bool) {
+func describe(packet []byte) (line string, resignation bool) {
 	var source, destination netip.Addr
 	var ttl, class byte
 	var message []byte

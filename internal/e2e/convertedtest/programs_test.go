@@ -18,30 +18,30 @@ var programs = map[string]string{
 	"forwards.sh": "#!/bin/sh\nread -r on </proc/sys/net/ipv4/ip_forward && [ \"$on\" = 1 ]\n",
 	"answers.sh":  "#!/bin/bash\n: <\"/dev/tcp/$1/443\"\n",
 	"check.pl":    "#!/bin/bash\n[ \"$2\" = 'two words' ] && { : <\"/dev/tcp/$1/1812\" || : <\"/dev/tcp/$1/11812\"; }\n",
-	"take.sh":     writesDown,
-	"tell.sh":     writesDown,
+	"take.sh":     logCallScript,
+	"tell.sh":     logCallScript,
 }
 
-// writesDown ignores SIGTERM, which the notify scripts of keepalived get when it exits.
-const writesDown = "#!/bin/sh\ntrap '' TERM\necho \"${0##*/} $*\" >>\"${0%/*}/$(readlink /proc/self/ns/net)\"\n"
+// logCallScript ignores SIGTERM, which the notify scripts of keepalived get when it exits.
+const logCallScript = "#!/bin/sh\ntrap '' TERM\necho \"${0##*/} $*\" >>\"${0%/*}/$(readlink /proc/self/ns/net)\"\n"
 
 // programPath matches the path of one of them.
 var programPath = regexp.MustCompile(`(?:/[\w.-]+)+/(` + strings.ReplaceAll(strings.Join(slices.Sorted(maps.Keys(programs)), "|"), ".", `\.`) + `)\b`)
 
 // writePrograms writes the programs to a new directory for each sample, because a later sample may reuse the namespaces.
-func writePrograms(t *testing.T) (folder string) {
+func writePrograms(t *testing.T) (dir string) {
 	t.Helper()
-	folder = t.TempDir()
+	dir = t.TempDir()
 	for name, text := range programs {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o755); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return folder
+	return dir
 }
 
-// toldFile returns the file in which programs on this host log their calls.
-func toldFile(t *testing.T, h *lab.Host, scripts string) (file string) {
+// callLogPath returns the file in which programs on this host log their calls.
+func callLogPath(t *testing.T, h *lab.Host, scripts string) (file string) {
 	t.Helper()
 	if err := h.Do(func() error {
 		ns, err := os.Readlink("/proc/thread-self/ns/net")
@@ -57,7 +57,7 @@ func toldFile(t *testing.T, h *lab.Host, scripts string) (file string) {
 // script results change the priority.
 func (d *node) lastCalls(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile(d.told)
+	text, err := os.ReadFile(d.callLog)
 	if err != nil && !os.IsNotExist(err) {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ type sample struct {
 	result    *keepalived.Result
 }
 
-const samplesFolder = "../../../agent/keepalived/testdata"
+const samplesDir = "../../../agent/keepalived/testdata"
 
 // pace matches TODOs about how soon a failure is detected. The test compares only settled states.
 var pace = regexp.MustCompile(`^(it runs every|all checks of a server have one interval)`)
@@ -30,7 +30,7 @@ var pace = regexp.MustCompile(`^(it runs every|all checks of a server have one i
 // samples returns the samples that convert without manual decisions. The test adds any program blocks to agent.hcl itself.
 func samples(t *testing.T) (all []*sample) {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(samplesFolder, "*.conf"))
+	files, err := filepath.Glob(filepath.Join(samplesDir, "*.conf"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,8 +32,8 @@ type node struct {
 	host    *lab.Host
 	adverts *adverts
 	running bool
-	// told is the file in which its programs log their arguments.
-	told    string
+	// callLog is the file in which its programs log their arguments.
+	callLog string
 	program interface {
 		// start waits until the program runs, stop waits for a graceful exit, and kill takes effect immediately.
 		start(t *testing.T)
@@ -42,8 +42,8 @@ type node struct {
 	}
 }
 
-// usual holds the default networks of the directors' interfaces.
-var usual = map[string][]string{"eth0": {"192.0.2.%d/24", "2001:db8::%d/64"}, "eth1": {"198.51.100.%d/24"}}
+// defaultNetworks holds the default networks of the directors' interfaces.
+var defaultNetworks = map[string][]string{"eth0": {"192.0.2.%d/24", "2001:db8::%d/64"}, "eth1": {"198.51.100.%d/24"}}
 
 var networks = map[string]map[string][]string{
 	"cloud": {"eth0": {"203.0.113.%d/24"}, "ens5": {"192.0.2.%d/24"}, "ens6": {"198.51.100.%d/24"}},
@@ -56,7 +56,7 @@ var networks = map[string]map[string][]string{
 func (s *sample) addresses(number int) map[string][]netip.Prefix {
 	formats, own := networks[s.name]
 	if !own {
-		formats = usual
+		formats = defaultNetworks
 	}
 	all := map[string][]netip.Prefix{}
 	for device, list := range formats {
@@ -103,7 +103,7 @@ func newSide(t *testing.T, name string, s *sample, scripts string) *side {
 		if err := h.SetSysctl("net.ipv4.ip_forward", "1"); err != nil {
 			t.Fatal(err)
 		}
-		w.directors = append(w.directors, &node{name: name, host: h, adverts: captureAdverts(t, h), told: toldFile(t, h, scripts)})
+		w.directors = append(w.directors, &node{name: name, host: h, adverts: captureAdverts(t, h), callLog: callLogPath(t, h, scripts)})
 	}
 	for _, at := range s.checked() {
 		w.serve(t, at)
@@ -213,15 +213,15 @@ func (w *side) apply(t *testing.T, dir, scripts string, variables map[string]str
 		number := firstDirector + slices.Index(w.sample.directors, match[2])
 		variables[match[1]] = w.sample.addresses(number)[match[3]][0].Addr().String()
 	}
-	folder := filepath.Join(dir, "converted")
-	if err := os.Mkdir(folder, 0o755); err != nil {
+	directory := filepath.Join(dir, "converted")
+	if err := os.Mkdir(directory, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{
 		"main.tf":      programPath.ReplaceAllString(w.sample.result.Main, scripts+"/$1"),
 		"variables.tf": w.sample.result.Variables,
 	} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(directory, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -229,7 +229,7 @@ func (w *side) apply(t *testing.T, dir, scripts string, variables map[string]str
 	if err != nil {
 		t.Fatal(err)
 	}
-	tf, err := director.DevelopTerraform(w.servers, terraform, lab.Program("terraform-provider-lvs"), folder, dir, variables)
+	tf, err := director.DevelopTerraform(w.servers, terraform, lab.Program("terraform-provider-lvs"), directory, dir, variables)
 	if err != nil {
 		t.Fatal(err)
 	}
