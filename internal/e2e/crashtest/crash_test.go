@@ -37,10 +37,10 @@ type weights map[string]int
 // writer changes its servers one after another, until the agent stops responding.
 type writer struct {
 	acknowledged weights
-	// unanswered is the change that got no response: the server, and its weight or -1 for a delete.
-	unanswered string
-	weight     int
-	failure    error
+	// unacked is the change that got no response: the server, and its weight or -1 for a delete.
+	unacked string
+	weight  int
+	failure error
 }
 
 func TestAcknowledgedWritesSurviveACrashAtEveryPoint(t *testing.T) {
@@ -56,7 +56,7 @@ func TestAcknowledgedWritesSurviveACrashAtEveryPoint(t *testing.T) {
 		all[i] = &writer{acknowledged: weights{}}
 	}
 	random := rand.New(rand.NewPCG(7, 11))
-	ended, unansweredStored := map[failpoint.Point]int{}, 0
+	ended, unackedStored := map[failpoint.Point]int{}, 0
 	for n := range *kills {
 		point := failpoint.Points()[n%len(failpoint.Points())]
 		warmUp := random.IntN(4)
@@ -89,7 +89,7 @@ func TestAcknowledgedWritesSurviveACrashAtEveryPoint(t *testing.T) {
 		disk := onDisk(t, d)
 		for i, w := range all {
 			if w.compare(t, i, disk) {
-				unansweredStored++
+				unackedStored++
 			}
 		}
 		if diff := cmp.Diff(disk, inKernel(t, d)); diff != "" {
@@ -99,7 +99,7 @@ func TestAcknowledgedWritesSurviveACrashAtEveryPoint(t *testing.T) {
 			t.Fatalf("after the end at %q, the %dth; the agent's log:\n%s", point, n+1, d.Log())
 		}
 	}
-	t.Logf("ended %d times: %v; of the changes that nobody answered %d were there", *kills, ended, unansweredStored)
+	t.Logf("ended %d times: %v; of the changes that nobody answered %d were there", *kills, ended, unackedStored)
 }
 
 // arm makes the agent crash at a failpoint. The rename keeps the agent from reading half a file.
@@ -120,13 +120,13 @@ func (w *writer) change(t *testing.T, d *director.Director, number int, random *
 	} else {
 		body = fmt.Sprintf(`{"weight":%d}`, weight)
 	}
-	status, answer, err := d.Call(t.Context(), method, path, body)
+	status, response, err := d.Call(t.Context(), method, path, body)
 	switch {
 	case err != nil:
-		w.unanswered, w.weight, w.failure = server, weight, err
+		w.unacked, w.weight, w.failure = server, weight, err
 		return false
 	case status >= 300:
-		t.Errorf("%s %s answered %d: %s", method, path, status, answer)
+		t.Errorf("%s %s answered %d: %s", method, path, status, response)
 		return false
 	}
 	w.acknowledged.set(server, weight)
@@ -150,27 +150,27 @@ func (w *writer) compare(t *testing.T, number int, disk weights) (stored bool) {
 			mine[server] = weight
 		}
 	}
-	withUnanswered := maps.Clone(w.acknowledged)
-	withUnanswered.set(w.unanswered, w.weight)
+	withUnacked := maps.Clone(w.acknowledged)
+	withUnacked.set(w.unacked, w.weight)
 	switch {
-	case maps.Equal(mine, withUnanswered):
+	case maps.Equal(mine, withUnacked):
 		stored = true
 	case !maps.Equal(mine, w.acknowledged):
 		t.Errorf("writer %d: %s", number, cmp.Diff(w.acknowledged, mine))
-		t.Errorf("the change that nobody answered: %s to %d", w.unanswered, w.weight)
+		t.Errorf("the change that nobody answered: %s to %d", w.unacked, w.weight)
 	}
-	w.acknowledged, w.unanswered = mine, ""
+	w.acknowledged, w.unacked = mine, ""
 	return stored
 }
 
 func onDisk(t *testing.T, d *director.Director) weights {
 	t.Helper()
-	status, answer, err := d.Call(t.Context(), http.MethodGet, "/v1/snapshot", "")
+	status, response, err := d.Call(t.Context(), http.MethodGet, "/v1/snapshot", "")
 	if err != nil || status != http.StatusOK {
-		t.Fatal(status, answer, err)
+		t.Fatal(status, response, err)
 	}
 	var s spec.Snapshot
-	if err := spec.DecodeAnswer(strings.NewReader(answer), &s); err != nil {
+	if err := spec.DecodeAnswer(strings.NewReader(response), &s); err != nil {
 		t.Fatal(err)
 	}
 	w := weights{}

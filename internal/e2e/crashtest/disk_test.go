@@ -38,18 +38,18 @@ func smallDisk(t *testing.T) (*director.Director, string) {
 
 func call(t *testing.T, d *director.Director, method, path, body string) (int, string) {
 	t.Helper()
-	status, answer, err := d.Call(t.Context(), method, path, body)
+	status, response, err := d.Call(t.Context(), method, path, body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return status, answer
+	return status, response
 }
 
 func putService(t *testing.T, d *director.Director) {
 	t.Helper()
-	if status, answer := call(t, d, http.MethodPut, "/v1/virtual-servers/web",
+	if status, response := call(t, d, http.MethodPut, "/v1/virtual-servers/web",
 		`{"address":"192.0.2.100","port":80,"scheduler":"wrr","forwarding_method":"nat"}`); status != http.StatusCreated {
-		t.Fatal(status, answer)
+		t.Fatal(status, response)
 	}
 }
 
@@ -60,13 +60,13 @@ func TestWriteToAFullDiskChangesNothing(t *testing.T) {
 	fill(t, filepath.Join(disk, "fill"))
 	refused := 0
 	for n := range 400 { // the file has some pages to spare
-		status, answer := call(t, d, http.MethodPut,
+		status, response := call(t, d, http.MethodPut,
 			fmt.Sprintf("/v1/virtual-servers/web/real-servers/192.0.2.21:%d", 1000+n), `{"weight":1}`)
 		if status == http.StatusCreated {
 			continue
 		}
-		if status != http.StatusInsufficientStorage || !strings.Contains(answer, "free disk space and try again") {
-			t.Fatalf("answered %d: %s", status, answer)
+		if status != http.StatusInsufficientStorage || !strings.Contains(response, "free disk space and try again") {
+			t.Fatalf("answered %d: %s", status, response)
 		}
 		refused++
 		break
@@ -77,9 +77,9 @@ func TestWriteToAFullDiskChangesNothing(t *testing.T) {
 	if diff := cmp.Diff(onDisk(t, d), inKernel(t, d)); diff != "" {
 		t.Errorf("(-disk +kernel):\n%s", diff)
 	}
-	if status, answer := call(t, d, http.MethodGet, "/readyz", ""); status != http.StatusOK ||
-		!strings.Contains(answer, "warning: no change can be stored: there is no room for ") {
-		t.Errorf("/readyz answered %d: %s", status, answer)
+	if status, response := call(t, d, http.MethodGet, "/readyz", ""); status != http.StatusOK ||
+		!strings.Contains(response, "warning: no change can be stored: there is no room for ") {
+		t.Errorf("/readyz answered %d: %s", status, response)
 	}
 
 	before := onDisk(t, d)
@@ -99,13 +99,13 @@ func TestWriteToAFullDiskChangesNothing(t *testing.T) {
 	if err := os.Remove(filepath.Join(disk, "fill")); err != nil {
 		t.Fatal(err)
 	}
-	if status, answer := call(t, d, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.22:80",
+	if status, response := call(t, d, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.22:80",
 		`{"weight":1}`); status != http.StatusCreated {
-		t.Errorf("with room again it answered %d: %s", status, answer)
+		t.Errorf("with room again it answered %d: %s", status, response)
 	}
 	lab.Eventually(t, "nothing is wrong any more", func() bool {
-		_, answer := call(t, d, http.MethodGet, "/readyz", "")
-		return answer == "ok\n"
+		_, response := call(t, d, http.MethodGet, "/readyz", "")
+		return response == "ok\n"
 	})
 }
 
@@ -126,7 +126,7 @@ func fill(t *testing.T, path string) {
 	}
 }
 
-func TestReadOnlyStateFolderIsReported(t *testing.T) {
+func TestReadOnlyStateDirectoryIsReported(t *testing.T) {
 	d, disk := smallDisk(t)
 	d.MustStart(t)
 	putService(t, d)
@@ -158,9 +158,9 @@ func putRouters(t *testing.T, d *director.Director) {
 		"mac": `{"virtual_router_id":52,"interface":"eth0","advertisement_interval":"100ms",` +
 			`"virtual_mac":true,"virtual_addresses":["192.0.2.101/24"]}`,
 	} {
-		if status, answer := call(t, d, http.MethodPut, "/v1/vrrp-instances/"+name,
+		if status, response := call(t, d, http.MethodPut, "/v1/vrrp-instances/"+name,
 			body); status != http.StatusCreated {
-			t.Fatal(status, answer)
+			t.Fatal(status, response)
 		}
 	}
 	lab.Eventually(t, "both routers are active", func() bool { return addresses(t, d) == virtualAddresses })
@@ -190,15 +190,15 @@ func wantAddresses(t *testing.T, d *director.Director, when string) {
 }
 
 // The kernel keeps forwarding while the state is damaged. The agent recovers as soon as a backup is restored.
-func TestADamagedStateLeavesTheKernelAloneUntilABackupIsRestored(t *testing.T) {
+func TestDamagedStateKeepsTheKernelUnchangedUntilRestore(t *testing.T) {
 	testmark.Long(t)
 	dir := t.TempDir()
 	d := install(t, dir)
 	d.MustStart(t)
 	putService(t, d)
-	if status, answer := call(t, d, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:80",
+	if status, response := call(t, d, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:80",
 		`{"weight":7}`); status != http.StatusCreated {
-		t.Fatal(status, answer)
+		t.Fatal(status, response)
 	}
 	putRouters(t, d)
 	status, backup := call(t, d, http.MethodGet, "/v1/backup", "")
@@ -222,12 +222,12 @@ func TestADamagedStateLeavesTheKernelAloneUntilABackupIsRestored(t *testing.T) {
 	degraded := make(chan error, 1)
 	go func() { degraded <- d.Start(t.Context()) }() // returns when it is ready
 	lab.Eventually(t, "it says that it is degraded", func() bool {
-		status, answer, err := d.Call(t.Context(), http.MethodGet, "/readyz", "")
-		return err == nil && status == http.StatusServiceUnavailable && strings.Contains(answer, "degraded")
+		status, response, err := d.Call(t.Context(), http.MethodGet, "/readyz", "")
+		return err == nil && status == http.StatusServiceUnavailable && strings.Contains(response, "degraded")
 	})
-	if status, answer := call(t, d, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:80",
+	if status, response := call(t, d, http.MethodPut, "/v1/virtual-servers/web/real-servers/192.0.2.21:80",
 		`{"weight":1}`); status != http.StatusServiceUnavailable {
-		t.Errorf("a write was answered %d: %s", status, answer)
+		t.Errorf("a write was answered %d: %s", status, response)
 	}
 	if diff := cmp.Diff(want, inKernel(t, d)); diff != "" {
 		t.Errorf("the kernel's table (-want +got):\n%s", diff)

@@ -47,8 +47,8 @@ func TestKilledAgentLeavesNoProgramAndTheNextDeliversItsHooks(t *testing.T) {
 	d.MustStart(t)
 	put := func(path, body string) {
 		t.Helper()
-		if status, answer := call(t, d, http.MethodPut, path, body); status != http.StatusCreated {
-			t.Fatal(status, answer)
+		if status, response := call(t, d, http.MethodPut, path, body); status != http.StatusCreated {
+			t.Fatal(status, response)
 		}
 	}
 	put("/v1/check-scripts/daemon", fmt.Sprintf(`{"command":[%q],"interval":"1h"}`, daemon))
@@ -96,9 +96,9 @@ func TestKilledAgentLeavesNoProgramAndTheNextDeliversItsHooks(t *testing.T) {
 
 func status(t *testing.T, d *director.Director) spec.Status {
 	t.Helper()
-	_, answer := call(t, d, http.MethodGet, "/v1/status", "")
+	_, response := call(t, d, http.MethodGet, "/v1/status", "")
 	var s spec.Status
-	if err := spec.DecodeAnswer(strings.NewReader(answer), &s); err != nil {
+	if err := spec.DecodeAnswer(strings.NewReader(response), &s); err != nil {
 		t.Fatal(err)
 	}
 	return s
