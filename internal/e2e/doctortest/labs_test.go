@@ -42,7 +42,7 @@ func causes() []cause {
 		{name: "server_lacks_address: backup", make: serverWithoutAddresses, on: d2, where: lacking},
 		{name: "server_answers_arp", make: talkativeServer, on: d1, where: []string{"real server 192.0.2.21", "real server 192.0.2.21"}},
 		{name: "tunnel_too_narrow", make: largeSegments, on: d1, where: []string{"real server vgue/192.0.2.21:82", lacking[3]}},
-		{name: "adverts_at_odds", make: stranger, on: d1, where: []string{web4}},
+		{name: "adverts_at_odds", make: foreignRouter, on: d1, where: []string{web4}},
 		{name: "adverts_dropped: in", make: firewall("INPUT", d2), on: d2, where: []string{web4}},
 		{name: "adverts_dropped: out", make: firewall("OUTPUT", d1), on: d1, where: []string{web4}},
 		{name: "adverts_unheard", make: deafDirectors, on: d1, where: []string{web4, web6}},
@@ -215,7 +215,7 @@ func (p *pair) configured(t *testing.T, name, text string) (undo func()) {
 	}
 }
 
-func stranger(t *testing.T, p *pair) (undo func()) {
+func foreignRouter(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	return p.configured(t, "web4", `{"virtual_router_id":51,"interface":"eth0","virtual_addresses":["192.0.2.200/24"]}`)
 }
@@ -394,12 +394,12 @@ func withoutModules(t *testing.T, without string) (undo func()) {
 	if err := unix.Uname(&name); err != nil {
 		t.Fatal(err)
 	}
-	folder := filepath.Join("/lib/modules", unix.ByteSliceToString(name.Release[:]))
-	hidden := folder + ".hidden"
-	if err := os.Rename(folder, hidden); err != nil {
+	dir := filepath.Join("/lib/modules", unix.ByteSliceToString(name.Release[:]))
+	hidden := dir + ".hidden"
+	if err := os.Rename(dir, hidden); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Mkdir(folder, 0o755); err != nil {
+	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	for _, list := range []string{"modules.builtin", "modules.dep"} {
@@ -413,13 +413,13 @@ func withoutModules(t *testing.T, without string) (undo func()) {
 				left.WriteString(line)
 			}
 		}
-		write(t, filepath.Join(folder, list), []byte(left.String()))
+		write(t, filepath.Join(dir, list), []byte(left.String()))
 	}
 	return func() {
-		if err := os.RemoveAll(folder); err != nil {
+		if err := os.RemoveAll(dir); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Rename(hidden, folder); err != nil {
+		if err := os.Rename(hidden, dir); err != nil {
 			t.Fatal(err)
 		}
 	}
