@@ -31,7 +31,7 @@ func TestExamples(t *testing.T) {
 		"ha-pair-dr":      {webServers, checkTakeover, []string{vip}},
 		"ha-pair-nat":     {insideServers, checkNAT, []string{vip, "10.0.0.1"}},
 		"master-master":   {masterMasterServers, checkMasterMaster, []string{vip, "192.0.2.101"}},
-		"tunnel":          {tunnelServers, checkBothAnswer, []string{vip}},
+		"tunnel":          {tunnelServers, checkBothRespond, []string{vip}},
 		"ipv6":            {servers6, checkIPv6, []string{vip6, "fe80::33"}},
 		"fwmark":          {markedServers, checkOneServiceOfTwoPorts, []string{vip}},
 		"sorry-server":    {sorryServers, checkSorryServer, []string{vip}},
@@ -53,7 +53,7 @@ func TestExamples(t *testing.T) {
 			s := newDeployment(t, name, map[string]string{"ports": fmt.Sprint(ports), "engine": "redis"})
 			tt.build(t, s)
 			s.MustStart(t)
-			if text, err := os.ReadFile(filepath.Join(folder, name, "main.tf")); err != nil {
+			if text, err := os.ReadFile(filepath.Join(dir, name, "main.tf")); err != nil {
 				t.Fatal(err)
 			} else if strings.Contains(string(text), "\nmodule ") {
 				s.terraform(t, "get")
@@ -108,9 +108,9 @@ func checkOnlyTheActiveOneBalances(t *testing.T, s *deployment) {
 			return table(t, active) == servers && table(t, backup) == ""
 		})
 		for _, client := range []*lab.Host{s.Client, active.Host} {
-			answers, err := traffic.Ask(t.Context(), client, netip.MustParseAddrPort(service), 100)
-			if err != nil || answers["d1"] == 0 || answers["d2"] == 0 {
-				t.Errorf("%v answered %s: %v", answers, client.Name(), err)
+			responses, err := traffic.Ask(t.Context(), client, netip.MustParseAddrPort(service), 100)
+			if err != nil || responses["d1"] == 0 || responses["d2"] == 0 {
+				t.Errorf("%v answered %s: %v", responses, client.Name(), err)
 			}
 		}
 	}
@@ -121,12 +121,12 @@ func checkOnlyTheActiveOneBalances(t *testing.T, s *deployment) {
 
 func checkTakeover(t *testing.T, s *deployment) {
 	wantActive(t, s.D1, s.D2, vip)
-	s.wantAnswers(t, service, "rs1", "rs2")
+	s.wantResponses(t, service, "rs1", "rs2")
 	if err := s.D1.Host.Cut(); err != nil {
 		t.Fatal(err)
 	}
 	lab.Eventually(t, "d2 has the address", func() bool { return has(t, s.D2, vip) })
-	s.wantAnswers(t, service, "rs1", "rs2")
+	s.wantResponses(t, service, "rs1", "rs2")
 	if err := s.D1.Host.Restore(); err != nil {
 		t.Fatal(err)
 	}
@@ -152,10 +152,10 @@ func insideServers(t *testing.T, s *deployment) { addInsideNetwork(t, s, 8080) }
 
 func checkNAT(t *testing.T, s *deployment) {
 	wantActive(t, s.D1, s.D2, vip, "10.0.0.1")
-	s.wantAnswers(t, service, "rs1", "rs2")
+	s.wantResponses(t, service, "rs1", "rs2")
 	failover(t, s.D1, "web-outside")
 	wantActive(t, s.D2, s.D1, vip, "10.0.0.1")
-	s.wantAnswers(t, service, "rs1", "rs2")
+	s.wantResponses(t, service, "rs1", "rs2")
 }
 
 func masterMasterServers(t *testing.T, s *deployment) {
@@ -167,8 +167,8 @@ func checkMasterMaster(t *testing.T, s *deployment) {
 	wantActive(t, s.D1, s.D2, vip)
 	wantActive(t, s.D2, s.D1, "192.0.2.101")
 	both := func() {
-		s.wantAnswers(t, service, "rs1", "rs2")
-		s.wantAnswers(t, "192.0.2.101:80", "rs1", "rs2")
+		s.wantResponses(t, service, "rs1", "rs2")
+		s.wantResponses(t, "192.0.2.101:80", "rs1", "rs2")
 	}
 	both()
 	if err := s.D2.Host.Cut(); err != nil {
@@ -182,7 +182,7 @@ func checkMasterMaster(t *testing.T, s *deployment) {
 	wantActive(t, s.D2, s.D1, "192.0.2.101")
 }
 
-func checkBothAnswer(t *testing.T, s *deployment) { s.wantAnswers(t, service, "rs1", "rs2") }
+func checkBothRespond(t *testing.T, s *deployment) { s.wantResponses(t, service, "rs1", "rs2") }
 
 // tunnelServers puts the real servers behind a router.
 func tunnelServers(t *testing.T, s *deployment) {
@@ -221,15 +221,15 @@ func servers6(t *testing.T, s *deployment) {
 
 func checkIPv6(t *testing.T, s *deployment) {
 	wantActive(t, s.D1, s.D2, vip6, "fe80::33")
-	s.wantAnswers(t, "["+vip6+"]:80", "rs1", "rs2")
+	s.wantResponses(t, "["+vip6+"]:80", "rs1", "rs2")
 	failover(t, s.D1, "web")
 	wantActive(t, s.D2, s.D1, vip6, "fe80::33")
-	s.wantAnswers(t, "["+vip6+"]:80", "rs1", "rs2")
+	s.wantResponses(t, "["+vip6+"]:80", "rs1", "rs2")
 }
 
 func markedServers(t *testing.T, s *deployment) {
 	for _, d := range s.Directors {
-		run(t, d.Host, "iptables-legacy-restore", "--noflush", filepath.Join(folder, "fwmark", "directors.rules"))
+		run(t, d.Host, "iptables-legacy-restore", "--noflush", filepath.Join(dir, "fwmark", "directors.rules"))
 	}
 	web(t, s.Network, "rs1", "192.0.2.21/24", []uint16{80, 443}, vip)
 	web(t, s.Network, "rs2", "192.0.2.22/24", []uint16{80, 443}, vip)
@@ -237,9 +237,9 @@ func markedServers(t *testing.T, s *deployment) {
 
 // checkOneServiceOfTwoPorts checks that persistence covers both ports: a client reaches the same server on either.
 func checkOneServiceOfTwoPorts(t *testing.T, s *deployment) {
-	first := s.firstToAnswer(t, service)
+	first := s.firstToRespond(t, service)
 	for _, target := range []string{vip + ":443", service, vip + ":443"} {
-		if got := s.firstToAnswer(t, target); got != first {
+		if got := s.firstToRespond(t, target); got != first {
 			t.Errorf("%s answered at %s, and %s at %s", first, service, got, target)
 		}
 	}
@@ -254,7 +254,7 @@ func sorryServers(t *testing.T, s *deployment) {
 }
 
 func checkSorryServer(t *testing.T, s *deployment) {
-	s.wantAnswers(t, service, "rs1", "rs2")
+	s.wantResponses(t, service, "rs1", "rs2")
 	// Simulate unplugged cables on the servers.
 	for _, h := range s.servers {
 		if err := h.Cut(); err != nil {
@@ -264,7 +264,7 @@ func checkSorryServer(t *testing.T, s *deployment) {
 	lab.Eventually(t, "d1 has the sorry server", func() bool {
 		return strings.Contains(table(t, s.D1), "-r 192.0.2.99:80 -g -w 1\n")
 	})
-	s.wantAnswers(t, service, "sorry")
+	s.wantResponses(t, service, "sorry")
 	for _, h := range s.servers {
 		if err := h.Restore(); err != nil {
 			t.Fatal(err)
@@ -275,7 +275,7 @@ func checkSorryServer(t *testing.T, s *deployment) {
 		return strings.Contains(got, "-r 192.0.2.21:80 -g -w 1\n") &&
 			strings.Contains(got, "-r 192.0.2.22:80 -g -w 1\n")
 	})
-	s.wantAnswers(t, service, "rs1", "rs2")
+	s.wantResponses(t, service, "rs1", "rs2")
 }
 
 // nameServers adds name servers that respond to every query with their names. Health checks use their own addresses.
@@ -357,14 +357,14 @@ func databaseServers(t *testing.T, s *deployment) {
 
 func checkWriterIsFollowed(t *testing.T, s *deployment) {
 	const writer = vip + ":5432"
-	s.wantAnswers(t, writer, "rs1")
+	s.wantResponses(t, writer, "rs1")
 	s.stopWriter()
 	traffic.ServeWeb(t, s.servers[1], 8008)
 	lab.Eventually(t, "d1 has the second server alone", func() bool {
 		got := table(t, s.D1)
 		return strings.Contains(got, "-r 192.0.2.22:5432 ") && !strings.Contains(got, "-r 192.0.2.21:5432 ")
 	})
-	s.wantAnswers(t, writer, "rs2")
+	s.wantResponses(t, writer, "rs2")
 }
 
 // The ports of the large pool. The first is that of its variables.tf. There are fewer than there: a guest is slow.
@@ -384,13 +384,13 @@ func checkAllAreInTheTable(t *testing.T, s *deployment) {
 			return strings.Count(table(t, d), " -m -w 1\n") == 2*ports
 		})
 	}
-	s.wantAnswers(t, service, "rs1", "rs2")
+	s.wantResponses(t, service, "rs1", "rs2")
 }
 
 // A test applies every directory in examples/ that is a complete configuration.
 func TestEveryExampleIsTested(t *testing.T) {
 	t.Parallel()
-	entries, err := os.ReadDir(folder)
+	entries, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,8 +64,8 @@ func checkGateway(t *testing.T, s *deployment) {
 		t.Fatal(err)
 	}
 	wantActive(t, s.D1, s.D2, vip, "10.0.0.1")
-	s.wantAnswers(t, "10.0.0.21:8080", "rs1")
+	s.wantResponses(t, "10.0.0.21:8080", "rs1")
 	run(t, s.D1.Host, "ip", "link", "set", "eth1", "down")
 	wantActive(t, s.D2, s.D1, vip, "10.0.0.1")
-	s.wantAnswers(t, "10.0.0.21:8080", "rs1")
+	s.wantResponses(t, "10.0.0.21:8080", "rs1")
 }

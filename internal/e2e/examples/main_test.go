@@ -56,14 +56,14 @@ func newDeployment(t *testing.T, example string, variables map[string]string) *d
 	all := s.TerraformVariables()
 	maps.Copy(all, variables)
 	s.tf, err = director.DevelopTerraform(s.Client, terraform, lab.Program("terraform-provider-lvs"),
-		filepath.Join(folder, example), s.SharedDir, all)
+		filepath.Join(dir, example), s.SharedDir, all)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
-const folder = "../../../examples"
+const dir = "../../../examples"
 
 // web adds a host that responds to HTTP with its name on these ports. It is a real server of the virtual addresses by direct
 // routing.
@@ -94,8 +94,8 @@ func (s *deployment) wantHealthy(t *testing.T) {
 	t.Helper()
 	for _, d := range s.Directors {
 		file := filepath.Join(s.Agent.Dir, d.Host.Name(), "agent.hcl")
-		if said, err := d.Host.Output(t.Context(), s.Agent.Binary, "doctor", "--config", file); err != nil {
-			t.Errorf("%v\n%s", err, said)
+		if output, err := d.Host.Output(t.Context(), s.Agent.Binary, "doctor", "--config", file); err != nil {
+			t.Errorf("%v\n%s", err, output)
 		}
 	}
 }
@@ -109,15 +109,15 @@ func (s *deployment) wantNoChanges(t *testing.T) {
 	}
 }
 
-// wantAnswers sends requests from the client until each of these servers has responded. No other server may respond.
-func (s *deployment) wantAnswers(t *testing.T, target string, names ...string) {
+// wantResponses sends requests from the client until each of these servers has responded. No other server may respond.
+func (s *deployment) wantResponses(t *testing.T, target string, names ...string) {
 	t.Helper()
 	probe := traffic.NewProbe(s.Client, netip.MustParseAddrPort(target), 50*time.Millisecond)
 	stop := lab.Background(t, probe.Run)
 	defer stop()
 	lab.Eventually(t, fmt.Sprintf("%s is answered by %v", target, names), func() bool {
-		answers := probe.Answers()
-		return !slices.ContainsFunc(names, func(name string) bool { return answers[name] == 0 })
+		responses := probe.Answers()
+		return !slices.ContainsFunc(names, func(name string) bool { return responses[name] == 0 })
 	})
 	for name := range probe.Answers() {
 		if !slices.Contains(names, name) {
@@ -126,18 +126,18 @@ func (s *deployment) wantAnswers(t *testing.T, target string, names ...string) {
 	}
 }
 
-// firstToAnswer sends requests from the client until a server responds, and returns its name.
-func (s *deployment) firstToAnswer(t *testing.T, target string) string {
+// firstToRespond sends requests from the client until a server responds, and returns its name.
+func (s *deployment) firstToRespond(t *testing.T, target string) string {
 	t.Helper()
 	probe := traffic.NewProbe(s.Client, netip.MustParseAddrPort(target), 50*time.Millisecond)
 	stop := lab.Background(t, probe.Run)
 	defer stop()
 	lab.Eventually(t, target+" is answered", func() bool { return len(probe.Answers()) > 0 })
-	answers := probe.Answers()
-	if len(answers) > 1 {
-		t.Errorf("%s is answered by several: %v", target, answers)
+	responses := probe.Answers()
+	if len(responses) > 1 {
+		t.Errorf("%s is answered by several: %v", target, responses)
 	}
-	return slices.Sorted(maps.Keys(answers))[0]
+	return slices.Sorted(maps.Keys(responses))[0]
 }
 
 // wantActive waits until one director has the addresses and the other has none of them.
@@ -165,9 +165,9 @@ func has(t *testing.T, d *director.Director, address string) bool {
 // failover has a director hand an instance over.
 func failover(t *testing.T, d *director.Director, instance string) {
 	t.Helper()
-	status, answer, err := d.Call(t.Context(), http.MethodPost, "/v1/vrrp-instances/"+instance+"/failover", "")
+	status, response, err := d.Call(t.Context(), http.MethodPost, "/v1/vrrp-instances/"+instance+"/failover", "")
 	if err != nil || status != http.StatusOK {
-		t.Fatalf("failover of %s on %s answered %d: %s (%v)", instance, d.Host.Name(), status, answer, err)
+		t.Fatalf("failover of %s on %s answered %d: %s (%v)", instance, d.Host.Name(), status, response, err)
 	}
 }
 

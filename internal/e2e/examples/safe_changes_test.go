@@ -54,7 +54,7 @@ func changeToServersWithoutVIP(t *testing.T, requireVIP, noTunnel, noVIP string)
 		}
 	}
 	s.terraform(t, apply(21, "dr")...)
-	s.wantAnswers(t, service, "old")
+	s.wantResponses(t, service, "old")
 
 	rejected(apply(21, "tunnel"), noTunnel)
 	servedBy("old", "0")
@@ -76,5 +76,5 @@ func changeToServersWithoutVIP(t *testing.T, requireVIP, noTunnel, noVIP string)
 	if err := replacement.RealServerDR(netip.MustParseAddr("192.0.2.101")); err != nil {
 		t.Fatal(err)
 	}
-	s.wantAnswers(t, "192.0.2.101:80", "new")
+	s.wantResponses(t, "192.0.2.101:80", "new")
 }
