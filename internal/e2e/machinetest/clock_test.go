@@ -89,13 +89,13 @@ func status(t *testing.T, d *director.Director) spec.VRRPInstanceStatus {
 	var all struct {
 		VRRPInstances map[string]spec.VRRPInstanceStatus `json:"vrrp_instances"`
 	}
-	answer := d.MustCall(t, http.MethodGet, "/v1/status", "")
-	if err := json.Unmarshal([]byte(answer), &all); err != nil {
+	response := d.MustCall(t, http.MethodGet, "/v1/status", "")
+	if err := json.Unmarshal([]byte(response), &all); err != nil {
 		t.Fatal(err)
 	}
 	s, ok := all.VRRPInstances["web"]
 	if !ok {
-		t.Fatalf("no status of the instance in %s", answer)
+		t.Fatalf("no status of the instance in %s", response)
 	}
 	return s
 }
