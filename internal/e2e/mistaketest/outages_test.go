@@ -83,19 +83,19 @@ func TestClientsLeaveARemovedServer(t *testing.T) {
 	testmark.Long(t)
 	s := newSite(t, ipv4, strings.Replace(instance+service, `"{[}{net}22{]}:80" = { weight = 1 }`, "", 1))
 	// answers sends a request from one source port, and reports whether a server responds to it.
-	answers := func(port int, server string) bool {
+	responds := func(port int, server string) bool {
 		output, _ := s.Client.Output(t.Context(), "curl", "-s", "-m", "1", "--noproxy", "*", "--local-port", strconv.Itoa(port), "http://10.77.0.100/")
 		return strings.Contains(output, server)
 	}
 	t.Run("with a fixed source port", func(t *testing.T) {
 		s.run(t, "c: sysctl -qw net.ipv4.tcp_max_tw_buckets=0")
-		if !answers(700, "rs1") {
+		if !responds(700, "rs1") {
 			t.Fatal("rs1 does not respond")
 		}
 		s.base = strings.Replace(s.base, "{net}21", "{net}22", 1)
 		s.mustApply(t)
 		lab.Eventually(t, "rs1 has left the table", func() bool { table, _ := s.D1.Table(t.Context()); return !strings.Contains(table, "10.77.0.21") })
-		if answers(700, "rs2"); !answers(700, "rs2") { // the kernel expires connections asynchronously
+		if responds(700, "rs2"); !responds(700, "rs2") { // the kernel expires connections asynchronously
 			t.Error("the client stays on the removed server")
 		}
 		if value, _ := s.D1.Host.Output(t.Context(), "sysctl", "-n", "net.ipv4.vs.expire_nodest_conn"); strings.TrimSpace(value) != "0" {
@@ -111,13 +111,13 @@ func TestClientsLeaveARemovedServer(t *testing.T) {
 		}
 		defer func() { _ = open[0].Close() }()
 		s.mustApply(t, "{net}22", "{net}21")
-		if !answers(701, "rs2") {
+		if !responds(701, "rs2") {
 			t.Fatal("the client did not stay on the draining server")
 		}
 		if err := s.RS2.Host.Cut(); err != nil {
 			t.Fatal(err)
 		}
 		port := 701
-		lab.Eventually(t, "the client moves to rs1", func() bool { port++; return answers(port, "rs1") })
+		lab.Eventually(t, "the client moves to rs1", func() bool { port++; return responds(port, "rs1") })
 	})
 }
