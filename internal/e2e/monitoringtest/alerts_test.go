@@ -233,7 +233,7 @@ func endingCertificate(t *testing.T, p *pair) (undo func()) {
 	return func() { issue(-day, 89*day) }
 }
 
-// busyDirector gives the active director no processor for a while, again and again, but not long enough for a takeover.
+// busyDirector repeatedly pauses the active director, but not long enough for a takeover.
 func busyDirector(t *testing.T, p *pair) (undo func()) {
 	t.Helper()
 	stop, ended := make(chan struct{}), make(chan struct{})

@@ -54,8 +54,8 @@ func dashboardHasData(t *testing.T, p *pair) {
 	var queries []string
 	for _, v := range board.Templating.List {
 		if v.Type == "query" {
-			asked := labelValues.FindStringSubmatch(fmt.Sprint(v.Query.(map[string]any)["query"]))
-			queries = append(queries, fmt.Sprintf(`count by (%s) (%s)`, asked[2], asked[1]))
+			match := labelValues.FindStringSubmatch(fmt.Sprint(v.Query.(map[string]any)["query"]))
+			queries = append(queries, fmt.Sprintf(`count by (%s) (%s)`, match[2], match[1]))
 		}
 	}
 	for _, one := range board.Panels {

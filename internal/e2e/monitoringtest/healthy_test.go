@@ -25,8 +25,8 @@ const rounds = 240
 // healthyHour evaluates the alert rules over an hour of normal operation: a manual failover, a real server restart and an
 // agent upgrade. It records real scrapes, and replays them as if they were 15 seconds apart.
 func healthyHour(t *testing.T, p *pair) {
-	asker := p.asker(t)
-	happens := map[int]func(){
+	scraper := p.scraper(t)
+	actions := map[int]func(){
 		60:  func() { p.D1.MustCall(t, http.MethodPost, "/v1/vrrp-instances/web/failover", "") },
 		90:  func() { p.D1.MustCall(t, http.MethodDelete, "/v1/vrrp-instances/web/failover", "") },
 		120: func() { p.cutServer(t) },
@@ -35,12 +35,12 @@ func healthyHour(t *testing.T, p *pair) {
 	}
 	hour := recording{}
 	for round := range rounds {
-		hour.add(t, asker, p.Agent.Token, p.D1, round)
-		happen, eventful := happens[round]
+		hour.add(t, scraper, p.Agent.Token, p.D1, round)
+		action, eventful := actions[round]
 		if eventful {
-			happen() // between the two directors' scrapes, when they are least consistent
+			action() // between the two directors' scrapes, when they are least consistent
 		}
-		hour.add(t, asker, p.Agent.Token, p.D2, round)
+		hour.add(t, scraper, p.Agent.Token, p.D2, round)
 		if eventful {
 			// This round takes its real time. Otherwise a failback of three seconds would look like minutes to the rules.
 			time.Sleep(time.Hour / rounds)
@@ -79,8 +79,8 @@ func upgrade(t *testing.T, d *director.Director) {
 // recording has the values of each series in each round.
 type recording map[string]*[rounds]string
 
-// asker returns a client that keeps one connection to each director, as Prometheus does.
-func (p *pair) asker(t *testing.T) *http.Client {
+// scraper returns a client that keeps one connection to each director, as Prometheus does.
+func (p *pair) scraper(t *testing.T) *http.Client {
 	t.Helper()
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM([]byte(read(t, p.Agent.CA.File())))
@@ -90,21 +90,21 @@ func (p *pair) asker(t *testing.T) *http.Client {
 }
 
 // add records one scrape of a director.
-func (r recording) add(t *testing.T, asker *http.Client, token string, d *director.Director, round int) {
+func (r recording) add(t *testing.T, scraper *http.Client, token string, d *director.Director, round int) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, d.Endpoint+"/metrics", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	request.Header.Set("Authorization", "Bearer "+token)
-	answer, err := asker.Do(request)
+	response, err := scraper.Do(request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = answer.Body.Close() }()
-	text, err := io.ReadAll(answer.Body)
-	if err != nil || answer.StatusCode != http.StatusOK {
-		t.Fatalf("/metrics of %s: %d, %s, %v", d.Host.Name(), answer.StatusCode, text, err)
+	defer func() { _ = response.Body.Close() }()
+	text, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		t.Fatalf("/metrics of %s: %d, %s, %v", d.Host.Name(), response.StatusCode, text, err)
 	}
 	for line := range strings.Lines("up 1\n" + string(text)) {
 		series, value, _ := strings.Cut(strings.TrimSpace(line), " ")

@@ -98,7 +98,7 @@ func status(t *testing.T, d *director.Director) string {
 // shell runs a script on a director. It stops at the first command that fails.
 func shell(t *testing.T, d *director.Director, script string) {
 	t.Helper()
-	if said, err := d.Host.Command(context.WithoutCancel(t.Context()), "sh", "-ec", script).CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v: %s", script, err, said)
+	if output, err := d.Host.Command(context.WithoutCancel(t.Context()), "sh", "-ec", script).CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v: %s", script, err, output)
 	}
 }

@@ -83,12 +83,12 @@ func startPrometheus(t *testing.T, h *lab.Host, files map[string]string) *promet
 		}
 	})
 	lab.Eventually(t, "Prometheus is ready", func() bool {
-		answer, err := p.client.Get("http://" + address + "/-/ready")
+		response, err := p.client.Get("http://" + address + "/-/ready")
 		if err != nil {
 			return false
 		}
-		defer func() { _ = answer.Body.Close() }()
-		return answer.StatusCode == http.StatusOK
+		defer func() { _ = response.Body.Close() }()
+		return response.StatusCode == http.StatusOK
 	})
 	return p
 }
@@ -114,12 +114,12 @@ type sample struct {
 // query evaluates an expression now.
 func (p *prometheus) query(t *testing.T, expression string) []sample {
 	t.Helper()
-	answer, err := p.client.Get("http://127.0.0.1:9090/api/v1/query?" + url.Values{"query": {expression}}.Encode())
+	response, err := p.client.Get("http://127.0.0.1:9090/api/v1/query?" + url.Values{"query": {expression}}.Encode())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = answer.Body.Close() }()
-	text, err := io.ReadAll(answer.Body)
+	defer func() { _ = response.Body.Close() }()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,8 +149,8 @@ func (p *prometheus) firing(t *testing.T) []string {
 // testRules runs promtool test rules.
 func testRules(t *testing.T, file string) {
 	t.Helper()
-	if said, err := exec.Command("promtool", "test", "rules", file).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%s", err, said)
+	if output, err := exec.Command("promtool", "test", "rules", file).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, output)
 	}
 }
 

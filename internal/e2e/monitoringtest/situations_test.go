@@ -115,14 +115,14 @@ func withoutSuccessor(cause maker) maker {
 func drained(servers ...string) maker {
 	return func(t *testing.T, p *managedPair) func() {
 		for i, server := range servers {
-			if said, ok := p.command(t, p.D2, "drain", "--cluster", "web", server); !ok || strings.Contains(said, "last server") != (i == 1) {
-				t.Errorf("drain %s:\n%s", server, said)
+			if output, ok := p.command(t, p.D2, "drain", "--cluster", "web", server); !ok || strings.Contains(output, "last server") != (i == 1) {
+				t.Errorf("drain %s:\n%s", server, output)
 			}
 		}
 		return func() {
 			for _, server := range servers {
-				if said, ok := p.command(t, p.D1, "drain", "--cluster", "--undo", "web", server); !ok {
-					t.Error(said)
+				if output, ok := p.command(t, p.D1, "drain", "--cluster", "--undo", "web", server); !ok {
+					t.Error(output)
 				}
 			}
 		}

@@ -31,7 +31,7 @@ type managedPair struct {
 }
 
 // With -v it prints a table of what each observer reported.
-func TestEveryObserverTellsWhatClientsGet(t *testing.T) {
+func TestEveryObserverReportsWhatClientsGet(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	p := newManagedPair(t)
@@ -82,13 +82,13 @@ func newManagedPair(t *testing.T) *managedPair {
 
 func (p *managedPair) apply(t *testing.T) {
 	t.Helper()
-	if said, err := p.tf.Run(context.WithoutCancel(t.Context()), "apply", "-auto-approve"); err != nil {
-		t.Fatalf("apply: %v\n%s", err, said)
+	if output, err := p.tf.Run(context.WithoutCancel(t.Context()), "apply", "-auto-approve"); err != nil {
+		t.Fatalf("apply: %v\n%s", err, output)
 	}
 }
 
 // command runs lvs-agent on a director.
-func (p *managedPair) command(t *testing.T, d *director.Director, arguments ...string) (said string, ok bool) {
+func (p *managedPair) command(t *testing.T, d *director.Director, arguments ...string) (text string, ok bool) {
 	argv := slices.Concat([]string{lab.Program("lvs-agent")}, arguments, []string{"--config", filepath.Join(p.Agent.Dir, d.Host.Name(), "agent.hcl")})
 	cmd := d.Host.Command(context.WithoutCancel(t.Context()), argv...)
 	cmd.Env = append(os.Environ(), "LVS_TOKEN="+p.Agent.Token)
@@ -100,12 +100,12 @@ func (p *managedPair) command(t *testing.T, d *director.Director, arguments ...s
 func (p *managedPair) awaitVerdict(t *testing.T, want string) (line string) {
 	t.Helper()
 	for deadline := time.Now().Add(lab.Patience); ; time.Sleep(time.Second) {
-		said, well := p.command(t, p.D1, "status", "--cluster", "--check")
-		if line, _, _ = strings.Cut(said, "\n"); strings.Contains(line, want) && well == (want == spec.AllIsWell) {
+		output, well := p.command(t, p.D1, "status", "--cluster", "--check")
+		if line, _, _ = strings.Cut(output, "\n"); strings.Contains(line, want) && well == (want == spec.AllIsWell) {
 			return line
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("status never says %q:\n%s", want, said)
+			t.Fatalf("status never says %q:\n%s", want, output)
 		}
 	}
 }
@@ -134,7 +134,7 @@ func (p *managedPair) awaitPage(t *testing.T, want string) {
 		t.Fatal(err)
 	}
 	request.Header.Set("Authorization", "Bearer "+p.Agent.Token)
-	response, err := p.asker(t).Do(request)
+	response, err := p.scraper(t).Do(request)
 	if err != nil {
 		t.Fatal(err)
 	}
