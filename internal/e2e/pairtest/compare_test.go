@@ -76,7 +76,7 @@ func compareWith(t *testing.T, h *lab.Host, config string) (status int, output s
 	return 0, string(text)
 }
 
-func TestCompareNamesWhatDiffersFromARunningKeepalived(t *testing.T) {
+func TestCompareReportsDifferencesFromARunningKeepalived(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	network := lab.Start(t)
@@ -85,14 +85,14 @@ func TestCompareNamesWhatDiffersFromARunningKeepalived(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	for _, one := range []struct {
-		on           *lab.Host
-		config, says string
+		on                 *lab.Host
+		config, wantOutput string
 	}{{d1, first, "Entering MASTER STATE"}, {d2, second, "Entering BACKUP STATE"}} {
 		k, err := one.on.StartKeepalived(t.Context(), one.config)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := k.WaitForLog(ctx, one.says); err != nil {
+		if err := k.WaitForLog(ctx, one.wantOutput); err != nil {
 			t.Fatal(err)
 		}
 		if err := k.WaitForLog(ctx, "Removing service [192.0.2.22]"); err != nil {

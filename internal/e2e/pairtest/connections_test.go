@@ -67,7 +67,7 @@ func TestConnectionsOutliveChangesRestartsAndADrain(t *testing.T) {
 	if got := table(t, p.D1); !strings.Contains(got, "192.0.2.22:7 -g -w 0\n") {
 		t.Errorf("the server that drains is not in the table with weight 0:\n%s", got)
 	}
-	wantAnswers(t, clients)
+	wantResponses(t, clients)
 
 	clients.Close()
 	lab.Eventually(t, "the server is drained and gone", func() bool {
@@ -81,9 +81,9 @@ func serverPath(address string) string { return "/v1/virtual-servers/echo/real-s
 // remove takes a server out of the service, with time to drain.
 func remove(t *testing.T, d *director.Director, address string) {
 	t.Helper()
-	if status, answer := call(t, d, http.MethodDelete, serverPath(address), ""); status != http.StatusAccepted &&
+	if status, response := call(t, d, http.MethodDelete, serverPath(address), ""); status != http.StatusAccepted &&
 		status != http.StatusNoContent {
-		t.Fatalf("DELETE of %s answered %d: %s", address, status, answer)
+		t.Fatalf("DELETE of %s answered %d: %s", address, status, response)
 	}
 }
 
@@ -105,12 +105,12 @@ func connect(t *testing.T, from *lab.Host, n int) *traffic.Connections {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	wantAnswers(t, c)
+	wantResponses(t, c)
 	return c
 }
 
-// wantAnswers waits until every connection has echoed a new line.
-func wantAnswers(t *testing.T, c *traffic.Connections) {
+// wantResponses waits until every connection has echoed a new line.
+func wantResponses(t *testing.T, c *traffic.Connections) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()

@@ -28,7 +28,7 @@ func TestBackupTakesOverAfterKillAndCut(t *testing.T) {
 	probing, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- probe.Run(probing) }()
-	waitForAnswers(t, probe)
+	waitForResponses(t, probe)
 	probe.Reset()
 
 	if err := p.D1.Kill(); err != nil {
@@ -38,7 +38,7 @@ func TestBackupTakesOverAfterKillAndCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	lab.Eventually(t, "d2 holds the VIP", func() bool { return holds(t, p.D2) })
-	waitForAnswers(t, probe)
+	waitForResponses(t, probe)
 	stop()
 	if err := <-ended; err != nil {
 		t.Error(err)
@@ -83,7 +83,7 @@ func TestRestartAfterKillChangesNothing(t *testing.T) {
 	}
 }
 
-func TestStopHandsOverAtOnceAndLeavesTheTable(t *testing.T) {
+func TestStopHandsOverImmediatelyAndKeepsTheTable(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
@@ -136,7 +136,7 @@ func TestRepeatedPutWritesNothing(t *testing.T) {
 	}
 }
 
-func TestForeignServicesAreLeftAlone(t *testing.T) {
+func TestForeignServicesAreNotModified(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	foreign := "-A -u 192.0.2.11:53 -s rr\n"
@@ -144,9 +144,9 @@ func TestForeignServicesAreLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, p.D1, "/v1/virtual-servers/web", `{"address":"192.0.2.100","port":80,"forwarding_method":"nat"}`)
-	if status, answer := call(t, p.D1, http.MethodDelete, "/v1/virtual-servers/web",
+	if status, response := call(t, p.D1, http.MethodDelete, "/v1/virtual-servers/web",
 		""); status != http.StatusNoContent {
-		t.Fatalf("DELETE answered %d: %s", status, answer)
+		t.Fatalf("DELETE answered %d: %s", status, response)
 	}
 	if got := table(t, p.D1); got != foreign {
 		t.Errorf("the table is\n%s, want\n%s", got, foreign)
@@ -166,7 +166,7 @@ func TestDriftIsRepaired(t *testing.T) {
 	}
 }
 
-func TestTrackedScriptMovesTheRole(t *testing.T) {
+func TestTrackedScriptCausesFailover(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	dir := t.TempDir()
@@ -198,17 +198,17 @@ func TestInlineScriptRunsWithinItsLimits(t *testing.T) {
 			`without capabilities; used more CPU time than the 1s of scripts.cpu_time)"`,
 	} {
 		body := fmt.Sprintf(`{"content":%q,"interval":"20s"}`, content)
-		if status, answer := call(t, p.D1, http.MethodPut, "/v1/check-scripts/text", body); status >= 300 {
-			t.Fatal(status, answer)
+		if status, response := call(t, p.D1, http.MethodPut, "/v1/check-scripts/text", body); status >= 300 {
+			t.Fatal(status, response)
 		}
 		lab.Eventually(t, "the script has run: "+content, func() bool {
-			_, answer := call(t, p.D1, http.MethodGet, "/v1/check-scripts/text", "")
-			return strings.Contains(answer, want)
+			_, response := call(t, p.D1, http.MethodGet, "/v1/check-scripts/text", "")
+			return strings.Contains(response, want)
 		})
 	}
 }
 
-func TestFeaturesThatTheMachineLacksAreRefused(t *testing.T) {
+func TestFeaturesThatTheHostLacksAreRejected(t *testing.T) {
 	p := newPair(t)
 	loose := p.script(t, "loose", "#!/bin/sh\n")
 	if err := os.Chmod(loose, 0o777); err != nil {
@@ -237,23 +237,23 @@ func TestFeaturesThatTheMachineLacksAreRefused(t *testing.T) {
 		},
 	} {
 		for _, query := range []string{"", "?dry_run=true"} {
-			if status, answer := call(t, p.D1, http.MethodPut, tt.path+query,
-				tt.body); status != http.StatusUnprocessableEntity || !strings.Contains(answer, tt.want) {
-				t.Errorf("%s (%s): answered %d %s, want 422 with %s", name, query, status, answer, tt.want)
+			if status, response := call(t, p.D1, http.MethodPut, tt.path+query,
+				tt.body); status != http.StatusUnprocessableEntity || !strings.Contains(response, tt.want) {
+				t.Errorf("%s (%s): answered %d %s, want 422 with %s", name, query, status, response, tt.want)
 			}
 		}
 	}
-	if _, answer := call(t, p.D1, http.MethodGet, "/v1/snapshot", ""); !strings.Contains(answer, `"revision":0`) {
-		t.Errorf("something was stored: %s", answer)
+	if _, response := call(t, p.D1, http.MethodGet, "/v1/snapshot", ""); !strings.Contains(response, `"revision":0`) {
+		t.Errorf("something was stored: %s", response)
 	}
 }
 
-func TestWrongTokenIsRefused(t *testing.T) {
+func TestWrongTokenIsRejected(t *testing.T) {
 	testmark.Full(t, "httpapi.TestTokens")
 	p := newPair(t)
-	status, answer, err := p.D1.CallAs(t.Context(), "wrong", http.MethodGet, "/v1/status", "")
+	status, response, err := p.D1.CallAs(t.Context(), "wrong", http.MethodGet, "/v1/status", "")
 	if err != nil || status != http.StatusUnauthorized {
-		t.Errorf("a wrong token was answered %d: %s (%v)", status, answer, err)
+		t.Errorf("a wrong token was answered %d: %s (%v)", status, response, err)
 	}
 }
 
@@ -267,7 +267,7 @@ func (p *pair) script(t *testing.T, name, text string) string {
 	return path
 }
 
-func waitForAnswers(t *testing.T, probe *traffic.Probe) {
+func waitForResponses(t *testing.T, probe *traffic.Probe) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()

@@ -37,11 +37,11 @@ func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
 				method         string // of the failover of d1
 				active, backup *director.Director
 			}{{http.MethodPost, p.D2, p.D1}, {http.MethodDelete, p.D1, p.D2}} {
-				if status, answer := call(t, p.D1, move.method, "/v1/vrrp-instances/web/failover", ""); status >= http.StatusBadRequest {
-					t.Fatalf("%s of the failover answered %d: %s", move.method, status, answer)
+				if status, response := call(t, p.D1, move.method, "/v1/vrrp-instances/web/failover", ""); status >= http.StatusBadRequest {
+					t.Fatalf("%s of the failover answered %d: %s", move.method, status, response)
 				}
 				wantFollowed(t, move.active, move.backup)
-				wantAnswers(t, open)
+				wantResponses(t, open)
 				p.wantNewConnections(t)
 			}
 
@@ -64,9 +64,9 @@ const follower = `{"address":"192.0.2.100","port":%d,"scheduler":"rr","forwardin
 // wantNewConnections checks that both directors respond, and that no connection fails.
 func (p *pair) wantNewConnections(t *testing.T) {
 	t.Helper()
-	answers, err := traffic.Ask(t.Context(), p.Client, netip.AddrPortFrom(vip.Addr(), 80), 200)
-	if err != nil || answers["d1"] == 0 || answers["d2"] == 0 {
-		t.Errorf("%v answered: %v", answers, err)
+	responses, err := traffic.Ask(t.Context(), p.Client, netip.AddrPortFrom(vip.Addr(), 80), 200)
+	if err != nil || responses["d1"] == 0 || responses["d2"] == 0 {
+		t.Errorf("%v answered: %v", responses, err)
 	}
 }
 

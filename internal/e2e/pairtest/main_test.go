@@ -53,19 +53,19 @@ scripts {
 // put sends a spec that must be accepted.
 func put(t *testing.T, d *director.Director, path, body string) {
 	t.Helper()
-	if status, answer := call(t, d, http.MethodPut, path, body); status != http.StatusCreated &&
+	if status, response := call(t, d, http.MethodPut, path, body); status != http.StatusCreated &&
 		status != http.StatusOK {
-		t.Fatalf("%s: PUT %s answered %d: %s", d.Host.Name(), path, status, answer)
+		t.Fatalf("%s: PUT %s answered %d: %s", d.Host.Name(), path, status, response)
 	}
 }
 
-func call(t *testing.T, d *director.Director, method, path, body string) (status int, answer string) {
+func call(t *testing.T, d *director.Director, method, path, body string) (status int, response string) {
 	t.Helper()
-	status, answer, err := d.Call(t.Context(), method, path, body)
+	status, response, err := d.Call(t.Context(), method, path, body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return status, answer
+	return status, response
 }
 
 // configure configures the service and the virtual router on both directors. d1 has the higher priority.

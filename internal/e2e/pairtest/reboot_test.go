@@ -140,7 +140,7 @@ func TestRebootingEachDirectorBreaksNoConnection(t *testing.T) {
 	p.shutDown(t, p.D1)
 
 	for _, c := range busy {
-		wantAnswers(t, c)
+		wantResponses(t, c)
 	}
 	for _, conn := range idle {
 		if err := traffic.Echo(conn); err != nil {

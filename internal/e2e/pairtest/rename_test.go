@@ -11,7 +11,7 @@ import (
 )
 
 // A rename does not affect the kernel, other routers or clients.
-func TestNamesChangeBesideConnections(t *testing.T) {
+func TestRenamesKeepConnections(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	for _, rs := range p.Servers {
@@ -31,15 +31,15 @@ func TestNamesChangeBesideConnections(t *testing.T) {
 			"/v1/virtual-servers/echo/rename?to=reply", "/v1/vrrp-instances/web/rename?to=outside",
 			"/v1/virtual-servers/reply/rename?to=echo", "/v1/vrrp-instances/outside/rename?to=web",
 		} {
-			if status, answer := call(t, p.D1, http.MethodPost, path, ""); status != http.StatusOK {
-				t.Fatalf("POST %s answered %d: %s", path, status, answer)
+			if status, response := call(t, p.D1, http.MethodPost, path, ""); status != http.StatusOK {
+				t.Fatalf("POST %s answered %d: %s", path, status, response)
 			}
 			if now := table(t, p.D1); now != before || !holds(t, p.D1) {
 				t.Fatalf("after %s it has the VIP: %t, and the table\n%s", path, holds(t, p.D1), now)
 			}
 		}
 	}
-	wantAnswers(t, clients)
+	wantResponses(t, clients)
 	if _, is := call(t, p.D1, http.MethodGet, "/v1/vrrp-instances/web", ""); !strings.Contains(is, `"became_active":1,`) {
 		t.Errorf("the instance left its role: %s", is)
 	}

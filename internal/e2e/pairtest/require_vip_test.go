@@ -94,8 +94,8 @@ func TestServerThatLosesTheVIPFailsOnBothDirectors(t *testing.T) {
 			want("no response on the VIP", "rs1")
 			if name == "dr" {
 				file := filepath.Join(p.Agent.Dir, "d1", "agent.hcl")
-				if said := shell(t, p.D1.Host, p.Agent.Binary+" doctor --config "+file+" || true"); !strings.Contains(said, "ip address add 192.0.2.100/32") {
-					t.Errorf("doctor does not print the fix:\n%s", said)
+				if output := shell(t, p.D1.Host, p.Agent.Binary+" doctor --config "+file+" || true"); !strings.Contains(output, "ip address add 192.0.2.100/32") {
+					t.Errorf("doctor does not print the fix:\n%s", output)
 				}
 			}
 			for _, s := range test.services {

@@ -46,7 +46,7 @@ func syncDaemon(t *testing.T, d *director.Director) string {
 
 // The master sync daemon runs where the instance is active, and moves in a failover. A restart of the agent changes no
 // setting. "lvs-agent release" restores what a dead agent has changed.
-func TestSettingsFollowTheRoleAndArePutBack(t *testing.T) {
+func TestSettingsFollowTheVRRPStateAndAreRestored(t *testing.T) {
 	testmark.Long(t)
 	p := newPair(t)
 	p.configure(t, "")
@@ -78,9 +78,9 @@ func TestSettingsFollowTheRoleAndArePutBack(t *testing.T) {
 		t.Errorf("the restart changed (-before +after):\n%s", diff)
 	}
 
-	if status, answer := call(t, p.D1, http.MethodPost, "/v1/vrrp-instances/web/failover",
+	if status, response := call(t, p.D1, http.MethodPost, "/v1/vrrp-instances/web/failover",
 		""); status != http.StatusOK {
-		t.Fatalf("failover answered %d: %s", status, answer)
+		t.Fatalf("failover answered %d: %s", status, response)
 	}
 	follow("after the failover", p.D2, p.D1)
 

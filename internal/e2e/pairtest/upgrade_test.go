@@ -57,7 +57,7 @@ func TestUpgradeChangesNothingInTheKernel(t *testing.T) {
 	if p.D1.PID() == pid {
 		t.Error("the upgrade left the same process running")
 	}
-	wantAnswers(t, clients)
+	wantResponses(t, clients)
 	clients.Close()
 	lab.Eventually(t, "the server is drained and gone", func() bool {
 		return !strings.Contains(table(t, p.D1), "192.0.2.22:7")
