@@ -93,7 +93,7 @@ func TestDirectorsThatAreRealServersKeepTheirClients(t *testing.T) {
 			b.client.Reset()
 			shell(t, b.machine(event.on), event.script)
 			b.waitForActive(t, event.active)
-			b.wantAnswers(t, event.name)
+			b.wantResponses(t, event.name)
 			t.Logf("longest time between two answers: %s; %d requests failed", b.client.Gap(), b.client.Failures())
 			b.wantServedBy(t, "d1", "d2")
 		})

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// followDoctor does what doctor says of systemd-networkd, which then leaves the virtual address alone.
+// followDoctor applies doctor's fix, which keeps systemd-networkd from removing the VIP.
 func (p *pair) followDoctor(t *testing.T) {
 	t.Helper()
 	examine := func() (r doctor.Report) {

@@ -22,7 +22,7 @@ const (
 	migrationExample = "../../../examples/migrate-from-keepalived"
 )
 
-// migration is a pair of directors with Debian's keepalived, and a machine with Terraform from which they are taken over.
+// migration is a pair of directors with Debian's keepalived, and the Terraform host that migrates them.
 type migration struct {
 	*pair
 	guide
@@ -31,7 +31,7 @@ type migration struct {
 	tables map[*machine.Machine]string
 }
 
-// The test runs the commands of the guide, line by line, while clients ask all the time and hold connections open: from
+// The test runs the commands of the guide, line by line, while clients send requests and hold connections open: from
 // keepalived to agents, and back.
 func TestMigrationFromKeepalivedBreaksNothing(t *testing.T) {
 	testmark.Long(t)
@@ -121,17 +121,17 @@ func (m *migration) waitForSync(t *testing.T, d *machine.Machine) {
 	})
 }
 
-// openConnection matches one of those that stay open in ipvsadm's list. Those of the client that asks are there, too.
+// openConnection matches a long-lived connection in ipvsadm's list, which also contains the probe's short ones.
 var openConnection = regexp.MustCompile(`ESTABLISHED.* 192\.0\.2\.100:(7|5672) `)
 
-// waitForHolder waits until one director alone has the address.
+// waitForHolder waits until only one director has the address.
 func (m *migration) waitForHolder(t *testing.T, name string) {
 	t.Helper()
 	m.eventually(t, "the address is on "+name+" alone", func() bool { return slices.Equal(m.holders(t), []string{name}) })
 }
 
-// wantAnswers checks that no connection has broken, that all are answered, and that no client had to wait.
-func (m *migration) wantAnswers(t *testing.T, when string) {
+// wantResponses checks that no connection has broken, that all get responses, and that no client had to wait.
+func (m *migration) wantResponses(t *testing.T, when string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
 	defer cancel()
@@ -153,7 +153,7 @@ func (m *migration) wantAllAsBefore(t *testing.T) {
 	for _, d := range m.running {
 		m.eventually(t, d.Name()+" has keepalived's table", func() bool { return sortedTable(t, d) == m.tables[d] })
 	}
-	m.wantAnswers(t, "at the end")
+	m.wantResponses(t, "at the end")
 }
 
 // wantAfterReboot reboots d2, and checks that the one service runs after that and the other does not.
@@ -187,7 +187,7 @@ func (m *migration) follow(t *testing.T, steps []guideStep) {
 			took := time.Since(began)
 			// A check takes two seconds, and covers all commands since the previous check.
 			if c.prompt != "$" || strings.Contains(c.line, "terraform apply") {
-				m.wantAnswers(t, c.line)
+				m.wantResponses(t, c.line)
 			}
 			t.Logf("%5.1f s, longest gap so far %4d ms: %s %s", took.Seconds(), m.client.Gap().Milliseconds(), c.prompt, c.line)
 		}

@@ -41,7 +41,7 @@ func TestOneApplyCreatesAServingPairAndAnotherReplacesAHost(t *testing.T) {
 	p.running = []*machine.Machine{p.d1, p.d2}
 	p.client = traffic.NewProbe(client, netip.AddrPortFrom(virtualAddress, 80), 100*time.Millisecond)
 	lab.Background(t, p.client.Run)
-	p.waitForAnswersFrom(t, "d1")
+	p.waitForResponsesFrom(t, "d1")
 	t.Logf("from nothing to a served client: %s", time.Since(began).Round(time.Second))
 	cloud.terraform(t, "plan", "-detailed-exitcode")
 	for _, m := range p.running {
@@ -66,7 +66,7 @@ func TestOneApplyCreatesAServingPairAndAnotherReplacesAHost(t *testing.T) {
 
 	cloud.renew(t, p.d2)
 	shell(t, p.d1, "netplan apply")
-	p.waitForAnswersFrom(t, "d1")
+	p.waitForResponsesFrom(t, "d1")
 	p.waitUntilWell(t)
 
 	shell(t, p.d2, "systemctl stop haproxy")

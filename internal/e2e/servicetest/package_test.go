@@ -17,18 +17,18 @@ import (
 
 // builtPackage returns the agent's Debian package, made by `make packages`.
 var builtPackage = sync.OnceValues(func() (string, error) {
-	const folder = "bin/servicetest/packages"
+	const dir = "bin/servicetest/packages"
 	// #nosec G204 -- the words are the test's own
-	cmd := exec.Command("make", "-C", "../../..", "packages", "PACKAGES="+folder, "PACKAGE_ARCHS="+runtime.GOARCH,
+	cmd := exec.Command("make", "-C", "../../..", "packages", "PACKAGES="+dir, "PACKAGE_ARCHS="+runtime.GOARCH,
 		"PACKAGE_FORMATS=deb", "PACKAGE_VERSION=1.0.0")
 	cmd.Env = append(os.Environ(), "MAKEFLAGS=") // not those of a make that runs the tests
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("make the package: %w\n%s", err, output)
 	}
-	return filepath.Abs(filepath.Join("../../..", folder, fmt.Sprintf("lvs-agent_1.0.0_%s.deb", runtime.GOARCH)))
+	return filepath.Abs(filepath.Join("../../..", dir, fmt.Sprintf("lvs-agent_1.0.0_%s.deb", runtime.GOARCH)))
 })
 
-// packageWith returns the agent's package in that version. Its preinst has another text in the place of old.
+// packageWith builds the agent's package with a version, and replaces old with text in its preinst.
 func packageWith(t *testing.T, version, old, text string) (path string) {
 	t.Helper()
 	built, err := builtPackage()
@@ -95,8 +95,8 @@ func (p *pair) installUnderPolicy(t *testing.T) {
 	}
 }
 
-// refuseOlderPackage tries to downgrade to an agent that does not know the layout of the state.
-func (p *pair) refuseOlderPackage(t *testing.T) {
+// rejectOlderPackage tries to downgrade to an agent that does not know the layout of the state.
+func (p *pair) rejectOlderPackage(t *testing.T) {
 	installFile(t, p.d1, packageWith(t, "0.9.0", "newest=", "newest=0 # "), "/root/older.deb", 0o644)
 	output := shell(t, p.d1, `
 		before=$(systemctl show --property=MainPID --value lvs-agent)

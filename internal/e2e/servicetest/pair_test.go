@@ -44,9 +44,9 @@ func TestClientsAreServedThroughMaintenanceAndAPowerCut(t *testing.T) {
 
 	var gaps strings.Builder
 	for _, event := range []struct {
-		name    string
-		happens func(*testing.T)
-		want    outcome
+		name   string
+		action func(*testing.T)
+		want   outcome
 	}{
 		{"package in the place of the released version", p.upgradePackage("1.0.0"), stays},
 		// The interface loses its own address for a second or two on a slow host. The director stays active for three
@@ -60,7 +60,7 @@ func TestClientsAreServedThroughMaintenanceAndAPowerCut(t *testing.T) {
 		{"IPVS timeouts", p.setTimeouts, stays},
 		{"package under a policy that forbids restarts", p.installUnderPolicy, stays},
 		{"package of the next version", p.upgradePackage("1.1.0"), stays},
-		{"package of an agent that does not know the state", p.refuseOlderPackage, stays},
+		{"package of an agent that does not know the state", p.rejectOlderPackage, stays},
 		{"an advertisement interval of 200 ms", func(t *testing.T) { p.advertise(t, "200ms") }, stays},
 		{"restart", d1("systemctl restart lvs-agent"), returns},
 		{"upgrade", d1(takeOver("lvs-agent upgrade")), stays},
@@ -79,7 +79,7 @@ func TestClientsAreServedThroughMaintenanceAndAPowerCut(t *testing.T) {
 			if err := p.client.WaitForAnswers(ctx, 1); err != nil {
 				t.Fatal(err)
 			}
-			event.happens(t)
+			event.action(t)
 			p.waitForActive(t, event.want.active)
 			gap := p.client.Gap()
 			fmt.Fprintf(&gaps, "%-45s %5d ms\n", event.name, gap.Milliseconds())

@@ -94,7 +94,7 @@ func newProxyPair(t *testing.T, proxy string) *proxyPair {
 		g.run(t, c)
 	}
 	lab.Background(t, p.client.Run)
-	p.waitForAnswersFrom(t, "d1")
+	p.waitForResponsesFrom(t, "d1")
 	p.undisturbed(t, "a typo", func() {
 		for _, c := range steps[1].commands {
 			g.run(t, c)
@@ -112,10 +112,10 @@ func (p *proxyPair) failProxy(t *testing.T) {
 	} {
 		p.client.Reset()
 		shell(t, p.d1, fmt.Sprintf(e.cause, p.proxy))
-		p.waitForAnswersFrom(t, "d2")
+		p.waitForResponsesFrom(t, "d2")
 		p.report(t, e.name, p.d2, "not redundant: proxy")
 		shell(t, p.d1, fmt.Sprintf(e.repair, p.proxy))
-		p.waitForAnswersFrom(t, "d1")
+		p.waitForResponsesFrom(t, "d1")
 	}
 }
 
@@ -129,10 +129,10 @@ func (p *proxyPair) reboot(t *testing.T, m *machine.Machine, other string) {
 	if err := m.WaitBooted(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if answers := p.client.Answers(); answers[other] == 0 {
-		t.Errorf("%s did not serve while %s rebooted: %v", other, m.Name(), answers)
+	if responses := p.client.Answers(); responses[other] == 0 {
+		t.Errorf("%s did not serve while %s rebooted: %v", other, m.Name(), responses)
 	}
-	p.waitForAnswersFrom(t, "d1")
+	p.waitForResponsesFrom(t, "d1")
 	p.report(t, "reboot of "+m.Name(), p.d1, "all is well")
 }
 
@@ -141,8 +141,8 @@ func (p *proxyPair) undisturbed(t *testing.T, name string, event func()) {
 	t.Helper()
 	p.client.Reset()
 	event()
-	if answers := p.client.Answers(); answers["d1"] == 0 || answers["d2"] > 0 {
-		t.Errorf("%s: the responses came from %v, want only d1", name, answers)
+	if responses := p.client.Answers(); responses["d1"] == 0 || responses["d2"] > 0 {
+		t.Errorf("%s: the responses came from %v, want only d1", name, responses)
 	}
 	p.report(t, name, p.d1, "all is well")
 }
@@ -163,8 +163,8 @@ func (p *proxyPair) report(t *testing.T, event string, on *machine.Machine, want
 	t.Logf("%s, %s: longest gap %d ms (%s)", p.proxy, event, gap.Milliseconds(), status)
 }
 
-// waitForAnswersFrom waits until only one host has the VIP, and responds on it.
-func (p *proxyPair) waitForAnswersFrom(t *testing.T, name string) {
+// waitForResponsesFrom waits until only one host has the VIP, and responds on it.
+func (p *proxyPair) waitForResponsesFrom(t *testing.T, name string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
 	defer cancel()
@@ -212,5 +212,5 @@ vrrp_instance proxy {
 END
 systemctl enable --now keepalived`, p.proxy, 150-50*i))
 	}
-	p.waitForAnswersFrom(t, "d1")
+	p.waitForResponsesFrom(t, "d1")
 }

@@ -66,13 +66,13 @@ func TestScriptsInTheService(t *testing.T) {
 	}
 	call := func(words ...string) string {
 		t.Helper()
-		answer, err := m.Output(t.Context(),
+		response, err := m.Output(t.Context(),
 			append([]string{"curl", "--silent", "--show-error", "--unix-socket", "/run/lvs-agent/agent.sock"},
 				words...)...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return answer
+		return response
 	}
 	shell(t, m, scriptsSetup)
 	const denied = ` (run as lvs-check, without capabilities; ` +
