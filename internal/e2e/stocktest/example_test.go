@@ -68,8 +68,8 @@ func (w workspace) must(t *testing.T, arguments ...string) {
 	}
 }
 
-// ask sends a request on each connection, and counts the responses of each server.
-func ask(connections []net.Conn) map[string]int {
+// countResponses sends a request on each connection, and counts the responses of each server.
+func countResponses(connections []net.Conn) map[string]int {
 	servers, deadline := map[string]int{}, time.Now().Add(time.Minute)
 	for _, conn := range connections {
 		_ = conn.SetDeadline(deadline)
@@ -90,8 +90,8 @@ func TestExampleKeepsConnectionsToNginx(t *testing.T) {
 		t.Fatalf("the plan after the apply has changes (%v):\n%s", err, plan)
 	}
 	for _, d := range s.Directors {
-		if said, err := s.command(t, d, "doctor"); err != nil {
-			t.Errorf("%v\n%s", err, said)
+		if output, err := s.command(t, d, "doctor"); err != nil {
+			t.Errorf("%v\n%s", err, output)
 		}
 	}
 
@@ -109,7 +109,7 @@ func TestExampleKeepsConnectionsToNginx(t *testing.T) {
 	}
 	wantAll := func(when string) {
 		t.Helper()
-		servers := ask(connections)
+		servers := countResponses(connections)
 		first, second := servers[s.remote[0].Name()], servers[s.remote[1].Name()]
 		if t.Logf("%s: %d of %d connections work", when, first+second, total); first+second != total || min(first, second) < total/4 {
 			t.Fatalf("the responses are from %v", servers)

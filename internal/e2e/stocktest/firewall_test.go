@@ -48,8 +48,8 @@ func TestStatusReportsAForwardChainThatDropsResponses(t *testing.T) {
 	const closed = "table inet closed { chain forward { type filter hook forward priority 0; policy drop; }; }"
 	run(t, s.D2.Host, "nft", closed)
 	want(serving.OK, serving.NotForwarded)
-	if said, err := s.command(t, s.D1, "failover", "web"); err == nil {
-		t.Errorf("failover moved the VIP to a director that drops the responses:\n%s", said)
+	if output, err := s.command(t, s.D1, "failover", "web"); err == nil {
+		t.Errorf("failover moved the VIP to a director that drops the responses:\n%s", output)
 	}
 	run(t, s.D2.Host, "nft", "delete table inet closed")
 	want(serving.OK, serving.OK)
@@ -58,8 +58,8 @@ func TestStatusReportsAForwardChainThatDropsResponses(t *testing.T) {
 	s.D2.MustCall(t, http.MethodPost, failover, "") // so that d1 cannot yield
 	run(t, s.D1.Host, "nft", closed)
 	want(serving.NotForwarded, serving.NotForwarded)
-	if said, err := s.command(t, s.D2, "status", "--check"); err == nil || !strings.Contains(said+err.Error(), "chain inet closed forward") {
-		t.Errorf("status does not name the chain (%v):\n%s", err, said)
+	if output, err := s.command(t, s.D2, "status", "--check"); err == nil || !strings.Contains(output+err.Error(), "chain inet closed forward") {
+		t.Errorf("status does not name the chain (%v):\n%s", err, output)
 	}
 	s.D2.MustCall(t, http.MethodDelete, failover, "")
 	want(serving.OK, serving.NotForwarded)

@@ -135,8 +135,8 @@ func wantActive(t *testing.T, active, backup *director.Director, vips ...netip.A
 	for _, address := range vips {
 		eventually(t, fmt.Sprintf("only %s has %s", active.Host.Name(), address), func() bool {
 			here, _ := active.Host.Has(address)
-			there, _ := backup.Host.Has(address)
-			return here && !there
+			exists, _ := backup.Host.Has(address)
+			return here && !exists
 		})
 	}
 }

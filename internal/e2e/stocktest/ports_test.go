@@ -61,8 +61,8 @@ func TestAdditionalPortsShareServersAndPersistence(t *testing.T) {
 		}
 		return n == uint64(len(links))
 	})
-	if said, _ := s.command(t, s.D1, "status"); !strings.Contains(said, "also ports 30000-31000") {
-		t.Errorf("status omits the ports:\n%s", said)
+	if output, _ := s.command(t, s.D1, "status"); !strings.Contains(output, "also ports 30000-31000") {
+		t.Errorf("status omits the ports:\n%s", output)
 	}
 	failBack := s.failOver(t, vip, vip6)
 	talk(t, "after a failover", 1, links...)
@@ -75,8 +75,8 @@ func TestAdditionalPortsShareServersAndPersistence(t *testing.T) {
 		return err == nil
 	})
 
-	status, answer, err := s.D1.Call(t.Context(), http.MethodPut, "/v1/virtual-servers/other", `{"address":"192.0.2.100","port":30001,"forwarding_method":"dr"}`)
-	if err != nil || status != http.StatusConflict || !strings.Contains(answer, "port 30001 of 192.0.2.100 also belongs to") {
-		t.Errorf("a service within the range got %d %s (%v)", status, answer, err)
+	status, response, err := s.D1.Call(t.Context(), http.MethodPut, "/v1/virtual-servers/other", `{"address":"192.0.2.100","port":30001,"forwarding_method":"dr"}`)
+	if err != nil || status != http.StatusConflict || !strings.Contains(response, "port 30001 of 192.0.2.100 also belongs to") {
+		t.Errorf("a service within the range got %d %s (%v)", status, response, err)
 	}
 }

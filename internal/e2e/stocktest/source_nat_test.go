@@ -203,12 +203,12 @@ func TestStatusReportsWhatStopsSourceNAT(t *testing.T) {
 		eventually(t, "the status says: "+reason, func() bool {
 			return strings.Contains(statusOf(t, s.D1).VirtualServers["echo"].NotForwarded, reason)
 		})
-		if said, err := s.command(t, s.D1, "status", "--check"); err == nil || !strings.Contains(said+err.Error(), "not served") {
-			t.Errorf("%s, and status --check returns %v:\n%s", reason, err, said)
+		if output, err := s.command(t, s.D1, "status", "--check"); err == nil || !strings.Contains(output+err.Error(), "not served") {
+			t.Errorf("%s, and status --check returns %v:\n%s", reason, err, output)
 		}
 		repair()
-		if said, _ := s.command(t, s.D1, "status"); !strings.Contains(said, "source NAT from 192.0.2.100") {
-			t.Errorf("status omits the source address:\n%s", said)
+		if output, _ := s.command(t, s.D1, "status"); !strings.Contains(output, "source NAT from 192.0.2.100") {
+			t.Errorf("status omits the source address:\n%s", output)
 		}
 		if problem := statusOf(t, s.D1).VirtualServers["echo"].NotForwarded; problem != "" {
 			t.Fatalf("after the repair: %s", problem)
