@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-func TestCertificateIsGoodForItsAddressesAlone(t *testing.T) {
+func TestCertificateIsValidOnlyForItsAddresses(t *testing.T) {
 	t.Parallel()
 	ca, err := lab.NewCA(t.TempDir())
 	if err != nil {

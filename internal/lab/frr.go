@@ -34,8 +34,8 @@ func FRRVersion() (string, error) {
 	}
 	cmd := exec.Command(root.file("usr/lib/frr/zebra"), "--version")
 	cmd.Env = root.environment("frr")
-	said, err := cmd.Output()
-	return string(said), err
+	output, err := cmd.Output()
+	return string(output), err
 }
 
 // StartFRR starts zebra and the given daemons with a configuration. They run until ctx is canceled.

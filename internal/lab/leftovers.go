@@ -23,8 +23,8 @@ func networkName(pid, n int) string {
 	return fmt.Sprintf("%s-%d-%d", networkPrefix, pid, n)
 }
 
-// networkFolder returns the path of a network's directory.
-func networkFolder(network string) string { return filepath.Join("/run", network) }
+// networkDir returns the path of a network's directory.
+func networkDir(network string) string { return filepath.Join("/run", network) }
 
 // networkOf returns a namespace's network and the PID of its creator. ok is false if the lab did not create it.
 func networkOf(namespace string) (network string, pid int, ok bool) {
@@ -43,7 +43,7 @@ func networkOf(namespace string) (network string, pid int, ok bool) {
 // removeLeftovers removes the networks of dead processes on a best-effort basis.
 func removeLeftovers() {
 	for _, name := range namespacesMadeBy(func(pid int) bool { return errors.Is(unix.Kill(pid, 0), unix.ESRCH) }) {
-		endNamespace(name)
+		destroyNamespace(name)
 	}
 }
 
@@ -55,7 +55,7 @@ func removeNetworksOf(pid int) {
 			return
 		}
 		for _, name := range names {
-			endNamespace(name)
+			destroyNamespace(name)
 		}
 	}
 }
@@ -70,12 +70,12 @@ func namespacesMadeBy(wanted func(pid int) bool) (names []string) {
 	return names
 }
 
-// endNamespace kills the processes in a namespace, and removes the namespace and its network's directory.
-func endNamespace(name string) {
+// destroyNamespace kills the processes in a namespace, and removes the namespace and its network's directory.
+func destroyNamespace(name string) {
 	_ = killProcessesIn(name)
 	_ = removeNamespace(name)
 	if network, _, ok := networkOf(name); ok {
-		_ = os.RemoveAll(networkFolder(network))
+		_ = os.RemoveAll(networkDir(network))
 	}
 }
 

@@ -76,7 +76,7 @@ func (n *Network) addBridge() error {
 
 // Dir returns a directory for the files of programs on the network's hosts. Only root can access it, and it is removed with
 // the network.
-func (n *Network) Dir() string { return networkFolder(n.name) }
+func (n *Network) Dir() string { return networkDir(n.name) }
 
 // AddHost plugs a new host into the switch. Its interface is eth0 and has the addresses. The name is
 // unique in the network and has at most 13 characters.

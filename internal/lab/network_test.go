@@ -69,7 +69,7 @@ func listen(t *testing.T, on *lab.Host, address string) {
 	t.Cleanup(func() { _ = l.Close() })
 }
 
-func TestHostsReachEachOtherAtOnce(t *testing.T) {
+func TestHostsReachEachOtherImmediately(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	a := n.Host(t, "a", "192.0.2.1/24", "2001:db8::1/64")
@@ -100,7 +100,7 @@ func TestNetworksAreApart(t *testing.T) {
 	mustReach(t, a, "192.0.2.2:80")
 }
 
-func TestDisconnectedHostIsAloneUntilRestored(t *testing.T) {
+func TestDisconnectedHostIsIsolatedUntilRestored(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		disconnect  func(*lab.Host) error
@@ -138,7 +138,7 @@ func TestDisconnectedHostIsAloneUntilRestored(t *testing.T) {
 	}
 }
 
-func TestRealServerDoesNotAnswerARPForTheVirtualAddress(t *testing.T) {
+func TestRealServerIgnoresARPForTheVIP(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	client := n.Host(t, "client", "192.0.2.1/24")
@@ -151,7 +151,7 @@ func TestRealServerDoesNotAnswerARPForTheVirtualAddress(t *testing.T) {
 	mustNotReach(t, client, "192.0.2.100:80")
 }
 
-func TestCommandIsItsOwnProcessAndEndsWithTheContext(t *testing.T) {
+func TestCommandHasNoWrapperAndIsKilledOnCancel(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "a")
 	ctx, cancel := context.WithCancel(shortContext(t))
@@ -212,7 +212,7 @@ func TestDoKeepsTheNamespaceOfItsCaller(t *testing.T) {
 	}
 }
 
-func TestSysctlsOfTheMachineAreRefused(t *testing.T) {
+func TestGlobalSysctlsAreRejected(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "a")
 	if err := h.SetSysctl("kernel.hostname", "other"); err == nil {
@@ -271,7 +271,7 @@ func TestCloseLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestNetworkEndsWithItsContext(t *testing.T) {
+func TestNetworkIsRemovedOnCancel(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	n, err := lab.NewNetwork(ctx)

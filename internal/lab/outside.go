@@ -114,10 +114,10 @@ func (h *Host) runOutside(ctx context.Context, dir string, env []string, output 
 	if err := gob.NewEncoder(stream).Encode(outsideProgram{Dir: dir, Env: env, Argv: argv, Host: id}); err != nil {
 		return fmt.Errorf("run %s outside: %w", argv[0], err)
 	}
-	answers := gob.NewDecoder(stream)
+	responses := gob.NewDecoder(stream)
 	for {
 		var n outsideMessage
-		switch err := answers.Decode(&n); {
+		switch err := responses.Decode(&n); {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err != nil:
@@ -214,11 +214,11 @@ func serveOutside(ctx context.Context, line io.ReadWriteCloser) {
 		go func() {
 			defer func() { _ = stream.Close() }()
 			var e outsideProgram
-			answers := gob.NewEncoder(stream)
+			responses := gob.NewEncoder(stream)
 			if err := gob.NewDecoder(stream).Decode(&e); err != nil {
 				return
 			}
-			_ = answers.Encode(e.run(ctx, stream, &outputSender{answers}, session))
+			_ = responses.Encode(e.run(ctx, stream, &outputSender{responses}, session))
 		}()
 	}
 }
@@ -261,8 +261,8 @@ func (e outsideProgram) run(ctx context.Context, stream io.Reader, text io.Write
 }
 
 // outputSender sends the output of a program. It is a pointer, so that both outputs share one pipe.
-type outputSender struct{ answers *gob.Encoder }
+type outputSender struct{ responses *gob.Encoder }
 
 func (o *outputSender) Write(p []byte) (int, error) {
-	return len(p), o.answers.Encode(outsideMessage{Output: p})
+	return len(p), o.responses.Encode(outsideMessage{Output: p})
 }

@@ -14,7 +14,7 @@ const programsVariable = "LVS_LAB_PROGRAMS"
 // BuildPrograms builds the provider and the agent from the tree at root, into a subdirectory of bin/, with the given go
 // build flags. Call it in TestMain before Main: inside the guest it only finds what was built outside, because a compiler
 // there takes minutes. Without flags it also accepts programs that LVS_LAB_PROGRAMS names.
-func BuildPrograms(root, folder string, flags ...string) error {
+func BuildPrograms(root, dir string, flags ...string) error {
 	if os.Getenv(programsVariable) != "" && (len(flags) == 0 || os.Getenv(guestVariable) != "") {
 		return nil
 	}
@@ -22,7 +22,7 @@ func BuildPrograms(root, folder string, flags ...string) error {
 	if err != nil {
 		return err
 	}
-	bin := filepath.Join(root, "bin", folder)
+	bin := filepath.Join(root, "bin", dir)
 	arguments := slices.Concat([]string{"build"}, flags,
 		[]string{"-o", bin + string(filepath.Separator), ".", "./agent/cmd/lvs-agent"})
 	cmd := exec.Command("go", arguments...) // #nosec G204 -- the tests' own flags

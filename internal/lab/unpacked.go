@@ -14,13 +14,13 @@ type unpacked string
 // findUnpacked locates a development tool, or returns an error with installation instructions.
 func findUnpacked(tool, program string) (unpacked, error) {
 	self, _ := os.Getwd() // without one, the other places count
-	folders := []string{os.Getenv("LVS_LAB_" + strings.ToUpper(tool)), "/"}
+	dirs := []string{os.Getenv("LVS_LAB_" + strings.ToUpper(tool)), "/"}
 	for dir := self; dir != "/" && dir != "." && dir != ""; dir = filepath.Dir(dir) {
-		folders = append(folders, filepath.Join(dir, "bin", "tools", tool))
+		dirs = append(dirs, filepath.Join(dir, "bin", "tools", tool))
 	}
-	for _, folder := range folders {
-		if _, err := os.Stat(filepath.Join(folder, program)); folder != "" && err == nil {
-			return unpacked(folder), nil
+	for _, directory := range dirs {
+		if _, err := os.Stat(filepath.Join(directory, program)); directory != "" && err == nil {
+			return unpacked(directory), nil
 		}
 	}
 	return "", fmt.Errorf("%s is missing: make bin/tools/%s unpacks it without starting it", strings.ToUpper(tool), tool)
@@ -29,12 +29,12 @@ func findUnpacked(tool, program string) (unpacked, error) {
 func (u unpacked) file(name string) string { return filepath.Join(string(u), name) }
 
 // environment returns the variables that let programs find the package's libraries, including those in the given subdirectories.
-func (u unpacked) environment(folders ...string) []string {
+func (u unpacked) environment(dirs ...string) []string {
 	var paths []string
 	libraries, _ := filepath.Glob(u.file("usr/lib/*-linux-gnu")) // the pattern is valid
 	for _, l := range libraries {
 		paths = append(paths, l)
-		for _, f := range folders {
+		for _, f := range dirs {
 			paths = append(paths, filepath.Join(l, f))
 		}
 	}
