@@ -52,7 +52,7 @@ func useMachines(ctx context.Context, count int, command []string) (status int, 
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, network.Close()) }()
-	folder, err := os.Getwd()
+	dir, err := os.Getwd()
 	if err != nil {
 		return 0, err
 	}
@@ -68,7 +68,7 @@ func useMachines(ctx context.Context, count int, command []string) (status int, 
 		return 0, err
 	}
 	for _, m := range machines {
-		if err := m.Mount(ctx, folder, "/mnt"); err != nil {
+		if err := m.Mount(ctx, dir, "/mnt"); err != nil {
 			return 0, err
 		}
 	}
