@@ -48,7 +48,7 @@ type Director struct {
 	client *http.Client
 
 	process *exec.Cmd
-	ended   chan struct{} // closed when process exits
+	exited  chan struct{} // closed when process exits
 	err     error         // error of the process
 	// pid is the current process ID, which changes with an upgrade.
 	pid int
@@ -119,17 +119,17 @@ func (d *Director) Start(ctx context.Context) error {
 		return fmt.Errorf("start the agent of %s: %w", d.Host.Name(), err)
 	}
 	d.pid = d.process.Process.Pid
-	d.ended = make(chan struct{})
-	go func(process *exec.Cmd, ended chan struct{}) {
+	d.exited = make(chan struct{})
+	go func(process *exec.Cmd, exited chan struct{}) {
 		d.err = process.Wait()
-		close(ended)
-	}(d.process, d.ended)
+		close(exited)
+	}(d.process, d.exited)
 	for {
 		if status, _, err := d.Call(ctx, http.MethodGet, "/readyz", ""); err == nil && status == http.StatusOK {
 			return nil
 		}
 		select {
-		case <-d.ended:
+		case <-d.exited:
 			return fmt.Errorf("the agent of %s ended: %w\n%s", d.Host.Name(), d.err, d.Log())
 		case <-ctx.Done():
 			return errors.Join(fmt.Errorf("the agent of %s is not ready: %w\n%s", d.Host.Name(), context.Cause(ctx),
@@ -141,19 +141,19 @@ func (d *Director) Start(ctx context.Context) error {
 
 // Upgrade replaces the running agent by a new process (lvs-agent upgrade).
 func (d *Director) Upgrade(ctx context.Context) error {
-	said, err := d.Host.Output(ctx, d.agent.Binary, "upgrade", "--config", d.configFile())
+	output, err := d.Host.Output(ctx, d.agent.Binary, "upgrade", "--config", d.configFile())
 	if err != nil {
 		return err
 	}
 	before := d.pid
-	if _, err := fmt.Sscanf(said[strings.LastIndex(said, "process"):], "process %d", &d.pid); err != nil {
-		return fmt.Errorf("upgrade the agent of %s, which said %q: %w", d.Host.Name(), said, err)
+	if _, err := fmt.Sscanf(output[strings.LastIndex(output, "process"):], "process %d", &d.pid); err != nil {
+		return fmt.Errorf("upgrade the agent of %s, which said %q: %w", d.Host.Name(), output, err)
 	}
-	return awaitEnd(ctx, before)
+	return awaitExit(ctx, before)
 }
 
-// awaitEnd waits for a process to exit.
-func awaitEnd(ctx context.Context, pid int) error {
+// awaitExit waits for a process to exit.
+func awaitExit(ctx context.Context, pid int) error {
 	for isRunning(pid) {
 		select {
 		case <-ctx.Done():
@@ -202,9 +202,9 @@ func (d *Director) signal(s syscall.Signal) error {
 	if err := send(s); err != nil && !errors.Is(err, os.ErrProcessDone) && !errors.Is(err, syscall.ESRCH) {
 		return fmt.Errorf("%s to the agent of %s: %w", s, d.Host.Name(), err)
 	}
-	<-d.ended
+	<-d.exited
 	if d.pid != d.process.Process.Pid {
-		if err := awaitEnd(context.Background(), d.pid); err != nil {
+		if err := awaitExit(context.Background(), d.pid); err != nil {
 			return err
 		}
 	}
@@ -230,7 +230,7 @@ func (d *Director) Log() string {
 }
 
 // Call sends a request to the API from the director's own host and returns the response.
-func (d *Director) Call(ctx context.Context, method, path, body string) (status int, answer string, err error) {
+func (d *Director) Call(ctx context.Context, method, path, body string) (status int, response string, err error) {
 	return d.CallAs(ctx, d.agent.Token, method, path, body)
 }
 
@@ -242,7 +242,7 @@ func (d *Director) From(h *lab.Host) *Director {
 // CallAs is Call with another token.
 func (d *Director) CallAs(ctx context.Context,
 	token, method, path, body string,
-) (status int, answer string, err error) {
+) (status int, reply string, err error) {
 	r, err := http.NewRequestWithContext(ctx, method, d.Endpoint+path, strings.NewReader(body))
 	if err != nil {
 		return 0, "", err

@@ -14,8 +14,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// Terraform is a Terraform working folder on a host, with the provider of this repository as an
-// installed one and nothing of the user's own configuration.
+// Terraform is a Terraform working directory on a host. It uses the provider built from this repository, and ignores the
+// user's CLI configuration.
 type Terraform struct {
 	host   *lab.Host
 	binary string
@@ -28,20 +28,19 @@ const providerVersion = "0.0.1"
 
 var registries = []string{"registry.terraform.io", "registry.opentofu.org"}
 
-// InstallTerraform copies the files of a configuration to a folder of its own below dir, with the folder
-// "modules" beside it if there is one, and installs the provider. The binary is terraform or tofu.
-// Variables become TF_VAR_….
+// InstallTerraform copies a configuration, and its sibling "modules" directory if there is one, into dir, and installs the
+// provider. The binary is terraform or tofu. Variables become TF_VAR_….
 func InstallTerraform(h *lab.Host, binary, provider, configuration, dir string,
 	variables map[string]string,
 ) (*Terraform, error) {
 	mirror := filepath.Join(dir, "mirror")
 	for _, registry := range registries {
-		folder := filepath.Join(mirror, registry, "lvs-director", "lvs", providerVersion, runtime.GOOS+"_"+
+		directory := filepath.Join(mirror, registry, "lvs-director", "lvs", providerVersion, runtime.GOOS+"_"+
 			runtime.GOARCH)
-		if err := os.MkdirAll(folder, 0o755); err != nil {
+		if err := os.MkdirAll(directory, 0o755); err != nil {
 			return nil, fmt.Errorf("install the provider: %w", err)
 		}
-		if err := os.Symlink(provider, filepath.Join(folder, "terraform-provider-lvs_v"+providerVersion)); err != nil {
+		if err := os.Symlink(provider, filepath.Join(directory, "terraform-provider-lvs_v"+providerVersion)); err != nil {
 			return nil, fmt.Errorf("install the provider: %w", err)
 		}
 	}
@@ -58,7 +57,7 @@ func DevelopTerraform(h *lab.Host, binary, provider, configuration, dir string,
 		fmt.Sprintf("dev_overrides {\n    \"lvs-director/lvs\" = %q\n  }", filepath.Dir(provider)), variables)
 }
 
-// newTerraform makes the working folder, whose provider comes from what the installation says.
+// newTerraform creates the working directory. installation specifies where Terraform finds the provider.
 func newTerraform(h *lab.Host, binary, configuration, dir, installation string,
 	variables map[string]string,
 ) (*Terraform, error) {
@@ -116,7 +115,7 @@ func (t *Terraform) AddTLSProvider(root string) error {
 // Dir returns the working directory, which holds the configuration and the state.
 func (t *Terraform) Dir() string { return t.dir }
 
-// Setenv sets a variable of the environment, such as the provider's LVS_TOKEN.
+// Setenv sets an environment variable, such as the provider's LVS_TOKEN.
 func (t *Terraform) Setenv(name, value string) { t.env = append(t.env, name+"="+value) }
 
 // Run runs a command, such as apply, and returns what it printed. A plan with -detailed-exitcode that
@@ -133,7 +132,7 @@ func (t *Terraform) Stream(ctx context.Context, output io.Writer, arguments ...s
 	return t.host.RunClient(ctx, t.dir, t.env, output, argv...)
 }
 
-// HasChanges plans, and tells whether anything would change.
+// HasChanges runs a plan and reports whether anything would change.
 func (t *Terraform) HasChanges(ctx context.Context) (changes bool, plan string, err error) {
 	plan, err = t.Run(ctx, "plan", "-detailed-exitcode")
 	if exit, ok := errors.AsType[interface {

@@ -42,11 +42,11 @@ func (d *Director) MustStart(t lab.TB) {
 }
 
 // MustCall is Call for a test, which fails if the request does.
-func (d *Director) MustCall(t lab.TB, method, path, body string) (answer string) {
+func (d *Director) MustCall(t lab.TB, method, path, body string) (response string) {
 	t.Helper()
-	status, answer, err := d.Call(t.Context(), method, path, body)
+	status, response, err := d.Call(t.Context(), method, path, body)
 	if err != nil || status >= http.StatusMultipleChoices {
-		t.Fatalf("%s: %s %s answered %d: %s, %v", d.Host.Name(), method, path, status, answer, err)
+		t.Fatalf("%s: %s %s answered %d: %s, %v", d.Host.Name(), method, path, status, response, err)
 	}
-	return answer
+	return response
 }
