@@ -1,5 +1,5 @@
 
-# The rest of a guest's first process: runs the command, leaves its exit status beside this file, halts.
+# The rest of a guest's first process: runs the command, writes its exit status next to this file, and halts.
 work=${0%/*}
 busybox hostname guest
 modprobe -a veth bridge
