@@ -77,7 +77,7 @@ func TestGuestLosesNothingOfALongOutput(t *testing.T) {
 	}
 }
 
-func TestGuestStreamsAndEndsWithTheContext(t *testing.T) {
+func TestGuestStreamsAndStopsOnCancel(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(soon(t))
 	defer cancel()
@@ -102,7 +102,7 @@ func TestGuestStreamsAndEndsWithTheContext(t *testing.T) {
 	}
 }
 
-func TestGuestEndsWhenNobodyReads(t *testing.T) {
+func TestGuestStopsWhenItsOutputFails(t *testing.T) {
 	t.Parallel()
 	reader, writer := io.Pipe()
 	if err := reader.Close(); err != nil {
@@ -114,7 +114,7 @@ func TestGuestEndsWhenNobodyReads(t *testing.T) {
 	}
 }
 
-func TestGuestThatDoesNotBootSaysWhy(t *testing.T) {
+func TestGuestReportsBootFailure(t *testing.T) {
 	t.Parallel()
 	_, err := lab.Guest{Memory: "4M"}.Run(soon(t), io.Discard, "true")
 	if err == nil || !strings.Contains(err.Error(), "console") {
@@ -122,7 +122,7 @@ func TestGuestThatDoesNotBootSaysWhy(t *testing.T) {
 	}
 }
 
-func TestGuestRefusesNoCommand(t *testing.T) {
+func TestGuestRequiresACommand(t *testing.T) {
 	t.Parallel()
 	if _, err := (lab.Guest{}).Run(soon(t), io.Discard); err == nil {
 		t.Error("no command was run without an error")
@@ -130,7 +130,7 @@ func TestGuestRefusesNoCommand(t *testing.T) {
 }
 
 // Each process has its own floating-point registers, which pass through ptrace.c on every context switch.
-func TestGuestProcessesComputeApartFromEachOther(t *testing.T) {
+func TestGuestProcessesHaveSeparateFloatingPointState(t *testing.T) {
 	t.Parallel()
 	var output bytes.Buffer
 	status, err := lab.Guest{}.Run(soon(t), &output, "sh", "-c", `
