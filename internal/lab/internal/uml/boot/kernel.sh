@@ -1,5 +1,5 @@
 #!/bin/sh
-# The first process of a machine whose files are the host's begins with this: it makes a machine of the bare kernel.
+# Shared start of the init script of VMs that use the host file system. It sets up the bare kernel.
 # BusyBox, being static, starts in half the time of other programs, which is what a guest spends most of its time with.
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 
@@ -20,7 +20,7 @@ ulimit -n 65536
 echo 1000000 >/proc/self/timerslack_ns
 
 # Modules are looked for under /lib/modules, where the host has its own kernel's, if any. An ordinary
-# user cannot make that folder where it is missing; modprobe can be told of another one.
+# user cannot create that directory if it is missing, but modprobe can use another one.
 modules=${LVS_MODULES:-/usr/lib/uml/modules}/$(busybox uname -r)
 if busybox mkdir -p /lib/modules 2>/dev/null && busybox mount -t tmpfs tmpfs /lib/modules; then
 	busybox ln -s "$modules" /lib/modules/
@@ -33,6 +33,6 @@ else
 	export MODPROBE_OPTIONS='-d /run/kernel'
 fi
 # The netlink family of IPVS does not load its module. The kernel loads all the others (schedulers,
-# kinds of links, tunnels) when they are first asked for.
+# kinds of links, tunnels) on first use.
 modprobe -a ip_vs
 busybox ip link set lo up
