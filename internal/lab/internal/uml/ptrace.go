@@ -77,8 +77,8 @@ func compile(ctx context.Context, library string) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, "gcc", "-O2", "-Wall", "-fno-stack-protector", "-shared", "-fPIC", "-o", object, source)
-	if says, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", cmd, err, says)
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", cmd, err, output)
 	}
 	return os.Rename(object, library)
 }
