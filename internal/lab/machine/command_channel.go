@@ -46,10 +46,10 @@ func (l *commandChannel) close() error { return l.conn.Close() }
 func (l *commandChannel) listen() {
 	lines := bufio.NewScanner(l.conn)
 	for lines.Scan() {
-		if said := strings.TrimSpace(lines.Text()); said == "up" {
+		if output := strings.TrimSpace(lines.Text()); output == "up" {
 			l.reset(false)
 		} else {
-			l.finish(said)
+			l.finish(output)
 		}
 	}
 	l.reset(true)

@@ -124,10 +124,10 @@ func (r recipe) build(ctx context.Context, dir string) error {
 	cmd.Dir = work
 	cmd.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGTERM) }
-	var says uml.TailBuffer
-	cmd.Stdout, cmd.Stderr = &says, &says
+	var output uml.TailBuffer
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("%w\n%s", err, says.String())
+		return fmt.Errorf("%w\n%s", err, output.String())
 	}
 	finished := filepath.Join(work, "finished")
 	if err := os.Mkdir(finished, 0o700); err != nil {
