@@ -24,7 +24,7 @@ func TestKernelHasWhatWasNeeded(t *testing.T) {
 	}
 }
 
-func TestGuestHasItsOwnTemporaryFolder(t *testing.T) {
+func TestGuestHasItsOwnTemporaryDirectory(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("LVS_LAB_GUEST") == "" {
 		return // the host's kernel has IPVS
@@ -77,9 +77,9 @@ func TestDirectorSpreadsConnections(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
-	answers := probe.Answers()
-	if answers["rs1"] < 8 || answers["rs2"] < 8 {
-		t.Errorf("answers %v, want as many of the one as of the other", answers)
+	responses := probe.Answers()
+	if responses["rs1"] < 8 || responses["rs2"] < 8 {
+		t.Errorf("answers %v, want as many of the one as of the other", responses)
 	}
-	t.Logf("answers %v, longest gap %v", answers, probe.Gap())
+	t.Logf("answers %v, longest gap %v", responses, probe.Gap())
 }
