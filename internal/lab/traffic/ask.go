@@ -16,19 +16,19 @@ import (
 )
 
 const (
-	// askTimeout allows TCP to retransmit packets that are lost on a busy host or during a takeover.
-	askTimeout = 20 * time.Second
-	// askers is the number of concurrent requests.
-	askers = 10
+	// requestTimeout allows TCP to retransmit packets that are lost on a busy host or during a takeover.
+	requestTimeout = 20 * time.Second
+	// concurrentRequests is the number of concurrent requests.
+	concurrentRequests = 10
 )
 
 // Ask sends n HTTP requests, each on a new connection, and returns the number of responses from each server.
 func Ask(ctx context.Context, h *lab.Host, target netip.AddrPort, n int) (map[string]int, error) {
-	client := &http.Client{Timeout: askTimeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: h.DialContext}}
+	client := &http.Client{Timeout: requestTimeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: h.DialContext}}
 	var mu sync.Mutex
-	answers := map[string]int{}
+	responses := map[string]int{}
 	requests, ctx := errgroup.WithContext(ctx)
-	requests.SetLimit(askers)
+	requests.SetLimit(concurrentRequests)
 	for i := range n {
 		requests.Go(func() error {
 			r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+target.String(), http.NoBody)
@@ -43,9 +43,9 @@ func Ask(ctx context.Context, h *lab.Host, target netip.AddrPort, n int) (map[st
 			name, err := io.ReadAll(response.Body)
 			mu.Lock()
 			defer mu.Unlock()
-			answers[strings.TrimSpace(string(name))]++
+			responses[strings.TrimSpace(string(name))]++
 			return err
 		})
 	}
-	return answers, requests.Wait()
+	return responses, requests.Wait()
 }

@@ -96,20 +96,20 @@ type Connections struct {
 	stop    context.CancelFunc
 	talking sync.WaitGroup
 
-	mu      sync.Mutex
-	failed  map[netip.AddrPort]error // by client address
-	answers []int                    // by connection; broken for one that has broken
+	mu        sync.Mutex
+	failed    map[netip.AddrPort]error // by client address
+	responses []int                    // by connection; broken for one that has broken
 }
 
 const broken = -1
 
-// answerTimeout bounds one round trip. The service may move meanwhile, and TCP retransmits.
-const answerTimeout = 30 * time.Second
+// responseTimeout bounds one round trip. The service may move meanwhile, and TCP retransmits.
+const responseTimeout = 30 * time.Second
 
 // Connect opens n connections from the host and starts sending on them. The caller must call Close.
 func Connect(ctx context.Context, h *lab.Host, to netip.AddrPort, n int) (*Connections, error) {
 	talk, stop := context.WithCancel(context.WithoutCancel(ctx))
-	c := &Connections{stop: stop, answers: make([]int, n), failed: map[netip.AddrPort]error{}}
+	c := &Connections{stop: stop, responses: make([]int, n), failed: map[netip.AddrPort]error{}}
 	for i := range n {
 		conn, err := h.DialContext(ctx, "tcp", to.String())
 		if err != nil {
@@ -123,7 +123,7 @@ func Connect(ctx context.Context, h *lab.Host, to netip.AddrPort, n int) (*Conne
 				c.mu.Lock()
 				defer c.mu.Unlock()
 				c.failed[addressOf(conn.LocalAddr())] = fmt.Errorf("connection %d: %w", i, err)
-				c.answers[i] = broken
+				c.responses[i] = broken
 			}
 		})
 	}
@@ -143,7 +143,7 @@ func (c *Connections) WaitForAnswers(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.failed) > 0 {
-		return fmt.Errorf("%d of %d connections broke: %w", len(c.failed), len(c.answers), errors.Join(slices.Collect(maps.Values(c.failed))...))
+		return fmt.Errorf("%d of %d connections broke: %w", len(c.failed), len(c.responses), errors.Join(slices.Collect(maps.Values(c.failed))...))
 	}
 	return err
 }
@@ -182,28 +182,28 @@ func (c *Connections) Broken() map[netip.AddrPort]error {
 func (c *Connections) progress() []int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Clone(c.answers)
+	return slices.Clone(c.responses)
 }
 
 func (c *Connections) talk(ctx context.Context, conn net.Conn, i int) error {
-	answers := bufio.NewReader(conn)
+	responses := bufio.NewReader(conn)
 	for n := 0; ; n++ {
-		if err := conn.SetDeadline(time.Now().Add(answerTimeout)); err != nil {
+		if err := conn.SetDeadline(time.Now().Add(responseTimeout)); err != nil {
 			return err
 		}
 		line := fmt.Sprintf("%d %d\n", i, n)
 		if _, err := io.WriteString(conn, line); err != nil {
 			return err
 		}
-		answer, err := answers.ReadString('\n')
+		response, err := responses.ReadString('\n')
 		if err != nil {
 			return err
 		}
-		if answer != line {
-			return fmt.Errorf("%q was answered %q", line, answer)
+		if response != line {
+			return fmt.Errorf("%q was answered %q", line, response)
 		}
 		c.mu.Lock()
-		c.answers[i]++
+		c.responses[i]++
 		c.mu.Unlock()
 		select {
 		case <-ctx.Done():

@@ -29,13 +29,13 @@ type Probe struct {
 	target netip.AddrPort
 	every  time.Duration
 
-	mu       sync.Mutex
-	last     time.Time // of the last response
-	gap      time.Duration
-	answers  map[string]int
-	failures int
-	latency  time.Duration // moving average over successful requests
-	changed  chan struct{} // closed at the next response
+	mu        sync.Mutex
+	last      time.Time // of the last response
+	gap       time.Duration
+	responses map[string]int
+	failures  int
+	latency   time.Duration // moving average over successful requests
+	changed   chan struct{} // closed at the next response
 }
 
 // probeTimeout is shorter than the first SYN retransmission (1 s, RFC 6298 §2), so a response proves that the service was up
@@ -45,7 +45,7 @@ const probeTimeout = 900 * time.Millisecond
 // NewProbe returns a probe that sends requests from h. The interval is also the resolution of measured gaps. A guest can
 // sustain at most 50 requests per second.
 func NewProbe(h *lab.Host, target netip.AddrPort, every time.Duration) *Probe {
-	return &Probe{host: h, target: target, every: every, answers: map[string]int{}, changed: make(chan struct{})}
+	return &Probe{host: h, target: target, every: every, responses: map[string]int{}, changed: make(chan struct{})}
 }
 
 // Run sends requests until ctx is canceled. It returns only local errors: failed requests are recorded as results.
@@ -104,7 +104,7 @@ func (p *Probe) Gap() time.Duration {
 func (p *Probe) Answers() map[string]int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return maps.Clone(p.answers)
+	return maps.Clone(p.responses)
 }
 
 // Failures returns the number of failed requests, excluding those in flight.
@@ -119,7 +119,7 @@ func (p *Probe) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.gap, p.failures = 0, 0
-	clear(p.answers)
+	clear(p.responses)
 }
 
 // WaitForAnswers waits for n more responses.
@@ -137,7 +137,7 @@ func (p *Probe) WaitForAnswers(ctx context.Context, n int) error {
 	return nil
 }
 
-func (p *Probe) answered(by string, at time.Time) {
+func (p *Probe) responded(by string, at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	// Responses can be recorded out of order.
@@ -147,7 +147,7 @@ func (p *Probe) answered(by string, at time.Time) {
 	if at.After(p.last) {
 		p.last = at
 	}
-	p.answers[by]++
+	p.responses[by]++
 	close(p.changed)
 	p.changed = make(chan struct{})
 }
@@ -160,13 +160,13 @@ func (p *Probe) failed() {
 
 func (p *Probe) request(socket int) {
 	start := time.Now()
-	by, err := ask(socket, p.target)
+	by, err := fetchName(socket, p.target)
 	if err != nil {
 		p.failed()
 		return
 	}
 	p.recordLatency(time.Since(start))
-	p.answered(by, time.Now())
+	p.responded(by, time.Now())
 }
 
 // startConnecting returns a socket whose connection is in progress.
@@ -194,8 +194,8 @@ func isUnreachable(err error) bool {
 		errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.ENETDOWN)
 }
 
-// ask sends a request on a socket that is connecting, and returns the server name in the response. It closes the socket.
-func ask(socket int, target netip.AddrPort) (name string, err error) {
+// fetchName sends a request on a socket that is connecting, and returns the server name in the response. It closes the socket.
+func fetchName(socket int, target netip.AddrPort) (name string, err error) {
 	// os.File can wait on any pollable descriptor, but package net cannot adopt a socket that is still connecting.
 	conn := os.NewFile(uintptr(socket), target.String())
 	defer func() { _ = conn.Close() }()
@@ -209,19 +209,19 @@ func ask(socket int, target netip.AddrPort) (name string, err error) {
 	if _, err := fmt.Fprintf(conn, "GET / HTTP/1.0\r\nHost: %s\r\n\r\n", target); err != nil {
 		return "", err
 	}
-	answer, err := io.ReadAll(io.LimitReader(conn, maxAnswer))
+	response, err := io.ReadAll(io.LimitReader(conn, maxResponse))
 	if err != nil {
 		return "", err
 	}
-	head, body, ok := strings.Cut(string(answer), "\r\n\r\n")
+	head, body, ok := strings.Cut(string(response), "\r\n\r\n")
 	if !ok || !strings.Contains(head, " 200 ") {
-		return "", fmt.Errorf("%s answered %q", target, answer)
+		return "", fmt.Errorf("%s answered %q", target, response)
 	}
 	return strings.TrimSpace(body), nil
 }
 
-// maxAnswer is enough bytes for the HTTP header and a host name.
-const maxAnswer = 4096
+// maxResponse is enough bytes for the HTTP header and a host name.
+const maxResponse = 4096
 
 // waitConnected waits until the connection is established or fails.
 func waitConnected(conn *os.File) error {

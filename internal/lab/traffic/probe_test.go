@@ -42,15 +42,15 @@ func TestProbeMeasuresTheGapAndNamesTheServer(t *testing.T) {
 			if gap, most := probe.Gap(), time.Since(began)+outage/2; gap < outage/2 || gap > most {
 				t.Errorf("gap of %v, want %v to %v", gap, outage/2, most)
 			}
-			answers := probe.Answers()
-			if answers["server"] < 10 || len(answers) != 1 {
-				t.Errorf("answers %v, want 10 and more of server alone", answers)
+			responses := probe.Answers()
+			if responses["server"] < 10 || len(responses) != 1 {
+				t.Errorf("answers %v, want 10 and more of server alone", responses)
 			}
 		})
 	}
 }
 
-func TestProbeCountsWhatIsNotAnswered(t *testing.T) {
+func TestProbeCountsFailedRequests(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	client := n.Host(t, "client", "192.0.2.1/24")
@@ -67,8 +67,8 @@ func TestProbeCountsWhatIsNotAnswered(t *testing.T) {
 					t.Fatalf("%d failures, want 3", probe.Failures())
 				}
 			}
-			if answers := probe.Answers(); len(answers) > 0 {
-				t.Errorf("answers %v from nobody", answers)
+			if responses := probe.Answers(); len(responses) > 0 {
+				t.Errorf("answers %v from nobody", responses)
 			}
 		})
 	}
