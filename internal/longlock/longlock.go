@@ -79,7 +79,7 @@ type Once struct {
 	done bool
 }
 
-// Do calls f if no earlier call has, and returns after that one call has ended.
+// Do calls f if no earlier call has, and returns after that one call has returned.
 func (o *Once) Do(f func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
