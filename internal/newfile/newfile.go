@@ -56,9 +56,9 @@ func Replace(path string, data []byte) (err error) {
 
 // SyncFolder syncs a directory, so that its entries survive a power failure.
 func SyncFolder(path string) error {
-	folder, err := os.Open(path)
+	dir, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(folder.Sync(), folder.Close())
+	return errors.Join(dir.Sync(), dir.Close())
 }

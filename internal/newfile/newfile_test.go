@@ -25,7 +25,7 @@ func TestCreate_FileIsPrivateAndReplacesNone(t *testing.T) {
 	}
 }
 
-func TestCreate_FailsWithoutTheFolder(t *testing.T) {
+func TestCreate_FailsWithoutTheDirectory(t *testing.T) {
 	t.Parallel()
 	if err := Create(filepath.Join(t.TempDir(), "none", "secret"), nil); !errors.Is(err, fs.ErrNotExist) {
 		t.Error(err)
