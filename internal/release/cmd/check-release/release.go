@@ -83,11 +83,11 @@ func (r *release) check(provider, agent []string, sboms bool) {
 			program, sboms)
 	}
 	for _, platform := range agent {
-		folder := fmt.Sprintf("lvs-agent_%s_%s", r.version, platform)
-		files := []string{folder + "/LICENSE", folder + "/CHANGELOG.md", folder + "/packaging/lvs-agent.service",
-			folder + "/packaging/lvs-agent-hide-keys.path", folder + "/packaging/lvs-agent-hide-keys.service",
-			folder + "/packaging/lvs-agent.sysusers"}
-		r.checkArchive(folder+".tar.gz", platform, untar, files, folder+"/lvs-agent", sboms)
+		dir := fmt.Sprintf("lvs-agent_%s_%s", r.version, platform)
+		files := []string{dir + "/LICENSE", dir + "/CHANGELOG.md", dir + "/packaging/lvs-agent.service",
+			dir + "/packaging/lvs-agent-hide-keys.path", dir + "/packaging/lvs-agent-hide-keys.service",
+			dir + "/packaging/lvs-agent.sysusers"}
+		r.checkArchive(dir+".tar.gz", platform, untar, files, dir+"/lvs-agent", sboms)
 	}
 }
 

@@ -26,10 +26,10 @@ const (
 // files returns the files of a release without errors, for this platform.
 func files(t *testing.T, program []byte) fstest.MapFS {
 	t.Helper()
-	folder := "lvs-agent_1.2.3_" + runtime.GOOS + "_" + runtime.GOARCH
+	dir := "lvs-agent_1.2.3_" + runtime.GOOS + "_" + runtime.GOARCH
 	all := fstest.MapFS{
 		zipName: {Data: zipped(t, map[string][]byte{"LICENSE": nil, "terraform-provider-lvs_v1.2.3": program})},
-		folder + ".tar.gz": {Data: tarred(t, folder, map[string][]byte{
+		dir + ".tar.gz": {Data: tarred(t, dir, map[string][]byte{
 			"LICENSE": nil, "CHANGELOG.md": nil, "packaging/lvs-agent.service": nil,
 			"packaging/lvs-agent-hide-keys.path": nil, "packaging/lvs-agent-hide-keys.service": nil,
 			"packaging/lvs-agent.sysusers": nil, "lvs-agent": program,
@@ -65,13 +65,13 @@ func zipped(t *testing.T, members map[string][]byte) []byte {
 	return out.Bytes()
 }
 
-func tarred(t *testing.T, folder string, members map[string][]byte) []byte {
+func tarred(t *testing.T, dir string, members map[string][]byte) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	packed := gzip.NewWriter(&out)
 	w := tar.NewWriter(packed)
 	for name, content := range members {
-		err := w.WriteHeader(&tar.Header{Name: folder + "/" + name, Mode: 0o755, Size: int64(len(content))})
+		err := w.WriteHeader(&tar.Header{Name: dir + "/" + name, Mode: 0o755, Size: int64(len(content))})
 		if err == nil {
 			_, err = w.Write(content)
 		}
@@ -139,7 +139,7 @@ func TestReleaseErrorsAreFound(t *testing.T) {
 	}
 }
 
-func TestFileThatIsNoProgramIsReported(t *testing.T) {
+func TestFileThatIsNotAProgramIsReported(t *testing.T) {
 	t.Parallel()
 	r, err := open(files(t, []byte("no program")), nil, []byte(manifest))
 	if err != nil {
