@@ -50,9 +50,9 @@ func (s *site) tookLonger(d, may time.Duration) bool { return d > may+2*checkInt
 
 // watch observes the site until ctx is canceled.
 func (r *checker) watch(ctx context.Context) {
-	told := map[string]string{}
+	reported := map[string]string{}
 	for ctx.Err() == nil {
-		m := observation{holders: map[netip.Addr][]string{}, answers: map[string]int{}}
+		m := observation{holders: map[netip.Addr][]string{}, responses: map[string]int{}}
 		for _, host := range []string{d1, d2, third} {
 			addresses, err := r.site.hosts[host].AllAddresses()
 			if err != nil {
@@ -64,13 +64,13 @@ func (r *checker) watch(ctx context.Context) {
 		}
 		for name, probe := range r.site.probes {
 			for n := range maps.Values(probe.Answers()) {
-				m.answers[name] += n
+				m.responses[name] += n
 			}
 		}
 		m.at = r.site.clock.Now()
 		for _, v := range virtualRouters() {
-			if on := strings.Join(m.holders[v.address.Addr()], ", "); on != told[v.name] {
-				told[v.name] = on
+			if on := strings.Join(m.holders[v.address.Addr()], ", "); on != reported[v.name] {
+				reported[v.name] = on
 				r.site.progress("%s is on %s", v.name, cmp.Or(on, "no host"))
 			}
 		}

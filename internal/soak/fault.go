@@ -10,9 +10,9 @@ import (
 
 // A fault is something that happens to a host. Each is in a file of its own, fault_NAME.go, and in the list below.
 type fault struct {
-	name  string
-	says  string // shown by ListFaults
-	hosts []string
+	name        string
+	description string // shown by ListFaults
+	hosts       []string
 	// part is the part of the host that it affects. Two faults of the same part never overlap.
 	part string
 	// least and most bound how long it lasts; both are 0 for an instantaneous fault.
@@ -83,7 +83,7 @@ func faultNames() (names []string) {
 func ListFaults() string {
 	var b strings.Builder
 	for _, f := range faults() {
-		fmt.Fprintf(&b, "  %-18s %s (%s)\n", f.name, f.says, strings.Join(f.hosts, ", "))
+		fmt.Fprintf(&b, "  %-18s %s (%s)\n", f.name, f.description, strings.Join(f.hosts, ", "))
 	}
 	return b.String()
 }

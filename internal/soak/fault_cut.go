@@ -7,9 +7,9 @@ import (
 
 func cutOff() fault {
 	return fault{
-		name: "cut", says: "the cable is pulled out: there is no carrier", hosts: []string{d1, d2, third},
+		name: "cut", description: "the cable is pulled out: there is no carrier", hosts: []string{d1, d2, third},
 		part:  "cable",
-		least: 100 * time.Millisecond, most: 6 * time.Second, effect: absent, recovers: noticing, logs: nothingLeaves(),
+		least: 100 * time.Millisecond, most: 6 * time.Second, effect: absent, recovers: linkDetectionTime, logs: nothingLeaves(),
 		begin: func(_ context.Context, s *site, host string) error { return s.hosts[host].Cut() },
 		end:   restore,
 	}
@@ -17,5 +17,5 @@ func cutOff() fault {
 
 func restore(_ context.Context, s *site, host string) error { return s.hosts[host].Restore() }
 
-// noticing is how long an agent may take to detect that an interface is back and receives traffic.
-const noticing = 300 * time.Millisecond
+// linkDetectionTime is how long an agent may take to detect that an interface is back and receives traffic.
+const linkDetectionTime = 300 * time.Millisecond

@@ -11,7 +11,7 @@ import (
 
 func diskFull() fault {
 	return fault{
-		name: "disk-full", says: "the disk with the agent's state is full", hosts: directors(), part: "disk",
+		name: "disk-full", description: "the disk with the agent's state is full", hosts: directors(), part: "disk",
 		least: time.Second, most: 8 * time.Second, logs: []string{"no space left on device", "disk"},
 		begin: func(_ context.Context, s *site, host string) error {
 			return fill(filepath.Join(s.directors[host].StateDir(), "fill"))

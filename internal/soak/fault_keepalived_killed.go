@@ -8,7 +8,7 @@ import (
 
 func keepalivedKilled() fault {
 	return fault{
-		name: "keepalived-killed", says: "keepalived dies and is started again", hosts: []string{third}, part: "agent",
+		name: "keepalived-killed", description: "keepalived dies and is started again", hosts: []string{third}, part: "agent",
 		least: 100 * time.Millisecond, most: 5 * time.Second, effect: absent, recovers: keepalivedStarts,
 		begin: func(_ context.Context, s *site, _ string) error { return s.keepalived.process.Kill() },
 		end: func(ctx context.Context, s *site, host string) error {

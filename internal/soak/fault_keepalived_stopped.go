@@ -7,7 +7,7 @@ import (
 
 func keepalivedStopped() fault {
 	return fault{
-		name: "keepalived-stopped", says: "keepalived is stopped in order and started again", hosts: []string{third},
+		name: "keepalived-stopped", description: "keepalived is stopped in order and started again", hosts: []string{third},
 		part:  "agent",
 		least: 100 * time.Millisecond, most: 5 * time.Second, effect: absent, recovers: keepalivedStarts,
 		begin: func(_ context.Context, s *site, _ string) error { return s.keepalived.process.Stop() },

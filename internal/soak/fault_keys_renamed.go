@@ -7,7 +7,7 @@ import (
 
 func keysRenamed() fault {
 	return fault{
-		name: "keys-renamed", says: "Terraform applies a configuration whose for_each has other keys for the " +
+		name: "keys-renamed", description: "Terraform applies a configuration whose for_each has other keys for the " +
 			"same servers", hosts: []string{client}, part: "terraform",
 		begin: func(ctx context.Context, s *site, _ string) error {
 			return s.terraform.change(ctx, func(w *wanted) {

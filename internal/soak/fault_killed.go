@@ -7,7 +7,7 @@ import (
 
 func killed() fault {
 	return fault{
-		name: "killed", says: "the agent dies (SIGKILL) and is started again", hosts: directors(), part: "agent",
+		name: "killed", description: "the agent dies (SIGKILL) and is started again", hosts: directors(), part: "agent",
 		least: 100 * time.Millisecond, most: 5 * time.Second, effect: absent, recovers: startup,
 		begin: func(_ context.Context, s *site, host string) error { return s.directors[host].Kill() },
 		end:   func(ctx context.Context, s *site, host string) error { return s.startAgent(ctx, host) },

@@ -4,7 +4,7 @@ import "context"
 
 func listChanged() fault {
 	return fault{
-		name: "list-changed", says: "Terraform applies a configuration whose count list gets a server at its head, " +
+		name: "list-changed", description: "Terraform applies a configuration whose count list gets a server at its head, " +
 			"or loses it", hosts: []string{client}, part: "terraform",
 		begin: func(ctx context.Context, s *site, _ string) error {
 			return s.terraform.change(ctx, func(w *wanted) {

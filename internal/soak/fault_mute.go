@@ -7,7 +7,7 @@ import (
 
 func mute() fault {
 	return fault{
-		name: "mute", says: "the host is not heard, and hears the others", hosts: []string{d1, d2, third},
+		name: "mute", description: "the host is not heard, and hears the others", hosts: []string{d1, d2, third},
 		part:  "cable",
 		least: 100 * time.Millisecond, most: 6 * time.Second, effect: absent, recovers: reannouncement,
 		begin: func(_ context.Context, s *site, host string) error { return s.hosts[host].DropSent() },

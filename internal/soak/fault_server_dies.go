@@ -7,7 +7,7 @@ import (
 
 func serverDies() fault {
 	return fault{
-		name: "dies", says: "the web server of a real server ends, and comes back", hosts: []string{rs1, rs2},
+		name: "dies", description: "the web server of a real server ends, and comes back", hosts: []string{rs1, rs2},
 		part:  "server",
 		least: 100 * time.Millisecond, most: 6 * time.Second, effect: absent, recovers: detection,
 		begin: func(_ context.Context, s *site, host string) error {

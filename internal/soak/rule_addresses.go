@@ -12,7 +12,7 @@ import (
 // addressesAreWanted checks that only the preferred router has each VIP, and that each host has its own address.
 func addressesAreWanted() rule {
 	return rule{
-		name: "addresses", says: "each virtual address is on its preferred router alone, and no host has lost " +
+		name: "addresses", description: "each virtual address is on its preferred router alone, and no host has lost " +
 			"one of its own",
 		settles: func(_ context.Context, s *site) string {
 			for name, last := range map[string]string{d1: "11", d2: "12", third: "13"} {

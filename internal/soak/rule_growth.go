@@ -20,7 +20,7 @@ type resources struct {
 func nothingGrows() rule {
 	first := map[string]resources{}
 	return rule{
-		name: "growth", says: "an agent at rest has as many descriptors, threads, goroutines and memory as at " +
+		name: "growth", description: "an agent at rest has as many descriptors, threads, goroutines and memory as at " +
 			"its first rest",
 		rests: func(ctx context.Context, s *site) (grown []string) {
 			for _, name := range directors() {

@@ -8,18 +8,18 @@ import (
 	"strings"
 )
 
-// logIsExplained: a warning or an error in an agent's log has a fault of the run as its cause.
+// logIsExplained checks that an injected fault explains every warning and error in the agents' logs.
 func logIsExplained() rule {
 	read := map[string]int{}
 	return rule{
-		name: "log", says: "every line at warn or error is explained by a fault of the round",
+		name: "log", description: "every line at warn or error is explained by a fault of the round",
 		rests: func(_ context.Context, s *site) []string {
 			explained := append(ofTheGuest(), natWarnings)
 			for _, step := range s.round {
 				explained = append(explained, step.fault().logs...)
 			}
 			var strange []string
-			said := map[string]bool{}
+			output := map[string]bool{}
 			for _, name := range directors() {
 				log := s.directors[name].Log()
 				for line := range strings.Lines(log[read[name]:]) {
@@ -27,13 +27,13 @@ func logIsExplained() rule {
 						continue
 					}
 					message := name + messagePattern.FindString(line)
-					if said[message] {
+					if output[message] {
 						continue // once is enough
 					}
 					if !slices.ContainsFunc(explained, func(pattern string) bool {
 						return regexp.MustCompile(pattern).MatchString(line)
 					}) {
-						said[message] = true
+						output[message] = true
 						strange = append(strange, fmt.Sprintf("%s: %s", name, strings.TrimSpace(line)))
 					}
 				}

@@ -14,7 +14,7 @@ func oneHolder() rule {
 	}
 	since := map[both]time.Duration{}
 	return rule{
-		name: "one holder", says: "two routers that hear each other do not both have an address for more than an " +
+		name: "one holder", description: "two routers that hear each other do not both have an address for more than an " +
 			"advertisement interval",
 		watch: func(s *site, m observation) string {
 			for _, r := range virtualRouters() {

@@ -7,14 +7,14 @@ import (
 
 // served checks that no client outage is longer than a takeover explains.
 func served() rule {
-	answers, since := map[string]int{}, map[string]time.Duration{}
+	responses, since := map[string]int{}, map[string]time.Duration{}
 	return rule{
-		name: "served", says: "no client is left without an answer for longer than a takeover takes, while a real " +
+		name: "served", description: "no client is left without an answer for longer than a takeover takes, while a real " +
 			"server is well",
 		watch: func(s *site, m observation) string {
 			for _, r := range virtualRouters() {
-				if m.answers[r.name] > answers[r.name] {
-					answers[r.name], since[r.name] = m.answers[r.name], m.at
+				if m.responses[r.name] > responses[r.name] {
+					responses[r.name], since[r.name] = m.responses[r.name], m.at
 					continue
 				}
 				steady, ok := s.steadyServer()

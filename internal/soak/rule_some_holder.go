@@ -9,7 +9,7 @@ import (
 func someHolder() rule {
 	since := map[string]time.Duration{}
 	return rule{
-		name: "some holder", says: "no address is nowhere for longer than a router that is well waits before " +
+		name: "some holder", description: "no address is nowhere for longer than a router that is well waits before " +
 			"it takes over",
 		watch: func(s *site, m observation) string {
 			for _, r := range virtualRouters() {

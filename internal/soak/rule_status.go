@@ -12,7 +12,7 @@ import (
 // statusIsWanted checks that the API reports a healthy site as healthy.
 func statusIsWanted() rule {
 	return rule{
-		name: "status", says: "the API says that all is well: roles, services, servers, and no drift",
+		name: "status", description: "the API says that all is well: roles, services, servers, and no drift",
 		settles: func(ctx context.Context, s *site) string {
 			for _, name := range directors() {
 				snapshot, err := s.directors[name].snapshot(ctx)
@@ -57,12 +57,12 @@ func statusProblem(name string, snapshot spec.Snapshot) string {
 
 // snapshot reads what the director has.
 func (d *node) snapshot(ctx context.Context) (snapshot spec.Snapshot, err error) {
-	status, answer, err := d.Call(ctx, http.MethodGet, "/v1/snapshot", "")
+	status, response, err := d.Call(ctx, http.MethodGet, "/v1/snapshot", "")
 	if err != nil {
 		return snapshot, err
 	}
 	if status != http.StatusOK {
-		return snapshot, fmt.Errorf("the snapshot of %s was answered %d: %s", d.Host.Name(), status, answer)
+		return snapshot, fmt.Errorf("the snapshot of %s was answered %d: %s", d.Host.Name(), status, response)
 	}
-	return snapshot, spec.DecodeAnswer(strings.NewReader(answer), &snapshot)
+	return snapshot, spec.DecodeAnswer(strings.NewReader(response), &snapshot)
 }

@@ -12,7 +12,7 @@ import (
 // tableIsWanted checks that the kernel's IPVS table matches the desired state from the API and Terraform.
 func tableIsWanted() rule {
 	return rule{
-		name: "table", says: "the kernel's IPVS table is what was asked for, and all real servers are in it",
+		name: "table", description: "the kernel's IPVS table is what was asked for, and all real servers are in it",
 		settles: func(ctx context.Context, s *site) string {
 			for _, name := range directors() {
 				got, err := s.directors[name].Table(ctx)

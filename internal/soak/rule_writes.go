@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// writesAreThere checks that acknowledged writes are stored, and rejected writes are not.
-func writesAreThere() rule {
+// writesPersist checks that acknowledged writes are stored, and rejected writes are not.
+func writesPersist() rule {
 	return rule{
-		name: "writes", says: "every acknowledged write is there, and no refused one",
+		name: "writes", description: "every acknowledged write is there, and no refused one",
 		settles: func(ctx context.Context, s *site) string {
 			var wrong []string
 			for _, name := range directors() {
@@ -22,7 +22,7 @@ func writesAreThere() rule {
 				got := snapshot.VirtualServers[writtenService].RealServers
 				for _, server := range slices.Sorted(maps.Keys(s.directors[name].weights)) {
 					weight := noServer
-					if object, there := got[server]; there {
+					if object, exists := got[server]; exists {
 						weight = object.Spec.Weight
 					}
 					may := s.directors[name].weights[server]

@@ -65,7 +65,7 @@ func Parse(text string) (Schedule, error) {
 	}
 	for i, round := range s {
 		slices.SortStableFunc(round, func(a, b Step) int { return int(a.At - b.At) })
-		if err := refuseOverlaps(round); err != nil {
+		if err := rejectOverlaps(round); err != nil {
 			return nil, fmt.Errorf("round %d: %w", i+1, err)
 		}
 	}
@@ -99,8 +99,8 @@ func parseStep(line string) (s Step, err error) {
 	return s, nil
 }
 
-// refuseOverlaps returns an error for two steps that would undo one another.
-func refuseOverlaps(round []Step) error {
+// rejectOverlaps returns an error for two steps that would undo one another.
+func rejectOverlaps(round []Step) error {
 	for i, a := range round {
 		for _, b := range round[:i] {
 			if overlap(a, b) {

@@ -25,7 +25,7 @@ func TestScheduleIsReadAsItIsPrinted(t *testing.T) {
 	}
 }
 
-func TestScheduleThatCannotHappenIsRefused(t *testing.T) {
+func TestInvalidScheduleIsRejected(t *testing.T) {
 	for text, want := range map[string]string{
 		"1s d1":                             "write AT HOST FAULT [FOR]",
 		"x d1 killed 1s":                    `"x" is not a time`,

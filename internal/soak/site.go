@@ -209,9 +209,9 @@ func (s *site) startAgent(ctx context.Context, name string) error {
 // configure gives a director the virtual routers and their services.
 func configure(ctx context.Context, name string, d *director.Director) error {
 	put := func(path, body string) error {
-		status, answer, err := d.Call(ctx, http.MethodPut, path, body)
+		status, response, err := d.Call(ctx, http.MethodPut, path, body)
 		if err == nil && status >= 300 {
-			err = fmt.Errorf("PUT %s of %s answered %d: %s", path, name, status, answer)
+			err = fmt.Errorf("PUT %s of %s answered %d: %s", path, name, status, response)
 		}
 		return err
 	}
@@ -226,13 +226,13 @@ func configure(ctx context.Context, name string, d *director.Director) error {
 				return err
 			}
 		}
-		beside := "" // settings for interoperating with keepalived
+		interop := "" // settings for interoperating with keepalived
 		if r.priorities[third] > 0 {
-			beside = `"checksum_compatibility":"rfc5798","garp":{"refresh":"1s"},`
+			interop = `"checksum_compatibility":"rfc5798","garp":{"refresh":"1s"},`
 		}
 		if err := put("/v1/vrrp-instances/"+r.name,
 			fmt.Sprintf(`{"virtual_router_id":%d,"version":%d,"interface":"eth0","priority":%d,%s
-			"advertisement_interval":%q,"virtual_addresses":[%s%q]}`, r.id, r.version, r.priorities[name], beside, r.interval, r.more, r.address)); err != nil {
+			"advertisement_interval":%q,"virtual_addresses":[%s%q]}`, r.id, r.version, r.priorities[name], interop, r.interval, r.more, r.address)); err != nil {
 			return err
 		}
 	}

@@ -23,7 +23,7 @@ const permanentServer = "192.0.2.21:999"
 type writer struct {
 	director *director.Director
 
-	mu sync.Mutex // held while a request is under way
+	mu sync.Mutex // held while a request is in flight
 	// weights holds each server's possible weights. There are several after a request without a response. noServer
 	// represents a deleted server.
 	weights               map[string][]int
