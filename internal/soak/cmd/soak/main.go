@@ -29,13 +29,13 @@ func main() { bench.Main("soak", run) }
 
 // settings are the flags.
 type settings struct {
-	programs soak.Programs
-	schedule soak.Schedule
-	seed     uint64
-	duration time.Duration
-	shrink   time.Duration
-	goOn     bool
-	result   string
+	programs  soak.Programs
+	schedule  soak.Schedule
+	seed      uint64
+	duration  time.Duration
+	shrink    time.Duration
+	keepGoing bool
+	result    string
 }
 
 func run(ctx context.Context) (status int, err error) {
@@ -64,7 +64,7 @@ func run(ctx context.Context) (status int, err error) {
 	switch {
 	case len(report.Findings) == 0:
 		return 0, nil
-	case len(report.Schedule) == 0, s.goOn: // broken without any fault, or by many
+	case len(report.Schedule) == 0, s.keepGoing: // broken without any fault, or by many
 		return bench.StatusMissed, nil
 	}
 	shortest := s.shortest(ctx, report)
@@ -84,7 +84,7 @@ func readFlags() (s settings, err error) {
 	flag.DurationVar(&s.duration, "duration", 10*time.Minute, "how long faults happen")
 	flag.DurationVar(&s.shrink, "shrink", 10*time.Minute, "how long to look for a shorter list of faults that "+
 		"still fails")
-	flag.BoolVar(&s.goOn, "go-on", false, "go on when a rule is broken, and look for no shorter list of faults")
+	flag.BoolVar(&s.keepGoing, "go-on", false, "go on when a rule is broken, and look for no shorter list of faults")
 	flag.StringVar(&s.result, "result", "", "run here, in this kernel, and write the report to this `file`")
 	flag.Usage = func() {
 		fmt.Fprintln(flag.CommandLine.Output(), "usage: soak [-seed N] [-duration 10m] [-faults LIST]")
@@ -118,7 +118,7 @@ func (s settings) soakHere(ctx context.Context) (err error) {
 	}
 	report, err := soak.Run(ctx, soak.Settings{
 		Programs: s.programs, Dir: dir, Output: os.Stdout, Schedule: s.schedule, Seed: s.seed, Duration: s.duration,
-		GoOn: s.goOn,
+		GoOn: s.keepGoing,
 	})
 	if err != nil {
 		return err
@@ -144,7 +144,7 @@ func (s settings) soakInGuest(ctx context.Context, output io.Writer,
 	status, err := lab.Guest{}.Run(ctx, output, self, "-result", result, "-agent", s.programs.Agent, "-provider",
 		s.programs.Provider,
 		"-terraform", s.programs.Terraform, "-faults", schedule.String(), "-seed", fmt.Sprint(s.seed), "-duration",
-		s.duration.String(), fmt.Sprintf("-go-on=%t", s.goOn))
+		s.duration.String(), fmt.Sprintf("-go-on=%t", s.keepGoing))
 	if err == nil && status != 0 {
 		err = fmt.Errorf("the run in the guest ended with exit status %d", status)
 	}
