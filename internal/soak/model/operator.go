@@ -18,8 +18,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// patience is how long an actor repeats what has to succeed. It exceeds every fault.
-const patience = 3 * time.Minute
+// retryTimeout is how long an actor repeats what has to succeed. It exceeds every fault.
+const retryTimeout = 3 * time.Minute
 
 // send sends a request, and returns its status, or 0 if there is no response.
 func (r *runner) send(ctx context.Context, d *node, as Credential, method, path, body string) int {
@@ -32,7 +32,7 @@ func succeeded(status int) bool { return status/100 == 2 }
 
 // undo deletes what is at some paths, as soon as the director can do that.
 func (r *runner) undo(ctx context.Context, d *node, paths ...string) error {
-	return eventually(ctx, patience, func() error {
+	return eventually(ctx, retryTimeout, func() error {
 		for _, path := range slices.Compact(slices.Clone(paths)) {
 			if status := r.send(ctx, d, Admin, http.MethodDelete, path, ""); !succeeded(status) && status != http.StatusNotFound {
 				return ignoredError{fmt.Errorf("DELETE %s on %s keeps failing with status %d", path, d.name, status)}

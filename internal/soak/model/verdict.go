@@ -107,7 +107,7 @@ func (r *runner) pollVerdicts(ctx context.Context, w *watch, c edit.Config, lag 
 		if err != nil || since < 0 {
 			continue // an operator notices that, too
 		}
-		if !w.pause(connectTimeout) { // for the outcomes of the requests that are under way
+		if !w.pause(connectTimeout) { // for the outcomes of the requests in flight
 			break
 		}
 		served, lost := w.outcomesSince(since)
