@@ -24,7 +24,7 @@ func (d Desired) FitAnycastAddress(name string, v AnycastAddress) Fit {
 		fit.Conflicts.add("/on_failure", "%s is an iBGP peer and %s is an eBGP peer, and a route of last resort is advertised differently to each: use withdraw, or two anycast addresses", internal, external)
 	}
 	for i, a := range v.Addresses {
-		if at := d.deafTo(v, a); at != "" {
+		if at := d.familyMismatch(v, a); at != "" {
 			fit.Conflicts.add(fmt.Sprintf("/addresses/%d", i), "%s", at)
 		}
 	}
@@ -50,9 +50,9 @@ func (d Desired) WithLocalPeers(name string, v AnycastAddress, elsewhere []strin
 	return v
 }
 
-// deafTo returns an error message if no peer accepts routes of the address's family, or "". Peers that do not exist yet are
+// familyMismatch returns an error message if no peer accepts routes of the address's family, or "". Peers that do not exist yet are
 // assumed to accept them.
-func (d Desired) deafTo(v AnycastAddress, a netip.Addr) string {
+func (d Desired) familyMismatch(v AnycastAddress, a netip.Addr) string {
 	if len(v.Peers) == 0 {
 		return ""
 	}

@@ -90,7 +90,7 @@ func TestValidateBGPPeer(t *testing.T) {
 }
 
 // The second object is rejected in either order, and the error names the first.
-func TestAnycastAddress_ExcludesWhatWouldHaveDirectorsDisagree(t *testing.T) {
+func TestAnycastAddress_RequiresConsistentScheduling(t *testing.T) {
 	t.Parallel()
 	server := netip.MustParseAddrPort("192.0.2.21:80")
 	for name, tt := range map[string]struct {

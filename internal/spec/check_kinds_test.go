@@ -90,7 +90,7 @@ func TestHealthCheck_ValidatesEachKind(t *testing.T) {
 	}
 }
 
-func TestHealthCheck_RefusesTargetsThatItCannotReach(t *testing.T) {
+func TestHealthCheck_RejectsTargetsThatItCannotReach(t *testing.T) {
 	t.Parallel()
 	port := 8080
 	service := DefaultVirtualServer()
@@ -114,7 +114,7 @@ func TestHealthCheck_RefusesTargetsThatItCannotReach(t *testing.T) {
 	}
 }
 
-func TestHealthCheck_RefusesProtocolsThatTheServiceCannotSpeak(t *testing.T) {
+func TestHealthCheck_RejectsProtocolsThatTheServiceCannotSpeak(t *testing.T) {
 	t.Parallel()
 	port := 25
 	for name, tt := range map[string]struct {
@@ -143,13 +143,13 @@ func TestHealthCheck_RefusesProtocolsThatTheServiceCannotSpeak(t *testing.T) {
 			t.Errorf("%s of a server (-want +got):\n%s", name, diff)
 		}
 		var got FieldErrors
-		service.speaks(&got, "/protocol", &tt.check)
+		service.validateProtocol(&got, "/protocol", &tt.check)
 		if diff := cmp.Diff(ofService, got); diff != "" {
 			t.Errorf("%s of a service (-want +got):\n%s", name, diff)
 		}
 		service.FirewallMark = 5
 		got = nil
-		if service.speaks(&got, "/protocol", &tt.check); got != nil {
+		if service.validateProtocol(&got, "/protocol", &tt.check); got != nil {
 			t.Errorf("%s of a firewall mark: %v", name, got)
 		}
 	}

@@ -46,7 +46,7 @@ func (v *CheckScript) validateBuiltIn(errs *FieldErrors) {
 	}
 }
 
-// unitName follows systemd.unit(5). A template without an instance is no unit.
+// unitName follows systemd.unit(5). A template without an instance is not a unit.
 var unitName = regexp.MustCompile(`^[A-Za-z0-9:_.\\-]+(@[A-Za-z0-9:_.@\\-]+)?$`)
 
 var unitTypes = []string{".service", ".socket", ".target", ".mount", ".automount", ".swap", ".device", ".path", ".timer", ".slice", ".scope"}

@@ -94,7 +94,7 @@ func TestDecode_FillsInDefaults(t *testing.T) {
 	}
 }
 
-func TestDecode_RefusesInvalidDocuments(t *testing.T) {
+func TestDecode_RejectsInvalidDocuments(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		kind                    Kind
@@ -172,7 +172,7 @@ func TestDecode_RefusesInvalidDocuments(t *testing.T) {
 	}
 }
 
-// What a request held may be a secret, and errors are logged.
+// A request may contain secrets, and errors are logged.
 func TestDecode_ErrorsDoNotRepeatUnknownValues(t *testing.T) {
 	t.Parallel()
 	for _, document := range []string{

@@ -90,7 +90,7 @@ func TestFitVRRPInstance(t *testing.T) {
 	}
 }
 
-func TestFitCheckScript_RefusesToNameAServerWhereThereIsNone(t *testing.T) {
+func TestFitCheckScript_RejectsPlaceholdersWithoutAServer(t *testing.T) {
 	t.Parallel()
 	d := cluster()
 	script := d.CheckScripts["server"]
@@ -145,7 +145,7 @@ func TestFitVRRPInstance_SyncGroupMayChangeItsCase(t *testing.T) {
 	}
 }
 
-func TestFitVirtualServer_RefusesAnAddressWithoutAcceptMode(t *testing.T) {
+func TestFitVirtualServer_RejectsAnAddressWithoutAcceptMode(t *testing.T) {
 	t.Parallel()
 	d := cluster()
 	v := d.VRRPInstances["web"]
@@ -257,7 +257,7 @@ func TestDesiredWith_DoesNotChangeTheReceiver(t *testing.T) {
 	}
 }
 
-func TestDesiredWith_RefusesInvalidChanges(t *testing.T) {
+func TestDesiredWith_RejectsInvalidChanges(t *testing.T) {
 	t.Parallel()
 	for _, c := range []Change{
 		{Kind: "router", Key: "web"},

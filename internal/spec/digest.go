@@ -22,7 +22,7 @@ func (d Digest) NewHash() hash.Hash {
 	return nil
 }
 
-// digest reports an invalid digest; "" is none.
+// digest validates an optional digest.
 func (e *FieldErrors) digest(at string, d Digest) {
 	if d != "" && d.NewHash() == nil {
 		e.add(at, "%q is not a digest: use the 32 hexadecimal digits that md5sum prints, or the 64 that sha256sum prints", OneLine(string(d)))

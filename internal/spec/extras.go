@@ -115,7 +115,7 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 		if r.Interface != "" {
 			errs.interfaceName(at+"/interface", r.Interface)
 		}
-		r.validateWay(errs, at)
+		r.validateRouteType(errs, at)
 		errs.within(at+"/metric", r.Metric, 0, math.MaxUint32)
 		errs.within(at+"/table", r.Table, 0, math.MaxUint32)
 		k := key{r.Destination, r.Metric, r.Table}
@@ -126,8 +126,8 @@ func (v *VRRPInstance) validateRoutes(errs *FieldErrors) {
 	}
 }
 
-// validateWay reports fields that are incompatible with the route's type or with onlink.
-func (r VirtualRoute) validateWay(errs *FieldErrors, at string) {
+// validateRouteType reports fields that are incompatible with the route's type or with onlink.
+func (r VirtualRoute) validateRouteType(errs *FieldErrors, at string) {
 	if r.OnLink && !r.Via.IsValid() {
 		errs.add(at+"/onlink", "onlink requires a gateway: set via, or remove onlink")
 	}

@@ -68,10 +68,10 @@ func (v *VirtualServer) FailureAction(server RealServer) (action FailureAction, 
 		// An explicit setting is accepted, because it works with net.ipv4.vs.expire_quiescent_template.
 		return Remove, "persistence keeps sending returning clients to a server with weight 0"
 	}
-	switch asked := v.Resolve(server).OnFailure; {
-	case asked == Remove && why == "":
+	switch requested := v.Resolve(server).OnFailure; {
+	case requested == Remove && why == "":
 		return Remove, "on_failure specifies it"
-	case asked == Remove, why != "":
+	case requested == Remove, why != "":
 		return Remove, why
 	}
 	return Quiesce, "a server with weight 0 gets no new connections and can finish its open ones"

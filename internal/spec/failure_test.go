@@ -50,7 +50,7 @@ func TestFailureAction_IsTheServersThenTheServicesThenTheDefault(t *testing.T) {
 	}
 }
 
-func TestFailureAction_QuiesceIsRefusedWhereItDoesNotWork(t *testing.T) {
+func TestFailureAction_QuiesceIsRejectedWhereItDoesNotWork(t *testing.T) {
 	t.Parallel()
 	for scheduler, reason := range map[string]string{"sh": "scheduler sh keeps assigning", "wrr": "UDP flows stay"} {
 		v := goodService()

@@ -27,7 +27,7 @@ func TestGARP_HasDefaults(t *testing.T) {
 	}
 }
 
-func TestGARP_RefusesValuesOutOfRange(t *testing.T) {
+func TestGARP_RejectsValuesOutOfRange(t *testing.T) {
 	t.Parallel()
 	for want, text := range map[string]string{
 		"":                     `{"delay":"1h","repeat":100,"refresh":"1s","refresh_repeat":100,"rate":100000}`,

@@ -181,15 +181,15 @@ func (v *HealthCheck) admit(server netip.AddrPort) FieldErrors {
 	return errs
 }
 
-// speaks reports a check on the service's own port with a protocol that the service cannot speak. TCP and HTTP checks of UDP
+// validateProtocol reports a check on the service's own port with a protocol that the service cannot speak. TCP and HTTP checks of UDP
 // services are fine: name servers listen on both, and HTTP/3 servers also speak HTTP/2.
-func (v *VirtualServer) speaks(errs *FieldErrors, at string, check *HealthCheck) {
+func (v *VirtualServer) validateProtocol(errs *FieldErrors, at string, check *HealthCheck) {
 	if v.FirewallMark != 0 {
 		return // it has many ports
 	}
 	for _, kind := range check.kinds() {
-		if speaks := kind.protocol; speaks != "" && kind.port == nil && v.Protocol != speaks && slices.Contains(Protocols(), string(v.Protocol)) {
-			errs.add(at, "the health check %s uses %s, and the service's port is %s: set a separate port on the check, or use another kind", kind.name, speaks, v.Protocol)
+		if validateProtocol := kind.protocol; validateProtocol != "" && kind.port == nil && v.Protocol != validateProtocol && slices.Contains(Protocols(), string(v.Protocol)) {
+			errs.add(at, "the health check %s uses %s, and the service's port is %s: set a separate port on the check, or use another kind", kind.name, validateProtocol, v.Protocol)
 		}
 	}
 }

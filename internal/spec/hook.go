@@ -223,7 +223,7 @@ func (v *Webhook) validate() FieldErrors {
 	case u.Fragment != "":
 		errs.add("/url", "the fragment after '#' is not sent: remove it")
 	}
-	errs.authorities("/ca_cert_pem", v.CACertPEM)
+	errs.caCertificates("/ca_cert_pem", v.CACertPEM)
 	if v.Secret != "" {
 		switch n := len(v.Key()); {
 		case n == 0:

@@ -71,7 +71,7 @@ func decodeForTest[T any](t *testing.T, body []byte) T {
 	return v
 }
 
-func TestWebhook_SecretIsNotInAnswers(t *testing.T) {
+func TestWebhook_SecretIsNotInResponses(t *testing.T) {
 	t.Parallel()
 	v := DefaultHook()
 	v.Webhook = &Webhook{URL: "https://x", Secret: "a key of twenty-four bytes or more", SecretVersion: 3}

@@ -253,7 +253,7 @@ func (e *FieldErrors) headers(at string, headers map[string]string) {
 	}
 }
 
-// match reports a regular expression that cannot be used; "" is none.
+// match validates an optional regular expression.
 func (e *FieldErrors) match(at, expression string) {
 	if len(expression) > maxCheckMatch {
 		e.add(at, "the regular expression has %d bytes: use at most %d", len(expression), maxCheckMatch)

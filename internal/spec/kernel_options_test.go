@@ -27,7 +27,7 @@ func wrapped(kind TunnelType, port int, checksum TunnelChecksum) *TunnelOptions 
 	return &TunnelOptions{Type: kind, Port: port, Checksum: checksum}
 }
 
-func TestVirtualServer_RefusesWhatTheKernelCannotDo(t *testing.T) {
+func TestVirtualServer_RejectsWhatTheKernelCannotDo(t *testing.T) {
 	t.Parallel()
 	day := Duration(24 * time.Hour)
 	for name, tt := range map[string]struct {
@@ -103,7 +103,7 @@ func TestVirtualServer_RefusesWhatTheKernelCannotDo(t *testing.T) {
 	}
 }
 
-func TestRealServer_RefusesWhatTheKernelCannotDo(t *testing.T) {
+func TestRealServer_RejectsWhatTheKernelCannotDo(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		change func(*RealServer)

@@ -57,12 +57,12 @@ func (l LeftOut) Keep(before any, all bool) (fates map[string]SecretFate, missin
 	had := secretsByPointer(before)
 	fates = make(map[string]SecretFate, len(l))
 	for _, s := range l {
-		was, there := had[s.at]
+		was, exists := had[s.at]
 		*s.value = ""
-		switch same := there && was.version == s.version; {
-		case !there && s.version != 0 && all:
+		switch same := exists && was.version == s.version; {
+		case !exists && s.version != 0 && all:
 			missing.add(s.at, "this director has no stored %[1]s to keep: set %[1]s. If no director should have one, remove its version instead", path.Base(s.at))
-		case !there || *was.value == "":
+		case !exists || *was.value == "":
 			fates[s.at] = SecretNone
 		case same && (all || s.version != 0):
 			*s.value = *was.value

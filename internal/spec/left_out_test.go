@@ -14,7 +14,7 @@ func TestLeftOut_SecretIsKeptWhileItsVersionStays(t *testing.T) {
 		had, sent int // versions; no object where had is below 0
 		all       bool
 		want      string
-		fate      SecretFate
+		outcome   SecretFate
 		missing   bool
 	}{
 		"same version":                       {1, 1, true, "s3cret", SecretKept, false},
@@ -36,7 +36,7 @@ func TestLeftOut_SecretIsKeptWhileItsVersionStays(t *testing.T) {
 			}
 			v := VRRPInstance{Version: VRRPv2, AuthPassVersion: tt.sent}
 			fates, missing := SecretsLeftOut(&v).Keep(before, tt.all)
-			if string(v.AuthPass) != tt.want || fates["/auth_pass"] != tt.fate || (missing != nil) != tt.missing {
+			if string(v.AuthPass) != tt.want || fates["/auth_pass"] != tt.outcome || (missing != nil) != tt.missing {
 				t.Errorf("it is %q, and %s; missing: %v", string(v.AuthPass), fates, missing)
 			}
 		})

@@ -112,7 +112,7 @@ func (s *Snapshot) mayBeNamed(name string) bool {
 	return !other
 }
 
-// ETagOf returns the entity tag of an object, or "" if the director lacks it. Single real servers are no group.
+// ETagOf returns the entity tag of an object, or "" if the director lacks it. Single real servers do not count as a group.
 func (s *Snapshot) ETagOf(kind Kind, key string) string {
 	if info := kind.info(); info != nil {
 		return info.etagIn(s, key)

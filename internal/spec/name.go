@@ -28,7 +28,7 @@ func misnamed(name string) string {
 	return ""
 }
 
-// reference reports a reference that cannot be a name. An empty one is none.
+// reference validates an optional reference to an object's name.
 func (e *FieldErrors) reference(pointer, name string) {
 	if bad := misnamed(name); name != "" && bad != "" {
 		e.add(pointer, "%s", bad)

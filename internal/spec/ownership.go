@@ -10,7 +10,7 @@ import (
 // Ownership records which Terraform resource owns an object: the one that created, took over or adopted it last. Only an
 // apply changes it. It is stored under OwnershipKey. An object that no resource wrote has no owner.
 type Ownership struct {
-	// Owner is the id of the resource; "" is none.
+	// Owner is the ID of the resource, or "".
 	Owner string `json:"owner,omitempty"`
 	// TakenOver means that the object existed before its owner.
 	TakenOver bool `json:"taken_over,omitzero"`

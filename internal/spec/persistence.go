@@ -8,7 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// EngineSIP is the persistence engine that goes by a SIP message's Call-ID.
+// EngineSIP is the persistence engine that uses a SIP message's Call-ID.
 const EngineSIP = "sip"
 
 // Persistence keeps a client with its real server for a while after its last connection.

@@ -106,7 +106,7 @@ func (d Desired) RenamedFrom(kind Kind, name string) string {
 	if former == "" {
 		return ""
 	}
-	if there, _ := d.Has(kind, former); there {
+	if exists, _ := d.Has(kind, former); exists {
 		return ""
 	}
 	return former

@@ -35,7 +35,7 @@ func (s Servers[V]) Put(key ServerKey, v V) {
 	s[key.VirtualServer][key.Address] = v
 }
 
-// Delete removes a real server's value, if it is there.
+// Delete removes a real server's value, if it exists.
 func (s Servers[V]) Delete(key ServerKey) {
 	delete(s[key.VirtualServer], key.Address)
 	if len(s[key.VirtualServer]) == 0 {

@@ -61,7 +61,7 @@ func TestDesiredWith_LastChangeOfAServerCounts(t *testing.T) {
 	}
 }
 
-// with returns a desired state of so many services of ten servers each.
+// with returns a desired state with the given number of services, each with ten servers.
 func with(services int) Desired {
 	d := Desired{}.Clone()
 	for i := range services {
@@ -79,7 +79,7 @@ var oneWeight = Change{Kind: KindRealServer, Key: "service7/198.51.100.5:80", Va
 
 // The cost of changing one server must not depend on the others: only the list of services is copied.
 func TestDesiredWith_CopiesOnlyTheChangedService(t *testing.T) {
-	// Not parallel: AllocsPerRun looks at the whole process.
+	// Not parallel: AllocsPerRun measures the whole process.
 	cost := func(services int) float64 {
 		d := with(services)
 		return testing.AllocsPerRun(10, func() {

@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// Object is the answer of a director about one object: its spec and its status.
+// Object is a director's response for one object: its spec and its status.
 type Object[Spec, State any] struct {
 	Spec   Spec   `json:"spec"`
 	Status State  `json:"status"`
 	ETag   string `json:"etag" doc:"strong entity tag of the canonical spec, quotes included"`
-	// Unresolved is answered by a dry run alone.
+	// Unresolved is set only in a dry run.
 	Unresolved FieldErrors `json:"unresolved,omitempty" doc:"dry run: references to objects that do not exist yet"`
 	// Warnings and WarningDetails are set in a dry run, a verified write and a snapshot. Use SetWarnings and WarningsOf.
 	Warnings       FieldErrors `json:"warnings,omitempty" doc:"warning_details as text"`
 	WarningDetails Warnings    `json:"warning_details,omitempty" doc:"dry run: likely mistakes in the request; snapshot: problems of the running object"`
-	// Secrets are answered by a dry run alone.
+	// Secrets is set only in a dry run.
 	Secrets map[string]SecretFate `json:"secrets,omitempty" doc:"dry run: what happens to the secrets that the request omits, by JSON pointer: kept, removed, or none if no secret is stored"`
 }
 
@@ -44,7 +44,7 @@ type Snapshot struct {
 	Verifies   bool         `json:"verifies,omitzero" doc:"the agent supports the header Verify-Change"`
 	SharesVIPs bool         `json:"shares_vips,omitzero" doc:"the agent supports the header Shared-VIPs and the route /v1/vip-moves"`
 	MovesVIPs  bool         `json:"moves_vips,omitzero" doc:"a move of a VIP between objects is planned or incomplete"`
-	// Partners is nil from an agent that cannot be told.
+	// Partners is nil from an agent that predates partners.
 	Partners Partners `json:"partners,omitzero" doc:"endpoints of the other directors by name, as set by Terraform"`
 	// MissedChanges is nil from an agent that predates readiness.
 	MissedChanges []MissedChange    `json:"missed_changes,omitzero" doc:"Terraform writes that other directors have missed"`
@@ -58,12 +58,12 @@ type Snapshot struct {
 type VirtualServerSnapshot struct {
 	Object[VirtualServer, VirtualServerState]
 	RealServers map[string]Object[RealServer, RealServerState] `json:"real_servers"`
-	// RealServerGroup says that the real servers belong together.
+	// RealServerGroup is set if the real servers form a group.
 	RealServerGroup bool `json:"real_server_group,omitzero" doc:"the real servers are a group: they are only changed together"`
 	EditPlanned     bool `json:"edit_planned,omitzero" doc:"a Terraform plan has announced a compound edit, so other plans must announce theirs too"`
 }
 
-// Status is what is happening on a director now.
+// Status is the current runtime state of a director.
 type Status struct {
 	Name      string `json:"name"`
 	Version   string `json:"version"`
@@ -92,7 +92,7 @@ func (s Status) UnrepairedDrift() []Drift {
 	return slices.DeleteFunc(slices.Clone(s.Drift), func(d Drift) bool { return !d.Repaired.IsZero() })
 }
 
-// IPVSStatus says whether the kernel balances at all.
+// IPVSStatus reports whether IPVS is available in the kernel.
 type IPVSStatus struct {
 	Available bool   `json:"available"`
 	Version   string `json:"version,omitempty" doc:"version of the kernel's IPVS, such as 1.2.1"`
@@ -215,8 +215,7 @@ func (s VirtualServerStatus) Extras() string {
 	return strings.Join(parts, "; ")
 }
 
-// RealServerState is the state of a real server: the weight is the one in the kernel's table, 0 when
-// it is not there.
+// RealServerState is the state of a real server: the weight is the one in the kernel's table, 0 if the server is absent.
 type RealServerState struct {
 	Healthy bool   `json:"healthy"`
 	Weight  int    `json:"weight"`
@@ -225,7 +224,7 @@ type RealServerState struct {
 	Backup  bool   `json:"backup,omitzero" doc:"it is a backup server, whose weight is 0 while the primary servers have their quorum"`
 	// CheckPhase is read with Phase.
 	CheckPhase CheckPhase `json:"check_phase,omitempty" enum:"pending,paused,running" doc:"pending until the first result of its health check, paused by only_when_active; omitted without a check"`
-	// Drain is left out while the server takes connections.
+	// Drain is omitted while the server takes connections.
 	Drain *DrainState `json:"drain,omitzero" doc:"why it gets no new connections though it is healthy; omitted otherwise"`
 }
 
@@ -234,7 +233,7 @@ func (s RealServerState) IsTrouble() bool {
 	return !s.Healthy && !s.Standby && s.Drain == nil && s.Phase() != CheckPending
 }
 
-// CheckPhase says whether a health check has a current result.
+// CheckPhase indicates whether a health check has a current result.
 type CheckPhase string
 
 // The phases of a health check.
@@ -257,7 +256,7 @@ func (s RealServerState) Phase() CheckPhase {
 	return CheckRunning
 }
 
-// DrainState says that a server gets no new connections, on request.
+// DrainState describes a requested drain, during which a server gets no new connections.
 type DrainState struct {
 	Kind     DrainKind `json:"kind" enum:"removal,maintenance" doc:"removal ends with the last connection or at the deadline, maintenance when it is undone"`
 	Since    time.Time `json:"since"`
@@ -273,7 +272,7 @@ const (
 	DrainMaintenance DrainKind = "maintenance"
 )
 
-// State returns the state of the drain for answers and events.
+// State returns the state of the drain for responses and events.
 func (d Drain) State() *DrainState {
 	kind := DrainMaintenance
 	if d.Removes() {
@@ -285,7 +284,7 @@ func (d Drain) State() *DrainState {
 // RealServerStatus adds the counters.
 type RealServerStatus struct {
 	RealServerState
-	// Check is left out for a server that is not checked.
+	// Check is omitted for a server that is not checked.
 	Check                 *CheckFacts `json:"check,omitzero" doc:"results of its health check"`
 	ConnectionsLeft       uint64      `json:"connections_left,omitzero" doc:"connections that a drain waits for: the active ones, or all for UDP"`
 	ActiveConnections     uint64      `json:"active_connections"`
@@ -294,7 +293,7 @@ type RealServerStatus struct {
 	Traffic               Traffic     `json:"traffic"`
 }
 
-// Leaving says what the removal of the server waits for. It is "" for a server that is not being removed.
+// Leaving describes what the removal of the server waits for. It is "" for a server that is not being removed.
 func (s RealServerStatus) Leaving() string {
 	if s.Drain == nil || s.Drain.Kind != DrainRemoval {
 		return ""
@@ -351,7 +350,7 @@ type CheckScriptStatus struct {
 	Check    CheckFacts `json:"check" doc:"results of its runs"`
 }
 
-// IPVSSettingsState has the settings as they are on the machine. Settings that the kernel does not have are left out.
+// IPVSSettingsState has the host's current settings. It omits those that the kernel does not support.
 type IPVSSettingsState struct {
 	Master   *SyncDaemon    `json:"master,omitzero" doc:"the sync daemon that sends connections to other directors, while it runs"`
 	Backup   *SyncDaemon    `json:"backup,omitzero" doc:"the sync daemon that receives connections, while it runs"`
@@ -370,7 +369,7 @@ type SyncDaemon struct {
 	MaxLength int        `json:"max_length"`
 }
 
-// Drift is one difference between what a director was asked for and what its kernel holds.
+// Drift is one difference between a director's desired state and its kernel.
 type Drift struct {
 	Kind   Kind   `json:"kind"`
 	Name   string `json:"name" doc:"name of the instance or service; default for the IPVS settings"`
@@ -382,7 +381,7 @@ type Drift struct {
 	Repaired time.Time `json:"repaired,omitzero" doc:"when it was repaired; omitted until then"`
 }
 
-// Problem is an error answer (RFC 9457).
+// Problem is an error response (RFC 9457).
 type Problem struct {
 	Type         string      `json:"type" doc:"urn:lvs:regression for a write that failed verification, otherwise about:blank"`
 	Title        string      `json:"title"`

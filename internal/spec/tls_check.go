@@ -54,7 +54,7 @@ func (v *TLSCheck) Validate() FieldErrors {
 	if _, err := netip.ParseAddr(v.ServerName); err != nil && (!httpguts.ValidHostHeader(v.ServerName) || strings.ContainsAny(v.ServerName, ":/@?#%[]")) {
 		errs.add("/server_name", "%q is not a name or an address: write www.example.com, without a port", v.ServerName)
 	}
-	errs.authorities("/ca_cert_pem", v.CACertPEM)
+	errs.caCertificates("/ca_cert_pem", v.CACertPEM)
 	errs.oneOf("/minimum_version", string(v.MinimumVersion), TLSVersions())
 	if d := v.MinValidity.Std(); d < 0 || d > longestValidity {
 		errs.add("/min_validity", "%s is out of range: use 0s to %s", v.MinValidity, Duration(longestValidity))
@@ -78,8 +78,8 @@ func (v *TLSCheck) validateClient(errs *FieldErrors) {
 	}
 }
 
-// authorities validates a field with CA certificates in PEM.
-func (e *FieldErrors) authorities(pointer, text string) {
+// caCertificates validates a field with CA certificates in PEM.
+func (e *FieldErrors) caCertificates(pointer, text string) {
 	if text == "" {
 		return
 	}

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Traffic is what the kernel counts of a service or server. What real servers send past the director, as
-// under direct routing and tunnelling, is not counted.
+// Traffic is what the kernel counts of a service or server. What real servers send past the director, as under direct
+// routing and tunneling, is not counted.
 type Traffic struct {
 	Total     TrafficCounts `json:"total" doc:"since the service or server was added to the kernel's table, or its counters were zeroed"`
 	PerSecond TrafficCounts `json:"per_second" doc:"the kernel's estimate over the last seconds"`

@@ -23,7 +23,7 @@ func TestTroublesAreCounted(t *testing.T) {
 	if got := well.Troubles(); got != "" {
 		t.Errorf("nothing is wrong, and it says %q", got)
 	}
-	ill := Status{
+	unhealthy := Status{
 		Degraded: "the disk is broken",
 		VRRPInstances: map[string]VRRPInstanceStatus{
 			"web": {VRRPInstanceState: VRRPInstanceState{State: InstanceFault}, WarningFields: WarningFields{Warnings: []string{"a stranger"}}},
@@ -37,12 +37,12 @@ func TestTroublesAreCounted(t *testing.T) {
 	}
 	want := "degraded, no IPVS, 2 virtual servers down, 1 VRRP instance in fault, 1 check script failing, " +
 		"1 anycast address not advertised, 1 warning"
-	if diff := cmp.Diff(want, ill.Troubles()); diff != "" {
+	if diff := cmp.Diff(want, unhealthy.Troubles()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-func TestVerdictSaysWhatIsWrongWithACluster(t *testing.T) {
+func TestVerdictDescribesClusterProblems(t *testing.T) {
 	t.Parallel()
 	is := func(name string, state InstanceState, warnings ...string) ClusterDirector {
 		return ClusterDirector{Name: name, Status: &Status{

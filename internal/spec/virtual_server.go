@@ -82,7 +82,7 @@ type VirtualServer struct {
 	Notify           map[string]Hook  `json:"notify,omitempty" doc:"hooks that are notified of each state change of the virtual server and its real servers, keyed by a name that you choose"`
 }
 
-// DefaultVirtualServer returns a virtual server in which everything that has a default has it.
+// DefaultVirtualServer returns a virtual server with all defaults applied.
 func DefaultVirtualServer() VirtualServer {
 	return VirtualServer{Protocol: TCP, Scheduler: "wlc", InitialState: InitialDown, DrainTimeout: DefaultDrainTimeout, Quorum: DefaultQuorum()}
 }
@@ -97,7 +97,7 @@ func (v *VirtualServer) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return err
 }
 
-// Validate reports everything that is wrong with the values themselves.
+// Validate reports all invalid fields.
 func (v *VirtualServer) Validate() FieldErrors {
 	var errs FieldErrors
 	v.validateIdentity(&errs)
@@ -122,7 +122,7 @@ func (v *VirtualServer) Validate() FieldErrors {
 		errs = append(errs, v.HealthCheck.Validate().Under("/health_check")...)
 		errs = append(errs, v.admitHealthCheck(v.HealthCheck)...)
 		errs = append(errs, v.admitRequireVIP(v.HealthCheck, v.ForwardingMethod)...)
-		v.speaks(&errs, "/protocol", v.HealthCheck)
+		v.validateProtocol(&errs, "/protocol", v.HealthCheck)
 	}
 	errs.oneOf("/initial_state", string(v.InitialState), InitialStates())
 	errs = append(errs, v.admitFailure(v.OnFailure)...)
@@ -194,8 +194,8 @@ func (v *VirtualServer) Fallback() bool {
 	return slices.Contains(v.SchedulerFlags, v.Scheduler+"-fallback")
 }
 
-// Admit reports why a real server cannot belong to the service. Direct routing and tunnelling keep
-// the destination port, and only a tunnel carries one family inside the other.
+// Admit reports why a real server cannot belong to the service. Direct routing and tunneling keep the destination port, and
+// only a tunnel carries one family inside the other.
 func (v *VirtualServer) Admit(address netip.AddrPort, server RealServer) FieldErrors {
 	errs := append(v.admit(address, server), v.admitFailure(server.OnFailure)...)
 	errs = append(errs, v.admitHealthCheck(server.HealthCheck)...)
@@ -208,7 +208,7 @@ func (v *VirtualServer) Admit(address netip.AddrPort, server RealServer) FieldEr
 		errs = check.admit(address)
 	}
 	if server.HealthCheck != nil {
-		v.speaks(&errs, "/health_check", server.HealthCheck)
+		v.validateProtocol(&errs, "/health_check", server.HealthCheck)
 	}
 	return errs
 }

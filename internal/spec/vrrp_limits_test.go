@@ -10,8 +10,8 @@ import (
 
 // The numbers in the names are rows of agent/vrrp/CHECKLIST.md.
 
-// refused returns the pointers of the validation errors of a modified instance.
-func refused(change func(*VRRPInstance)) (pointers []string) {
+// rejected returns the pointers of the validation errors of a modified instance.
+func rejected(change func(*VRRPInstance)) (pointers []string) {
 	v := DefaultVRRPInstance()
 	v.VirtualRouterID, v.Interface = 51, "eth0"
 	v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24")}
@@ -25,12 +25,12 @@ func refused(change func(*VRRPInstance)) (pointers []string) {
 func TestLimits_35_IDAndPriority(t *testing.T) {
 	t.Parallel()
 	for id, ok := range map[int]bool{-1: false, 0: false, 1: true, 255: true, 256: false} {
-		if got := refused(func(v *VRRPInstance) { v.VirtualRouterID = id }); slices.Contains(got, "/virtual_router_id") == ok {
+		if got := rejected(func(v *VRRPInstance) { v.VirtualRouterID = id }); slices.Contains(got, "/virtual_router_id") == ok {
 			t.Errorf("virtual_router_id %d: %q", id, got)
 		}
 	}
 	for priority, ok := range map[int]bool{-1: false, 0: false, 1: true, 254: true, 255: true, 256: false} {
-		if got := refused(func(v *VRRPInstance) { v.Priority = priority }); slices.Contains(got, "/priority") == ok {
+		if got := rejected(func(v *VRRPInstance) { v.Priority = priority }); slices.Contains(got, "/priority") == ok {
 			t.Errorf("priority %d: %q", priority, got)
 		}
 	}
@@ -56,7 +56,7 @@ func TestLimits_36_Interval(t *testing.T) {
 		{2, 255 * time.Second, true},
 		{2, 256 * time.Second, false},
 	} {
-		got := refused(func(v *VRRPInstance) { v.Version, v.AdvertisementInterval = test.version, Duration(test.interval) })
+		got := rejected(func(v *VRRPInstance) { v.Version, v.AdvertisementInterval = test.version, Duration(test.interval) })
 		if slices.Contains(got, "/advertisement_interval") == test.ok {
 			t.Errorf("%s in version %d: %q", test.interval, test.version, got)
 		}
@@ -66,7 +66,7 @@ func TestLimits_36_Interval(t *testing.T) {
 func TestLimits_37_AddressesFitAnAdvert(t *testing.T) {
 	t.Parallel()
 	for n, ok := range map[int]bool{0: false, 1: true, 255: true, 256: false} {
-		got := refused(func(v *VRRPInstance) {
+		got := rejected(func(v *VRRPInstance) {
 			v.VirtualAddresses = nil
 			for i := range n {
 				v.VirtualAddresses = append(v.VirtualAddresses, netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i + 1)}), 8))

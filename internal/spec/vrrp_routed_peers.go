@@ -7,7 +7,7 @@ import (
 )
 
 // RoutedPeerWarnings reports a unicast peer outside the subnets of the instance's interface, whose adverts the default
-// minimum TTL would drop. It is no error, because some clouds route between hosts without lowering the TTL.
+// minimum TTL would drop. It is not an error, because some clouds route between hosts without lowering the TTL.
 func (v *VRRPInstance) RoutedPeerWarnings(subnets []netip.Prefix) Warnings {
 	if len(subnets) == 0 || v.UnicastMinimumTTL != 0 {
 		return nil

@@ -54,7 +54,7 @@ func Unusable(reason string) Handshakes {
 const (
 	// ReasonWitnessed means that another director connects as a client would.
 	ReasonWitnessed = "witnessed"
-	// ReasonUnverified means that no witness has succeeded, which is no alarm.
+	// ReasonUnverified means that no witness has succeeded, which is not an alarm.
 	ReasonUnverified = "unverified"
 	// ReasonPathFails and ReasonPathLossy mean that all or some of a witness's connections fail.
 	ReasonPathFails = "path_fails"
