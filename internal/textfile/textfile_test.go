@@ -44,7 +44,7 @@ func wide(text string, high int) string {
 	return b.String()
 }
 
-func TestReadRefusesALargeFile(t *testing.T) {
+func TestReadRejectsALargeFile(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "text")
 	if err := os.WriteFile(path, make([]byte, 2049), 0o600); err != nil {
