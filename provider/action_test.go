@@ -48,19 +48,19 @@ func (r rpc) validateAction(name string, config map[string]any) (wrong string) {
 	if !ok {
 		r.t.Fatal("the provider knows no actions")
 	}
-	answer, err := server.ValidateActionConfig(r.t.Context(), &tfprotov6.ValidateActionConfigRequest{
+	response, err := server.ValidateActionConfig(r.t.Context(), &tfprotov6.ValidateActionConfigRequest{
 		ActionType: name, Config: r.value(r.schema.ActionSchemas[name].Schema.ValueType(), config),
 	})
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	for _, d := range answer.Diagnostics {
+	for _, d := range response.Diagnostics {
 		wrong += d.Summary + ": " + d.Detail
 	}
 	return wrong
 }
 
-func TestFailoverActionAsksTheActiveDirector(t *testing.T) {
+func TestFailoverActionCallsTheActiveDirector(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	for _, d := range directors {
@@ -194,28 +194,28 @@ func TestDrainActionGoesToAllOrNamedDirectors(t *testing.T) {
 	}
 }
 
-func TestDrainActionWaitsUntilConnectionsHaveEnded(t *testing.T) {
+func TestDrainActionWaitsUntilConnectionsHaveClosed(t *testing.T) {
 	t.Parallel()
 	directors := servingDirectors(t, map[string]uint64{"192.0.2.21:80": 3, "192.0.2.22:80": 0})
 	r := newRPC(t, directors)
 	server := map[string]any{"virtual_server": "web", "address": "192.0.2.21", "port": 80, "wait": "1s"}
-	if progress, said := r.invoke("lvs_drain", server); !strings.Contains(said,
+	if progress, output := r.invoke("lvs_drain", server); !strings.Contains(output,
 		"Connections Still Open: web/192.0.2.21:80 still has 3 connections after 1s") {
-		t.Errorf("with connections that stay it said %q and %q", progress, said)
+		t.Errorf("with connections that stay it said %q and %q", progress, output)
 	}
 	server["wait"] = "1m"
 	asked := 0
 	directors["d2"].setFault(func(_ http.ResponseWriter, req *http.Request) bool {
-		if asked++; req.Method == http.MethodGet && asked > 2 { // the drain, and a look at what is left
+		if asked++; req.Method == http.MethodGet && asked > 2 { // the drain, and one poll of the remaining connections
 			for _, d := range directors {
 				d.setConnections(map[string]uint64{"192.0.2.21:80": 0})
 			}
 		}
 		return false
 	})
-	if progress, said := r.invoke("lvs_drain", server); said != "" || progress[len(progress)-1] !=
+	if progress, output := r.invoke("lvs_drain", server); output != "" || progress[len(progress)-1] !=
 		"web/192.0.2.21:80 has no connections left" {
-		t.Errorf("with connections that end it said %q and %q", progress, said)
+		t.Errorf("with connections that end it said %q and %q", progress, output)
 	}
 }
 
@@ -243,20 +243,20 @@ func TestConcurrentDrainActionsLeaveEnoughServers(t *testing.T) {
 	directors := servingDirectors(t, connections)
 	r := newRPC(t, directors)
 	var all sync.WaitGroup
-	var refused atomic.Int64
+	var rejected atomic.Int64
 	for n := range 5 {
 		all.Go(func() {
-			_, said := r.invoke("lvs_drain", map[string]any{"virtual_server": "web", "address": fmt.Sprintf("192.0.2.2%d", n),
+			_, output := r.invoke("lvs_drain", map[string]any{"virtual_server": "web", "address": fmt.Sprintf("192.0.2.2%d", n),
 				"port": 80, "min_remaining": 3, "wait": "1m"})
-			if strings.Contains(said, "only 2 other servers would accept connections on d1, and min_remaining is 3") {
-				refused.Add(1)
+			if strings.Contains(output, "only 2 other servers would accept connections on d1, and min_remaining is 3") {
+				rejected.Add(1)
 			}
 		})
 	}
 	all.Wait()
 	for name, d := range directors {
-		if n := d.store.Desired().Drains.Count(); n != 2 || refused.Load() != 3 {
-			t.Errorf("on %s %d servers drain, and %d were refused", name, n, refused.Load())
+		if n := d.store.Desired().Drains.Count(); n != 2 || rejected.Load() != 3 {
+			t.Errorf("on %s %d servers drain, and %d were refused", name, n, rejected.Load())
 		}
 	}
 }

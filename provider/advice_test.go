@@ -8,7 +8,7 @@ import (
 
 const adviceSummary = " Is Not Fully Protected"
 
-func TestPlanAdvisesAPairUntilItIsProtectedOrMeant(t *testing.T) {
+func TestPlanAdvisesAPairUntilProtectedOrSuppressed(t *testing.T) {
 	t.Parallel()
 	w := quickWorkspace(t, "../examples/resources/lvs_check_script", providerBlock(newDirectors(t, "d1", "d2")))
 	const pair = `

@@ -89,14 +89,14 @@ func TestSessionsAreChangedOneAfterAnother(t *testing.T) {
 	}
 }
 
-func TestServiceThatDirectorsWouldDisagreeAboutIsRefusedAtPlan(t *testing.T) {
+func TestServiceThatDirectorsWouldDisagreeAboutIsRejectedAtPlan(t *testing.T) {
 	t.Parallel()
 	config := providerBlock(newDirectors(t, "d1", "d2")) + strings.Replace(anycastConfig, `"dr"`, `"nat"`, 1)
-	wantRefusal(t, config, `another director may receive the next packet of a connection to anycast address "web", and could not`)
+	wantRejection(t, config, `another director may receive the next packet of a connection to anycast address "web", and could not`)
 }
 
 // A director that joins has no address yet, and the others keep announcing theirs.
-func TestDirectorJoinsBesideAnAnycastAddress(t *testing.T) {
+func TestDirectorJoinsAClusterWithAnAnycastAddress(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2", "d3")
 	config := providerBlock(directors) + anycastConfig
@@ -110,7 +110,7 @@ func TestDirectorJoinsBesideAnAnycastAddress(t *testing.T) {
 // Sessions are not changed on the last director that routers send to, nor on the next one before the first is back.
 func TestChangeTakesNoAnycastAddressOffTheNetwork(t *testing.T) {
 	t.Parallel()
-	impatient := func(p *lvsProvider) { p.announcePatience = time.Nanosecond }
+	impatient := func(p *lvsProvider) { p.announceTimeout = time.Nanosecond }
 	for name, tt := range map[string]struct {
 		before  func(directors map[string]*testDirector)
 		want    string

@@ -12,14 +12,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-func TestScriptThatADirectorRefusesIsAnErrorAtPlan(t *testing.T) {
+func TestScriptThatADirectorRejectsIsAnErrorAtPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	const why = "/scripts/ping can be written to by others: chmod go-w /scripts/ping"
 	for _, d := range directors {
-		d.setRefusal(spec.FieldError{Pointer: "/command/0", Detail: why})
+		d.setRejection(spec.FieldError{Pointer: "/command/0", Detail: why})
 	}
-	wantRefusal(t, providerBlock(directors)+goodScript, "On d1 and d2: command[0]: "+why)
+	wantRejection(t, providerBlock(directors)+goodScript, "On d1 and d2: command[0]: "+why)
 }
 
 func TestScriptIsRemovedTogetherWithItsReference(t *testing.T) {
@@ -69,7 +69,7 @@ func TestScriptContentIsSetChangedAndRemoved(t *testing.T) {
 	heredoc := func(status int) string {
 		return fmt.Sprintf("content = <<-EOT\n    #!/bin/sh\n    exit %d\n  EOT", status)
 	}
-	tell := func(want spec.CheckScript) func() {
+	describe := func(want spec.CheckScript) func() {
 		return func() {
 			for name, d := range directors {
 				got := d.store.Desired().CheckScripts["gateway"]
@@ -82,16 +82,16 @@ func TestScriptContentIsSetChangedAndRemoved(t *testing.T) {
 	const command = `command = ["/scripts/ping"]`
 	runSteps(t,
 		resource.TestStep{Config: with(heredoc(0)),
-			PostApplyFunc: tell(spec.CheckScript{Content: "#!/bin/sh\nexit 0\n"})},
+			PostApplyFunc: describe(spec.CheckScript{Content: "#!/bin/sh\nexit 0\n"})},
 		resource.TestStep{ResourceName: "lvs_check_script.test", ImportState: true, ImportStateId: "gateway",
 			ImportStateVerify: true, ImportStateVerifyIdentifierAttribute: "name"},
 		resource.TestStep{Config: with(heredoc(1))},
-		resource.TestStep{PreConfig: tell(spec.CheckScript{Content: "#!/bin/sh\nexit 1\n"}), Config: with(command)},
-		resource.TestStep{PreConfig: tell(spec.CheckScript{Command: []string{"/scripts/ping"}}),
+		resource.TestStep{PreConfig: describe(spec.CheckScript{Content: "#!/bin/sh\nexit 1\n"}), Config: with(command)},
+		resource.TestStep{PreConfig: describe(spec.CheckScript{Command: []string{"/scripts/ping"}}),
 			Config: with(command + "\ncontent = \"\"")},
 		resource.TestStep{Config: with(command + "\ncontent = \"\""), ConfigPlanChecks: noChanges()},
 		resource.TestStep{Config: with(heredoc(0) + "\ncommand = []"),
-			PostApplyFunc: tell(spec.CheckScript{Content: "#!/bin/sh\nexit 0\n"})},
+			PostApplyFunc: describe(spec.CheckScript{Content: "#!/bin/sh\nexit 0\n"})},
 	)
 }
 
@@ -99,9 +99,9 @@ func TestScriptContentThatADirectorForbidsIsAnErrorAtPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	const why = "this agent does not allow inline scripts"
-	directors["d2"].setRefusal(spec.FieldError{Pointer: "/content", Detail: why})
+	directors["d2"].setRejection(spec.FieldError{Pointer: "/content", Detail: why})
 	config := replaceOnce(t, goodScript, `command  = ["/scripts/ping"]`, `content = "#!/bin/sh\nexit 0"`)
-	wantRefusal(t, providerBlock(directors)+config, "On d2: "+why)
+	wantRejection(t, providerBlock(directors)+config, "On d2: "+why)
 }
 
 func TestProcessAndFileAreSetChangedAndRemoved(t *testing.T) {
@@ -111,7 +111,7 @@ func TestProcessAndFileAreSetChangedAndRemoved(t *testing.T) {
 		return providerBlock(directors) + "resource \"lvs_check_script\" \"test\" {\n  name = \"gateway\"\n" + lines +
 			"\n}"
 	}
-	tell := func(want spec.CheckScript) func() {
+	describe := func(want spec.CheckScript) func() {
 		return func() {
 			for name, d := range directors {
 				got := d.store.Desired().CheckScripts["gateway"]
@@ -128,17 +128,17 @@ func TestProcessAndFileAreSetChangedAndRemoved(t *testing.T) {
 	const more = process + "\narguments = [\"-f\", \"/etc/haproxy/web.cfg\"]\nquorum = 2"
 	runSteps(t,
 		resource.TestStep{Config: with(process),
-			PostApplyFunc: tell(spec.CheckScript{Processes: spec.Processes{Process: "haproxy"}})},
+			PostApplyFunc: describe(spec.CheckScript{Processes: spec.Processes{Process: "haproxy"}})},
 		imported,
 		resource.TestStep{Config: with(more),
-			PostApplyFunc: tell(spec.CheckScript{Processes: spec.Processes{Process: "haproxy",
+			PostApplyFunc: describe(spec.CheckScript{Processes: spec.Processes{Process: "haproxy",
 				Arguments: []string{"-f", "/etc/haproxy/web.cfg"}, Quorum: 2}})},
 		imported,
-		resource.TestStep{Config: with(`file = "/run/a"`), PostApplyFunc: tell(spec.CheckScript{File: "/run/a"})},
+		resource.TestStep{Config: with(`file = "/run/a"`), PostApplyFunc: describe(spec.CheckScript{File: "/run/a"})},
 		imported,
-		resource.TestStep{Config: with(`file = "/run/b"`), PostApplyFunc: tell(spec.CheckScript{File: "/run/b"})},
+		resource.TestStep{Config: with(`file = "/run/b"`), PostApplyFunc: describe(spec.CheckScript{File: "/run/b"})},
 		resource.TestStep{Config: with(`command = ["/scripts/ping"]`),
-			PostApplyFunc: tell(spec.CheckScript{Command: []string{"/scripts/ping"}})},
+			PostApplyFunc: describe(spec.CheckScript{Command: []string{"/scripts/ping"}})},
 	)
 }
 

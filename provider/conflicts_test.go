@@ -42,15 +42,15 @@ func TestMembersOfEqualPriorityAreAWarning(t *testing.T) {
 		providerBlock(newDirectors(t, "d1", "d2")))
 	config := strings.Replace(goodInstance, "  track_scripts          = { gateway = { weight = -60 } }\n", "", 1)
 	const warning = "d1 and d2 have the same priority, 100"
-	said := func() string {
+	text := func() string {
 		return strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
 	}
 	w.write(t, "instance.tf", config)
-	if output := said(); strings.Contains(output, warning) {
+	if output := text(); strings.Contains(output, warning) {
 		t.Errorf("without reason:\n%s", output)
 	}
 	w.write(t, "instance.tf", replaceOnce(t, config, "{ priority = 150 }", "{}"))
-	if output := said(); !strings.Contains(output, warning) {
+	if output := text(); !strings.Contains(output, warning) {
 		t.Errorf("the plan does not say it:\n%s", output)
 	}
 }

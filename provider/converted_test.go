@@ -11,8 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-// What lvs-agent convert makes of keepalived.conf is valid, and can be planned. Each sample is a module, so that
-// one plan has them all.
+// The output of lvs-agent convert is valid, and can be planned. Each sample is a module, so that one plan has them all.
 func TestConvertedConfigurationsArePlanned(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()

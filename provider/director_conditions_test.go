@@ -24,7 +24,7 @@ type conditions struct {
 	reports []func(*spec.Status)
 	// drift lasts until the next write.
 	drift        []spec.Drift
-	refusal      spec.FieldErrors
+	rejection    spec.FieldErrors
 	planWarnings spec.Warnings
 	foreign      map[string]spec.KernelService
 }
@@ -68,7 +68,7 @@ type amendedDirector struct {
 }
 
 func (d amendedDirector) Check(ctx context.Context, v any) spec.FieldErrors {
-	return append(d.Director.Check(ctx, v), d.by.imposed().refusal...)
+	return append(d.Director.Check(ctx, v), d.by.imposed().rejection...)
 }
 
 func (d amendedDirector) Apply(ctx context.Context, kind spec.Kind, key string) error {
@@ -137,7 +137,7 @@ func (b busyTable) count(table ipvs.Table, stats ipvs.Stats, err error) (ipvs.Ta
 
 func (d *testDirector) setDrift(drift ...spec.Drift) { d.impose(func() { d.drift = drift }) }
 
-func (d *testDirector) setRefusal(errs ...spec.FieldError) { d.impose(func() { d.refusal = errs }) }
+func (d *testDirector) setRejection(errs ...spec.FieldError) { d.impose(func() { d.rejection = errs }) }
 
 func (d *testDirector) setPlanWarning(all ...spec.Warning) { d.impose(func() { d.planWarnings = all }) }
 

@@ -136,7 +136,7 @@ func TestRefusalOfADirectorIsAnErrorAtPlan(t *testing.T) {
 			t.Log("a machine has nothing to say about a real server by itself: its service is judged")
 			return
 		}
-		d2.setRefusal(spec.FieldError{Pointer: "/" + o.attribute, Detail: "this machine cannot do that"})
+		d2.setRejection(spec.FieldError{Pointer: "/" + o.attribute, Detail: "this machine cannot do that"})
 		runSteps(t,
 			resource.TestStep{Config: block + o.config, PlanOnly: true,
 				ExpectError: regexp.MustCompile(`On d2:.*this machine cannot do that`)})
@@ -151,7 +151,7 @@ func TestWrongTokenIsAnErrorAtPlan(t *testing.T) {
 			w.WriteHeader(http.StatusUnauthorized)
 			return true
 		})
-		wantRefusal(t, block+o.config, "On d2: it rejected the token: set token (or LVS_TOKEN)")
+		wantRejection(t, block+o.config, "On d2: it rejected the token: set token (or LVS_TOKEN)")
 	})
 }
 

@@ -91,7 +91,7 @@ func keepServing(t *testing.T, directors map[string]*testDirector, servers ...in
 	seen := &serviceWatch{stay: servers, out: map[string]bool{}}
 	for _, d := range directors {
 		d.mu.Lock()
-		d.answered = func() { seen.check(d) }
+		d.onResponse = func() { seen.check(d) }
 		d.mu.Unlock()
 	}
 	t.Cleanup(func() {

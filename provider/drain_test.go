@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/testmark"
 )
 
-func TestDestroyWaitsUntilAServersConnectionsHaveEnded(t *testing.T) {
+func TestDestroyWaitsUntilAServersConnectionsHaveClosed(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	config := providerBlock(directors) + servedPair

@@ -41,7 +41,7 @@ func TestFunctionsReturn(t *testing.T) {
 	runSteps(t, step)
 }
 
-func TestFunctionsSayWhichArgumentIsWrong(t *testing.T) {
+func TestFunctionsReportWhichArgumentIsWrong(t *testing.T) {
 	forksTerraform(t)
 	t.Parallel()
 	for call, want := range map[string]string{

@@ -122,7 +122,7 @@ func TestInvalidHealthCheckIsAnErrorAtItsAttribute(t *testing.T) {
 		t.Run(check, func(t *testing.T) {
 			t.Parallel()
 			config := strings.Replace(servedPair, `"dr"`, `"dr"`+"\nhealth_check = { "+check+" }", 1)
-			wantRefusal(t, providerBlock(newDirectors(t, "d1", "d2"))+config, want)
+			wantRejection(t, providerBlock(newDirectors(t, "d1", "d2"))+config, want)
 		})
 	}
 }
@@ -201,12 +201,12 @@ func TestGroupHasNoSecrets(t *testing.T) {
 		`grpc = { tls = { client_cert_pem = "c", client_key_pem_wo = "s3cret" } }`: `client_key_pem_wo would be stored in the group's state`,
 	} {
 		config := groupOf(`"192.0.2.21:80" = { health_check = { ` + check + ` } }`)
-		wantRefusal(t, providerBlock(newDirectors(t, "d1", "d2"))+config, want)
+		wantRejection(t, providerBlock(newDirectors(t, "d1", "d2"))+config, want)
 	}
 }
 
 // A password that is made in the same apply is unknown at plan.
-func TestUnknownSecretIsNoError(t *testing.T) {
+func TestUnknownSecretIsNotAnError(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	config := strings.Replace(servedPair, `"dr"`, `"dr"

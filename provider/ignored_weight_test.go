@@ -71,7 +71,7 @@ func TestIgnoredWeightStaysAsItIsOnEachDirector(t *testing.T) {
 }
 
 // A changed weight in an imported group is the only change that a plan shows.
-func TestImportedGroupShowsTheChangedServerAlone(t *testing.T) {
+func TestImportedGroupShowsOnlyTheChangedServer(t *testing.T) {
 	forksTerraform(t)
 	t.Parallel()
 	for name, test := range map[string]struct {

@@ -24,7 +24,7 @@ func wantCost(t *testing.T, w workspace, want string, arguments ...string) strin
 	return plan
 }
 
-func TestPlanSaysHowManyConnectionsItDrains(t *testing.T) {
+func TestPlanReportsHowManyConnectionsItDrains(t *testing.T) {
 	testmark.Long(t) // not parallel: a stall of one second changes what the plan reports
 	for _, form := range []string{"for_each", "group"} {
 		t.Run(form, func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestPlanAccountsForEveryServerThatItDrains(t *testing.T) {
 	}
 }
 
-func TestPlanSaysThatAddressesAreHandedOver(t *testing.T) {
+func TestPlanReportsThatAddressesAreHandedOver(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	w := quickWorkspace(t, "", providerBlock(directors))

@@ -106,7 +106,7 @@ func TestSettingsAreOfEachDirectorWithItsOwnInterface(t *testing.T) {
 	)
 }
 
-func TestDriftOfTheMachineIsShownAtItsDirector(t *testing.T) {
+func TestHostDriftIsShownAtItsDirector(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
@@ -135,8 +135,8 @@ func TestSysctlThatADirectorLacksIsAnErrorAtPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	const why = "net.ipv4.vs.conntrack is not in this kernel: it was built without CONFIG_IP_VS_NFCT; leave it out"
-	directors["d2"].setRefusal(spec.FieldError{Pointer: "/sysctls/conntrack", Detail: why})
-	wantRefusal(t, providerBlock(directors)+"resource \"lvs_ipvs_settings\" \"test\" {\n  sysctls = { conntrack = "+
+	directors["d2"].setRejection(spec.FieldError{Pointer: "/sysctls/conntrack", Detail: why})
+	wantRejection(t, providerBlock(directors)+"resource \"lvs_ipvs_settings\" \"test\" {\n  sysctls = { conntrack = "+
 		"true }\n}\n", "On d2: sysctls.conntrack: "+why)
 }
 
@@ -150,7 +150,7 @@ func TestSettingsAreImportedByTheirOnlyID(t *testing.T) {
 }
 
 // Terraform may plan either of them first, and one of them may exist already.
-func TestConnectionSyncBesideAServerOfAnotherFamilyIsAnErrorAtPlan(t *testing.T) {
+func TestConnectionSyncWithAServerOfAnotherFamilyIsAnErrorAtPlan(t *testing.T) {
 	t.Parallel()
 	const settings = `
 resource "lvs_ipvs_settings" "test" {
@@ -253,6 +253,6 @@ func TestFormerNamesOfTimeouts(t *testing.T) {
 		"timeouts = { create = \"1h\" }\n  operation_timeouts = { update = \"1h\" }": `"timeouts.create" cannot be ` +
 			`specified when "operation_timeouts" is specified`,
 	} {
-		wantRefusal(t, with(wrong), want)
+		wantRejection(t, with(wrong), want)
 	}
 }

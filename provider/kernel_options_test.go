@@ -70,8 +70,8 @@ func TestConflictingKernelOptionsAreErrorsAtTheirAttribute(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
-			wantRefusal(t, providerBlock(directors)+test.config, test.want)
-			wantRefusal(t, providerBlock(directors)+test.config, test.line)
+			wantRejection(t, providerBlock(directors)+test.config, test.want)
+			wantRejection(t, providerBlock(directors)+test.config, test.line)
 		})
 	}
 }

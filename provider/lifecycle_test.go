@@ -240,8 +240,8 @@ func TestInterruptInTheMiddleOfACreateLeavesNothing(t *testing.T) {
 	})
 	apply := exec.CommandContext(t.Context(), os.Getenv("TF_ACC_TERRAFORM_PATH"), "apply", "-auto-approve", "-no-color")
 	apply.Dir, apply.Env = w.dir, w.env
-	var said strings.Builder
-	apply.Stdout, apply.Stderr = &said, &said
+	var text strings.Builder
+	apply.Stdout, apply.Stderr = &text, &text
 	if err := apply.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -250,11 +250,11 @@ func TestInterruptInTheMiddleOfACreateLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := apply.Wait(); err == nil {
-		t.Errorf("the apply went well:\n%s", said.String())
+		t.Errorf("the apply went well:\n%s", text.String())
 	}
 	for name, d := range directors {
 		if left := d.store.Desired().CheckScripts; len(left) != 0 {
-			t.Errorf("left on %s: %v\n%s", name, left, said.String())
+			t.Errorf("left on %s: %v\n%s", name, left, text.String())
 		}
 	}
 	d2.setFault(nil)

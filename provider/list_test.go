@@ -99,7 +99,7 @@ func TestServersOfAGroupAreListedOnlyAsTheGroup(t *testing.T) {
 	}
 }
 
-func TestNothingIsListedWhereThereIsNothing(t *testing.T) {
+func TestListIsEmptyWithoutObjects(t *testing.T) {
 	t.Parallel()
 	for _, resource := range []string{"lvs_vrrp_instance", "lvs_virtual_server", "lvs_real_server",
 		"lvs_real_server_group", "lvs_check_script", "lvs_ipvs_settings"} {

@@ -46,7 +46,7 @@ func TestInvalidBuiltInCheckFailsAtPlanWithItsPath(t *testing.T) {
 		`unit = "haproxy"`:                                     "write haproxy.service",
 		`mysql = { port = 3306, user = "a", role = "master" }`: "mysql.role:",
 	} {
-		wantRefusal(t, block+localCheck(body), want)
+		wantRejection(t, block+localCheck(body), want)
 	}
 }
 

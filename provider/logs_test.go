@@ -53,7 +53,7 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 		checks[engine+".password_wo"] = engine + ` = { user = "lvs", password_wo = SECRET }`
 		checks[engine+".tls."+clientKey] = engine + ` = { user = "lvs", tls = ` + tls + " }"
 	}
-	// The resources by the secret that each has. NUMBER is another one in each.
+	// The resources, keyed by their secret. NUMBER is replaced with a different value in each.
 	given := map[string]string{
 		"lvs_vrrp_instance.auth_pass":    instanceN + "version = 2\n auth_pass = SECRET\n}",
 		"lvs_bgp_peer.password_wo":       peerN + "password_wo = SECRET\n}",

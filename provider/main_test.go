@@ -60,12 +60,12 @@ func TestMain(m *testing.M) {
 		variables := map[string]string{"TF_CLI_CONFIG_FILE": settings, "CHECKPOINT_DISABLE": "1", "GOGC": "400",
 			"TF_DISABLE_PLUGIN_TLS": "1"}
 		if terraform != "" {
-			said, err := exec.CommandContext(context.Background(), terraform, "version").Output()
+			output, err := exec.CommandContext(context.Background(), terraform, "version").Output()
 			if err != nil {
 				fmt.Fprintln(os.Stderr, terraform, "version:", err)
 				return 1
 			}
-			terraformVersion = string(said)
+			terraformVersion = string(output)
 			if isOpenTofu = strings.HasPrefix(terraformVersion, "OpenTofu"); isOpenTofu {
 				registry = "registry.opentofu.org"
 			}

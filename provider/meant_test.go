@@ -7,13 +7,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-func TestWarningsAreAnsweredByWhatIsMeant(t *testing.T) {
+func TestMeantSuppressesWarnings(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	w := quickWorkspace(t, "", providerBlock(directors))
-	config := func(answers ...string) string {
-		for len(answers) < 3 {
-			answers = append(answers, "")
+	config := func(responses ...string) string {
+		for len(responses) < 3 {
+			responses = append(responses, "")
 		}
 		return `
 resource "lvs_vrrp_instance" "test" {
@@ -23,12 +23,12 @@ resource "lvs_vrrp_instance" "test" {
   virtual_addresses = ["192.0.2.110/24"]
   sync_group        = "both"
   members           = { d1 = {}, d2 = {} }
-  ` + answers[0] + `
+  ` + responses[0] + `
 }
 resource "lvs_ipvs_settings" "test" {
   sysctls = { conn_reuse_mode = 0, expire_nodest_conn = true }
-  ` + answers[1] + `
-}` + followerConfig(answers[2])
+  ` + responses[1] + `
+}` + followerConfig(responses[2])
 	}
 	w.write(t, "main.tf", config())
 	w.must(t, "apply", "-auto-approve")

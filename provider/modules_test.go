@@ -146,16 +146,16 @@ func TestReadmesOfModulesHaveTheirVariables(t *testing.T) {
 	t.Parallel()
 	const begin = "\n## Inputs\n"
 	for _, name := range modules(t) {
-		folder := filepath.Join("../examples/modules", name)
-		file := filepath.Join(folder, "README.md")
+		dir := filepath.Join("../examples/modules", name)
+		file := filepath.Join(dir, "README.md")
 		written, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		text, _, _ := strings.Cut(string(written), begin)
 		want := strings.TrimRight(text, "\n") + "\n" + begin + "\n| Name | Type | Default | Description |\n|---|---|---|---|\n" +
-			described(t, filepath.Join(folder, "variables.tf"), "type", "default") +
-			"\n## Outputs\n\n| Name | Description |\n|---|---|\n" + described(t, filepath.Join(folder, "outputs.tf"))
+			described(t, filepath.Join(dir, "variables.tf"), "type", "default") +
+			"\n## Outputs\n\n| Name | Description |\n|---|---|\n" + described(t, filepath.Join(dir, "outputs.tf"))
 		if os.Getenv("WRITE_MODULE_READMES") != "" {
 			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
 				t.Fatal(err)
@@ -191,11 +191,11 @@ func described(t *testing.T, file string, attributes ...string) string {
 			}
 			rows.WriteString(" " + cell + " |")
 		}
-		said, diags := block.Body.Attributes["description"].Expr.Value(nil)
+		output, diags := block.Body.Attributes["description"].Expr.Value(nil)
 		if diags.HasErrors() {
 			t.Fatal(diags)
 		}
-		rows.WriteString(" " + said.AsString() + " |\n")
+		rows.WriteString(" " + output.AsString() + " |\n")
 	}
 	return rows.String()
 }

@@ -109,8 +109,8 @@ func (w *serviceWatch) check(d *testDirector) {
 		served := false
 		for name := range desired.VirtualServers {
 			key := spec.ServerKey{VirtualServer: name, Address: addressPortOf(fmt.Sprintf("192.0.2.%d:80", n))}
-			_, there := desired.RealServers.Get(key)
-			served = served || there
+			_, exists := desired.RealServers.Get(key)
+			served = served || exists
 		}
 		if !served {
 			w.out[fmt.Sprintf("%s: 192.0.2.%d", d.name, n)] = true
@@ -133,7 +133,7 @@ func TestMovesTakeNothingOutOfService(t *testing.T) {
 			seen := &serviceWatch{out: map[string]bool{}}
 			for _, d := range directors {
 				d.mu.Lock()
-				d.answered = func() { seen.check(d) }
+				d.onResponse = func() { seen.check(d) }
 				d.mu.Unlock()
 			}
 			is := layout{service: "web0", form: form, early: random.IntN(2) == 0,
@@ -187,7 +187,7 @@ func TestServersBecomeAGroupAndBackInAServiceOfAnotherConfiguration(t *testing.T
 		service.Address, service.Port, service.ForwardingMethod = addressOf("192.0.2.100"), 80, spec.DirectRouting
 		d.change(spec.KindVirtualServer, "web", service)
 		d.mu.Lock()
-		d.answered = func() { seen.check(d) }
+		d.onResponse = func() { seen.check(d) }
 		d.mu.Unlock()
 	}
 	w := terraformWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))

@@ -21,7 +21,7 @@ func serviceWith(more string) string {
 func TestHooksAreSetChangedAndImported(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	tell := func(v spec.VRRPInstance) string {
+	describe := func(v spec.VRRPInstance) string {
 		text, err := spec.Encode(v.Notify)
 		if err != nil {
 			t.Error(err)
@@ -34,12 +34,12 @@ func TestHooksAreSetChangedAndImported(t *testing.T) {
 	with := func(more string) string { return twoMemberInstance(directors, virtualAddressLine+more, "", "") }
 	runSteps(t,
 		resource.TestStep{Config: with(hookOfAProgram),
-			PostApplyFunc: checkStored(t, directors, tell, program, program)},
+			PostApplyFunc: checkStored(t, directors, describe, program, program)},
 		importStep(),
-		resource.TestStep{Config: with(webhook), PostApplyFunc: checkStored(t, directors, tell, server, server)},
+		resource.TestStep{Config: with(webhook), PostApplyFunc: checkStored(t, directors, describe, server, server)},
 		importStep(),
 		resource.TestStep{Config: with("notify = {}")},
-		resource.TestStep{Config: with(""), PostApplyFunc: checkStored(t, directors, tell, "{}", "{}")},
+		resource.TestStep{Config: with(""), PostApplyFunc: checkStored(t, directors, describe, "{}", "{}")},
 	)
 }
 
@@ -99,12 +99,12 @@ func TestInvalidHooksAreErrorsAtTheirAttribute(t *testing.T) {
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
 			config := providerBlock(directors) + serviceWith(test.more)
-			wantRefusal(t, config, test.want)
+			wantRejection(t, config, test.want)
 		})
 	}
 }
 
-// Unknown values are no errors.
+// Unknown values are not errors.
 func TestHookMayComeFromAnotherResource(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")

@@ -252,13 +252,13 @@ func runSteps(t *testing.T, steps ...resource.TestStep) {
 	runCase(t, withDefaults, steps)
 }
 
-// wantRefusal fails the test unless the plan fails with this error.
-func wantRefusal(t *testing.T, config, want string) {
+// wantRejection fails the test unless the plan fails with this error.
+func wantRejection(t *testing.T, config, want string) {
 	t.Helper()
-	wantRefusalIn(t, quickWorkspace, config, want)
+	wantRejectionIn(t, quickWorkspace, config, want)
 }
 
-func wantRefusalIn(t *testing.T, open workspaceFunc, config, want string) {
+func wantRejectionIn(t *testing.T, open workspaceFunc, config, want string) {
 	t.Helper()
 	w := open(t, "", "")
 	w.write(t, "main.tf", `terraform {

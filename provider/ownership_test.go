@@ -255,10 +255,10 @@ func TestInterruptedRenameIsFinishedRevertedOrDestroyed(t *testing.T) {
 				is.suffix = 1
 			}
 			w.write(t, "resource.tf", is.hcl())
-			directors["d2"].setFault(func(answer http.ResponseWriter, r *http.Request) bool {
+			directors["d2"].setFault(func(response http.ResponseWriter, r *http.Request) bool {
 				fails := r.Method == test.fails && !r.URL.Query().Has("dry_run")
 				if fails {
-					http.Error(answer, `{"title":"the disk is full","status":507}`, http.StatusInsufficientStorage)
+					http.Error(response, `{"title":"the disk is full","status":507}`, http.StatusInsufficientStorage)
 				}
 				return fails
 			})
@@ -284,7 +284,7 @@ func TestInterruptedRenameIsFinishedRevertedOrDestroyed(t *testing.T) {
 	}
 }
 
-func TestTwoNewServicesOfOneAddressAreRefusedAtPlan(t *testing.T) {
+func TestTwoNewServicesOfOneAddressAreRejectedAtPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	w := quickWorkspace(t, "../examples/resources/lvs_virtual_server", providerBlock(directors))

@@ -25,15 +25,15 @@ func appliedInTheLab() []string {
 }
 
 // Every configuration in examples/ is applied by a test, or validated.
-func TestNoExampleIsLeftOut(t *testing.T) {
+func TestNoExampleIsOmitted(t *testing.T) {
 	t.Parallel()
 	tested := slices.Concat(appliedExamples(), validExamples(), appliedInTheLab())
 	for _, module := range modules(t) {
 		tested = append(tested, "modules/"+module)
 	}
 	for path := range exampleFiles(t) {
-		folder := filepath.ToSlash(filepath.Dir(path))
-		if filepath.Ext(path) == ".tf" && !slices.Contains(tested, folder) {
+		dir := filepath.ToSlash(filepath.Dir(path))
+		if filepath.Ext(path) == ".tf" && !slices.Contains(tested, dir) {
 			t.Errorf("examples/%s: no test applies or validates it", path)
 		}
 	}

@@ -38,8 +38,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/vrrp"
 )
 
-// defaultAnnouncePatience is how long a changed director may take to announce an address again.
-const defaultAnnouncePatience = time.Minute
+// defaultAnnounceTimeout is how long a changed director may take to announce an address again.
+const defaultAnnounceTimeout = time.Minute
 
 type lvsProvider struct {
 	version   string
@@ -49,7 +49,7 @@ type lvsProvider struct {
 	// callTimeout bounds one call to a director; 0 means the client's default.
 	callTimeout time.Duration
 	// AnnouncePatience is that of a cluster; 0 means the default.
-	announcePatience time.Duration
+	announceTimeout time.Duration
 }
 
 // New returns a factory of providers with that version. Each provider has snapshots of its own.
@@ -124,7 +124,7 @@ const endpointDescription = "URL of the agent's API: `https://HOST:PORT`, `unix:
 // accessAttributes returns the credential attributes of a director: token and certificates. scope is additional description
 // text for the provider-wide ones.
 func accessAttributes(scope string) map[string]schema.Attribute {
-	said := func(description, variable string) string {
+	output := func(description, variable string) string {
 		if scope != "" {
 			description += " Defaults to the environment variable `" + variable + "`."
 		}
@@ -132,21 +132,21 @@ func accessAttributes(scope string) map[string]schema.Attribute {
 	}
 	return map[string]schema.Attribute{
 		"token": schema.StringAttribute{Optional: true, Sensitive: true,
-			MarkdownDescription: said("Bearer token for the agent's API.", "LVS_TOKEN")},
-		"token_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("Path of a file with the token. "+
+			MarkdownDescription: output("Bearer token for the agent's API.", "LVS_TOKEN")},
+		"token_file": schema.StringAttribute{Optional: true, MarkdownDescription: output("Path of a file with the token. "+
 			"Conflicts with `token`.", "LVS_TOKEN_FILE")},
-		"ca_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("Path of a PEM file with the CA "+
+		"ca_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: output("Path of a PEM file with the CA "+
 			"certificates for verifying the agent's certificate. If no CA is configured, the system trust store is used.",
 			"LVS_CA_CERT_FILE")},
-		"ca_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: said("PEM-encoded CA certificates. "+
+		"ca_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: output("PEM-encoded CA certificates. "+
 			"Conflicts with `ca_cert_file`.", "LVS_CA_CERT_PEM")},
-		"client_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("Path of a PEM file with "+
+		"client_cert_file": schema.StringAttribute{Optional: true, MarkdownDescription: output("Path of a PEM file with "+
 			"the client certificate.", "LVS_CLIENT_CERT_FILE")},
-		"client_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: said("PEM-encoded client "+
+		"client_cert_pem": schema.StringAttribute{Optional: true, MarkdownDescription: output("PEM-encoded client "+
 			"certificate. Conflicts with `client_cert_file`.", "LVS_CLIENT_CERT_PEM")},
-		"client_key_file": schema.StringAttribute{Optional: true, MarkdownDescription: said("Path of a PEM file with the "+
+		"client_key_file": schema.StringAttribute{Optional: true, MarkdownDescription: output("Path of a PEM file with the "+
 			"private key of the client certificate.", "LVS_CLIENT_KEY_FILE")},
-		"client_key_pem": schema.StringAttribute{Optional: true, Sensitive: true, MarkdownDescription: said("PEM-encoded "+
+		"client_key_pem": schema.StringAttribute{Optional: true, Sensitive: true, MarkdownDescription: output("PEM-encoded "+
 			"private key of the client certificate. Conflicts with `client_key_file`.", "LVS_CLIENT_KEY_PEM")},
 	}
 }
@@ -219,7 +219,7 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 		return
 	}
 	c.Origin = p.origin()
-	c.AnnouncePatience = cmp.Or(p.announcePatience, defaultAnnouncePatience)
+	c.AnnouncePatience = cmp.Or(p.announceTimeout, defaultAnnounceTimeout)
 	run := lifecycle.NewRun(c)
 	resp.ResourceData, resp.ListResourceData = run, run
 	resp.DataSourceData, resp.ActionData = c, actions.Data{Cluster: c, Impact: run.Impact()}

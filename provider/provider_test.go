@@ -41,7 +41,7 @@ func TestInvalidProviderBlockIsAnError(t *testing.T) {
 	} {
 		t.Run(strings.NewReplacer("/", "|", "\n", ";").Replace(block), func(t *testing.T) {
 			t.Parallel()
-			wantRefusal(t, "provider \"lvs\" {\n  "+block+"\n}\n"+goodScript, want)
+			wantRejection(t, "provider \"lvs\" {\n  "+block+"\n}\n"+goodScript, want)
 		})
 	}
 }

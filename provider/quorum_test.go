@@ -55,7 +55,7 @@ func TestQuorumAndSorryServerAreSetAndRemoved(t *testing.T) {
 				ConfigPlanChecks: noChanges()})...)
 }
 
-// Unknown values are no errors.
+// Unknown values are not errors.
 func TestSorryServerMayDependOnUnknownValues(t *testing.T) {
 	t.Parallel()
 	config := `

@@ -103,9 +103,9 @@ func TestReadWarnsOfWhatNoPlanRepairs(t *testing.T) {
 			for _, d := range directors {
 				test.prepare(d)
 			}
-			said := strings.Join(readWarnings(t, directors, test.resource, test.id), "; ")
-			if test.want == "" && said != "" || !strings.Contains(said, test.want) {
-				t.Errorf("warned of %q, want %q", said, test.want)
+			output := strings.Join(readWarnings(t, directors, test.resource, test.id), "; ")
+			if test.want == "" && output != "" || !strings.Contains(output, test.want) {
+				t.Errorf("warned of %q, want %q", output, test.want)
 			}
 		})
 	}

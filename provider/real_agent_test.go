@@ -177,14 +177,14 @@ func TestProviderWorksWithRealAgents(t *testing.T) {
 	}
 }
 
-func TestRealAgentRefusesAWrongToken(t *testing.T) {
+func TestRealAgentRejectsAWrongToken(t *testing.T) {
 	t.Parallel()
 	_, _, block := agents(t)
-	wantRefusal(t, replaceOnce(t, block, agentToken, "another")+everything, "On d1: it rejected the token: set token "+
+	wantRejection(t, replaceOnce(t, block, agentToken, "another")+everything, "On d1: it rejected the token: set token "+
 		"(or LVS_TOKEN)")
 }
 
-func TestRealAgentRefusesWritesOfATokenThatMayOnlyRead(t *testing.T) {
+func TestRealAgentRejectsWritesWithAReadOnlyToken(t *testing.T) {
 	t.Parallel()
 	d1, _, block := agents(t)
 	const readOnly = "may-only-read"
@@ -215,7 +215,7 @@ func TestRealAgentWithACertificateOfAnotherCAIsNotTrusted(t *testing.T) {
 	const untrusted = "its certificate is signed by an untrusted CA: set ca_cert_file to the " +
 		"CA of the agents"
 	for _, wrong := range []string{fmt.Sprintf("ca_cert_file = %q", file), "ca_cert_file = null"} {
-		wantRefusal(t, right.ReplaceAllString(block, wrong)+goodScript, untrusted)
+		wantRejection(t, right.ReplaceAllString(block, wrong)+goodScript, untrusted)
 	}
 }
 

@@ -83,7 +83,7 @@ func TestDriftInAGroupNamesTheServer(t *testing.T) {
 	)
 }
 
-func TestGroupBesideSingleServersIsAnError(t *testing.T) {
+func TestGroupAlongsideSingleServersIsAnError(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	block := providerBlock(directors)
@@ -133,7 +133,7 @@ func TestGroupTakesOverServersThatWereMadeOneByOne(t *testing.T) {
 	}
 }
 
-// An equivalent form of a value is no change, also after an import.
+// An equivalent form of a value causes no diff, even after an import.
 func TestEquivalentFormsOfGroupServersAreNoChange(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
@@ -321,7 +321,7 @@ func TestInvalidServerOfAGroupIsAnErrorAtItsAttribute(t *testing.T) {
 	} {
 		t.Run(servers, func(t *testing.T) {
 			t.Parallel()
-			wantRefusal(t, providerBlock(newDirectors(t, "d1", "d2"))+groupOf(servers), want)
+			wantRejection(t, providerBlock(newDirectors(t, "d1", "d2"))+groupOf(servers), want)
 		})
 	}
 }
@@ -345,7 +345,7 @@ func TestInvalidListElementInAGroupIsAnErrorAtItsIndex(t *testing.T) {
 	} {
 		t.Run(servers, func(t *testing.T) {
 			t.Parallel()
-			wantRefusalIn(t, terraformWorkspace, config("/late", servers), want)
+			wantRejectionIn(t, terraformWorkspace, config("/late", servers), want)
 		})
 	}
 	for servers, late := range map[string]string{
@@ -365,7 +365,7 @@ func TestServersOfAGroupAreAMap(t *testing.T) {
 	t.Parallel()
 	config := providerBlock(newDirectors(t, "d1", "d2")) + groupService + "\nresource \"lvs_real_server_group\" " +
 		"\"test\" {\n  virtual_server = lvs_virtual_server.test.name\n  servers = [\"192.0.2.21:80\"]\n}"
-	wantRefusal(t, config, "this is not a map")
+	wantRejection(t, config, "this is not a map")
 }
 
 // A change of a group is one request to each director, however large it is. `make bench-provider` measures how long it

@@ -43,7 +43,7 @@ resource "lvs_real_server" "other" {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			config := providerBlock(newDirectors(t, "d1", "d2")) + strings.Replace(servedPair, test.good, test.bad, 1)
-			wantRefusal(t, config, test.want)
+			wantRejection(t, config, test.want)
 		})
 	}
 }
@@ -62,7 +62,7 @@ func TestServerAndItsServiceMoveToAnotherPortInOneApply(t *testing.T) {
 	)
 }
 
-func TestServerOfAMissingServiceIsRefused(t *testing.T) {
+func TestServerOfAMissingServiceIsRejected(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	runSteps(t, resource.TestStep{

@@ -113,7 +113,7 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 	}
 }
 
-// writeReleased applies a configuration with the provider of its version, and keeps what comes of it.
+// writeReleased applies a configuration with the provider of its version, and saves the result.
 func writeReleased(t *testing.T, directory, objects string, directors map[string]*testDirector, w workspace) {
 	t.Helper()
 	w.must(t, "apply", "-auto-approve")

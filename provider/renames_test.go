@@ -141,10 +141,10 @@ func TestRenameThatReachedOneDirectorIsFinishedByTheNextApply(t *testing.T) {
 				state = w.content(t, "terraform.tfstate")
 			}
 			w.write(t, "resource.tf", namedConfig("outside", "www"))
-			directors["d2"].setFault(func(answer http.ResponseWriter, r *http.Request) bool {
+			directors["d2"].setFault(func(response http.ResponseWriter, r *http.Request) bool {
 				fails := strings.HasSuffix(r.URL.Path, "/rename") && !r.URL.Query().Has("dry_run")
 				if fails {
-					http.Error(answer, `{"title":"the disk is full","status":507}`, http.StatusInsufficientStorage)
+					http.Error(response, `{"title":"the disk is full","status":507}`, http.StatusInsufficientStorage)
 				}
 				return fails
 			})
@@ -176,7 +176,7 @@ func TestRenameThatReachedOneDirectorIsFinishedByTheNextApply(t *testing.T) {
 	}
 }
 
-func TestNameThatIsTextIsRefusedWhenTheObjectGetsAnother(t *testing.T) {
+func TestLiteralReferenceToARenamedObjectIsRejected(t *testing.T) {
 	t.Parallel()
 	for reference, want := range map[string]string{
 		"virtual_server = lvs_virtual_server.test.name":   "lvs_virtual_server.….name",
@@ -203,7 +203,7 @@ func TestNameThatIsTextIsRefusedWhenTheObjectGetsAnother(t *testing.T) {
 	}
 }
 
-func TestNameOfAnotherObjectIsRefused(t *testing.T) {
+func TestNameOfAnotherObjectIsRejected(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	block := providerBlock(directors)
@@ -215,7 +215,7 @@ func TestNameOfAnotherObjectIsRefused(t *testing.T) {
 	)
 }
 
-func TestObjectWithAnotherNameAndAddressIsReplaced(t *testing.T) {
+func TestObjectWithANewNameAndAddressIsReplaced(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	block := providerBlock(directors)

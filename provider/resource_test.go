@@ -346,7 +346,7 @@ func TestUnknownDirectorIsNamedWithTheKnownOnes(t *testing.T) {
 		if o.kind == spec.KindVRRPInstance {
 			config = strings.Replace(o.config, "d2 =", "d9 =", 1)
 		}
-		wantRefusal(t, block+config, `"d9" is not a director of the provider: use one of d1, d2`)
+		wantRejection(t, block+config, `"d9" is not a director of the provider: use one of d1, d2`)
 	})
 }
 

@@ -101,7 +101,7 @@ func TestActiveDirectorIsNotTouchedWhenTheBackupFails(t *testing.T) {
 			return
 		}
 		update := block + strings.Replace(o.config, o.update[0], o.update[1], 1)
-		refusing := func(w http.ResponseWriter, r *http.Request) bool {
+		rejecting := func(w http.ResponseWriter, r *http.Request) bool {
 			if r.Method == http.MethodGet || r.URL.Query().Get("dry_run") == "true" {
 				return false
 			}
@@ -115,7 +115,7 @@ func TestActiveDirectorIsNotTouchedWhenTheBackupFails(t *testing.T) {
 		runSteps(t,
 			resource.TestStep{Config: block + o.config},
 			resource.TestStep{
-				PreConfig: func() { routeTrafficTo(o, d1, d1, d2); d2.setFault(refusing); d1.log.takeWrites() },
+				PreConfig: func() { routeTrafficTo(o, d1, d1, d2); d2.setFault(rejecting); d1.log.takeWrites() },
 				Config:    update, ExpectError: errorWith("On d2: the disk is full"),
 			},
 			resource.TestStep{

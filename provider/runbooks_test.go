@@ -135,8 +135,8 @@ func TestRunbooks(t *testing.T) {
 	s.follow(t, "Set up directors unattended")
 	for host, line := range map[string]string{"d1": "lvs-agent init --bundle d1.bundle", "admin": "lvs-agent ca create secrets",
 		"d2": "lvs-agent ca issue --ca secrets --name d2 --address 192.0.2.12 d2.bundle"} {
-		if said := s.on(t, host, line); !strings.HasPrefix(said, "unchanged") {
-			t.Errorf("repeating %s: %s", line, said)
+		if output := s.on(t, host, line); !strings.HasPrefix(output, "unchanged") {
+			t.Errorf("repeating %s: %s", line, output)
 		}
 	}
 	if _, err := os.Stat(filepath.Join(s.dir, "d1", "ca-key.pem")); err == nil {
@@ -157,8 +157,8 @@ func TestRunbooks(t *testing.T) {
 	if _, err := s.api(t, "d2", "new-secrets/token").Status(t.Context()); !client.IsStatus(err, 401) {
 		t.Errorf("the leaked token: %v", err)
 	}
-	if said := s.on(t, "d1", "lvs-agent status --cluster --check"); !strings.HasPrefix(said, spec.AllIsWell) {
-		t.Errorf("status: %s", said)
+	if output := s.on(t, "d1", "lvs-agent status --cluster --check"); !strings.HasPrefix(output, spec.AllIsWell) {
+		t.Errorf("status: %s", output)
 	}
 
 	admin := s.api(t, "d2", "terraform-2.token")
@@ -192,15 +192,15 @@ func (s *runbookSite) teamManagesItsServers(t *testing.T) {
 	team.must(t, "apply")
 	team.write(t, "main.tf", runbookServer("app", "192.0.2.70", "weight = 5"))
 	team.must(t, "apply")
-	if said := s.on(t, "d1", "lvs-agent history 192.0.2.70:80"); !strings.Contains(said, "team (") || !strings.Contains(said, "weight: 1 -> 5") {
-		t.Errorf("history: %s", said)
+	if output := s.on(t, "d1", "lvs-agent history 192.0.2.70:80"); !strings.Contains(output, "team (") || !strings.Contains(output, "weight: 1 -> 5") {
+		t.Errorf("history: %s", output)
 	}
-	if said := s.on(t, "d1", "lvs-agent drain --cluster web 192.0.2.70:80"); strings.Count(said, "gets no new connections") != 2 {
-		t.Errorf("drain: %s", said)
+	if output := s.on(t, "d1", "lvs-agent drain --cluster web 192.0.2.70:80"); strings.Count(output, "gets no new connections") != 2 {
+		t.Errorf("drain: %s", output)
 	}
 	team.write(t, "main.tf", runbookServer("app", "192.0.2.70", "health_check = { tcp = {} }")+runbookServer("far", "192.0.2.22", ""))
-	if said, code := team.terraform(t, "plan"); code != 1 || !strings.Contains(said, "cannot set") || !strings.Contains(strings.Join(strings.Fields(said), " "), "outside its networks") {
-		t.Errorf("a forbidden plan exits with %d:\n%s", code, said)
+	if output, code := team.terraform(t, "plan"); code != 1 || !strings.Contains(output, "cannot set") || !strings.Contains(strings.Join(strings.Fields(output), " "), "outside its networks") {
+		t.Errorf("a forbidden plan exits with %d:\n%s", code, output)
 	}
 	team.write(t, "main.tf", "")
 	team.must(t, "apply")
@@ -217,17 +217,17 @@ func (s *runbookSite) unmanagedServerIsDriftUntilImported(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.write(t, "data.tf", `data "lvs_unmanaged_objects" "all" {}`+"\n"+`output "ids" { value = data.lvs_unmanaged_objects.all.objects[*].import_id }`)
-	if said, _ := s.terraform(t, "plan"); !strings.Contains(said, `+ "`+key+`"`) {
-		t.Errorf("the data source lacks the server:\n%s", said)
+	if output, _ := s.terraform(t, "plan"); !strings.Contains(output, `+ "`+key+`"`) {
+		t.Errorf("the data source lacks the server:\n%s", output)
 	}
 	s.write(t, "data.tf", "")
-	said, code := s.terraform(t, "plan", "-detailed-exitcode")
-	if code != 2 || !strings.Contains(said, key+` on d1, d2, created by "terraform-2"`) {
-		t.Errorf("the plan exits with %d:\n%s", code, said)
+	output, code := s.terraform(t, "plan", "-detailed-exitcode")
+	if code != 2 || !strings.Contains(output, key+` on d1, d2, created by "terraform-2"`) {
+		t.Errorf("the plan exits with %d:\n%s", code, output)
 	}
 	s.write(t, "added.tf", runbookServer("added", "192.0.2.23", ""))
 	s.on(t, "admin", "$TF import lvs_real_server.added "+key)
-	if said := s.must(t, "plan", "-detailed-exitcode"); strings.Contains(said, "Unmanaged") {
-		t.Errorf("after the import:\n%s", said)
+	if output := s.must(t, "plan", "-detailed-exitcode"); strings.Contains(output, "Unmanaged") {
+		t.Errorf("after the import:\n%s", output)
 	}
 }

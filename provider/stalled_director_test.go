@@ -12,7 +12,7 @@ import (
 )
 
 // A director that accepts requests and never responds, or stops in the middle, is reported like one that is down.
-func TestDirectorThatNeverAnswersIsGivenUpByName(t *testing.T) {
+func TestUnresponsiveDirectorTimesOutAndIsNamed(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	for name, stall := range map[string]func(http.ResponseWriter){

@@ -130,9 +130,9 @@ func (p *toyProvider) runInWaves(expected [][]string, apply func()) (waves [][]s
 	}()
 	var held []toyOperation
 	for {
-		patience := 100 * time.Millisecond
+		timeout := 100 * time.Millisecond
 		if len(waves) < len(expected) && len(held) < len(expected[len(waves)]) {
-			patience = 20 * time.Second
+			timeout = 20 * time.Second
 		}
 		select {
 		case o, running := <-p.operations:
@@ -140,7 +140,7 @@ func (p *toyProvider) runInWaves(expected [][]string, apply func()) (waves [][]s
 				return waves
 			}
 			held = append(held, o)
-		case <-time.After(patience):
+		case <-time.After(timeout):
 			var wave []string
 			for _, o := range held {
 				wave = append(wave, o.name)

@@ -149,7 +149,7 @@ func (w workspace) attached(t *testing.T, server tfprotov6.ProviderServer, argum
 	return w.terraform(t, arguments...)
 }
 
-// apply plans a configuration, checks the plan, applies it, checks the state, and wants the next plan to be empty.
+// apply plans a configuration, checks the plan, applies it, checks the state, and expects the next plan to be empty.
 func (c *testCase) apply(t *testing.T, step resource.TestStep) error {
 	t.Helper()
 	if !step.RefreshState {
@@ -191,10 +191,10 @@ func (c *testCase) apply(t *testing.T, step resource.TestStep) error {
 			return err
 		}
 		for _, check := range checks {
-			var answer plancheck.CheckPlanResponse
-			check.CheckPlan(t.Context(), plancheck.CheckPlanRequest{Plan: &plan}, &answer)
-			if answer.Error != nil {
-				return fmt.Errorf("the plan: %w", answer.Error)
+			var response plancheck.CheckPlanResponse
+			check.CheckPlan(t.Context(), plancheck.CheckPlanRequest{Plan: &plan}, &response)
+			if response.Error != nil {
+				return fmt.Errorf("the plan: %w", response.Error)
 			}
 		}
 	}
@@ -210,10 +210,10 @@ func (c *testCase) apply(t *testing.T, step resource.TestStep) error {
 			return err
 		}
 		for _, check := range step.ConfigStateChecks {
-			var answer statecheck.CheckStateResponse
-			check.CheckState(t.Context(), statecheck.CheckStateRequest{State: &state}, &answer)
-			if answer.Error != nil {
-				return fmt.Errorf("the state: %w", answer.Error)
+			var response statecheck.CheckStateResponse
+			check.CheckState(t.Context(), statecheck.CheckStateRequest{State: &state}, &response)
+			if response.Error != nil {
+				return fmt.Errorf("the state: %w", response.Error)
 			}
 		}
 	}
@@ -228,7 +228,7 @@ func (c *testCase) apply(t *testing.T, step resource.TestStep) error {
 	return c.checkNextPlan(t, step)
 }
 
-// checkNextPlan wants a plan that has nothing to do, or something where the step expects that.
+// checkNextPlan expects an empty plan, unless the step expects changes.
 func (c *testCase) checkNextPlan(t *testing.T, step resource.TestStep) error {
 	t.Helper()
 	planned, err := c.command(t, "plan")

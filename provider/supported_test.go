@@ -8,7 +8,7 @@ import (
 )
 
 // The guide names the platforms that releases are built for, and the Terraform version that the examples require.
-func TestGuideToSupportedVersionsIsTrue(t *testing.T) {
+func TestSupportedVersionsGuideIsAccurate(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../templates/guides/supported.md.tmpl")
 	if err != nil {

@@ -45,10 +45,10 @@ type testDirector struct {
 	// busy gives each real server in the IPVS table an open connection.
 	busy atomic.Bool
 
-	mu       sync.Mutex
-	fault    func(w http.ResponseWriter, r *http.Request) (handled bool)
-	answered func() // after each request
-	requests []string
+	mu         sync.Mutex
+	fault      func(w http.ResponseWriter, r *http.Request) (handled bool)
+	onResponse func() // after each request
+	requests   []string
 	conditions
 }
 
@@ -114,13 +114,13 @@ func (d *testDirector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	d.log.add(d.name + " " + request)
 	d.mu.Lock()
 	d.requests = append(d.requests, request)
-	fault, answered := d.fault, d.answered
+	fault, onResponse := d.fault, d.onResponse
 	d.mu.Unlock()
 	if fault == nil || !fault(w, r) {
 		d.api.ServeHTTP(w, r)
 	}
-	if answered != nil {
-		answered()
+	if onResponse != nil {
+		onResponse()
 	}
 }
 

@@ -189,7 +189,7 @@ func TestInvalidInputIsAnErrorAtItsAttribute(t *testing.T) {
 		t.Run(name+" "+test.line+" "+test.bad, func(t *testing.T) {
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
-			wantRefusal(t, providerBlock(directors)+config, test.want)
+			wantRejection(t, providerBlock(directors)+config, test.want)
 			for name, d := range directors {
 				if puts := d.takeRequests("PUT"); len(puts) > 0 {
 					t.Errorf("%s was asked about it: %q", name, puts)
@@ -212,12 +212,12 @@ func TestErrorPointsAtTheAttribute(t *testing.T) {
 	} {
 		t.Run(line, func(t *testing.T) {
 			t.Parallel()
-			wantRefusalIn(t, terraformWorkspace, providerBlock(newDirectors(t, "d1", "d2"))+config, line)
+			wantRejectionIn(t, terraformWorkspace, providerBlock(newDirectors(t, "d1", "d2"))+config, line)
 		})
 	}
 }
 
-func TestUnknownValueIsNoError(t *testing.T) {
+func TestUnknownValueIsNotAnError(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	runSteps(t, resource.TestStep{Config: providerBlock(directors) + `

@@ -29,7 +29,7 @@ func TestOlderAgentWithoutAnAttributeIsNamedAtPlan(t *testing.T) {
 	directors := newDirectors(t, "d1", "d2")
 	directors["d2"].setFault(failRequests("PUT", http.StatusBadRequest,
 		`{"type":"about:blank","status":400,"detail":"rise: unknown field","errors":[{"pointer":"/rise","detail":"unknown field: the object has command"}]}`))
-	wantRefusal(t, providerBlock(directors)+goodScript, "On d2: unknown field: the object has command. "+otherVersion)
+	wantRejection(t, providerBlock(directors)+goodScript, "On d2: unknown field: the object has command. "+otherVersion)
 	wantNoWrites(t, directors)
 }
 
@@ -38,7 +38,7 @@ func TestOlderAgentWithoutARouteIsNamedAtPlan(t *testing.T) {
 	directors := newDirectors(t, "d1", "d2")
 	directors["d1"].setFault(failRequests("PUT", http.StatusNotFound,
 		`{"type":"about:blank","status":404,"detail":"there is no route /v1/check-scripts/gateway"}`))
-	wantRefusal(t, providerBlock(directors)+goodScript, "On d1: there is no route /v1/check-scripts/gateway. "+otherVersion)
+	wantRejection(t, providerBlock(directors)+goodScript, "On d1: there is no route /v1/check-scripts/gateway. "+otherVersion)
 	wantNoWrites(t, directors)
 }
 
@@ -48,24 +48,24 @@ func TestUnknownFieldsOfANewerAgentAreIgnored(t *testing.T) {
 	directors := newDirectors(t, "d1", "d2")
 	front := directors["d2"].server.Config.Handler
 	directors["d2"].server.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		front.ServeHTTP(&newerAnswer{ResponseWriter: w}, r)
+		front.ServeHTTP(&newerResponse{ResponseWriter: w}, r)
 	})
 	config := providerBlock(directors) + goodScript
 	runSteps(t, resource.TestStep{Config: config})
 }
 
-// newerAnswer adds an unknown field to every object in a response.
-type newerAnswer struct {
+// newerResponse adds an unknown field to every object in a response.
+type newerResponse struct {
 	http.ResponseWriter
 	begun bool
 }
 
-func (a *newerAnswer) WriteHeader(status int) {
+func (a *newerResponse) WriteHeader(status int) {
 	a.Header().Del("Content-Length")
 	a.ResponseWriter.WriteHeader(status)
 }
 
-func (a *newerAnswer) Write(b []byte) (int, error) {
+func (a *newerResponse) Write(b []byte) (int, error) {
 	if rest, isObject := strings.CutPrefix(string(b), "{"); isObject && !a.begun {
 		a.begun = true
 		_, err := a.ResponseWriter.Write([]byte(`{"newer":{"than":"this"},` + rest))

@@ -81,7 +81,7 @@ func TestChangeThatStopsAdvertsHoldsBackupsUntilTheActiveDirectorHasIt(t *testin
 	)
 }
 
-func TestChangeThatStopsAdvertsEndsAtTheFirstFailure(t *testing.T) {
+func TestChangeThatStopsAdvertsAbortsAtTheFirstFailure(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	for name, test := range map[string]struct {

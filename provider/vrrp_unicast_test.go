@@ -51,7 +51,7 @@ func TestUnicastPeersAreTheOtherMembers(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	d1, d2 := `unicast_address = "192.0.2.11"`, `unicast_address = "192.0.2.12"`
-	tell := func(v spec.VRRPInstance) string {
+	describe := func(v spec.VRRPInstance) string {
 		return fmt.Sprint(v.UnicastSource, v.UnicastPeers, v.UnicastTTL, v.UnicastMinimumTTL)
 	}
 	on := twoMemberInstance(directors, virtualAddressLine+"unicast = true", d1, d2)
@@ -61,14 +61,14 @@ func TestUnicastPeersAreTheOtherMembers(t *testing.T) {
 	runSteps(t,
 		resource.TestStep{Config: on},
 		resource.TestStep{
-			PreConfig: checkStored(t, directors, tell, "192.0.2.11 [192.0.2.12] 255 0",
+			PreConfig: checkStored(t, directors, describe, "192.0.2.11 [192.0.2.12] 255 0",
 				"192.0.2.12 [192.0.2.11] 255 0"),
 			Config: on, ConfigPlanChecks: noChanges(),
 		},
 		importStep(),
 		resource.TestStep{Config: routed},
 		resource.TestStep{
-			PreConfig: checkStored(t, directors, tell, "192.0.2.11 [192.0.2.12] 64 63",
+			PreConfig: checkStored(t, directors, describe, "192.0.2.11 [192.0.2.12] 64 63",
 				"192.0.2.12 [192.0.2.11] 64 63"),
 			Config: routed, ConfigPlanChecks: noChanges(),
 		},
@@ -86,7 +86,7 @@ func TestUnicastPeersAreTheOtherMembers(t *testing.T) {
 		},
 		resource.TestStep{Config: off},
 		resource.TestStep{
-			PreConfig: checkStored(t, directors, tell, "invalid IP [] 255 0", "invalid IP [] 255 0"),
+			PreConfig: checkStored(t, directors, describe, "invalid IP [] 255 0", "invalid IP [] 255 0"),
 			Config:    off, ConfigPlanChecks: noChanges(),
 		},
 	)
@@ -98,7 +98,7 @@ func TestUnicastPeersMayBeOtherRouters(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	d1, d2 := `unicast_address = "192.0.2.11"`, `unicast_address = "192.0.2.12"`
-	tell := func(v spec.VRRPInstance) string { return fmt.Sprint(v.UnicastPeers) }
+	describe := func(v spec.VRRPInstance) string { return fmt.Sprint(v.UnicastPeers) }
 	with := func(lines string) string {
 		return twoMemberInstance(directors, virtualAddressLine+"unicast = true\n"+lines, d1, d2)
 	}
@@ -121,7 +121,7 @@ func TestUnicastPeersMayBeOtherRouters(t *testing.T) {
 	runSteps(t,
 		resource.TestStep{Config: two},
 		resource.TestStep{
-			PreConfig: checkStored(t, directors, tell, "[192.0.2.12 192.0.2.14 192.0.2.13]",
+			PreConfig: checkStored(t, directors, describe, "[192.0.2.12 192.0.2.14 192.0.2.13]",
 				"[192.0.2.11 192.0.2.14 192.0.2.13]"),
 			Config: two, ConfigPlanChecks: noChanges(),
 		},
@@ -137,14 +137,14 @@ func TestUnicastPeersMayBeOtherRouters(t *testing.T) {
 				knownvalue.StringExact("192.0.2.99"))}},
 		resource.TestStep{Config: one},
 		resource.TestStep{
-			PreConfig: checkStored(t, directors, tell, "[192.0.2.12 192.0.2.13]", "[192.0.2.11 192.0.2.13]"),
+			PreConfig: checkStored(t, directors, describe, "[192.0.2.12 192.0.2.13]", "[192.0.2.11 192.0.2.13]"),
 			Config:    one, ConfigPlanChecks: noChanges(),
 		},
 		resource.TestStep{Config: with(""),
 			ConfigStateChecks: []statecheck.StateCheck{statecheck.ExpectKnownValue(instance, peers,
 				knownvalue.Null())}},
 		resource.TestStep{
-			PreConfig: checkStored(t, directors, tell, "[192.0.2.12]", "[192.0.2.11]"),
+			PreConfig: checkStored(t, directors, describe, "[192.0.2.12]", "[192.0.2.11]"),
 			Config:    with("additional_unicast_peers = []"),
 		},
 		resource.TestStep{Config: with("additional_unicast_peers = []"), ConfigPlanChecks: noChanges()},
@@ -210,7 +210,7 @@ func TestInvalidUnicastIsAnError(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")
-			wantRefusal(t, twoMemberInstance(directors, virtualAddressLine+test.lines, test.d1, test.d2), test.want)
+			wantRejection(t, twoMemberInstance(directors, virtualAddressLine+test.lines, test.d1, test.d2), test.want)
 		})
 	}
 }
@@ -218,17 +218,17 @@ func TestInvalidUnicastIsAnError(t *testing.T) {
 func TestVersionAndChecksumAreSetChangedAndImported(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	tell := func(v spec.VRRPInstance) string { return fmt.Sprint(v.Version, " ", v.ChecksumCompatibility) }
+	describe := func(v spec.VRRPInstance) string { return fmt.Sprint(v.Version, " ", v.ChecksumCompatibility) }
 	plain := twoMemberInstance(directors, virtualAddressLine, "", "")
 	compatible := twoMemberInstance(directors, virtualAddressLine+`checksum_compatibility = "rfc5798"`, "", "")
 	old := twoMemberInstance(directors, virtualAddressLine+"version = 2", "", "")
 	runSteps(t,
 		resource.TestStep{Config: plain},
-		resource.TestStep{PreConfig: checkStored(t, directors, tell, "3 rfc9568", "3 rfc9568"), Config: compatible},
-		resource.TestStep{PreConfig: checkStored(t, directors, tell, "3 rfc5798", "3 rfc5798"), Config: compatible,
+		resource.TestStep{PreConfig: checkStored(t, directors, describe, "3 rfc9568", "3 rfc9568"), Config: compatible},
+		resource.TestStep{PreConfig: checkStored(t, directors, describe, "3 rfc5798", "3 rfc5798"), Config: compatible,
 			ConfigPlanChecks: noChanges()},
 		importStep(),
-		resource.TestStep{Config: old, PostApplyFunc: checkStored(t, directors, tell, "2 rfc9568", "2 rfc9568")},
+		resource.TestStep{Config: old, PostApplyFunc: checkStored(t, directors, describe, "2 rfc9568", "2 rfc9568")},
 		importStep(),
 	)
 }
@@ -261,25 +261,25 @@ func TestPasswordReachesDirectorsAndNoStateOrPlan(t *testing.T) {
 			fmt.Sprintf("version = 2\nauth_pass_wo = %q\nauth_pass_wo_version = %d", password, version), "", ""),
 			"priority = 150", "priority = "+priority, 1)
 	}
-	tell := func(v spec.VRRPInstance) string { return fmt.Sprint(string(v.AuthPass), " ", v.AuthPassVersion) }
+	describe := func(v spec.VRRPInstance) string { return fmt.Sprint(string(v.AuthPass), " ", v.AuthPassVersion) }
 	runSteps(t,
 		resource.TestStep{Config: with("s3cret", 1, "150"),
 			ConfigStateChecks: []statecheck.StateCheck{expectNotInState{"s3cret"}}},
 		resource.TestStep{
-			PreConfig: checkStored(t, directors, tell, "s3cret 1", "s3cret 1"),
+			PreConfig: checkStored(t, directors, describe, "s3cret 1", "s3cret 1"),
 			Config:    with("s3cret", 1, "150"), ConfigPlanChecks: noChanges(),
 		},
 		// A change of another attribute keeps the password.
 		resource.TestStep{Config: with("s3cret", 1, "160"),
 			ConfigStateChecks: []statecheck.StateCheck{expectNotInState{"s3cret"}}},
 		resource.TestStep{
-			PreConfig: checkStored(t, directors, tell, "s3cret 1", "s3cret 1"),
+			PreConfig: checkStored(t, directors, describe, "s3cret 1", "s3cret 1"),
 			Config:    with("s3cret-2", 1, "160"), ConfigPlanChecks: noChanges(),
 		},
 		resource.TestStep{Config: with("s3cret-2", 2, "160"),
 			ConfigStateChecks: []statecheck.StateCheck{expectNotInState{"s3cret"}}},
 		resource.TestStep{
-			PreConfig: checkStored(t, directors, tell, "s3cret-2 2", "s3cret-2 2"),
+			PreConfig: checkStored(t, directors, describe, "s3cret-2 2", "s3cret-2 2"),
 			Config:    with("s3cret-2", 2, "160"), ConfigPlanChecks: noChanges(),
 		},
 		importStep(),
