@@ -214,8 +214,8 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 ) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	const connectionPoll, tellEvery = 500 * time.Millisecond, 10 * time.Second
-	for told := time.Now(); ; {
+	const connectionPoll, progressInterval = 500 * time.Millisecond, 10 * time.Second
+	for lastReport := time.Now(); ; {
 		left := cluster.InParallel(context.WithoutCancel(ctx), directors, func(ctx context.Context, d *cluster.Director) (uint64, error) {
 			object, err := d.Client.RealServers().Get(ctx, server)
 			if err != nil {
@@ -236,8 +236,8 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 			resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %d connections after %s. They "+
 				"break if the server stops.", server, most, wait))
 			return
-		case time.Since(told) >= tellEvery:
-			told = time.Now()
+		case time.Since(lastReport) >= progressInterval:
+			lastReport = time.Now()
 			resp.SendProgress(action.InvokeProgressEvent{Message: fmt.Sprintf("%s has %d connections left", server, most)})
 		}
 		goroutine.Sleep(ctx, connectionPoll)
