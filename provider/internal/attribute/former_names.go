@@ -21,8 +21,8 @@ func FormerName(name string) string { return "Deprecated: use `" + name + "` ins
 // AddFormerSecret adds the former names of the secret NAME_wo and of its version.
 func AddFormerSecret(attributes map[string]schema.Attribute, name string) {
 	secret, version := name+"_wo", name+"_wo_version"
-	beside := path.MatchRelative().AtParent()
-	names := []path.Expression{beside.AtName(secret), beside.AtName(version)}
+	parent := path.MatchRelative().AtParent()
+	names := []path.Expression{parent.AtName(secret), parent.AtName(version)}
 	attributes[name] = schema.StringAttribute{
 		Optional:            true,
 		Sensitive:           true,

@@ -22,8 +22,8 @@ func StringSetOrNull(names []string, prior types.Set) types.Set {
 	return StringSetValue(names)
 }
 
-// StringOrNull returns a string. "" is null, unless it is "" in prior: a module may pass on an empty variable, and
-// Terraform wants back what the configuration has.
+// StringOrNull returns a string. "" is null, unless it is "" in prior: a module may pass on an empty variable, and Terraform
+// requires the result to match the configuration.
 func StringOrNull[T ~string](v T, prior types.String) types.String {
 	if v == "" && (prior.IsNull() || prior.IsUnknown() || prior.ValueString() != "") {
 		return types.StringNull()
