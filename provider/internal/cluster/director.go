@@ -19,9 +19,9 @@ type Director struct {
 	HasHostID bool
 	// Replaced is set if the plan creates or replaces that host. It reaches the present one, if any.
 	Replaced *Director
-	// Partners are the other directors, or nil if the provider defines no cluster. told ensures that they are sent once.
-	Partners spec.Partners
-	told     longlock.Once
+	// Partners are the other directors, or nil if the provider defines no cluster. partnersSent ensures that they are sent once.
+	Partners     spec.Partners
+	partnersSent longlock.Once
 	// introduced is set once IntroduceOthers has tried this director.
 	introduced atomic.Bool
 	// partnersErr is a failure to send Partners that has not been reported yet.

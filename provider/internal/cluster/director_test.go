@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster/clustertest"
 )
 
-func TestUnreachableDirectorIsAskedOnce(t *testing.T) {
+func TestUnreachableDirectorIsQueriedOnce(t *testing.T) {
 	t.Parallel()
 	agent := clustertest.Start(t, "d1", func() { panic(http.ErrAbortHandler) })
 	d := NewDirector(agent.Client)
@@ -40,7 +40,7 @@ func TestCanceledSnapshotIsReadAgain(t *testing.T) {
 	}
 }
 
-func TestDirectorsAreAskedAtTheSameTime(t *testing.T) {
+func TestDirectorsAreQueriedConcurrently(t *testing.T) {
 	t.Parallel()
 	// Each director responds only after both have received a request.
 	var both sync.WaitGroup
@@ -88,7 +88,7 @@ func TestOldSnapshotIsReadAgainAfterAWrite(t *testing.T) {
 	}
 	age()
 	second := read()
-	if _, there := second.CheckScripts["gateway"]; !there {
+	if _, exists := second.CheckScripts["gateway"]; !exists {
 		t.Error("it does not have what was written")
 	}
 	age()

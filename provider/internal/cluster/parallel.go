@@ -16,7 +16,7 @@ type Outcome[T any] struct {
 
 // InParallel calls all directors at the same time and waits for all. The client's timeout bounds each call.
 func InParallel[T any](ctx context.Context, directors []*Director,
-	ask func(context.Context, *Director) (T, error),
+	call func(context.Context, *Director) (T, error),
 ) Outcomes[T] {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
@@ -26,7 +26,7 @@ func InParallel[T any](ctx context.Context, directors []*Director,
 			var value T
 			var err error = UndeterminedError{d.Name}
 			if d.Determined() {
-				value, err = ask(ctx, d)
+				value, err = call(ctx, d)
 			}
 			mu.Lock()
 			defer mu.Unlock()

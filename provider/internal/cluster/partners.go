@@ -60,7 +60,7 @@ func (c *Cluster) IntroduceOthers(ctx context.Context, placedOn []string) {
 // token is limited. Only the first call has an effect.
 func (d *Director) TellPartners(ctx context.Context) {
 	if d.Partners != nil {
-		d.told.Do(func() { d.sendPartners(ctx) })
+		d.partnersSent.Do(func() { d.sendPartners(ctx) })
 	}
 }
 

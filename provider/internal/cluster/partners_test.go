@@ -12,14 +12,14 @@ import (
 )
 
 // Each apply is a provider instance of its own.
-func TestDirectorIsToldOfTheOthersWhenTheyChange(t *testing.T) {
+func TestPartnersAreSentWhenTheyChange(t *testing.T) {
 	t.Parallel()
-	known, told := `{}`, []string{}
+	known, partnersSent := `{}`, []string{}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut {
 			body, _ := io.ReadAll(r.Body)
 			known = string(body)
-			told = append(told, r.URL.Path+" "+known)
+			partnersSent = append(partnersSent, r.URL.Path+" "+known)
 			return
 		}
 		partners := ""
@@ -57,7 +57,7 @@ func TestDirectorIsToldOfTheOthersWhenTheyChange(t *testing.T) {
 	want := []string{
 		`/v1/partners {"d2":"https://192.0.2.12:8443"}`, `/v1/partners {"new":"https://192.0.2.12:8443"}`, `/v1/partners {}`,
 	}
-	if diff := cmp.Diff(want, told); diff != "" {
+	if diff := cmp.Diff(want, partnersSent); diff != "" {
 		t.Errorf("it was told (-want +got):\n%s", diff)
 	}
 }
