@@ -132,12 +132,12 @@ func (r Rules[Spec]) Warnings(p *Plan, s *spec.Snapshot, o Object[Spec]) (all sp
 // DropDeferred removes from the error of a dry run the conflicts that resources planned later will check. It returns
 // nil if none remain.
 func (r Rules[Spec]) DropDeferred(s *spec.Snapshot, key string, err error) error {
-	answer, ok := errors.AsType[*client.Error](err)
-	if r.deferred == nil || !ok || answer.Problem.Status != http.StatusConflict || len(answer.Problem.Errors) == 0 {
+	apiErr, ok := errors.AsType[*client.Error](err)
+	if r.deferred == nil || !ok || apiErr.Problem.Status != http.StatusConflict || len(apiErr.Problem.Errors) == 0 {
 		return err
 	}
-	answer.Problem.Errors = slices.DeleteFunc(answer.Problem.Errors, func(e spec.FieldError) bool { return r.deferred(s, key, e) })
-	if len(answer.Problem.Errors) == 0 {
+	apiErr.Problem.Errors = slices.DeleteFunc(apiErr.Problem.Errors, func(e spec.FieldError) bool { return r.deferred(s, key, e) })
+	if len(apiErr.Problem.Errors) == 0 {
 		return nil
 	}
 	return err
