@@ -47,7 +47,7 @@ func (o *clusterDataSource) ready(diags *diag.Diagnostics) bool {
 // readDirectors queries directors. Where on_unreachable allows it, a director that does not respond is skipped with a
 // warning. Any other failure is an error.
 func readDirectors[T any](ctx context.Context, o *clusterDataSource, diags *diag.Diagnostics, names []string,
-	ask func(*client.Client, context.Context) (T, error),
+	query func(*client.Client, context.Context) (T, error),
 ) map[string]T {
 	directors, unknown := o.cluster.Find(names)
 	for _, name := range unknown {
@@ -55,8 +55,8 @@ func readDirectors[T any](ctx context.Context, o *clusterDataSource, diags *diag
 			fmt.Sprintf("%q is not a director of the provider: use one of %s", name,
 				diagnostic.JoinNames(o.cluster.DirectorNames())))
 	}
-	asked := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (T, error) { return ask(d.Client, ctx) })
-	failed := asked.Errs()
+	results := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (T, error) { return query(d.Client, ctx) })
+	failed := results.Errs()
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		switch err := failed[name]; {
 		case cluster.IsUndetermined(err):
@@ -69,7 +69,7 @@ func readDirectors[T any](ctx context.Context, o *clusterDataSource, diags *diag
 			diags.AddError("Unable to Read "+o.title, err.Error()+diagnostic.OnUnreachableHint)
 		}
 	}
-	return asked.Values()
+	return results.Values()
 }
 
 // addNotFound adds an error that no director has the object.
