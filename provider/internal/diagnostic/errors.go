@@ -19,19 +19,19 @@ func FromErrors(schemaType attr.Type, pointer func(director, field string) strin
 	var c List
 	for _, director := range slices.Sorted(maps.Keys(failed)) {
 		err := failed[director]
-		answer, ok := errors.AsType[*client.Error](err)
+		apiErr, ok := errors.AsType[*client.Error](err)
 		switch {
 		case client.IsRolledBack(err):
-			c.Add(director, path.Empty(), answer.Reason()+rollbackHint)
+			c.Add(director, path.Empty(), apiErr.Reason()+rollbackHint)
 		case client.IsRegression(err):
-			c.Add(director, path.Empty(), answer.Reason()+regressionHint)
-		case ok && len(answer.Problem.Errors) > 0:
-			for _, e := range answer.Problem.Errors {
-				e.Detail += versionHint(answer)
+			c.Add(director, path.Empty(), apiErr.Reason()+regressionHint)
+		case ok && len(apiErr.Problem.Errors) > 0:
+			for _, e := range apiErr.Problem.Errors {
+				e.Detail += versionHint(apiErr)
 				c.AddField(director, schemaType, pointer(director, e.Pointer), e)
 			}
 		case ok:
-			c.Add(director, path.Empty(), answer.Reason()+versionHint(answer))
+			c.Add(director, path.Empty(), apiErr.Reason()+versionHint(apiErr))
 		case client.IsUnreachable(err):
 			c.Add(director, path.Empty(), UnreachableText(err)+OnUnreachableHint)
 		default:
@@ -59,8 +59,8 @@ func UnreachableText(err error) string {
 
 // versionHint explains a request that an agent does not understand. A provider sends only what an agent of its own
 // version knows.
-func versionHint(answer *client.Error) string {
-	p := answer.Problem
+func versionHint(apiErr *client.Error) string {
+	p := apiErr.Problem
 	if p.Type == "" || p.Status != http.StatusBadRequest && p.Status != http.StatusNotFound {
 		return ""
 	}
