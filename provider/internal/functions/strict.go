@@ -102,7 +102,7 @@ func attributesOf(of attr.Type) map[string]attr.Type {
 }
 
 // unknownNames returns an error message for each name in a value that its type does not have.
-func unknownNames(at string, v attr.Value, of attr.Type) (said []string) {
+func unknownNames(at string, v attr.Value, of attr.Type) (messages []string) {
 	if attribute.IsNullOrUnknown(v) {
 		return nil
 	}
@@ -112,21 +112,21 @@ func unknownNames(at string, v attr.Value, of attr.Type) (said []string) {
 		given, _ := attribute.MapElements(v)
 		for _, name := range slices.Sorted(maps.Keys(given)) {
 			if attributes[name] == nil {
-				said = append(said, at+": "+attribute.NoSuchName(name, attributes))
+				messages = append(messages, at+": "+attribute.NoSuchName(name, attributes))
 			} else {
-				said = append(said, unknownNames(at+"."+name, given[name], attributes[name])...)
+				messages = append(messages, unknownNames(at+"."+name, given[name], attributes[name])...)
 			}
 		}
-		return said
+		return messages
 	}
 	if all, ok := of.(attr.TypeWithElementType); ok {
 		given, _ := attribute.MapElements(v)
 		for _, key := range slices.Sorted(maps.Keys(given)) {
-			said = append(said, unknownNames(at+"["+strconv.Quote(key)+"]", given[key], all.ElementType())...)
+			messages = append(messages, unknownNames(at+"["+strconv.Quote(key)+"]", given[key], all.ElementType())...)
 		}
 		for i, element := range attribute.ListElements(v) {
-			said = append(said, unknownNames(fmt.Sprintf("%s[%d]", at, i), element, all.ElementType())...)
+			messages = append(messages, unknownNames(fmt.Sprintf("%s[%d]", at, i), element, all.ElementType())...)
 		}
 	}
-	return said
+	return messages
 }
