@@ -40,7 +40,7 @@ func TestImpactOfAStagedServiceIsRelativeToWhatServes(t *testing.T) {
 	}
 }
 
-func TestPlanSaysIfClientsStayOnAServerWithWeight0(t *testing.T) {
+func TestPlanReportsIfClientsStayOnAServerWithWeight0(t *testing.T) {
 	for options, want := range map[string]string{
 		`"protocol":"tcp"`:                   "",
 		`"protocol":"udp"`:                   "UDP clients",

@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
-// realServerWarnings says that a real server is in maintenance.
+// realServerWarnings reports that a real server is in maintenance.
 func realServerWarnings(s *spec.Snapshot, key string) spec.Warnings {
 	k, err := spec.ParseServerKey(key)
 	if err != nil {
@@ -23,7 +23,7 @@ func realServerWarnings(s *spec.Snapshot, key string) spec.Warnings {
 	return spec.Warnings{maintenanceWarning(s, k.VirtualServer, k.Address.String())}
 }
 
-// realServerGroupWarnings says which servers of a group are in maintenance.
+// realServerGroupWarnings reports which servers of a group are in maintenance.
 func realServerGroupWarnings(s *spec.Snapshot, service string) (all spec.Warnings) {
 	servers := s.VirtualServers[service].RealServers
 	for _, address := range slices.Sorted(maps.Keys(servers)) {
