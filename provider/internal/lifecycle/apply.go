@@ -39,24 +39,24 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 		}
 		object, err := r.kind.collection(d.Client).Put(ctx, d.KeyOf(r.kind.id(key)), w.want(d.Name), o)
 		if err == nil && len(object.Unresolved) > 0 {
-			return true, refusal(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
+			return true, rejection(d.Name, http.StatusUnprocessableEntity, object.Unresolved)
 		}
 		return false, err
 	}
-	asked := cluster.InParallel(ctx, targets, dryRun)
-	if others, _ := r.cluster.Find(cluster.Without(r.cluster.DirectorNames(), m.Placement().DirectorNames())); hasConflict(asked) && len(others) > 0 {
+	dryRuns := cluster.InParallel(ctx, targets, dryRun)
+	if others, _ := r.cluster.Find(cluster.Without(r.cluster.DirectorNames(), m.Placement().DirectorNames())); hasConflict(dryRuns) && len(others) > 0 {
 		r.missed.CleanUp(ctx, diags, others) // only they may know that the other object was destroyed
-		asked = cluster.InParallel(ctx, targets, dryRun)
+		dryRuns = cluster.InParallel(ctx, targets, dryRun)
 	}
-	if w.tripping = r.permitTrips(ctx, diags, key, asked); w.tripping != nil {
+	if w.tripping = r.permitTrips(ctx, diags, key, dryRuns); w.tripping != nil {
 		tripping, _ := r.cluster.Find(w.tripping)
-		maps.Copy(asked, cluster.InParallel(ctx, tripping, dryRun))
+		maps.Copy(dryRuns, cluster.InParallel(ctx, tripping, dryRun))
 	}
 	failed := map[string]error{}
-	accepted := len(asked.Values()) > 0
+	accepted := len(dryRuns.Values()) > 0
 	var taken []*cluster.Director
 	for _, d := range targets {
-		switch err := asked[d.Name].Err; {
+		switch err := dryRuns[d.Name].Err; {
 		case err == nil:
 			ready = append(ready, d)
 		case client.IsUnreachable(err) && r.cluster.OnUnreachable == cluster.UnreachableIsWarning &&
@@ -64,7 +64,7 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 			diags.AddWarning("Director Unreachable",
 				fmt.Sprintf("director %s was skipped: %s", d.Name, diagnostic.UnreachableText(err)))
 			skipped = append(skipped, d.Name)
-		case asked[d.Name].Value && accepted && r.cluster.OnUnreachable == cluster.UnreachableIsWarning &&
+		case dryRuns[d.Name].Value && accepted && r.cluster.OnUnreachable == cluster.UnreachableIsWarning &&
 			!prior.StatusOn(d.Name).WasRead():
 			// The director may have returned since the plan, which therefore does not restore what it missed.
 			diags.AddWarning("Director Is Out of Date", fmt.Sprintf("%v. The director was skipped. If it was unreachable during "+
@@ -86,8 +86,8 @@ func (r *clusterResource[Spec, State, M]) preflight(ctx context.Context, diags *
 	return ready, skipped
 }
 
-func hasConflict(asked cluster.Outcomes[bool]) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(asked.Errs())), func(err error) bool { return client.IsStatus(err, http.StatusConflict) })
+func hasConflict(dryRuns cluster.Outcomes[bool]) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(dryRuns.Errs())), func(err error) bool { return client.IsStatus(err, http.StatusConflict) })
 }
 
 // setWritten sets the model from the directors' responses, and returns the status of the object on each.

@@ -78,11 +78,11 @@ func (r *clusterResource[Spec, State, M]) conflictHint() string {
 
 // dryRunWarnings returns the warnings of a dry run, at the attributes that the directors named.
 func (r *clusterResource[Spec, State, M]) dryRunWarnings(schemaType attr.Type, m M,
-	said map[string]dryRunResult,
+	messages map[string]dryRunResult,
 ) diagnostic.List {
 	var c diagnostic.List
-	for _, director := range slices.Sorted(maps.Keys(said)) {
-		for _, e := range r.kind.render(m, said[director].warnings) {
+	for _, director := range slices.Sorted(maps.Keys(messages)) {
+		for _, e := range r.kind.render(m, messages[director].warnings) {
 			c.AddField(director, schemaType, m.ConfigPointer(director, e.Pointer), e)
 		}
 	}
@@ -92,14 +92,14 @@ func (r *clusterResource[Spec, State, M]) dryRunWarnings(schemaType attr.Type, m
 // missingSecrets returns omitted secrets that one director can keep and another one, which is new to the object, does
 // not have.
 func (r *clusterResource[Spec, State, M]) missingSecrets(schemaType attr.Type, m M,
-	said map[string]dryRunResult,
+	messages map[string]dryRunResult,
 ) diagnostic.List {
 	var c diagnostic.List
-	for _, director := range slices.Sorted(maps.Keys(said)) {
-		for _, at := range slices.Sorted(maps.Keys(said[director].secrets)) {
-			kept := func(other string) bool { return said[other].secrets[at] == spec.SecretKept }
-			others := slices.DeleteFunc(slices.Sorted(maps.Keys(said)), func(other string) bool { return !kept(other) })
-			if said[director].secrets[at] == spec.SecretNone && len(others) > 0 {
+	for _, director := range slices.Sorted(maps.Keys(messages)) {
+		for _, at := range slices.Sorted(maps.Keys(messages[director].secrets)) {
+			kept := func(other string) bool { return messages[other].secrets[at] == spec.SecretKept }
+			others := slices.DeleteFunc(slices.Sorted(maps.Keys(messages)), func(other string) bool { return !kept(other) })
+			if messages[director].secrets[at] == spec.SecretNone && len(others) > 0 {
 				c.AddField(director, schemaType, m.ConfigPointer(director, at), spec.FieldError{Pointer: at,
 					Detail: fmt.Sprintf("this director has no stored %[1]s, but %[2]s has one: set %[1]s",
 						at[strings.LastIndex(at, "/")+1:], diagnostic.JoinNames(others))})
@@ -123,8 +123,8 @@ func splitConflicts(failed map[string]error) (conflict, other map[string]error) 
 	return conflict, other
 }
 
-// refusal returns the error of a director that rejects fields.
-func refusal(director string, status int, errs spec.FieldErrors) error {
+// rejection returns the error of a director that rejects fields.
+func rejection(director string, status int, errs spec.FieldErrors) error {
 	return &client.Error{Director: director, Op: "check",
 		Problem: spec.Problem{Status: status, Detail: errs.Error(), Errors: errs}}
 }
@@ -154,7 +154,7 @@ func (k Kind[Spec, State]) dryRun(ctx context.Context, d *cluster.Director, limi
 		return r, err
 	}
 	if conflicts := k.Fit(s, d.KeyOf(k.id(key)), v, o).Conflicts; conflicts != nil {
-		return r, refusal(d.Name, http.StatusConflict, conflicts)
+		return r, rejection(d.Name, http.StatusConflict, conflicts)
 	}
 	return r, nil
 }

@@ -50,7 +50,7 @@ func byName(of string) Identity {
 	}
 }
 
-// Singleton is the identity of an object that each director has one of. Its key is no attribute.
+// Singleton is the identity of an object that each director has one of. Its key is not an attribute.
 func Singleton(of, id string) Identity {
 	return Identity{
 		Attributes: map[string]identityschema.Attribute{

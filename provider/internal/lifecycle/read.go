@@ -23,7 +23,7 @@ import (
 )
 
 // Read compares every director with the state. A value that all directors agree on becomes the attribute's. Where one
-// differs, its director_status says how.
+// differs, its director_status shows how.
 func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource.ReadRequest,
 	resp *resource.ReadResponse,
 ) {
@@ -41,7 +41,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 
 	r.impact.Refreshed()
 
-	// Ask the directors of the object. An import does not say which these are, so it asks all.
+	// Query the object's directors. An import does not specify them, so it queries all.
 	imported := m.Placement().Directors.IsNull()
 	names := m.Placement().DirectorNames()
 	if imported {
@@ -89,7 +89,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 
 	// Warn of what no plan can repair.
 	r.addReadWarnings(&resp.Diagnostics, m, seen.Values())
-	if len(statuses) == 0 { // otherwise the object may work on a director that does not answer
+	if len(statuses) == 0 { // otherwise the object may work on an unreachable director
 		r.addFailureWarning(&resp.Diagnostics, seen.Values())
 	}
 
@@ -124,7 +124,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	for name, o := range seen.Values() {
 		switch {
 		case !o.exists && imported:
-			// The object is not on this director, and an import asks for it on none in particular.
+			// The object is not on this director, and an import does not require it on any specific one.
 		case !o.exists:
 			statuses[name] = &placement.Status{State: placement.Missing}
 		default:
@@ -148,7 +148,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 	// Make sure that the resource has an owner id. An import takes ownership at its first write.
 	if resp.Private != nil { // a list result has no private state
 		o := ownership.Ensure(ctx, &resp.Diagnostics, resp.Private)
-		unmanaged.Claim(ctx, &resp.Diagnostics, answering(targets, seen), r.kind.id(m.Key()), o.ID, management(imported))
+		unmanaged.Claim(ctx, &resp.Diagnostics, responding(targets, seen), r.kind.id(m.Key()), o.ID, management(imported))
 		if imported {
 			o.ImportedFrom = ownership.CurrentOwners(ctx, targets, r.kind.id(m.Key()))
 			o.Save(ctx, &resp.Diagnostics, resp.Private)
@@ -158,7 +158,7 @@ func (r *clusterResource[Spec, State, M]) Read(ctx context.Context, req resource
 		}
 	}
 	if imported {
-		maps.DeleteFunc(statuses, func(name string, _ *placement.Status) bool { _, there := actual[name]; return !there })
+		maps.DeleteFunc(statuses, func(name string, _ *placement.Status) bool { _, exists := actual[name]; return !exists })
 	}
 	m.Placement().SetStatuses(statuses)
 	m.Ignorable().set(shown)
@@ -193,7 +193,7 @@ func (r *clusterResource[Spec, State, M]) addOutageWarning(ctx context.Context, 
 	for name, s := range cluster.Snapshots(ctx, targets) {
 		snapshots[name] = s.Value
 		if key := seen[name].Value.key; key != "" && key != m.Key() {
-			snapshots[name] = nil // a partial rename: the object is there, under another key
+			snapshots[name] = nil // a partial rename: the object exists under another key
 		}
 	}
 	var condition string
@@ -207,8 +207,8 @@ func (r *clusterResource[Spec, State, M]) addOutageWarning(ctx context.Context, 
 	}
 }
 
-// addFailureWarning warns of an object that fails on every director that has it. A single director cannot tell, because
-// it knows only itself.
+// addFailureWarning warns of an object that fails on every director that has it. A single director cannot detect that,
+// because it knows only itself.
 func (r *clusterResource[Spec, State, M]) addFailureWarning(diags *diag.Diagnostics,
 	seen map[string]observation[Spec],
 ) {

@@ -175,10 +175,10 @@ func (r *clusterResource[Spec, State, M]) followNames(ctx context.Context, direc
 			continue
 		}
 		key := id.Key
-		if _, there := r.kind.find(s, key); !there {
+		if _, exists := r.kind.find(s, key); !exists {
 			if owned := r.ownedKey(s, key, o); owned != "" {
 				key = owned
-			} else if _, there := r.kind.find(s, former); there && s.Ownerships.Get(id.Kind, former).Owner == "" {
+			} else if _, exists := r.kind.find(s, former); exists && s.Ownerships.Get(id.Kind, former).Owner == "" {
 				key = former
 			}
 		}

@@ -24,15 +24,15 @@ type trippedDirectors struct {
 
 // permitTrips returns the directors that rejected a dry run because a tracker would fail there, provided that others
 // accepted it and can serve the VIPs. Such a change is how an operator moves traffic off a sick director.
-func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags *diag.Diagnostics, key string, asked cluster.Outcomes[bool]) []string {
-	tripping := slices.DeleteFunc(slices.Sorted(maps.Keys(asked)), func(d string) bool { return !client.TripsTracker(asked[d].Err) })
+func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags *diag.Diagnostics, key string, dryRuns cluster.Outcomes[bool]) []string {
+	tripping := slices.DeleteFunc(slices.Sorted(maps.Keys(dryRuns)), func(d string) bool { return !client.TripsTracker(dryRuns[d].Err) })
 	if len(tripping) == 0 || r.kind.AtStake == nil {
 		return nil
 	}
 	r.tripped.mu.Lock()
 	defer r.tripped.mu.Unlock()
 	now := serving.Cluster(r.cluster.CurrentSnapshots(ctx))
-	others := slices.DeleteFunc(slices.Collect(maps.Keys(asked.Values())), func(d string) bool {
+	others := slices.DeleteFunc(slices.Collect(maps.Keys(dryRuns.Values())), func(d string) bool {
 		return now[d] == nil || slices.Contains(r.tripped.names, d)
 	})
 	directors, _ := r.cluster.Find(tripping)
@@ -43,7 +43,7 @@ func (r *clusterResource[Spec, State, M]) permitTrips(ctx context.Context, diags
 	}
 	for _, d := range tripping {
 		diags.AddWarning(fmt.Sprintf("%s %s Trips a Tracker on %s", r.kind.Title, key, d), fmt.Sprintf("%v\n\nThe change is "+
-			"accepted because another director can serve the VIPs. Unless this is intended, repair %s to restore redundancy.", asked[d].Err, d))
+			"accepted because another director can serve the VIPs. Unless this is intended, repair %s to restore redundancy.", dryRuns[d].Err, d))
 	}
 	r.tripped.names = append(r.tripped.names, tripping...)
 	return tripping

@@ -21,8 +21,8 @@ func (r *clusterResource[Spec, State, M]) showUnmanaged(ctx context.Context, dia
 	}
 }
 
-// answering returns the directors that were read.
-func answering[T any](targets []*cluster.Director, seen cluster.Outcomes[T]) []*cluster.Director {
+// responding returns the directors that were read.
+func responding[T any](targets []*cluster.Director, seen cluster.Outcomes[T]) []*cluster.Director {
 	return slices.DeleteFunc(slices.Clone(targets), func(d *cluster.Director) bool { return seen[d.Name].Err != nil })
 }
 
