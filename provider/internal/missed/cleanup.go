@@ -113,8 +113,8 @@ func (l *Log) cleanUp(ctx context.Context, diags *diag.Diagnostics, d *cluster.D
 	l.forget(ctx, done...)
 }
 
-// CarriesTraffic reports whether clients may depend on an object until its replacement is there. That does not apply to
-// the source of a VIP, which conflicts with its replacement.
+// CarriesTraffic reports whether clients may depend on an object until its replacement exists. That does not apply to the
+// source of a VIP, which conflicts with its replacement.
 func CarriesTraffic(s *spec.Snapshot, id cluster.ObjectID) bool {
 	switch id.Kind {
 	case spec.KindRealServer, spec.KindRealServerGroup, spec.KindVirtualServer:
