@@ -25,7 +25,7 @@ type Object struct {
 	CreatedBy string   `tfsdk:"created_by"`
 }
 
-// Find returns the unmanaged objects in snapshots, in order. An object that a resource manages on any director is none:
+// Find returns the unmanaged objects in snapshots, in order. An object that a resource manages on any director is excluded:
 // that resource reports how it differs.
 func Find(snapshots map[string]*spec.Snapshot) []Object {
 	bySubject := map[spec.Subject]Object{}
