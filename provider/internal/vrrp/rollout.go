@@ -89,7 +89,7 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 	var mu sync.Mutex
 	var problems diag.Diagnostics
 	var advertises atomic.Bool
-	var heard sync.Map // has the backups that received adverts before the change
+	var receiving sync.Map // has the backups that received adverts before the change
 	advertLimit := 3*v.AdvertisementInterval.Std() + time.Second
 	hears := func(ctx context.Context, d *cluster.Director) bool {
 		received, _ := awaitAdvert(ctx, d, c.ID.Key, election+advertLimit)
@@ -98,7 +98,7 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 	return rollout.Plan{Uninterruptible: true, Hears: hears, Report: func() diag.Diagnostics { return problems }, Steps: []rollout.Step{
 		{Directors: backups, Hold: 2*election + holdMargin, Before: func(ctx context.Context, d *cluster.Director) error {
 			if object, err := d.Client.VRRPInstances().Get(ctx, d.KeyOf(c.ID)); err == nil && object.Status.AdvertsReceived > 0 {
-				heard.Store(d, true)
+				receiving.Store(d, true)
 			}
 			return nil
 		}},
@@ -114,7 +114,7 @@ func planWithHold(c rollout.Change[spec.VRRPInstance], idle, active []*cluster.D
 			return nil // if it is not active by now, the backups have to take part
 		}},
 		{Directors: backups, Before: func(ctx context.Context, d *cluster.Director) error {
-			if _, did := heard.Load(d); !did || !c.Cluster.Verify || !advertises.Load() {
+			if _, did := receiving.Load(d); !did || !c.Cluster.Verify || !advertises.Load() {
 				return nil
 			}
 			_, err := awaitAdvert(ctx, d, c.ID.Key, advertLimit)

@@ -39,8 +39,7 @@ func (m *instanceModel) unicastFromSpecs(actual map[string]spec.VRRPInstance) {
 	}
 }
 
-// additionalPeersFromSpecs sets additional_unicast_peers to the peers that are no members, if all directors agree on
-// them.
+// additionalPeersFromSpecs sets additional_unicast_peers to the peers that are not members, if all directors agree on them.
 func (m *instanceModel) additionalPeersFromSpecs(actual map[string]spec.VRRPInstance) {
 	members := map[netip.Addr]bool{}
 	for member := range m.Members.Elements() {
