@@ -31,7 +31,8 @@ func startMonitor(k *kernel, changed func()) (*monitor, error) {
 				return
 			}
 			for _, message := range messages {
-				if message.Header.PID != k.port.Load() && bytes.Contains(message.Data, []byte(TableName+"\x00")) {
+				names := func(table string) bool { return bytes.Contains(message.Data, []byte(table+"\x00")) }
+				if message.Header.PID != k.port.Load() && (names(TableName) || names(ClientTableName)) {
 					changed()
 				}
 			}

@@ -1,6 +1,6 @@
 // Package ruleset keeps the agent's nftables tables for virtual servers: firewall marks for additional ports, source NAT,
-// and the rules that get direct-routed connections through a stateful firewall. It touches no other table, and knows
-// nothing of health or roles. docs/decisions/ipvs.md has the design.
+// allowed clients, and the rules that get direct-routed connections through a stateful firewall. It touches no other table, and knows
+// nothing of health or roles. docs/decisions/ipvs.md and docs/decisions/allowed-clients.md have the design.
 package ruleset
 
 import (
@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -28,6 +29,12 @@ const repairPause = 100 * time.Millisecond
 type Config struct {
 	// Simulated keeps the Reconciler away from the kernel.
 	Simulated bool
+	// SimulateFilters receives the restricted services, and the witnesses whose probes are exempt, in place of a kernel.
+	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)
+	// Balanced reports whether the kernel's IPVS table may have a service.
+	Balanced func(spec.VirtualServer) bool
+	// UnfilteredChanged receives the services for which Unfiltered may have a new result. It must not block.
+	UnfilteredChanged func(services ...string)
 	// Namespace is a descriptor of the network namespace, or 0 for that of the process.
 	Namespace int
 	// Tracking reports whether the host may have a stateful firewall. Without one, direct services need no rules.
@@ -47,13 +54,18 @@ type Reconciler struct {
 	// translates and report let readers answer without waiting for the kernel.
 	translates atomic.Bool
 	report     atomic.Pointer[report]
+	unfiltered atomic.Pointer[map[string]string]
+	// revisiting means that a pass is scheduled to remove the filters of former endpoints.
+	revisiting atomic.Bool
 
-	mu      sync.Mutex
-	desired *desired
-	tables  []*table
-	kernel  kernel
-	monitor *monitor
-	watch   drift.Watch
+	mu           sync.Mutex
+	desired      *desired
+	tables       []*table
+	filters      *filters
+	clientTables []*clientTable
+	kernel       kernel
+	monitor      *monitor
+	watch        drift.Watch
 	// known is set by the first Set. Until then, the tables of the previous process stay.
 	known, suspended, tracking bool
 }
@@ -69,14 +81,20 @@ func New(c Config) *Reconciler {
 	if c.Publish == nil {
 		c.Publish = func(...spec.Event) {}
 	}
-	r := &Reconciler{Config: c, wake: make(chan struct{}, 1), desired: newDesired(), kernel: kernel{namespace: c.Namespace}}
+	r := &Reconciler{Config: c, wake: make(chan struct{}, 1), desired: newDesired(), filters: newFilters(), kernel: kernel{namespace: c.Namespace}}
 	r.watch = drift.Watch{Counters: &r.counters, Log: c.Log, Publish: c.Publish, Message: "another program changed the nftables rules of a virtual server"}
 	for _, f := range families {
 		r.tables = append(r.tables, &table{family: f, contents: r.desired.tables[f.name], kernel: &r.kernel, counters: &r.counters, failure: drift.Failure{
 			Log: c.Log, Begins: "cannot write the nftables rules of virtual servers; retrying", Ends: "the nftables rules of virtual servers are in place",
 		}})
+		if !c.Simulated {
+			r.clientTables = append(r.clientTables, &clientTable{family: f, kernel: &r.kernel, counters: &r.counters, failure: drift.Failure{
+				Log: c.Log, Begins: "cannot write the nftables rules for allowed clients; retrying", Ends: "the nftables rules for allowed clients are in place",
+			}})
+		}
 	}
 	r.report.Store(&report{})
+	r.unfiltered.Store(&map[string]string{})
 	return r
 }
 
@@ -88,6 +106,9 @@ func (r *Reconciler) Set(d spec.Desired, changed ...string) error {
 	if !r.known {
 		r.known, r.tracking, changed = true, r.Tracking != nil && r.Tracking(), nil
 	}
+	if r.filters.update(d, changed...); r.writeFilters() { // before the marks that lead packets to a service
+		r.trigger()
+	}
 	r.desired.update(d, changed...)
 	r.translates.Store(r.desired.translates())
 	drifted := func(name string) bool { return r.report.Load().problems[name] != "" }
@@ -95,8 +116,10 @@ func (r *Reconciler) Set(d spec.Desired, changed ...string) error {
 		r.trigger()
 	}
 	var errs []error
-	for name, problem := range r.report.Load().problems {
-		errs = append(errs, &spec.ObjectError{Kind: spec.KindVirtualServer, Name: name, Err: errors.New(problem)})
+	for _, problems := range []map[string]string{*r.unfiltered.Load(), r.report.Load().problems} {
+		for name, problem := range problems {
+			errs = append(errs, &spec.ObjectError{Kind: spec.KindVirtualServer, Name: name, Err: errors.New(problem)})
+		}
 	}
 	return errors.Join(errs...)
 }
@@ -115,13 +138,14 @@ func (r *Reconciler) resync() (failed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.tracking = r.Tracking != nil && r.Tracking()
+	failed = r.repairFilters()
 	return r.pass(func(t *table, l layout) {
 		t.resync(l, func() (repair bool) {
 			changes := r.driftOf(t)
 			r.watch.Notice(changes, changes, cmp.Or(r.DriftPolicy, drift.Repair))
 			return r.DriftPolicy != drift.Report || len(changes) == 0
 		})
-	})
+	}) || failed
 }
 
 // pass runs a step on each table, and publishes the result. The caller holds mu.
@@ -133,7 +157,7 @@ func (r *Reconciler) pass(step func(*table, layout)) (failed bool) {
 	for i, t := range r.tables {
 		layouts[i] = t.layoutFor(r.translates.Load(), r.tracking)
 	}
-	r.setMonitor(slices.ContainsFunc(layouts, func(l layout) bool { return len(l.lists) > 0 }))
+	r.setMonitor(len(r.filters.byID) > 0 || slices.ContainsFunc(layouts, func(l layout) bool { return len(l.lists) > 0 }))
 	now := &report{problems: map[string]string{}}
 	for i, t := range r.tables {
 		step(t, layouts[i])
@@ -148,7 +172,7 @@ func (r *Reconciler) pass(step func(*table, layout)) (failed bool) {
 		}
 	}
 	r.report.Store(now)
-	r.watch.Passed(func(spec.Drift) bool { return true }, now.drift, func(spec.Drift) bool { return !failed })
+	r.watch.Passed(func(spec.Drift) bool { return true }, now.drift, func(d spec.Drift) bool { return !failed && r.Unfiltered(d.Name) == "" })
 	return failed
 }
 
@@ -186,6 +210,15 @@ func (r *Reconciler) trigger() {
 
 // Check reports the attributes of a virtual server that this kernel cannot support.
 func (r *Reconciler) Check(v spec.VirtualServer) spec.FieldErrors {
+	if errs := r.checkMarks(v); errs != nil || v.Clients == nil {
+		return errs
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.checkFilter(v)
+}
+
+func (r *Reconciler) checkMarks(v spec.VirtualServer) spec.FieldErrors {
 	if r.Simulated || v.SourceNAT == nil && !v.HasAdditionalPorts() {
 		return nil
 	}
@@ -216,7 +249,9 @@ func (r *Reconciler) Check(v spec.VirtualServer) spec.FieldErrors {
 func (r *Reconciler) Translates() bool { return r.translates.Load() }
 
 // Problem says why a service lacks rules that it cannot work without, or returns "".
-func (r *Reconciler) Problem(service string) string { return r.report.Load().problems[service] }
+func (r *Reconciler) Problem(service string) string {
+	return cmp.Or(r.Unfiltered(service), r.report.Load().problems[service])
+}
 
 // Drift returns the changes by others that the drift policy has left in place.
 func (r *Reconciler) Drift() []spec.Drift { return r.report.Load().drift }
@@ -249,6 +284,10 @@ func (r *Reconciler) Release() (err error) {
 	_ = r.Set(spec.Desired{}) // it has no service that could fail
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.releaseFilters()
+	for _, t := range r.clientTables {
+		err = errors.Join(err, t.failure.Err())
+	}
 	for _, t := range r.tables {
 		err = errors.Join(err, t.failure.Err())
 	}

@@ -50,12 +50,17 @@ func everyKind() map[string]spec.VirtualServer {
 
 type host struct {
 	*lab.Host
-	t *testing.T
+	t testing.TB
 }
 
-func newHost(t *testing.T) host {
+func newHost(t testing.TB) host {
 	t.Helper()
-	h := host{lab.Start(t).Host(t, "d1", "192.0.2.11/24"), t}
+	return hostOn(t, lab.Start(t), "192.0.2.11/24")
+}
+
+func hostOn(t testing.TB, network *lab.Network, addresses ...string) host {
+	t.Helper()
+	h := host{network.Host(t, "d1", addresses...), t}
 	if _, err := h.Output(t.Context(), "nft", "add table ip probe; delete table ip probe"); err != nil {
 		testmark.Unavailable(t, "nft, and root on a kernel with nftables for IP")
 	}
@@ -92,7 +97,7 @@ func (h host) open(c ruleset.Config) *ruleset.Reconciler {
 	return r
 }
 
-func set(t *testing.T, r *ruleset.Reconciler, services map[string]spec.VirtualServer, changed ...string) {
+func set(t testing.TB, r *ruleset.Reconciler, services map[string]spec.VirtualServer, changed ...string) {
 	t.Helper()
 	if err := r.Set(spec.Desired{VirtualServers: services}, changed...); err != nil {
 		t.Fatal(err)
