@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/netip"
 	"sync"
@@ -70,6 +71,7 @@ func (a *Agent) assemble() {
 	})
 	s.Balancer = balance.New(balance.Config{
 		Kernel: h.Table, Modules: h.Modules, EndsConnections: h.Settings.EndsConnections, PrepareReset: h.PrepareReset, Expiring: s.Expiring,
+		Barred: func(name string) string { return s.Rules.Unfiltered(name) },
 		Checks: s.Checker, Weights: s.Checker.Weight, Drains: drains{s.Store},
 		Ledger: store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices), Places: store.LedgerOf[balance.Place](s.Store, ledgerPlaces),
 		DriftPolicy: drift.Policy(c.DriftPolicy), ResyncInterval: c.ResyncInterval, Publish: s.TableChanged, Log: s.Log,
@@ -93,12 +95,17 @@ func (a *Agent) assemble() {
 	s.Settings = ipvssettings.New(settings)
 	s.Rules = ruleset.New(ruleset.Config{
 		Simulated: !h.Netfilter, DriftPolicy: drift.Policy(c.DriftPolicy), ResyncInterval: c.ResyncInterval, Publish: s.Publish, Log: s.Log,
+		UnfilteredChanged: s.Balancer.Trigger,
+		Balanced: func(v spec.VirtualServer) bool {
+			found, err := s.Balancer.Scheduled(context.Background(), map[string]spec.VirtualServer{"": v})
+			return len(found) > 0 || err != nil && !errors.Is(err, ipvs.ErrUnavailable)
+		},
 		Tracking: func() bool {
 			_, err := sysctl.Named("net.netfilter.nf_conntrack_max").Int() // it comes with the module
 			return err == nil
 		},
 	})
-	s.Settings.SourceNAT = s.Rules.Translates
+	s.Settings.SourceNAT, s.Witness.Admit = s.Rules.Translates, s.Rules.AdmitWitnesses
 	s.Firewall = h.WatchFirewall(s.Log)
 	s.Announcer = bgp.NewAnnouncer(bgp.Config{
 		Speaker: h.NewSpeaker(func() { s.Announcer.Trigger() }), Routes: h.Links, Unheard: !h.Forwards,

@@ -66,6 +66,8 @@ type Config struct {
 	// Expiring calls remove so that the kernel ends the connections of the servers that it removes, whatever EndsConnections
 	// says. It may be nil.
 	Expiring func(remove func())
+	// Barred returns why a virtual server must stay out of the table, or "". It may be nil.
+	Barred func(name string) string
 	// Health is used if Checks is nil.
 	//
 	// Deprecated: Use Checks.
@@ -88,6 +90,7 @@ type Balancer struct {
 	endsConnections func() bool
 	prepareReset    func([]ipvs.Op) func()
 	expiring        func(remove func())
+	barred          func(name string) string
 	places          places
 
 	// passing holds a token while a pass goes on. Whoever put it there owns the fields that follow.
@@ -152,7 +155,7 @@ func New(c Config) *Balancer {
 	b := &Balancer{
 		kernel: c.Kernel, checks: c.Checks, weights: c.Weights, drains: &boundedDrains{disk: c.Drains}, log: c.Log,
 		interval: c.ResyncInterval, publish: c.Publish, modules: c.Modules, endsConnections: c.EndsConnections,
-		places: places{disk: c.Places}, prepareReset: c.PrepareReset, expiring: c.Expiring,
+		places: places{disk: c.Places}, prepareReset: c.PrepareReset, expiring: c.Expiring, barred: c.Barred,
 
 		passing: make(chan struct{}, 1), policy: c.DriftPolicy,
 		ownership: ownership{ledger: c.Ledger}, adopted: map[ipvs.ServiceKey]time.Time{}, retiring: retiring{},

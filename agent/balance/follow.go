@@ -212,6 +212,18 @@ func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) 
 	return s
 }
 
+// addBarred adds the services that Config.Barred keeps out of the table.
+func (s standby) addBarred(desired spec.Desired, barred func(name string) string) {
+	if barred == nil {
+		return
+	}
+	for name := range desired.VirtualServers {
+		if reason := barred(name); reason != "" {
+			s[serviceKey(desired.VirtualServers[name])] = reason
+		}
+	}
+}
+
 // strays returns those services on standby that are in the table all the same.
 func (s standby) strays(table ipvs.Table) ipvs.Table {
 	found := ipvs.Table{}

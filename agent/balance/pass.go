@@ -250,6 +250,7 @@ func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	roles := b.roles
 	b.mu.Unlock()
 	waiting := standingBy(desired, roles, last.table)
+	waiting.addBarred(desired, b.barred)
 	maps.DeleteFunc(table, func(key ipvs.ServiceKey, _ ipvs.Service) bool { return waiting[key] != "" })
 	seen := last.withDesired(desired, states, table)
 	seen.standby = waiting

@@ -213,6 +213,7 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 			Identity:           v.Identity(),
 			AdditionalPorts:    v.AdditionalPorts,
 			SourceAddress:      v.SourceAddress(),
+			AllowedNetworks:    len(v.Clients.Networks()),
 			Traffic:            traffic(seen.stats[serviceKey(v)].Traffic),
 			RealServers:        make(map[string]spec.RealServerStatus, len(desired.RealServers[name])),
 		}

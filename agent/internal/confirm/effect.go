@@ -69,6 +69,7 @@ func serverPath(v spec.RealServer) string {
 
 func servicePath(v spec.VirtualServer) spec.VirtualServer {
 	v.HealthCheck, v.InitialState, v.OnFailure, v.DrainTimeout, v.SlowStart, v.Notify = nil, "", "", 0, 0, nil
+	v.Clients = nil // a restriction is an explicit request
 	return v
 }
 

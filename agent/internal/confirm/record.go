@@ -62,9 +62,31 @@ func (r *record) inverse(d spec.Desired) (changes []spec.Change) {
 		if !spec.Equal(d.Restoring(c.Kind, c.Key).Value, c.Value) || spec.Equal(e.previous.Value, c.Value) || r.isOrphan(d, e.previous) {
 			continue
 		}
-		changes = append(changes, e.previous)
+		changes = append(changes, r.keepingRestriction(d, e.previous))
 	}
 	return changes
+}
+
+// keepingRestriction gives the previous form of a virtual server the allowed clients that it has now.
+func (r *record) keepingRestriction(d spec.Desired, c spec.Change) spec.Change {
+	switch previous := c.Value.(type) {
+	case spec.VirtualServer:
+		c.Value = previous.RestrictedLike(r.currentService(d, c.Key))
+	case spec.Stage:
+		previous.Service = previous.Service.RestrictedLike(r.currentService(d, c.Key))
+		c.Value = previous
+	}
+	return c
+}
+
+// currentService returns a virtual server, which the write may have renamed.
+func (r *record) currentService(d spec.Desired, name string) spec.VirtualServer {
+	for _, e := range r.entries {
+		if _, exists := d.VirtualServers[name]; !exists && e.written.Kind == spec.KindVirtualServer {
+			name = e.written.Key
+		}
+	}
+	return d.VirtualServers[name]
 }
 
 // isOrphan reports whether a change would restore a part of a virtual server that a later request has deleted.

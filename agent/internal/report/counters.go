@@ -10,6 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/drift"
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/metric"
+	"github.com/lvs-director/terraform-provider-lvs/agent/internal/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -29,6 +30,7 @@ func (counterCollector) Describe(ch chan<- *prometheus.Desc) {
 		emitLateness(e, vrrp.Lateness{})
 		emitAddresses(e, spec.Desired{VRRPInstances: map[string]spec.VRRPInstance{"": {VirtualAddresses: []netip.Prefix{{}}}}})
 		emitWitness(e, 0)
+		emitDrops(e, map[string]ruleset.Drops{"": {}})
 	}), ch)
 }
 
@@ -39,6 +41,16 @@ func (r *Reporter) emitCounters(e metric.Emitter) {
 	emitLateness(e, r.Engine.Lateness())
 	emitAddresses(e, r.Store.Desired())
 	emitWitness(e, r.Witness.Probes())
+	emitDrops(e, r.Rules.Drops())
+}
+
+func emitDrops(e metric.Emitter, services map[string]ruleset.Drops) {
+	for name, drops := range services {
+		for reason, packets := range map[string]uint64{"not_allowed": drops.NotAllowed, "over_rate": drops.OverRate} {
+			e.Counter("lvs_client_packets_dropped_total", "Packets that a virtual server's clients attribute has dropped.",
+				packets, "virtual_server", name, "reason", reason)
+		}
+	}
 }
 
 func emitWitness(e metric.Emitter, handshakes uint64) {

@@ -62,10 +62,10 @@ func (v *serviceView) routeComesWithRole(to netip.Addr) bool {
 	return false
 }
 
-// addRuleProblem reports what source NAT or additional ports lack.
+// addRuleProblem reports what source NAT, additional ports or allowed clients lack.
 func (v *serviceView) addRuleProblem(name string, s *spec.VirtualServerStatus) {
 	service := v.running.VirtualServers[name]
-	if !v.Host.Forwards || service.SourceNAT == nil && !service.HasAdditionalPorts() {
+	if !v.Host.Forwards || service.SourceNAT == nil && service.Clients == nil && !service.HasAdditionalPorts() {
 		return
 	}
 	w := spec.Warning{Code: spec.WarningNotForwarded, Object: spec.KindVirtualServer.Named(name)}

@@ -83,6 +83,9 @@ func HoldExcept(before, after spec.Desired, name, blocked string, immediate []ne
 		service := before.VirtualServers[name]
 		stage = spec.Stage{Service: service, Servers: before.RealServers[name], VIP: Effective(before).SourceOf(service.Address), Since: now}
 	}
+	if restricted := stage.Service.RestrictedLike(after.VirtualServers[name]); !spec.Equal(restricted.Clients, stage.Service.Clients) {
+		stage.Service, stored = restricted, false
+	}
 	stage.Servers = withStoredWeights(stage, after.RealServers[name], immediate)
 	for address := range before.Drains[name] { // deleting a server must not end its maintenance
 		_, stays := after.RealServers[name][address]

@@ -71,10 +71,8 @@ func (w *Witness) ask(ctx context.Context, partner string, r spec.WitnessRequest
 	w.mu.Unlock()
 	var report spec.WitnessReport
 	if absent == "" || !hurry {
-		limited, cancel := context.WithTimeout(ctx, askTimeout)
-		defer cancel()
 		var err error
-		if report, err = w.director.Ask(limited, partner, r); err != nil {
+		if report, err = w.askAdmitted(ctx, partner, r); err != nil {
 			absent = err.Error()
 		} else {
 			absent = ""

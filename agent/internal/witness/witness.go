@@ -49,6 +49,9 @@ type Director interface {
 
 // Witness has the evidence about the endpoints that this director holds.
 type Witness struct {
+	// Admit exempts probes from these addresses from the client filters, and reports whether there is a filter. It may be nil.
+	Admit func(sources []netip.Addr) bool
+
 	director Director
 	// enabled is false if the operator has turned probes off, and balances if IPVS has no effect on this host.
 	enabled  func() bool
@@ -58,6 +61,10 @@ type Witness struct {
 
 	// cursor is the last endpoint of the previous round. It belongs to Run.
 	cursor netip.AddrPort
+
+	// admitting guards sources, and is held during Admit.
+	admitting sync.Mutex
+	sources   sources
 
 	mu      sync.Mutex
 	records map[netip.AddrPort]*record

@@ -1,0 +1,57 @@
+package witness
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// sources has the address from which each partner probes each VIP. A stored map is never modified.
+type sources map[sourceKey]netip.Addr
+
+type sourceKey struct {
+	partner string
+	vip     netip.Addr
+}
+
+// askAdmitted sends a request. It repeats the request if a client filter may have dropped probes from a new address.
+func (w *Witness) askAdmitted(ctx context.Context, partner string, r spec.WitnessRequest) (spec.WitnessReport, error) {
+	w.admitting.Lock()
+	known := w.sources
+	w.admitting.Unlock()
+	report, err := w.askOnce(ctx, partner, r)
+	learned, silent := sources{}, false
+	for _, endpoint := range r.Endpoints {
+		result, key := report.Results[endpoint], sourceKey{partner, endpoint.Addr()}
+		if result.Client.IsValid() && known[key] != result.Client.Addr() {
+			learned[key], silent = result.Client.Addr(), silent || result.Outcome == spec.HandshakeSilent
+		}
+	}
+	if len(learned) > 0 && w.admit(learned) && silent {
+		return w.askOnce(ctx, partner, r)
+	}
+	return report, err
+}
+
+func (w *Witness) askOnce(ctx context.Context, partner string, r spec.WitnessRequest) (spec.WitnessReport, error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	return w.director.Ask(ctx, partner, r)
+}
+
+// admit adds sources, forgets those of former partners, and returns the result of Admit.
+func (w *Witness) admit(learned sources) bool {
+	partners := w.director.Partners()
+	w.admitting.Lock()
+	defer w.admitting.Unlock()
+	for key, address := range w.sources {
+		if _, isPartner := partners[key.partner]; isPartner && !learned[key].IsValid() {
+			learned[key] = address
+		}
+	}
+	w.sources = learned
+	return w.Admit != nil && w.Admit(slices.Compact(slices.SortedFunc(maps.Values(learned), netip.Addr.Compare)))
+}
