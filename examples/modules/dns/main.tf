@@ -29,6 +29,7 @@ resource "lvs_virtual_server" "this" {
   protocol          = each.key
   scheduler         = "rr"
   forwarding_method = var.forwarding_method
+  clients           = var.clients
   one_packet        = each.key == "udp"
   fail_open         = var.fail_open
   directors         = keys(var.priorities)

@@ -75,3 +75,12 @@ variable "settings" {
   type        = bool
   default     = true
 }
+
+variable "clients" {
+  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted."
+  type = object({
+    allow = list(string)
+    rate  = optional(object({ per_second = number, burst = optional(number) }))
+  })
+  default = null
+}

@@ -33,6 +33,7 @@ resource "lvs_virtual_server" "this" {
   protocol          = var.protocol
   scheduler         = var.scheduler
   forwarding_method = var.forwarding_method
+  clients           = var.clients
   health_check      = provider::lvs::strict("lvs_virtual_server.health_check", local.health_check)
   fail_open         = var.fail_open
   drain_timeout     = var.drain_timeout

@@ -42,6 +42,7 @@ resource "lvs_virtual_server" "this" {
   address           = split("/", var.outside.virtual_address)[0]
   port              = var.port
   forwarding_method = "nat"
+  clients           = var.clients
   health_check      = provider::lvs::strict("lvs_virtual_server.health_check", var.health_check)
   fail_open         = var.fail_open
   directors         = keys(var.priorities)

@@ -77,3 +77,12 @@ variable "recommended" {
   type        = bool
   default     = false
 }
+
+variable "clients" {
+  description = "Networks that may use the service, and an optional limit on each client's new connections. By default, all clients are accepted."
+  type = object({
+    allow = list(string)
+    rate  = optional(object({ per_second = number, burst = optional(number) }))
+  })
+  default = null
+}

@@ -35,6 +35,7 @@ resource "lvs_virtual_server" "this" {
   protocol          = each.value.protocol
   scheduler         = each.value.scheduler
   forwarding_method = var.forwarding_method
+  clients           = each.value.clients
   persistence       = each.value.persistence == null ? null : { timeout = each.value.persistence }
   fail_open         = each.value.fail_open
   directors         = keys(var.priorities)

@@ -36,6 +36,7 @@ variable "services" {
     http_path      = optional(string)
     check_interval = optional(string, "2s")
     fail_open      = optional(object({ below_percent = optional(number) }))
+    clients        = optional(object({ allow = list(string), rate = optional(object({ per_second = number, burst = optional(number) })) }))
   }))
 }
 

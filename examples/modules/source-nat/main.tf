@@ -46,6 +46,7 @@ resource "lvs_virtual_server" "this" {
   address           = local.vip
   port              = var.port
   forwarding_method = "nat"
+  clients           = var.clients
   source_nat        = {}
   health_check      = provider::lvs::strict("lvs_virtual_server.health_check", var.health_check)
   fail_open         = var.fail_open

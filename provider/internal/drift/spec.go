@@ -32,6 +32,7 @@ func diffValues(at string, actual, want any) []string {
 		if reflect.DeepEqual(actual, want) {
 			return nil
 		}
+		actual, want = abbreviate(actual, want), abbreviate(want, actual)
 		return []string{fmt.Sprintf("%s=%s, want %s", at, FormatValue(actual), FormatValue(want))}
 	}
 	if at != "" {
@@ -51,6 +52,26 @@ func diffValues(at string, actual, want any) []string {
 		parts = append(parts, diffValues(at+name, a[name], w[name])...)
 	}
 	return parts
+}
+
+// abbreviate shortens a long list to the first entries that the other value lacks. It returns other values unchanged.
+func abbreviate(value, other any) any {
+	const long, shown = 64, 5
+	list, _ := value.([]any)
+	if len(list) <= long {
+		return value
+	}
+	theirs, _ := other.([]any)
+	shared, own := map[string]bool{}, []string{}
+	for _, entry := range theirs {
+		shared[FormatValue(entry)] = true
+	}
+	for _, entry := range list {
+		if text := FormatValue(entry); !shared[text] && len(own) < shown {
+			own = append(own, text)
+		}
+	}
+	return fmt.Sprintf("[%s] (%d entries)", strings.Join(append(own, "…"), " "), len(list))
 }
 
 // FormatValue formats a part of a JSONTree for a drift message.

@@ -35,6 +35,7 @@ type virtualServerModel struct {
 	ForwardingMethod types.String         `tfsdk:"forwarding_method"`
 	Tunnel           types.Object         `tfsdk:"tunnel"`
 	SourceNAT        types.Object         `tfsdk:"source_nat"`
+	Clients          types.Object         `tfsdk:"clients"`
 	Persistence      types.Object         `tfsdk:"persistence"`
 	OnePacket        types.Bool           `tfsdk:"one_packet"`
 	HealthCheck      types.Object         `tfsdk:"health_check"`
@@ -76,6 +77,7 @@ func (m *virtualServerModel) ToSpec(string) spec.VirtualServer {
 	v.ForwardingMethod = attribute.StringOr[spec.ForwardingMethod](m.ForwardingMethod, "")
 	v.Tunnel = tunnelObject.ReadKnown(m.Tunnel)
 	v.SourceNAT = sourceNATObject.ReadKnown(m.SourceNAT)
+	v.Clients = clientsObject.ReadKnown(m.Clients)
 	v.Persistence = persistenceObject.ReadPresent(m.Persistence, types.Object{})
 	v.OnePacket = attribute.BoolOr(m.OnePacket, false)
 	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
@@ -104,6 +106,7 @@ func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
 	m.ForwardingMethod = types.StringValue(string(v.ForwardingMethod))
 	m.Tunnel = tunnelObject.Value(v.Tunnel, m.Tunnel)
 	m.SourceNAT = sourceNATObject.Value(v.SourceNAT, m.SourceNAT)
+	m.Clients = clientsObject.Value(v.Clients, m.Clients)
 	m.Persistence = persistenceObject.Value(v.Persistence, m.Persistence)
 	m.OnePacket = types.BoolValue(v.OnePacket)
 	m.HealthCheck = healthcheck.Value(v.HealthCheck, m.HealthCheck)
@@ -201,6 +204,7 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			},
 			"tunnel":      tunnelObject.Single("Encapsulation for the `tunnel` forwarding method. Defaults to IP-in-IP."),
 			"source_nat":  sourceNATAttribute(),
+			"clients":     clientsAttribute(),
 			"persistence": persistenceAttribute(),
 			"one_packet": attribute.Bool(false, "Whether to schedule each packet independently, without tracking "+
 				"connections. Use it on UDP or firewall mark services with single-packet requests, such as DNS."),
