@@ -31,8 +31,8 @@ model: needed terraform build $(TOOLS)/bird $(TOOLS)/kernel ## apply 500 random 
 	@$(GO) build -o bin/model ./internal/soak/cmd/model && $(SHARING) bin/model -terraform '$(TERRAFORM)' $(MODEL)
 
 .PHONY: model-nftables
-model-nftables: ## run the model's edits of source NAT and additional ports on Debian's kernel
-	@$(MAKE) model MODEL="-guests 1 -topology pair -edit 'source_nat|additional_ports' \
+model-nftables: ## run the model's edits of source NAT, additional ports and allowed clients on Debian's kernel
+	@$(MAKE) model MODEL="-guests 1 -topology pair -edit 'source_nat|additional_ports|clients' \
 	  -replay 'pair/group/10: virtual_server.additional_ports=443; virtual_server.additional_ports=30050-31000 @reboot:1' \
 	  -replay 'pair/servers/1: virtual_server.source_nat.address=192.0.2.99; real_server.weight=5 @reinstall:1; real_server.weight=2 @down:1' $(MODEL)"
 

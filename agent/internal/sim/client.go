@@ -34,11 +34,19 @@ type connection struct {
 	via *director
 }
 
-func (w *world) Connect(port uint16, endpoints ...netip.AddrPort) (_ model.Connection, err error) {
+func (w *world) Connect(port uint16, endpoints ...netip.AddrPort) (model.Connection, error) {
+	return w.connectFrom(netip.AddrPortFrom(model.HostAddress(1), port), endpoints...)
+}
+
+func (w *world) ConnectAsStranger(port uint16, endpoints ...netip.AddrPort) (model.Connection, error) {
+	return w.connectFrom(netip.AddrPortFrom(edit.Stranger, port), endpoints...)
+}
+
+func (w *world) connectFrom(from netip.AddrPort, endpoints ...netip.AddrPort) (_ model.Connection, err error) {
 	for wait := time.Second; wait <= 2*time.Second; wait *= 2 {
 		var silent []netip.AddrPort
 		for _, endpoint := range endpoints {
-			c := &connection{world: w, key: memsync.Key{Protocol: spec.TCP, Client: netip.AddrPortFrom(model.HostAddress(1), port), Virtual: endpoint}}
+			c := &connection{world: w, key: memsync.Key{Protocol: spec.TCP, Client: from, Virtual: endpoint}}
 			var failure error
 			if c.server, failure = c.send(syn); failure == nil {
 				return c, nil
@@ -85,6 +93,8 @@ func (c *connection) send(kind segment) (string, error) {
 		return "", fmt.Errorf("%s lacks %s: %w", h.director.name, vip, syscall.ENETUNREACH)
 	case !h.IsLocal(vip), h.links.drops(vip):
 		return "", dropped(h.director.name + " does not accept " + vip.String())
+	case h.filter.Load().drops(c):
+		return "", dropped(h.director.name + " does not allow " + c.key.Client.Addr().String())
 	}
 	p, err := h.kernel.balance(c.key, kind)
 	switch {

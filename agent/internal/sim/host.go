@@ -37,6 +37,7 @@ type host struct {
 	kernel   *kernel
 	adverts  *vrrp.MemoryNetwork
 	bgp      *membgp.Process
+	filter   atomic.Pointer[clientFilter]
 
 	stop context.CancelFunc
 	exit chan error

@@ -39,7 +39,7 @@ func (s Sequence) NeedsNftables() bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool {
 		return slices.ContainsFunc(step.Edits, func(name string) bool {
 			e, _ := find(name)
-			return e.family == nftablesFamily
+			return e.family == nftablesFamily || e.family == clientsFamily
 		})
 	})
 }

@@ -50,6 +50,7 @@ func newGenerator(seed uint64) generator {
 		g.families[e.family] = append(g.families[e.family], e.name)
 	}
 	delete(g.families, nftablesFamily)
+	delete(g.families, clientsFamily)
 	delete(g.families, systemdFamily)
 	return g
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/soak/edit"
 	"github.com/lvs-director/terraform-provider-lvs/internal/soak/model"
 )
 
@@ -47,7 +48,8 @@ func newDialer(ctx context.Context, h *lab.Host) (dialer, error) {
 			}
 		})
 	}()
-	return dialer{sockets}, errors.Join(h.SetSysctl("net.ipv4.tcp_syn_retries", "1"), h.SetSysctl("net.ipv4.tcp_retries2", "4"))
+	return dialer{sockets}, errors.Join(h.IP(ctx, "address add "+edit.Stranger.String()+"/24 dev eth0"),
+		h.SetSysctl("net.ipv4.tcp_syn_retries", "1"), h.SetSysctl("net.ipv4.tcp_retries2", "4"))
 }
 
 // connection is an HTTP connection through a director.
@@ -59,14 +61,14 @@ type connection struct {
 }
 
 // connect starts a connection. It has sent the SYN when it returns.
-func (d dialer) connect(port uint16, to netip.AddrPort) (*connection, error) {
+func (d dialer) connect(from, to netip.AddrPort) (*connection, error) {
 	s, ok := <-d.sockets
 	if !ok {
 		return nil, context.Canceled
 	} else if s.err != nil {
 		return nil, s.err
 	}
-	err := unix.Bind(s.fd, &unix.SockaddrInet4{Port: int(port)})
+	err := unix.Bind(s.fd, &unix.SockaddrInet4{Addr: from.Addr().As4(), Port: int(from.Port())})
 	if err == nil {
 		err = unix.Connect(s.fd, &unix.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())})
 	}
@@ -77,14 +79,22 @@ func (d dialer) connect(port uint16, to netip.AddrPort) (*connection, error) {
 	return &connection{file: file, reader: bufio.NewReaderSize(file, 256), endpoint: to}, nil
 }
 
-func (d dialer) Connect(port uint16, endpoints ...netip.AddrPort) (winner model.Connection, err error) {
+func (d dialer) Connect(port uint16, endpoints ...netip.AddrPort) (model.Connection, error) {
+	return d.connectToAny(netip.AddrPortFrom(netip.IPv4Unspecified(), port), endpoints)
+}
+
+func (d dialer) ConnectAsStranger(port uint16, endpoints ...netip.AddrPort) (model.Connection, error) {
+	return d.connectToAny(netip.AddrPortFrom(edit.Stranger, port), endpoints)
+}
+
+func (d dialer) connectToAny(from netip.AddrPort, endpoints []netip.AddrPort) (winner model.Connection, err error) {
 	type result struct {
 		conn *connection
 		err  error
 	}
 	results := make(chan result, len(endpoints))
 	for _, endpoint := range endpoints {
-		c, err := d.connect(port, endpoint)
+		c, err := d.connect(from, endpoint)
 		if err != nil {
 			results <- result{nil, err}
 			continue

@@ -154,6 +154,7 @@ func (s *site) addServer(ctx context.Context, number byte, role string) error {
 		link set gre0 up
 		fou add port 6080 gue
 		route add 192.0.2.1 via 192.0.2.99 table 99
+		route add 192.0.2.3 via 192.0.2.99 table 99
 		rule add table 99 from `+address.String()))
 }
 

@@ -53,6 +53,8 @@ type traffic struct {
 	losses []loss
 	// splits has the times at which several directors had held a VIP for longer than a handover takes.
 	splits []time.Duration
+	// leaks has the times at which a rejected client was served.
+	leaks []time.Duration
 }
 
 // watch is the client's traffic during one change.
@@ -63,6 +65,8 @@ type watch struct {
 	beginChange func() // closes changing
 	done        chan struct{}
 	running     sync.WaitGroup
+	// closed has the endpoints that reject edit.Stranger throughout the change.
+	closed []netip.AddrPort
 
 	mu sync.Mutex
 	traffic
@@ -96,6 +100,9 @@ func (r *runner) startWatch(before, after, lasting edit.Config) *watch {
 			return !slices.ContainsFunc(s.Servers, func(old edit.Server) bool { return old.Address == server.Address })
 		})
 		endpoints := slices.Compact([]netip.AddrPort{s.Endpoint, cmp.Or(next.Endpoint, s.Endpoint)})
+		if label == edit.EditedService && before.RejectsStranger() && after.RejectsStranger() && lasting.RejectsStranger() {
+			w.closed = endpoints
+		}
 		for _, u := range slices.Concat(slices.Repeat([]usage{busy}, busyConnections), slices.Repeat([]usage{idle}, idleConnections)) {
 			var c Connection
 			if stays {
@@ -155,6 +162,9 @@ func (w *watch) pauseUnless(wake <-chan struct{}, d time.Duration) bool {
 
 func (w *watch) keepConnecting(targets map[string][]netip.AddrPort) {
 	for w.pauseUnless(w.runner.site.Changes(), connectInterval) {
+		if w.closed != nil {
+			w.running.Go(w.tryAsStranger)
+		}
 		port := w.runner.newPort()
 		for service, endpoints := range targets {
 			w.running.Go(func() {

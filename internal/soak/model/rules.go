@@ -60,6 +60,7 @@ const (
 	ruleStatus      = "status tells the truth"
 	ruleRequests    = "operators get what they request"
 	ruleGrants      = "tokens stay within their limits"
+	ruleAccess      = "rejected clients get nothing"
 )
 
 // rules is the oracle. Each rule returns an error if an observation violates it.
@@ -78,6 +79,7 @@ var rules = []struct {
 	{ruleStatus, func(o observation) error { return o.untruth }},
 	{ruleRequests, func(o observation) error { return o.ignored }},
 	{ruleGrants, func(o observation) error { return o.overreach }},
+	{ruleAccess, rejectedClientsGetNothing},
 }
 
 // The warnings by which a plan announces an interruption.

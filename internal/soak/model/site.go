@@ -16,6 +16,7 @@ import (
 //
 //	1         the client
 //	2         the operator
+//	3         the stranger
 //	11-13     directors, which also have 111-113
 //	21-25     real servers: two blue, two green and the standby
 //	40, 41    the real servers of the team
@@ -32,6 +33,8 @@ type Site interface {
 	// Connect connects from a source port to all endpoints, and returns the first connection that gets a response. An
 	// attempt fails after two dropped SYNs, a second apart.
 	Connect(port uint16, endpoints ...netip.AddrPort) (Connection, error)
+	// ConnectAsStranger is Connect from edit.Stranger.
+	ConnectAsStranger(port uint16, endpoints ...netip.AddrPort) (Connection, error)
 	// Changes receives when the path of a new connection may have changed. It may be nil.
 	Changes() <-chan struct{}
 	// IsolateFromServers drops the servers' responses to these directors, and to no others.

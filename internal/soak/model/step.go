@@ -154,6 +154,6 @@ func (r *runner) settle(ctx context.Context, c edit.Config) error {
 				return err
 			}
 		}
-		return nil
+		return r.compareAccess(c)
 	})
 }
