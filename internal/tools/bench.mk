@@ -42,7 +42,8 @@ bench-tracker: needed build $(TOOLS)/kernel ## compare the failover after a trac
 	@$(GO) build -o bin/ ./internal/bench/cmd/bench-tracker && bin/bench-tracker $(BENCH)
 
 .PHONY: bench-nftables
-bench-nftables: needed build $(TOOLS)/kernel ## time a change to one source NAT service among 10 and among 1,000
+bench-nftables: needed build $(TOOLS)/kernel ## time a change to one source NAT service among 10 and among 1,000, and to one allowed network
+	@$(GO) test -run XXX -bench ChangeOneNetwork ./agent/internal/ruleset/wiretest
 	@$(GO) build -o bin/ ./internal/bench/cmd/bench-nftables && bin/bench-nftables $(BENCH)
 
 .PHONY: bench-datapath

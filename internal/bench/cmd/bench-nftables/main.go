@@ -1,5 +1,6 @@
 // Command bench-nftables measures what a change of one source NAT service costs among 10 and among 1,000, on a kernel with
 // IPVS and nftables. It exits with status 1 if the cost grows with their number.
+// It also measures a change of one allowed network among 10 and among 10,000.
 package main
 
 import (
@@ -26,7 +27,7 @@ func main() { bench.Main("bench-nftables", run) }
 
 func run(ctx context.Context) (int, error) {
 	agent := flag.String("agent", filepath.Join("bin", "lvs-agent"), "the agent's program")
-	parts := bench.PartsFlag("nftables", []string{"change"}, []string{"change"})
+	parts := bench.PartsFlag("nftables", []string{"change", "clients"}, []string{"change", "clients"})
 	flag.Parse()
 	wanted, err := parts.Wanted()
 	if err != nil {
@@ -43,11 +44,11 @@ func run(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return parts.Measure(ctx, wanted, func(ctx context.Context, _ string, r *bench.Report) error { return measure(ctx, r, program) })
+	return parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error { return measure(ctx, r, program, part) })
 }
 
 // measure alternates between two agents, so that load on the host affects both alike.
-func measure(ctx context.Context, r *bench.Report, program string) (err error) {
+func measure(ctx context.Context, r *bench.Report, program, part string) (err error) {
 	dir, err := os.MkdirTemp("", "lvs-bench-nftables-")
 	if err != nil {
 		return err
@@ -58,6 +59,9 @@ func measure(ctx context.Context, r *bench.Report, program string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, p.Close()) }()
+	if part == "clients" {
+		return measureClients(ctx, r, p)
+	}
 	var clients [2]api
 	for i, services := range []int{few, many} {
 		if clients[i], err = start(ctx, p, p.Directors[i], services); err != nil {
@@ -102,7 +106,10 @@ func start(ctx context.Context, p *fixture.Pair, d *director.Director, services 
 
 // put writes the service on a port, with a source NAT address that ends in source.
 func (c api) put(ctx context.Context, port, source int) error {
-	body := fmt.Sprintf(`{"address":"192.0.2.100","port":%d,"forwarding_method":"nat","source_nat":{"address":"203.0.113.%d"}}`, port, source)
+	return c.putService(ctx, port, fmt.Sprintf(`{"address":"192.0.2.100","port":%d,"forwarding_method":"nat","source_nat":{"address":"203.0.113.%d"}}`, port, source))
+}
+
+func (c api) putService(ctx context.Context, port int, body string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPut, fmt.Sprintf("%s/v1/virtual-servers/s%d", c.endpoint, port), strings.NewReader(body))
 	if err != nil {
 		return err
