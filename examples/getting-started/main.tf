@@ -16,11 +16,22 @@ provider "lvs" {
   token_file   = "~/.terraform.d/token"
 }
 
+variable "interface" {
+  description = "The directors' network interface, as in `ip -brief address`"
+}
+
+resource "lvs_check_script" "nginx" {
+  name = "nginx"
+  unit = "nginx.service"
+}
+
 resource "lvs_vrrp_instance" "web" {
   name              = "web"
-  virtual_router_id = 51     # unique on the network
-  interface         = "eth0" # as in `ip -brief address` on the directors
+  virtual_router_id = 51 # unique on the network
+  interface         = var.interface
   virtual_addresses = ["192.0.2.100/24"]
+  service_ports     = [80] # which the backup probes on the VIP
+  track_scripts     = { (lvs_check_script.nginx.name) = { weight = -60 } }
   members = {
     d1 = { priority = 150 } # the highest priority holds the VIP
     d2 = { priority = 100 }

@@ -5,7 +5,7 @@ variable "health_path" {
 resource "lvs_virtual_server" "web" {
   name              = "web"
   address           = "192.0.2.100"
-  port              = 80
+  port              = 8080
   scheduler         = "wrr"
   forwarding_method = "dr"
   health_check      = { http = { path = var.health_path }, require_vip = true }
@@ -15,12 +15,12 @@ resource "lvs_real_server" "web" {
   for_each       = toset(["192.0.2.21", "192.0.2.22"])
   virtual_server = lvs_virtual_server.web.name
   address        = each.value
-  port           = 80
+  port           = 8080
 }
 
 resource "lvs_ipvs_settings" "all" {
   # Open connections survive a failover.
-  connection_sync = { interface = lvs_vrrp_instance.web.interface, sync_id = 51 }
+  connection_sync = { interface = var.interface, sync_id = 51 }
 
   # Clients that reuse their source port leave a failed server.
   sysctls = { expire_nodest_conn = true }

@@ -21,6 +21,7 @@ module "proxy" {
   virtual_router_id = 51
   virtual_address   = "192.0.2.100/24"
   priorities        = { for name, d in var.directors : name => d.priority }
+  interface         = var.interface
   unit              = var.unit
   health_path       = var.health_path
 }

@@ -34,3 +34,9 @@ variable "health_path" {
   type        = string
   default     = "/healthz"
 }
+
+variable "interface" {
+  description = "Network interface for the VIP."
+  type        = string
+  default     = "eth0"
+}

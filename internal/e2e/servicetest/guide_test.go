@@ -64,7 +64,11 @@ type guideStep struct {
 }
 
 // guideCommand is a line of the page: on which machine, what, and what it prints.
-type guideCommand struct{ prompt, line, prints string }
+type guideCommand struct {
+	prompt, line, prints string
+	// transcript has the lines below the command in its code block.
+	transcript string
+}
 
 // guideSteps returns the sections of a page that have commands.
 func guideSteps(t *testing.T, page string) (steps []guideStep) {
@@ -77,16 +81,19 @@ func guideSteps(t *testing.T, page string) (steps []guideStep) {
 	for section := range strings.SplitSeq(sections, "\n## ") {
 		title, body, _ := strings.Cut(section, "\n")
 		step := guideStep{title: title}
-		inBlock := false
+		inBlock, afterCommand := false, false
 		for line := range strings.Lines(body) {
 			line = strings.TrimSpace(line)
 			if strings.HasPrefix(line, "```") {
-				inBlock = !inBlock
+				inBlock, afterCommand = !inBlock, false
 				continue
 			}
 			if prompt, command, ok := strings.Cut(line, " "); inBlock && ok && isPrompt.MatchString(prompt) {
 				command, prints, _ := strings.Cut(command, "  # ")
-				step.commands = append(step.commands, guideCommand{prompt, strings.TrimSpace(command), prints})
+				step.commands = append(step.commands, guideCommand{prompt: prompt, line: strings.TrimSpace(command), prints: prints})
+				afterCommand = true
+			} else if afterCommand {
+				step.commands[len(step.commands)-1].transcript += line + "\n"
 			}
 		}
 		if len(step.commands) > 0 {

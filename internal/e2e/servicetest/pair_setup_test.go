@@ -33,7 +33,7 @@ type pair struct {
 var virtualAddress = netip.MustParseAddr("192.0.2.100")
 
 // bootPair boots two VMs with no agent installed. Unless management is nil, each has a second interface on it.
-func bootPair(t *testing.T, network, management *lab.Network) *pair {
+func bootPair(t *testing.T, network, management *lab.Network, beforeBoot ...func(*machine.Machine)) *pair {
 	t.Helper()
 	p := &pair{}
 	for i, name := range []string{"d1", "d2"} {
@@ -43,6 +43,9 @@ func bootPair(t *testing.T, network, management *lab.Network) *pair {
 		}
 		if management != nil {
 			m.PlugInto(management, netip.MustParsePrefix(fmt.Sprintf("198.51.100.%d/24", 11+i)))
+		}
+		for _, prepare := range beforeBoot {
+			prepare(m)
 		}
 		p.running = append(p.running, m)
 	}

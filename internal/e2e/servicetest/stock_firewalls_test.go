@@ -67,7 +67,7 @@ func (s *stockSite) plainFirewalls(t *testing.T) {
 			$iptables -A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT
 			$iptables -A INPUT -i lo -j ACCEPT
 			$iptables -A INPUT -p ipv6-icmp -j ACCEPT
-			$iptables -A INPUT -p tcp --dport 80 -m conntrack --ctstate NEW -j ACCEPT
+			$iptables -A INPUT -p tcp --dport 8080 -m conntrack --ctstate NEW -j ACCEPT
 			$iptables -A INPUT -j REJECT
 			$iptables -P FORWARD DROP
 		done
@@ -81,7 +81,7 @@ func (s *stockSite) plainFirewalls(t *testing.T) {
 					ct state vmap { established : accept, related : accept, invalid : drop }
 					iif lo accept
 					meta l4proto ipv6-icmp accept
-					tcp dport { 22, 80 } ct state new accept
+					tcp dport { 22, 8080 } ct state new accept
 				}
 				chain forward { type filter hook forward priority filter; policy drop; }
 			}

@@ -31,7 +31,7 @@ type stockSite struct {
 }
 
 var (
-	webService   = netip.AddrPortFrom(virtualAddress, 80)
+	webService   = netip.AddrPortFrom(virtualAddress, tutorialPort)
 	natService   = netip.AddrPortFrom(virtualAddress, 81)
 	ipv6Service  = netip.MustParseAddrPort("[2001:db8::100]:82")
 	rangeService = netip.AddrPortFrom(ipv6Service.Addr(), 30005)

@@ -5,7 +5,9 @@ package servicetest
 import (
 	"net/netip"
 	"os"
+	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
@@ -51,22 +53,32 @@ func (s *stockSite) gettingStarted(t *testing.T, network *lab.Network) {
 		systemctl enable ufw
 		ufw --force enable
 		`+guideBlock(t, "With ufw:"))
-	s.followGettingStarted(t, network)
+	g := s.prepareTutorial(t, network)
+	s.followTutorial(t, g, withoutProxy(t, g.shell.Dir(), tutorialCommands(t)))
 	s.stopClient()
 	s.wantFindings(t, nil, nil)
 	s.wantServed(t, s.near, webService)
 }
 
-// guideBlock returns the commands after a sentence of the guide.
-func guideBlock(t *testing.T, after string) string {
+// withoutProxy adapts the tutorial to the stock images, which have no nginx.
+func withoutProxy(t *testing.T, dir string, commands []guideCommand) (kept []guideCommand) {
 	t.Helper()
-	page, err := os.ReadFile(gettingStarted)
-	if err != nil {
-		t.Fatal(err)
+	file := filepath.Join(dir, "main.tf")
+	text, err := os.ReadFile(file)
+	check := regexp.MustCompile(`resource "lvs_check_script"[^}]*}|track_scripts.*|service_ports.*`)
+	must(t, err, os.WriteFile(file, check.ReplaceAll(text, nil), 0o600))
+	skipped := regexp.MustCompile(`nginx|/var/www|doctor`) // the test runs doctor afterward
+	for _, c := range commands {
+		c.line = strings.NewReplacer(".deb nginx", ".deb", tutorialInterface, "eth0").Replace(c.line)
+		switch {
+		case strings.HasSuffix(c.line, "http://192.0.2.100/"):
+			c = guideCommand{prompt: "d2#", line: "ping -c 1 192.0.2.100"}
+		case c.prompt != "$" && !strings.HasSuffix(c.line, "--admit"), strings.HasPrefix(c.line, "terraform apply") && c.prints == "":
+			c.transcript = ""
+		}
+		if !skipped.MatchString(c.line) {
+			kept = append(kept, c)
+		}
 	}
-	block := regexp.MustCompile(regexp.QuoteMeta(after) + "\n\n```\n([^`]+)").FindSubmatch(page)
-	if block == nil {
-		t.Fatalf("the guide has no commands after %q", after)
-	}
-	return string(block[1])
+	return kept
 }

@@ -41,7 +41,7 @@ func (m *Machine) setCut(name string, cut bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i, c := range m.cables {
-		if fmt.Sprintf("eth%d", i) != name {
+		if m.interfaceName(i) != name {
 			continue
 		}
 		c.cut = cut

@@ -36,6 +36,8 @@ type Machine struct {
 	bare      bool   // without a disk
 	stock     *Stock // nil for user-mode Linux
 	cloudInit bool
+	// firstInterface replaces the name eth0 if it is set.
+	firstInterface string
 
 	mu     sync.Mutex
 	cables []*cable

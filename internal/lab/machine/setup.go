@@ -6,6 +6,16 @@ import (
 	"strings"
 )
 
+// RenameInterface renames eth0 of a machine that Add has returned. Call it before the first boot.
+func (m *Machine) RenameInterface(name string) { m.firstInterface = name }
+
+func (m *Machine) interfaceName(index int) string {
+	if index == 0 && m.firstInterface != "" {
+		return m.firstInterface
+	}
+	return fmt.Sprintf("eth%d", index)
+}
+
 // setup returns the shell script that each boot begins with. It names the interfaces and, at the first boot, writes the
 // files of the network manager.
 func (m *Machine) setup() []byte {
@@ -14,7 +24,7 @@ func (m *Machine) setup() []byte {
 	switch {
 	case m.stock == nil:
 		for i := range m.cables {
-			fmt.Fprintf(&script, "ip link set vec%d name eth%d\n", i, i)
+			fmt.Fprintf(&script, "ip link set vec%d name %s\n", i, m.interfaceName(i))
 		}
 	case m.stock.networkManager:
 		configure = networkManagerFile
@@ -24,7 +34,7 @@ func (m *Machine) setup() []byte {
 	}
 	for i, c := range m.cables {
 		if len(c.addresses) > 0 {
-			script.WriteString(configure(fmt.Sprintf("eth%d", i), c.addresses))
+			script.WriteString(configure(m.interfaceName(i), c.addresses))
 		}
 	}
 	if m.cloudInit {
