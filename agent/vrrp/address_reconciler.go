@@ -14,10 +14,10 @@ import (
 )
 
 // addressReconciler puts the virtual addresses and routes of active instances on their interfaces, announces them, and
-// removes them from the others. It has a goroutine of its own, so that no call into the kernel delays an advert.
+// removes them from the others. It runs in its own goroutine, so that no system call delays an advert.
 //
-// It is level-triggered: it compares what is desired at the moment with what it has applied. A desired state that was
-// replaced before a pass has no effect.
+// It is level-triggered: it compares the current desired state with what it has applied. A desired state that was replaced
+// before a pass has no effect.
 type addressReconciler struct {
 	addresses Addresses
 	links     VirtualLinks
@@ -25,28 +25,28 @@ type addressReconciler struct {
 	rules     Rules
 	// roles is Config.Roles.
 	roles func(active map[string]bool)
-	// wakeup has room for one.
+	// wakeup has a capacity of one.
 	wakeup chan struct{}
-	// verifyAll: look for addresses that somebody else has removed or added.
+	// verifyAll makes the next pass check for addresses that were added or removed externally.
 	verifyAll atomic.Bool
 
-	// mu is never taken by the machine loop.
+	// mu is never taken by the event loop.
 	mu      longlock.Mutex
 	clients map[client]*applied
-	// paused: nothing is done.
+	// paused suspends reconciliation.
 	paused bool
-	// removedSome: the last pass removed addresses. The kernel may have removed others with them: removing the first
-	// address of an IPv4 subnet removes the rest. So a missing address is not counted as somebody else's doing.
+	// removedSome is set if the last pass removed addresses. The kernel may have removed others with them: removing the
+	// first address of an IPv4 subnet removes the rest. So a missing address is not counted as drift.
 	removedSome bool
 }
 
-// client is what the reconciler needs of a virtualRouter.
+// client is the reconciler's view of a virtualRouter.
 type client interface {
 	// desiredState is called on the reconciler's goroutine.
 	desiredState() *desired
-	// failed reports that the addresses could not be put on the interface.
+	// failed reports that the addresses could not be added to the interface.
 	failed(err error)
-	// restored reports addresses that were missing on an active client and were put back.
+	// restored reports addresses that were missing on an active client and were added again.
 	restored(addresses []netip.Prefix)
 	// evicted reports addresses that were on an interface although the client is not active, and were removed.
 	evicted(addresses []netip.Prefix)
@@ -54,10 +54,10 @@ type client interface {
 	warn(what string, err error)
 }
 
-// desired is what a client wants to have on its interfaces. It is replaced as a whole and never written to.
+// desired is the desired state of a client's interfaces. It is immutable, and is replaced as a whole.
 type desired struct {
 	active bool
-	// quiet: the addresses stay but are not announced.
+	// quiet keeps the addresses but suppresses their announcements.
 	quiet     bool
 	addresses []placedVIP
 	// virtual is the name of the interface with the virtual MAC, or "".
@@ -69,7 +69,7 @@ type desired struct {
 	garp          spec.GARP
 }
 
-// applied is what was done for a client.
+// applied is the state that has been applied for a client.
 type applied struct {
 	// addresses may be on the interface: the reconciler has added them, or a killed process may have left them.
 	addresses []placedVIP
@@ -78,16 +78,16 @@ type applied struct {
 	rules  []spec.VirtualRule
 	// fulfilled is the last desired state that was applied completely.
 	fulfilled *desired
-	// unannounced are to be announced at once, or at announceRetry if that has failed.
+	// unannounced are due for announcement immediately, or at announceRetry after a failure.
 	unannounced   []placedVIP
 	announceRetry time.Time
 	// schedule plans the repeated announcements.
 	schedule announcementSchedule
 	// removeRetry is when to try again to remove addresses, or zero.
 	removeRetry time.Time
-	// role is what was last told about the client; nil before the first time.
+	// role is the last value passed to roles for the client, or nil before the first call.
 	role *bool
-	// due is when there is something to do although nothing changes, or zero.
+	// due is the time of the next scheduled work, or zero.
 	due time.Time
 }
 
@@ -110,13 +110,13 @@ func (a *addressReconciler) wake() {
 	goroutine.Wake(a.wakeup)
 }
 
-// verify starts a pass that also looks for addresses that somebody else has removed or added. It never blocks.
+// verify starts a pass that also checks for external changes to the addresses. It never blocks.
 func (a *addressReconciler) verify() {
 	a.verifyAll.Store(true)
 	a.wake()
 }
 
-// Run reconciles until ctx ends, and then once more.
+// Run reconciles until ctx is done, and then once more.
 func (a *addressReconciler) Run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -127,18 +127,18 @@ func (a *addressReconciler) Run(ctx context.Context) {
 		case <-a.wakeup:
 		case <-timer.C:
 		}
-		a.tellRoles(true)
+		a.notifyRoles(true)
 		next := a.reconcile()
-		a.tellRoles(false)
+		a.notifyRoles(false)
 		if !next.IsZero() {
 			timer.Reset(time.Until(next))
 		}
 	}
 }
 
-// tellRoles tells of the clients that have become active since the last call, or of those that are no longer and have
-// lost their addresses. It does not hold the lock meanwhile, because whoever is told may take a while.
-func (a *addressReconciler) tellRoles(active bool) {
+// notifyRoles reports the clients that have become active since the last call or, if active is false, those that have become
+// inactive and released their addresses. The callback may be slow, so it runs without the lock.
+func (a *addressReconciler) notifyRoles(active bool) {
 	if a.roles == nil {
 		return
 	}
@@ -167,7 +167,7 @@ func (a *addressReconciler) tellRoles(active bool) {
 	}
 }
 
-// reconcileNow makes a pass before it returns.
+// reconcileNow runs a pass synchronously.
 func (a *addressReconciler) reconcileNow() {
 	a.reconcile()
 	a.wake() // so that Run gets the time of the next pass
@@ -220,7 +220,7 @@ func earliest(times ...time.Time) (first time.Time) {
 	return first
 }
 
-// busyClients returns the clients for which there is something to do.
+// busyClients returns the clients with pending work.
 func (a *addressReconciler) busyClients(now time.Time) map[client]*applied {
 	busy := map[client]*applied{}
 	for c, state := range a.clients {
@@ -270,8 +270,8 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 	return true
 }
 
-// evictStrays removes addresses from interfaces whose clients are not active. Somebody has added them, or an interface
-// came back with them, while another router has them, too.
+// evictStrays removes addresses from interfaces whose clients are not active. They were added externally or reappeared with
+// an interface, and conflict with the active router's.
 func (a *addressReconciler) evictStrays() {
 	wanted := map[addressKey]bool{}
 	var unwanted []placedVIP
@@ -309,8 +309,8 @@ func (a *addressReconciler) evictStrays() {
 		}
 		var evicted []netip.Prefix
 		for _, p := range w.addresses {
-			if there, ok := found[p.key()]; ok {
-				evicted = append(evicted, there)
+			if actual, ok := found[p.key()]; ok {
+				evicted = append(evicted, actual)
 			}
 		}
 		if len(evicted) > 0 {
@@ -334,8 +334,7 @@ func (a *addressReconciler) idleClients() map[client]*desired {
 	return all
 }
 
-// activeClients returns those of the clients whose addresses have to be on the interfaces: all that are active, if check,
-// and otherwise those that want something else than before.
+// activeClients returns the active clients whose desired state has changed, or all active clients if check is set.
 func (a *addressReconciler) activeClients(clients map[client]*applied, check bool) map[client]*desired {
 	active := map[client]*desired{}
 	for c, state := range clients {
@@ -344,7 +343,7 @@ func (a *addressReconciler) activeClients(clients map[client]*applied, check boo
 			continue
 		}
 		if a.roles != nil && (state.role == nil || !*state.role) {
-			a.wake() // it became active since tellRoles
+			a.wake() // it became active since notifyRoles
 			continue
 		}
 		active[c] = w
@@ -352,8 +351,8 @@ func (a *addressReconciler) activeClients(clients map[client]*applied, check boo
 	return active
 }
 
-// addMissing adds what is missing on the interfaces, all before the first announcement, because announcing takes time.
-// There may be hundreds of clients, so what they want on an interface is added together.
+// addMissing adds all missing addresses before the first announcement, because announcing is slow. There may be hundreds of
+// clients, so it batches their addresses by interface.
 func (a *addressReconciler) addMissing(clients map[client]*desired) {
 	var all []placedVIP
 	for _, w := range clients {
@@ -366,7 +365,7 @@ func (a *addressReconciler) addMissing(clients map[client]*desired) {
 	}
 	for c, w := range clients {
 		var failure error
-		if err != nil { // perhaps another client's
+		if err != nil { // the error may concern another client
 			var more []placedVIP
 			more, failure = a.ensureAddresses(w.addresses)
 			for _, p := range more {
@@ -383,14 +382,14 @@ func (a *addressReconciler) addMissing(clients map[client]*desired) {
 	}
 }
 
-// addedMissing notes which addresses of a client were missing, and adds its routes. Missing addresses are announced at
-// once.
+// addedMissing records which addresses of a client were missing, and adds its routes. Missing addresses are announced
+// immediately.
 func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, announce []placedVIP, err error) {
 	state.addresses = append(state.addresses, without(w.addresses, state.addresses)...)
 	state.routes = append(state.routes, without(w.routes, state.routes)...)
 	state.rules = append(state.rules, without(w.rules, state.rules)...)
 	if err != nil {
-		// The client decides what comes next.
+		// The client handles the failure.
 		state.forgetAnnouncements()
 		c.failed(err)
 		return

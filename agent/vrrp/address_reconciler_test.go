@@ -20,10 +20,10 @@ type kernel struct {
 	mu      sync.Mutex
 	on      map[netip.Prefix]bool
 	failure error
-	// deaf is the error of every announcement.
-	deaf error
-	said []string
-	// resting: the virtual interface stands by.
+	// announceErr is the error of every announcement.
+	announceErr error
+	recorded    []string
+	// resting is set while the virtual interface is on standby.
 	resting bool
 	ensured int // calls of Ensure
 	// The kernel removes second together with first, because both are in one subnet.
@@ -46,21 +46,21 @@ func (k *kernel) ClaimForOwner(string, []netip.Prefix) error {
 
 func (k *kernel) Retain(map[string][]netip.Prefix) error { return nil }
 
-func (k *kernel) say(format string, args ...any) {
-	k.said = append(k.said, fmt.Sprintf(format, args...))
+func (k *kernel) logf(format string, args ...any) {
+	k.recorded = append(k.recorded, fmt.Sprintf(format, args...))
 }
 
 func (k *kernel) Announce(_ string, addresses []netip.Addr) error {
 	err := k.do("announce", addresses)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return errors.Join(err, k.deaf)
+	return errors.Join(err, k.announceErr)
 }
 
 func (k *kernel) do(what string, about any) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.say("%s %s", what, about)
+	k.logf("%s %s", what, about)
 	return k.failure
 }
 
@@ -78,7 +78,7 @@ func (k *kernel) Ensure(_ string, addresses []netip.Prefix) (added []netip.Prefi
 		if !k.on[p] {
 			k.on[p] = true
 			added = append(added, p)
-			k.say("add %s", p)
+			k.logf("add %s", p)
 		}
 	}
 	return added, nil
@@ -93,7 +93,7 @@ func (k *kernel) Remove(_ string, addresses []netip.Prefix) error {
 	for _, p := range addresses {
 		if k.on[p] {
 			delete(k.on, p)
-			k.say("remove %s", p)
+			k.logf("remove %s", p)
 			if p == k.first {
 				delete(k.on, k.second)
 			}
@@ -109,7 +109,7 @@ func (k *kernel) Evict(_ string, addresses []netip.Prefix) (evicted []netip.Pref
 		if k.on[p] {
 			delete(k.on, p)
 			evicted = append(evicted, p)
-			k.say("evict %s", p)
+			k.logf("evict %s", p)
 		}
 	}
 	return evicted, k.failure
@@ -119,14 +119,14 @@ func (k *kernel) EnsureLink(spec.VirtualLink, []netip.Prefix) (int, error) { ret
 
 func (k *kernel) RetainLinks([]spec.VirtualLink) error { return nil }
 
-// StandBy records only the first call for an interface that stands by.
+// StandBy records only the first call for an interface on standby.
 func (k *kernel) StandBy(name string) (wasUp bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.resting {
 		return false, k.failure
 	}
-	k.say("stand by %s", name)
+	k.logf("stand by %s", name)
 	k.resting = k.failure == nil
 	return true, k.failure
 }
@@ -156,9 +156,9 @@ func (k *kernel) fail(err error) {
 func (k *kernel) calls() string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	said := strings.Join(k.said, "\n")
-	k.said = nil
-	return said
+	recorded := strings.Join(k.recorded, "\n")
+	k.recorded = nil
+	return recorded
 }
 
 // fakeClient is a client with a desired state that the test sets.
@@ -278,7 +278,7 @@ func TestAddressReconciler_AddsAllAddressesBeforeTheFirstAnnouncement(t *testing
 	})
 }
 
-func TestAddressReconciler_AsksOnceForAllClientsOfAnInterface(t *testing.T) {
+func TestAddressReconciler_BatchesAllClientsOfAnInterface(t *testing.T) {
 	t.Parallel()
 	k := newKernel()
 	withReconciler(t, k, func(h *addressReconciler, _ func(time.Duration, ...string)) {
@@ -455,7 +455,7 @@ func TestAddressReconciler_DropsARetryThatIsNoLongerNeeded(t *testing.T) {
 	})
 }
 
-func TestAddressReconciler_ReportsFailedAdditionsWithoutRetryingAtOnce(t *testing.T) {
+func TestAddressReconciler_ReportsFailedAdditionsWithoutRetryingImmediately(t *testing.T) {
 	t.Parallel()
 	k := newKernel()
 	withReconciler(t, k, func(h *addressReconciler, after func(time.Duration, ...string)) {
@@ -605,7 +605,7 @@ func TestAddressReconciler_RemoveLeavesNoAddresses(t *testing.T) {
 	})
 }
 
-func TestAddressReconciler_RemovesAddressesThatSomebodyAddedToABackup(t *testing.T) {
+func TestAddressReconciler_RemovesStrayAddressesFromABackup(t *testing.T) {
 	t.Parallel()
 	k := newKernel()
 	withReconciler(t, k, func(h *addressReconciler, after func(time.Duration, ...string)) {
@@ -633,7 +633,7 @@ func TestAddressReconciler_RemovesAddressesThatSomebodyAddedToABackup(t *testing
 func TestAddressReconciler_RetriesFailedAnnouncements(t *testing.T) {
 	t.Parallel()
 	k := newKernel()
-	k.deaf = errors.New("cannot assign requested address")
+	k.announceErr = errors.New("cannot assign requested address")
 	withReconciler(t, k, func(h *addressReconciler, after func(time.Duration, ...string)) {
 		w := newFakeClient("192.0.2.100/24")
 		h.add(w)
@@ -643,7 +643,7 @@ func TestAddressReconciler_RetriesFailedAnnouncements(t *testing.T) {
 		h.verify()
 		after(addressRetry - 1)
 		k.mu.Lock()
-		k.deaf = nil
+		k.announceErr = nil
 		k.mu.Unlock()
 		after(1, "announce [192.0.2.100]")
 		after(time.Hour)

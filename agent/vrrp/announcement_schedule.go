@@ -11,7 +11,7 @@ import (
 // after that. It has no clock. The zero value plans nothing.
 type announcementSchedule struct {
 	garp spec.GARP
-	// due is when the next batch of a round is announced. Zero: never.
+	// due is when the next batch of a round is announced, or zero if none is scheduled.
 	due time.Time
 	// rounds are the times of the current round and of those to come. The first ones may be refreshes. nextAddress is how
 	// many addresses of the current round were announced.
@@ -28,9 +28,9 @@ const batchDuration = 10 * time.Millisecond
 // have taken over. Such a round is postponed by the same time. By then it is known whether this router is still active.
 const maxAnnouncementDelay = 100 * time.Millisecond
 
-// The first announcements after a takeover may be lost: a switch that has just got the cable forwards nothing for up to
-// 30 s (spanning tree), and whatever kept this router from being heard may last. So further rounds follow at doubling
-// distances, from firstRepetition to lastRepetition after the takeover, or until refreshes do the same.
+// The first announcements after a takeover may be lost: a switch port that has just come up forwards nothing for up to 30 s
+// (spanning tree), and whatever isolated this router may persist. So further rounds follow at doubling intervals, from
+// firstRepetition to lastRepetition after the takeover, or until refreshes do the same.
 const (
 	firstRepetition = time.Second
 	lastRepetition  = 32 * time.Second

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// After the process was stopped, other routers may be active. An announcement would misdirect the neighbours.
+// After the process was stopped, other routers may be active. An announcement would misdirect the neighbors.
 func TestAnnouncementSchedule_74_PostponesARoundAfterTheProcessWasStopped(t *testing.T) {
 	t.Parallel()
 	begun := time.Now()
@@ -26,8 +26,8 @@ func TestAnnouncementSchedule_74_PostponesARoundAfterTheProcessWasStopped(t *tes
 	}
 }
 
-// Whatever takes a takeover's first announcements away, for example a switch that does not forward yet, is over at some
-// time. The next announcement is not much further away than what was lost.
+// The first announcements of a takeover can be lost, for example while a switch does not forward yet. The wait for the next
+// one must not be much longer than that outage.
 func TestAnnouncementSchedule_AnnouncesAgainSoonAfterLostAnnouncements(t *testing.T) {
 	t.Parallel()
 	begun := time.Now()

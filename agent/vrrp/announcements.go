@@ -12,21 +12,21 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 )
 
-// announcementListener remembers which addresses other machines have announced on an interface. A router that yields
-// keeps its addresses until then, because neighbours still send packets to it.
+// announcementListener records which addresses other hosts have announced on an interface. A router that yields keeps its
+// addresses until then, because neighbors still send packets to it.
 type announcementListener struct {
 	source Announcements
 	clock  realtime.Clock
-	done   chan struct{} // closed when the listener has ended
+	done   chan struct{} // closed when the listener has stopped
 
-	mu        sync.Mutex
-	lastHeard map[netip.Addr]time.Duration
-	changed   chan struct{} // closed by the next announcement
+	mu           sync.Mutex
+	lastReceived map[netip.Addr]time.Duration
+	changed      chan struct{} // closed by the next announcement
 }
 
 const (
-	// maxReleaseDelay bounds how long a router keeps its addresses after another one took over. A busy machine needs
-	// less to announce them, and the repeated announcement comes later.
+	// maxReleaseDelay bounds how long a router keeps its addresses after another one took over. A busy host needs less time
+	// to announce them, and the repeated announcement comes later.
 	maxReleaseDelay = time.Second
 	// announcementLead is how much earlier than the advert an announcement may be read, although it was sent after it.
 	announcementLead = 50 * time.Millisecond
@@ -36,11 +36,11 @@ const (
 
 func newAnnouncementListener(source Announcements, clock realtime.Clock) *announcementListener {
 	w := &announcementListener{
-		source:    source,
-		clock:     clock,
-		done:      make(chan struct{}),
-		lastHeard: map[netip.Addr]time.Duration{},
-		changed:   make(chan struct{}),
+		source:       source,
+		clock:        clock,
+		done:         make(chan struct{}),
+		lastReceived: map[netip.Addr]time.Duration{},
+		changed:      make(chan struct{}),
 	}
 	go w.listen()
 	return w
@@ -58,17 +58,18 @@ func (l *announcementListener) listen() {
 			continue
 		}
 		l.mu.Lock()
-		if len(l.lastHeard) >= maxRememberedAddresses {
-			clear(l.lastHeard)
+		if len(l.lastReceived) >= maxRememberedAddresses {
+			clear(l.lastReceived)
 		}
-		l.lastHeard[address] = l.clock.Now()
+		l.lastReceived[address] = l.clock.Now()
 		close(l.changed)
 		l.changed = make(chan struct{})
 		l.mu.Unlock()
 	}
 }
 
-// awaitAnnouncements returns when each listener has heard its addresses after since, or after maxReleaseDelay.
+// awaitAnnouncements returns when each listener has received announcements of its addresses after since, or after
+// maxReleaseDelay.
 func awaitAnnouncements(expected map[*announcementListener][]netip.Addr, since time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), maxReleaseDelay)
 	defer cancel()
@@ -77,11 +78,11 @@ func awaitAnnouncements(expected map[*announcementListener][]netip.Addr, since t
 	}
 }
 
-// wait returns when all addresses were announced after since, or when ctx ends.
+// wait returns when all addresses were announced after since, or when ctx is done.
 func (l *announcementListener) wait(ctx context.Context, addresses []netip.Addr, since time.Duration) {
 	for {
 		l.mu.Lock()
-		missing := slices.ContainsFunc(addresses, func(a netip.Addr) bool { return l.lastHeard[a] < since })
+		missing := slices.ContainsFunc(addresses, func(a netip.Addr) bool { return l.lastReceived[a] < since })
 		changed := l.changed
 		l.mu.Unlock()
 		if !missing {

@@ -13,23 +13,23 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// told implements Announcements with what the test sends.
-type told chan netip.Addr
+// fakeAnnouncements implements Announcements with the addresses that the test sends.
+type fakeAnnouncements chan netip.Addr
 
-func (t told) Next() (netip.Addr, error) {
+func (t fakeAnnouncements) Next() (netip.Addr, error) {
 	if a, more := <-t; more {
 		return a, nil
 	}
 	return netip.Addr{}, os.ErrClosed
 }
 
-func (t told) Close() error { close(t); return nil }
+func (t fakeAnnouncements) Close() error { close(t); return nil }
 
 func TestAnnouncementListener_WaitsForAllAddressesUpToALimit(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		source := make(told)
-		w, idle := newAnnouncementListener(source, kernelScheduler), newAnnouncementListener(make(told), kernelScheduler)
+		source := make(fakeAnnouncements)
+		w, idle := newAnnouncementListener(source, kernelScheduler), newAnnouncementListener(make(fakeAnnouncements), kernelScheduler)
 		one, two := addr("192.0.2.1"), addr("192.0.2.2")
 		source <- one
 		synctest.Wait()
@@ -71,9 +71,9 @@ func TestVirtualRouter_58_KeepsAddressesUntilTheNewActiveRouterAnnouncesThem(t *
 	r.router.desired.Store(&desired{addresses: []placedVIP{
 		{iface: "eth0", prefix: netip.MustParsePrefix("192.0.2.100/24")},
 		{iface: "eth2", prefix: netip.MustParsePrefix("198.51.100.1/26")},
-		{iface: "eth3", prefix: netip.MustParsePrefix("203.0.113.1/32")}, // nobody listens there
+		{iface: "eth3", prefix: netip.MustParsePrefix("203.0.113.1/32")}, // has no listener
 	}})
-	here, elsewhere := make(told), make(told)
+	here, elsewhere := make(fakeAnnouncements), make(fakeAnnouncements)
 	r.port.conn = &outbox{}
 	r.router.interfaces = map[interfaceFamily]monitoredInterface{
 		{"eth0", spec.IPv4}: {announcements: newAnnouncementListener(here, kernelScheduler)},

@@ -18,11 +18,11 @@ func (e *Engine) Lateness() Lateness {
 	return Lateness(e.lateness.Snapshot())
 }
 
-// maxTimingAge is how stale the lateness and the wakeup latency may be. Each end of the machine loop's sleep exposes it to
-// Go's scheduler, so a busy API must not end it more often.
+// maxTimingAge is how stale the lateness and the wakeup latency may be. Each wakeup exposes the event loop to Go's
+// scheduler, so a busy API must not wake it more often.
 const maxTimingAge = time.Second
 
-// collectTimings has the machine loop publish what it has measured in its current sleep.
+// collectTimings has the event loop publish what it has measured in its current sleep.
 func (e *Engine) collectTimings() {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// authentication is a virtual router's state for auth_hmac. key and sequence belong to the machine loop, and the threads
-// that read adverts share the rest.
+// authentication is a virtual router's state for auth_hmac. key and sequence belong to the event loop, and the threads that
+// read adverts share the rest.
 type authentication struct {
 	// key signs adverts, or is nil.
 	key *auth.Key

@@ -84,7 +84,7 @@ func TestAuthentication_ReportsABackupThatOnlyRejectsAdverts(t *testing.T) {
 func TestAuthentication_PrebuiltAdvertsAreSentOnce(t *testing.T) {
 	t.Parallel()
 	l, _ := crowd(t, 500*ms, 0)
-	conn, heard := newOutConn(t)
+	conn, sink := newOutConn(t)
 	l.ports[0].conn = conn
 	r := l.routers[0]
 	r.authentication.configure(instanceInput{transport: transport{hmac: hmacOf(spec.HMACEnforce, "a")}, sequence: new(atomic.Int64)})
@@ -97,7 +97,7 @@ func TestAuthentication_PrebuiltAdvertsAreSentOnce(t *testing.T) {
 	var last []byte
 	for range 4 {
 		buf := make([]byte, 2048)
-		n, err := unix.Read(heard.fd, buf)
+		n, err := unix.Read(sink.fd, buf)
 		if err != nil {
 			t.Fatal(err)
 		}

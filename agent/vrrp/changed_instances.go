@@ -7,10 +7,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// One change among a thousand instances costs as much as among ten: only instances that it concerns are updated.
+// This file updates only the instances that a change affects, so a change costs about the same with a thousand instances as
+// with ten.
 
-// updateChanged is updateInstances for what a change of these instances concerns. before is what they were, without
-// those that are new. The caller holds mu.
+// updateChanged is updateInstances for only the instances that a change affects. before has the previous specs of the
+// changed instances, if any. The caller holds mu.
 func (e *Engine) updateChanged(changed []string, before []spec.VRRPInstance) {
 	if e.loop == nil || e.suspended {
 		return
@@ -21,7 +22,7 @@ func (e *Engine) updateChanged(changed []string, before []spec.VRRPInstance) {
 			specs = append(specs, inst.spec)
 		}
 	}
-	if e.preparing || slices.ContainsFunc(specs, dropsPackets) || !e.updateConcerned(specs) {
+	if e.preparing || slices.ContainsFunc(specs, dropsPackets) || !e.updateAffected(specs) {
 		e.updateInstances()
 		return
 	}
@@ -32,13 +33,13 @@ func (e *Engine) updateChanged(changed []string, before []spec.VRRPInstance) {
 	}
 }
 
-// updateConcerned updates the instances that depend on these specs. It returns false if it finds an interface that is
-// not as it was: all instances there have to know.
-func (e *Engine) updateConcerned(specs []spec.VRRPInstance) (done bool) {
+// updateAffected updates the instances that depend on these specs. It returns false if an interface has changed, which
+// requires a full update.
+func (e *Engine) updateAffected(specs []spec.VRRPInstance) (done bool) {
 	if slices.ContainsFunc(specs, hasLabel) {
 		e.labelAddresses()
 	}
-	names := e.concernedBy(specs)
+	names := e.affectedBy(specs)
 	on := map[interfaceFamily]bool{}
 	for _, name := range names {
 		v := e.instances[name].spec
@@ -61,9 +62,9 @@ func (e *Engine) updateConcerned(specs []spec.VRRPInstance) (done bool) {
 	return true
 }
 
-// concernedBy returns, in order, the instances that have one of these specs or depend on one: they are in its sync
+// affectedBy returns, in order, the instances that have one of these specs or depend on one: they are in its sync
 // group, or have its identity, or depend on such an instance.
-func (e *Engine) concernedBy(specs []spec.VRRPInstance) (names []string) {
+func (e *Engine) affectedBy(specs []spec.VRRPInstance) (names []string) {
 	groups, identities := map[string]bool{}, map[identity]bool{}
 	for _, v := range specs {
 		groups[v.SyncGroup] = v.SyncGroup != ""
@@ -86,7 +87,7 @@ func (e *Engine) concernedBy(specs []spec.VRRPInstance) (names []string) {
 	return names
 }
 
-// inspectInterfacesOf looks at the interfaces of an instance's addresses. It returns false if one is not as it was.
+// inspectInterfacesOf inspects the interfaces of an instance's addresses. It returns false if one has changed.
 func (e *Engine) inspectInterfacesOf(v spec.VRRPInstance) (same bool) {
 	virtual := virtualLinkName(v)
 	for _, p := range placeVIPs(v) {
@@ -106,7 +107,7 @@ func (e *Engine) inspectInterfacesOf(v spec.VRRPInstance) (same bool) {
 	return true
 }
 
-// forgetAddressInterfaces stops listening on interfaces that have no addresses of instances any more.
+// forgetAddressInterfaces stops listening on interfaces that no longer carry an instance's addresses.
 func (e *Engine) forgetAddressInterfaces() {
 	unused := maps.Clone(e.monitoredInterfaces)
 	for _, inst := range e.instances {

@@ -20,12 +20,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// noScripts knows no results.
+// noScripts has no results.
 type noScripts struct{}
 
 func (noScripts) Script(string) (passing, known bool) { return false, false }
 
-// newTwin runs an engine on a machine in memory until the test ends.
+// newTwin runs an engine on a simulated host until the test ends.
 func newTwin(t *testing.T) (*Engine, *link.Memory) {
 	t.Helper()
 	machine, err := link.NewMemory(&link.MemoryLedger{})
@@ -55,7 +55,7 @@ func newTwin(t *testing.T) (*Engine, *link.Memory) {
 	return e, machine
 }
 
-// view is what an engine has told its virtual routers, and what it has of the machine.
+// view holds the inputs of an engine's virtual routers, and its resources on the host.
 type view struct {
 	Routers          map[string]routerView
 	Ports, Addresses []string
@@ -75,7 +75,7 @@ type routerView struct {
 func viewOf(e *Engine, machine *link.Memory, err error) view {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	// Virtual interfaces are left out, which change at their own time.
+	// Omit virtual interfaces, which change asynchronously.
 	machines := slices.DeleteFunc(strings.Split(machine.String(), "\n"), func(line string) bool { return strings.HasPrefix(line, "vr") })
 	all := view{Routers: map[string]routerView{}, TrackResults: len(e.savedTrackResults), Machine: machines, Complains: fmt.Sprint(err)}
 	for name, inst := range e.instances {
@@ -98,7 +98,7 @@ func viewOf(e *Engine, machine *link.Memory, err error) view {
 	return all
 }
 
-// anyInstance makes up an instance that often has something in common with others.
+// anyInstance returns a random instance that often has something in common with others.
 func anyInstance(r *rand.Rand) spec.VRRPInstance {
 	v := spec.DefaultVRRPInstance()
 	v.Interface, v.VirtualRouterID, v.Priority = fmt.Sprintf("eth%d", r.IntN(3)), 1+r.IntN(4), 100+r.IntN(3)
@@ -106,7 +106,7 @@ func anyInstance(r *rand.Rand) spec.VRRPInstance {
 	v.SyncGroup = []string{"", "", "inside", "outside"}[r.IntN(4)]
 	v.VirtualMAC = r.IntN(4) == 0
 	v.AcceptMode = r.IntN(6) > 0
-	// 127.0.0.1 is the machine's own.
+	// 127.0.0.1 belongs to the host.
 	v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix([]string{"127.0.0.1/8", "192.0.2.1/24", "192.0.2.2/24", "192.0.2.3/32"}[r.IntN(4)])}
 	if r.IntN(3) == 0 {
 		v.TrackScripts = map[string]spec.Track{fmt.Sprintf("s%d", r.IntN(2)): {Weight: r.IntN(2) * 10}}
@@ -117,8 +117,8 @@ func anyInstance(r *rand.Rand) spec.VRRPInstance {
 	return v
 }
 
-// An engine that is told which instances differ tells its virtual routers what one does that looks at all.
-func TestSet_OfChangedInstancesEndsAsThatOfAll(t *testing.T) {
+// An incremental Set gives the virtual routers the same inputs as a full one.
+func TestSet_IncrementalMatchesFull(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

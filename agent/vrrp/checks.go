@@ -52,8 +52,7 @@ func (p *port) handleDatagram(logs logQueue, now time.Duration, b []byte) {
 	}
 }
 
-// acceptDatagram checks a datagram with the listener's VRID. An advert that passes all checks is kept for the machine
-// loop.
+// acceptDatagram checks a datagram with the listener's VRID. An advert that passes all checks is kept for the event loop.
 func (p *port) acceptDatagram(logs logQueue, now time.Duration, to *listener, d packet.Datagram) packet.DropReason {
 	foreign := to.isForeign(d, &p.addressBuffer)
 	switch drop := to.transport.checkPath(d, to.own.Primary); {
@@ -180,7 +179,7 @@ func dropLogEntry(log *slog.Logger, drop packet.DropReason, m Mismatch, source n
 	return n
 }
 
-// transport says how the adverts of an instance are encoded and sent, and which ones it accepts.
+// transport specifies how the adverts of an instance are encoded and sent, and which ones it accepts.
 type transport struct {
 	family         spec.Family
 	checksum       packet.Checksum
@@ -192,8 +191,8 @@ type transport struct {
 	peers []netip.Addr
 	// ttl is used for sending. Received adverts need minimumTTL.
 	ttl, minimumTTL uint8
-	// virtualMAC: adverts are sent from the virtual router's MAC. Another virtual router with the same id would use the
-	// same one.
+	// virtualMAC is set if adverts are sent from the virtual router's MAC. Another virtual router with the same id would
+	// use the same one.
 	virtualMAC bool
 }
 

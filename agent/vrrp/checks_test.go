@@ -16,9 +16,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// loopFixture has the parts of a machine loop without its thread: one port with one router, which is a backup.
+// loopFixture has the parts of an event loop without its thread: one port with one router, which is a backup.
 type loopFixture struct {
-	loop   *machineLoop
+	loop   *eventLoop
 	port   *port
 	router *virtualRouter
 	notes  chan logEntry
@@ -29,7 +29,7 @@ type loopFixture struct {
 func newLoopFixture() *loopFixture {
 	notes := make(chan logEntry, 1000)
 	log := slog.New(slog.DiscardHandler)
-	l := &machineLoop{
+	l := &eventLoop{
 		Thread:     &realtime.Thread{Clock: kernelScheduler},
 		reconciler: newAddressReconciler(newKernel(), newKernel(), newKernel()),
 		logQueue:   newLogQueue(notes),
@@ -55,7 +55,7 @@ type silence struct{ Conn }
 
 func (silence) Receive([]byte) (int, error) { return 0, nil }
 
-// receive handles a datagram and steps the machine.
+// receive handles a datagram and steps the state machine.
 func (r *loopFixture) receive(now time.Duration, datagram []byte) {
 	r.port.handleDatagram(r.loop.logQueue, now, datagram)
 	r.loop.now = now
@@ -229,7 +229,7 @@ func wired(source string, change func(*spec.VRRPInstance)) *loopFixture {
 	v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24"), netip.MustParsePrefix("192.0.2.7/24")}
 	change(&v)
 	notes, log := make(chan logEntry, 1000), slog.New(slog.DiscardHandler)
-	l := &machineLoop{
+	l := &eventLoop{
 		Thread:     &realtime.Thread{Clock: kernelScheduler},
 		reconciler: newAddressReconciler(newKernel(), newKernel(), newKernel()),
 		logQueue:   newLogQueue(notes),

@@ -43,29 +43,29 @@ type Config struct {
 	// StartupHold is how long an instance waits for the health of the virtual servers on its addresses before it
 	// becomes active.
 	StartupHold time.Duration
-	// LinkUpHold is how long an interface that had no carrier waits for another station before it is used. 0: it does
-	// not wait.
+	// LinkUpHold is how long an interface that had no carrier waits for another station before it is used. Zero disables
+	// the wait.
 	LinkUpHold time.Duration
 	Log        *slog.Logger
-	// Timestamps allows instances to go on as active after the process was killed. It may be nil.
+	// Timestamps lets instances resume as active after the process was killed. It may be nil.
 	Timestamps *Timestamps
 	// Changed is called after an instance has changed its state. It may be nil, and must not block.
 	Changed func()
-	// OnPreempting, if set, makes an instance wait for SetReadiness before it takes the role from a working router. It is
-	// called when one begins to wait, and must not block.
+	// OnPreempting, if set, makes an instance wait for SetReadiness before it preempts a working router. It is called when
+	// one begins to wait, and must not block.
 	OnPreempting func()
 	// OnElected, if set, is called when an instance becomes active, or stays active although another router was. It must not
 	// block.
 	OnElected func()
 	// HasPartners reports whether other directors are known, which may be active while this one starts. It may be nil.
 	HasPartners func() bool
-	// Roles is told of instances before their addresses are put on interfaces (true), and after they were taken off
-	// (false), which is when the new active router has announced them. Instances without addresses are told of alike.
-	// The addresses wait until it returns. It may be nil.
+	// Roles is called with true before an instance's addresses are added, and with false after they are removed, which
+	// happens once the new active router has announced them. It is also called for instances without addresses. Address
+	// changes block until it returns. It may be nil.
 	Roles func(active map[string]bool)
 	// WakeupLatency, if set, measures the engine's own thread, and needs no Run.
 	WakeupLatency *WakeupLatency
-	// Publish gets events about instances. It may be nil, and must not block.
+	// Publish receives events about instances. It may be nil, and must not block.
 	Publish func(...spec.Event)
 
 	// Acceptance is used if PacketFilter is nil.
@@ -82,12 +82,13 @@ type Config struct {
 type Engine struct {
 	Config
 	scheduler realtime.Scheduler
-	// trigger has room for one. It is sent to when tracked objects may have changed.
+	// trigger signals that tracked objects may have changed. It has a capacity of one.
 	trigger  chan struct{}
 	lateness realtime.Histogram
-	// unauthenticated has room for one. See UnauthenticatedHints.
+	// unauthenticated has a capacity of one. See UnauthenticatedHints.
 	unauthenticated chan struct{}
-	// awaitsServices: an instance is held back until virtual servers are checked, or may be by the end of an update.
+	// awaitsServices is set while an instance waits for the first checks of virtual servers, or may start to during the
+	// current update.
 	awaitsServices atomic.Bool
 	// unwatched is set while the kernel does not report changes of interfaces.
 	unwatched atomic.Bool
@@ -99,7 +100,7 @@ type Engine struct {
 	links     map[string]*linkUp // interfaces that had no carrier, and are not used yet
 	// listening has the interfaces on which the first instances listen for another station.
 	listening map[string]*linkUp
-	// retained: nothing is left of instances that are gone or have changed.
+	// retained is set once the kernel state of deleted and changed instances has been cleaned up.
 	retained bool
 	// configured is set by the first Set.
 	configured bool
@@ -107,23 +108,23 @@ type Engine struct {
 	filterErr error
 	// monitoredInterfaces are the interfaces of all addresses.
 	monitoredInterfaces map[interfaceFamily]monitoredInterface
-	// savedTrackResults are the places in Timestamps for the last results.
+	// savedTrackResults are the slots in Timestamps for the last results.
 	savedTrackResults map[trackedObject]*atomic.Int64
-	loop              *machineLoop       // nil while not running
+	loop              *eventLoop         // nil while not running
 	receiver          *receiver          // nil while not running
 	reconciler        *addressReconciler // nil while not running
-	// preparing: another process still runs the instances, and TakeOver will start them here with the prepared input.
-	// started is closed when the engine runs.
+	// preparing is set while another process still runs the instances, and TakeOver will start them here with the prepared
+	// input. started is closed when the engine runs.
 	preparing bool
 	started   chan struct{}
 	prepared  map[string]*instanceInput
-	// suspended: the next process is about to go on with the instances.
+	// suspended is set while the instances are being handed over to the next process.
 	suspended bool
-	// collected is when collectTimings last woke the machine loop.
+	// collected is when collectTimings last woke the event loop.
 	collected time.Time
 }
 
-// instance is a configured VRRP instance, with the input that its virtual router got last.
+// instance is a configured VRRP instance, with the latest input of its virtual router.
 type instance struct {
 	spec spec.VRRPInstance
 	// vips is placeVIPs(spec).
@@ -133,7 +134,7 @@ type instance struct {
 	serviceResults map[string]bool
 	// restored means that the instance was stored before the agent started, so another router may be active already.
 	restored bool
-	// holdUntil is the end of the startup hold. holdEnded: it is over, perhaps earlier.
+	// holdUntil is the end of the startup hold. holdEnded is set once the hold is over, which may be earlier.
 	holdUntil time.Time
 	holdEnded bool
 	// addressMissingSince is when the interface lost the address that adverts are sent from, or zero.
@@ -180,17 +181,16 @@ func NewEngine(c Config) *Engine {
 	return e
 }
 
-// Set replaces all instances. changed are the names of the only ones that differ from the last call, former names
-// included. Without any, all may differ.
+// Set replaces all instances. If changed is not empty, it lists every instance that differs from the last call, including
+// former names.
 //
-// An unchanged instance is not touched. Another virtual_router_id, interface or family restarts an instance; any other
-// change, of its name too, keeps its role. When Set returns, the changes are in force: deleted instances have sent priority 0, and their
-// addresses are removed.
+// An unchanged instance is not touched. A new virtual_router_id, interface or family restarts an instance; any other
+// change, including a rename, keeps its state. When Set returns, the changes are in effect: deleted instances have sent
+// priority 0, and their addresses are removed.
 //
 // The error names addresses that cannot be used. Their instances are in fault, and all others run as configured.
 //
-// Set may be called before Run. The first call removes addresses that an earlier process has left and no instance
-// wants.
+// Set may be called before Run. The first call removes addresses that an earlier process has left and no instance uses.
 func (e *Engine) Set(instances map[string]spec.VRRPInstance, changed ...string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -229,15 +229,15 @@ func (e *Engine) Settle() {
 	}
 }
 
-// replaceInstances replaces instances by those of the next configuration. It returns what they were before, without
-// those that are new. The caller holds mu.
+// replaceInstances replaces instances with those of the next configuration. It returns the previous specs of those that
+// existed. The caller holds mu.
 func (e *Engine) replaceInstances(next map[string]spec.VRRPInstance, changed []string) (before []spec.VRRPInstance) {
 	for _, name := range changed {
 		if inst, ok := e.instances[name]; ok {
 			before = append(before, inst.spec)
 		}
 	}
-	e.followNames(next, changed)
+	e.applyRenames(next, changed)
 	for _, name := range changed {
 		v, wanted := next[name]
 		if inst, ok := e.instances[name]; ok && (!wanted || identityOf(v) != identityOf(inst.spec)) {
@@ -256,7 +256,7 @@ func (e *Engine) replaceInstances(next map[string]spec.VRRPInstance, changed []s
 	return before
 }
 
-// retain removes what no instance has any more. The caller holds mu.
+// retain removes the kernel state that no instance uses. The caller holds mu.
 func (e *Engine) retain() (err error) {
 	wanted := map[string][]netip.Prefix{}
 	var routes []spec.VirtualRoute
@@ -287,7 +287,7 @@ func (e *Engine) retain() (err error) {
 	return err
 }
 
-// claim claims the addresses of these instances, as far as they exist. The caller holds mu.
+// claim claims the addresses of the named instances, skipping unknown names. The caller holds mu.
 func (e *Engine) claim(names []string) error {
 	var errs []error
 	for _, name := range names {
@@ -332,14 +332,14 @@ func (e *Engine) stopInstance(inst *instance) {
 // logQueueSize is the number of log lines that may wait to be written.
 const logQueueSize = 1024
 
-// Run runs the instances until ctx ends. Then it shuts them down: active ones send priority 0 and keep their addresses
+// Run runs the instances until ctx is done. Then it shuts them down: active ones send priority 0 and keep their addresses
 // until another router is active, but not longer than maxShutdownWait. Run may be called again.
 func (e *Engine) Run(ctx context.Context) error {
-	// Create the parts.
+	// Construct the components.
 	entries := make(chan logEntry, logQueueSize)
 	reconciler := newAddressReconciler(e.Addresses, e.VirtualLinks, e.Routes)
 	reconciler.roles, reconciler.rules = e.Roles, e.Rules
-	loop, err := newMachineLoop(e.scheduler, reconciler, newLogQueue(entries), &e.lateness)
+	loop, err := newEventLoop(e.scheduler, reconciler, newLogQueue(entries), &e.lateness)
 	if err != nil {
 		return fmt.Errorf("start VRRP: %w", err)
 	}
@@ -360,9 +360,9 @@ func (e *Engine) Run(ctx context.Context) error {
 	tasks.Go(func() { e.writeLog(entries, loop) })
 	tasks.Go(func() { reconciler.Run(background) })
 	tasks.Go(func() { e.watch(watching, hints) })
-	refused := e.logWithoutRealtime()
+	onDenied := e.logWithoutRealtime()
 	tasks.Go(func() {
-		if failure := receiver.run(refused); failure != nil { // a router that receives nothing must not send
+		if failure := receiver.run(onDenied); failure != nil { // a router that receives nothing must not send
 			loop.Post(func() {
 				loop.failure = failure
 				loop.stop()
@@ -370,13 +370,13 @@ func (e *Engine) Run(ctx context.Context) error {
 		}
 	})
 	ended := make(chan error, 1)
-	go func() { ended <- loop.run(refused) }()
+	go func() { ended <- loop.run(onDenied) }()
 
-	// Run the instances until ctx or the machine loop ends.
+	// Run the instances until ctx is done or the event loop exits.
 	e.start(loop, receiver, reconciler)
 	err = e.supervise(ctx, hints, ended)
 
-	// Shut the instances down, unless the next process goes on with them.
+	// Shut the instances down, unless the next process takes them over.
 	shutdown := loop.stop
 	if e.detachLoop(loop); e.isSuspended() {
 		shutdown = loop.stopSilently
@@ -401,7 +401,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	return errors.Join(err, loop.Close(), receiver.Close())
 }
 
-// logWithoutRealtime returns a function that logs once, for both threads, that real-time priority was refused.
+// logWithoutRealtime returns a function that logs once, for both threads, that real-time priority was denied.
 func (e *Engine) logWithoutRealtime() func(error) {
 	var once sync.Once
 	return func(err error) {
@@ -416,7 +416,7 @@ func (e *Engine) logWithoutRealtime() func(error) {
 }
 
 // start connects the engine to its threads and configures all instances.
-func (e *Engine) start(loop *machineLoop, receiver *receiver, reconciler *addressReconciler) {
+func (e *Engine) start(loop *eventLoop, receiver *receiver, reconciler *addressReconciler) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.loop, e.receiver, e.reconciler = loop, receiver, reconciler
@@ -429,12 +429,12 @@ func (e *Engine) start(loop *machineLoop, receiver *receiver, reconciler *addres
 	}
 }
 
-// Trigger says that tracked objects may have changed. It does not block.
+// Trigger signals that tracked objects may have changed. It does not block.
 func (e *Engine) Trigger() {
 	goroutine.Wake(e.trigger)
 }
 
-// AwaitsServices reports whether an instance waits for the first checks of virtual servers, whichever these are.
+// AwaitsServices reports whether an instance waits for the first checks of any virtual server.
 func (e *Engine) AwaitsServices() bool { return e.awaitsServices.Load() }
 
 func (e *Engine) update() {
@@ -443,23 +443,23 @@ func (e *Engine) update() {
 	e.updateInstances()
 }
 
-// isSuspended reports whether the next process goes on with the instances. This one then ends without a message to
-// other routers.
+// isSuspended reports whether the next process takes over the instances. This process then exits without notifying other
+// routers.
 func (e *Engine) isSuspended() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.suspended
 }
 
-// detachLoop keeps Set from using the machine loop.
-func (e *Engine) detachLoop(l *machineLoop) {
+// detachLoop keeps Set from using the event loop.
+func (e *Engine) detachLoop(l *eventLoop) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	l.Flush()
 	e.loop = nil
 }
 
-// releaseAll requests the removal of all addresses, also if the machine loop has failed.
+// releaseAll requests the removal of all addresses, even if the event loop has failed.
 func (e *Engine) releaseAll() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -510,7 +510,7 @@ func (e *Engine) Status() map[string]spec.VRRPInstanceStatus {
 	return all
 }
 
-// InstanceStatus returns the status of one instance; ok is false when there is none of that name.
+// InstanceStatus returns the status of one instance; ok is false if it does not exist.
 func (e *Engine) InstanceStatus(name string) (status spec.VRRPInstanceStatus, ok bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

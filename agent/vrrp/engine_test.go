@@ -19,7 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// director is an engine on a machine in memory.
+// director is an engine on a simulated host.
 type director struct {
 	t       *testing.T
 	engine  *vrrp.Engine
@@ -175,7 +175,7 @@ func web(v spec.VRRPInstance) map[string]spec.VRRPInstance {
 
 func (d *director) status() spec.VRRPInstanceStatus { return d.engine.Status()["web"] }
 
-// holds reports whether the machine has the virtual address.
+// holds reports whether the host has the virtual address.
 func (d *director) holds() bool { return strings.Contains(d.machine.String(), "192.0.2.100/24") }
 
 func (d *director) is(state spec.InstanceState) func() bool {
@@ -191,7 +191,7 @@ func eventually(t *testing.T, what string, is func() bool) {
 	}
 }
 
-func TestEngine_BecomesActiveAloneAndAddsTheAddress(t *testing.T) {
+func TestEngine_BecomesActiveWithoutPeersAndAddsTheAddress(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
@@ -337,7 +337,7 @@ func TestEngine_78_AnnouncesANewHardwareAddressOnce(t *testing.T) {
 	})
 }
 
-func TestEngine_ChangesKeepTheRole(t *testing.T) {
+func TestEngine_ChangesKeepTheState(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})
@@ -377,7 +377,7 @@ func TestEngine_ChangesKeepTheRole(t *testing.T) {
 	})
 }
 
-func TestEngine_AnotherNameKeepsRoleHoldAndTimes(t *testing.T) {
+func TestEngine_RenameKeepsStateHoldAndTimes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		network := vrrp.NewMemoryNetwork()
@@ -400,13 +400,13 @@ func TestEngine_AnotherNameKeepsRoleHoldAndTimes(t *testing.T) {
 		}
 		d.set(nil)
 		eventually(t, "the end is told under the new name", func() bool {
-			told := d.events.of(spec.EventStateChanged)
-			return told[len(told)-1].Name == "outside"
+			reported := d.events.of(spec.EventStateChanged)
+			return reported[len(reported)-1].Name == "outside"
 		})
 	})
 }
 
-func TestEngine_KeepsTheRoleWhenItsListBecomesEmpty(t *testing.T) {
+func TestEngine_StaysActiveWhenItsListBecomesEmpty(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		ledger := &link.MemoryLedger{}
@@ -561,7 +561,7 @@ func TestEngine_82_RemovesStaleAddressesAtStart(t *testing.T) {
 	})
 }
 
-func TestEngine_VirtualAddressThatTheMachineOwnsIsAFault(t *testing.T) {
+func TestEngine_VirtualAddressThatTheHostOwnsIsAFault(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.100/24", &link.MemoryLedger{})
@@ -577,7 +577,7 @@ func TestEngine_VirtualAddressThatTheMachineOwnsIsAFault(t *testing.T) {
 	})
 }
 
-func TestEngine_40_72_OwnerIsActiveAtOnceAndKeepsItsAddress(t *testing.T) {
+func TestEngine_40_72_OwnerIsActiveImmediatelyAndKeepsItsAddress(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		network := vrrp.NewMemoryNetwork()

@@ -60,13 +60,13 @@ func TestEngine_TrackedVirtualServersChangeThePriority(t *testing.T) {
 		v.TrackVirtualServers = map[string]spec.Track{"web": {Weight: -60}, "dns": {Weight: 20}}
 		d.set(web(v))
 		eventually(t, "nothing is known", priority(150))
-		say := func(name string, up bool) {
+		setService := func(name string, up bool) {
 			d.services.set(name, up)
 			d.engine.Trigger()
 		}
-		say("dns", true)
+		setService("dns", true)
 		eventually(t, "dns is up", priority(170))
-		say("web", false)
+		setService("web", false)
 		eventually(t, "web is down", priority(110))
 		d.services.forget("web")
 		d.services.forget("dns")
@@ -82,9 +82,9 @@ func TestEngine_TrackedVirtualServersChangeThePriority(t *testing.T) {
 			got.Reason != `virtual server "mail" has not been checked yet` {
 			t.Errorf("%s, %q", got.State, got.Reason)
 		}
-		say("mail", true)
+		setService("mail", true)
 		eventually(t, "it is active", d.is(spec.InstanceActive))
-		say("mail", false)
+		setService("mail", false)
 		eventually(t, "it is in fault", d.is(spec.InstanceFault))
 		if got := d.status().Reason; got != `virtual server "mail" is down` {
 			t.Errorf("reason %q", got)

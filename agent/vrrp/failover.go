@@ -10,18 +10,18 @@ import (
 )
 
 var (
-	// ErrNobodyTookOver says that no other router took over, and that the instance is active again.
+	// ErrNobodyTookOver reports that no other router took over, and that the instance is active again.
 	ErrNobodyTookOver = errors.New("no router took over")
-	// ErrNotRunning says that there is no such instance, or that the engine does not run.
+	// ErrNotRunning reports that there is no such instance, or that the engine is not running.
 	ErrNotRunning = errors.New("no such VRRP instance is running")
 )
 
-// Failover makes an instance and its sync group give their role to another router. After that they preempt nobody until
-// the other router leaves, or until EndFailover.
+// Failover makes an instance and its sync group hand the active role to another router. After that they do not preempt
+// until the other router leaves, or until EndFailover.
 //
-// Failover returns when another router is active and the addresses are removed here, or at once if the instance is not
-// active. It returns ErrNobodyTookOver if no other router took over within twice Skew_Time. The failover goes on if ctx
-// ends.
+// Failover returns when another router is active and the addresses are removed here, or immediately if the instance is not
+// active. It returns ErrNobodyTookOver if no other router took over within twice Skew_Time. The failover continues even if
+// ctx is canceled.
 func (e *Engine) Failover(ctx context.Context, name string) error {
 	return e.resign(ctx, name, election.Failover{}, "")
 }
@@ -31,7 +31,8 @@ func (e *Engine) Yield(ctx context.Context, name, reason string) error {
 	return e.resign(ctx, name, election.Yield{}, "yielding: "+reason)
 }
 
-// Holding returns the active instances, and how long ago each won an election or heard another active router.
+// Holding returns the active instances, and how long ago each won an election or received an advert from another active
+// router.
 func (e *Engine) Holding() map[string]time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -44,7 +45,7 @@ func (e *Engine) Holding() map[string]time.Duration {
 	return all
 }
 
-// noteElection records a step that decided who is active in favor of this router.
+// noteElection records a step in which this router won an election.
 func (r *virtualRouter) noteElection(now time.Duration, ev election.Event, becameActive bool) {
 	_, rival := ev.(election.Advert)
 	if becameActive || rival && now-time.Duration(r.elected.Load()) > time.Second { // a split brain may last
@@ -98,9 +99,9 @@ func (e *Engine) EndFailover(name string) error {
 	return nil
 }
 
-// running returns the virtual routers of the instance and its sync group, with what runs them. It returns nil if the
-// instance does not run.
-func (e *Engine) running(name string) (*machineLoop, []*virtualRouter, *addressReconciler) {
+// running returns the virtual routers of the instance and its sync group, with their event loop and reconciler. It returns
+// nil if the instance is not running.
+func (e *Engine) running(name string) (*eventLoop, []*virtualRouter, *addressReconciler) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.loop == nil {
@@ -109,14 +110,14 @@ func (e *Engine) running(name string) (*machineLoop, []*virtualRouter, *addressR
 	return e.loop, e.groupRouters(name), e.reconciler
 }
 
-// resign is called on the machine loop. The outcome gets the state at the end of the failover.
-func (r *virtualRouter) resign(l *machineLoop, ev election.Event, outcome chan<- spec.InstanceState) {
+// resign is called on the event loop. outcome receives the state at the end of the failover.
+func (r *virtualRouter) resign(l *eventLoop, ev election.Event, outcome chan<- spec.InstanceState) {
 	r.outcomes = append(r.outcomes, outcome)
 	r.handingOver = r.handingOver || r.machine.State() == spec.InstanceActive
 	r.step(l, l.Now(), ev)
 }
 
-// reportFailoverOutcome tells callers of Engine.Failover when the failover has ended.
+// reportFailoverOutcome notifies callers of Engine.Failover when the failover is complete.
 func (r *virtualRouter) reportFailoverOutcome() {
 	if len(r.outcomes) == 0 || r.machine.FailingOver() || r.pendingRelease != nil {
 		return

@@ -30,8 +30,8 @@ func TestFailover_ReturnsWhenAnotherDirectorIsActiveAndTheAddressRemoved(t *test
 			t.Errorf("when it returned: %+v, holds the address: %t", got, d1.holds())
 		}
 		eventually(t, "d2 is active", d2.is(spec.InstanceActive))
-		heard := d1.status().AdvertsReceived
-		eventually(t, "d1 heard enough adverts to take over", func() bool { return d1.status().AdvertsReceived > heard+8 })
+		received := d1.status().AdvertsReceived
+		eventually(t, "d1 heard enough adverts to take over", func() bool { return d1.status().AdvertsReceived > received+8 })
 		if !d1.is(spec.InstanceBackup)() || !d2.is(spec.InstanceActive)() {
 			t.Errorf("d1 is %s, d2 is %s", d1.status().State, d2.status().State)
 		}
@@ -56,7 +56,7 @@ func TestFailover_ReturnsWhenAnotherDirectorIsActiveAndTheAddressRemoved(t *test
 	})
 }
 
-func TestFailover_FailsIfNobodyTakesOver(t *testing.T) {
+func TestFailover_FailsWithoutASuccessor(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{})

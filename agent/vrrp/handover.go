@@ -8,14 +8,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Handover is the state of all instances that one process passes to the next, for example during an upgrade. The
-// instances go on there without a missing advert. Times are readings of CLOCK_BOOTTIME, which is the same in all
-// processes.
+// Handover is the state of all instances that one process passes to the next, for example during an upgrade. The instances
+// continue there without missing an advert. Times are readings of CLOCK_BOOTTIME, which is the same in all processes.
 type Handover struct {
 	// At is when the instances were suspended.
 	At        spec.Duration               `json:"at"`
 	Instances map[string]InstanceHandover `json:"instances"`
-	// Holds are the ends of requested holds, by instance.
+	// Holds are the expiry times of requested holds, by instance.
 	Holds map[string]time.Time `json:"holds,omitempty"`
 	// SplitBrainHolds are those of PreventSplitBrain.
 	SplitBrainHolds map[string]time.Time `json:"split_brain_holds,omitempty"`
@@ -27,11 +26,11 @@ type Handover struct {
 type InstanceHandover struct {
 	Machine MachineState           `json:"machine"`
 	Shown   spec.VRRPInstanceState `json:"shown"`
-	// Announced: all announcements are complete, apart from refreshes.
+	// Announced is set if all announcements are complete, apart from refreshes.
 	Announced bool `json:"announced"`
 }
 
-// PrepareTakeOver is called before Run. The engine then prepares its instances but does not take part, because another
+// PrepareTakeOver is called before Run. The engine then prepares its instances but does not run them, because another
 // process still does. The channel is closed when the engine is ready for TakeOver.
 func (e *Engine) PrepareTakeOver() <-chan struct{} {
 	e.mu.Lock()
@@ -41,9 +40,9 @@ func (e *Engine) PrepareTakeOver() <-chan struct{} {
 	return e.started
 }
 
-// TakeOver starts the prepared instances with the state from another process. An instance without such a state starts
-// as after a crash. When TakeOver returns, adverts are sent from here. The addresses are as the other process left
-// them; the caller then calls finish, which looks after them.
+// TakeOver starts the prepared instances with the state from another process. An instance without such a state starts as
+// after a crash. When TakeOver returns, adverts are sent from here. The addresses are as the other process left them; the
+// caller then calls finish, which reconciles them.
 func (e *Engine) TakeOver(h Handover) (finish func(), err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -101,7 +100,7 @@ func (e *Engine) finishTakeOver(taken []*virtualRouter, h Handover) {
 	e.updateInstances()
 }
 
-// restore sets the state from another process. It is called before other goroutines know the router.
+// restore sets the state from another process. It is called before the router is shared with other goroutines.
 func (r *virtualRouter) restore(was InstanceHandover) {
 	r.machine = election.RestoreMachine(election.MachineState(was.Machine))
 	w := *r.desired.Load()
@@ -116,12 +115,10 @@ func (r *virtualRouter) restore(was InstanceHandover) {
 	r.following.Store(r.machine.Following())
 }
 
-// Suspend stops all instances so that another process can go on with them. Their addresses stay, and the adverts of
-// active instances are repeated until a process with the same Timestamps sends them. Suspend returns the state for that
-// process.
+// Suspend stops all instances so that another process can take them over. Their addresses stay, and the adverts of active
+// instances are repeated until a process with the same Timestamps sends them. Suspend returns the state for that process.
 //
-// The instances do nothing else until Continue. If the engine is stopped first, it ends without a message to other
-// routers.
+// The instances do nothing else until Continue. If the engine is stopped first, it exits without notifying other routers.
 func (e *Engine) Suspend() (Handover, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -159,7 +156,7 @@ func (e *Engine) Suspend() (Handover, error) {
 	return h, nil
 }
 
-// Continue ends a Suspend: the instances go on here.
+// Continue undoes Suspend and resumes the instances in this process.
 func (e *Engine) Continue() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -190,7 +187,7 @@ type advertRepeater struct {
 	done        bool  // another process sends the adverts
 }
 
-// repeatDelayShare is the share of its interval by which a repeated advert is late. If the other process sends it on
+// repeatDelayShare is the fraction of its interval by which a repeated advert is late. If the other process sends it on
 // time, it is not repeated.
 const repeatDelayShare = earlyAdvertShare
 
@@ -206,7 +203,7 @@ func (r *virtualRouter) suspend(now time.Duration) {
 }
 
 // repeatAdvert sends an advert if one is due and no other process has sent it.
-func (r *virtualRouter) repeatAdvert(l *machineLoop) {
+func (r *virtualRouter) repeatAdvert(l *eventLoop) {
 	if r.repeater.done || l.now < r.repeater.nextAdvert {
 		return
 	}

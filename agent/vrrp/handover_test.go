@@ -17,7 +17,7 @@ import (
 // outlastsTimeout is a number of adverts that take longer than a backup waits before it takes over.
 const outlastsTimeout = 4
 
-// The adverts of a suspended instance go on until the next process sends them.
+// The adverts of a suspended instance continue until the next process sends them.
 func TestEngine_AdvertsContinueWhileSuspended(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -38,8 +38,8 @@ func TestEngine_AdvertsContinueWhileSuspended(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		heard := peer.status().AdvertsReceived
-		eventually(t, "the one that is suspended is heard", func() bool { return peer.status().AdvertsReceived > heard+outlastsTimeout })
+		received := peer.status().AdvertsReceived
+		eventually(t, "the one that is suspended is heard", func() bool { return peer.status().AdvertsReceived > received+outlastsTimeout })
 		settle, err := next.engine.TakeOver(h)
 		if err != nil {
 			t.Fatal(err)
@@ -59,7 +59,7 @@ func TestEngine_AdvertsContinueWhileSuspended(t *testing.T) {
 	})
 }
 
-// successor runs another engine on the same machine. It is configured, and ready for TakeOver.
+// successor runs another engine on the same host. It is configured, and ready for TakeOver.
 func (d *director) successor(instances map[string]spec.VRRPInstance) *director {
 	d.t.Helper()
 	next := *d
@@ -136,11 +136,11 @@ func TestEngine_HandoverOfAnActiveInstanceIsInvisibleToOthers(t *testing.T) {
 			}
 			d.handOver(next)
 			d.stop()
-			heard := peer.status().AdvertsReceived
+			received := peer.status().AdvertsReceived
 			eventually(
 				t,
 				"the successor's adverts are heard",
-				func() bool { return peer.status().AdvertsReceived > heard+1 },
+				func() bool { return peer.status().AdvertsReceived > received+1 },
 			)
 			d = next
 		}
@@ -199,8 +199,8 @@ func TestEngine_HandoverKeepsFailoversAndHolds(t *testing.T) {
 		next := d.successor(web(steady(150)))
 		d.handOver(next)
 		d.stop()
-		heard := next.status().AdvertsReceived
-		eventually(t, "it hears its peer", func() bool { return next.status().AdvertsReceived > heard+outlastsTimeout })
+		received := next.status().AdvertsReceived
+		eventually(t, "it hears its peer", func() bool { return next.status().AdvertsReceived > received+outlastsTimeout })
 		if got := next.status(); got.State != spec.InstanceBackup || !got.Failover {
 			t.Errorf("it does not stay away: %+v", got)
 		}
@@ -229,8 +229,8 @@ func TestEngine_ContinuesAfterAFailedHandover(t *testing.T) {
 			t.Fatalf("a successor that took nothing over took the address away:\n%s", d.machine)
 		}
 		d.engine.Continue()
-		heard := peer.status().AdvertsReceived
-		eventually(t, "its adverts are heard", func() bool { return peer.status().AdvertsReceived > heard+1 })
+		received := peer.status().AdvertsReceived
+		eventually(t, "its adverts are heard", func() bool { return peer.status().AdvertsReceived > received+1 })
 		if got := d.status(); got.State != spec.InstanceActive || got.BecameActive != 1 {
 			t.Errorf("%+v", got)
 		}

@@ -22,7 +22,7 @@ func (e *Engine) startupHold(inst *instance) string {
 		inst.holdUntil = time.Now().Add(e.StartupHold)
 	}
 	if !inst.holdEnded && time.Now().Before(inst.holdUntil) {
-		e.awaitsServices.Store(true) // before it asks, so that no change comes in between
+		e.awaitsServices.Store(true) // before the query, so that no change is missed
 		if services, awaited := e.Services.Awaited(addrs(inst.spec.VirtualAddresses)); awaited {
 			if begins {
 				time.AfterFunc(e.StartupHold, e.Trigger)
@@ -46,7 +46,7 @@ func startupHoldReason(virtualServers []string, until time.Time) string {
 	)
 }
 
-// ErrActive says that an active instance cannot be held back.
+// ErrActive reports that an active instance cannot be held back.
 var ErrActive = errors.New("the VRRP instance is active")
 
 // holdOwner is the source of a hold. No owner can shorten or end the hold of another.
@@ -67,10 +67,10 @@ var holdReasons = [holdOwners]string{
 type holds [holdOwners]map[string]time.Time
 
 // Hold keeps a backup from becoming active for atMost, or until EndHold. During that time an instance can be changed so
-// that it no longer accepts the active router's adverts, without becoming active beside it.
+// that it no longer accepts the active router's adverts, without causing a split brain.
 //
-// The hold remains when a change restarts the instance, and may begin before the instance exists. A process that ends
-// forgets it. If the instance is active, Hold returns ErrActive and does nothing.
+// The hold remains when a change restarts the instance, and may begin before the instance exists. It is not persisted. If
+// the instance is active, Hold returns ErrActive and does nothing.
 func (e *Engine) Hold(name string, atMost time.Duration) error {
 	return e.hold(heldOnRequest, name, atMost)
 }
@@ -95,7 +95,7 @@ func (e *Engine) hold(owner holdOwner, name string, atMost time.Duration) error 
 	return nil
 }
 
-// EndHold ends the effect of Hold. It is no error if there is none.
+// EndHold cancels a Hold, if there is one.
 func (e *Engine) EndHold(name string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -21,7 +21,7 @@ func awaiting(t *testing.T, network vrrp.Network, atMost time.Duration) *directo
 	return d
 }
 
-func TestStartupHold_PreemptsNobodyBeforeRealServersAreChecked(t *testing.T) {
+func TestStartupHold_DoesNotPreemptBeforeRealServersAreChecked(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		network := vrrp.NewMemoryNetwork()
@@ -47,7 +47,7 @@ func TestStartupHold_PreemptsNobodyBeforeRealServersAreChecked(t *testing.T) {
 			t.Errorf("reason %q of an active one", got)
 		}
 
-		// The hold applies once after a start. Later the role does not depend on it.
+		// The hold applies once after a start. Later the state does not depend on it.
 		d.services.set("awaited", true)
 		d.engine.Trigger()
 		d.machine.SetFailure("eth0", "interface eth0 is down")
@@ -71,8 +71,8 @@ func TestStartupHold_DelaysATakeoverUpToALimit(t *testing.T) {
 	})
 }
 
-// deaf is the instance after a change because of which it drops the adverts of routers without the change.
-func deaf(priority int) map[string]spec.VRRPInstance {
+// incompatible is the instance after a change that makes it drop the adverts of routers without the change.
+func incompatible(priority int) map[string]spec.VRRPInstance {
 	v := instance(priority)
 	v.VirtualRouterID++
 	return web(v)
@@ -95,7 +95,7 @@ func TestHold_KeepsABackupThatReceivesNoAdvertsFromTakingOver(t *testing.T) {
 		if err := d2.engine.Hold("web", time.Hour); err != nil {
 			t.Fatal(err)
 		}
-		d2.set(deaf(100)) // the change restarts the instance
+		d2.set(incompatible(100)) // the change restarts the instance
 		sent := d1.status().AdvertsSent
 		eventually(
 			t,
@@ -107,7 +107,7 @@ func TestHold_KeepsABackupThatReceivesNoAdvertsFromTakingOver(t *testing.T) {
 			t.Errorf("d2 is %+v", got)
 		}
 
-		d1.set(deaf(150))
+		d1.set(incompatible(150))
 		eventually(t, "d1 is active again", d1.is(spec.InstanceActive))
 		d2.engine.EndHold("web")
 		eventually(t, "d2 hears d1", func() bool { return d2.status().ActiveRouter == "192.0.2.11" })
@@ -119,7 +119,7 @@ func TestHold_KeepsABackupThatReceivesNoAdvertsFromTakingOver(t *testing.T) {
 	})
 }
 
-func TestHold_EndsAfterItsTime(t *testing.T) {
+func TestHold_Expires(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const hold = time.Second

@@ -14,7 +14,7 @@ import (
 func TestEngine_MeasuresWakeupLatencyWithoutInstances(t *testing.T) {
 	t.Parallel()
 	d := start(t, onKernelThreads(), "192.0.2.11/24", &link.MemoryLedger{})
-	// The first question ends the sleep before its first wakeup. After that, only a question can publish a result.
+	// The first query interrupts the sleep before its first wakeup. After that, only a query can publish a result.
 	eventually(t, "there is a measurement", func() bool {
 		time.Sleep(1200 * time.Millisecond)
 		return d.engine.WakeupLatency.Worst() > 0

@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// instanceInput is everything that a virtual router is told about its instance.
+// instanceInput is the complete input of an instance's virtual router.
 type instanceInput struct {
 	params    election.Parameters
 	addresses []netip.Prefix
@@ -35,7 +35,7 @@ type instanceInput struct {
 	virtualLink string
 	// interfaces are those of placedVIPs.
 	interfaces map[interfaceFamily]monitoredInterface
-	// fault is why the instance may not take part, or "".
+	// fault is why the instance is in the fault state, or "".
 	fault string
 	// hold is why the instance may not become active, or "".
 	hold string
@@ -57,7 +57,7 @@ func (in *instanceInput) equal(other *instanceInput) bool {
 		in.plain == other.plain
 }
 
-// updateInstances works out the input of all instances, and passes on what has changed. The caller holds mu.
+// updateInstances computes the input of all instances, and applies the changes. The caller holds mu.
 func (e *Engine) updateInstances() {
 	if e.loop == nil || e.suspended {
 		return
@@ -78,20 +78,20 @@ func (e *Engine) updateInstances() {
 	e.closeUnusedPorts()
 }
 
-// configureRouters passes on what has changed. The caller holds mu.
+// configureRouters sends the changed inputs to the routers. The caller holds mu.
 func (e *Engine) configureRouters(names []string, inputs map[string]*instanceInput) {
 	for _, name := range names {
 		e.configureRouter(name, inputs[name])
 	}
 	e.loop.Flush()
 
-	// All listeners are there, so a datagram without one is a drop.
+	// All listeners are registered, so a datagram without one is a drop.
 	for _, p := range e.ports {
 		p.starting.Store(false)
 	}
 }
 
-// noteAwaited notes whether an instance goes on waiting for virtual servers.
+// noteAwaited records whether any instance is still waiting for virtual servers.
 func (e *Engine) noteAwaited() {
 	awaits := false
 	for _, inst := range e.instances {
@@ -100,8 +100,8 @@ func (e *Engine) noteAwaited() {
 	e.awaitsServices.Store(awaits)
 }
 
-// inputsOf works out the input of these instances. With an instance it needs all members of its sync group, and all
-// instances of its identity. Names are in order.
+// inputsOf computes the input of the named instances. names must be sorted, and must include every instance that shares a
+// sync group or an identity with one of them.
 func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 	interfaces, untracked := map[interfaceFamily]interfaceFacts{}, e.inspectUntrackedInterfaces(names)
 	users := map[interfaceFamily]map[int]string{} // VRID -> instance
@@ -109,8 +109,8 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 	for _, name := range names {
 		inst := e.instances[name]
 		on := inst.interfaceFamily()
-		f, looked := interfaces[on]
-		if !looked {
+		f, inspected := interfaces[on]
+		if !inspected {
 			f = e.inspectInterface(on)
 			interfaces[on] = f
 			users[on] = map[int]string{}
@@ -145,7 +145,7 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 	return inputs
 }
 
-// inputFor works out what an instance should do with its interface as it is.
+// inputFor computes an instance's input from the current state of its interface.
 func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	in := instanceInput{
 		params: election.Parameters{
@@ -183,7 +183,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	if f.err != nil && inst.current != nil {
 		in.params.Primary = inst.current.params.Primary // to send priority 0 from, if possible
 	}
-	in.params.Unheard = f.err == nil && e.isUnheard(inst)
+	in.params.Unheard = f.err == nil && e.awaitsForwarding(inst)
 	results := e.trackResults(inst)
 	in.plain = len(results)+len(in.routes)+len(in.rules) == 0 && in.virtualLink == "" && !dropsPackets(inst.spec)
 	in.hold = e.startupHold(inst)
@@ -201,7 +201,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	return in
 }
 
-// faultOf returns why an instance may not take part, or "".
+// faultOf returns why an instance must be in the fault state, or "".
 func (e *Engine) faultOf(inst *instance, f interfaceFacts, results []TrackResult) string {
 	if f.err != nil {
 		return f.err.Error()
@@ -231,8 +231,8 @@ func (e *Engine) faultOf(inst *instance, f interfaceFacts, results []TrackResult
 	return ""
 }
 
-// toleratesMissingAddress reports whether an instance goes on although its interface has lost the address that adverts
-// are sent from. A restarted network manager removes the address and adds it again, and each upgrade of systemd
+// toleratesMissingAddress reports whether an instance keeps running although its interface has lost the address that
+// adverts are sent from. A restarted network manager removes the address and adds it again, and each upgrade of systemd
 // restarts systemd-networkd. Adverts can still be sent from the old address meanwhile.
 //
 // It becomes a fault after Active_Down_Interval.
@@ -242,19 +242,19 @@ func (e *Engine) toleratesMissingAddress(inst *instance, f interfaceFacts) bool 
 		return false
 	}
 	if inst.current == nil || inst.current.fault != "" {
-		return false // it did not take part before
+		return false // it was not running before
 	}
 	p := inst.current.params
-	patience := p.ActiveDownInterval(p.Interval)
+	grace := p.ActiveDownInterval(p.Interval)
 	if inst.addressMissingSince.IsZero() {
 		inst.addressMissingSince = time.Now()
-		time.AfterFunc(patience, e.Trigger)
+		time.AfterFunc(grace, e.Trigger)
 	}
-	return time.Since(inst.addressMissingSince) < patience
+	return time.Since(inst.addressMissingSince) < grace
 }
 
-// addressesFailed keeps a router in fault for a while after its addresses could not be added. If the interface is down,
-// and tracked, that is a fault by itself, which ends when the interface is up again.
+// addressesFailed keeps a router in fault for a while after its addresses could not be added. If the interface is down, and
+// tracked, that is a fault by itself, which clears when the interface is up again.
 func (e *Engine) addressesFailed(r *virtualRouter, err error) {
 	if _, _, down := e.Interfaces.Source(r.iface, r.family); down == nil || r.ignoresLink.Load() {
 		r.failure.Store(&failure{err: err, until: time.Now().Add(addressFailureHold)})
@@ -262,8 +262,8 @@ func (e *Engine) addressesFailed(r *virtualRouter, err error) {
 	e.Trigger()
 }
 
-// dropsPackets reports whether the machine does not accept packets to the instance's addresses (Accept_Mode, RFC 9568
-// §6.1). An owner always accepts them.
+// dropsPackets reports whether the host drops packets to the instance's addresses (Accept_Mode, RFC 9568 §6.1). An owner
+// always accepts them.
 func dropsPackets(v spec.VRRPInstance) bool {
 	return !v.AcceptMode && v.Priority != packet.PriorityOwner
 }
@@ -279,7 +279,7 @@ func (e *Engine) dropPackets() error {
 	return e.PacketFilter.DropPacketsTo(addresses)
 }
 
-// labelAddresses says which labels the addresses of all instances have, before any of them is added.
+// labelAddresses sets the address labels of all instances. It must run before addresses are added.
 func (e *Engine) labelAddresses() {
 	labels := map[string]map[netip.Prefix]string{}
 	for _, inst := range e.instances {

@@ -5,26 +5,26 @@ import (
 	"fmt"
 )
 
-// monitoredInterface is an interface that has addresses of instances, as the last update found it. Adverts may leave by
-// another one.
+// monitoredInterface is an interface that has addresses of instances, as the last update found it. Adverts may use a
+// different interface.
 type monitoredInterface struct {
 	index int
-	// fault tells the user why the interface does not work, or is "".
+	// fault explains why the interface does not work, or is "".
 	fault string
-	// missing: the fault is that there is no such interface.
+	// missing is set if the interface does not exist.
 	missing bool
-	// hardware is the last known MAC, or "" where no neighbours learn it.
+	// hardware is the last known MAC, or "" where no neighbors learn it.
 	hardware string
-	// announcements is nil if there are none to hear.
+	// announcements is nil if announcements cannot be received.
 	announcements *announcementListener
 }
 
-// inspectMonitoredInterfaces looks at the interfaces of all addresses, and listens for announcements there.
+// inspectMonitoredInterfaces inspects the interfaces of all addresses, and listens for announcements there.
 func (e *Engine) inspectMonitoredInterfaces() {
 	before := e.monitoredInterfaces
 	e.monitoredInterfaces = make(map[interfaceFamily]monitoredInterface, len(before))
 	for _, inst := range e.instances {
-		virtual := virtualLinkName(inst.spec) // neighbours know its MAC
+		virtual := virtualLinkName(inst.spec) // neighbors know its MAC
 		for _, p := range inst.vips {
 			if _, done := e.monitoredInterfaces[p.on()]; !done && p.iface != virtual {
 				e.monitoredInterfaces[p.on()] = e.inspectMonitoredInterface(p.on(), before[p.on()])
@@ -56,8 +56,8 @@ func (e *Engine) inspectMonitoredInterface(on interfaceFamily, was monitoredInte
 	return is
 }
 
-// listenForAnnouncements returns nil if announcements cannot be received. Then a router that yields removes its
-// addresses at once.
+// listenForAnnouncements returns nil if announcements cannot be received. Then a router that yields removes its addresses
+// immediately.
 func (e *Engine) listenForAnnouncements(on interfaceFamily, index int) *announcementListener {
 	source, err := e.Network.Announcements(on.iface, index, on.family)
 	if err != nil {
@@ -92,8 +92,8 @@ func (e *Engine) monitoredInterfacesOf(addresses []placedVIP) map[interfaceFamil
 	return all
 }
 
-// addressFault returns why the instance cannot serve an address on another interface than that of the adverts, or "".
-// An interface may be down if it has excluded addresses alone, or if the instance tracks it with a weight.
+// addressFault returns why the instance cannot serve an address on an interface other than the advert interface, or "". An
+// interface may be down if it has only excluded addresses, or if the instance tracks it with a weight.
 func (e *Engine) addressFault(inst *instance) string {
 	for i, p := range inst.vips {
 		is := e.monitoredInterfaces[p.on()]

@@ -32,7 +32,7 @@ func startOutside(t *testing.T, network vrrp.Network, n string, ledger link.Ledg
 	return d
 }
 
-// has reports whether an interface of the machine has the address outside.
+// has reports whether an interface of the host has the address outside.
 func (d *director) has(iface string) bool {
 	for line := range strings.Lines(d.machine.String()) {
 		if fields := strings.Fields(line); fields[0] == iface && slices.Contains(fields, outside.String()) {
@@ -42,7 +42,7 @@ func (d *director) has(iface string) bool {
 	return false
 }
 
-func TestEngine_83_AddressOnAnotherInterfaceGoesWithTheRole(t *testing.T) {
+func TestEngine_83_AddressOnAnotherInterfaceFollowsTheVRRPState(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		network := vrrp.NewMemoryNetwork()
@@ -95,7 +95,7 @@ func TestEngine_83_AddressMovesToAnotherInterfaceInPlace(t *testing.T) {
 	})
 }
 
-// Neighbours on that network know the MAC of that interface.
+// Neighbors on that network know the MAC of that interface.
 func TestEngine_78_AnnouncesANewMACOfAnyAddressInterface(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -12,7 +12,7 @@ type interfaceFacts struct {
 	port    *port
 	primary netip.Addr
 	err     error
-	// addressMissing: the only problem is that the interface lacks the address to send adverts from.
+	// addressMissing is set if the only problem is that the interface lacks the address to send adverts from.
 	addressMissing bool
 }
 
@@ -51,8 +51,8 @@ func (e *Engine) inspectUntrackedInterfaces(names []string) map[interfaceFamily]
 // factsOf completes the result of Interfaces.Source with a port.
 func (e *Engine) factsOf(on interfaceFamily, index int, primary netip.Addr, err error) interfaceFacts {
 	p := e.ports[on]
-	there := p != nil && p.index == index
-	if err != nil && !there {
+	present := p != nil && p.index == index
+	if err != nil && !present {
 		return interfaceFacts{port: p, err: err}
 	}
 	f := interfaceFacts{
@@ -61,7 +61,7 @@ func (e *Engine) factsOf(on interfaceFamily, index int, primary netip.Addr, err 
 		err:            err,
 		addressMissing: err != nil,
 	}
-	if there {
+	if present {
 		return f
 	}
 	conn, err := e.Network.Open(on.iface, index, on.family)

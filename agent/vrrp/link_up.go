@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// linkUp is an interface that had no carrier while the engine ran. A switch that has just got the cable may forward
-// nothing for half a minute (spanning tree). A router that hears nobody meanwhile would become active beside another one.
+// linkUp is an interface that had no carrier while the engine ran. A switch port that has just come up may forward nothing
+// for half a minute (spanning tree). A router that receives no adverts during that time would cause a split brain.
 type linkUp struct {
-	until time.Time       // when nothing is waited for any longer; zero while there is no carrier
-	ended <-chan struct{} // closed then, or when another station was heard
+	until time.Time       // the deadline of the wait; zero while there is no carrier
+	ended <-chan struct{} // closed at the deadline, or on a frame from another station
 	stop  context.CancelFunc
 }
 
-// giveUp ends listening, if it has begun.
+// giveUp stops listening, if it has started.
 func (l *linkUp) giveUp() {
 	if l.stop != nil {
 		l.stop()
 	}
 }
 
-// linkUpHold returns why an interface that has a carrier may not be used yet, or nil. An index of 0 says that it has
-// none. The caller holds mu.
+// linkUpHold returns why an interface that has a carrier may not be used yet, or nil. An index of 0 means no carrier. The
+// caller holds mu.
 func (e *Engine) linkUpHold(iface string, index int) error {
 	l := e.links[iface]
 	if index == 0 {
@@ -32,7 +32,7 @@ func (e *Engine) linkUpHold(iface string, index int) error {
 		e.links[iface] = &linkUp{}
 		return nil
 	}
-	if l == nil || e.LinkUpHold == 0 || e.Interfaces.HardwareAddress(iface) == "" { // nobody else is on lo
+	if l == nil || e.LinkUpHold == 0 || e.Interfaces.HardwareAddress(iface) == "" { // lo has no other stations
 		return nil
 	}
 	if e.listened(l, iface, index) {
@@ -43,11 +43,11 @@ func (e *Engine) linkUpHold(iface string, index int) error {
 		"so it waits until %s at the latest", iface, l.until.UTC().Format(time.RFC3339))
 }
 
-const unheardReason = "waiting for traffic from another host, because the switch may not be forwarding yet"
+const awaitsForwardingReason = "waiting for traffic from another host, because the switch may not be forwarding yet"
 
-// isUnheard reports whether a starting instance has to distrust silence. After a boot, the carrier comes up before the
-// agent can see it do so. The caller holds mu.
-func (e *Engine) isUnheard(inst *instance) bool {
+// awaitsForwarding reports whether a starting instance must not treat missing adverts as a failure of the active router. After a
+// boot, the carrier comes up before the agent can see it do so. The caller holds mu.
+func (e *Engine) awaitsForwarding(inst *instance) bool {
 	v := inst.spec
 	if !inst.restored {
 		return false
@@ -63,7 +63,7 @@ func (e *Engine) isUnheard(inst *instance) bool {
 	return inst.restored
 }
 
-// listened reports whether another station has been heard, or LinkUpHold has passed since the first call.
+// listened reports whether a frame from another station has arrived, or LinkUpHold has passed since the first call.
 func (e *Engine) listened(l *linkUp, iface string, index int) bool {
 	if l.until.IsZero() {
 		l.until = time.Now().Add(e.LinkUpHold)

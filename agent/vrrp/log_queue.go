@@ -11,14 +11,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// logEntry is a log line, or events, that another goroutine writes. transition: an instance has changed its state.
+// logEntry is a log line, or events, that another goroutine writes. transition marks a state change.
 type logEntry struct {
 	log        *slog.Logger
 	level      slog.Level
 	message    string
 	attrs      []slog.Attr
 	transition bool
-	// events are published with the line. Whoever gets them logs transitions.
+	// events are published with the line. Their subscriber logs transitions.
 	events []spec.Event
 }
 
@@ -41,7 +41,7 @@ func (q logQueue) log(n logEntry) {
 }
 
 // writeLog writes the queued lines and publishes their events.
-func (e *Engine) writeLog(entries <-chan logEntry, l *machineLoop) {
+func (e *Engine) writeLog(entries <-chan logEntry, l *eventLoop) {
 	for n := range entries {
 		e.Publish(n.events...)
 		e.reportLost(l)
@@ -54,7 +54,7 @@ func (e *Engine) writeLog(entries <-chan logEntry, l *machineLoop) {
 	}
 }
 
-// rivalryEnded tells once more that the instance is active.
+// rivalryEnded returns an event that reports the active state again after a split brain.
 func (r *virtualRouter) rivalryEnded() logEntry {
 	e := r.stateChanged(spec.InstanceActive)
 	e.Time, e.Reason = time.Now().Round(0), "split brain ended: another router is no longer active"
@@ -89,7 +89,7 @@ func mismatchEvent(instance string, m Mismatch, source netip.Addr) spec.Event {
 		Oddity: &spec.OddityEvent{Oddity: string(m), Source: source.String()}}
 }
 
-// addressesRestored returns the events for missing addresses that were put back.
+// addressesRestored returns the events for missing addresses that were restored.
 func addressesRestored(instance string, addresses []netip.Prefix) []spec.Event {
 	var events []spec.Event
 	for _, p := range addresses {
@@ -122,7 +122,7 @@ func addressesEvicted(instance string, addresses []netip.Prefix) []spec.Event {
 }
 
 // reportLost publishes how many events were discarded since the last call.
-func (e *Engine) reportLost(l *machineLoop) {
+func (e *Engine) reportLost(l *eventLoop) {
 	if n := l.lost.Swap(0); n > 0 {
 		e.Changed() // a lost event may have been the last change of a state
 		e.Publish(spec.Event{

@@ -19,7 +19,7 @@ func TestLogQueue_ReportsEventsLostToAFullQueue(t *testing.T) {
 	ns.log(logEntry{log: log, events: []spec.Event{{}, {}}})
 	ns.log(logEntry{log: log}) // a line without events does not count
 	close(queue)
-	e.writeLog(queue, &machineLoop{logQueue: ns})
+	e.writeLog(queue, &eventLoop{logQueue: ns})
 	want := []spec.Event{
 		{Name: "told"},
 		{

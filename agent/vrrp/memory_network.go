@@ -38,10 +38,10 @@ func (n *MemoryNetwork) SetDelivery(decide func(from, to, iface string, destinat
 	n.memory.SetDelivery(decide)
 }
 
-// Stall keeps the engines on this view from sending and receiving for d. It returns at once.
+// Stall keeps the engines on this view from sending and receiving for d. It does not block.
 func (n *MemoryNetwork) Stall(d time.Duration) { n.timers.Stall(d) }
 
-// Announce stands for this host's gratuitous ARP or unsolicited neighbor advertisements.
+// Announce simulates this host's gratuitous ARP or unsolicited neighbor advertisements.
 func (n *MemoryNetwork) Announce(iface string, addresses []netip.Addr) {
 	for _, address := range addresses {
 		n.memory.Announce(n.host, iface, address)
@@ -56,8 +56,8 @@ func (n *MemoryNetwork) Open(iface string, _ int, family spec.Family) (Conn, err
 }
 
 // OpenVirtual implements Network.
-func (n *MemoryNetwork) OpenVirtual(l spec.VirtualLink, _, _ int, family spec.Family, beside Conn) (Conn, error) {
-	return virtualMemoryConn{n.memory.Open(n.host, l.Name, family, n.timers.Notify), beside}, nil
+func (n *MemoryNetwork) OpenVirtual(l spec.VirtualLink, _, _ int, family spec.Family, parentConn Conn) (Conn, error) {
+	return virtualMemoryConn{n.memory.Open(n.host, l.Name, family, n.timers.Notify), parentConn}, nil
 }
 
 // Announcements implements Network. Only views from Host receive them.
@@ -71,7 +71,7 @@ func (n *MemoryNetwork) Announcements(iface string, _ int, family spec.Family) (
 // SetForwarding lets forwards decide whether the switch port of this view forwards. Call it before an engine runs.
 func (n *MemoryNetwork) SetForwarding(forwards func() bool) { n.forwards = forwards }
 
-// AwaitStation implements Network. A port that forwards hears a station at once.
+// AwaitStation implements Network. It returns as soon as the port is forwarding.
 func (n *MemoryNetwork) AwaitStation(ctx context.Context, _ string, _ int) error {
 	for n.forwards != nil && !n.forwards() && goroutine.Sleep(ctx, 100*time.Millisecond) {
 		continue

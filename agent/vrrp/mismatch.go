@@ -17,23 +17,24 @@ type Mismatch string
 
 // The mismatches.
 const (
-	// MismatchPseudoHeader: the IPv4 checksum includes a pseudo-header, which is keepalived's default.
+	// MismatchPseudoHeader means that the IPv4 checksum includes a pseudo-header, which is keepalived's default.
 	MismatchPseudoHeader Mismatch = "checksum_rfc5798"
-	// MismatchVirtualRouterID: another virtual router has our id and none of our addresses. Its adverts are dropped,
-	// except with a virtual MAC.
+	// MismatchVirtualRouterID means that another virtual router has our id and none of our addresses. Its adverts are
+	// dropped, except with a virtual MAC.
 	MismatchVirtualRouterID Mismatch = "virtual_router_id"
-	// MismatchAddresses: the virtual addresses differ. The adverts are accepted, because otherwise two routers would be
-	// active while the addresses are changed on one after the other (RFC 9568 §7.1).
+	// MismatchAddresses means that the virtual addresses differ. The adverts are accepted, because otherwise two routers
+	// would be active while the addresses are changed on one after the other (RFC 9568 §7.1).
 	MismatchAddresses Mismatch = "address_list"
-	// MismatchInterval: the interval differs. Version 3 allows that (§7.1).
+	// MismatchInterval means that the interval differs. Version 3 allows that (§7.1).
 	MismatchInterval Mismatch = "interval"
-	// MismatchTwoOwners: both routers have priority 255 (§7.1, erratum 8298).
+	// MismatchTwoOwners means that both routers have priority 255 (§7.1, erratum 8298).
 	MismatchTwoOwners Mismatch = "two_owners"
-	// MismatchVersion: the VRRP version differs. Such adverts are dropped (§7.1), so both routers may be active.
+	// MismatchVersion means that the VRRP version differs. Such adverts are dropped (§7.1), so both routers may be active.
 	MismatchVersion Mismatch = "version"
-	// MismatchAuthentication: the password or authentication type differs. Such adverts are dropped (RFC 3768 §7.1).
+	// MismatchAuthentication means that the password or authentication type differs. Such adverts are dropped (RFC 3768
+	// §7.1).
 	MismatchAuthentication Mismatch = "authentication"
-	// The others have the names of the reasons for which their adverts are dropped.
+	// The remaining mismatches are named after their drop reasons.
 	MismatchTTL          Mismatch = Mismatch(packet.DropTTL)
 	MismatchDestination  Mismatch = Mismatch(packet.DropDestination)
 	MismatchOwnAddress   Mismatch = Mismatch(packet.DropOwn)
@@ -45,7 +46,7 @@ const (
 	MismatchHMACKey      Mismatch = Mismatch(packet.DropHMACKey)
 	MismatchHMACClock    Mismatch = Mismatch(packet.DropHMACClock)
 	MismatchHMACReplay   Mismatch = Mismatch(packet.DropHMACReplay)
-	// MismatchHMACUnexpected: the adverts are signed, and the instance has no auth_hmac. They are accepted.
+	// MismatchHMACUnexpected means that the adverts are signed, and the instance has no auth_hmac. They are accepted.
 	MismatchHMACUnexpected Mismatch = "hmac_unexpected"
 )
 
@@ -98,13 +99,13 @@ func mismatchOf(drop packet.DropReason) Mismatch {
 	return ""
 }
 
-// remedy is explain as one text, for the log and for events.
+// remedy joins the results of explain, for logs and events.
 func (o Mismatch) remedy() string {
 	message, fix := o.explain()
 	return spec.Warning{Message: message, Fix: fix}.String()
 }
 
-// explain returns what a mismatch leads to and how to fix it.
+// explain returns the effect of a mismatch and how to fix it.
 func (o Mismatch) explain() (message, fix string) {
 	switch o {
 	case MismatchPseudoHeader:
@@ -202,8 +203,8 @@ func (c *mismatchCounts) warn(o Mismatch, source netip.Addr, now time.Duration) 
 	}
 }
 
-// resolve ends the warnings about a router after an advert without the mismatch. now is the time of that advert;
-// warnings with the same time are about it.
+// resolve clears the warnings about a router after an advert without the mismatch. now is the time of that advert; warnings
+// with the same time are about it.
 func (c *mismatchCounts) resolve(source netip.Addr, now time.Duration) {
 	for i := range c {
 		if last := c[i].warned.Load(); last != 0 && last != int64(now) && *c[i].source.Load() == source {
@@ -251,7 +252,7 @@ type rateLimit map[string]time.Duration
 const logInterval = time.Minute
 
 func (l rateLimit) allow(what string, now time.Duration) bool {
-	if last, said := l[what]; said && now-last < logInterval {
+	if last, logged := l[what]; logged && now-last < logInterval {
 		return false
 	}
 	l[what] = now

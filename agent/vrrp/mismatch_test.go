@@ -73,13 +73,13 @@ func TestMismatch_9_WarnsOfPseudoHeaderChecksumsUnlessWeSendThem(t *testing.T) {
 		if got := r.router.mismatches.counts()[string(MismatchPseudoHeader)]; got != 1 {
 			t.Errorf("%s: counted %d times", compatibility, got)
 		}
-		said := <-r.notes
-		told := said.level == slog.LevelWarn && strings.Contains(fmt.Sprint(said.attrs), "rfc5798")
+		entry := <-r.notes
+		reported := entry.level == slog.LevelWarn && strings.Contains(fmt.Sprint(entry.attrs), "rfc5798")
 		shown := slices.ContainsFunc(r.router.mismatches.warnings(2*second).Strings(), func(w string) bool {
 			return strings.Contains(w, `set checksum_compatibility = "rfc5798"`)
 		})
-		if told != warns || shown != warns {
-			t.Errorf("%s: logged %s %v, shown: %t", compatibility, said.level, said.attrs, shown)
+		if reported != warns || shown != warns {
+			t.Errorf("%s: logged %s %v, shown: %t", compatibility, entry.level, entry.attrs, shown)
 		}
 		if got := r.router.mismatches.warnings(second + warningLifetime).Strings(); got != nil {
 			t.Errorf("%s: still shown when it is over: %q", compatibility, got)
@@ -87,7 +87,7 @@ func TestMismatch_9_WarnsOfPseudoHeaderChecksumsUnlessWeSendThem(t *testing.T) {
 	}
 }
 
-func TestMismatch_WarningEndsWhenTheConfigurationIsCorrected(t *testing.T) {
+func TestMismatch_WarningClearsWhenTheConfigurationIsCorrected(t *testing.T) {
 	t.Parallel()
 	right := datagramFrom(addr("192.0.2.12"), samplePacket())
 	other := samplePacket()

@@ -13,7 +13,7 @@ type ObservedAdvert struct {
 	Packet
 	Source, Destination netip.Addr
 	Checksum            Checksum
-	// Sent is set if this machine has sent it.
+	// Sent is set if this host sent the advert.
 	Sent bool
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
 )
 
-// Preempting returns the instances that need SetReadiness to preempt, and for how long they have wanted to.
+// Preempting returns the instances that need SetReadiness to preempt, and how long each has waited.
 func (e *Engine) Preempting() map[string]time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -23,8 +23,8 @@ func (e *Engine) Preempting() map[string]time.Duration {
 	return all
 }
 
-// SetReadiness says why a preempting instance has to wait. An empty reason lets it take over. The answer lasts until the
-// next one, or until the instance stops preempting.
+// SetReadiness records why a preempting instance has to wait. An empty reason lets it take over. The value applies until
+// the next call, or until the instance stops preempting.
 func (e *Engine) SetReadiness(name, reason string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -44,7 +44,7 @@ func (e *Engine) SetReadiness(name, reason string) {
 	})
 }
 
-// notePreemption publishes whether the machine waits for a permit.
+// notePreemption publishes whether the state machine waits for a permit.
 func (r *virtualRouter) notePreemption(now time.Duration) {
 	switch {
 	case !r.machine.AwaitsPermit():

@@ -13,12 +13,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// hearingLoop is a crowd with its receiver.
-func hearingLoop(
+// loopWithReceiver is a crowd with its receiver.
+func loopWithReceiver(
 	t *testing.T,
 	interval time.Duration,
 	due ...time.Duration,
-) (l *machineLoop, e *receiver, listener Conn) {
+) (l *eventLoop, e *receiver, listener Conn) {
 	t.Helper()
 	l, listener = crowd(t, interval, due...)
 	e, err := newReceiver(kernelScheduler, l)
@@ -34,7 +34,7 @@ func hearingLoop(
 	return l, e, listener
 }
 
-func everybody(int) bool { return true }
+func allReadable(int) bool { return true }
 
 func TestReceiver_ReadsFrequentAdvertsInBatches(t *testing.T) {
 	t.Parallel()
@@ -56,12 +56,12 @@ func TestReceiver_ReadsFrequentAdvertsInBatches(t *testing.T) {
 		{"one after the other", ms, true},
 		{"far between", time.Second, false},
 	} {
-		_, e, listener := hearingLoop(t, 100*ms, time.Second)
-		e.lastHeard = kernelScheduler.Now() - c.gap
+		_, e, listener := loopWithReceiver(t, 100*ms, time.Second)
+		e.lastReceived = kernelScheduler.Now() - c.gap
 		if err := listener.Send([]byte("not even an advert")); err != nil {
 			t.Fatal(err)
 		}
-		e.readPorts(everybody)
+		e.readPorts(allReadable)
 		if e.busy != c.crowded {
 			t.Errorf("datagrams %s: a crowd: %t", c.name, e.busy)
 		}
@@ -70,10 +70,10 @@ func TestReceiver_ReadsFrequentAdvertsInBatches(t *testing.T) {
 
 // waiting returns a backup whose deadline has passed. An advert that moves the deadline is in the socket, behind some
 // garbage. Nothing was read yet.
-func waiting(t *testing.T, garbage int) (l *machineLoop, e *receiver, r *virtualRouter) {
+func waiting(t *testing.T, garbage int) (l *eventLoop, e *receiver, r *virtualRouter) {
 	t.Helper()
 	const interval = time.Second
-	l, e, other := hearingLoop(t, interval, time.Hour)
+	l, e, other := loopWithReceiver(t, interval, time.Hour)
 	r = l.routers[0]
 	r.machine = election.NewMachine(r.machine.Parameters())
 	r.machine.Step(kernelScheduler.Now()-election.ActiveDownInterval(100, interval)-ms, election.Startup{})
@@ -90,9 +90,9 @@ func waiting(t *testing.T, garbage int) (l *machineLoop, e *receiver, r *virtual
 }
 
 // The scheduler may run the receiver too late.
-func TestMachineLoop_74_ReadsWaitingAdvertsBeforeTakingOver(t *testing.T) {
+func TestEventLoop_74_ReadsWaitingAdvertsBeforeTakingOver(t *testing.T) {
 	t.Parallel()
-	for _, garbage := range []int{0, maxReadAtOnce} {
+	for _, garbage := range []int{0, maxReadBatch} {
 		l, _, r := waiting(t, garbage)
 		for again := true; again; again = l.moreToRead {
 			l.runOnce()
@@ -104,7 +104,7 @@ func TestMachineLoop_74_ReadsWaitingAdvertsBeforeTakingOver(t *testing.T) {
 }
 
 // The scheduler may suspend the receiver between reading an advert and passing it on.
-func TestMachineLoop_74_DoesNotTakeOverWhileTheReceiverReads(t *testing.T) {
+func TestEventLoop_74_DoesNotTakeOverWhileTheReceiverReads(t *testing.T) {
 	t.Parallel()
 	l, e, r := waiting(t, 0)
 	p := l.ports[0]
@@ -117,7 +117,7 @@ func TestMachineLoop_74_DoesNotTakeOverWhileTheReceiverReads(t *testing.T) {
 		t.Errorf("sleeps until %s, but the receiver is to wake it", until)
 	}
 	p.mu.Unlock()
-	e.readPorts(everybody)
+	e.readPorts(allReadable)
 	if err := l.wait(); err != nil { // this must not block
 		t.Fatal(err)
 	}
@@ -127,8 +127,8 @@ func TestMachineLoop_74_DoesNotTakeOverWhileTheReceiverReads(t *testing.T) {
 	}
 }
 
-// The receiver wakes a machine loop that waited for it, even if it has read nothing.
-func TestMachineLoop_47_TakesOverWhenTheReceiverHasFinished(t *testing.T) {
+// The receiver wakes an event loop that waited for it, even if it has read nothing.
+func TestEventLoop_47_TakesOverWhenTheReceiverHasFinished(t *testing.T) {
 	t.Parallel()
 	l, e, r := waiting(t, 0)
 	p := l.ports[0]
@@ -139,7 +139,7 @@ func TestMachineLoop_47_TakesOverWhenTheReceiverHasFinished(t *testing.T) {
 	p.mu.Lock()
 	l.runOnce()
 	p.mu.Unlock()
-	e.readPorts(everybody)
+	e.readPorts(allReadable)
 	if err := l.wait(); err != nil { // this must not block
 		t.Fatal(err)
 	}
@@ -157,7 +157,7 @@ type endless struct {
 
 func (e endless) Receive(buf []byte) (int, error) { return copy(buf, e.datagram), nil }
 
-func TestMachineLoop_TakesOverDuringAFlood(t *testing.T) {
+func TestEventLoop_TakesOverDuringAFlood(t *testing.T) {
 	t.Parallel()
 	l, _, r := waiting(t, 0)
 	l.ports[0].conn = endless{l.ports[0].conn, []byte("not even an advert")}
@@ -166,7 +166,7 @@ func TestMachineLoop_TakesOverDuringAFlood(t *testing.T) {
 		l.runOnce()
 		rounds++
 	}
-	if got, want := rounds, maxQueuedDatagrams/maxReadAtOnce; got != want {
+	if got, want := rounds, maxQueuedDatagrams/maxReadBatch; got != want {
 		t.Errorf("took over after %d rounds, want %d", got, want)
 	}
 	if got := r.machine.State(); got != spec.InstanceActive {
@@ -176,7 +176,7 @@ func TestMachineLoop_TakesOverDuringAFlood(t *testing.T) {
 
 func TestReceiver_FloodForOneRouterDropsNoAdvertsOfOthers(t *testing.T) {
 	t.Parallel()
-	l, e, other := hearingLoop(t, time.Second, time.Hour, time.Hour)
+	l, e, other := loopWithReceiver(t, time.Second, time.Hour, time.Hour)
 	send := func(vrid uint8, source string) {
 		t.Helper()
 		p := packet.Packet{
@@ -195,7 +195,7 @@ func TestReceiver_FloodForOneRouterDropsNoAdvertsOfOthers(t *testing.T) {
 		send(1, fmt.Sprintf("192.0.2.%d", 100+i))
 	}
 	send(2, "192.0.2.12")
-	e.readPorts(everybody)
+	e.readPorts(allReadable)
 	l.runOnce()
 	for i, want := range []uint64{maxSenders, 1} {
 		if got := l.routers[i].received.Load(); got != want {
@@ -207,8 +207,8 @@ func TestReceiver_FloodForOneRouterDropsNoAdvertsOfOthers(t *testing.T) {
 	}
 }
 
-// Otherwise every advert would wake the machine loop, which has nothing to do but to wait again.
-func TestReceiver_RepeatedAdvertsDoNotWakeTheMachineLoop(t *testing.T) {
+// Otherwise every advert would wake the event loop, which has nothing to do but to wait again.
+func TestReceiver_RepeatedAdvertsDoNotWakeTheEventLoop(t *testing.T) {
 	t.Parallel()
 	l, e, r := waiting(t, 0)
 	p := l.ports[0]
@@ -219,20 +219,20 @@ func TestReceiver_RepeatedAdvertsDoNotWakeTheMachineLoop(t *testing.T) {
 		Interval:        time.Second,
 		Addresses:       r.addresses,
 	}
-	hear := func(at time.Duration) {
+	deliver := func(at time.Duration) {
 		p.mu.Lock()
 		p.handleDatagram(l.logQueue, at, datagramFrom(addr("192.0.2.12"), advert))
 		p.mu.Unlock()
-		e.readPorts(everybody)
+		e.readPorts(allReadable)
 	}
-	e.readPorts(everybody)
+	e.readPorts(allReadable)
 	if !woken(t, l) {
 		t.Error("the first advert woke nobody")
 	}
 	l.runOnce()
 	before, _ := r.machine.Deadline()
 
-	hear(before - 10*ms)
+	deliver(before - 10*ms)
 	if woken(t, l) {
 		t.Error("its repetition woke somebody")
 	}
@@ -247,20 +247,20 @@ func TestReceiver_RepeatedAdvertsDoNotWakeTheMachineLoop(t *testing.T) {
 
 	for _, priority := range []uint8{140, 0} {
 		advert.Priority = priority
-		hear(before)
+		deliver(before)
 		if !woken(t, l) {
 			t.Errorf("priority %d woke nobody", priority)
 		}
 		l.handleAdverts()
 	}
-	hear(before)
+	deliver(before)
 	if !woken(t, l) {
 		t.Error("nobody is woken although nobody is followed")
 	}
 }
 
-// woken reports whether the machine loop was woken.
-func woken(t *testing.T, l *machineLoop) bool {
+// woken reports whether the event loop was woken.
+func woken(t *testing.T, l *eventLoop) bool {
 	t.Helper()
 	woken, err := l.Poll(nil, 0)
 	if err != nil {
@@ -271,29 +271,29 @@ func woken(t *testing.T, l *machineLoop) bool {
 
 func TestLatestAdverts_KeepsTheLastAdvertOfEachSender(t *testing.T) {
 	t.Parallel()
-	said := func(sender int, priority uint8) receivedAdvert {
+	advertFromSender := func(sender int, priority uint8) receivedAdvert {
 		return receivedAdvert{
 			election.Advert{Source: addr(fmt.Sprintf("192.0.2.%d", sender)), Priority: priority, Interval: time.Second},
 			time.Hour,
 		}
 	}
 	var m latestAdverts
-	for _, a := range []receivedAdvert{said(1, 100), said(2, 150), said(3, 1), said(1, 0), said(3, 2), said(3, 3)} {
+	for _, a := range []receivedAdvert{advertFromSender(1, 100), advertFromSender(2, 150), advertFromSender(3, 1), advertFromSender(1, 0), advertFromSender(3, 2), advertFromSender(3, 3)} {
 		if !m.add(a) {
 			t.Fatalf("no room for %+v", a)
 		}
 	}
-	want := []receivedAdvert{said(2, 150), said(1, 0), said(3, 3)}
+	want := []receivedAdvert{advertFromSender(2, 150), advertFromSender(1, 0), advertFromSender(3, 3)}
 	if diff := cmp.Diff(want, m.adverts[:m.n], cmpopts.EquateComparable(receivedAdvert{})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	for sender := m.n + 1; sender <= maxSenders; sender++ {
-		m.add(said(sender, 100))
+		m.add(advertFromSender(sender, 100))
 	}
-	if m.add(said(maxSenders+1, 100)) {
+	if m.add(advertFromSender(maxSenders+1, 100)) {
 		t.Error("there was room for one sender too many")
 	}
-	if !m.add(said(1, 100)) {
+	if !m.add(advertFromSender(1, 100)) {
 		t.Error("there was no room for a sender who is in it")
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// label is the name of an instance, and the log that has it in each line.
+// label is the name of an instance, and a logger that includes it in each line.
 type label struct {
 	name string
 	log  *slog.Logger
@@ -22,7 +22,7 @@ func (r *virtualRouter) name() string { return r.label.Load().name }
 
 func (r *virtualRouter) log() *slog.Logger { return r.label.Load().log }
 
-// identity is what other routers know a virtual router by.
+// identity identifies a virtual router on the network.
 type identity struct {
 	on   interfaceFamily
 	vrid int
@@ -32,9 +32,9 @@ func identityOf(v spec.VRRPInstance) identity {
 	return identity{interfaceFamily{v.Interface, v.Family()}, v.VirtualRouterID}
 }
 
-// followNames gives instances the names that they have in the next configuration, as far as both names are among the
-// changed ones. A virtual router keeps its role under any name. The caller holds mu.
-func (e *Engine) followNames(next map[string]spec.VRRPInstance, changed []string) {
+// applyRenames applies the renames in the next configuration whose old and new names are both in changed. A renamed virtual
+// router keeps its state. The caller holds mu.
+func (e *Engine) applyRenames(next map[string]spec.VRRPInstance, changed []string) {
 	fresh := map[identity]string{}
 	for _, name := range changed {
 		v, wanted := next[name]
@@ -66,13 +66,12 @@ func (e *Engine) followNames(next map[string]spec.VRRPInstance, changed []string
 	}
 }
 
-// lastAdvertOf returns the place for the time of an instance's last advert.
+// lastAdvertOf returns the slot for the time of an instance's last advert.
 func (e *Engine) lastAdvertOf(name string, inst *instance) *atomic.Int64 {
 	return e.Timestamps.slot(fmt.Sprintf("%s %s %d", name, inst.spec.Interface, inst.spec.VirtualRouterID))
 }
 
-// moveLastAdvert moves the time of the last advert to where the next process looks for it. It is called on the machine
-// loop.
+// moveLastAdvert moves the time of the last advert to where the next process looks for it. It is called on the event loop.
 func (r *virtualRouter) moveLastAdvert(to *atomic.Int64) {
 	if to == r.lastAdvert {
 		return

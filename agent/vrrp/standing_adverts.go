@@ -11,8 +11,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/socket"
 )
 
-// standingAdverts are the unchanged, periodic adverts of all active routers. The machine loop sends them while it
-// sleeps, without returning to the Go scheduler.
+// standingAdverts are the unchanged, periodic adverts of all active routers. The event loop sends them while it sleeps,
+// without returning to the Go scheduler.
 type standingAdverts struct {
 	rawsys.Repeater
 	routers []*virtualRouter // the sender of each datagram
@@ -72,7 +72,7 @@ func (s *standingAdverts) truncate(n int) { s.Datagrams, s.routers = s.Datagrams
 // add prepares the adverts of a router whose deadline is given. It returns false if the router has more to do then than to
 // send the same advert again.
 func (s *standingAdverts) add(r *virtualRouter, deadline time.Duration) bool {
-	if !r.machine.Repeats() || r.rivalry.ends != 0 || !r.canSend() {
+	if !r.machine.Repeats() || r.rivalry.expires != 0 || !r.canSend() {
 		return false
 	}
 	advert, before := r.advert(r.machine.Parameters().Priority), len(s.routers)

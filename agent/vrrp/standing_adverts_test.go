@@ -12,16 +12,16 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
-// outConn is a network on which nobody else sends. What it sends is heard on a socket.
+// outConn is a network without other senders. Its datagrams are delivered to a socket.
 type outConn struct {
-	fd    int
-	heard netip.AddrPort
+	fd   int
+	sink netip.AddrPort
 }
 
-// hearing is the socket that hears an outConn.
-type hearing struct{ fd int }
+// advertSink is the socket that receives from an outConn.
+type advertSink struct{ fd int }
 
-func newOutConn(t *testing.T) (outConn, hearing) {
+func newOutConn(t *testing.T) (outConn, advertSink) {
 	t.Helper()
 	var fds [2]int
 	for i := range fds {
@@ -40,18 +40,18 @@ func newOutConn(t *testing.T) (outConn, hearing) {
 		t.Fatal(err)
 	}
 	port := uint16(address.(*unix.SockaddrInet4).Port)
-	return outConn{fds[0], netip.AddrPortFrom(addr("127.0.0.1"), port)}, hearing{fds[1]}
+	return outConn{fds[0], netip.AddrPortFrom(addr("127.0.0.1"), port)}, advertSink{fds[1]}
 }
 
-// adverts returns the number of adverts of each virtual router when there have been as many in all.
-func (h hearing) adverts(t *testing.T, all uint64) (of map[uint8]uint64) {
+// adverts waits for a total number of adverts, and returns the count for each virtual router.
+func (h advertSink) adverts(t *testing.T, all uint64) (of map[uint8]uint64) {
 	t.Helper()
 	of = map[uint8]uint64{}
 	buf := make([]byte, 2048)
 	for range all {
 		for {
 			if _, err := unix.Poll([]unix.PollFd{{Fd: int32(h.fd), Events: unix.POLLIN}}, 10_000); !errors.Is(err, unix.EINTR) {
-				break // the read says the rest
+				break // the read reports the error
 			}
 		}
 		if _, err := unix.Read(h.fd, buf); err != nil {
@@ -74,14 +74,14 @@ func (c outConn) Send(datagram []byte) error {
 
 func (c outConn) Prepare(call *rawsys.Datagram, datagram []byte) {
 	call.FD, call.Data = c.fd, append(call.Data[:0], datagram...)
-	call.ToIP(c.heard, 0)
+	call.ToIP(c.sink, 0)
 }
 
-func TestMachineLoop_55_SendsRegularAdvertsInItsSleep(t *testing.T) {
+func TestEventLoop_55_SendsRegularAdvertsInItsSleep(t *testing.T) {
 	t.Parallel()
 	const interval = 500 * ms // a stall of three intervals would make the routers backups
 	l, _ := crowd(t, interval, 0, interval/2)
-	conn, heard := newOutConn(t)
+	conn, sink := newOutConn(t)
 	l.ports[0].conn = conn
 	first, second := l.routers[0], l.routers[1]
 	for first.sent.Load() < 5 || second.sent.Load() < 5 {
@@ -90,10 +90,10 @@ func TestMachineLoop_55_SendsRegularAdvertsInItsSleep(t *testing.T) {
 		if command.Stop(); err != nil {
 			t.Fatal(err)
 		}
-		l.runOnce() // a busy machine may be too late for an advert that leaves without a look at others'
+		l.runOnce() // a busy host may miss the window for sending an advert without reading first
 	}
 	all := first.sent.Load() + second.sent.Load()
-	if of := heard.adverts(t, all); of[1] != first.sent.Load() || of[2] != second.sent.Load() {
+	if of := sink.adverts(t, all); of[1] != first.sent.Load() || of[2] != second.sent.Load() {
 		t.Errorf("%d adverts were heard, and %d and %d counted", of, first.sent.Load(), second.sent.Load())
 	}
 	if got := l.lateness.Snapshot().Count; got != all {
@@ -108,7 +108,7 @@ func TestMachineLoop_55_SendsRegularAdvertsInItsSleep(t *testing.T) {
 }
 
 // Another router may have taken over meanwhile, so its adverts have to be read first.
-func TestMachineLoop_74_SendsNoVeryLateAdvertInItsSleep(t *testing.T) {
+func TestEventLoop_74_SendsNoVeryLateAdvertInItsSleep(t *testing.T) {
 	t.Parallel()
 	l, _ := crowd(t, 10*ms, -11*ms)
 	l.ports[0].conn, _ = newOutConn(t)

@@ -12,13 +12,13 @@ const (
 	// pollInterval is how often the instances are verified if one needs polling, and verifyInterval how often otherwise.
 	pollInterval   = housekeeping.Interval
 	verifyInterval = 12 * pollInterval
-	// hintGap is the least time between two checks because of hints. Hints come in bursts, also because of addresses
-	// that the engine adds itself.
+	// hintGap is the minimum time between checks that hints trigger. Hints come in bursts, partly because of addresses that
+	// the engine adds itself.
 	hintGap = 100 * time.Millisecond
 )
 
-// supervise updates the instances when interfaces or tracked objects may have changed. It returns when ctx or the
-// machine loop ends.
+// supervise updates the instances when interfaces or tracked objects may have changed. It returns when ctx is done or the
+// event loop exits.
 func (e *Engine) supervise(ctx context.Context, hints <-chan struct{}, ended <-chan error) error {
 	poll, verify := housekeeping.Next(pollInterval), housekeeping.Next(verifyInterval)
 	for {

@@ -11,8 +11,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 )
 
-// All members of a sync group are active, or none. Two functions see to that. alignSyncGroups gives all members the
-// same faults, holds and priority before the state machines get them. election.DecideGroup makes them become active or yield
+// All members of a sync group are active, or none. Two functions enforce that. alignSyncGroups gives all members the same
+// faults, holds and priority before the state machines get them. election.DecideGroup makes them become active or yield
 // together.
 
 // alignSyncGroups gives all members of a sync group the first fault and hold, and the lowest effective priority. With
@@ -53,7 +53,7 @@ func alignSyncGroups(members map[string]*instanceInput) {
 	}
 }
 
-// syncGroups has the virtual routers of each sync group. It belongs to the machine loop.
+// syncGroups has the virtual routers of each sync group. It belongs to the event loop.
 type syncGroups map[string][]*virtualRouter
 
 // move moves a router to another sync group; "" is none.
@@ -71,8 +71,8 @@ func (g syncGroups) move(r *virtualRouter, to string) {
 	}
 }
 
-// stepSyncGroup lets a router's sync group follow its last step.
-func (l *machineLoop) stepSyncGroup(r *virtualRouter, now time.Duration) {
+// stepSyncGroup propagates a router's last step to its sync group.
+func (l *eventLoop) stepSyncGroup(r *virtualRouter, now time.Duration) {
 	if r.group == "" {
 		return
 	}

@@ -117,7 +117,7 @@ func TestElection_75_SyncGroupIsActiveOnOneDirector(t *testing.T) {
 	})
 }
 
-// cluster is a set of directors with one machine on each segment, all in one sync group.
+// cluster is a set of directors with one state machine on each segment, all in one sync group.
 type cluster struct {
 	rand      *rand.Rand
 	trace     *strings.Builder
@@ -180,7 +180,7 @@ func playGroup(seed uint64, trace *strings.Builder) error {
 	return err
 }
 
-// boot starts a director with new machines.
+// boot starts a director with new state machines.
 func (c *cluster) boot(i int) {
 	d := c.directors[i]
 	for s := range d.machines {
@@ -195,7 +195,7 @@ func (c *cluster) boot(i int) {
 		p.TieDelay = election.TieDelay(p, s)
 		d.machines[s] = election.NewMachine(p)
 	}
-	c.tell(i, election.Startup{})
+	c.dispatch(i, election.Startup{})
 }
 
 // disturb causes one random problem for a segment or a director.
@@ -207,25 +207,25 @@ func (c *cluster) disturb() {
 	case 1, 2:
 		link := [3]int{c.rand.IntN(len(c.directors[0].machines)), i, c.rand.IntN(len(c.directors))}
 		c.cut[link] = !c.cut[link]
-		c.say("segment %d from %d to %d is cut: %t", link[0], link[1], link[2], c.cut[link])
+		c.logf("segment %d from %d to %d is cut: %t", link[0], link[1], link[2], c.cut[link])
 	case 3:
 		clear(c.cut)
 	case 4:
 		c.directors[i].stalledUntil = c.now + time.Duration(c.rand.Int64N(int64(8*longestInterval)))
 	case 5:
-		c.tell(i, election.Fault{}) // a fault of one member is one of all
+		c.dispatch(i, election.Fault{}) // a fault of one member is one of all
 	case 6:
-		c.tell(i, election.Startup{})
+		c.dispatch(i, election.Startup{})
 	case 7:
-		c.tell(i, election.Failover{})
+		c.dispatch(i, election.Failover{})
 	case 8:
-		c.say("director %d crashes and comes back", i)
+		c.logf("director %d crashes and comes back", i)
 		c.boot(i)
 	}
 }
 
 func (c *cluster) calm() {
-	c.say("calm")
+	c.logf("calm")
 	clear(c.cut)
 	c.loss, c.twice = 0, 0
 	if len(c.directors) == 2 && c.rand.IntN(2) == 0 {
@@ -234,12 +234,12 @@ func (c *cluster) calm() {
 		for s := range segments {
 			c.cut[[3]int{s, 0, 1}], c.cut[[3]int{s, 1, 0}] = s != whole, s != whole
 		}
-		c.say("only segment %d is whole", whole)
+		c.logf("only segment %d is whole", whole)
 	}
 	for i, d := range c.directors {
 		d.stalledUntil = c.now
-		c.tell(i, election.EndFailover{})
-		c.tell(i, election.Startup{})
+		c.dispatch(i, election.EndFailover{})
+		c.dispatch(i, election.Startup{})
 	}
 }
 
@@ -273,7 +273,7 @@ func (c *cluster) round(i int, d *member) {
 	}
 }
 
-func (c *cluster) tell(i int, ev election.Event) {
+func (c *cluster) dispatch(i int, ev election.Event) {
 	for s := range c.directors[i].machines {
 		c.step(i, s, ev)
 	}
@@ -333,7 +333,7 @@ func (c *cluster) stepAlone(i, s int, ev election.Event) {
 		}
 	}
 	if _, dull := ev.(election.Advert); !dull || before != m.State() {
-		c.say("director %d, segment %d: %T: %s -> %s", i, s, ev, before, m.State())
+		c.logf("director %d, segment %d: %T: %s -> %s", i, s, ev, before, m.State())
 	}
 }
 
@@ -358,7 +358,7 @@ func (c *cluster) active() (active int, err error) {
 	return active, c.failure
 }
 
-func (c *cluster) say(format string, args ...any) {
+func (c *cluster) logf(format string, args ...any) {
 	if c.trace != nil {
 		fmt.Fprintf(c.trace, "%12s  %s\n", c.now, fmt.Sprintf(format, args...))
 	}

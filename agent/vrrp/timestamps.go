@@ -10,12 +10,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
 )
 
-// Timestamps keeps times beyond the end of the process: when each instance sent its last advert, and the last results
-// of what instances track. If the agent was killed and is back before other routers take over, its instances go on as
-// active.
+// Timestamps stores times across process restarts: when each instance sent its last advert, and the last results of its
+// trackers. If the agent was killed and is back before other routers take over, its instances resume as active.
 //
-// The times are readings of CLOCK_BOOTTIME in a memory-mapped file, so storing one needs no system call. The file
-// belongs on a tmpfs such as /run: the times are useless after a reboot, and a disk could delay an advert.
+// The times are readings of CLOCK_BOOTTIME in a memory-mapped file, so storing one needs no system call. The file belongs
+// on a tmpfs such as /run: the times are useless after a reboot, and a disk could delay an advert.
 //
 // A nil *Timestamps keeps nothing.
 type Timestamps struct {
@@ -26,7 +25,7 @@ type Timestamps struct {
 	used map[int]bool
 }
 
-// maxTimestamps is more than a director has virtual routers and tracked objects.
+// maxTimestamps exceeds a director's number of virtual routers and tracked objects.
 const maxTimestamps = 4096
 
 // OpenTimestamps opens the file or creates it. Only one process at a time may have it open.
@@ -46,8 +45,8 @@ func OpenTimestamps(path string) (_ *Timestamps, err error) {
 func (t *Timestamps) hash(slot int) *atomic.Int64 { return &t.words[2*slot] }
 func (t *Timestamps) time(slot int) *atomic.Int64 { return &t.words[2*slot+1] }
 
-// slot returns the place for the time of a key. The next process finds it by the same key. It stays valid until the
-// process ends. If the file is full, the place is in ordinary memory and lost with the process.
+// slot returns the storage for the time of a key. The next process finds it by the same key. It stays valid until the
+// process exits. If the file is full, the slot is in ordinary memory and lost with the process.
 func (t *Timestamps) slot(key string) *atomic.Int64 {
 	if t == nil {
 		return new(atomic.Int64)

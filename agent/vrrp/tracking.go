@@ -66,16 +66,16 @@ func hasLocalWeight(v spec.VRRPInstance) bool {
 
 func sorted(tracks map[string]spec.Track) []string { return slices.Sorted(maps.Keys(tracks)) }
 
-// trackReasons are the texts for the user.
+// trackReasons are the user-facing messages.
 type trackReasons struct{ passes, fails, unknown string }
 
-func newTrackResult(track spec.Track, passing, known bool, say trackReasons) TrackResult {
-	t := TrackResult{Weight: track.Weight, Inverse: track.Inverse, Known: known, Passing: passing, Reason: say.fails}
+func newTrackResult(track spec.Track, passing, known bool, reasons trackReasons) TrackResult {
+	t := TrackResult{Weight: track.Weight, Inverse: track.Inverse, Known: known, Passing: passing, Reason: reasons.fails}
 	switch {
 	case !known:
-		t.Reason = say.unknown
+		t.Reason = reasons.unknown
 	case passing:
-		t.Reason = say.passes
+		t.Reason = reasons.passes
 	}
 	return t
 }
@@ -96,8 +96,8 @@ func (e *Engine) script(name string) (passing, known bool) {
 	return e.lastTrackResult(trackedObject{trackedScript, name}, passing, known)
 }
 
-// service returns the health of a tracked virtual server. While it is unknown, the last known one counts: a virtual
-// server that is replaced, or deleted before the reference to it, is no reason to change a role.
+// service returns the health of a tracked virtual server. While it is unknown, the last known one counts: a virtual server
+// that is replaced, or deleted before the reference to it, must not cause a failover.
 func (e *Engine) service(inst *instance, name string) (up, known bool) {
 	up, known = e.Services.Service(name)
 	if known {
@@ -118,14 +118,14 @@ type TrackResult struct {
 	Weight int
 	// Inverse reverses the sign of the weight. With a weight of 0 the instance is in fault while the object passes.
 	Inverse bool
-	// Known: there is a result. Without one a weight has no effect, and a weight of 0 means fault.
+	// Known is set if there is a result. Without one a weight has no effect, and a weight of 0 means fault.
 	Known   bool
 	Passing bool
 	// Reason describes the state to the user.
 	Reason string
 }
 
-// isFault reports whether the instance may not take part.
+// isFault reports whether the result puts the instance in the fault state.
 func (t TrackResult) isFault() bool { return t.Weight == 0 && (!t.Known || t.Passing == t.Inverse) }
 
 func (t TrackResult) priorityChange() int {
@@ -147,7 +147,7 @@ func EffectivePriority(base int, results []TrackResult) uint8 {
 	return uint8(min(max(base, 1), packet.PriorityOwner-1))
 }
 
-// trackedObject identifies what instances track.
+// trackedObject identifies a tracked script or virtual server.
 type trackedObject struct{ kind, name string }
 
 // Results of these kinds are unknown for a while after a start.
@@ -160,7 +160,7 @@ const (
 const trackResultLifetime = time.Minute
 
 // lastTrackResult returns the result, or the last known one while it is unknown, even if an earlier process got it.
-// Otherwise an agent that was killed and restarted in time would lose its role before its first checks.
+// Otherwise an agent that was killed and restarted in time would lose the active role before its first checks.
 func (e *Engine) lastTrackResult(of trackedObject, passing, known bool) (bool, bool) {
 	kept, ok := e.savedTrackResults[of]
 	if !ok {
@@ -175,7 +175,7 @@ func (e *Engine) lastTrackResult(of trackedObject, passing, known bool) (bool, b
 	return decodeTrackResult(kept.Load(), now)
 }
 
-// forgetTrackResults discards the results of objects that no instance tracks any more.
+// forgetTrackResults discards the results of objects that no instance tracks anymore.
 func (e *Engine) forgetTrackResults() {
 	wanted := map[trackedObject]bool{}
 	for _, inst := range e.instances {

@@ -52,7 +52,7 @@ func virtualLinkName(v spec.VRRPInstance) string {
 }
 
 // withoutSubnet turns an address into a host prefix, because packets to the subnet have to leave through the parent
-// interface. A link-local address keeps its subnet: each interface has its own, and answers need the route.
+// interface. A link-local address keeps its subnet: each interface has its own, and replies need the route.
 func withoutSubnet(p netip.Prefix) netip.Prefix {
 	if p.Addr().IsLinkLocalUnicast() && p.Addr().Is6() {
 		return p
@@ -90,14 +90,14 @@ func without[T comparable](list, other []T) []T {
 	if slices.Equal(list, other) {
 		return nil // the usual case, and lists may be long
 	}
-	there := make(map[T]bool, len(other))
+	present := make(map[T]bool, len(other))
 	for _, v := range other {
-		there[v] = true
+		present[v] = true
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(v T) bool { return there[v] })
+	return slices.DeleteFunc(slices.Clone(list), func(v T) bool { return present[v] })
 }
 
-// alsoIn returns those of the addresses that w has, too.
+// alsoIn returns the addresses that are also in w.
 func alsoIn(addresses []placedVIP, w *desired) []placedVIP {
 	if w == nil || len(addresses) == 0 {
 		return nil
@@ -113,7 +113,7 @@ func addrs(prefixes []netip.Prefix) []netip.Addr {
 	return list
 }
 
-// on is where neighbours learn the MAC of an address.
+// on returns the interface and family on which the address is announced.
 func (p placedVIP) on() interfaceFamily {
 	return interfaceFamily{p.iface, spec.FamilyOf(p.prefix.Addr())}
 }

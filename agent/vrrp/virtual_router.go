@@ -14,15 +14,15 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// virtualRouter is a VRRP instance on the machine loop: it feeds its state machine and carries out the actions. Other
-// goroutines may read the atomic fields; all others belong to the machine loop.
+// virtualRouter is a VRRP instance on the event loop: it feeds its state machine and carries out the actions. Other
+// goroutines may read the atomic fields; all others belong to the event loop.
 type virtualRouter struct {
-	// label changes when the instance gets another name.
+	// label changes when the instance is renamed.
 	label  atomic.Pointer[label]
 	iface  string
 	family spec.Family
 	vrid   uint8
-	// onAddressFailure is called when the addresses could not be put on the interface.
+	// onAddressFailure is called when the addresses could not be added to the interface.
 	onAddressFailure func(*virtualRouter, error)
 	// onPreempting and onElected are those of Config.
 	onPreempting, onElected func()
@@ -30,13 +30,13 @@ type virtualRouter struct {
 	publish func(...spec.Event)
 
 	machine     *election.Machine
-	port        *port // nil until the interface was there
+	port        *port // nil until the interface exists
 	virtualPort *port // of the interface with the virtual MAC, or nil
 	addresses   []netip.Addr
 	transport   transport
 	// interfaces are those of the desired addresses.
 	interfaces map[interfaceFamily]monitoredInterface
-	// what port and virtualPort remember of this router
+	// This router's state on port and virtualPort.
 	listenerState, virtualListenerState *listenerState
 	fault                               string
 	hold                                string
@@ -53,13 +53,13 @@ type virtualRouter struct {
 	pendingRelease *struct{ _ byte }
 	rivalry        rivalry
 	hookTimeout    time.Duration
-	// outcomes get the state at the end of a failover.
+	// outcomes receive the state at the end of a failover.
 	outcomes []chan<- spec.InstanceState
 	// handingOver is set while a failover that found this router active has no outcome.
 	handingOver bool
 
 	state atomic.Pointer[spec.VRRPInstanceState]
-	// following: repeated adverts of the active router change nothing.
+	// following is set while repeated adverts of the active router change nothing.
 	following         atomic.Bool
 	desired           atomic.Pointer[desired]
 	failure           atomic.Pointer[failure]
@@ -69,11 +69,11 @@ type virtualRouter struct {
 	becameActive      atomic.Uint64
 	drops             dropCounts
 	mismatches        mismatchCounts
-	restoredAddresses atomic.Uint64 // missing addresses that were put back
+	restoredAddresses atomic.Uint64 // missing addresses that were restored
 	evictedAddresses  atomic.Uint64 // addresses that were on an interface while not active, and were removed
-	// elected is when the router last became active, or heard another active one.
+	// elected is when the router last became active, or received an advert from another active one.
 	elected atomic.Int64
-	// preemptingSince is when the machine began to need a permit, or 0.
+	// preemptingSince is when the state machine began to need a permit, or 0.
 	preemptingSince atomic.Int64
 	// repeater sends adverts while the router is suspended.
 	repeater       advertRepeater
@@ -90,7 +90,7 @@ type failure struct {
 	until time.Time
 }
 
-// addressFailureHold is how long a router stays in fault if its addresses could not be put on the interface. Another
+// addressFailureHold is how long a router stays in fault if its addresses could not be added to the interface. Another
 // router serves meanwhile.
 const addressFailureHold = 10 * time.Second
 
@@ -98,14 +98,14 @@ func newVirtualRouter(
 	name string,
 	v spec.VRRPInstance,
 	log *slog.Logger,
-	tellFailure func(*virtualRouter, error),
+	onFailure func(*virtualRouter, error),
 	lastAdvert *atomic.Int64,
 ) *virtualRouter {
 	r := &virtualRouter{
 		iface:            v.Interface,
 		family:           v.Family(),
 		vrid:             uint8(v.VirtualRouterID),
-		onAddressFailure: tellFailure,
+		onAddressFailure: onFailure,
 		machine: election.NewMachine(
 			election.Parameters{Version: uint8(v.Version), Priority: uint8(v.Priority), Interval: v.AdvertisementInterval.Std()},
 		),
@@ -123,13 +123,13 @@ func newVirtualRouter(
 
 // step passes an event to the state machine, carries out the actions, and then lets the sync group follow. Adverts are
 // sent here; everything else is left to other goroutines.
-func (r *virtualRouter) step(l *machineLoop, now time.Duration, ev election.Event) {
+func (r *virtualRouter) step(l *eventLoop, now time.Duration, ev election.Event) {
 	r.stepMachine(l, now, ev)
 	l.stepSyncGroup(r, now)
 }
 
 // stepMachine is step without the sync group.
-func (r *virtualRouter) stepMachine(l *machineLoop, now time.Duration, ev election.Event) {
+func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election.Event) {
 	for _, action := range r.machine.Step(now, ev) {
 		switch action := action.(type) {
 		case election.SendAdvert:
@@ -178,7 +178,7 @@ func (r *virtualRouter) stepMachine(l *machineLoop, now time.Duration, ev electi
 }
 
 // send sends an advert to the multicast group, or to every unicast peer.
-func (r *virtualRouter) send(l *machineLoop, priority uint8) {
+func (r *virtualRouter) send(l *eventLoop, priority uint8) {
 	if !r.canSend() {
 		return
 	}
@@ -191,7 +191,7 @@ func (r *virtualRouter) send(l *machineLoop, priority uint8) {
 	}
 }
 
-// canSend reports whether there has been an interface.
+// canSend reports whether the router has a port and a source address.
 func (r *virtualRouter) canSend() bool {
 	return r.port != nil && r.machine.Parameters().Primary.IsValid()
 }
@@ -204,7 +204,7 @@ func (r *virtualRouter) groupPort() *port {
 	return r.port
 }
 
-// advert returns an advert.
+// advert builds an advert with the given priority.
 func (r *virtualRouter) advert(priority uint8) packet.Packet {
 	p := r.machine.Parameters()
 	return packet.Packet{
@@ -224,7 +224,7 @@ func (r *virtualRouter) encodeAdvert(buffer []byte, destination netip.Addr, adve
 	return r.authentication.sign(datagram, source, r.transport.timeWindow)
 }
 
-func (r *virtualRouter) sendTo(l *machineLoop, conn Conn, destination netip.Addr, advert packet.Packet) {
+func (r *virtualRouter) sendTo(l *eventLoop, conn Conn, destination netip.Addr, advert packet.Packet) {
 	l.out = r.encodeAdvert(l.out, destination, advert)
 	if err := conn.Send(l.out); err != nil {
 		r.unsent.Add(1)
@@ -247,7 +247,7 @@ func (r *virtualRouter) sendTo(l *machineLoop, conn Conn, destination netip.Addr
 }
 
 // announce requests another announcement of the addresses.
-func (r *virtualRouter) announce(l *machineLoop) {
+func (r *virtualRouter) announce(l *eventLoop) {
 	w := *r.desired.Load()
 	w.quiet = false
 	w.announcements++
@@ -255,10 +255,10 @@ func (r *virtualRouter) announce(l *machineLoop) {
 	l.reconciler.wake()
 }
 
-// releaseAfterTakeover keeps the addresses until the new active router has announced them, and stops announcing them
-// here. Neighbours send packets here until then. There is nothing to wait for with a virtual MAC, which stays the same,
-// or if announcements cannot be received.
-func (r *virtualRouter) releaseAfterTakeover(l *machineLoop, now time.Duration) {
+// releaseAfterTakeover keeps the addresses until the new active router has announced them, and stops announcing them here.
+// Neighbors send packets here until then. There is nothing to wait for with a virtual MAC, which stays the same, or if
+// announcements cannot be received.
+func (r *virtualRouter) releaseAfterTakeover(l *eventLoop, now time.Duration) {
 	r.lastAdvert.Store(0)
 	expected := map[*announcementListener][]netip.Addr{}
 	w := r.desired.Load()
@@ -286,7 +286,7 @@ func (r *virtualRouter) releaseAfterTakeover(l *machineLoop, now time.Duration) 
 }
 
 // releaseAddresses requests that the addresses are removed.
-func (r *virtualRouter) releaseAddresses(l *machineLoop) {
+func (r *virtualRouter) releaseAddresses(l *eventLoop) {
 	r.pendingRelease = nil
 	r.lastAdvert.Store(0)
 	w := *r.desired.Load()
@@ -295,8 +295,8 @@ func (r *virtualRouter) releaseAddresses(l *machineLoop) {
 	l.reconciler.wake()
 }
 
-// stopAnnouncing ends the announcements, because another router is about to announce the addresses.
-func (r *virtualRouter) stopAnnouncing(l *machineLoop) {
+// stopAnnouncing suppresses the announcements, because another router is about to announce the addresses.
+func (r *virtualRouter) stopAnnouncing(l *eventLoop) {
 	if w := *r.desired.Load(); w.active && !w.quiet {
 		w.quiet = true
 		r.desired.Store(&w)
@@ -305,7 +305,7 @@ func (r *virtualRouter) stopAnnouncing(l *machineLoop) {
 }
 
 // apply changes the configuration.
-func (r *virtualRouter) apply(l *machineLoop, now time.Duration, in instanceInput) {
+func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput) {
 	if r.changesAdverts(in) {
 		r.mismatches.clearWarnings()
 	}
@@ -341,7 +341,7 @@ func (r *virtualRouter) apply(l *machineLoop, now time.Duration, in instanceInpu
 	}
 }
 
-// hasNewMAC reports whether neighbours know another MAC for addresses on one of the interfaces.
+// hasNewMAC reports whether the MAC of one of the interfaces has changed.
 func (r *virtualRouter) hasNewMAC(interfaces map[interfaceFamily]monitoredInterface) bool {
 	for on, is := range interfaces {
 		if was := r.interfaces[on]; was.hardware != "" && was.hardware != is.hardware {
@@ -379,8 +379,8 @@ func (r *virtualRouter) moveListener(from, to *port, h *listenerState, own elect
 	return h
 }
 
-// resumeAfterKill makes the router go on as active if an earlier process was, and sent its last advert so lately that
-// no other router has taken over. It is called before other goroutines know the router.
+// resumeAfterKill makes the router resume as active if an earlier process was active and sent its last advert so recently
+// that no other router has taken over. It is called before the router is shared with other goroutines.
 func (r *virtualRouter) resumeAfterKill(now time.Duration) {
 	last := time.Duration(r.lastAdvert.Load())
 	p := r.machine.Parameters()
@@ -395,8 +395,7 @@ func (r *virtualRouter) resumeAfterKill(now time.Duration) {
 	r.log().Info("staying active: its last advert is recent enough", "ago", now-last)
 }
 
-// deadline is the machine's deadline. There is none while the machine would act on silence, but unread datagrams may
-// break it.
+// deadline returns the state machine's deadline. A timeout is deferred while unread datagrams could still cancel it.
 func (r *virtualRouter) deadline(now time.Duration) (_ time.Duration, pending bool) {
 	for _, p := range [...]*port{r.port, r.virtualPort} {
 		if p != nil && p.silenceUncertain && r.actsOnSilence(now) {
@@ -406,7 +405,7 @@ func (r *virtualRouter) deadline(now time.Duration) (_ time.Duration, pending bo
 	return r.machine.Deadline()
 }
 
-// actsOnSilence reports whether the machine's deadline has passed and it would act because no advert came. An active
+// actsOnSilence reports whether the state machine's deadline has passed and it would act because no advert came. An active
 // router that is on time only sends.
 func (r *virtualRouter) actsOnSilence(now time.Duration) bool {
 	deadline, pending := r.machine.Deadline()
@@ -456,7 +455,7 @@ func (r *virtualRouter) updateState() (from spec.InstanceState, changed bool) {
 		next.Reason = r.fault
 	case spec.InstanceBackup:
 		if next.Reason = cmp.Or(r.hold, r.unready); next.Reason == "" && r.machine.Unheard() {
-			next.Reason = unheardReason
+			next.Reason = awaitsForwardingReason
 		}
 	case spec.InstanceInitialize:
 		if r.machine.FailingOver() {

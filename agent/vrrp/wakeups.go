@@ -7,14 +7,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/realtime"
 )
 
-// urgency says when the machine loop must see an advert. Each wakeup exposes its thread to the Go scheduler, which can
+// urgency specifies when the event loop must see an advert. Each wakeup exposes its thread to the Go scheduler, which can
 // delay the next advert, so the rate of wakeups must not follow the rate of a flood.
 type urgency uint8
 
 const (
-	// atDeadline: the advert only moves a deadline, and the machine loop reads it when that expires.
+	// atDeadline: the advert only moves a deadline, and the event loop reads it when that expires.
 	atDeadline urgency = iota
-	// soon: the machine loop has just seen the same advert, as happens in a bridge loop. It is woken within duplicateGap.
+	// soon: the event loop has just seen the same advert, as happens in a bridge loop. It is woken within duplicateGap.
 	soon
 	immediately
 )
@@ -35,7 +35,7 @@ func urgencyOf(advert election.Advert, now time.Duration, previous receivedAdver
 	return immediately
 }
 
-// wakeups decides when the receiver wakes the machine loop. The zero value is ready.
+// wakeups decides when the receiver wakes the event loop. The zero value is ready.
 type wakeups struct {
 	pending urgency
 	// next is the earliest time of a wakeup for duplicates.

@@ -48,10 +48,10 @@ func TestWakeups_DuplicatesDoNotDelayOtherAdverts(t *testing.T) {
 }
 
 // floodedActive returns an active router's threads, and a function that delivers the same losing advert to them.
-func floodedActive(t *testing.T) (l *machineLoop, r *receiver, deliver func()) {
+func floodedActive(t *testing.T) (l *eventLoop, r *receiver, deliver func()) {
 	t.Helper()
 	const interval = 40 * time.Second
-	l, r, peer := hearingLoop(t, interval, time.Hour)
+	l, r, peer := loopWithReceiver(t, interval, time.Hour)
 	datagram := datagramFrom(addr("192.0.2.12"), packet.Packet{
 		Version: packet.Version3, VirtualRouterID: 1, Priority: 1, Interval: interval, Addresses: l.routers[0].addresses,
 	})
@@ -59,7 +59,7 @@ func floodedActive(t *testing.T) (l *machineLoop, r *receiver, deliver func()) {
 		if err := peer.Send(datagram); err != nil {
 			t.Fatal(err)
 		}
-		r.readPorts(everybody)
+		r.readPorts(allReadable)
 	}
 }
 
@@ -101,9 +101,9 @@ func TestReceiver_DeliversTheLastDuplicate(t *testing.T) {
 		r.readPorts(r.Readable)
 	}
 	if !watchdog.Stop() || !woken(t, l) {
-		t.Fatal("the receiver did not wake the machine loop by itself")
+		t.Fatal("the receiver did not wake the event loop by itself")
 	}
 	if l.runOnce(); len(l.adverts) != 1 {
-		t.Errorf("the machine loop got %d adverts, want 1", len(l.adverts))
+		t.Errorf("the event loop got %d adverts, want 1", len(l.adverts))
 	}
 }

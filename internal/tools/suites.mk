@@ -126,7 +126,7 @@ test-tools: testrun terraform tofu
 build-variants: ## test agent/internal/rawsys as a debugger builds it, and its portable implementation
 	@$(GO) test -vet=off -gcflags='all=-N -l -dwarf=false' ./agent/internal/rawsys
 	@$(GO) test -vet=off -tags=portable ./agent/internal/rawsys ./agent/internal/nlbatch
-	@$(GO) test -vet=off -tags=portable -run '^TestMachineLoop' ./agent/vrrp
+	@$(GO) test -vet=off -tags=portable -run '^TestEventLoop' ./agent/vrrp
 
 .PHONY: testacc testacc-long
 testacc: acc-tools ## run the provider's short acceptance tests; RACE=-race, LVS_ALL_CASES=1 runs all on real Terraform

@@ -47,10 +47,10 @@ func hasOutside(t *testing.T, d *director) bool {
 	return strings.Contains(out, outside)
 }
 
-func TestWire_31_83_AddressOnAnotherInterfaceGoesWithTheRole(t *testing.T) {
+func TestWire_31_83_AddressOnAnotherInterfaceFollowsTheVRRPState(t *testing.T) {
 	t.Parallel()
 	n, public := lab.Start(t), lab.Start(t)
-	wire, there := startCapture(t, n), startCapture(t, public)
+	wire, publicWire := startCapture(t, n), startCapture(t, public)
 	d1 := startOutside(t, n, public, "d1", "192.0.2.11/24")
 	d2 := startOutside(t, n, public, "d2", "192.0.2.12/24")
 	v := withOutside(instance(150), netip.MustParsePrefix(outside))
@@ -66,7 +66,7 @@ func TestWire_31_83_AddressOnAnotherInterfaceGoesWithTheRole(t *testing.T) {
 		})
 	}
 	elected(d1, d2)
-	there.await(t, "gratuitous ARP", 0, garp(arpRequest, "198.51.100.1"))
+	publicWire.await(t, "gratuitous ARP", 0, garp(arpRequest, "198.51.100.1"))
 	if seen := wire.since(0, garp(arpRequest, "198.51.100.1")); len(seen) > 0 {
 		t.Errorf("it was announced where it is not: %x", seen)
 	}
@@ -75,7 +75,7 @@ func TestWire_31_83_AddressOnAnotherInterfaceGoesWithTheRole(t *testing.T) {
 		t.Errorf("addresses in the adverts:\n%s", diff)
 	}
 
-	// Without the interface nobody reaches the address.
+	// Without the interface the address is unreachable.
 	output(t, d1.host, "ip", "link", "set", "eth2", "down")
 	lab.Eventually(t, "d1 is in fault", func() bool { return d1.is(spec.InstanceFault) && d2.is(spec.InstanceActive) && hasOutside(t, d2) })
 	if diff := cmp.Diff("interface eth2 is down: the address "+outside+" is configured on it", d1.status().Reason); diff != "" {
@@ -110,7 +110,7 @@ func TestWire_31_83_AddressOnAnotherInterfaceGoesWithTheRole(t *testing.T) {
 	d1.set(web(lower))
 	elected(d2, d1)
 
-	// A backup takes it off, and an active router puts it back.
+	// A backup removes it, and an active router restores it.
 	output(t, d1.host, "ip", "address", "add", outside, "dev", "eth2")
 	output(t, d2.host, "ip", "address", "delete", outside, "dev", "eth2")
 	lab.Eventually(t, "both are counted", func() bool {
@@ -146,10 +146,10 @@ func TestKeepalived_77_83_HasAddressesOnAnotherInterfaceToo(t *testing.T) {
 	p := startPinging(t, client, address.Addr())
 	lab.Eventually(t, "it answers", func() bool { return p.count() > 0 })
 
-	first := p.asked.Load()
+	first := p.requests.Load()
 	k := i.keepalived(t, peer, 200)
 	lab.Eventually(t, "keepalived has the addresses", theirs)
-	last := p.asked.Load()
+	last := p.requests.Load()
 	lab.Eventually(t, "keepalived answers", func() bool { return p.has(last) })
 	if lost := p.lost(first, last); len(lost) > 0 {
 		t.Errorf("of %d requests %d had no answer", last-first, len(lost))
@@ -202,8 +202,8 @@ func TestWire_83_InterfaceThatMayBeDownHasToExist(t *testing.T) {
 				t.Helper()
 				lab.Eventually(t, active.host.Name()+" has the addresses", func() bool {
 					here, err := active.host.Has(address.Addr())
-					there, bad := backup.host.Has(address.Addr())
-					return here && !there && err == nil && bad == nil && active.is(spec.InstanceActive)
+					publicWire, bad := backup.host.Has(address.Addr())
+					return here && !publicWire && err == nil && bad == nil && active.is(spec.InstanceActive)
 				})
 			}
 			d1.set(web(v))
@@ -267,12 +267,12 @@ func TestWire_56_58_83_ClientsOnAnotherInterfaceLoseNothingInAFailover(t *testin
 
 			p := startPinging(t, client, all[len(all)-1].Addr())
 			lab.Eventually(t, "d1 answers", func() bool { return p.count() > 0 })
-			first := p.asked.Load()
-			if a := d1.ask(request{Failover: "web"}); a.Error != "" {
+			first := p.requests.Load()
+			if a := d1.call(request{Failover: "web"}); a.Error != "" {
 				t.Fatal(a.Error)
 			}
 			in(d2, spec.InstanceActive)
-			after := p.asked.Load()
+			after := p.requests.Load()
 			lab.Eventually(t, "d2 answers", func() bool { return p.has(after) })
 			if lost := p.lost(first, after); len(lost) > 0 {
 				t.Errorf("of %d requests %d had no answer", after-first, len(lost))
@@ -283,17 +283,17 @@ func TestWire_56_58_83_ClientsOnAnotherInterfaceLoseNothingInAFailover(t *testin
 
 // pinger sends numbered echo requests, up to a thousand a second.
 type pinger struct {
-	asked atomic.Uint32 // the number of the last request
+	requests atomic.Uint32 // the number of the last request
 
 	mu      sync.Mutex
-	answers map[uint32]bool
+	replies map[uint32]bool
 }
 
 func startPinging(t *testing.T, from *lab.Host, to netip.Addr) *pinger {
 	t.Helper()
-	network, request, answer := "ip4:icmp", byte(8), byte(0)
+	network, request, reply := "ip4:icmp", byte(8), byte(0)
 	if to.Is6() {
-		network, request, answer = "ip6:ipv6-icmp", 128, 129
+		network, request, reply = "ip6:ipv6-icmp", 128, 129
 	}
 	var conn net.PacketConn
 	if err := from.Do(func() (err error) {
@@ -302,7 +302,7 @@ func startPinging(t *testing.T, from *lab.Host, to netip.Addr) *pinger {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	p := &pinger{answers: map[uint32]bool{}}
+	p := &pinger{replies: map[uint32]bool{}}
 	t.Cleanup(func() { _ = conn.Close() })
 	go func() {
 		var message [64]byte
@@ -311,22 +311,22 @@ func startPinging(t *testing.T, from *lab.Host, to netip.Addr) *pinger {
 			if err != nil {
 				return
 			}
-			if n >= 8 && message[0] == answer {
+			if n >= 8 && message[0] == reply {
 				p.mu.Lock()
-				p.answers[binary.BigEndian.Uint32(message[4:])] = true
+				p.replies[binary.BigEndian.Uint32(message[4:])] = true
 				p.mu.Unlock()
 			}
 		}
 	}()
 	go func() {
 		for t.Context().Err() == nil {
-			number := p.asked.Add(1)
+			number := p.requests.Add(1)
 			message := binary.BigEndian.AppendUint32([]byte{request, 0, 0, 0}, number)
-			if to.Is4() { // the kernel fills in the checksum of IPv6 alone
+			if to.Is4() { // the kernel fills in the checksum only for IPv6
 				sum := uint32(request)<<8 + number>>16 + number&0xffff
 				binary.BigEndian.PutUint16(message[2:], ^uint16(sum+sum>>16))
 			}
-			_, _ = conn.WriteTo(message, &net.IPAddr{IP: to.AsSlice()}) // one that is not sent has no answer
+			_, _ = conn.WriteTo(message, &net.IPAddr{IP: to.AsSlice()}) // an unsent request counts as lost
 			time.Sleep(time.Millisecond)
 		}
 	}()
@@ -336,16 +336,16 @@ func startPinging(t *testing.T, from *lab.Host, to netip.Addr) *pinger {
 func (p *pinger) count() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.answers)
+	return len(p.replies)
 }
 
 func (p *pinger) has(number uint32) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.answers[number]
+	return p.replies[number]
 }
 
-// lost returns the requests from one to another, both inclusive, that nobody has answered.
+// lost returns the requests in an inclusive range that got no reply.
 func (p *pinger) lost(from, to uint32) (all []uint32) {
 	for number := from; number <= to; number++ {
 		if !p.has(number) {

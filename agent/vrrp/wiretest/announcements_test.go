@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Neighbours use the last announcement.
+// Neighbors use the last announcement.
 func TestWire_56_StopsAnnouncingWhenItHandsOver(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
@@ -25,14 +25,14 @@ func TestWire_56_StopsAnnouncingWhenItHandsOver(t *testing.T) {
 	own := func(f frame) bool { return f.from() == mac && garp(arpRequest, "192.0.2.100")(f) }
 	mark := wire.mark()
 	lab.Eventually(t, "d1 announces the address again and again", func() bool { return len(wire.since(mark, own)) > 3 })
-	if a := d1.ask(request{Failover: "web"}); a.Error != "" {
+	if a := d1.call(request{Failover: "web"}); a.Error != "" {
 		t.Fatal(a.Error)
 	}
 	wire.awaitGARP(t, d2.host, mark, "192.0.2.100")
-	said := false
+	resigned := false
 	after := wire.since(mark, func(f frame) bool {
-		said = said || advertFrom("192.0.2.11", priorityZero)(f)
-		return said && own(f)
+		resigned = resigned || advertFrom("192.0.2.11", priorityZero)(f)
+		return resigned && own(f)
 	})
 	if len(after) > 1 { // one may have been sent at the same time
 		t.Errorf("d1 announced the address %d times after it had said that it stops", len(after))

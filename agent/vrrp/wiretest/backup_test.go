@@ -9,14 +9,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-func TestWire_44_45_ABackupNeitherAnswersForTheAddressNorTakesItsPackets(t *testing.T) {
+func TestWire_44_45_ABackupNeitherRepliesForTheAddressNorTakesItsPackets(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	d1, d2 := pair(t, n)
 	client := n.Host(t, "client", "192.0.2.20/24")
-	asks := func() string {
+	arping := func() string {
 		t.Helper()
-		// arping fails without an answer, and prints who has answered.
+		// arping fails without a reply, and prints the sender of each one.
 		out, _ := client.Output(t.Context(), "busybox", "arping", "-c", "3", "-w", "5", "-I", "eth0", "192.0.2.100")
 		return strings.ToLower(out)
 	}
@@ -28,20 +28,20 @@ func TestWire_44_45_ABackupNeitherAnswersForTheAddressNorTakesItsPackets(t *test
 		}
 		return strings.Contains(out, "local ")
 	}
-	answers := asks()
-	if active := hardwareAddress(t, d1.host).String(); !strings.Contains(answers, active) {
-		t.Errorf("the active router (%s) does not answer:\n%s", active, answers)
+	replies := arping()
+	if active := hardwareAddress(t, d1.host).String(); !strings.Contains(replies, active) {
+		t.Errorf("the active router (%s) does not answer:\n%s", active, replies)
 	}
-	if backup := hardwareAddress(t, d2.host).String(); strings.Contains(answers, backup) {
-		t.Errorf("the backup (%s) answers:\n%s", backup, answers)
+	if backup := hardwareAddress(t, d2.host).String(); strings.Contains(replies, backup) {
+		t.Errorf("the backup (%s) answers:\n%s", backup, replies)
 	}
 	if !local(d1) || local(d2) {
 		t.Errorf("the address is local on d1: %t, on d2: %t", local(d1), local(d2))
 	}
 }
 
-// Only the active router answers neighbour solicitations.
-func TestWire_44_ABackupAnswersNoNeighborSolicitation(t *testing.T) {
+// Only the active router replies to neighbor solicitations.
+func TestWire_44_ABackupIgnoresNeighborSolicitations(t *testing.T) {
 	t.Parallel()
 	for name, start := range map[string]func(*testing.T, *lab.Network) (active, backup *director){
 		"on the interface": func(t *testing.T, n *lab.Network) (active, backup *director) { return pairOf(t, n, inIPv6) },
@@ -56,22 +56,22 @@ func TestWire_44_ABackupAnswersNoNeighborSolicitation(t *testing.T) {
 			client := n.Host(t, "client", "2001:db8::20/64")
 			seen := startCaptureOn(t, client)
 			_, d2 := start(t, n)
-			answers := func() []frame {
+			replies := func() []frame {
 				return seen.since(0, func(f frame) bool {
 					_, message, _ := f.icmp6(neighborAdvertisement)
 					const solicited = 0x40 // RFC 4861 §4.4
 					return announced("2001:db8::100")(f) && message[4]&solicited != 0
 				})
 			}
-			for asked := 1; asked <= 3; asked++ {
+			for requests := 1; requests <= 3; requests++ {
 				lab.Eventually(t, "somebody has answered", func() bool {
-					// The client may learn the address from another message, and then asks for nothing.
+					// The client may learn the address from another message, and then sends no solicitation.
 					output(t, client, "ip", "neigh", "flush", "dev", "eth0")
 					output(t, client, "busybox", "ping", "-c", "1", "-W", "10", "2001:db8::100")
-					return len(answers()) >= asked
+					return len(replies()) >= requests
 				})
 			}
-			for _, f := range answers() {
+			for _, f := range replies() {
 				if backup := hardwareAddress(t, d2.host).String(); f.from() == backup {
 					t.Errorf("the backup (%s) answers: %x", backup, f)
 				}
@@ -85,7 +85,7 @@ func TestWire_74_BecomesABackupAfterTheProcessWasStopped(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		stopped func(d1, d2 *director) *director
-		active  func(d1, d2 *director) *director // afterwards
+		active  func(d1, d2 *director) *director // afterward
 	}{
 		"active": {first, second},
 		"backup": {second, first},
@@ -96,7 +96,7 @@ func TestWire_74_BecomesABackupAfterTheProcessWasStopped(t *testing.T) {
 			wire := startCapture(t, n)
 			d1, d2 := pair(t, n)
 			v := instance(150)
-			v.Preempt = false // otherwise it would rightly take its role back
+			v.Preempt = false // otherwise it would rightly preempt
 			d1.set(web(v))
 			stopped, active := tt.stopped(d1, d2), tt.active(d1, d2)
 			became := stopped.status().BecameActive
@@ -122,10 +122,10 @@ func TestWire_74_BecomesABackupAfterTheProcessWasStopped(t *testing.T) {
 			if n := len(wire.since(mark, resigns)); (n > 0) != (stopped == d1) {
 				t.Errorf("%d adverts have priority 0, which only the formerly active router sends", n)
 			}
-			said := func(f frame) bool {
+			claimsVIP := func(f frame) bool {
 				return own(f) && (isAdvert(f) && !resigns(f) || garp(arpRequest, "192.0.2.100")(f) || garp(arpReply, "192.0.2.100")(f))
 			}
-			if all := wire.since(mark, said); len(all) > 0 {
+			if all := wire.since(mark, claimsVIP); len(all) > 0 {
 				t.Errorf("it came back as if it were active: %x", all)
 			}
 			if got := stopped.status(); got.BecameActive != became {

@@ -41,7 +41,7 @@ func startDirector(t *testing.T, host *lab.Host) *director {
 	return d
 }
 
-// start starts the process, perhaps again. Its folder remains.
+// start starts the process, perhaps again. Its directory remains.
 func (d *director) start() {
 	d.t.Helper()
 	self, err := os.Executable()
@@ -65,7 +65,7 @@ func (d *director) start() {
 	d.in, d.out = in, json.NewDecoder(out)
 }
 
-func (d *director) ask(q request) response {
+func (d *director) call(q request) response {
 	d.t.Helper()
 	var a response
 	line, err := spec.EncodeWithSecrets(q)
@@ -84,7 +84,7 @@ func (d *director) ask(q request) response {
 // set replaces the director's instances.
 func (d *director) set(instances map[string]spec.VRRPInstance) {
 	d.t.Helper()
-	if a := d.ask(request{Instances: instances}); a.Error != "" {
+	if a := d.call(request{Instances: instances}); a.Error != "" {
 		d.t.Fatalf("%s: %s", d.host.Name(), a.Error)
 	}
 }
@@ -92,7 +92,7 @@ func (d *director) set(instances map[string]spec.VRRPInstance) {
 // status returns the status of the instance web.
 func (d *director) status() spec.VRRPInstanceStatus {
 	d.t.Helper()
-	return d.ask(request{}).Status["web"]
+	return d.call(request{}).Status["web"]
 }
 
 // kill sends SIGKILL.
@@ -117,7 +117,7 @@ func (d *director) stop() {
 
 const (
 	virtual = "192.0.2.100/24"
-	// interval is short to save time, and long enough for a busy machine.
+	// interval is short to save time, and long enough for a busy host.
 	interval = 100 * time.Millisecond
 )
 
@@ -133,7 +133,7 @@ func instance(priority int) spec.VRRPInstance {
 // announceOnce lets an instance announce its addresses at a takeover, and not again because announcements may get lost.
 func announceOnce(v *spec.VRRPInstance) { v.GARP.Repeat = 0 }
 
-// steady is an instance with a long interval: it keeps its role on a busy machine.
+// steady is an instance with a long interval: it keeps its state on a busy host.
 func steady(priority int) spec.VRRPInstance {
 	v := instance(priority)
 	v.AdvertisementInterval = spec.Duration(time.Second)

@@ -11,7 +11,7 @@ func TestWire_56_FailoverLosesNoPacketsAndLasts(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	d1, d2 := pair(t, n)
-	a := d1.ask(request{Failover: "web"})
+	a := d1.call(request{Failover: "web"})
 	// When the call returns, the other director has the address, and this one does not.
 	if got := a.Status["web"]; a.Error != "" || got.State != spec.InstanceBackup || !got.Failover ||
 		got.ActiveRouter != "192.0.2.12" {
@@ -21,12 +21,12 @@ func TestWire_56_FailoverLosesNoPacketsAndLasts(t *testing.T) {
 		t.Error("d1 has the address still")
 	}
 	roles(t, d2, d1)
-	heard := d1.status().AdvertsReceived
-	lab.Eventually(t, "d1 heard enough adverts to take over", func() bool { return d1.status().AdvertsReceived > heard+8 })
+	received := d1.status().AdvertsReceived
+	lab.Eventually(t, "d1 heard enough adverts to take over", func() bool { return d1.status().AdvertsReceived > received+8 })
 	roles(t, d2, d1)
 	d2.kill()
 	lab.Eventually(t, "d1 replaces d2", func() bool { return d1.is(spec.InstanceActive) })
-	if a := d1.ask(
+	if a := d1.call(
 		request{Failover: "web"},
 	); a.Error != "no router took over" || a.Status["web"].State != spec.InstanceActive ||
 		!carries(t, d1.host, virtual) {
@@ -47,7 +47,7 @@ func TestKeepalived_77_AFailoverGoesToKeepalivedAndComesBack(t *testing.T) {
 	awaitLog(t, k, "Entering BACKUP STATE")
 	var a response
 	lab.Eventually(t, "keepalived takes over, which a busy machine may hold up for too long", func() bool {
-		a = d.ask(request{Failover: "web"})
+		a = d.call(request{Failover: "web"})
 		return a.Error == ""
 	})
 	if got := a.Status["web"]; got.State != spec.InstanceBackup || got.ActiveRouter != "192.0.2.12" {

@@ -120,7 +120,7 @@ func TestWire_78_TwoOwnersAreLoggedAndReported(t *testing.T) {
 	}
 }
 
-// Neighbours know the interface's MAC for the addresses, so a new MAC has to be announced at once.
+// Neighbors know the interface's MAC for the addresses, so a new MAC has to be announced immediately.
 func TestWire_78_AnotherMACOfTheInterfaceIsAnnounced(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -155,9 +155,9 @@ func TestWire_78_AnotherMACOfTheInterfaceIsAnnounced(t *testing.T) {
 	}
 }
 
-// A network manager removes the machine's addresses and adds them again when it is restarted. systemd-networkd does so
-// at each upgrade of systemd.
-func TestWire_KeepsTheRoleWhileItsOwnAddressIsBrieflyMissing(t *testing.T) {
+// A network manager removes the host's addresses and adds them again when it is restarted. systemd-networkd does so at each
+// upgrade of systemd.
+func TestWire_StaysActiveWhileItsOwnAddressIsBrieflyMissing(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		family func(*spec.VRRPInstance)
@@ -237,7 +237,7 @@ func (d *director) rename(from, to string) {
 	}
 }
 
-func TestWire_BackupRemovesAddressesThatSomebodyAdded(t *testing.T) {
+func TestWire_BackupRemovesStrayAddresses(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		change func(*spec.VRRPInstance)

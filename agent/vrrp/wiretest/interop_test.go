@@ -23,8 +23,8 @@ type interop struct {
 	theirs, addresses string
 	// shows is the virtual address to look for on the hosts.
 	shows string
-	// oddity is the mismatch that the director counts for keepalived's adverts.
-	oddity string
+	// mismatch is the mismatch that the director counts for keepalived's adverts.
+	mismatch string
 }
 
 const (
@@ -156,7 +156,7 @@ func TestInterop_77_EitherSideIsActive(t *testing.T) {
 				"the director hears keepalived",
 				func() bool { return d.status().AdvertsReceived > received+2 },
 			)
-			if got := d.status(); len(got.Drops) > 0 || (i.oddity != "") != (got.Oddities[i.oddity] > 0) ||
+			if got := d.status(); len(got.Drops) > 0 || (i.mismatch != "") != (got.Oddities[i.mismatch] > 0) ||
 				len(got.Oddities) > 1 {
 				t.Errorf("drops %v, oddities %v", got.Drops, got.Oddities)
 			}

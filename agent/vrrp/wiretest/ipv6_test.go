@@ -35,8 +35,8 @@ func (f frame) icmp6(kind byte) (header, message []byte, ok bool) {
 	return header, message, next == unix.IPPROTO_ICMPV6 && len(message) > 0 && message[0] == kind
 }
 
-// listener matches a report with a record of this type for the VRRP group. To join, it changes to excluding nobody; to
-// leave, to including nobody.
+// listener matches a report with a record of this type for the VRRP group. A join is an EXCLUDE record without sources, and
+// a leave an INCLUDE record without sources.
 func listener(recordType byte) func(frame) bool {
 	group := netip.MustParseAddr("ff02::12").As16()
 	return func(f frame) bool {
@@ -54,7 +54,7 @@ func announced(address string) func(frame) bool {
 	}
 }
 
-func TestWire_26_34_43_IPv6IsJoinedSentAndAnnouncedAsTheRFCSays(t *testing.T) {
+func TestWire_26_34_43_IPv6IsJoinedSentAndAnnouncedPerTheRFC(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	wire := startCapture(t, n)
@@ -99,7 +99,7 @@ func TestWire_26_34_43_IPv6IsJoinedSentAndAnnouncedAsTheRFCSays(t *testing.T) {
 			t.Errorf("announced by %s, want %s", from, source)
 		}
 	}
-	// Row 81: usable at once, and never the source of the machine's own connections.
+	// Row 81: usable immediately, and never the source of the host's own connections.
 	shown, err := d.host.Output(t.Context(), "ip", "-6", "address", "show", "dev", "eth0", "to", "2001:db8::100")
 	if err != nil || strings.Contains(shown, "tentative") || !strings.Contains(shown, "deprecated") {
 		t.Errorf("%v: %s", err, shown)
@@ -136,7 +136,7 @@ func TestWire_12_OneIDInBothFamilies(t *testing.T) {
 			carries(t, d2.host, six)
 	})
 	for _, d := range []*director{d1, d2} {
-		for name, status := range d.ask(request{}).Status {
+		for name, status := range d.call(request{}).Status {
 			if len(status.Drops) > 0 || len(status.Oddities) > 0 {
 				t.Errorf("%s: %s: %+v", d.host.Name(), name, status)
 			}

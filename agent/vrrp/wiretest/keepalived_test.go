@@ -55,9 +55,8 @@ func TestKeepalived_77_HigherPriorityIsActive(t *testing.T) {
 	k := startKeepalived(t, peer, 200)
 	awaitLog(t, k, "Entering MASTER STATE")
 	v := instance(100)
-	// On a busy machine keepalived may be so late that this director takes over. keepalived must be able to come back
-	// then. It drops these adverts because of their checksum, and if they came as often as its own, it would send none
-	// (see below).
+	// On a busy host keepalived may be so late that this director takes over. keepalived must be able to come back then. It
+	// drops these adverts because of their checksum, and if they came as often as its own, it would send none (see below).
 	v.AdvertisementInterval = spec.Duration(10 * interval)
 	d.set(web(v))
 	followed := func() bool {
@@ -89,11 +88,10 @@ func TestKeepalived_77_HigherPriorityIsActive(t *testing.T) {
 	}
 }
 
-// keepalived 2.2.7 expects IPv4 checksums with a pseudo-header, and drops adverts without one (RFC 9568 §5.2.8).
-// Beside a director of higher priority it then becomes master itself. Each dropped advert also postpones keepalived's
-// next one, so it sends none if the director sends as often. That is why an instance can be configured to send either
-// checksum.
-func TestKeepalived_32_RefusesRFC9568Checksums(t *testing.T) {
+// keepalived 2.2.7 expects IPv4 checksums with a pseudo-header, and drops adverts without one (RFC 9568 §5.2.8). Paired
+// with a director of higher priority it then becomes master itself. Each dropped advert also postpones keepalived's next
+// one, so it sends none if the director sends as often. That is why an instance can be configured to send either checksum.
+func TestKeepalived_32_RejectsRFC9568Checksums(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	wire := startCapture(t, n)

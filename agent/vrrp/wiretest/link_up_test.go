@@ -9,8 +9,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A switch port that has just got its cable forwards nothing for a while. A router there hears nobody, and is no active
-// router for that.
+// A switch port that has just come up forwards nothing for a while. A router behind it receives no adverts, but must not
+// become active for that reason.
 func TestWire_WaitsUntilTheSwitchForwards(t *testing.T) {
 	t.Parallel()
 	for name, family := range map[string]func(*spec.VRRPInstance){"IPv4": inIPv4, "IPv6": inIPv6} {
@@ -40,7 +40,7 @@ func TestWire_WaitsUntilTheSwitchForwards(t *testing.T) {
 	}
 }
 
-func TestWire_IsActiveWhereNobodyElseIsHeard(t *testing.T) {
+func TestWire_IsActiveOnASilentNetwork(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	d := startDirector(t, n.Host(t, "d1", "192.0.2.11/24"))
@@ -54,6 +54,6 @@ func TestWire_IsActiveWhereNobodyElseIsHeard(t *testing.T) {
 		t.Fatal(err)
 	}
 	lab.Eventually(t, "it waits", func() bool { return strings.Contains(d.status().Reason, "receives no traffic from other hosts") })
-	n.Host(t, "client", "192.0.2.1/24") // which looks for others with its address, as each machine does
+	n.Host(t, "client", "192.0.2.1/24") // its duplicate address detection provides a frame
 	lab.Eventually(t, "a client was heard", func() bool { return d.is(spec.InstanceActive) })
 }

@@ -67,18 +67,18 @@ func TestPriorityDropMovesTheVIPOnceWithOtherRouters(t *testing.T) {
 				lab.Eventually(t, "the director is "+string(state), func() bool { return d.is(state) })
 				mark := wire.mark()
 				lab.Eventually(t, active+" stays active", func() bool { return len(wire.since(mark, advertFrom(active, anyAdvert))) > 4 })
-				if got := len(wire.since(mark, advertFrom(backup, anyAdvert))); got > 1 { // one may have been under way
+				if got := len(wire.since(mark, advertFrom(backup, anyAdvert))); got > 1 { // one may have been in flight
 					t.Errorf("%s sent %d adverts while %s was active", backup, got, active)
 				}
 			}
 			v := steady(150)
 			v.TrackScripts, v.ChecksumCompatibility = map[string]spec.Track{"proxy": {Weight: -60}}, spec.ChecksumRFC5798
-			d.ask(request{Verdicts: map[string]bool{"proxy": true}})
+			d.call(request{Verdicts: map[string]bool{"proxy": true}})
 			d.set(web(v))
 			setPriority := start(t, n.Host(t, "peer", theirs+"/24"))
 			wantActive(ours, theirs, spec.InstanceActive)
 
-			d.ask(request{Verdicts: map[string]bool{"proxy": false}})
+			d.call(request{Verdicts: map[string]bool{"proxy": false}})
 			wantActive(theirs, ours, spec.InstanceBackup)
 
 			mark := wire.mark()

@@ -20,7 +20,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// directorVariable names the folder for a director's timestamps and ledgers.
+// directorVariable names the directory for a director's timestamps and ledgers.
 const directorVariable = "LVS_WIRETEST_DIRECTOR"
 
 // request is sent by a test to a director, as one line on its standard input.
@@ -33,7 +33,7 @@ type request struct {
 	Failover string `json:"failover,omitzero"`
 }
 
-// response is the answer to a request.
+// response is a director's reply to a request.
 type response struct {
 	Status map[string]spec.VRRPInstanceStatus `json:"status"`
 	Error  string                             `json:"error,omitempty"`
@@ -89,12 +89,12 @@ func direct(ctx context.Context, dir string) (err error) {
 			}
 		},
 	})
-	go obey(engine, known)
+	go serveRequests(engine, known)
 	return engine.Run(ctx)
 }
 
-// obey handles requests.
-func obey(engine *vrrp.Engine, known *verdicts) {
+// serveRequests handles requests.
+func serveRequests(engine *vrrp.Engine, known *verdicts) {
 	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
 		var q request

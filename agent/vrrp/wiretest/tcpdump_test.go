@@ -14,9 +14,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 )
 
-// tcpdump is an independent implementation. It shows the adverts as they were meant. Its only complaint is about the
-// checksum of RFC 9568, which it does not know. It does notice a flipped bit in the same adverts.
-func TestTcpdump_33_ReadsWhatWasMeant(t *testing.T) {
+// tcpdump is an independent implementation. It decodes the adverts as intended. Its only complaint is about the checksum of
+// RFC 9568, which it does not know. It does notice a flipped bit in the same adverts.
+func TestTcpdump_33_DecodesAdvertsAsIntended(t *testing.T) {
 	t.Parallel()
 	four := []netip.Addr{netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("192.0.2.7")}
 	six := []netip.Addr{netip.MustParseAddr("fe80::51"), netip.MustParseAddr("2001:db8::100")}
@@ -133,6 +133,6 @@ func tcpdump(t *testing.T, source netip.Addr, datagram []byte) string {
 	if err != nil {
 		t.Fatalf("tcpdump: %v: %s", err, stderr.Bytes())
 	}
-	_, said, _ := strings.Cut(strings.TrimSpace(string(out)), source.String()+" > ")
-	return source.String() + " > " + said
+	_, decoded, _ := strings.Cut(strings.TrimSpace(string(out)), source.String()+" > ")
+	return source.String() + " > " + decoded
 }

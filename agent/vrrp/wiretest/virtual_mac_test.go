@@ -150,23 +150,23 @@ func TestWire_27_28_AdvertsComeFromTheVirtualMAC(t *testing.T) {
 	}
 }
 
-func TestWire_42_63_ARPAnswersContainOnlyTheVirtualMAC(t *testing.T) {
+func TestWire_42_63_ARPRepliesContainOnlyTheVirtualMAC(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	wire := startCapture(t, n)
 	client := n.Host(t, "client", "192.0.2.20/24")
 	d1, d2, _ := macPair(t, n, inIPv4)
-	asks := func() string {
+	arping := func() string {
 		t.Helper()
 		out, _ := client.Output(t.Context(), "busybox", "arping", "-c", "3", "-w", "5", "-I", "eth0", "192.0.2.100")
 		return strings.ToLower(out)
 	}
 	check := func() {
 		t.Helper()
-		answers := asks()
-		if !strings.Contains(answers, virtualMAC) || strings.Contains(answers, hardwareAddress(t, d1.host).String()) ||
-			strings.Contains(answers, hardwareAddress(t, d2.host).String()) {
-			t.Errorf("answered was:\n%s", answers)
+		replies := arping()
+		if !strings.Contains(replies, virtualMAC) || strings.Contains(replies, hardwareAddress(t, d1.host).String()) ||
+			strings.Contains(replies, hardwareAddress(t, d2.host).String()) {
+			t.Errorf("answered was:\n%s", replies)
 		}
 	}
 	check()
@@ -176,7 +176,7 @@ func TestWire_42_63_ARPAnswersContainOnlyTheVirtualMAC(t *testing.T) {
 	d1.kill()
 	has(t, d2, spec.InstanceActive)
 	lab.Eventually(t, "the address is on d2", func() bool { return local(t, d2.host, "192.0.2.100") })
-	output(t, d1.host, "ip", "link", "set", "eth0", "down") // a killed director's machine would still answer
+	output(t, d1.host, "ip", "link", "set", "eth0", "down") // a killed director's host would still respond
 	check()
 	isFor := func(f frame) bool {
 		return len(f) >= 42 && f.etherType() == unix.ETH_P_ARP &&
@@ -192,7 +192,7 @@ func TestWire_42_63_ARPAnswersContainOnlyTheVirtualMAC(t *testing.T) {
 	}
 }
 
-func TestWire_42_64_69_NeighboursLearnTheVirtualMACOfIPv6Addresses(t *testing.T) {
+func TestWire_42_64_69_NeighborsLearnTheVirtualMACOfIPv6Addresses(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	wire := startCapture(t, n)
@@ -437,12 +437,12 @@ func TestWire_81_IPv6AddressesSurviveChangesOfRole(t *testing.T) {
 	}
 }
 
-// handOver makes one director hand over to the other, with several attempts on a busy machine.
+// handOver makes one director hand over to the other, with several attempts on a busy host.
 func handOver(t *testing.T, from, to *director) {
 	t.Helper()
 	lab.Eventually(t, from.host.Name()+" has handed over", func() bool {
 		if from.status().State == spec.InstanceActive {
-			from.ask(request{Failover: "web"})
+			from.call(request{Failover: "web"})
 		}
 		return from.status().State == spec.InstanceBackup && to.status().State == spec.InstanceActive
 	})
@@ -477,7 +477,7 @@ func TestWire_82_RemovesStaleAddressesBeforeReceivingAdverts(t *testing.T) {
 	}
 }
 
-func TestWire_VirtualMACCanBeChangedWithoutLosingTheRole(t *testing.T) {
+func TestWire_VirtualMACCanBeChangedWithoutAFailover(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	d1, d2 := pair(t, n)
@@ -500,18 +500,18 @@ func TestWire_VirtualMACCanBeChangedWithoutLosingTheRole(t *testing.T) {
 	}
 }
 
-func refusing(v *spec.VRRPInstance) { v.AcceptMode = false }
+func withoutAcceptMode(v *spec.VRRPInstance) { v.AcceptMode = false }
 
-func TestWire_65_66_WithoutAcceptModeOnlyNeighbourDiscoveryIsAccepted(t *testing.T) {
+func TestWire_65_66_WithoutAcceptModeOnlyNeighborDiscoveryIsAccepted(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		change  func(*spec.VRRPInstance)
 		address string
 	}{
-		"IPv4":                  {refusing, "192.0.2.100"},
-		"IPv4 with virtual MAC": {all(refusing, func(v *spec.VRRPInstance) { v.VirtualMAC = true }), "192.0.2.100"},
-		"IPv6":                  {all(inIPv6, refusing), "2001:db8::100"},
-		"IPv6 with virtual MAC": {all(inIPv6, refusing, func(v *spec.VRRPInstance) { v.VirtualMAC = true }), "2001:db8::100"},
+		"IPv4":                  {withoutAcceptMode, "192.0.2.100"},
+		"IPv4 with virtual MAC": {all(withoutAcceptMode, func(v *spec.VRRPInstance) { v.VirtualMAC = true }), "192.0.2.100"},
+		"IPv6":                  {all(inIPv6, withoutAcceptMode), "2001:db8::100"},
+		"IPv6 with virtual MAC": {all(inIPv6, withoutAcceptMode, func(v *spec.VRRPInstance) { v.VirtualMAC = true }), "2001:db8::100"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -533,7 +533,7 @@ func TestWire_65_66_WithoutAcceptModeOnlyNeighbourDiscoveryIsAccepted(t *testing
 			if got := output(t, client, "ip", "neigh", "show", tt.address); !strings.Contains(got, "lladdr") {
 				t.Errorf("nobody answered for the address: %q", got)
 			}
-			output(t, d.host, "busybox", "ping", "-c", "1", "-W", "5", tt.address) // the machine's own address answers
+			output(t, d.host, "busybox", "ping", "-c", "1", "-W", "5", tt.address) // the host's own address responds
 			v.AcceptMode = true
 			d.set(web(v))
 			if !pings() {

@@ -14,7 +14,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-func TestWire_26_34_AdvertsAndMembershipAreAsTheRFCSays(t *testing.T) {
+func TestWire_26_34_AdvertsAndMembershipMatchTheRFC(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	wire := startCapture(t, n)
@@ -73,7 +73,7 @@ func TestWire_47_AKilledRouterIsReplacedAndComesBack(t *testing.T) {
 	roles(t, d1, d2)
 }
 
-func TestWire_ExcludedAddressesAndRoutesGoWithTheRole(t *testing.T) {
+func TestWire_ExcludedAddressesAndRoutesFollowTheVRRPState(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	d := startDirector(t, n.Host(t, "d1", "192.0.2.11/24"))
@@ -172,7 +172,7 @@ func TestWire_ExcludedAddressesAndRoutesGoWithTheRole(t *testing.T) {
 		t.Error("a label costs the role")
 	}
 
-	// A killed director's addresses are removed at its next start if it is not active any more.
+	// A killed director's addresses are removed at its next start if it is not active anymore.
 	d.kill()
 	if n := has(all); n != 5 {
 		t.Errorf("%d are left by the crash, want 5", n)
@@ -184,14 +184,14 @@ func TestWire_ExcludedAddressesAndRoutesGoWithTheRole(t *testing.T) {
 	}
 }
 
-func TestWire_RestartWithinActiveDownIntervalKeepsTheRole(t *testing.T) {
+func TestWire_RestartWithinActiveDownIntervalStaysActive(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	d1, d2 := pair(t, n)
 	slow := instance(150)
 	slow.AdvertisementInterval = spec.Duration(10 * time.Second)
 	slow.TrackScripts = map[string]spec.Track{"gateway": {Weight: 0}}
-	d1.ask(request{Verdicts: map[string]bool{"gateway": true}})
+	d1.call(request{Verdicts: map[string]bool{"gateway": true}})
 	d1.set(web(slow))
 	lab.Eventually(t, "d2 has heard of the interval", func() bool { return d2.status().Oddities["interval"] > 0 })
 	d1.kill()
@@ -211,7 +211,7 @@ func TestWire_RestartWithinActiveDownIntervalKeepsTheRole(t *testing.T) {
 	if s := d1.status(); s.State == spec.InstanceActive {
 		t.Errorf("after a stop d1 is %s at once", s.State)
 	}
-	d1.ask(request{Verdicts: map[string]bool{"gateway": false}})
+	d1.call(request{Verdicts: map[string]bool{"gateway": false}})
 	lab.Eventually(t, "the first verdict counts", func() bool { return d1.is(spec.InstanceFault) })
 }
 
@@ -229,7 +229,7 @@ func TestWire_82_RemovesUnwantedAddressesAtStart(t *testing.T) {
 	}
 }
 
-func TestWire_RestoresARemovedAddressAndKeepsTheRole(t *testing.T) {
+func TestWire_RestoresARemovedAddressAndStaysActive(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	wire := startCapture(t, n)
@@ -281,17 +281,17 @@ func TestWire_72_TrackedScriptChangesTheActiveRouter(t *testing.T) {
 	v := instance(150)
 	v.TrackScripts = map[string]spec.Track{"gateway": {Weight: -60}}
 	d1.set(web(v))
-	d1.ask(request{Verdicts: map[string]bool{"gateway": false}})
+	d1.call(request{Verdicts: map[string]bool{"gateway": false}})
 	roles(t, d2, d1)
 	if got := d1.status().EffectivePriority; got != 90 {
 		t.Errorf("effective priority %d, want 90", got)
 	}
-	d1.ask(request{Verdicts: map[string]bool{"gateway": true}})
+	d1.call(request{Verdicts: map[string]bool{"gateway": true}})
 	roles(t, d1, d2)
 
 	v.TrackScripts = map[string]spec.Track{"gateway": {Weight: 0}}
 	d1.set(web(v))
-	d1.ask(request{Verdicts: map[string]bool{"gateway": false}})
+	d1.call(request{Verdicts: map[string]bool{"gateway": false}})
 	lab.Eventually(t, "d1 is in fault and d2 active", func() bool {
 		return d1.is(spec.InstanceFault) && d2.is(spec.InstanceActive)
 	})
@@ -434,8 +434,8 @@ func TestWire_58_AfterAPartitionTheActiveRouterAnnouncesEvenIfReceivedFirst(t *t
 	wire.awaitGARP(t, d1.host, mark, "192.0.2.100")
 }
 
-// Hooks of the other router may have moved what belongs to the role.
-func TestWire_AfterAPartitionTheActiveRouterTellsItsHooksOnceMore(t *testing.T) {
+// Hooks of the other router may have moved resources that belong to the active router.
+func TestWire_AfterAPartitionTheActiveRouterRerunsItsHooks(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	d1, d2 := pair(t, n)
@@ -558,7 +558,7 @@ func TestWire_18_RoutersWithoutAddressesElectOneOfThem(t *testing.T) {
 	d1.set(web(one))
 	elected(d1, d2)
 
-	// A router with an address does not take adverts without.
+	// A router with an address rejects adverts that list none.
 	two.VirtualAddresses = instance(100).VirtualAddresses
 	d2.set(web(two))
 	lab.Eventually(t, "both are active, and say why", func() bool {

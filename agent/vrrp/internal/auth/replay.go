@@ -53,7 +53,7 @@ func (h *History) Check(m Mark, now time.Time, window time.Duration) Verdict {
 		h.Restore(m)
 	} else {
 		last := Sequence(from.sequence.Load())
-		// An advert that is newer than one that has just arrived is no recording, whatever the clocks show.
+		// An advert that is newer than one that has just arrived cannot be a replay, whatever the clocks show.
 		continues := m.Sequence.after(last) && m.At-time.Duration(from.at.Load()) <= window
 		switch {
 		case m.Sequence == last:

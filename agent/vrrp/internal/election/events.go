@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// Event is something that happens to a Machine.
+// Event is an input of a Machine.
 type Event interface{ event() }
 
-// Startup makes the machine take part in the election (RFC 9568 §6.4.1). It also ends a fault.
+// Startup joins the election (RFC 9568 §6.4.1). It also clears a fault.
 type Startup struct{}
 
-// Resume is sent before the first Startup. It says that an earlier process was active until a moment ago, that the
-// addresses are still on the interface, and that the other routers do not miss its adverts yet.
+// Resume is sent before the first Startup. It reports that an earlier process was active until a moment ago, that the
+// addresses are still on the interface, and that the other routers have not timed out yet.
 type Resume struct{}
 
-// Shutdown leaves the election. An active router sends priority 0 and releases the addresses at once.
+// Shutdown leaves the election. An active router sends priority 0 and releases the addresses immediately.
 type Shutdown struct{}
 
 // GracefulShutdown is a Shutdown that keeps the addresses until another router is active. That takes a backup
@@ -23,31 +23,31 @@ type Shutdown struct{}
 // Skew_Time.
 type GracefulShutdown struct{}
 
-// Failover gives the role to another router. An active router sends priority 0 and keeps the addresses until another
-// one is active. Then it is a backup that preempts nobody, until no other router is active or EndFailover comes. If no
+// Failover hands the active role to another router. An active router sends priority 0 and keeps the addresses until another
+// one is active. Then it is a backup that does not preempt, until no other router is active or EndFailover arrives. If no
 // other router takes over within twice Skew_Time, it becomes active again.
 type Failover struct{}
 
-// Yield is a Failover after which the machine may preempt again. For a while, it lets every other backup go first when
-// the active router resigns, so that two unfit routers do not pass the role back and forth.
+// Yield is a Failover after which the router may preempt again. For a while, it lets every other backup go first when the
+// active router resigns, so that two unfit routers do not pass the active role back and forth.
 type Yield struct{}
 
-// EndFailover allows the machine to preempt again after a Failover.
+// EndFailover allows the router to preempt again after a Failover.
 type EndFailover struct{}
 
-// GroupActivate makes a ready machine active, because all members of its sync group are ready.
+// GroupActivate makes a ready router active, because all members of its sync group are ready.
 type GroupActivate struct{}
 
-// GroupYield makes an active machine a backup, because another member of its sync group is one. It sends priority 0.
+// GroupYield makes an active router a backup, because another member of its sync group is one. It sends priority 0.
 type GroupYield struct{}
 
-// Fault takes the machine out of the election until Startup.
+// Fault takes the router out of the election until Startup.
 type Fault struct{}
 
 // Permit allows or forbids the preemption that is under way.
 type Permit struct{ Granted bool }
 
-// Timer says that the deadline may have passed. It has no effect before the deadline.
+// Timer reports that the deadline may have passed. It has no effect before the deadline.
 type Timer struct{}
 
 // Configure changes the parameters without leaving the state.

@@ -16,7 +16,7 @@ func fast(priority uint8, change func(*Parameters)) Parameters {
 	return p
 }
 
-func TestBackupTakesOverAtOnceWhenThePriorityDrops(t *testing.T) {
+func TestBackupTakesOverImmediatelyWhenThePriorityDrops(t *testing.T) {
 	t.Parallel()
 	down := ActiveDownInterval(100, second)
 	for name, c := range map[string]struct {
@@ -61,7 +61,7 @@ func TestBackupFollowsABetterOneThatWasFaster(t *testing.T) {
 	}
 }
 
-func TestActiveRouterAdvertisesADropAtOnce(t *testing.T) {
+func TestActiveRouterAdvertisesADropImmediately(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		next Parameters

@@ -8,10 +8,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Machine is the state machine of one virtual router (RFC 9568 §6.4). It has no clock and no socket: each Step gets
-// the time, from any clock that never steps, and returns what is to be done.
+// Machine is the state machine of one virtual router (RFC 9568 §6.4). It has no clock and no socket: each Step receives the
+// time, from any clock that never steps, and returns the actions to execute.
 //
-// A machine has one deadline at most. That is a value and no running timer, so a deadline that was moved cannot fire.
+// There is at most one deadline. It is a value rather than a running timer, so a deadline that was moved cannot fire.
 type Machine struct {
 	params Parameters
 	state  spec.InstanceState
@@ -23,46 +23,46 @@ type Machine struct {
 	deadline time.Duration
 	pending  bool
 
-	// failingOver: the machine has given up its role by Failover, and keeps the addresses until another router is
-	// active. If none comes, it becomes active again.
+	// failingOver is set while the router has resigned by Failover and keeps the addresses until another router is active.
+	// If none takes over, it becomes active again.
 	failingOver bool
-	// failedOver: after a Failover the machine preempts nobody.
+	// failedOver disables preemption after a Failover.
 	failedOver bool
 
-	// defersUntil is when the effect of a Yield ends.
+	// defersUntil is when the effect of a Yield expires.
 	defersUntil time.Duration
-	// heard: an advert has arrived since the machine was created.
-	heard bool
-	// ready: a backup would be active, but Hold or Grouped keeps it from that.
+	// advertSeen is set once any advert has arrived.
+	advertSeen bool
+	// ready is set if only Hold or Grouped keeps a backup from becoming active.
 	ready bool
-	// following: the last advert came from a router that this one does not preempt.
+	// following is set if the last advert came from a router that this one does not preempt.
 	following bool
 
-	// lowerHeard: an active router of lower priority has been there since lowerSince.
-	lowerHeard bool
+	// lowerSeen is set if a router of lower priority has been active since lowerSince.
+	lowerSeen  bool
 	lowerSince time.Duration
 
 	preemption Preemption
 	rival      Rival
 
-	// tied: another active router has the same priority and a greater address. Its adverts came from tiedAt to
-	// tieHeardAt.
-	tied               bool
-	tiedAt, tieHeardAt time.Duration
+	// tied is set if another active router has the same priority and a greater address. Its adverts came from tiedAt to
+	// tieLastSeen.
+	tied                bool
+	tiedAt, tieLastSeen time.Duration
 
-	// hasAddresses: the last action about the addresses was Acquire.
+	// hasAddresses is set if the last action about the addresses was Acquire.
 	hasAddresses bool
-	// resuming: an earlier process was active, so Startup makes the machine active.
+	// resuming is set if an earlier process was active, so that Startup enters the active state.
 	resuming bool
-	// Before nextAnswer no further advert is sent out of turn. Before nextAnnouncement the addresses are not announced
-	// again; announcementDue: they are to be announced then.
-	nextAnswer, nextAnnouncement time.Duration
-	announcementDue              bool
+	// nextExtraAdvert and nextAnnouncement are the earliest times of the next unscheduled advert and the next announcement.
+	// announcementDue is set if an announcement is pending.
+	nextExtraAdvert, nextAnnouncement time.Duration
+	announcementDue                   bool
 
 	actions []Action
 }
 
-// NewMachine returns a machine in the state initialize.
+// NewMachine returns a Machine in the initialize state.
 func NewMachine(p Parameters) *Machine {
 	return &Machine{params: p, state: spec.InstanceInitialize, activeInterval: p.Interval}
 }
@@ -72,7 +72,7 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	m.actions = m.actions[:0]
 	if m.wasSuspended(now) {
 		// Another router has taken over meanwhile, so any event finds a backup. The kernel may have kept responding to ARP
-		// for the VIPs. Priority 0 makes the other router announce them again, and displaces nobody.
+		// for the VIPs. Priority 0 makes the other router announce them again, and does not preempt it.
 		if m.state == spec.InstanceActive {
 			m.send(packet.PriorityStop)
 		}
@@ -121,8 +121,8 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	return m.actions
 }
 
-// wasSuspended reports whether the deadline passed longer ago than Active_Down_Interval. Load does not explain that:
-// the process or the machine was stopped, and the others have elected another router.
+// wasSuspended reports whether the deadline passed longer ago than Active_Down_Interval. Load does not explain that: the
+// process or the host was stopped, and the others have elected another router.
 func (m *Machine) wasSuspended(now time.Duration) bool {
 	if !m.pending || m.state == spec.InstanceInitialize && !m.failingOver {
 		return false
@@ -140,7 +140,7 @@ func (m *Machine) startup(now time.Duration) {
 		m.toActive(now)
 		return
 	}
-	m.activeRouter, m.lowerHeard, m.rival = netip.Addr{}, false, Rival{}
+	m.activeRouter, m.lowerSeen, m.rival = netip.Addr{}, false, Rival{}
 	m.toBackup(now, m.params.Interval)
 	m.ready = owns
 }
@@ -180,7 +180,7 @@ func (m *Machine) timer(now time.Duration) {
 }
 
 func (m *Machine) advert(now time.Duration, a Advert) {
-	m.heard = true
+	m.advertSeen = true
 	switch m.state {
 	case spec.InstanceBackup:
 		m.advertInBackup(now, a)
@@ -202,7 +202,7 @@ func (m *Machine) advert(now time.Duration, a Advert) {
 // advertInBackup implements §6.4.2.
 func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 	dropped := m.rival.Source == a.Source && a.Priority < m.rival.Priority
-	m.rival.hear(a)
+	m.rival.observe(a)
 	switch {
 	case a.Priority == packet.PriorityStop:
 		m.following, m.preemption, m.rival = false, Preemption{}, Rival{}
@@ -212,7 +212,7 @@ func (m *Machine) advertInBackup(now time.Duration, a Advert) {
 		}
 		m.deadline = now + p.SkewTime(m.activeInterval)
 	case a.Priority >= m.params.Priority:
-		m.lowerHeard, m.rival.Highest = false, a.Priority // a drop that moved nothing excuses no later preemption
+		m.lowerSeen, m.rival.Highest = false, a.Priority // a drop that moved nothing excuses no later preemption
 		m.follow(now, a)
 	case m.toleratesLowerPriority(now):
 		m.follow(now, a)
@@ -242,16 +242,16 @@ func (m *Machine) toleratesLowerPriority(now time.Duration) bool {
 	if m.params.Priority == packet.PriorityOwner {
 		return false
 	}
-	if !m.lowerHeard {
-		m.lowerHeard, m.lowerSince = true, now
+	if !m.lowerSeen {
+		m.lowerSeen, m.lowerSince = true, now
 	}
 	return !m.params.Preempt || now-m.lowerSince < m.params.PreemptDelay
 }
 
 // advertInActive implements §6.4.3. Addresses are compared as unsigned numbers in network order.
 //
-// The sender is or was active at the same time, for example because the network was divided. Neighbours may have learnt
-// the addresses from the router that yields, so the one that stays active announces them again.
+// The sender is or was active at the same time, for example during a network partition. Neighbors may have learned the
+// addresses from the router that yields, so the one that stays active announces them again.
 func (m *Machine) advertInActive(now time.Duration, a Advert) {
 	switch {
 	case a.Priority == packet.PriorityStop:
@@ -271,38 +271,38 @@ func (m *Machine) advertInActive(now time.Duration, a Advert) {
 	}
 }
 
-// yieldTo makes the machine a backup of the sender. It sends a last advert first: if the other router has not received
-// any of ours, it does not know that it has to announce the addresses again.
+// yieldTo makes the router a backup of the sender. It sends a last advert first: if the other router has not received any
+// of ours, it does not know that it has to announce the addresses again.
 func (m *Machine) yieldTo(now time.Duration, a Advert) {
-	m.send(m.params.Priority) // even if one was just sent out of turn: no later one follows
+	m.send(m.params.Priority) // even if one was just sent, because no later one follows
 	m.follow(now, a)
 }
 
 // losesTie reports whether a router of equal priority and greater address has been active for TieDelay.
 func (m *Machine) losesTie(now time.Duration) bool {
-	if !m.tied || now-m.tieHeardAt > m.params.ActiveDownInterval(m.params.Interval) {
+	if !m.tied || now-m.tieLastSeen > m.params.ActiveDownInterval(m.params.Interval) {
 		m.tied, m.tiedAt = true, now
 	}
-	m.tieHeardAt = now
+	m.tieLastSeen = now
 	return now-m.tiedAt >= m.params.TieDelay
 }
 
-// sendExtraAdvert sends an advert out of turn, at most once an interval. So a burst of adverts causes one answer, and
-// the next regular advert answers the rest.
+// sendExtraAdvert sends an unscheduled advert, at most once per interval. A burst of adverts gets one response, and the
+// next regular advert covers the rest.
 func (m *Machine) sendExtraAdvert(now time.Duration) {
-	if now < m.nextAnswer {
+	if now < m.nextExtraAdvert {
 		return
 	}
-	m.nextAnswer = now + m.params.Interval
+	m.nextExtraAdvert = now + m.params.Interval
 	m.send(m.params.Priority)
 	m.deadline = now + m.params.Interval
 }
 
-// announceGap is the least time between two announcements that other routers' adverts cause.
+// announceGap is the minimum time between two announcements that other routers' adverts cause.
 const announceGap = 100 * time.Millisecond
 
 // announceAgain announces the addresses now, or at the end of announceGap. It must not skip the last advert of a router
-// that yields: until then neighbours may have learnt the addresses from there.
+// that yields: until then neighbors may have learned the addresses from there.
 func (m *Machine) announceAgain(now time.Duration) {
 	if m.announcementDue = now < m.nextAnnouncement; m.announcementDue {
 		return
@@ -313,10 +313,10 @@ func (m *Machine) announceAgain(now time.Duration) {
 
 // toActive sends the advert before anything else, because that is what keeps other routers from taking over.
 func (m *Machine) toActive(now time.Duration) {
-	m.state, m.resuming, m.lowerHeard, m.failingOver, m.failedOver = spec.InstanceActive, false, false, false, false
+	m.state, m.resuming, m.lowerSeen, m.failingOver, m.failedOver = spec.InstanceActive, false, false, false, false
 	m.activeRouter, m.activeInterval, m.rival, m.defersUntil = m.params.Primary, m.params.Interval, Rival{}, 0
 	m.deadline, m.pending = now+m.params.Interval, true
-	m.nextAnswer, m.nextAnnouncement, m.announcementDue, m.tied = now, now+announceGap, false, false
+	m.nextExtraAdvert, m.nextAnnouncement, m.announcementDue, m.tied = now, now+announceGap, false, false
 	m.send(m.params.Priority)
 	if m.hasAddresses { // no other router has taken over
 		m.actions = append(m.actions, Announce{})
@@ -349,8 +349,8 @@ func (m *Machine) leaveElection(state spec.InstanceState) {
 	m.activeRouter = netip.Addr{}
 }
 
-// maxShutdownWait bounds how long GracefulShutdown keeps the addresses. With long intervals successorTimeout exceeds
-// what a service manager waits for a process to end.
+// maxShutdownWait bounds how long GracefulShutdown keeps the addresses. With long intervals successorTimeout exceeds a
+// service manager's stop timeout.
 const maxShutdownWait = 5 * time.Second
 
 func (m *Machine) gracefulShutdown(now time.Duration) {
@@ -397,7 +397,7 @@ func (m *Machine) configure(now time.Duration, p Parameters) {
 			m.activeInterval = p.Interval // no active router has set another one
 		}
 		m.deadline += p.ActiveDownInterval(m.activeInterval) - before
-		if old.Unheard && !p.Unheard && !m.heard {
+		if old.Unheard && !p.Unheard && !m.advertSeen {
 			m.deadline = now + p.ActiveDownInterval(m.activeInterval) // only now could an advert arrive
 		}
 		if p.Priority > old.Priority && !m.preemption.Begun {
@@ -412,8 +412,8 @@ func (m *Machine) configure(now time.Duration, p Parameters) {
 		}
 	case spec.InstanceActive:
 		m.activeRouter, m.activeInterval = p.Primary, p.Interval
-		// Other routers expect the next advert after the old interval, so a longer one starts with that advert. A
-		// shorter one starts at once.
+		// Other routers expect the next advert after the old interval, so a longer one starts with that advert. A shorter
+		// one starts immediately.
 		m.deadline = min(m.deadline, now+p.Interval)
 		if p.FastPreempt && p.Priority < old.Priority {
 			m.deadline = min(m.deadline, now)
@@ -421,7 +421,7 @@ func (m *Machine) configure(now time.Duration, p Parameters) {
 	}
 }
 
-// heldBack reports whether the machine may not become active by itself.
+// heldBack reports whether the router may not become active by itself.
 func (m *Machine) heldBack() bool { return m.params.Hold || m.params.Grouped }
 
 func (m *Machine) send(priority uint8) {
@@ -454,7 +454,7 @@ func (m *Machine) ActiveRouter() netip.Addr { return m.activeRouter }
 // FailingOver reports whether a Failover waits for another router to take over.
 func (m *Machine) FailingOver() bool { return m.failingOver }
 
-// FailedOver reports whether a Failover keeps the machine from preempting.
+// FailedOver reports whether a Failover keeps the router from preempting.
 func (m *Machine) FailedOver() bool { return m.failedOver }
 
 // Ready reports whether only the sync group keeps a backup from becoming active.
@@ -463,7 +463,7 @@ func (m *Machine) Ready() bool {
 }
 
 // Unheard reports whether a backup waits for a sign that its switch port forwards.
-func (m *Machine) Unheard() bool { return m.params.Unheard && !m.heard }
+func (m *Machine) Unheard() bool { return m.params.Unheard && !m.advertSeen }
 
 // Following reports whether a backup accepts the active router and does not preempt it.
 func (m *Machine) Following() bool { return m.state == spec.InstanceBackup && m.following }
@@ -476,10 +476,10 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 	return m.deadline, m.pending
 }
 
-// Repeats reports whether the machine sends the same advert again at its deadline, and does nothing else.
+// Repeats reports whether the router sends the same advert again at its deadline, and does nothing else.
 func (m *Machine) Repeats() bool {
 	return m.state == spec.InstanceActive && m.pending && !m.announcementDue
 }
 
-// Repeated says that the adverts before the next one have been sent, as Timer events would have had it.
+// Repeated records that the caller has sent all adverts before next, in place of Timer events.
 func (m *Machine) Repeated(next time.Duration) { m.deadline = next }

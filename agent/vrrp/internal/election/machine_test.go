@@ -47,7 +47,7 @@ func backup(t *testing.T, p Parameters) *Machine {
 	return m
 }
 
-// active returns an active machine, and the time at which it became active.
+// active returns an active state machine, and the time at which it became active.
 func active(t *testing.T, p Parameters) (*Machine, time.Duration) {
 	t.Helper()
 	m := backup(t, p)
@@ -57,7 +57,7 @@ func active(t *testing.T, p Parameters) (*Machine, time.Duration) {
 	return m, at
 }
 
-// expect steps the machine and compares the actions.
+// expect steps the state machine and compares the actions.
 func expect(t *testing.T, m *Machine, now time.Duration, ev Event, want ...Action) {
 	t.Helper()
 	got := append([]Action(nil), m.Step(now, ev)...)
@@ -341,7 +341,7 @@ func TestMachine_FailoverKeepsAddressesUntilAnotherIsActive(t *testing.T) {
 		expect(t, m, at+600*ms, peer(1), ReleaseAfterTakeover{})
 		down := ActiveDownInterval(priority, second)
 		for now := at + 600*ms; now < at+time.Minute; now += second {
-			expect(t, m, now, peer(1)) // it preempts nobody, whatever the priority
+			expect(t, m, now, peer(1)) // it does not preempt, regardless of the priority
 			expectState(t, m, spec.InstanceBackup, now+down)
 		}
 		if m.FailingOver() || !m.FailedOver() {
@@ -350,8 +350,8 @@ func TestMachine_FailoverKeepsAddressesUntilAnotherIsActive(t *testing.T) {
 	}
 }
 
-// aside returns a machine after a Failover to the peer, and the time of the peer's last advert.
-func aside(t *testing.T, p Parameters) (*Machine, time.Duration) {
+// afterFailover returns a state machine after a Failover to the peer, and the time of the peer's last advert.
+func afterFailover(t *testing.T, p Parameters) (*Machine, time.Duration) {
 	t.Helper()
 	m, at := active(t, p)
 	expect(t, m, at, Failover{}, SendAdvert{0})
@@ -361,25 +361,25 @@ func aside(t *testing.T, p Parameters) (*Machine, time.Duration) {
 
 func TestMachine_FailoverEndsWhenTheOtherRouterLeaves(t *testing.T) {
 	t.Parallel()
-	m, at := aside(t, own(200))
+	m, at := afterFailover(t, own(200))
 	expect(t, m, at+second, peer(0))
 	expect(t, m, at+second+SkewTime(200, second), Timer{}, SendAdvert{200}, Acquire{})
 	if m.FailedOver() {
 		t.Error("it stays aside")
 	}
-	m, at = aside(t, own(200))
+	m, at = afterFailover(t, own(200))
 	expect(t, m, at+ActiveDownInterval(200, second), Timer{}, SendAdvert{200}, Acquire{})
 }
 
 func TestMachine_EndFailoverAllowsPreemption(t *testing.T) {
 	t.Parallel()
-	m, at := aside(t, own(200))
+	m, at := afterFailover(t, own(200))
 	expect(t, m, at+second, EndFailover{})
 	expect(t, m, at+second, peer(100))
 	expectState(t, m, spec.InstanceBackup, at+ActiveDownInterval(200, second))
 }
 
-func TestMachine_BecomesActiveAgainIfNobodyTakesOver(t *testing.T) {
+func TestMachine_BecomesActiveAgainWithoutASuccessor(t *testing.T) {
 	t.Parallel()
 	m, at := active(t, own(200))
 	expect(t, m, at, Failover{}, SendAdvert{0})
@@ -394,7 +394,7 @@ func TestMachine_BecomesActiveAgainIfNobodyTakesOver(t *testing.T) {
 
 func TestMachine_FailoverRemainsAfterAFault(t *testing.T) {
 	t.Parallel()
-	m, at := aside(t, own(255-1))
+	m, at := afterFailover(t, own(255-1))
 	expect(t, m, at, Fault{})
 	expect(t, m, at+second, Configure{own(255)})
 	expect(t, m, at+2*second, Startup{})
@@ -538,7 +538,7 @@ func TestMachine_HoldKeepsABackupFromBecomingActive(t *testing.T) {
 	}
 }
 
-func TestMachine_57_PriorityZeroIsAnsweredAtOnce(t *testing.T) {
+func TestMachine_57_PriorityZeroGetsAnImmediateResponse(t *testing.T) {
 	t.Parallel()
 	m, at := active(t, own(100))
 	expect(t, m, at+300*ms, peer(0), SendAdvert{100}, Announce{}) // two routers were active for a while
@@ -609,7 +609,7 @@ func TestMachine_59_TieDelayDoesNotApplyToAHigherPriority(t *testing.T) {
 	expect(t, m, at+ms, peer(101), SendAdvert{100}, ReleaseAfterTakeover{})
 }
 
-func TestMachine_61_LosingAdvertIsAnsweredAtOnce(t *testing.T) {
+func TestMachine_61_LosingAdvertGetsAnImmediateResponse(t *testing.T) {
 	t.Parallel()
 	m, at := active(t, own(100))
 	expect(t, m, at+300*ms, peer(99), SendAdvert{100}, Announce{})
@@ -617,7 +617,7 @@ func TestMachine_61_LosingAdvertIsAnsweredAtOnce(t *testing.T) {
 	expect(t, m, at+1300*ms, peer(99), SendAdvert{100}, Announce{})
 }
 
-func TestMachine_61_LosingAdvertOfVersion2IsNotAnswered(t *testing.T) {
+func TestMachine_61_LosingAdvertOfVersion2GetsNoResponse(t *testing.T) {
 	t.Parallel()
 	p := own(100)
 	p.Version = packet.Version2
@@ -627,7 +627,7 @@ func TestMachine_61_LosingAdvertOfVersion2IsNotAnswered(t *testing.T) {
 }
 
 // A backup that was disconnected is active until it receives the active router's adverts. It then sends a last advert.
-// Until that moment neighbours may have learnt the addresses from it.
+// Until that moment neighbors may have learned the addresses from it.
 func TestMachine_61_TheLastOfSeveralLosingAdvertsIsFollowedByAnAnnouncement(t *testing.T) {
 	t.Parallel()
 	for _, version := range []uint8{packet.Version2, packet.Version3} {
@@ -657,7 +657,7 @@ func TestMachine_60_IPv6AddressesAreComparedUnsigned(t *testing.T) {
 	}
 }
 
-func TestMachine_62_ABurstOfLosingAdvertsIsAnsweredOnce(t *testing.T) {
+func TestMachine_62_ABurstOfLosingAdvertsGetsOneResponse(t *testing.T) {
 	t.Parallel()
 	m, at := active(t, own(100))
 	sent, announced := 0, 0
@@ -765,7 +765,7 @@ func TestMachine_IntervalChangesWithoutLeavingActive(t *testing.T) {
 	expectState(t, m, spec.InstanceActive, at+2*second+100*ms)
 }
 
-func TestMachine_IntervalChangesForABackupThatHeardNobody(t *testing.T) {
+func TestMachine_IntervalChangesForABackupWithoutAdverts(t *testing.T) {
 	t.Parallel()
 	p := own(128)
 	p.Interval = 40 * second
@@ -835,7 +835,7 @@ func TestMachine_FaultLeavesTheElectionUntilStartup(t *testing.T) {
 	expectState(t, m, spec.InstanceBackup, at+20*second+ActiveDownInterval(210, second))
 }
 
-// FuzzMachine steps a machine with arbitrary events and times, and checks invariants.
+// FuzzMachine steps a state machine with arbitrary events and times, and checks invariants.
 func FuzzMachine(f *testing.F) {
 	for _, then := range []byte{1, 2, 6} { // become active first
 		f.Add([]byte{

@@ -31,9 +31,9 @@ type Parameters struct {
 	Hold bool
 	// Unheard means that the switch port may not be forwarding yet. Until an advert arrives, silence proves nothing.
 	Unheard bool
-	// Grouped: the instance has a sync group, so a backup becomes active by GroupActivate alone.
+	// Grouped means that the instance is in a sync group, so only GroupActivate makes it active.
 	Grouped bool
-	// TieDelay is how long a router stays active beside another one of equal priority and greater address. It is 0
+	// TieDelay is how long a router stays active alongside another one of equal priority and greater address. It is 0
 	// outside of sync groups; see TieDelay.
 	TieDelay time.Duration
 }
@@ -43,8 +43,8 @@ func SkewTime(priority uint8, activeInterval time.Duration) time.Duration {
 	return spec.SkewTime(spec.VRRPv3, int(priority), activeInterval)
 }
 
-// successorTimeout is how long a router that gives up its role waits for a successor. It is twice the greatest
-// Skew_Time, because the priority of the others is unknown.
+// successorTimeout is how long a router that resigns waits for a successor. It is twice the greatest Skew_Time, because the
+// priority of the others is unknown.
 func successorTimeout(interval time.Duration) time.Duration { return 2 * SkewTime(1, interval) }
 
 // ActiveDownInterval returns Active_Down_Interval of version 3.

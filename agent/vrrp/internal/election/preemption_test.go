@@ -14,7 +14,7 @@ func gated(priority uint8) Parameters {
 	return p
 }
 
-// takeoverTime runs a machine for a minute, with events by second, and returns when it becomes active.
+// takeoverTime runs a state machine for a minute, with events by second, and returns when it becomes active.
 func takeoverTime(p Parameters, events func(second int) []Event) time.Duration {
 	m := NewMachine(p)
 	m.Step(0, Startup{})

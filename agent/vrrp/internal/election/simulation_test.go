@@ -70,7 +70,7 @@ type flight struct {
 	addresses []netip.Addr
 }
 
-// node is a router, run like machineLoop runs it: first adverts, then timers.
+// node is a router, run like eventLoop runs it: first adverts, then timers.
 type node struct {
 	index   int
 	machine *Machine
@@ -135,7 +135,7 @@ func newSegment(seed uint64, trace *strings.Builder) *segment {
 		}
 		s.nodes = append(s.nodes, n)
 	}
-	s.mend()
+	s.heal()
 	for _, n := range s.nodes {
 		s.step(n, Startup{})
 	}
@@ -170,23 +170,23 @@ func (s *segment) disturb() {
 	switch kind := s.rand.IntN(13); kind {
 	case 0:
 		s.loss, s.twice = s.rand.Float64(), s.rand.Float64()
-		s.say("loses %.2f, doubles %.2f", s.loss, s.twice)
+		s.logf("loses %.2f, doubles %.2f", s.loss, s.twice)
 	case 1:
 		s.maxDelay = s.upTo(2 * longestInterval) // adverts overtake one another
-		s.say("delays up to %s", s.maxDelay)
+		s.logf("delays up to %s", s.maxDelay)
 	case 2:
 		to := s.rand.IntN(len(s.nodes))
 		s.cut[n.index][to] = !s.cut[n.index][to]
-		s.say("cut from %d to %d: %t", n.index, to, s.cut[n.index][to])
+		s.logf("cut from %d to %d: %t", n.index, to, s.cut[n.index][to])
 	case 3:
 		s.divide()
 	case 4:
-		s.mend()
+		s.heal()
 	case 5, 6:
 		n.stalledUntil = s.now + s.upTo(10*longestInterval)
-		s.say("%d is stopped until %s", n.index, n.stalledUntil)
+		s.logf("%d is stopped until %s", n.index, n.stalledUntil)
 	case 7:
-		s.say("%d crashes and comes back", n.index)
+		s.logf("%d crashes and comes back", n.index)
 		n.machine, n.inbox, n.holding = NewMachine(s.parameters(n.index)), nil, false
 		s.step(n, Startup{})
 	case 8:
@@ -211,7 +211,7 @@ func (s *segment) changeList(n *node) {
 		s.lists[n.virtual]++
 	}
 	n.list = s.lists[n.virtual]
-	s.say("%d has list %d", n.index, n.list)
+	s.logf("%d has list %d", n.index, n.list)
 }
 
 // addresses returns the router's virtual addresses. Each version of the list replaces one of two.
@@ -225,8 +225,8 @@ func (s *segment) divide() (parts []int) {
 	for range s.nodes {
 		parts = append(parts, s.rand.IntN(2))
 	}
-	s.say("divided: %v", parts)
-	s.mend()
+	s.logf("divided: %v", parts)
+	s.heal()
 	for i := range s.cut {
 		for j := range s.cut[i] {
 			s.cut[i][j] = parts[i] != parts[j]
@@ -235,16 +235,16 @@ func (s *segment) divide() (parts []int) {
 	return parts
 }
 
-func (s *segment) mend() {
+func (s *segment) heal() {
 	s.cut = make([][]bool, len(s.nodes))
 	for i := range s.cut {
 		s.cut[i] = make([]bool, len(s.nodes))
 	}
 }
 
-// calm ends all problems except a division. Virtual routers count as parts.
+// calm clears all faults except a partition. Virtual routers count as parts.
 func (s *segment) calm() (parts []int) {
-	s.say("calm")
+	s.logf("calm")
 	s.loss, s.maxDelay = 0, shortestInterval/4
 	parts = s.divide()
 	for i, n := range s.nodes {
@@ -309,7 +309,7 @@ func (s *segment) land() {
 	}
 }
 
-// round is machineLoop.runOnce for one router.
+// round is eventLoop.runOnce for one router.
 func (s *segment) round(n *node) {
 	inbox := n.inbox
 	n.inbox = nil
@@ -323,7 +323,7 @@ func (s *segment) round(n *node) {
 
 func (s *segment) step(n *node, ev Event) {
 	before, own := n.machine.State(), n.machine.Parameters()
-	due, _ := n.machine.Deadline() // after that the machine may find that it was suspended, and yields to any router
+	due, _ := n.machine.Deadline() // after that the state machine may find that it was suspended, and yields to any router
 	for _, action := range n.machine.Step(s.now, ev) {
 		switch action := action.(type) {
 		case SendAdvert:
@@ -338,12 +338,12 @@ func (s *segment) step(n *node, ev Event) {
 	if before != after {
 		n.transitions++
 	}
-	if a, heard := ev.(Advert); heard && before == spec.InstanceActive && after == spec.InstanceBackup &&
+	if a, isAdvert := ev.(Advert); isAdvert && before == spec.InstanceActive && after == spec.InstanceBackup &&
 		s.now <= due &&
 		!a.outranks(own) {
 		n.wronged = fmt.Errorf("router %d of %d yielded to %s of %d", n.index, own.Priority, a.Source, a.Priority)
 	}
-	s.say("%d: %T %+v: %s -> %s", n.index, ev, ev, before, after)
+	s.logf("%d: %T %+v: %s -> %s", n.index, ev, ev, before, after)
 }
 
 func (s *segment) send(from *node, priority uint8) {
@@ -430,7 +430,7 @@ func (s *segment) checkKnown(parts []int) error {
 	return nil
 }
 
-func (s *segment) say(format string, args ...any) {
+func (s *segment) logf(format string, args ...any) {
 	if s.trace != nil {
 		fmt.Fprintf(s.trace, "%12s  %s\n", s.now, fmt.Sprintf(format, args...))
 	}

@@ -46,7 +46,7 @@ type MachineState struct {
 	Rival            Rival              `json:"rival,omitzero"`
 }
 
-// Snapshot returns the complete state of the machine.
+// Snapshot returns the complete state.
 func (m *Machine) Snapshot() MachineState {
 	p := m.params
 	return MachineState{
@@ -68,20 +68,20 @@ func (m *Machine) Snapshot() MachineState {
 		FailedOver:       m.failedOver,
 		Ready:            m.ready,
 		Following:        m.following,
-		LowerHeard:       m.lowerHeard,
+		LowerHeard:       m.lowerSeen,
 		LowerSince:       spec.Duration(m.lowerSince),
 		Tied:             m.tied,
 		TiedAt:           spec.Duration(m.tiedAt),
-		TieHeardAt:       spec.Duration(m.tieHeardAt),
+		TieHeardAt:       spec.Duration(m.tieLastSeen),
 		HasAddresses:     m.hasAddresses,
 		Resuming:         m.resuming,
-		NextAnswer:       spec.Duration(m.nextAnswer),
+		NextAnswer:       spec.Duration(m.nextExtraAdvert),
 		NextAnnouncement: spec.Duration(m.nextAnnouncement),
 		AnnounceDue:      m.announcementDue,
 		NeedsPermit:      p.NeedsPermit,
 		FastPreempt:      p.FastPreempt,
 		Unheard:          p.Unheard,
-		Heard:            m.heard,
+		Heard:            m.advertSeen,
 		DefersUntil:      spec.Duration(m.defersUntil),
 		Preemption:       m.preemption,
 		Rival:            m.rival,
@@ -114,24 +114,24 @@ func RestoreMachine(s MachineState) *Machine {
 		failedOver:       s.FailedOver,
 		ready:            s.Ready,
 		following:        s.Following,
-		lowerHeard:       s.LowerHeard,
+		lowerSeen:        s.LowerHeard,
 		lowerSince:       s.LowerSince.Std(),
 		tied:             s.Tied,
 		tiedAt:           s.TiedAt.Std(),
-		tieHeardAt:       s.TieHeardAt.Std(),
+		tieLastSeen:      s.TieHeardAt.Std(),
 		hasAddresses:     s.HasAddresses,
 		resuming:         s.Resuming,
-		nextAnswer:       s.NextAnswer.Std(),
+		nextExtraAdvert:  s.NextAnswer.Std(),
 		nextAnnouncement: s.NextAnnouncement.Std(),
 		announcementDue:  s.AnnounceDue,
-		heard:            s.Heard,
+		advertSeen:       s.Heard,
 		defersUntil:      s.DefersUntil.Std(),
 		preemption:       s.Preemption,
 		rival:            s.Rival,
 	}
 }
 
-// AfterPause returns the state at the end of a suspension from at to now. The adverts of an active machine continued at
+// AfterPause returns the state at the end of a suspension from at to now. The adverts of an active router continued at
 // their regular times. A backup waits longer by the duration of the suspension, because it did not receive any adverts.
 func (s MachineState) AfterPause(at, now time.Duration) MachineState {
 	interval := s.Interval.Std()

@@ -32,8 +32,8 @@ type Datagram struct {
 	Message             []byte
 }
 
-// AppendHeader appends an IP header for a message of the given length. The kernel cannot write it: the source must be
-// the interface's primary or link-local address (RFC 9568 §5.1.1.1, §5.1.2.1), whatever the routing table says.
+// AppendHeader appends an IP header for a message of the given length. The kernel cannot write it: the source must be the
+// interface's primary or link-local address (RFC 9568 §5.1.1.1, §5.1.2.1), regardless of the routing table.
 func AppendHeader(b []byte, source, destination netip.Addr, ttl uint8, length int) []byte {
 	if destination.Is6() {
 		b = append(b, 6<<4|trafficClass>>4, trafficClass&0x0f<<4, 0, 0)

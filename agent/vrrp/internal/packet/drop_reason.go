@@ -1,6 +1,6 @@
 package packet
 
-// DropReason says why a datagram was dropped. It is a metric label.
+// DropReason is why a datagram was dropped. It is a metric label.
 type DropReason string
 
 // The reasons, in the order of the checks.
@@ -9,7 +9,7 @@ const (
 	DropTTL         DropReason = "ttl"          // TTL too low: forwarded (RFC 9568 §5.1.1.3, §5.1.2.3)
 	DropDestination DropReason = "destination"  // neither the multicast group nor our unicast address
 	DropOwn         DropReason = "own"          // the source is our own address
-	DropPeer        DropReason = "peer"         // the source is no unicast peer
+	DropPeer        DropReason = "peer"         // the source is not a unicast peer
 	DropVersion     DropReason = "version"      // not the configured version (§7.1)
 	DropLength      DropReason = "length"       // shorter than its fields require (§7.1)
 	DropType        DropReason = "type"         // not an advertisement (§5.2.2)

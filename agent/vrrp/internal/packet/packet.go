@@ -26,7 +26,7 @@ const (
 	intervalUnitV2    = time.Second // RFC 3768 §5.3.7
 	authenticationLen = 8           // at the end of every message of version 2 (RFC 3768 §5.3.10)
 
-	// PriorityStop is sent by an active router that gives up its role (§5.2.4).
+	// PriorityStop is sent by an active router that resigns (§5.2.4).
 	PriorityStop = 0
 	// PriorityOwner is the priority of the router that has the virtual addresses as its own (§5.2.4).
 	PriorityOwner = 255

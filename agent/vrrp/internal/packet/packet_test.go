@@ -76,7 +76,7 @@ func TestPacket_33_GoldenBytes(t *testing.T) {
 	}
 }
 
-func TestPacket_9_PseudoHeaderChecksumIsAcceptedAndToldApart(t *testing.T) {
+func TestPacket_9_PseudoHeaderChecksumIsAcceptedAndDistinguished(t *testing.T) {
 	t.Parallel()
 	b := message(samplePacket())
 	src, dst := addr("192.0.2.11").As4(), MulticastGroup(spec.IPv4).As4()
@@ -170,7 +170,7 @@ func TestPacket_31_AddressesKeepTheirOrder(t *testing.T) {
 	}
 }
 
-func TestDatagram_26_HeaderIsAsTheRFCSays(t *testing.T) {
+func TestDatagram_26_HeaderMatchesTheRFC(t *testing.T) {
 	t.Parallel()
 	b := AppendDatagram([]byte("before"), addr("192.0.2.11"), MulticastGroup(spec.IPv4), 255, samplePacket(), 0)[len("before"):]
 	// Version and length, class selector 6, total length, no fragment, TTL 255, protocol 112, checksum.
@@ -222,7 +222,7 @@ func TestDatagram_Drops(t *testing.T) {
 	}
 }
 
-func TestDatagram_6_PaddingIsNoPartOfTheMessage(t *testing.T) {
+func TestDatagram_6_PaddingIsNotPartOfTheMessage(t *testing.T) {
 	t.Parallel()
 	b := datagramFrom(addr("192.0.2.11"), samplePacket())
 	d, drop := ParseDatagram(append(b, 0xde, 0xad, 0xbe, 0xef))
@@ -482,7 +482,7 @@ func TestPacket_15_IntervalOfVersion2IsInSeconds(t *testing.T) {
 	}
 }
 
-func TestDatagram_26_IPv6HeaderIsAsTheRFCSays(t *testing.T) {
+func TestDatagram_26_IPv6HeaderMatchesTheRFC(t *testing.T) {
 	t.Parallel()
 	b := datagramFrom(addr("fe80::b"), samplePacket6())
 	// Version and traffic class, payload length, next header 112, hop limit 255, link-local source, ff02::12.

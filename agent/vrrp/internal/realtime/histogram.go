@@ -17,8 +17,8 @@ func latenessBounds() [numLatenessBounds]time.Duration {
 
 const numLatenessBounds = 11
 
-// Histogram counts how late adverts were sent. The machine loop writes it without a lock and without
-// allocating; any goroutine may read it.
+// Histogram counts how late adverts were sent. The event loop writes it without a lock and without allocating; any
+// goroutine may read it.
 type Histogram struct {
 	// The last count is for everything above the highest bound.
 	counts [numLatenessBounds + 1]atomic.Uint64

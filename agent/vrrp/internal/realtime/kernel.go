@@ -32,8 +32,8 @@ type kernelWaiter struct {
 	increment, counter [8]byte
 }
 
-func (*kernelWaiter) Run(priority uint32, refused func(error), work func() error) error {
-	return inRealtime(priority, refused, work)
+func (*kernelWaiter) Run(priority uint32, onDenied func(error), work func() error) error {
+	return inRealtime(priority, onDenied, work)
 }
 
 func (w *kernelWaiter) Wake() {

@@ -20,8 +20,8 @@ const (
 	latencyWindow  = 5 * time.Minute
 )
 
-// WakeupLatency measures how late the kernel wakes a thread like the machine loop. It shows whether adverts would be on
-// time, also while there is no active instance.
+// WakeupLatency measures how late the kernel wakes a thread like the event loop. It shows whether adverts would be on time,
+// also while there is no active instance.
 type WakeupLatency struct {
 	// Collect, if set, returns when the measuring thread has called Observe recently.
 	Collect func()
@@ -31,9 +31,9 @@ type WakeupLatency struct {
 // Observe records a measurement without blocking. Only one thread may call it.
 func (p *WakeupLatency) Observe(late time.Duration) { p.recent.observe(rawsys.BootTime(), late) }
 
-// Run measures on a thread of its own until ctx ends. It is for use without a machine loop.
+// Run measures on a dedicated thread until ctx is done. It is for use without an event loop.
 func (p *WakeupLatency) Run(ctx context.Context) error {
-	// If real-time priority is refused, the engine has logged that already.
+	// If real-time priority is denied, the engine has logged that already.
 	return inRealtime(SenderPriority, func(error) {}, func() error {
 		p.measure(ctx)
 		return nil
@@ -59,8 +59,8 @@ func (p *WakeupLatency) Worst() time.Duration {
 	return p.recent.worst(rawsys.BootTime())
 }
 
-// IntervalWarnings reports an advertisement interval that is too short for this machine. Other routers take over when an advert
-// is two intervals late. The warning begins at one interval, to leave room for more load.
+// IntervalWarnings reports an advertisement interval that is too short for this host. Other routers take over when an
+// advert is two intervals late. The warning begins at one interval, to leave room for more load.
 func (p *WakeupLatency) IntervalWarnings(v spec.VRRPInstance) spec.Warnings {
 	return latencyWarnings(v, p.Worst())
 }

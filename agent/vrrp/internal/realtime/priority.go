@@ -7,26 +7,26 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Any real-time priority is above ordinary load. Low ones leave room for more important threads. The machine loop comes
+// Any real-time priority is above ordinary load. Low ones leave room for more important threads. The event loop comes
 // before the receiver, which a flood of adverts keeps busy.
 const (
 	SenderPriority   = 5
 	ReceiverPriority = 4
 )
 
-// inRealtime runs work on a thread of its own with a real-time priority. If the kernel does not grant it, refused is
-// called and work runs all the same.
+// inRealtime runs work on a dedicated thread with a real-time priority. If the kernel does not grant it, onDenied is called
+// and work runs anyway.
 //
-// Afterwards the thread gets its former priority back and goes to the Go runtime. It must not end: the kernel would
-// send PR_SET_PDEATHSIG to children that were started from this thread.
-func inRealtime(priority uint32, refused func(error), work func() error) error {
+// Afterward the thread gets its former priority back and goes to the Go runtime. It must not exit: the kernel would send
+// PR_SET_PDEATHSIG to children that were started from this thread.
+func inRealtime(priority uint32, onDenied func(error), work func() error) error {
 	runtime.LockOSThread()
 	former, err := unix.SchedGetAttr(0, 0)
 	if err != nil {
 		former = &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}
 	}
-	if err := askForRealtime(priority); err != nil {
-		refused(err)
+	if err := requestRealtime(priority); err != nil {
+		onDenied(err)
 	}
 	defer func() {
 		if unix.SchedSetAttr(0, former, 0) == nil {
@@ -36,9 +36,9 @@ func inRealtime(priority uint32, refused func(error), work func() error) error {
 	return work()
 }
 
-// askForRealtime sets SCHED_RR for the calling thread, but not for threads that it creates. It needs CAP_SYS_NICE or
+// requestRealtime sets SCHED_RR for the calling thread, but not for threads that it creates. It needs CAP_SYS_NICE or
 // RLIMIT_RTPRIO.
-func askForRealtime(priority uint32) error {
+func requestRealtime(priority uint32) error {
 	attr := &unix.SchedAttr{
 		Size:     unix.SizeofSchedAttr,
 		Policy:   unix.SCHED_RR,

@@ -29,9 +29,9 @@ type Source interface {
 
 // Waiter runs and suspends one thread. Only that thread may call Sleep, Poll and Readable. A wait may end early.
 type Waiter interface {
-	// Run calls work on the thread. If the priority is denied, Run calls refused and then work anyway.
-	Run(priority uint32, refused func(error), work func() error) error
-	// Wake ends the current wait, or else the next one. It does not block.
+	// Run calls work on the thread. If the priority is denied, Run calls onDenied and then work anyway.
+	Run(priority uint32, onDenied func(error), work func() error) error
+	// Wake interrupts the current wait, or else the next one. It does not block.
 	Wake()
 	// Sleep waits until the clock reads until. The caller must send the datagrams of r that are still due afterward.
 	Sleep(r *rawsys.Repeater, until time.Duration) error

@@ -12,7 +12,7 @@ type Thread struct {
 
 	mu     sync.Mutex
 	posted []func()
-	// done is closed when the thread has ended.
+	// done is closed when the thread has exited.
 	done chan struct{}
 }
 
@@ -25,11 +25,11 @@ func NewThread(s Scheduler) (*Thread, error) {
 	return &Thread{Clock: s, Waiter: w, done: make(chan struct{})}, nil
 }
 
-// Run calls work with real-time priority. If the kernel denies the priority, Run calls refused and then work anyway.
-// work must call RunPosted after each wait.
-func (t *Thread) Run(priority uint32, refused func(error), work func() error) error {
+// Run calls work with real-time priority. If the kernel denies the priority, Run calls onDenied and then work anyway. work
+// must call RunPosted after each wait.
+func (t *Thread) Run(priority uint32, onDenied func(error), work func() error) error {
 	defer close(t.done)
-	return t.Waiter.Run(priority, refused, work)
+	return t.Waiter.Run(priority, onDenied, work)
 }
 
 // Done is closed when Run has returned.
@@ -43,7 +43,7 @@ func (t *Thread) Post(f func()) {
 	t.Wake()
 }
 
-// Flush waits until all queued functions have been called, or the thread has ended.
+// Flush waits until all queued functions have been called, or the thread has exited.
 func (t *Thread) Flush() {
 	reached := make(chan struct{})
 	t.Post(func() { close(reached) })
@@ -56,7 +56,7 @@ func (t *Thread) Flush() {
 // RunPosted calls the queued functions. It runs on the thread.
 func (t *Thread) RunPosted() {
 	if !t.mu.TryLock() {
-		return // the caller of post wakes us afterwards
+		return // the caller of post wakes us afterward
 	}
 	posted := t.posted
 	t.posted = nil

@@ -71,13 +71,13 @@ func TestInRealtime_ThreadRemainsAfterTheWork(t *testing.T) {
 	<-ended
 }
 
-// A thread that came back more urgent than it left would hand that on to all threads that it creates.
+// A thread that came back with a raised priority would pass it on to all threads that it creates.
 func TestInRealtime_GivesTheFormerPriorityBack(t *testing.T) {
 	t.Parallel()
 	const nice = 7
 	found := make(chan int32)
 	go func() {
-		runtime.LockOSThread() // for good: the thread ends with this goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with this goroutine
 		defer close(found)
 		if err := unix.Setpriority(unix.PRIO_PROCESS, 0, nice); err != nil {
 			t.Error(err)

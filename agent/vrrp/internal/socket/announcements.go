@@ -18,12 +18,12 @@ import (
 // OpenAnnouncements listens for the addresses that other hosts announce on the interface.
 func OpenAnnouncements(iface string, index int, family spec.Family) (Announcements, error) {
 	if family == spec.IPv6 {
-		return openNeighbourAdverts(iface, index)
+		return openNeighborAdverts(iface, index)
 	}
 	return openGratuitousARP(iface, index)
 }
 
-// gratuitousARP is a packet socket that receives ARP. It does not receive what this machine sends.
+// gratuitousARP is a packet socket that receives ARP. It does not receive what this host sends.
 type gratuitousARP struct{ *os.File }
 
 // Offsets in an ARP message for IPv4 on Ethernet (RFC 826).
@@ -76,22 +76,22 @@ func (a gratuitousARP) Next() (netip.Addr, error) {
 	}
 }
 
-// neighbourAdverts is a raw socket that receives neighbour advertisements, including this machine's own.
-type neighbourAdverts struct {
+// neighborAdverts is a raw socket that receives neighbor advertisements, including this host's own.
+type neighborAdverts struct {
 	*os.File
 	own net.HardwareAddr
 }
 
-// Offsets in a neighbour advertisement whose first option is the target's link-layer address (RFC 4861 §4.4, §4.6.1).
+// Offsets in a neighbor advertisement whose first option is the target's link-layer address (RFC 4861 §4.4, §4.6.1).
 const (
-	neighbourAdvertType   = 136
-	neighbourAdvertTarget = 8
-	neighbourAdvertOption = 24
-	neighbourAdvertLen    = 32
-	targetLinkLayer       = 2
+	neighborAdvertType   = 136
+	neighborAdvertTarget = 8
+	neighborAdvertOption = 24
+	neighborAdvertLen    = 32
+	targetLinkLayer      = 2
 )
 
-func openNeighbourAdverts(iface string, index int) (Announcements, error) {
+func openNeighborAdverts(iface string, index int) (Announcements, error) {
 	link, err := net.InterfaceByIndex(index)
 	if err != nil {
 		return nil, fmt.Errorf("look up %s: %w", iface, err)
@@ -102,27 +102,27 @@ func openNeighbourAdverts(iface string, index int) (Announcements, error) {
 			for i := range blocked.Data {
 				blocked.Data[i] = ^uint32(0)
 			}
-			blocked.Data[neighbourAdvertType/32] &^= 1 << (neighbourAdvertType % 32)
+			blocked.Data[neighborAdvertType/32] &^= 1 << (neighborAdvertType % 32)
 			return unix.SetsockoptICMPv6Filter(fd, unix.SOL_ICMPV6, unix.ICMPV6_FILTER, &blocked)
 		}}}
 	})
 	if err != nil {
 		return nil, err
 	}
-	return neighbourAdverts{os.NewFile(uintptr(fd), "neighbor advertisements on "+iface), link.HardwareAddr}, nil
+	return neighborAdverts{os.NewFile(uintptr(fd), "neighbor advertisements on "+iface), link.HardwareAddr}, nil
 }
 
-func (a neighbourAdverts) Next() (netip.Addr, error) {
-	var message [neighbourAdvertLen]byte
+func (a neighborAdverts) Next() (netip.Addr, error) {
+	var message [neighborAdvertLen]byte
 	for {
 		n, err := a.Read(message[:])
 		if err != nil {
 			return netip.Addr{}, err
 		}
-		isOwn := n == neighbourAdvertLen && message[neighbourAdvertOption] == targetLinkLayer &&
-			bytes.Equal(message[neighbourAdvertOption+2:], a.own)
-		if n >= neighbourAdvertOption && !isOwn {
-			return netip.AddrFrom16([16]byte(message[neighbourAdvertTarget:])), nil
+		isOwn := n == neighborAdvertLen && message[neighborAdvertOption] == targetLinkLayer &&
+			bytes.Equal(message[neighborAdvertOption+2:], a.own)
+		if n >= neighborAdvertOption && !isOwn {
+			return netip.AddrFrom16([16]byte(message[neighborAdvertTarget:])), nil
 		}
 	}
 }

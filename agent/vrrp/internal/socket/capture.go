@@ -18,8 +18,8 @@ import (
 // Capture receives the VRRP datagrams that any program sends or receives on an interface.
 type Capture struct{ file *os.File }
 
-// OpenCapture begins to listen on an interface. It needs CAP_NET_RAW, sends nothing, and joins no group: what others
-// multicast arrives only where a program of this machine has joined.
+// OpenCapture starts a capture on an interface. It needs CAP_NET_RAW, sends nothing, and joins no group: multicast arrives
+// only if another program on this host has joined the group.
 func OpenCapture(iface string) (*Capture, error) {
 	link, err := net.InterfaceByName(iface)
 	if err != nil {
@@ -32,7 +32,7 @@ func OpenCapture(iface string) (*Capture, error) {
 	}
 	err = sockfilter.Attach(fd, onlyVRRP()...)
 	if err == nil {
-		// Only a socket for all protocols gets what this machine sends (packet(7)).
+		// Only a socket for all protocols gets what this host sends (packet(7)).
 		err = unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: link.Index})
 	}
 	if err != nil {
@@ -58,7 +58,7 @@ func onlyVRRP() []bpf.Instruction {
 
 // Next returns the next datagram and whether this host sent it, or the context's error.
 func (c *Capture) Next(ctx context.Context) (datagram []byte, sent bool, err error) {
-	stop := context.AfterFunc(ctx, func() { _ = c.file.SetReadDeadline(time.Unix(1, 0)) }) // Read ends
+	stop := context.AfterFunc(ctx, func() { _ = c.file.SetReadDeadline(time.Unix(1, 0)) }) // unblocks Read
 	defer stop()
 	raw, err := c.file.SyscallConn()
 	if err != nil {
@@ -85,5 +85,5 @@ func (c *Capture) Next(ctx context.Context) (datagram []byte, sent bool, err err
 	}
 }
 
-// Close ends listening.
+// Close stops the capture.
 func (c *Capture) Close() error { return c.file.Close() }

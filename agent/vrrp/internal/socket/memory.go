@@ -31,7 +31,7 @@ type segment struct {
 	announcements bool
 }
 
-// NewMemory returns an empty network that delivers everything at once.
+// NewMemory returns an empty network that delivers everything immediately.
 func NewMemory() *Memory {
 	return &Memory{conns: map[segment][]*memoryConn{}}
 }
@@ -56,7 +56,7 @@ func (n *Memory) open(host string, on segment, notify func()) *memoryConn {
 	return c
 }
 
-// send offers data to the connections on a segment. A named host does not hear itself.
+// send offers data to the connections on a segment. A named host does not receive its own packets.
 func (n *Memory) send(from *memoryConn, destination netip.Addr, data []byte) {
 	n.mu.Lock()
 	conns, delivery := n.conns[from.on], n.delivery
@@ -122,7 +122,7 @@ func (c *memoryConn) readable() bool {
 	return len(c.queue) > 0 && !c.queue[0].arrival.After(time.Now())
 }
 
-// updateReadiness tells readers whether a datagram waits. The caller holds mu.
+// updateReadiness signals to readers whether a datagram is queued. The caller holds mu.
 func (c *memoryConn) updateReadiness() {
 	update := unix.Read
 	if c.readable() {

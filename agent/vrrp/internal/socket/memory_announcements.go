@@ -7,7 +7,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Announce tells the other hosts on the interface that host has the address.
+// Announce notifies the other hosts on the interface that host has the address.
 func (n *Memory) Announce(host, iface string, address netip.Addr) {
 	family := spec.IPv6
 	if address.Is4() {

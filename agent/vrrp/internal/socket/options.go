@@ -14,7 +14,7 @@ const ReceiveBuffer = 4 << 20
 // controlPriority sends adverts before other traffic in the interface's queue (TC_PRIO_CONTROL in linux/pkt_sched.h).
 const controlPriority = 7
 
-// sendBuffer holds an advert and an answer for each of 255 routers. The default holds less than 300 datagrams.
+// sendBuffer holds an advert and a response for each of 255 routers. The default holds less than 300 datagrams.
 const sendBuffer = 1 << 20
 
 // setupStep is a step in setting up a socket.
@@ -40,7 +40,7 @@ func setOption(fd, level, option, value int, what string) setupStep {
 	return setupStep{what, func() error { return unix.SetsockoptInt(fd, level, option, value) }}
 }
 
-// ifKnown is a step that a kernel may not know.
+// ifKnown makes a step optional on kernels that do not support it.
 func ifKnown(s setupStep) setupStep {
 	set := s.err
 	s.err = func() error {

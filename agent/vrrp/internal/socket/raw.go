@@ -98,7 +98,7 @@ func sendingIPv4(fd, _ int) []setupStep {
 func receivingIPv6(fd, index int) []setupStep {
 	all := packet.MulticastGroup(spec.IPv6)
 	return []setupStep{
-		// IPv6 sockets receive no IP header. These options return its fields beside the message.
+		// IPv6 sockets receive no IP header. These options return its fields as ancillary data.
 		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1, "set IPV6_RECVHOPLIMIT"),
 		setOption(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1, "set IPV6_RECVPKTINFO"),
 		// Linux 4.20. Without it the checks drop what is sent to another group.

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/rawsys"
 )
 
-// Announcements are the addresses in other machines' gratuitous ARP or unsolicited neighbour advertisements.
+// Announcements are the addresses in other hosts' gratuitous ARP or unsolicited neighbor advertisements.
 type Announcements interface {
 	// Next waits for the next address. It returns os.ErrClosed after Close.
 	Next() (netip.Addr, error)
@@ -18,7 +18,7 @@ type Announcements interface {
 // Conn carries complete IP datagrams with their headers. No method but Close blocks. One thread may send while another
 // receives.
 type Conn interface {
-	// FD is readable when a datagram waits. The Conn keeps owning it.
+	// FD is readable when a datagram is queued. The Conn retains ownership of it.
 	FD() int
 	// Receive reads a datagram into buf and returns its length, or 0 if none waits.
 	Receive(buf []byte) (int, error)

@@ -28,7 +28,7 @@ func AwaitStation(ctx context.Context, iface string, index int) error {
 	})
 }
 
-// awaitFrame returns when the interface has received a frame that the filter lets pass, or ctx has ended.
+// awaitFrame returns when the interface has received a frame that the filter accepts, or ctx is done.
 func awaitFrame(ctx context.Context, iface string, index int, filter []bpf.Instruction) error {
 	program, err := bpf.Assemble(filter)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 
 // crowd returns a loop with active routers whose next adverts are due after the given times, and another connection to
 // their network.
-func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *machineLoop, other Conn) {
+func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *eventLoop, other Conn) {
 	t.Helper()
 	network := NewMemoryNetwork()
 	conns := [2]Conn{}
@@ -34,7 +34,7 @@ func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *machi
 		})
 		conns[i] = c
 	}
-	l, err := newMachineLoop(
+	l, err := newEventLoop(
 		kernelScheduler,
 		newAddressReconciler(newKernel(), newKernel(), newKernel()),
 		newLogQueue(make(chan logEntry, 1000)),
@@ -72,7 +72,7 @@ func crowd(t *testing.T, interval time.Duration, due ...time.Duration) (l *machi
 	return l, conns[1]
 }
 
-// activeAt returns an active machine whose next advert is due at that time.
+// activeAt returns an active state machine whose next advert is due at that time.
 func activeAt(interval, due time.Duration) *election.Machine {
 	m := election.NewMachine(election.Parameters{
 		Version:  packet.Version3,
@@ -87,8 +87,8 @@ func activeAt(interval, due time.Duration) *election.Machine {
 	return m
 }
 
-// heardBy returns the VRIDs of the adverts that wait on the connection.
-func heardBy(t *testing.T, c Conn) (vrids []uint8) {
+// receivedBy returns the VRIDs of the adverts that wait on the connection.
+func receivedBy(t *testing.T, c Conn) (vrids []uint8) {
 	t.Helper()
 	buf := make([]byte, 2048)
 	for {
@@ -103,13 +103,13 @@ func heardBy(t *testing.T, c Conn) (vrids []uint8) {
 	}
 }
 
-func TestMachineLoop_55_SendsAdvertsThatAreNearlyDueTogether(t *testing.T) {
+func TestEventLoop_55_SendsAdvertsThatAreNearlyDueTogether(t *testing.T) {
 	t.Parallel()
-	const interval = 16 * time.Second // one second is the greatest share of it that an advert may be early
+	const interval = 16 * time.Second // so that an advert may be up to one second early
 	l, listener := crowd(t, interval, -ms, 900*ms, 5*time.Second)
 	late, _ := l.routers[1].machine.Deadline()
 	l.runOnce()
-	if got := heardBy(t, listener); !bytes.Equal(got, []byte{1, 2}) {
+	if got := receivedBy(t, listener); !bytes.Equal(got, []byte{1, 2}) {
 		t.Errorf("sent for %v, want the one that is due, and the one that nearly is", got)
 	}
 	if next, _ := l.routers[1].machine.Deadline(); next != late+interval {
@@ -120,16 +120,16 @@ func TestMachineLoop_55_SendsAdvertsThatAreNearlyDueTogether(t *testing.T) {
 	}
 }
 
-func TestMachineLoop_55_SendsNoSingleAdvertEarly(t *testing.T) {
+func TestEventLoop_55_SendsNoSingleAdvertEarly(t *testing.T) {
 	t.Parallel()
 	l, listener := crowd(t, 16*time.Second, 500*ms, 900*ms)
 	l.runOnce()
-	if got := heardBy(t, listener); len(got) > 0 {
+	if got := receivedBy(t, listener); len(got) > 0 {
 		t.Errorf("sent for %v", got)
 	}
 }
 
-func TestMachineLoop_MovesAdvertsForwardIntoBatches(t *testing.T) {
+func TestEventLoop_MovesAdvertsForwardIntoBatches(t *testing.T) {
 	// Not parallel: AllocsPerRun measures the whole process.
 	const interval = time.Hour
 	due := make([]time.Duration, batchSize+2)
@@ -160,7 +160,7 @@ func TestMachineLoop_MovesAdvertsForwardIntoBatches(t *testing.T) {
 }
 
 // Otherwise two routers would be active.
-func TestMachineLoop_47_BackupDoesNotTakeOverEarly(t *testing.T) {
+func TestEventLoop_47_BackupDoesNotTakeOverEarly(t *testing.T) {
 	t.Parallel()
 	const interval = 16 * time.Second
 	l, listener := crowd(t, interval, -ms, 0)
@@ -170,13 +170,13 @@ func TestMachineLoop_47_BackupDoesNotTakeOverEarly(t *testing.T) {
 	backup.Step(l.now-election.ActiveDownInterval(100, interval)+900*ms, election.Startup{})
 	l.routers[1].machine = backup
 	l.runOnce()
-	if got := heardBy(t, listener); !bytes.Equal(got, []byte{1}) {
+	if got := receivedBy(t, listener); !bytes.Equal(got, []byte{1}) {
 		t.Errorf("sent for %v, want the active one alone", got)
 	}
 }
 
-// The garbage collector's threads have no real-time priority, and could delay the machine loop on a busy machine.
-func TestMachineLoop_SendingAndReceivingDoNotAllocate(t *testing.T) {
+// The garbage collector's threads have no real-time priority, and could delay the event loop on a busy host.
+func TestEventLoop_SendingAndReceivingDoNotAllocate(t *testing.T) {
 	// Not parallel: AllocsPerRun measures the whole process.
 	l, listener := crowd(t, time.Second, 0)
 	r := l.routers[0]
@@ -197,19 +197,19 @@ func TestMachineLoop_SendingAndReceivingDoNotAllocate(t *testing.T) {
 	r.machine = election.NewMachine(r.machine.Parameters())
 	r.machine.Step(l.now, election.Startup{})
 	p := l.ports[0]
-	hear := func() {
+	deliver := func() {
 		if err := listener.Send(advert); err != nil {
 			t.Fatal(err)
 		}
 		p.readForReceiver(l.logQueue, l.now)
 		l.handleAdverts()
 	}
-	hear()
-	heard := testing.AllocsPerRun(100, hear)
+	deliver()
+	receiveAllocs := testing.AllocsPerRun(100, deliver)
 	if r.received.Load() < 100 {
 		t.Fatalf("%d adverts were taken, dropped: %v", r.received.Load(), r.drops.counts())
 	}
-	if heard > 0 {
-		t.Errorf("%v allocations to hear one", heard)
+	if receiveAllocs > 0 {
+		t.Errorf("%v allocations to hear one", receiveAllocs)
 	}
 }

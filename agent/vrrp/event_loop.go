@@ -13,12 +13,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// machineLoop is the thread that runs the state machines of all instances and sends their adverts.
+// eventLoop is the thread that runs the state machines of all instances and sends their adverts.
 //
 // It waits in a single system call. Go's timers and network poller run on any thread of the runtime, without real-time
 // priority, and would be late under load. It never waits for a lock that another goroutine holds, and never logs,
 // writes to disk or changes addresses.
-type machineLoop struct {
+type eventLoop struct {
 	*realtime.Thread
 	logQueue
 	reconciler *addressReconciler
@@ -32,9 +32,10 @@ type machineLoop struct {
 	// pendingReleases counts the virtual routers that keep their addresses until the new active router has announced
 	// them.
 	pendingReleases sync.WaitGroup
-	// suspended: the machines get no events, and the adverts of active instances are repeated. See Engine.Suspend.
+	// While suspended is set, the state machines receive no events, and the adverts of active instances are repeated. See
+	// Engine.Suspend.
 	suspended bool
-	// failure is the error that ended the thread.
+	// failure is the error that stopped the thread.
 	failure error
 	// batchPauseNs is the result of batchPause, in nanoseconds.
 	batchPauseNs atomic.Int64
@@ -45,24 +46,24 @@ type machineLoop struct {
 	out          []byte
 }
 
-func newMachineLoop(s realtime.Scheduler, reconciler *addressReconciler, logs logQueue, late *realtime.Histogram) (*machineLoop, error) {
+func newEventLoop(s realtime.Scheduler, reconciler *addressReconciler, logs logQueue, late *realtime.Histogram) (*eventLoop, error) {
 	c, err := realtime.NewThread(s)
 	if err != nil {
 		return nil, err
 	}
-	return &machineLoop{
+	return &eventLoop{
 		Thread: c, logQueue: logs, reconciler: reconciler, lateness: late,
 		groups: syncGroups{}, out: make([]byte, 0, 2048),
 	}, nil
 }
 
-// run keeps its thread until stop was called and all instances have released their addresses. It calls refused if the
-// kernel does not grant real-time priority.
-func (l *machineLoop) run(refused func(error)) error {
-	return l.Run(realtime.SenderPriority, refused, l.serve)
+// run occupies its thread until stop has been called and all instances have released their addresses. It calls onDenied if
+// the kernel does not grant real-time priority.
+func (l *eventLoop) run(onDenied func(error)) error {
+	return l.Run(realtime.SenderPriority, onDenied, l.serve)
 }
 
-func (l *machineLoop) serve() error {
+func (l *eventLoop) serve() error {
 	for !l.finished() {
 		if err := l.wait(); err != nil {
 			return err
@@ -75,7 +76,7 @@ func (l *machineLoop) serve() error {
 
 // runOnce handles received adverts first and timers second. A thread that was delayed may find the advert that moves a
 // deadline that has passed.
-func (l *machineLoop) runOnce() {
+func (l *eventLoop) runOnce() {
 	l.now = l.Now()
 	if l.suspended {
 		for _, r := range l.routers {
@@ -90,7 +91,7 @@ func (l *machineLoop) runOnce() {
 }
 
 // handleAdverts passes the received adverts to the state machines.
-func (l *machineLoop) handleAdverts() {
+func (l *eventLoop) handleAdverts() {
 	l.adverts, l.moreToRead = l.adverts[:0], false
 	for _, p := range l.ports {
 		again := false
@@ -102,14 +103,14 @@ func (l *machineLoop) handleAdverts() {
 	}
 }
 
-// earlyAdvertShare is the share of its interval by which an advert may leave early, together with one that is due. So
-// the thread wakes at most 16 times in an interval, whatever the number of virtual routers. An early advert does no
-// harm, and does not change when the next one is due.
+// earlyAdvertShare is the fraction of its interval by which an advert may leave early, together with one that is due. So
+// the thread wakes at most 16 times in an interval, whatever the number of virtual routers. An early advert does no harm,
+// and does not change when the next one is due.
 const earlyAdvertShare = 16
 
-// fireTimers steps the routers whose deadline has come. With share > 0 it steps the active ones whose deadline is
-// within that share of their interval. It reports whether an advert was sent.
-func (l *machineLoop) fireTimers(share time.Duration) (sent bool) {
+// fireTimers steps the routers whose deadline has passed. With share > 0 it steps the active ones whose deadline is within
+// that fraction of their interval. It reports whether an advert was sent.
+func (l *eventLoop) fireTimers(share time.Duration) (sent bool) {
 	for _, r := range l.routers {
 		deadline, pending := r.deadline(l.now)
 		if !pending {
@@ -132,9 +133,9 @@ func (l *machineLoop) fireTimers(share time.Duration) (sent bool) {
 	return sent
 }
 
-// wait blocks until there is a deadline, an advert or a command. Meanwhile it sends the adverts of active instances that
-// nothing happens to.
-func (l *machineLoop) wait() error {
+// wait blocks until there is a deadline, an advert or a command. Meanwhile it sends the adverts of active instances in
+// steady state.
+func (l *eventLoop) wait() error {
 	err := l.Sleep(&l.standing.Repeater, l.prepareSleep())
 	l.standing.finish(l.lateness)
 	if err != nil {
@@ -143,8 +144,8 @@ func (l *machineLoop) wait() error {
 	return nil
 }
 
-// prepareSleep prepares the adverts that are sent in the next sleep, and returns until when it may last.
-func (l *machineLoop) prepareSleep() (until time.Duration) {
+// prepareSleep prepares the adverts that are sent in the next sleep, and returns the sleep's deadline.
+func (l *eventLoop) prepareSleep() (until time.Duration) {
 	l.standing.truncate(0)
 	until = rawsys.Never
 	if !l.suspended {
@@ -168,11 +169,11 @@ func (l *machineLoop) prepareSleep() (until time.Duration) {
 	return until
 }
 
-// batchPause is how long the receiver pauses between two reads of a quick succession. Any thread may call it.
-func (l *machineLoop) batchPause() time.Duration { return time.Duration(l.batchPauseNs.Load()) }
+// batchPause is how long the receiver pauses between reads during a burst. Any thread may call it.
+func (l *eventLoop) batchPause() time.Duration { return time.Duration(l.batchPauseNs.Load()) }
 
-// updateBatchPause follows a change of the routers or their intervals.
-func (l *machineLoop) updateBatchPause() {
+// updateBatchPause recomputes the pause after a change of the routers or their intervals.
+func (l *eventLoop) updateBatchPause() {
 	pause := maxBatchPause
 	for _, r := range l.routers {
 		pause = min(pause, r.machine.Parameters().Interval/batchPauseShare)
@@ -181,7 +182,7 @@ func (l *machineLoop) updateBatchPause() {
 }
 
 // stop shuts down every virtual router, after which run returns. It is called on the thread.
-func (l *machineLoop) stop() {
+func (l *eventLoop) stop() {
 	l.stopping = true
 	for _, r := range l.routers {
 		r.fault = ""
@@ -189,10 +190,10 @@ func (l *machineLoop) stop() {
 	}
 }
 
-// stopSilently ends a suspended thread without sending anything. It is called on the thread.
-func (l *machineLoop) stopSilently() { l.stopping = true }
+// stopSilently stops a suspended thread without sending anything. It is called on the thread.
+func (l *eventLoop) stopSilently() { l.stopping = true }
 
-func (l *machineLoop) finished() bool {
+func (l *eventLoop) finished() bool {
 	switch {
 	case !l.stopping:
 		return false
@@ -206,7 +207,7 @@ func (l *machineLoop) finished() bool {
 }
 
 // removeRouter is called on the thread.
-func (l *machineLoop) removeRouter(r *virtualRouter) {
+func (l *eventLoop) removeRouter(r *virtualRouter) {
 	r.moveListener(r.port, nil, nil, election.Parameters{})
 	r.moveListener(r.virtualPort, nil, nil, election.Parameters{})
 	l.groups.move(r, "")
@@ -215,7 +216,7 @@ func (l *machineLoop) removeRouter(r *virtualRouter) {
 }
 
 // removePort is called on the thread. The port's routers get another one later, or none.
-func (l *machineLoop) removePort(p *port) {
+func (l *eventLoop) removePort(p *port) {
 	l.ports = slices.DeleteFunc(l.ports, func(o *port) bool { return o == p })
 	for _, r := range p.routers {
 		if r.virtualPort == p {
