@@ -13,7 +13,7 @@ import (
 )
 
 // addressLister lists the addresses of one interface. The netlink library requests those of all interfaces: with 10,000
-// addresses on ten virtual interfaces, each list would take as long as a takeover may.
+// addresses on ten virtual interfaces, one such dump would use up the time budget of a takeover.
 type addressLister struct {
 	socket *nl.SocketHandle
 }
@@ -62,14 +62,14 @@ type address struct {
 	prefix netip.Prefix
 	flags  uint32
 	scope  uint8
-	// marked: an agent has added it.
+	// marked is set if an agent added the address.
 	marked bool
 	// label is the interface's name, unless the address was added with another one. IPv6 has none.
 	label string
 }
 
-// addressOf converts a netlink message. On a point-to-point interface IFA_ADDRESS is the peer's address, and IFA_LOCAL
-// the own one.
+// addressOf converts a netlink message. On a point-to-point interface IFA_ADDRESS is the peer's address, and IFA_LOCAL the
+// local one.
 func addressOf(head *nl.IfAddrmsg, attributes []syscall.NetlinkRouteAttr) address {
 	a := address{flags: uint32(head.Flags), scope: head.Scope}
 	var local, peer netip.Addr
@@ -94,5 +94,5 @@ func addressOf(head *nl.IfAddrmsg, attributes []syscall.NetlinkRouteAttr) addres
 	return a
 }
 
-// ifaProto is IFA_PROTO of linux/if_addr.h: who has added an address. Kernels before 5.18 ignore it.
+// ifaProto is IFA_PROTO of linux/if_addr.h, which records the origin of an address. Kernels before 5.18 ignore it.
 const ifaProto = 11

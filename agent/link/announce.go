@@ -16,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Announce sends gratuitous ARP for IPv4 addresses and unsolicited neighbour advertisements for IPv6 addresses. It does
+// Announce sends gratuitous ARP for IPv4 addresses and unsolicited neighbor advertisements for IPv6 addresses. It does
 // nothing on an interface without an Ethernet address.
 func (k *Kernel) Announce(iface string, addresses []netip.Addr) error {
 	l, err := k.netlink.link(iface)
@@ -86,7 +86,7 @@ func (k *Kernel) closeStaleAnnouncers() {
 	}
 	k.announcersMu.Unlock()
 	for _, a := range gone {
-		_ = a.Close() // nothing waits in it
+		_ = a.Close() // nothing is buffered
 	}
 }
 
@@ -146,11 +146,11 @@ func (a arpAnnouncer) announce(mac net.HardwareAddr, address netip.Addr) error {
 	return nil
 }
 
-// ndpAnnouncer sends unsolicited neighbour advertisements to all nodes (RFC 4861 §7.2.6).
+// ndpAnnouncer sends unsolicited neighbor advertisements to all nodes (RFC 4861 §7.2.6).
 //
-// It does not use ndp.Conn. Go's net package caches the indexes of interface names for a minute, so ndp.Conn would not
-// work on an interface that was deleted and created again. That is why the agent uses indexes wherever it sends to
-// link-local addresses.
+// It does not use ndp.Conn. Go's net package caches the indexes of interface names for a minute, so ndp.Conn would not work
+// on an interface that was deleted and created again. That is why the agent uses indexes wherever it sends to link-local
+// addresses.
 type ndpAnnouncer struct {
 	fd int
 	to unix.SockaddrInet6

@@ -11,24 +11,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// anycastMark marks routes to anycast addresses. VRRP removes routes that it does not know, so they have another mark.
+// anycastMark marks routes to anycast addresses. It differs from protocolMark because VRRP removes unknown routes with that
+// mark.
 const anycastMark = 113
 
-// SetLocal has the kernel take packets to these addresses, and no longer to others that it took them for on our behalf. A
-// route does that: no interface has the address, which a routing daemon would then prefer to announce.
+// SetLocal replaces the set of anycast addresses for which the kernel accepts packets. It uses local routes rather than
+// interface addresses, which a routing daemon would prefer to announce.
 func (k *Kernel) SetLocal(addresses []netip.Addr) error {
 	return k.netlink.setAnycast(addresses, unix.RTN_LOCAL, unix.RT_TABLE_LOCAL)
 }
 
-// SetAnnounced has routes to these addresses, and to no others, in the main table, where routing daemons look for what to
-// announce. Packets never go by them, because the local table comes first.
+// SetAnnounced replaces the anycast routes in the main table, from which routing daemons export them. They carry no
+// traffic, because the local table takes precedence.
 func (k *Kernel) SetAnnounced(addresses []netip.Addr) error {
 	return k.netlink.setAnycast(addresses, unix.RTN_BLACKHOLE, unix.RT_TABLE_MAIN)
 }
 
 func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) error {
 	var errs []error
-	there := map[netip.Addr]bool{}
+	existing := map[netip.Addr]bool{}
 	for _, family := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
 		routes, err := routesOf(d.filtering, family, anycastMark)
 		errs = append(errs, err)
@@ -38,17 +39,17 @@ func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) error 
 				continue
 			}
 			if slices.Contains(addresses, a) {
-				there[a] = true
+				existing[a] = true
 			} else if err := d.handle.RouteDel(&r); err != nil && !errors.Is(err, unix.ESRCH) {
 				errs = append(errs, fmt.Errorf("remove the route to anycast address %s: %w", a, err))
 			}
 		}
 	}
 	for _, a := range addresses {
-		if there[a] {
+		if existing[a] {
 			continue
 		}
-		there[a] = true // a VIP that is moving is listed twice
+		existing[a] = true // a VIP that is moving is listed twice
 		route := &netlink.Route{
 			Dst:  &net.IPNet{IP: a.AsSlice(), Mask: net.CIDRMask(a.BitLen(), a.BitLen())},
 			Type: kind, Table: table, Protocol: anycastMark,
@@ -67,7 +68,7 @@ func (d kernelDevice) setAnycast(addresses []netip.Addr, kind, table int) error 
 	return errors.Join(errs...)
 }
 
-// SetLocal does nothing: each address reaches the machine.
+// SetLocal does nothing: a simulated host accepts packets to any address.
 func (*Memory) SetLocal([]netip.Addr) error { return nil }
 
 // SetAnnounced does nothing: there is no routing daemon.

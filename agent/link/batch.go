@@ -19,8 +19,7 @@ const (
 	// batchSize is the number of requests in one system call. Each may cause an error message, and all of these have to
 	// fit into the socket's buffer.
 	batchSize = 128
-	// batchTimeout bounds the wait for answers. They usually arrive before the sending call returns, unless they were
-	// lost.
+	// batchTimeout bounds the wait for replies. They usually arrive before the sending call returns, unless they were lost.
 	batchTimeout = 5 * time.Second
 )
 

@@ -14,11 +14,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Check reports errors of an instance that only this machine can find: missing interfaces, interfaces without
-// multicast, and virtual addresses that are the machine's own. It changes nothing.
+// Check validates an instance against this host. It reports missing interfaces, interfaces without multicast, and virtual
+// addresses that belong to the host. It changes nothing.
 //
-// A missing interface is no error if a stored instance uses it, too. It existed then, and may come back, for example a
-// tunnel or a device that was unplugged. The instance is in fault meanwhile.
+// A missing interface is not an error if a stored instance already uses it. It existed then, and may come back, for example
+// a tunnel or a device that was unplugged. The instance is in fault meanwhile.
 func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstance) spec.FieldErrors {
 	known := usedBy(stored)
 	l, err := k.netlink.link(v.Interface)
@@ -53,8 +53,8 @@ func (k *Kernel) Check(v spec.VRRPInstance, stored ...map[string]spec.VRRPInstan
 	return errs
 }
 
-// usedBy returns a function that reports whether an instance uses an interface. It looks at them when it is first
-// called, which is rare.
+// usedBy returns a function that reports whether an instance uses an interface. The function is rarely called, so it builds
+// its index on first use.
 func usedBy(stored []map[string]spec.VRRPInstance) func(iface string) bool {
 	interfaces := sync.OnceValue(func() map[string]bool {
 		all := map[string]bool{}
@@ -109,7 +109,7 @@ func checkMTU(v spec.VRRPInstance, mtu int) spec.FieldErrors {
 // checkOtherInterfaces checks the tracked interfaces, and those of addresses and virtual routes.
 func (k *Kernel) checkOtherInterfaces(v spec.VRRPInstance, known func(iface string) bool) spec.FieldErrors {
 	var errs spec.FieldErrors
-	look := func(pointer, iface string) {
+	checkInterface := func(pointer, iface string) {
 		if iface == "" {
 			return
 		}
@@ -118,17 +118,17 @@ func (k *Kernel) checkOtherInterfaces(v spec.VRRPInstance, known func(iface stri
 		}
 	}
 	for _, iface := range slices.Sorted(maps.Keys(v.TrackInterfaces)) {
-		look("/track_interfaces/"+iface, iface)
+		checkInterface("/track_interfaces/"+iface, iface)
 	}
 	for _, p := range v.VirtualAddresses {
 		at := jsontext.Pointer("/address_options").AppendToken(p.String())
-		look(string(at)+"/interface", v.AddressOptions[p].Interface)
+		checkInterface(string(at)+"/interface", v.AddressOptions[p].Interface)
 	}
 	for i, x := range v.ExcludedAddresses {
-		look(fmt.Sprintf("/excluded_addresses/%d/interface", i), x.Interface)
+		checkInterface(fmt.Sprintf("/excluded_addresses/%d/interface", i), x.Interface)
 	}
 	for i, r := range v.VirtualRoutes {
-		look(fmt.Sprintf("/virtual_routes/%d/interface", i), r.Interface)
+		checkInterface(fmt.Sprintf("/virtual_routes/%d/interface", i), r.Interface)
 	}
 	return errs
 }
@@ -141,7 +141,7 @@ func (k *Kernel) missingInterface(iface string) string {
 	return fmt.Sprintf("%s does not exist on this director: it has %s", iface, strings.Join(names, ", "))
 }
 
-// Check reports virtual addresses that are the machine's own. Only an owner (priority 255) may use those.
+// Check reports virtual addresses that belong to the host. Only an owner (priority 255) may use those.
 func (c *claims) Check(v spec.VRRPInstance, _ ...map[string]spec.VRRPInstance) spec.FieldErrors {
 	if v.Priority == spec.OwnerPriority && !v.VirtualMAC {
 		return nil

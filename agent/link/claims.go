@@ -15,25 +15,25 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// device has interfaces with addresses: the kernel, or Memory.
+// device manages the addresses of interfaces, in the kernel or in memory.
 type device interface {
 	// addresses returns all addresses of an interface, or none if it does not exist. See retryInterrupted.
 	addresses(iface string) ([]address, error)
-	// hasAddress looks for one address, whatever its prefix length.
+	// hasAddress reports whether an interface has an address, with any prefix length.
 	hasAddress(iface string, ip netip.Addr) bool
 	// markedAddresses returns the addresses that agents have added to any interface, as far as the kernel knows.
 	markedAddresses() ([]ClaimedAddress, error)
 	// mark marks existing addresses as added by an agent.
 	mark(iface string, addresses []netip.Prefix) error
-	// add returns the addresses that were not there before. It tries all, even if one fails.
+	// add adds addresses and returns those that were new. It continues after a failure.
 	add(iface string, addresses []netip.Prefix) (added []netip.Prefix, err error)
-	// remove returns the addresses that are not there any more, including those that never were.
+	// remove removes addresses and returns those that are now absent, including any that already were.
 	remove(iface string, addresses []netip.Prefix) (gone []netip.Prefix, err error)
-	// preferOwnAddresses keeps the machine's own connections from using our addresses as their source.
+	// preferOwnAddresses keeps the host's outgoing connections from using a VIP as their source.
 	preferOwnAddresses(iface string, ours func(netip.Prefix) bool) error
 }
 
-// claims decides whose an address is, for Kernel and Memory. It adds and removes only addresses that are in its ledger.
+// claims tracks address ownership for Kernel and Memory. It adds and removes only addresses that are in its ledger.
 type claims struct {
 	device device
 	ledger Ledger
@@ -44,7 +44,7 @@ type claims struct {
 	mu sync.Mutex
 	// claimed is a copy of the ledger.
 	claimed map[ClaimedAddress]bool
-	// foundMarked: addresses with an agent's mark that are in no ledger were looked for.
+	// foundMarked is set after the scan for marked addresses that are missing from the ledger.
 	foundMarked bool
 }
 
@@ -80,8 +80,8 @@ func (c *claims) markAll() {
 	}
 }
 
-// Claim records on disk that these addresses may be added to the interface and removed from it. An address that is
-// there without a claim is the machine's own: then Claim claims nothing and returns an error. A repeated claim writes
+// Claim records on disk that these addresses may be added to the interface and removed from it. An existing address without
+// a claim belongs to the host. If one is listed, Claim claims nothing and returns an error. A repeated claim writes
 // nothing.
 func (c *claims) Claim(iface string, addresses []netip.Prefix) error {
 	return c.claim(iface, addresses, func(_, own []netip.Prefix) ([]netip.Prefix, error) {
@@ -94,15 +94,15 @@ func (c *claims) Claim(iface string, addresses []netip.Prefix) error {
 	})
 }
 
-// ClaimForOwner claims only the addresses that the machine does not have yet. Without a claim the machine's own are
-// never removed.
+// ClaimForOwner claims only the addresses that the host does not have yet. The host's own addresses stay unclaimed, so they
+// are never removed.
 func (c *claims) ClaimForOwner(iface string, addresses []netip.Prefix) error {
 	return c.claim(iface, addresses, func(fresh, own []netip.Prefix) ([]netip.Prefix, error) {
 		return slices.DeleteFunc(fresh, func(p netip.Prefix) bool { return slices.Contains(own, p) }), nil
 	})
 }
 
-// claim claims addresses that are not claimed yet. If the machine has some of them, decide returns which to claim.
+// claim claims addresses that are not claimed yet. If the host has some of them, decide returns which to claim.
 func (c *claims) claim(
 	iface string,
 	addresses []netip.Prefix,
@@ -157,14 +157,14 @@ func (c *claims) ownAddresses(iface string, addresses []netip.Prefix) ([]netip.P
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	machines := map[netip.Addr]bool{} // listed addresses: whether they are the machine's own
+	hostOwned := map[netip.Addr]bool{} // whether each listed address belongs to the host
 	for _, a := range present {
 		ip := a.prefix.Addr()
-		machines[ip] = machines[ip] || !a.marked && !c.claimed[ClaimedAddress{iface, a.prefix}]
+		hostOwned[ip] = hostOwned[ip] || !a.marked && !c.claimed[ClaimedAddress{iface, a.prefix}]
 	}
 	var own []netip.Prefix
 	for _, p := range addresses {
-		is, listed := machines[p.Addr()]
+		is, listed := hostOwned[p.Addr()]
 		if is || !listed && interrupted && c.device.hasAddress(iface, p.Addr()) {
 			own = append(own, p)
 		}
@@ -172,9 +172,9 @@ func (c *claims) ownAddresses(iface string, addresses []netip.Prefix) ([]netip.P
 	return own, nil
 }
 
-// removalAdvice tells the user how to remove an address that keepalived, or an agent without marks, may have left on
-// the interface. It returns "" if the interface has no other own address, because removing the last one could
-// disconnect the machine.
+// removalAdvice explains how to remove an address that keepalived, or an agent without marks, may have left on the
+// interface. It returns "" if the interface has no other host address, because removing the last one could disconnect the
+// host.
 func (c *claims) removalAdvice(iface string, ip netip.Addr) string {
 	present, _ := c.device.addresses(iface)
 	present = slices.DeleteFunc(present, func(a address) bool {
@@ -274,8 +274,8 @@ func sorted(addresses map[ClaimedAddress]bool) []ClaimedAddress {
 	})
 }
 
-// Ensure adds claimed addresses that are missing on the interface, and returns them. An address that is neither claimed
-// nor the machine's own is an error; the others are added nevertheless.
+// Ensure adds claimed addresses that are missing on the interface, and returns them. An address that is neither claimed nor
+// the host's own is an error; the others are still added.
 func (c *claims) Ensure(iface string, addresses []netip.Prefix) (added []netip.Prefix, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -307,7 +307,7 @@ func (c *claims) Ensure(iface string, addresses []netip.Prefix) (added []netip.P
 	return added, errors.Join(errs...)
 }
 
-// Remove removes claimed addresses from the interface. It ignores addresses that are not there or not claimed.
+// Remove removes claimed addresses from the interface. It ignores addresses that are absent or unclaimed.
 func (c *claims) Remove(iface string, addresses []netip.Prefix) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -324,9 +324,8 @@ func (c *claims) Remove(iface string, addresses []netip.Prefix) error {
 	return err
 }
 
-// Evict removes claimed addresses from an interface that should have none of them, whoever added them and with whatever
-// prefix length. It returns those that were there. None of them is the machine's own, or it could not have been
-// claimed.
+// Evict removes claimed addresses from an interface that should have none of them, regardless of their origin and prefix
+// length, and returns those that it found. A claimed address never belongs to the host.
 func (c *claims) Evict(iface string, addresses []netip.Prefix) (evicted []netip.Prefix, err error) {
 	present, err := allowPartial(c.device.addresses(iface)) // the next call finds the rest
 	if err != nil {

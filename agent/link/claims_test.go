@@ -22,8 +22,8 @@ func prefixes(list ...string) []netip.Prefix {
 	return all
 }
 
-// machine returns a machine whose eth0 has the address 192.0.2.11/24.
-func machine(t *testing.T, ledger link.Ledger) *link.Memory {
+// newHost returns a host whose eth0 has the address 192.0.2.11/24.
+func newHost(t *testing.T, ledger link.Ledger) *link.Memory {
 	t.Helper()
 	m, err := link.NewMemory(ledger)
 	if err != nil {
@@ -33,7 +33,7 @@ func machine(t *testing.T, ledger link.Ledger) *link.Memory {
 	return m
 }
 
-// take gives the machine exactly these addresses, like an active router.
+// take gives the host exactly these addresses, like an active router.
 func take(t *testing.T, m *link.Memory, state map[string][]netip.Prefix) {
 	t.Helper()
 	for iface, addresses := range state {
@@ -51,7 +51,7 @@ func take(t *testing.T, m *link.Memory, state map[string][]netip.Prefix) {
 	}
 }
 
-// lines returns the machine's text with sorted addresses.
+// lines returns the host's text with sorted addresses.
 func lines(m *link.Memory) string {
 	all := strings.Split(strings.TrimSpace(m.String()), "\n")
 	for i, line := range all {
@@ -80,11 +80,11 @@ func TestMemory_ReachesEachStateFromEachOther(t *testing.T) {
 		for to, b := range states {
 			t.Run(from+" to "+to, func(t *testing.T) {
 				t.Parallel()
-				fresh := machine(t, &link.MemoryLedger{})
+				fresh := newHost(t, &link.MemoryLedger{})
 				fresh.SetOwnAddress("eth1", netip.MustParsePrefix("203.0.113.11/24"))
 				take(t, fresh, b)
 
-				m := machine(t, &link.MemoryLedger{})
+				m := newHost(t, &link.MemoryLedger{})
 				m.SetOwnAddress("eth1", netip.MustParsePrefix("203.0.113.11/24"))
 				take(t, m, a)
 				take(t, m, b)
@@ -101,11 +101,11 @@ func TestMemory_ReachesEachStateFromEachOther(t *testing.T) {
 	}
 }
 
-func TestClaim_RefusesTheMachinesOwnAddresses(t *testing.T) {
+func TestClaim_RejectsTheHostsOwnAddresses(t *testing.T) {
 	t.Parallel()
 	for _, own := range []string{"192.0.2.11/24", "192.0.2.11/32"} {
 		ledger := &link.MemoryLedger{}
-		m := machine(t, ledger)
+		m := newHost(t, ledger)
 		err := m.Claim("eth0", prefixes("192.0.2.100/24", own))
 		if want := "192.0.2.11 is an address of eth0 itself: use an unused address, or priority 255 here"; err == nil ||
 			err.Error() != want {
@@ -126,11 +126,11 @@ func TestClaim_RefusesTheMachinesOwnAddresses(t *testing.T) {
 func TestClaim_RemainsAfterACrash(t *testing.T) {
 	t.Parallel()
 	ledger := &link.MemoryLedger{}
-	before := machine(t, ledger)
+	before := newHost(t, ledger)
 	if err := before.Claim("eth0", prefixes("192.0.2.100/24", "192.0.2.101/24")); err != nil {
 		t.Fatal(err)
 	}
-	after := machine(t, ledger)
+	after := newHost(t, ledger)
 	// The crash has left the address on the interface, so Ensure needs no new Claim.
 	if _, err := after.Ensure("eth0", prefixes("192.0.2.100/24", "192.0.2.101/24")); err != nil {
 		t.Fatal(err)
@@ -150,11 +150,11 @@ func TestClaim_RemainsAfterACrash(t *testing.T) {
 	}
 }
 
-func TestClaimForOwner_DoesNotClaimTheMachinesOwnAddresses(t *testing.T) {
+func TestClaimForOwner_DoesNotClaimTheHostsOwnAddresses(t *testing.T) {
 	t.Parallel()
 	for _, own := range []string{"192.0.2.11/24", "192.0.2.11/32"} {
 		ledger := &link.MemoryLedger{}
-		m := machine(t, ledger)
+		m := newHost(t, ledger)
 		virtual := prefixes(own, "192.0.2.100/24")
 		for range 2 {
 			if err := m.ClaimForOwner("eth0", virtual); err != nil {
@@ -183,7 +183,7 @@ func TestClaimForOwner_DoesNotClaimTheMachinesOwnAddresses(t *testing.T) {
 
 func TestEnsure_AddsMissingClaimedAddresses(t *testing.T) {
 	t.Parallel()
-	m := machine(t, &link.MemoryLedger{})
+	m := newHost(t, &link.MemoryLedger{})
 	if err := m.Claim("eth0", prefixes("192.0.2.100/24", "192.0.2.101/24")); err != nil {
 		t.Fatal(err)
 	}
@@ -222,7 +222,7 @@ func (*failing) Forget(...link.ClaimedAddress) error { return errDisk }
 
 func TestClaim_NeedsToBeRecorded(t *testing.T) {
 	t.Parallel()
-	m := machine(t, &failing{})
+	m := newHost(t, &failing{})
 	if err := m.Claim("eth0", prefixes("192.0.2.100/24")); !errors.Is(err, errDisk) {
 		t.Errorf("error %v", err)
 	}
@@ -239,7 +239,7 @@ func TestRetain_RemovesAddressesEvenIfTheLedgerFails(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
-	m := machine(t, ledger)
+	m := newHost(t, ledger)
 	if _, err := m.Ensure("eth0", prefixes("192.0.2.100/24")); err != nil {
 		t.Fatal(err)
 	}
@@ -253,7 +253,7 @@ func TestRetain_RemovesAddressesEvenIfTheLedgerFails(t *testing.T) {
 
 func TestCheck_ReportsThePointerOfTheAddress(t *testing.T) {
 	t.Parallel()
-	m := machine(t, &link.MemoryLedger{})
+	m := newHost(t, &link.MemoryLedger{})
 	if err := m.Claim("eth0", prefixes("192.0.2.100/24")); err != nil {
 		t.Fatal(err)
 	}

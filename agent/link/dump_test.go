@@ -40,7 +40,7 @@ func TestRetryInterrupted_RequestsAnInterruptedListAgain(t *testing.T) {
 	}
 }
 
-// interrupted is a machine whose lists of addresses are always interrupted.
+// interrupted is a host whose lists of addresses are always interrupted.
 type interrupted struct{ *memoryDevice }
 
 func (interrupted) addresses(string) ([]address, error) {

@@ -14,8 +14,8 @@ func TestFactsHaveTheKernelAndTheLoopbackInterface(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lo, there := facts.Interfaces["lo"]
-	if facts.KernelRelease == "" || !there ||
+	lo, exists := facts.Interfaces["lo"]
+	if facts.KernelRelease == "" || !exists ||
 		lo.Up && !slices.Contains(lo.Addresses, netip.MustParsePrefix("127.0.0.1/8")) {
 		t.Errorf("%+v", facts)
 	}

@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// interfaceIndexes remembers the index that an interface had when addresses were added to it. A renamed interface keeps
-// its addresses, and another one may get its name.
+// interfaceIndexes records the index that an interface had when addresses were added to it. A renamed interface keeps its
+// addresses, and another one may get its name.
 type interfaceIndexes struct {
 	mu     sync.Mutex
 	byName map[string]int // index by name

@@ -75,8 +75,8 @@ func NewKernel(l Ledgers) (*Kernel, error) {
 		d.lister.close()
 		return nil, err
 	}
-	if links, err := retryInterrupted(handle.LinkList); err == nil { // otherwise the next start recognises them
-		virtual.recognise(links, func(l netlink.Link) bool {
+	if links, err := retryInterrupted(handle.LinkList); err == nil { // otherwise the next start recognizes them
+		virtual.recognize(links, func(l netlink.Link) bool {
 			list, _ := d.list(l)
 			return slices.ContainsFunc(list, func(a address) bool { return a.marked })
 		})
@@ -113,10 +113,10 @@ func (d kernelDevice) close() {
 	d.batch.conn.Close()
 }
 
-// kernelDevice implements device by netlink. Its handle has one socket and sends one request at a time.
+// kernelDevice implements device with netlink. Its handle has one socket and sends one request at a time.
 type kernelDevice struct {
 	handle *netlink.Handle
-	// filtering lets the kernel filter lists.
+	// filtering is the handle for dumps that the kernel filters.
 	filtering *netlink.Handle
 	lister    *addressLister
 	batch     *batcher
@@ -126,14 +126,14 @@ type kernelDevice struct {
 	lifetimes *lifetimes
 }
 
-// dumpAttempts bounds how often a list is requested again because something changed meanwhile (NLM_F_DUMP_INTR).
+// dumpAttempts limits the attempts at a dump that concurrent changes interrupt (NLM_F_DUMP_INTR).
 const dumpAttempts = 5
 
-// retryInterrupted requests a list again until it was not interrupted. If every attempt was, it returns the last list
-// with netlink.ErrDumpInterrupted.
+// retryInterrupted repeats a dump until it completes. If every attempt is interrupted, it returns the last list with
+// netlink.ErrDumpInterrupted.
 //
-// Everything in such a list exists, but entries may be missing. So before the agent treats something as gone, it asks
-// the kernel for that entry alone (isLocal), or fails and tries again later.
+// Everything in such a list exists, but entries may be missing. So before the agent treats something as gone, it looks up
+// that single entry (isLocal), or fails and tries again later.
 func retryInterrupted[T any](list func() (T, error)) (v T, err error) {
 	for range dumpAttempts {
 		if v, err = list(); !errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -177,7 +177,7 @@ func (d kernelDevice) addresses(iface string) ([]address, error) {
 		return nil, err
 	}
 	list, err := d.list(l)
-	if isAbsent(err) { // since a moment ago
+	if isAbsent(err) { // the interface was just removed
 		return nil, nil
 	}
 	return list, err
@@ -212,10 +212,10 @@ func (d kernelDevice) markedAddresses() (all []ClaimedAddress, err error) {
 	return all, nil
 }
 
-// mark replaces the addresses by the same ones with our mark.
+// mark replaces the addresses with marked copies.
 func (d kernelDevice) mark(iface string, addresses []netip.Prefix) error {
 	l, err := d.link(iface)
-	if isAbsent(err) || err == nil && d.virtual.isOurs(l) { // a virtual interface is recognised by its name
+	if isAbsent(err) || err == nil && d.virtual.isOurs(l) { // a virtual interface is recognized by its name
 		return nil
 	}
 	if err != nil {
@@ -291,13 +291,13 @@ func (d kernelDevice) awaitSolicitedNodeGroups(l netlink.Link, added []netip.Pre
 // existing ones. For a thousand IPv6 addresses, rejecting takes as long as adding.
 const listThreshold = 16
 
-// missing returns the wanted addresses that are not present.
+// missing returns the desired addresses that are not present.
 func missing(wanted, present []netip.Prefix) []netip.Prefix {
-	there := make(map[netip.Prefix]bool, len(present))
+	existing := make(map[netip.Prefix]bool, len(present))
 	for _, p := range present {
-		there[p] = true
+		existing[p] = true
 	}
-	return slices.DeleteFunc(slices.Clone(wanted), func(p netip.Prefix) bool { return there[p] })
+	return slices.DeleteFunc(slices.Clone(wanted), func(p netip.Prefix) bool { return existing[p] })
 }
 
 // remove also removes the addresses from an interface that has been renamed since they were added.
@@ -364,9 +364,9 @@ func addrOf(p netip.Prefix) *netlink.Addr {
 	ip := p.Addr()
 	a := &netlink.Addr{IPNet: &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(p.Bits(), ip.BitLen())}}
 	if ip.Is6() {
-		// The address comes from another director, so duplicate address detection would only delay it by a second. It
-		// is deprecated from the start (a preferred lifetime of 0, without expiry), so that this machine's own
-		// connections do not use it as their source.
+		// The address comes from another director, so duplicate address detection would only delay it by a second. It is
+		// deprecated from the start (a preferred lifetime of 0, without expiry), so that this host's own connections do not
+		// use it as their source.
 		a.Flags, a.ValidLft, a.PreferedLft = unix.IFA_F_NODAD, math.MaxUint32, 0
 		return a
 	}

@@ -8,14 +8,13 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// labels are the names that addresses are added with (IFA_LABEL), by interface. Without one the kernel takes the
-// interface's name.
+// labels holds the address labels (IFA_LABEL), by interface. The kernel's default is the interface's name.
 type labels struct {
 	byInterface atomic.Pointer[map[string]map[netip.Prefix]string]
 }
 
-// SetLabels replaces the labels of addresses that are added from now on. Addresses that are there keep theirs, because
-// the kernel cannot change it.
+// SetLabels replaces the labels of addresses that are added from now on. Existing addresses keep theirs, because the kernel
+// cannot change a label.
 func (l *labels) SetLabels(byInterface map[string]map[netip.Prefix]string) {
 	l.byInterface.Store(&byInterface)
 }
@@ -42,8 +41,8 @@ func (l *labels) virtualAddrOf(iface string, p netip.Prefix) *netlink.Addr {
 	return a
 }
 
-// fits reports whether an address of a virtual link, which is there all the time, has the label that it should have.
-// IPv6 addresses have none.
+// fits reports whether an address of a virtual link, which is never removed on standby, has the desired label. IPv6
+// addresses have no labels.
 func (l *labels) fits(iface string, a address) bool {
 	return a.prefix.Addr().Is6() || a.label == cmp.Or(l.of(iface, a.prefix), iface)
 }

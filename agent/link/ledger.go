@@ -14,10 +14,10 @@ type ClaimedAddress struct {
 	Prefix    netip.Prefix `json:"prefix"`
 }
 
-// Ledger records which addresses are ours, beyond a crash.
+// Ledger durably records the addresses that the agent owns.
 type Ledger = LedgerOf[ClaimedAddress]
 
-// LedgerOf records what is ours of one kind, beyond a crash.
+// LedgerOf durably records the kernel objects of one kind that the agent owns.
 type LedgerOf[T comparable] interface {
 	// Entries returns all entries.
 	Entries() ([]T, error)

@@ -14,22 +14,22 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Memory is a machine without a kernel, for tests and for the memory data plane. Every interface exists, is up and has
-// the address 127.0.0.1, unless set otherwise. It needs no privileges.
+// Memory is a simulated host, for tests and for the memory data plane. Every interface exists, is up and has the address
+// 127.0.0.1, unless set otherwise. It needs no privileges.
 type Memory struct {
 	*claims
-	machine *memoryDevice
-	hints   chan struct{}
+	host  *memoryDevice
+	hints chan struct{}
 }
 
-// NewMemory returns a machine without virtual addresses. It may add those in the ledger.
+// NewMemory returns a host without virtual addresses. It may add those in the ledger.
 func NewMemory(l Ledger) (*Memory, error) {
 	d := &memoryDevice{interfaces: map[string]*memoryInterface{}, links: map[string]spec.VirtualLink{}}
 	c, err := readClaims(d, l)
 	if err != nil {
 		return nil, err
 	}
-	return &Memory{claims: c, machine: d, hints: make(chan struct{}, 1)}, nil
+	return &Memory{claims: c, host: d, hints: make(chan struct{}, 1)}, nil
 }
 
 // memoryDevice implements device with maps.
@@ -38,7 +38,7 @@ type memoryDevice struct {
 	interfaces map[string]*memoryInterface
 	routes     []spec.VirtualRoute
 	rules      []spec.VirtualRule
-	refused    []netip.Addr
+	dropped    []netip.Addr
 	links      map[string]spec.VirtualLink // by name
 	announced  []string
 	writes     int
@@ -51,7 +51,7 @@ type memoryInterface struct {
 	// hardware is the MAC.
 	hardware string
 	virtual  []netip.Prefix
-	// down: it is a virtual interface that stands by.
+	// down is set for a virtual interface on standby.
 	down bool
 }
 
@@ -87,7 +87,7 @@ func (d *memoryDevice) hasAddress(iface string, ip netip.Addr) bool {
 	return slices.ContainsFunc(all, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
-// Nothing remains after the process, so there are no marks.
+// Nothing outlives the process, so there are no marks.
 func (*memoryDevice) markedAddresses() ([]ClaimedAddress, error) { return nil, nil }
 
 func (*memoryDevice) mark(string, []netip.Prefix) error { return nil }
@@ -119,8 +119,8 @@ func (i *memoryInterface) addAddresses(addresses []netip.Prefix) (added []netip.
 func (d *memoryDevice) remove(iface string, addresses []netip.Prefix) (gone []netip.Prefix, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	i, there := d.interfaces[iface]
-	if !there {
+	i, exists := d.interfaces[iface]
+	if !exists {
 		return addresses, nil
 	}
 	before := len(i.virtual)
@@ -129,10 +129,10 @@ func (d *memoryDevice) remove(iface string, addresses []netip.Prefix) (gone []ne
 	return addresses, nil
 }
 
-// Own addresses always come first here.
+// The host's addresses always come first in memory.
 func (*memoryDevice) preferOwnAddresses(string, func(netip.Prefix) bool) error { return nil }
 
-// SetLabels does nothing: there is nobody to see them.
+// SetLabels does nothing: Memory does not model labels.
 func (*Memory) SetLabels(map[string]map[netip.Prefix]string) {}
 
 // Source returns the index and address of an interface, or the failure that was set. The IPv6 address is fe80::1,
@@ -146,9 +146,9 @@ func (m *Memory) Source(iface string, family spec.Family) (index int, primary ne
 
 // SourceWhileDown is Source without the failure that was set.
 func (m *Memory) SourceWhileDown(iface string, family spec.Family) (index int, primary netip.Addr, err error) {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	i := m.machine.interfaceNamed(iface)
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	i := m.host.interfaceNamed(iface)
 	if own := i.own.Addr(); spec.FamilyOf(own) == family {
 		return i.index, own, nil
 	}
@@ -160,9 +160,9 @@ func (m *Memory) SourceWhileDown(iface string, family spec.Family) (index int, p
 
 // Carrier returns the index of an interface, with the failure that was set.
 func (m *Memory) Carrier(iface string) (index int, err error) {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	i := m.machine.interfaceNamed(iface)
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	i := m.host.interfaceNamed(iface)
 	if i.failure != "" {
 		err = errors.New(i.failure)
 	}
@@ -171,9 +171,9 @@ func (m *Memory) Carrier(iface string) (index int, err error) {
 
 // HardwareAddress returns zeros, unless set otherwise.
 func (m *Memory) HardwareAddress(iface string) string {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	return m.machine.interfaceNamed(iface).hardware
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	return m.host.interfaceNamed(iface).hardware
 }
 
 // SetHardwareAddress sets the MAC of an interface.
@@ -198,27 +198,27 @@ func (m *Memory) Watch(ctx context.Context, changed func()) error {
 
 // Announce records the addresses for Announced.
 func (m *Memory) Announce(iface string, addresses []netip.Addr) error {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
 	for _, a := range addresses {
-		m.machine.announced = append(m.machine.announced, iface+" "+a.String())
+		m.host.announced = append(m.host.announced, iface+" "+a.String())
 	}
 	return nil
 }
 
 // Announced returns all announcements, each as "eth0 192.0.2.100".
 func (m *Memory) Announced() []string {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	return slices.Clone(m.machine.announced)
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	return slices.Clone(m.host.announced)
 }
 
-// InService returns the virtual addresses by interface, without those of virtual interfaces that stand by.
+// InService returns the virtual addresses by interface, except for those of virtual interfaces on standby.
 func (m *Memory) InService() map[string][]netip.Prefix {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
 	all := map[string][]netip.Prefix{}
-	for name, i := range m.machine.interfaces {
+	for name, i := range m.host.interfaces {
 		if !i.down && len(i.virtual) > 0 {
 			all[name] = slices.Clone(i.virtual)
 		}
@@ -228,9 +228,9 @@ func (m *Memory) InService() map[string][]netip.Prefix {
 
 // Writes returns the number of changes.
 func (m *Memory) Writes() int {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	return m.machine.writes
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	return m.host.writes
 }
 
 // SetOwnAddress sets the interface's own address.
@@ -243,7 +243,7 @@ func (m *Memory) SetFailure(iface, words string) {
 	m.change(iface, func(i *memoryInterface) { i.failure = words })
 }
 
-// RemoveExternally removes an address like somebody else would.
+// RemoveExternally simulates the removal of an address by another process.
 func (m *Memory) RemoveExternally(iface string, address netip.Prefix) {
 	m.change(iface, func(i *memoryInterface) {
 		i.virtual = slices.DeleteFunc(i.virtual, func(p netip.Prefix) bool { return p == address })
@@ -251,19 +251,19 @@ func (m *Memory) RemoveExternally(iface string, address netip.Prefix) {
 }
 
 func (m *Memory) change(iface string, change func(*memoryInterface)) {
-	m.machine.mu.Lock()
-	change(m.machine.interfaceNamed(iface))
-	m.machine.mu.Unlock()
+	m.host.mu.Lock()
+	change(m.host.interfaceNamed(iface))
+	m.host.mu.Unlock()
 	goroutine.Wake(m.hints)
 }
 
 // String returns the addresses in the format of "ip -br addr", and virtual interfaces in that of "ip -br link".
 func (m *Memory) String() string {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
 	var b strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(m.machine.interfaces)) {
-		i := m.machine.interfaces[name]
+	for _, name := range slices.Sorted(maps.Keys(m.host.interfaces)) {
+		i := m.host.interfaces[name]
 		state := "UP"
 		if i.failure != "" {
 			state = "DOWN"
@@ -271,7 +271,7 @@ func (m *Memory) String() string {
 		if i.down {
 			state = "DOWN"
 		}
-		if l, virtual := m.machine.links[name]; virtual {
+		if l, virtual := m.host.links[name]; virtual {
 			fmt.Fprintf(&b, "%s@%s %s %s", name, l.Parent, state, l.MAC)
 		} else {
 			fmt.Fprintf(&b, "%s %s %s", name, state, i.own)
@@ -281,7 +281,7 @@ func (m *Memory) String() string {
 		}
 		b.WriteByte('\n')
 	}
-	for _, a := range m.machine.refused {
+	for _, a := range m.host.dropped {
 		fmt.Fprintf(&b, "daddr %s drop\n", a)
 	}
 	return b.String()
@@ -289,38 +289,38 @@ func (m *Memory) String() string {
 
 // DropPacketsTo records the addresses.
 func (m *Memory) DropPacketsTo(addresses []netip.Addr) error {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	m.machine.refused = slices.Clone(addresses)
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	m.host.dropped = slices.Clone(addresses)
 	return nil
 }
 
 // EnsureRoutes adds the routes.
 func (m *Memory) EnsureRoutes(routes []spec.VirtualRoute) error {
-	addMissing(m.machine, &m.machine.routes, routes)
+	addMissing(m.host, &m.host.routes, routes)
 	return nil
 }
 
 // RemoveRoutes removes the routes.
 func (m *Memory) RemoveRoutes(routes []spec.VirtualRoute) error {
-	dropMatching(m.machine, &m.machine.routes, func(r spec.VirtualRoute) bool { return slices.Contains(routes, r) })
+	dropMatching(m.host, &m.host.routes, func(r spec.VirtualRoute) bool { return slices.Contains(routes, r) })
 	return nil
 }
 
 // RetainRoutes removes all other routes.
 func (m *Memory) RetainRoutes(routes []spec.VirtualRoute) error {
-	dropMatching(m.machine, &m.machine.routes, func(r spec.VirtualRoute) bool { return !slices.Contains(routes, r) })
+	dropMatching(m.host, &m.host.routes, func(r spec.VirtualRoute) bool { return !slices.Contains(routes, r) })
 	return nil
 }
 
 // Routes returns the current routes.
 func (m *Memory) Routes() []spec.VirtualRoute {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	return slices.Clone(m.machine.routes)
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	return slices.Clone(m.host.routes)
 }
 
-// EnsureLink creates a virtual interface that stands by with its addresses, or checks the existing one.
+// EnsureLink creates a virtual interface on standby with its addresses, or checks the existing one.
 func (m *Memory) EnsureLink(l spec.VirtualLink, addresses []netip.Prefix) (index int, err error) {
 	own, err := m.ownAddresses(l.Parent, addresses)
 	if err != nil {
@@ -329,27 +329,27 @@ func (m *Memory) EnsureLink(l spec.VirtualLink, addresses []netip.Prefix) (index
 	if len(own) > 0 {
 		return 0, fmt.Errorf("%s is an address of %s itself", own[0].Addr(), l.Parent)
 	}
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	m.machine.interfaceNamed(l.Parent) // so that the parent gets the lower index
-	i := m.machine.interfaceNamed(l.Name)
-	if _, there := m.machine.links[l.Name]; !there {
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	m.host.interfaceNamed(l.Parent) // so that the parent gets the lower index
+	i := m.host.interfaceNamed(l.Name)
+	if _, exists := m.host.links[l.Name]; !exists {
 		i.own, i.down = netip.Prefix{}, true
-		m.machine.links[l.Name] = l
+		m.host.links[l.Name] = l
 	}
 	if i.down {
-		m.machine.writes += len(i.addAddresses(addresses))
+		m.host.writes += len(i.addAddresses(addresses))
 	}
 	return i.index, nil
 }
 
 // StandBy takes a virtual interface out of service.
 func (m *Memory) StandBy(name string) (wasUp bool, err error) {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	if i, ok := m.machine.interfaces[name]; ok && !i.down {
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	if i, ok := m.host.interfaces[name]; ok && !i.down {
 		i.down = true
-		m.machine.writes++
+		m.host.writes++
 		return true, nil
 	}
 	return false, nil
@@ -357,12 +357,12 @@ func (m *Memory) StandBy(name string) (wasUp bool, err error) {
 
 // RetainLinks deletes all virtual interfaces that are not listed.
 func (m *Memory) RetainLinks(links []spec.VirtualLink) error {
-	m.machine.mu.Lock()
-	defer m.machine.mu.Unlock()
-	for _, l := range slices.Collect(maps.Values(m.machine.links)) {
+	m.host.mu.Lock()
+	defer m.host.mu.Unlock()
+	for _, l := range slices.Collect(maps.Values(m.host.links)) {
 		if !slices.Contains(links, l) {
-			delete(m.machine.links, l.Name)
-			delete(m.machine.interfaces, l.Name)
+			delete(m.host.links, l.Name)
+			delete(m.host.interfaces, l.Name)
 		}
 	}
 	return nil

@@ -8,19 +8,19 @@ import (
 
 // EnsureRules adds missing policy rules.
 func (m *Memory) EnsureRules(rules []spec.VirtualRule) error {
-	addMissing(m.machine, &m.machine.rules, rules)
+	addMissing(m.host, &m.host.rules, rules)
 	return nil
 }
 
 // RemoveRules removes the policy rules.
 func (m *Memory) RemoveRules(rules []spec.VirtualRule) error {
-	dropMatching(m.machine, &m.machine.rules, func(r spec.VirtualRule) bool { return slices.Contains(rules, r) })
+	dropMatching(m.host, &m.host.rules, func(r spec.VirtualRule) bool { return slices.Contains(rules, r) })
 	return nil
 }
 
 // RetainRules removes all other policy rules.
 func (m *Memory) RetainRules(rules []spec.VirtualRule) error {
-	dropMatching(m.machine, &m.machine.rules, func(r spec.VirtualRule) bool { return !slices.Contains(rules, r) })
+	dropMatching(m.host, &m.host.rules, func(r spec.VirtualRule) bool { return !slices.Contains(rules, r) })
 	return nil
 }
 

@@ -50,7 +50,7 @@ func routesOf(handle *netlink.Handle, family, protocol int) ([]netlink.Route, er
 	return list, nil
 }
 
-// observedRoute turns a route round: a spec leaves out what is the default.
+// observedRoute converts a kernel route to a spec, omitting default values.
 func observedRoute(r netlink.Route, names map[int]string) spec.VirtualRoute {
 	v := spec.VirtualRoute{Destination: destinationOf(r), Metric: r.Priority, Type: observedType(r.Type)}
 	if r.Table != unix.RT_TABLE_MAIN {

@@ -15,17 +15,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// packetFilter drops packets to some of the machine's addresses, by an nftables table of its own. The machine needs the
-// addresses nevertheless, to answer ARP and neighbour solicitations for them.
+// packetFilter uses a dedicated nftables table to drop packets to some local addresses. The host still needs those
+// addresses to reply to ARP and neighbor solicitations.
 //
-// It accepts packets from the machine itself, neighbour solicitations and neighbour advertisements (RFC 9568 §6.1).
+// It accepts packets from the host itself, neighbor solicitations and neighbor advertisements (RFC 9568 §6.1).
 type packetFilter struct {
 	// connect is called at the first use, because not every kernel has nftables.
 	connect func() (*nftables.Conn, error)
 
 	mu   sync.Mutex
 	conn *nftables.Conn
-	// empty: the table does not exist.
+	// empty is set if the table is known not to exist.
 	empty bool
 }
 
@@ -50,8 +50,7 @@ func familyFilters() map[spec.Family]familyFilter {
 	}
 }
 
-// DropPacketsTo drops packets to these addresses and to no others. A repeated call only restores what somebody has
-// changed.
+// DropPacketsTo drops packets to these addresses and to no others. A repeated call only reverts external changes.
 func (k *Kernel) DropPacketsTo(addresses []netip.Addr) error {
 	a := k.filter
 	a.mu.Lock()
@@ -59,12 +58,12 @@ func (k *Kernel) DropPacketsTo(addresses []netip.Addr) error {
 	if len(addresses) == 0 && a.empty {
 		return nil
 	}
-	there, err := a.hasTable()
+	exists, err := a.hasTable()
 	if err != nil && len(addresses) == 0 {
 		return nil // a kernel without nftables drops nothing
 	}
 	if err == nil {
-		err = a.replaceTable(addresses, there)
+		err = a.replaceTable(addresses, exists)
 	}
 	if err != nil {
 		return fmt.Errorf("add nftables rules that drop packets to addresses with accept_mode = false: %w", kmod.Explain(err, "nf_tables"))
@@ -74,7 +73,7 @@ func (k *Kernel) DropPacketsTo(addresses []netip.Addr) error {
 }
 
 // hasTable reports whether our table exists.
-func (f *packetFilter) hasTable() (there bool, err error) {
+func (f *packetFilter) hasTable() (exists bool, err error) {
 	if f.conn == nil {
 		if f.conn, err = f.connect(); err != nil {
 			return false, err
@@ -84,10 +83,10 @@ func (f *packetFilter) hasTable() (there bool, err error) {
 	return slices.ContainsFunc(tables, func(t *nftables.Table) bool { return t.Name == filterTable }), err
 }
 
-// replaceTable creates the table for these addresses. there: it exists, and is deleted if it differs.
-func (f *packetFilter) replaceTable(addresses []netip.Addr, there bool) error {
+// replaceTable creates the table for these addresses. If the table exists and differs, it is deleted first.
+func (f *packetFilter) replaceTable(addresses []netip.Addr, exists bool) error {
 	table := &nftables.Table{Name: filterTable, Family: nftables.TableFamilyINet}
-	if there {
+	if exists {
 		if len(addresses) > 0 && slices.Equal(f.droppedAddresses(table), sortedAddrs(addresses)) {
 			return nil
 		}
@@ -101,7 +100,7 @@ func (f *packetFilter) replaceTable(addresses []netip.Addr, there bool) error {
 	return f.conn.Flush() // one transaction, so there is no moment without a filter
 }
 
-// droppedAddresses returns the addresses in the table, or nil if somebody has changed the table.
+// droppedAddresses returns the addresses in the table, or nil if the table was modified externally.
 func (f *packetFilter) droppedAddresses(table *nftables.Table) (all []netip.Addr) {
 	rules, err := f.conn.GetRules(table, &nftables.Chain{Name: filterChain, Table: table})
 	if err != nil || len(rules) != len(filterRules()) {

@@ -14,12 +14,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// protocolMark marks our routes and addresses in the kernel. It is VRRP's IP protocol number, and iproute2's rt_protos
-// assigns it to nobody.
+// protocolMark marks our routes and addresses in the kernel. It is VRRP's IP protocol number, which is unassigned in
+// iproute2's rt_protos.
 const protocolMark = 112
 
-// EnsureRoutes adds missing routes and corrects existing ones. It tries all, even if one fails. Somebody else's route
-// with the same destination, metric and table is an error and stays.
+// EnsureRoutes adds missing routes and corrects existing ones. It continues after a failure. A foreign route with the same
+// destination, metric and table is left in place and reported as an error.
 func (k *Kernel) EnsureRoutes(routes []spec.VirtualRoute) error {
 	var errs []error
 	for _, r := range routes {
@@ -30,7 +30,7 @@ func (k *Kernel) EnsureRoutes(routes []spec.VirtualRoute) error {
 	return errors.Join(errs...)
 }
 
-// RemoveRoutes removes our routes. It ignores routes that are not there.
+// RemoveRoutes removes our routes. It ignores missing ones.
 func (k *Kernel) RemoveRoutes(routes []spec.VirtualRoute) error {
 	var errs []error
 	for _, r := range routes {
@@ -41,7 +41,7 @@ func (k *Kernel) RemoveRoutes(routes []spec.VirtualRoute) error {
 	return errors.Join(errs...)
 }
 
-// nameOf returns a route as an error names it.
+// nameOf formats a route for error messages.
 func nameOf(r spec.VirtualRoute) string {
 	if r.Interface == "" {
 		return fmt.Sprintf("%s (%s)", r.Destination, r.Type)
@@ -60,7 +60,7 @@ func (k *Kernel) RetainRoutes(routes []spec.VirtualRoute) error {
 	}
 	four, err := k.netlink.routes(netlink.FAMILY_V4)
 	six, err6 := k.netlink.routes(netlink.FAMILY_V6)
-	errs := []error{err, err6} // those that were listed are removed nevertheless
+	errs := []error{err, err6} // still remove the routes that were listed
 	for _, r := range append(four, six...) {
 		d := destinationOf(r)
 		if slices.Contains(wanted, routeKey(d, r.Priority, r.Table)) {
@@ -73,7 +73,8 @@ func (k *Kernel) RetainRoutes(routes []spec.VirtualRoute) error {
 	return errors.Join(errs...)
 }
 
-// routeKey returns what is unique in the kernel. The default metric of IPv6 routes is 1024 (IP6_RT_PRIO_USER).
+// routeKey returns the key by which the kernel identifies a route. The default metric of IPv6 routes is 1024
+// (IP6_RT_PRIO_USER).
 func routeKey(d netip.Prefix, metric, table int) string {
 	if metric == 0 && d.Addr().Is6() {
 		metric = defaultMetric6
@@ -114,7 +115,7 @@ func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
 		if routeKey(destinationOf(o), o.Priority, o.Table) != key {
 			continue
 		}
-		if sameWay(o, *route, r.Source.IsValid()) {
+		if sameNextHop(o, *route, r.Source.IsValid()) {
 			return nil
 		}
 		return d.handle.RouteReplace(route)
@@ -125,12 +126,13 @@ func (d kernelDevice) ensureRoute(r spec.VirtualRoute) error {
 	return errors.New("an unmanaged route with this metric exists: use another metric, or remove that route")
 }
 
-// sameWay reports whether two routes with the same key lead to the same place. b may leave the interface to the kernel.
-func sameWay(a, b netlink.Route, withSource bool) bool {
+// sameNextHop reports whether two routes with the same key have the same type and next hop. b may leave the interface to the
+// kernel.
+func sameNextHop(a, b netlink.Route, withSource bool) bool {
 	if a.Type != b.Type {
 		return false
 	}
-	if a.Type != unix.RTN_UNICAST { // of IPv6 such a route is on the loopback interface
+	if a.Type != unix.RTN_UNICAST { // IPv6 puts such routes on the loopback interface
 		return true
 	}
 	return (a.LinkIndex == b.LinkIndex || b.LinkIndex == 0) && a.Gw.Equal(b.Gw) && (!withSource || a.Src.Equal(b.Src)) &&

@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// EnsureRules adds missing policy rules. It tries all, even if one fails.
+// EnsureRules adds missing policy rules. It continues after a failure.
 func (k *Kernel) EnsureRules(rules []spec.VirtualRule) error {
 	var errs []error
 	for _, r := range rules {

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// serverRoutesLast is how long lookups are cached. Each takes a system call, and there may be thousands.
-const serverRoutesLast = 3 * time.Second
+// serverRoutesTTL is how long lookups are cached. Each takes a system call, and there may be thousands.
+const serverRoutesTTL = 3 * time.Second
 
 // ServerRoutes looks up real servers as IPVS does: outside of any VRF. A health check with a source interface can pass
 // although that fails. The zero value is ready for use.
@@ -38,7 +38,7 @@ type vrfSubnet struct {
 	link   netlink.Link
 }
 
-// RouteProblem says why IPVS cannot send packets to a real server.
+// RouteProblem explains why IPVS cannot send packets to a real server.
 type RouteProblem struct{ Reason, Fix string }
 
 // Problem returns the zero value if IPVS has a route to a server, or if that is unknown. direct is for direct routing,
@@ -64,7 +64,7 @@ func (s *ServerRoutes) Problem(server netip.Addr, direct bool) RouteProblem {
 }
 
 func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {
-	expired := time.Since(s.began) > serverRoutesLast
+	expired := time.Since(s.began) > serverRoutesTTL
 	if route, cached := s.routes[server]; cached && !expired {
 		return route
 	}

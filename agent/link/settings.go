@@ -34,7 +34,7 @@ func readSettings(ledger LedgerOf[Setting]) (*settings, error) {
 	return &settings{ledger: ledger, saved: saved}, nil
 }
 
-// configure sets the sysctls for a virtual link, and corrects later changes by others.
+// configure sets the sysctls for a virtual link, and reverts external changes.
 func (s *settings) configure(l spec.VirtualLink) error {
 	if err := checkGlobalSettings(); err != nil {
 		return err
@@ -43,15 +43,15 @@ func (s *settings) configure(l spec.VirtualLink) error {
 		name string
 		want func(now int) int
 	}{
-		// The parent must not answer ARP for addresses of the virtual link. 1, 2 and 8 prevent that.
+		// The parent must not reply to ARP for addresses of the virtual link. 1, 2 and 8 prevent that.
 		{"arp_ignore", func(now int) int {
 			if now == 0 || now == 3 {
 				return 1
 			}
 			return now
 		}},
-		// The parent must not use one of those addresses as the sender of ARP requests: neighbours would learn its MAC
-		// for the address.
+		// The parent must not use one of those addresses as the sender of ARP requests: neighbors would learn its MAC for
+		// the address.
 		{"arp_announce", func(now int) int { return max(now, 2) }},
 	} {
 		if err := s.change(l.Parent, sysctl.IPv4Conf(l.Parent, p.name), p.want); err != nil {
@@ -144,7 +144,7 @@ func configureVirtualLink(l spec.VirtualLink) error {
 	}
 	reverse := 0
 	if all == 1 {
-		// The kernel uses the greater value of both. 1 would drop packets that come in here, because answers leave
+		// The kernel uses the greater of the two values. 1 would drop packets that come in here, because replies leave
 		// through the parent. 2 only requires a route back.
 		reverse = 2
 	}
@@ -165,12 +165,12 @@ func configureVirtualLink(l spec.VirtualLink) error {
 		{sysctl.IPv6Conf(l.Name, "accept_dad"), 0},
 		{sysctl.IPv6Conf(l.Name, "dad_transmits"), 0},
 		{sysctl.IPv6Conf(l.Name, "keep_addr_on_down"), 1},
-		{sysctl.IPv6Conf(l.Name, "forwarding"), 1}, // only sets the R flag of neighbour advertisements (RFC 9568 §6.4.3)
+		{sysctl.IPv6Conf(l.Name, "forwarding"), 1}, // only sets the R flag of neighbor advertisements (RFC 9568 §6.4.3)
 		{sysctl.IPv6Conf(l.Name, "accept_ra"), 0},
 	} {
 		now, err := own.key.Int()
 		if errors.Is(err, fs.ErrNotExist) && strings.HasPrefix(own.key.String(), "net.ipv6.") {
-			continue // the machine has no IPv6
+			continue // the host has no IPv6
 		}
 		if err == nil && now != own.want {
 			err = writeSetting(own.key, own.want)

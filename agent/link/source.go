@@ -12,9 +12,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Source returns the index of an interface and the address to send adverts from: the primary IPv4 or the link-local
-// IPv6 address, but never a claimed one. If there is none, the error tells the user why. The index is valid if only the
-// address is missing.
+// Source returns the index of an interface and the address to send adverts from: the primary IPv4 or the link-local IPv6
+// address, but never a claimed one. If there is none, the error explains why. The index is valid if only the address is
+// missing.
 func (k *Kernel) Source(iface string, family spec.Family) (index int, primary netip.Addr, err error) {
 	l, err := k.upLink(iface)
 	if err != nil {
@@ -73,8 +73,8 @@ func (k *Kernel) setLastSource(key sourceKey, a netip.Addr) {
 	k.sources[key] = a
 }
 
-// HardwareAddress returns the MAC by which neighbours know an interface, or "" if there is none. Nobody learns that of
-// lo or of a dummy interface.
+// HardwareAddress returns the MAC by which neighbors know an interface, or "" if there is none. Loopback and dummy
+// interfaces have no neighbors, so they yield "".
 func (k *Kernel) HardwareAddress(iface string) string {
 	l, err := k.netlink.link(iface)
 	if err != nil || l.Attrs().RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) != 0 {
@@ -83,8 +83,8 @@ func (k *Kernel) HardwareAddress(iface string) string {
 	return l.Attrs().HardwareAddr.String()
 }
 
-// Carrier returns the index of an interface, or 0 if it does not exist. The error tells the user why it is not up or has
-// no carrier.
+// Carrier returns the index of an interface, or 0 if it does not exist. The error explains why it is not up or has no
+// carrier.
 func (k *Kernel) Carrier(iface string) (index int, err error) {
 	l, err := k.upLink(iface)
 	if l != nil {
@@ -93,7 +93,7 @@ func (k *Kernel) Carrier(iface string) (index int, err error) {
 	return index, err
 }
 
-// upLink also returns a link that exists and does not work.
+// upLink returns an error for a link that is not operational, along with the link if it exists.
 func (k *Kernel) upLink(iface string) (netlink.Link, error) {
 	l, err := k.netlink.link(iface)
 	if isAbsent(err) {
@@ -111,8 +111,8 @@ func (k *Kernel) upLink(iface string) (netlink.Link, error) {
 	return l, nil
 }
 
-// primary returns the machine's first own IPv4 address without host scope. A virtual address may be before it, in
-// another subnet or until preferOwnAddresses.
+// primary returns the host's first own IPv4 address without host scope. A virtual address may precede it, in another subnet
+// or until preferOwnAddresses has run.
 func (k *Kernel) primary(iface string, list []address) netip.Addr {
 	for _, a := range list {
 		p := a.prefix
@@ -123,7 +123,7 @@ func (k *Kernel) primary(iface string, list []address) netip.Addr {
 	return netip.Addr{}
 }
 
-// linkLocal returns the machine's own link-local address. Of several it returns the oldest one, which the kernel lists
+// linkLocal returns the host's own link-local address. If there are several, it returns the oldest, which the kernel lists
 // last, so that a new address changes nothing.
 func (k *Kernel) linkLocal(iface string, list []address) (found netip.Addr) {
 	for _, a := range list {
@@ -138,8 +138,8 @@ func (k *Kernel) linkLocal(iface string, list []address) (found netip.Addr) {
 // usable reports whether duplicate address detection has ended without finding a duplicate.
 func usable(a address) bool { return a.flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0 }
 
-// CheckSource tells the user why adverts cannot be sent from this address of the interface. It returns nil if it is
-// there and the machine's own.
+// CheckSource explains why adverts cannot be sent from an address. It returns nil if the address is on the interface and
+// belongs to the host.
 func (k *Kernel) CheckSource(iface string, ip netip.Addr) error {
 	l, err := k.netlink.link(iface)
 	if err != nil {

@@ -13,16 +13,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The first IPv4 address of a subnet on an interface is its primary address. The machine's own connections use it as
-// their source. When it is removed, the kernel removes the other addresses of the subnet, too, unless
-// promote_secondaries is set (ip-sysctl). A virtual address becomes the first one if the machine's own address is added
-// after it.
+// The first IPv4 address of a subnet on an interface is its primary address. The host's own connections use it as their
+// source. When it is removed, the kernel removes the other addresses of the subnet, too, unless promote_secondaries is set
+// (ip-sysctl). A virtual address becomes the first one if the host's own address is added after it.
 //
 // Therefore addresses are removed with promote_secondaries set (removeKeepingOthers), and a virtual address never stays
-// before the machine's own (preferOwnAddresses).
+// before the host's own (preferOwnAddresses).
 
 // removeKeepingOthers sends requests, some of which remove IPv4 addresses, without losing others. It sets and resets
-// promote_secondaries in the same batch, so nobody else sees the change, and a killed process does not leave it.
+// promote_secondaries in the same batch, so no other process sees the change, and a killed process does not leave it set.
 func (d kernelDevice) removeKeepingOthers(index int, requests []*nl.NetlinkRequest) []error {
 	promotes, err := d.lister.promotes(index)
 	if promotes || err != nil { // without the interface, the requests fail with the right error
@@ -35,8 +34,8 @@ func (d kernelDevice) removeKeepingOthers(index int, requests []*nl.NetlinkReque
 	return d.batch.do(all)[1 : len(requests)+1]
 }
 
-// preferOwnAddresses makes the machine's own address the first one of each IPv4 subnet. It removes our addresses before
-// it and adds them again. IPv6 addresses are deprecated for the same purpose.
+// preferOwnAddresses makes the host's own address the first one of each IPv4 subnet. It removes our addresses before it and
+// adds them again. IPv6 addresses are deprecated for the same purpose.
 func (d kernelDevice) preferOwnAddresses(iface string, ours func(netip.Prefix) bool) error {
 	l, err := d.link(iface)
 	if isAbsent(err) || err == nil && d.virtual.isOurs(l) {
@@ -64,7 +63,7 @@ func (d kernelDevice) preferOwnAddresses(iface string, ours func(netip.Prefix) b
 		return nil
 	}
 	outcomes := d.removeKeepingOthers(l.Attrs().Index, requests)
-	d.retryNeighbours(l.Attrs().Index)
+	d.retryNeighbors(l.Attrs().Index)
 	var errs []error
 	for i := 1; i < len(outcomes); i += 2 { // the results of adding
 		if outcomes[i] != nil && !errors.Is(outcomes[i], unix.EEXIST) {
@@ -74,7 +73,7 @@ func (d kernelDevice) preferOwnAddresses(iface string, ours func(netip.Prefix) b
 	return errors.Join(errs...)
 }
 
-// deprecate restores the deprecated state of our IPv6 addresses. If somebody has renewed one, the machine's own
+// deprecate restores the deprecated state of our IPv6 addresses. If another process has renewed one, the host's own
 // connections could use it as their source (RFC 6724 §5, rule 3). The next call finds failures.
 func (d kernelDevice) deprecate(
 	l netlink.Link,
@@ -94,7 +93,7 @@ func (d kernelDevice) deprecate(
 	d.batch.do(requests)
 }
 
-// precedingOwn returns our addresses that the kernel lists before the machine's own first address of the same subnet.
+// precedingOwn returns our addresses that the kernel lists before the host's own first address of the same subnet.
 func precedingOwn(list []address, ours func(netip.Prefix) bool) (all []netip.Prefix) {
 	waiting := map[netip.Prefix][]netip.Prefix{} // by subnet
 	own := map[netip.Prefix]bool{}
@@ -112,7 +111,7 @@ func precedingOwn(list []address, ours func(netip.Prefix) bool) (all []netip.Pre
 	return all
 }
 
-// hasSubnet reports whether one of the addresses can have secondary addresses: an IPv4 address that is no host prefix.
+// hasSubnet reports whether one of the addresses can have secondary addresses: an IPv4 address that is not a host prefix.
 func hasSubnet(addresses []netip.Prefix) bool {
 	return slices.ContainsFunc(addresses, func(p netip.Prefix) bool { return p.Addr().Is4() && !p.IsSingleIP() })
 }
@@ -160,7 +159,7 @@ func nestedAttribute(b []byte, path ...uint16) []byte {
 	return b
 }
 
-// promoteRequest sets promote_secondaries by netlink, because /proc/sys may be read-only.
+// promoteRequest sets promote_secondaries through netlink, because /proc/sys may be read-only.
 func promoteRequest(index int, value uint32) *nl.NetlinkRequest {
 	head := nl.NewIfInfomsg(unix.AF_UNSPEC)
 	head.Index = int32(index)
@@ -173,17 +172,17 @@ func promoteRequest(index int, value uint32) *nl.NetlinkRequest {
 	return r
 }
 
-// retryNeighbours makes the kernel send another ARP request at once for IPv4 neighbours that have not answered yet.
+// retryNeighbors makes the kernel send another ARP request immediately for IPv4 neighbors that have not replied yet.
 // Otherwise it would wait for a second.
 //
 // The kernel uses the first address of the subnet as the sender (arp_announce in ip-sysctl). While that was a virtual
-// address, real servers with direct routing did not answer, because they have the address, too.
-func (d kernelDevice) retryNeighbours(index int) {
-	// Missing entries only mean an answer a second later.
-	neighbours, _ := allowPartial(d.handle.NeighList(index, netlink.FAMILY_V4))
-	for _, n := range neighbours {
+// address, real servers with direct routing did not reply, because they have the address, too.
+func (d kernelDevice) retryNeighbors(index int) {
+	// A missed entry only delays its resolution by a second.
+	neighbors, _ := allowPartial(d.handle.NeighList(index, netlink.FAMILY_V4))
+	for _, n := range neighbors {
 		if n.State == netlink.NUD_INCOMPLETE {
-			n.State = netlink.NUD_NONE // deleting the entry would drop the packets that wait for the answer
+			n.State = netlink.NUD_NONE // deleting the entry would drop the packets that are queued on it
 			_ = d.handle.NeighSet(&n)
 		}
 	}

@@ -19,15 +19,15 @@ import (
 // A virtual link is a private macvlan interface with the MAC of a virtual router. It has the router's addresses all the
 // time, and is in the VRF of its parent.
 //
-// In service it is up. On standby it is down, and the local routes of its addresses are removed: the kernel keeps those
-// of an interface that is merely down, and the machine would accept packets to the addresses.
+// In service it is up. On standby it is down, and the local routes of its addresses are removed: the kernel keeps those of
+// an interface that is merely down, and the host would accept packets to the addresses.
 //
 // A takeover then takes one system call, and the kernel restores all routes by itself. That takes 36 ms for 10,000
-// addresses; adding them would take 309 ms. Deleting an interface takes the kernel 18 ms, so that never happens during
-// a takeover.
+// addresses; adding them would take 309 ms. Deleting an interface takes the kernel 18 ms, so that never happens during a
+// takeover.
 
-// EnsureLink creates a virtual link on standby, or restores what somebody has changed on the existing one, including
-// its kernel settings. On standby it gets these addresses, which have to be claimed. EnsureLink returns the index.
+// EnsureLink creates a virtual link on standby, or reverts external changes to the existing one, including its kernel
+// settings. On standby it gets these addresses, which have to be claimed. EnsureLink returns the index.
 //
 // It is an error if another interface has the name, or if the parent has one of the addresses as its own.
 func (k *Kernel) EnsureLink(l spec.VirtualLink, addresses []netip.Prefix) (index int, err error) {
@@ -60,7 +60,7 @@ func (k *Kernel) addStandbyAddresses(l netlink.Link, addresses []netip.Prefix) e
 	if k.netlink.virtual.hasStandby(l.Attrs().Name, l.Attrs().Index, addresses) {
 		return nil
 	}
-	k.mu.Lock() // so that nobody puts the link into service meanwhile
+	k.mu.Lock() // keep the link from entering service concurrently
 	defer k.mu.Unlock()
 	l, err := k.netlink.link(l.Attrs().Name)
 	if err != nil {
@@ -82,22 +82,22 @@ func (d kernelDevice) ensureLink(l spec.VirtualLink) (netlink.Link, error) {
 	if err != nil {
 		return nil, err
 	}
-	there, err := d.link(l.Name)
+	existing, err := d.link(l.Name)
 	switch {
 	case err == nil && !d.virtual.isOurName(l.Name):
 		return nil, errors.New("an unmanaged interface has that name: remove or rename it")
-	case err == nil && !isVirtual(there, parent):
+	case err == nil && !isVirtual(existing, parent):
 		return nil, errors.New("an unmanaged interface has replaced the agent's: remove or rename it")
-	case err == nil && vrfOf(there) != vrfOf(parent): // a move would leave its local routes in an unknown state
-		if err := d.handle.LinkDel(there); err != nil {
+	case err == nil && vrfOf(existing) != vrfOf(parent): // a move would leave its local routes in an unknown state
+		if err := d.handle.LinkDel(existing); err != nil {
 			return nil, fmt.Errorf("remove it from its previous VRF: %w", err)
 		}
-	case err == nil && there.Attrs().HardwareAddr.String() != mac.String():
-		return there, d.handle.LinkSetHardwareAddr(there, mac)
-	case err == nil && there.Attrs().RawFlags&unix.IFF_NOARP != 0: // after an interrupted cycleLink
-		return there, d.handle.LinkSetARPOn(there)
+	case err == nil && existing.Attrs().HardwareAddr.String() != mac.String():
+		return existing, d.handle.LinkSetHardwareAddr(existing, mac)
+	case err == nil && existing.Attrs().RawFlags&unix.IFF_NOARP != 0: // after an interrupted cycleLink
+		return existing, d.handle.LinkSetARPOn(existing)
 	case err == nil:
-		return there, nil
+		return existing, nil
 	case !isAbsent(err):
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (d kernelDevice) addStandbyAddresses(l netlink.Link, addresses []netip.Pref
 		missing(addresses, present),
 		func(p netip.Prefix) bool { return p.Addr().IsLinkLocalUnicast() },
 	)
-	// The request after each address removes its route, so that the machine never accepts packets to it.
+	// The request after each address removes its route, so that the host never accepts packets to it.
 	requests := make([]*nl.NetlinkRequest, 0, 2*len(fresh))
 	for _, p := range fresh {
 		requests = append(requests,
@@ -160,9 +160,9 @@ func (d kernelDevice) addStandbyAddresses(l netlink.Link, addresses []netip.Pref
 	return nil
 }
 
-// cycleLink takes a link up and down again after IPv6 addresses were added while it was down. The kernel only restores
-// the local routes of addresses that it has seen go down (fixup_permanent_addr). Without ARP the link joins no groups
-// and answers nobody.
+// cycleLink takes a link up and down again after IPv6 addresses were added while it was down. The kernel only restores the
+// local routes of addresses that it has seen go down (fixup_permanent_addr). Without ARP the link joins no groups and sends
+// no replies.
 func (d kernelDevice) cycleLink(l netlink.Link) error {
 	if _, err := d.awaitLocalRoutes6(l); err != nil {
 		return err
@@ -204,7 +204,7 @@ func (d kernelDevice) putIntoService(l netlink.Link, addresses []netip.Prefix) (
 		if p := a.prefix; usable(a) && !slices.Contains(unrouted, p) && d.labels.fits(name, a) {
 			ready = append(ready, p)
 		} else if slices.Contains(addresses, p) {
-			// During duplicate address detection the kernel does not answer for an address.
+			// During duplicate address detection the kernel does not reply to solicitations for an address.
 			unusable = append(unusable, p)
 		}
 	}
@@ -279,12 +279,12 @@ func (d kernelDevice) withoutLocalRoute6(l netlink.Link) (unrouted []netip.Prefi
 	if err != nil {
 		return nil, fmt.Errorf("list the local routes of %s: %w", l.Attrs().Name, err)
 	}
-	there := make(map[netip.Addr]bool, len(routes))
+	existing := make(map[netip.Addr]bool, len(routes))
 	for _, r := range routes {
-		there[destinationOf(r).Addr()] = true
+		existing[destinationOf(r).Addr()] = true
 	}
 	for _, a := range list {
-		if p := a.prefix; !there[p.Addr()] {
+		if p := a.prefix; !existing[p.Addr()] {
 			unrouted = append(unrouted, p)
 		}
 	}
@@ -355,14 +355,14 @@ func (k *Kernel) RetainLinks(links []spec.VirtualLink) error {
 }
 
 func (d kernelDevice) removeLink(l spec.VirtualLink) error {
-	there, err := d.link(l.Name)
+	existing, err := d.link(l.Name)
 	switch {
 	case isAbsent(err):
 	case err != nil:
 		return err
-	case !d.virtual.isOurs(there): // another interface has the name
+	case !d.virtual.isOurs(existing): // another interface has the name
 	default:
-		if err := d.handle.LinkDel(there); err != nil && !isAbsent(err) {
+		if err := d.handle.LinkDel(existing); err != nil && !isAbsent(err) {
 			return err
 		}
 	}
@@ -378,7 +378,7 @@ func virtualAddrOf(p netip.Prefix) *netlink.Addr {
 	return a
 }
 
-// removeLocalRouteRequest removes the route because of which the machine accepts packets to an address.
+// removeLocalRouteRequest removes the route that makes the host accept packets to an address.
 func removeLocalRouteRequest(l netlink.Link, a netip.Addr) *nl.NetlinkRequest {
 	head := &nl.RtMsg{RtMsg: unix.RtMsg{
 		Family: unix.AF_INET, Dst_len: uint8(a.BitLen()), Type: unix.RTN_LOCAL, Scope: unix.RT_SCOPE_HOST,

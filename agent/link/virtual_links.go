@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// virtualLinks knows the virtual links that the agent has created or is about to create.
+// virtualLinks tracks the virtual links that the agent has created or is about to create.
 type virtualLinks struct {
 	ledger LedgerOf[spec.VirtualLink]
 
@@ -47,9 +47,9 @@ func readVirtualLinks(ledger LedgerOf[spec.VirtualLink]) (*virtualLinks, error) 
 	return v, nil
 }
 
-// recognise finds virtual links of an agent whose ledger was lost. They have the name and MAC that we would give them,
+// recognize finds virtual links of an agent whose ledger was lost. They have the name and MAC that we would give them,
 // and addresses with an agent's mark.
-func (v *virtualLinks) recognise(all []netlink.Link, marked func(netlink.Link) bool) {
+func (v *virtualLinks) recognize(all []netlink.Link, marked func(netlink.Link) bool) {
 	names := map[int]string{}
 	for _, l := range all {
 		names[l.Attrs().Index] = l.Attrs().Name
@@ -129,14 +129,14 @@ func (v *virtualLinks) hasStandby(name string, index int, addresses []netip.Pref
 	return f.index == index && slices.Equal(f.addresses, addresses)
 }
 
-// setStandby remembers which addresses were added to the link.
+// setStandby records which addresses were added to the link.
 func (v *virtualLinks) setStandby(name string, index int, addresses []netip.Prefix) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.standby[name] = standbyAddresses{index, addresses}
 }
 
-// setStandingBy remembers that a link was taken out of service. An index of 0 means that it was put back.
+// setStandingBy records that a link was taken out of service. An index of 0 means that it was put back.
 func (v *virtualLinks) setStandingBy(name string, index int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

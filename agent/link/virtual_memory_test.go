@@ -11,7 +11,7 @@ import (
 
 func TestMemory_VirtualLinkStandsByAndServes(t *testing.T) {
 	t.Parallel()
-	m := machine(t, &link.MemoryLedger{})
+	m := newHost(t, &link.MemoryLedger{})
 	l := spec.VirtualLink{Name: "vr4-51-67b197", Parent: "eth0", MAC: "00:00:5e:00:01:33"}
 	addresses := prefixes("192.0.2.100/32", "192.0.2.101/32")
 	const parent = "eth0 UP 192.0.2.11/24\n"

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// resubscribeDelay is the pause before the next subscription. The library ends a subscription after any error, such
+	// resubscribeDelay is the pause before the next subscription. The library closes a subscription after any error, such
 	// as an overflow of the socket's buffer.
 	resubscribeDelay = time.Second
 	// watchQueue is the number of events that may wait between the library's goroutine and ours.
 	watchQueue = 64
 )
 
-// Watch calls changed when an interface or address may have changed, until ctx ends. Events can be lost, so it also
-// calls changed at each end of an interruption. It returns an error if the kernel provides no events.
+// Watch calls changed when an interface or address may have changed, until ctx is done. Events can be lost, so it also
+// calls changed before and after an interruption. It returns an error if the kernel provides no events.
 func (k *Kernel) Watch(ctx context.Context, changed func()) error {
 	for first := true; ctx.Err() == nil; first = false {
 		if err := k.subscribe(ctx, changed); err != nil && first {
@@ -32,7 +32,7 @@ func (k *Kernel) Watch(ctx context.Context, changed func()) error {
 	return nil
 }
 
-// subscribe passes on events until one of the subscriptions ends.
+// subscribe forwards events until one of the subscriptions closes.
 func (k *Kernel) subscribe(ctx context.Context, changed func()) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -65,7 +65,7 @@ func (k *Kernel) subscribe(ctx context.Context, changed func()) error {
 	return nil
 }
 
-// drain reads until the library's goroutine has ended. Otherwise that would block for ever when it sends an event.
+// drain discards events until the library's goroutine exits, so that it does not block forever on a send.
 func drain[T any](events <-chan T) {
 	for range events {
 		continue

@@ -9,7 +9,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// The new interface has another index. Its addresses are announced at once, and no socket of the old interface remains.
+// The new interface has another index. Its addresses are announced immediately, and no socket of the old interface remains.
 func TestKernel_AnnouncesOnARecreatedInterface(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)

@@ -211,7 +211,7 @@ func TestKernel_TouchesOnlyWhatIsClaimed(t *testing.T) {
 	}
 }
 
-func TestKernel_SourceIsTheMachinesOwnAddress(t *testing.T) {
+func TestKernel_SourceIsTheHostsOwnAddress(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
 	k := open(t, h, &link.MemoryLedger{})
@@ -248,7 +248,7 @@ func TestKernel_SourceIsTheMachinesOwnAddress(t *testing.T) {
 	expect("deleted", "interface eth0 does not exist")
 }
 
-func TestKernel_SourceInIPv6IsTheMachinesOwnLinkLocalAddress(t *testing.T) {
+func TestKernel_SourceInIPv6IsTheHostsOwnLinkLocalAddress(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "2001:db8::11/64")
 	k := open(t, h, &link.MemoryLedger{})
@@ -326,7 +326,7 @@ func TestKernel_37_AdvertsFitTheMTU(t *testing.T) {
 	}
 }
 
-func TestKernel_CheckLooksWhereEachAddressIs(t *testing.T) {
+func TestKernel_CheckInspectsTheInterfaceOfEachAddress(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
 	if err := h.PlugInto(lab.Start(t), "eth2", netip.MustParsePrefix("198.51.100.1/24")); err != nil {
@@ -396,7 +396,7 @@ func TestKernel_Check(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	// It is no error if a stored instance uses the missing interface.
+	// It is not an error if a stored instance uses the missing interface.
 	stored := spec.VRRPInstance{Interface: "eth7", TrackInterfaces: map[string]spec.Track{"eth8": {}}}
 	changed := stored
 	changed.Priority = 120

@@ -12,8 +12,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// An agent with empty ledgers, such as one in a new container, recognises the addresses of an earlier agent.
-func TestKernel_RecognisesItsAddressesWithoutTheLedger(t *testing.T) {
+// An agent with empty ledgers, such as one in a new container, recognizes the addresses of an earlier agent.
+func TestKernel_RecognizesItsAddressesWithoutTheLedger(t *testing.T) {
 	t.Parallel()
 	virtual := prefixes("192.0.2.100/24", "198.51.100.1/32", "2001:db8::100/64", "fe80::33/64")
 	tests := map[string]func(t *testing.T, h *lab.Host){
@@ -65,7 +65,7 @@ func TestKernel_RecognisesItsAddressesWithoutTheLedger(t *testing.T) {
 	}
 }
 
-func TestKernel_RecognisesItsVirtualLinkWithoutTheLedger(t *testing.T) {
+func TestKernel_RecognizesItsVirtualLinkWithoutTheLedger(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
 	l, addresses := virtualLink(), prefixes("192.0.2.100/32")
@@ -76,7 +76,7 @@ func TestKernel_RecognisesItsVirtualLinkWithoutTheLedger(t *testing.T) {
 	if err := provide(h, k, l, addresses); err != nil {
 		t.Fatal(err)
 	}
-	// A similar interface of somebody else.
+	// A similar interface that the agent does not own.
 	run(
 		t,
 		h,
@@ -113,12 +113,12 @@ func TestKernel_RecognisesItsVirtualLinkWithoutTheLedger(t *testing.T) {
 	}
 }
 
-// The last address of the machine must not be removed.
-func TestKernel_RemovalAdviceDoesNotDisconnectTheMachine(t *testing.T) {
+// The last address of the host must not be removed.
+func TestKernel_RemovalAdviceDoesNotDisconnectTheHost(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
 	k := open(t, h, &link.MemoryLedger{})
-	refusal := func(address string) string {
+	rejection := func(address string) string {
 		t.Helper()
 		errs := k.Check(spec.VRRPInstance{Interface: "eth0", VirtualAddresses: prefixes(address)})
 		if len(errs) != 1 {
@@ -126,14 +126,14 @@ func TestKernel_RemovalAdviceDoesNotDisconnectTheMachine(t *testing.T) {
 		}
 		return errs[0].Detail
 	}
-	if got := refusal("192.0.2.11/24"); strings.Contains(got, "ip address del") {
+	if got := rejection("192.0.2.11/24"); strings.Contains(got, "ip address del") {
 		t.Error(got)
 	}
 	// The primary address of the subnet, whose removal removes the other one, too.
 	run(t, h, "ip", "address", "delete", "192.0.2.11/24", "dev", "eth0")
 	run(t, h, "ip", "address", "add", "192.0.2.100/24", "dev", "eth0")
 	run(t, h, "ip", "address", "add", "192.0.2.11/24", "dev", "eth0")
-	_, command, found := strings.Cut(refusal("192.0.2.100/32"), "remove it: ")
+	_, command, found := strings.Cut(rejection("192.0.2.100/32"), "remove it: ")
 	if !found {
 		t.Fatal("the refusal does not say how to remove it")
 	}

@@ -36,21 +36,21 @@ func inTable(t *testing.T, h *lab.Host, do func(*nftables.Conn, *nftables.Chain)
 	return chains
 }
 
-func TestKernel_RemovesTheFilterTableEvenIfSomebodyChangedIt(t *testing.T) {
+func TestKernel_RemovesTheFilterTableAfterAnExternalChange(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
 	k := open(t, h, &link.MemoryLedger{})
-	refuse := func(addresses ...netip.Addr) {
+	drop := func(addresses ...netip.Addr) {
 		t.Helper()
 		if err := h.Do(func() error { return k.DropPacketsTo(addresses) }); err != nil {
 			t.Fatal(err)
 		}
 	}
-	refuse(netip.MustParseAddr("192.0.2.100"))
+	drop(netip.MustParseAddr("192.0.2.100"))
 	if n := inTable(t, h, func(c *nftables.Conn, chain *nftables.Chain) { c.FlushChain(chain) }); n != 1 {
 		t.Fatalf("there are %d chains, want 1", n)
 	}
-	refuse()
+	drop()
 	if n := inTable(t, h, func(*nftables.Conn, *nftables.Chain) {}); n != 0 {
 		t.Errorf("%d chains are left", n)
 	}

@@ -121,7 +121,7 @@ default via 192.0.2.1 dev eth0`
 		t.Errorf("routes:\n%s", got)
 	}
 
-	// Somebody else's route is neither changed nor removed, and does not affect others.
+	// A foreign route is neither changed nor removed, and does not affect others.
 	foreign := []spec.VirtualRoute{
 		route("203.0.113.0/24", func(r *spec.VirtualRoute) { r.Via = via }),
 		route("198.51.102.0/24", nil),
@@ -186,7 +186,7 @@ func TestKernel_RoutesToNowhereAndOverTheLink(t *testing.T) {
 		}
 	}
 
-	// Somebody has replaced one by a way.
+	// Another process has replaced one with a unicast route.
 	run(t, h, "ip", "route", "replace", "10.0.0.0/8", "via", "192.0.2.1", "proto", "112")
 	if err := k.EnsureRoutes(all); err != nil {
 		t.Error(err)

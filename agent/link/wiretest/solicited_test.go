@@ -11,8 +11,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// Addresses are announced after Ensure. By then the host must have joined their solicited-node groups (RFC 9568 §6.4.1
-// to §6.4.3), or it would not receive the neighbours' solicitations.
+// Addresses are announced after Ensure. By then the host must have joined their solicited-node groups (RFC 9568 §6.4.1 to
+// §6.4.3), or it would not receive the neighbors' solicitations.
 func TestKernel_43_TheSolicitedNodeGroupIsJoinedBeforeAnAddressIsAnnounced(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")

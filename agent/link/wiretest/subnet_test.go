@@ -35,7 +35,7 @@ func routesOf(t *testing.T, h *lab.Host) string {
 	)
 }
 
-// Whatever was there first and whatever else is in the subnet: other addresses and routes remain when ours are removed.
+// Regardless of the order and the other addresses in the subnet, other addresses and routes remain when ours are removed.
 func TestKernel_RemovingVirtualAddressesKeepsOthers(t *testing.T) {
 	t.Parallel()
 	own := []string{"192.0.2.11/24", "192.0.2.12/24", "203.0.113.11/24", "2001:db8::11/64"}
@@ -105,8 +105,8 @@ func TestKernel_RemovingVirtualAddressesKeepsOthers(t *testing.T) {
 	}
 }
 
-// The machine's own connections use the first address of a subnet. A real server that has the virtual address, too,
-// would answer itself.
+// The host's own connections use the first address of a subnet. A real server that has the virtual address, too, would
+// reply to itself.
 func TestKernel_OwnAddressIsTheFirstOfItsSubnet(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "10.9.9.9/32")
@@ -131,7 +131,7 @@ func TestKernel_OwnAddressIsTheFirstOfItsSubnet(t *testing.T) {
 	}
 }
 
-// A renewed IPv6 address is not deprecated, so the machine's own connections could use it.
+// A renewed IPv6 address is not deprecated, so the host's own connections could use it.
 func TestKernel_DeprecatesRenewedVirtualAddressesAgain(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24", "2001:db8::11/64")
@@ -163,9 +163,9 @@ func TestKernel_DeprecatesRenewedVirtualAddressesAgain(t *testing.T) {
 	}
 }
 
-// While a network manager restarts, the virtual address may be the only one for a moment. The kernel then uses it to
-// send ARP requests for real servers. A server with the same address does not answer those.
-func TestKernel_RetriesNeighboursWhenTheOwnAddressReturns(t *testing.T) {
+// While a network manager restarts, the virtual address may be the only one for a moment. The kernel then uses it to send
+// ARP requests for real servers. A server with the same address does not reply to those.
+func TestKernel_RetriesNeighborsWhenTheOwnAddressReturns(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	h, server := n.Host(t, "d1", "10.9.9.9/32"), n.Host(t, "rs", "192.0.2.21/24")
@@ -191,8 +191,8 @@ func TestKernel_RetriesNeighboursWhenTheOwnAddressReturns(t *testing.T) {
 		}
 	}
 	send()
-	neighbour := func() string { return shown(t, h, "ip", "neighbour", "show", "192.0.2.21") }
-	if got := neighbour(); !strings.Contains(got, "INCOMPLETE") {
+	neighbor := func() string { return shown(t, h, "ip", "neighbour", "show", "192.0.2.21") }
+	if got := neighbor(); !strings.Contains(got, "INCOMPLETE") {
 		t.Fatalf("the real server answers itself: %s", got)
 	}
 	run(t, h, "ip", "address", "add", "192.0.2.11/24", "dev", "eth0")
@@ -200,5 +200,5 @@ func TestKernel_RetriesNeighboursWhenTheOwnAddressReturns(t *testing.T) {
 		t.Fatal(err)
 	}
 	send()
-	lab.Eventually(t, "the real server has answered", func() bool { return strings.Contains(neighbour(), "lladdr") })
+	lab.Eventually(t, "the real server has answered", func() bool { return strings.Contains(neighbor(), "lladdr") })
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// An interface may disappear at any moment, also between two requests to the kernel. That is no error.
+// An interface may disappear at any moment, even between two requests to the kernel. That is not an error.
 func TestKernel_InterfaceThatDisappearsHasNoAddresses(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")

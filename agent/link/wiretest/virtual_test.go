@@ -71,7 +71,7 @@ func TestKernel_42_79_AVirtualLinkIsLocalOnlyInService(t *testing.T) {
 		t.Errorf("%v were put into service again: %v", added, err)
 	}
 	local(true)
-	// Somebody removes one address, and then takes the link down.
+	// An operator removes one address, and then takes the link down.
 	shown(t, h, "ip", "addr", "del", "192.0.2.100/32", "dev", l.Name)
 	if added, err := k.Ensure(l.Name, addresses); err != nil || len(added) != 1 {
 		t.Errorf("%v were put back: %v", added, err)
@@ -98,7 +98,7 @@ func TestKernel_42_79_AVirtualLinkIsLocalOnlyInService(t *testing.T) {
 	}
 }
 
-func TestKernel_DoesNotUseSomebodyElsesVirtualLink(t *testing.T) {
+func TestKernel_DoesNotUseAForeignVirtualLink(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
 	l, addresses := virtualLink(), prefixes("192.0.2.100/32")
