@@ -10,12 +10,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// AddressConflict asks the network who has the addresses of the VRRP instances in Desired, and describes the first one
-// that belongs to another host. It returns nil if there is none, or if that cannot be determined. It needs the
-// interfaces in Status.Facts.
+// AddressConflict probes the network for the addresses of the VRRP instances in Desired, and describes the first one that
+// belongs to another host. It returns nil if there is none, or if that cannot be determined. It needs the interfaces in
+// Status.Facts.
 func AddressConflict(ctx context.Context, d *Director) error {
-	holders, _ := d.askForHolders(ctx) // no answer is no conflict
-	// For an address of another subnet, the answer may be a router's proxy ARP.
+	holders, _ := d.findHolders(ctx) // a failed probe is not a conflict
+	// For an address in another subnet, the reply may come from a router's proxy ARP.
 	i := slices.IndexFunc(holders, func(h holder) bool { return d.onLink(h.address) })
 	if i < 0 || hasActivePeer(ctx, d.Desired.VRRPInstances[holders[i].instance]) {
 		return nil

@@ -19,12 +19,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// holder is another machine that says that it has a virtual address.
+// holder is another host that replies to ARP or NDP for a virtual address.
 type holder struct {
 	instance string
 	address  netip.Addr
 	mac      string
-	// server is the real server that it is, if it is one.
+	// server is the host's address if it is a real server.
 	server netip.Addr
 }
 
@@ -33,15 +33,15 @@ const (
 	holderTimeout  = 300 * time.Millisecond
 )
 
-// whoHas is a question on an interface.
+// whoHas is an ARP or NDP query on an interface.
 type whoHas struct {
 	index   int
 	address netip.Addr
 }
 
-// askForHolders asks on the networks of VRRP instances who has their addresses. Machines that also claim an address of
-// this one alone answer for everybody, as some clouds do, and are left out.
-func (d *Director) askForHolders(ctx context.Context) (all []holder, err error) {
+// findHolders sends ARP and NDP queries for the addresses of the VRRP instances. It omits hosts that also reply for one
+// of this host's own addresses: they proxy every query, as in some clouds.
+func (d *Director) findHolders(ctx context.Context) (all []holder, err error) {
 	present, err := net.Interfaces()
 	if err != nil {
 		return nil, fmt.Errorf("list the network interfaces: %w", err)
@@ -50,27 +50,27 @@ func (d *Director) askForHolders(ctx context.Context) (all []holder, err error) 
 	for _, i := range present {
 		own[i.HardwareAddr.String()] = true
 	}
-	questions := map[whoHas]string{} // with the instance; "" for an address of this machine alone
+	queries := map[whoHas]string{} // the instance's name, or "" for a host address
 	interfaces := map[int]net.Interface{}
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
 		v := d.Desired.VRRPInstances[name]
-		delete(own, d.Status.VRRPInstances[name].VirtualMAC) // all routers have the same
+		delete(own, d.Status.VRRPInstances[name].VirtualMAC) // shared by all routers
 		for iface, addresses := range v.AddressesOn() {
 			at := slices.IndexFunc(present, func(i net.Interface) bool { return i.Name == iface })
 			if at < 0 || len(present[at].HardwareAddr) != 6 {
-				continue // the instance's status says if it is missing
+				continue // the instance's status reports a missing interface
 			}
 			i := present[at]
 			interfaces[i.Index] = i
 			for _, p := range addresses {
-				questions[whoHas{i.Index, p.Addr()}] = name
+				queries[whoHas{i.Index, p.Addr()}] = name
 			}
 		}
 	}
 	for index, i := range interfaces {
 		for _, p := range d.Status.Facts.Interfaces[i.Name].Addresses {
-			if _, virtual := questions[whoHas{index, p.Addr()}]; !virtual {
-				questions[whoHas{index, p.Addr()}] = ""
+			if _, virtual := queries[whoHas{index, p.Addr()}]; !virtual {
+				queries[whoHas{index, p.Addr()}] = ""
 			}
 		}
 	}
@@ -79,35 +79,35 @@ func (d *Director) askForHolders(ctx context.Context) (all []holder, err error) 
 		return nil, err
 	}
 	var mu sync.Mutex
-	forEverybody := map[string]bool{}
-	var asking errgroup.Group
-	for _, by := range []resolution{arpProbe{}, neighbourDiscovery{}} {
-		asking.Go(func() error {
-			return ask(ctx, by, interfaces, questions, func(q whoHas, mac string) {
+	proxies := map[string]bool{}
+	var group errgroup.Group
+	for _, by := range []resolution{arpProbe{}, neighborDiscovery{}} {
+		group.Go(func() error {
+			return resolve(ctx, by, interfaces, queries, func(q whoHas, mac string) {
 				mu.Lock()
 				defer mu.Unlock()
-				h := holder{instance: questions[q], address: q.address, mac: mac, server: servers[mac]}
+				h := holder{instance: queries[q], address: q.address, mac: mac, server: servers[mac]}
 				switch {
 				case own[mac] || slices.Contains(all, h):
 				case h.instance == "":
-					forEverybody[mac] = true
+					proxies[mac] = true
 				default:
 					all = append(all, h)
 				}
 			})
 		})
 	}
-	if err := asking.Wait(); err != nil {
+	if err := group.Wait(); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(all, func(a, b holder) int {
 		return cmp.Or(cmp.Compare(a.instance, b.instance), a.address.Compare(b.address), cmp.Compare(a.mac, b.mac))
 	})
-	return slices.DeleteFunc(all, func(h holder) bool { return forEverybody[h.mac] }), nil
+	return slices.DeleteFunc(all, func(h holder) bool { return proxies[h.mac] }), nil
 }
 
-// serverMACs returns the real servers on the interfaces' networks by their MACs, as far as the kernel knows them.
-// Directors may be real servers, too: the active one is none here.
+// serverMACs returns the real servers in the interfaces' neighbor tables, by MAC. It omits the active director, which may
+// also be a real server.
 func (d *Director) serverMACs(interfaces map[int]net.Interface) (map[string]netip.Addr, error) {
 	is := map[netip.Addr]bool{}
 	for key := range d.Desired.RealServers.All() {
@@ -121,11 +121,11 @@ func (d *Director) serverMACs(interfaces map[int]net.Interface) (map[string]neti
 	servers := map[string]netip.Addr{}
 	for index := range interfaces {
 		for _, family := range []spec.Family{spec.IPv4, spec.IPv6} {
-			neighbours, err := neighboursOn(index, family)
+			neighbors, err := neighborsOn(index, family)
 			if err != nil {
 				return nil, err
 			}
-			for a, mac := range neighbours {
+			for a, mac := range neighbors {
 				if known, ok := servers[mac.String()]; is[a] && (!ok || a.Less(known)) {
 					servers[mac.String()] = a
 				}
@@ -135,17 +135,17 @@ func (d *Director) serverMACs(interfaces map[int]net.Interface) (map[string]neti
 	return servers, nil
 }
 
-// resolution is a protocol that asks for the MAC of an address.
+// resolution is an address resolution protocol: ARP or NDP.
 type resolution interface {
 	etherType() uint16
-	// question returns the MAC and the packet of a question; nil for an address of another family.
-	question(from net.Interface, address netip.Addr) (to net.HardwareAddr, packet []byte, err error)
-	// answer returns the address that an answer is about.
-	answer(packet []byte) (address netip.Addr, ok bool)
+	// request returns the destination MAC and the packet of a query, or nil for an address of another family.
+	request(from net.Interface, address netip.Addr) (to net.HardwareAddr, packet []byte, err error)
+	// parseReply returns the address that a reply resolves.
+	parseReply(packet []byte) (address netip.Addr, ok bool)
 }
 
-// ask asks several times, and calls found for each answer.
-func ask(ctx context.Context, by resolution, interfaces map[int]net.Interface, questions map[whoHas]string,
+// resolve sends each query several times, and calls found for each reply.
+func resolve(ctx context.Context, by resolution, interfaces map[int]net.Interface, queries map[whoHas]string,
 	found func(q whoHas, mac string),
 ) (err error) {
 	s, err := listenForPackets(by.etherType())
@@ -154,9 +154,9 @@ func ask(ctx context.Context, by resolution, interfaces map[int]net.Interface, q
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	for range holderAttempts {
-		asked := false
-		for q := range questions {
-			to, packet, err := by.question(interfaces[q.index], q.address)
+		sent := false
+		for q := range queries {
+			to, packet, err := by.request(interfaces[q.index], q.address)
 			if packet == nil && err == nil {
 				continue
 			}
@@ -166,14 +166,14 @@ func ask(ctx context.Context, by resolution, interfaces map[int]net.Interface, q
 			if err != nil && !errors.Is(err, unix.ENETDOWN) {
 				return fmt.Errorf("probe on %s for the owner of %s: %w", interfaces[q.index].Name, q.address, err)
 			}
-			asked = true
+			sent = true
 		}
-		if !asked {
+		if !sent {
 			return nil
 		}
-		err := s.receive(ctx, holderTimeout, func(h heard) bool {
-			address, ok := by.answer(h.packet)
-			if _, wanted := questions[whoHas{h.index, address}]; ok && wanted {
+		err := s.receive(ctx, holderTimeout, func(h receivedPacket) bool {
+			address, ok := by.parseReply(h.packet)
+			if _, wanted := queries[whoHas{h.index, address}]; ok && wanted {
 				found(whoHas{h.index, address}, h.from)
 			}
 			return false
@@ -185,8 +185,8 @@ func ask(ctx context.Context, by resolution, interfaces map[int]net.Interface, q
 	return nil
 }
 
-// neighboursOn returns the MACs of the machines on an interface's network that the kernel knows.
-func neighboursOn(index int, family spec.Family) (map[netip.Addr]net.HardwareAddr, error) {
+// neighborsOn returns the kernel's neighbor table for an interface.
+func neighborsOn(index int, family spec.Family) (map[netip.Addr]net.HardwareAddr, error) {
 	number := netlink.FAMILY_V4
 	if family == spec.IPv6 {
 		number = netlink.FAMILY_V6

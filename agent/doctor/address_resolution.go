@@ -13,12 +13,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// arpProbe asks by probes (RFC 5227 §2.1.1): having no sender's address, they change nobody's table.
+// arpProbe sends ARP probes (RFC 5227 §2.1.1). They have no sender address, so they update no ARP cache.
 type arpProbe struct{}
 
 func (arpProbe) etherType() uint16 { return unix.ETH_P_ARP }
 
-func (arpProbe) question(from net.Interface, address netip.Addr) (net.HardwareAddr, []byte, error) {
+func (arpProbe) request(from net.Interface, address netip.Addr) (net.HardwareAddr, []byte, error) {
 	if !address.Is4() {
 		return nil, nil, nil
 	}
@@ -31,7 +31,7 @@ func (arpProbe) question(from net.Interface, address netip.Addr) (net.HardwareAd
 	return ethernet.Broadcast, p, err
 }
 
-func (arpProbe) answer(p []byte) (address netip.Addr, ok bool) {
+func (arpProbe) parseReply(p []byte) (address netip.Addr, ok bool) {
 	var reply arp.Packet
 	if reply.UnmarshalBinary(p) != nil || reply.Operation != arp.OperationReply {
 		return address, false
@@ -39,16 +39,16 @@ func (arpProbe) answer(p []byte) (address netip.Addr, ok bool) {
 	return reply.SenderIP, reply.SenderIP.Is4()
 }
 
-// neighbourDiscovery asks from the interface's link-local address (RFC 4861 §4.3): the answer comes to this machine
-// alone, and so changes no other's table.
-type neighbourDiscovery struct{}
+// neighborDiscovery sends solicitations from the interface's link-local address (RFC 4861 §4.3). The reply is unicast, so
+// it updates no other host's neighbor cache.
+type neighborDiscovery struct{}
 
 // ndpHopLimit proves that a message was not forwarded (RFC 4861 §7.1.1).
 const ndpHopLimit = 255
 
-func (neighbourDiscovery) etherType() uint16 { return unix.ETH_P_IPV6 }
+func (neighborDiscovery) etherType() uint16 { return unix.ETH_P_IPV6 }
 
-func (neighbourDiscovery) question(from net.Interface, address netip.Addr) (net.HardwareAddr, []byte, error) {
+func (neighborDiscovery) request(from net.Interface, address netip.Addr) (net.HardwareAddr, []byte, error) {
 	if !address.Is6() {
 		return nil, nil, nil
 	}
@@ -85,7 +85,7 @@ func linkLocal(i net.Interface) (netip.Addr, error) {
 	return netip.Addr{}, fmt.Errorf("%s has no link-local address to send probes from", i.Name)
 }
 
-func (neighbourDiscovery) answer(p []byte) (address netip.Addr, ok bool) {
+func (neighborDiscovery) parseReply(p []byte) (address netip.Addr, ok bool) {
 	// The options are not needed, so a malformed one must not hide the reply.
 	const withoutOptions = 24
 	payload := ipPayload(p)

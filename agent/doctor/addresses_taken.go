@@ -26,7 +26,7 @@ func addressesTaken() Cause {
 			for _, iface := range slices.Sorted(maps.Keys(d.carriers())) {
 				i, err := net.InterfaceByName(iface)
 				if err != nil {
-					continue // the instance's status says that it is missing
+					continue // the instance's status reports the missing interface
 				}
 				file, err := networkdTakes("/", i.Index)
 				if err != nil {
@@ -56,7 +56,7 @@ func addressesTaken() Cause {
 	}
 }
 
-// restoredOn returns an instance whose addresses on an interface had to be put back, or "".
+// restoredOn returns an instance whose addresses on an interface had to be restored, or "".
 func (d *Director) restoredOn(iface string) string {
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VRRPInstances)) {
 		v := d.Desired.VRRPInstances[name]
@@ -67,7 +67,7 @@ func (d *Director) restoredOn(iface string) string {
 	return ""
 }
 
-// networkdTakes returns the .network file of an interface whose addresses systemd-networkd replaces by its own, or "".
+// networkdTakes returns the .network file of an interface whose addresses systemd-networkd replaces with its own, or "".
 func networkdTakes(root string, index int) (file string, err error) {
 	state, err := assignments(filepath.Join(root, "run/systemd/netif/links", strconv.Itoa(index)))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -78,8 +78,8 @@ func networkdTakes(root string, index int) (file string, err error) {
 	}
 	file = state["NETWORK_FILE"]
 	files := []string{filepath.Join(root, file)}
-	for _, folder := range []string{"usr/lib", "run", "etc"} { // in the order in which they count
-		more, _ := filepath.Glob(filepath.Join(root, folder, "systemd/network", filepath.Base(file)+".d/*.conf")) // the pattern is well-formed
+	for _, dir := range []string{"usr/lib", "run", "etc"} { // in increasing precedence
+		more, _ := filepath.Glob(filepath.Join(root, dir, "systemd/network", filepath.Base(file)+".d/*.conf")) // the pattern is well-formed
 		files = append(files, more...)
 	}
 	keeps := ""
@@ -104,7 +104,7 @@ func networkManagerHas(root string, index int) bool {
 	return err == nil && state["managed"] == "true"
 }
 
-// assignments reads the lines NAME=value of a file.
+// assignments parses the NAME=value lines of a file.
 func assignments(file string) (map[string]string, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

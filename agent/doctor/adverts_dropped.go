@@ -16,7 +16,7 @@ func advertsDropped() Cause {
 		Symptom: "Split brain: this host's firewall drops IP protocol 112 (VRRP)",
 		Remedy:  "Run the printed commands, which accept protocol 112. See [Host firewalls](firewalls.md)",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			heard, err := d.adverts()
+			counts, err := d.adverts()
 			if err != nil {
 				return nil, err
 			}
@@ -26,12 +26,12 @@ func advertsDropped() Cause {
 				accept := func(direction string) string {
 					return cmp.Or(d.openingFor(f.Object), "accept "+direction+" IP protocol 112 with the tool that manages the firewall")
 				}
-				if heard.arrived[name] >= manyAdverts && heard.seen[name] == 0 {
+				if counts.arrived[name] >= manyAdverts && counts.seen[name] == 0 {
 					f.Message = fmt.Sprintf("another router's adverts arrive on %s, but this host's firewall drops them before they reach the agent", v.Interface)
 					f.Fix = accept("incoming")
 					all = append(all, f)
 				}
-				if heard.unsent[name] >= manyAdverts {
+				if counts.unsent[name] >= manyAdverts {
 					f.Message = fmt.Sprintf("the kernel refuses to send adverts on %s, which suggests that a firewall drops outgoing adverts", v.Interface)
 					f.Fix = accept("outgoing")
 					all = append(all, f)

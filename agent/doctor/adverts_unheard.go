@@ -21,7 +21,7 @@ func advertsUnheard() Cause {
 			if err != nil {
 				return nil, err
 			}
-			heard, err := d.adverts()
+			counts, err := d.adverts()
 			if err != nil {
 				return nil, err
 			}
@@ -39,7 +39,7 @@ func advertsUnheard() Cause {
 				}
 				v := d.Desired.VRRPInstances[h.instance]
 				switch {
-				case heard.arrived[h.instance] > 0:
+				case counts.arrived[h.instance] > 0:
 					f.Message = fmt.Sprintf("the instance is active both here and on another router (%s), which does not receive this director's adverts", h.mac)
 					f.Fix = spec.FixByRunning("its firewall may drop protocol 112; on that router, run", "lvs-agent doctor")
 				case v.Unicasts():

@@ -10,9 +10,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Values of arp_ignore with which the kernel may not tell who has an address.
+// Values of arp_ignore that can suppress ARP replies for a local address.
 const (
-	arpSameNetwork = 2 // it tells those of the address's own network alone
+	arpSameNetwork = 2 // reply only to senders in the address's subnet
 	arpSilent      = 8
 )
 

@@ -13,20 +13,21 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/sysctl"
 )
 
-// Director is what causes look at: a director at one moment. Use it for one look alone.
+// Director is the input of a diagnosis: the state of a director at one moment. Do not reuse it for a second pass.
 type Director struct {
-	// Desired is what the director was asked for, and Status what it does, with the facts of its machine. Both are
-	// empty while the agent does not answer.
+	// Desired is the desired state, and Status the observed state, including the host facts. Both are empty if the agent
+	// does not respond.
 	Desired spec.Desired
 	Status  spec.Status
-	// StateDir is the folder in which the agent keeps its state.
+	// StateDir is the agent's state directory.
 	StateDir string
 	// Translating means that a service has source NAT, although Desired may omit that service.
 	Translating bool
 
-	// The rest is for causes that are not free.
+	// Only causes that are not Free use the remaining fields.
 
-	// Down says why the agent does not answer, and Unstartable why it would not start; nil while it does and would.
+	// Down is the reason that the agent does not respond, and Unstartable the reason that it would fail to start. Both are
+	// nil for a healthy agent.
 	Down, Unstartable error
 	// Own is the snapshot that Desired is from. It may be nil.
 	Own *spec.Snapshot
@@ -34,7 +35,7 @@ type Director struct {
 	Serving *spec.Serving
 	// Now reads the status again.
 	Now func(context.Context) (*spec.Status, error)
-	// Partners reads what the other directors have. The error names those that cannot be reached, and why.
+	// Partners fetches the other directors' snapshots. The error names those that cannot be reached, and why.
 	Partners func(context.Context) ([]*spec.Snapshot, error)
 	// PartnerEndpoints has the other directors' API endpoints, and Listen is the address of this director's API.
 	PartnerEndpoints spec.Partners
@@ -43,20 +44,20 @@ type Director struct {
 	// program is not installed.
 	Run func(ctx context.Context, program string, arguments ...string) ([]byte, error)
 
-	// found is what causes before this one have found.
+	// found holds the findings of earlier causes.
 	found spec.Warnings
-	// These take time, and several causes want them. They look when they are first called.
-	adverts  func() (adverts, error)
-	holders  func() ([]holder, error)
-	answers  func() ([]answer, error)
-	firewall func() (*survey, error)
+	// These are slow and shared by several causes, so each runs once, on first use.
+	adverts      func() (adverts, error)
+	holders      func() ([]holder, error)
+	serverProbes func() ([]serverProbe, error)
+	firewall     func() (*survey, error)
 }
 
-// prepare makes the director ready for one look.
+// prepare initializes the shared probes for one pass.
 func (d *Director) prepare(ctx context.Context) *Director {
-	d.adverts = sync.OnceValues(func() (adverts, error) { return d.hearAdverts(ctx) })
-	d.holders = sync.OnceValues(func() ([]holder, error) { return d.askForHolders(ctx) })
-	d.answers = sync.OnceValues(func() ([]answer, error) { return d.probeServers(ctx) })
+	d.adverts = sync.OnceValues(func() (adverts, error) { return d.captureAdverts(ctx) })
+	d.holders = sync.OnceValues(func() ([]holder, error) { return d.findHolders(ctx) })
+	d.serverProbes = sync.OnceValues(func() ([]serverProbe, error) { return d.probeServers(ctx) })
 	d.firewall = sync.OnceValues(func() (*survey, error) { return d.surveyFirewall(ctx) })
 	return d
 }
@@ -91,7 +92,7 @@ func (d *Director) active(instance string) bool {
 	return d.Status.VRRPInstances[instance].State == spec.InstanceActive
 }
 
-// firstServer returns the key of the first real server that fits. The agent calls it all the time, with many servers.
+// firstServer returns the key of the first real server that matches. It is on a hot path, and there may be many servers.
 func (d *Director) firstServer(fits func(spec.ServerKey, *spec.VirtualServer, spec.ForwardingMethod) bool) (first spec.ServerKey, ok bool) {
 	var service spec.VirtualServer // it escapes, so one variable serves all iterations
 	for name, servers := range d.Desired.RealServers {
@@ -106,8 +107,8 @@ func (d *Director) firstServer(fits func(spec.ServerKey, *spec.VirtualServer, sp
 	return first, ok
 }
 
-// carriers returns the network interfaces that carry virtual addresses, with these. Interfaces of virtual MACs are not
-// among them: the agent makes them and their settings.
+// carriers returns the virtual addresses by interface. It omits virtual MAC interfaces, which the agent creates and
+// configures itself.
 func (d *Director) carriers() map[string][]netip.Prefix {
 	all := map[string][]netip.Prefix{}
 	for _, v := range d.Desired.VRRPInstances {
@@ -120,7 +121,7 @@ func (d *Director) carriers() map[string][]netip.Prefix {
 	return all
 }
 
-// ownAddresses returns the addresses of this machine with their interfaces, virtual ones included.
+// ownAddresses maps each of this host's addresses, including VIPs, to its interface.
 func (d *Director) ownAddresses() map[netip.Addr]string {
 	all := map[netip.Addr]string{}
 	for name, i := range d.Status.Facts.Interfaces {
@@ -131,8 +132,8 @@ func (d *Director) ownAddresses() map[netip.Addr]string {
 	return all
 }
 
-// interfaceSetting reads a setting of IPv4 that counts for an interface: the kernel takes the greater one of the
-// interface's and that of all. It is 0 for an interface that is missing, which the instance's status says.
+// interfaceSetting returns the effective value of an IPv4 sysctl: the greater of the interface's value and that of "all".
+// It skips a missing interface, which the instance's status reports.
 func interfaceSetting(iface, name string) (greatest int, err error) {
 	for _, of := range []string{"all", iface} {
 		value, err := sysctl.IPv4Conf(of, name).Int()
@@ -147,7 +148,7 @@ func interfaceSetting(iface, name string) (greatest int, err error) {
 	return greatest, nil
 }
 
-// persistently returns the commands that set settings of IPv4 for an interface and for all, so that they last.
+// persistently returns the commands that persistently set IPv4 sysctls for an interface and for "all".
 func persistently(iface string, settings ...string) string {
 	var all []string
 	for _, s := range settings {

@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A disk is nearly full when less is left than both: a twentieth of it, and plenty for the agent.
+// A disk is nearly full when its free space is below both 1/scarceShare of its size and plentyBytes.
 const (
 	scarceShare = 20
 	plentyBytes = 1 << 30
@@ -35,7 +35,7 @@ func diskFull() Cause {
 			switch {
 			case disk.Bavail < disk.Blocks/scarceShare && disk.Bavail*uint64(disk.Bsize) < plentyBytes:
 				what = "space"
-			case disk.Files > 0 && disk.Ffree < scarceFiles: // some file systems have no limit, and say 0
+			case disk.Files > 0 && disk.Ffree < scarceFiles: // file systems without an inode limit report 0
 				what = "inodes"
 			default:
 				return nil, nil

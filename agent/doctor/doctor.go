@@ -17,22 +17,22 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Cause is something that goes wrong.
+// Cause is a known problem and the means to detect it.
 type Cause struct {
-	// Name names it in answers and in the guide.
+	// Name identifies the cause in reports and in the guide.
 	Name string
-	// Symptom and Remedy are its line in the guide: what people see, and what mends it.
+	// Symptom and Remedy form the cause's row in the guide: what an operator sees, and how to fix it.
 	Symptom, Remedy string
-	// Free is whether it costs nothing to look. The agent itself warns of free causes.
+	// Free means that detection is cheap. The running agent reports free causes as warnings.
 	Free bool
-	// Advises means that its findings are no problem unless the operator needs what they describe.
+	// Advises means that the findings are advice: they matter only if the operator needs what they describe.
 	Advises bool
-	// find looks. An error says why it could not. A free cause's texts have nothing in them that changes all the time,
-	// because clients are told of each change.
+	// find detects the cause, or returns an error if it cannot check. The messages of a free cause must not contain
+	// volatile values, because clients are notified of each change.
 	find func(context.Context, *Director) (spec.Warnings, error)
 }
 
-// warnings looks for the cause. Its name is the code of each warning that has no other.
+// warnings runs find. A warning's code defaults to the cause's name.
 func (c Cause) warnings(ctx context.Context, d *Director) (spec.Warnings, error) {
 	found, err := c.find(ctx, d)
 	for i, w := range found {
@@ -85,25 +85,25 @@ type Finding struct {
 	// Name is that of the Cause. Code differs from it for a cause that passes on the agent's warnings.
 	Name string           `json:"name"`
 	Code spec.WarningCode `json:"code"`
-	// Where is the object, setting, file or machine that has it.
+	// Where is the affected object, setting, file or host.
 	Where string `json:"where"`
 	Cause string `json:"cause"`
-	// Remedy is empty where Cause says it, too. Each line after its first is a shell command.
+	// Remedy is empty if Cause includes the fix. Each line after its first is a shell command.
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// String returns the finding as the agent's warnings are written.
+// String formats the finding like a warning of the agent.
 func (f Finding) String() string {
 	return strings.TrimSuffix(f.Where+": "+f.Cause+": "+f.Remedy, ": ")
 }
 
-// Unseen is a cause that could not be looked for.
+// Unseen is a cause that could not be checked.
 type Unseen struct {
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
 }
 
-// Report is what was found.
+// Report is the result of a diagnosis.
 type Report struct {
 	Director string    `json:"director,omitempty"`
 	Findings []Finding `json:"findings"`
@@ -112,21 +112,21 @@ type Report struct {
 	Unseen []Unseen  `json:"unseen,omitempty"`
 }
 
-// secondLook is the time between two looks. What a change of roles leaves behind has gone by then.
-const secondLook = 2 * time.Second
+// recheckDelay is the delay between the two passes. It outlasts the transient effects of a failover.
+const recheckDelay = 2 * time.Second
 
-// Examine looks for every cause. What it finds it looks for again a little later, with another Director from look, and
-// keeps what is still there: a director that is changing its role is not ill.
+// Examine checks every cause. After a delay it rechecks its findings with a new Director from look, and keeps those that
+// persist, so that a failover in progress is not reported as a problem.
 func Examine(ctx context.Context, look func(context.Context) *Director) Report {
 	d := look(ctx).prepare(ctx)
-	var all sync.WaitGroup // the first look needs everything that takes time
+	var all sync.WaitGroup // the first pass needs all of the slow probes
 	all.Go(func() { _, _ = d.adverts() })
 	all.Go(func() { _, _ = d.holders() })
-	all.Go(func() { _, _ = d.answers() })
+	all.Go(func() { _, _ = d.serverProbes() })
 	all.Go(func() { _, _ = d.firewall() })
 	all.Wait()
 	first := examine(ctx, d, Causes())
-	if len(first.Findings) == 0 || !goroutine.Sleep(ctx, secondLook) {
+	if len(first.Findings) == 0 || !goroutine.Sleep(ctx, recheckDelay) {
 		return first
 	}
 	found := slices.DeleteFunc(Causes(), func(c Cause) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// director has a server with forwarding method nat, on a machine that forwards nothing.
+// director has a server with forwarding method nat, on a host with forwarding disabled.
 func director(warnings ...string) *Director {
 	nat := spec.DefaultVirtualServer()
 	nat.ForwardingMethod = spec.NAT
@@ -25,7 +25,7 @@ func director(warnings ...string) *Director {
 	return d
 }
 
-func TestWarningsOfTheAgentAreNotSaidTwice(t *testing.T) {
+func TestAgentWarningsAreNotDuplicated(t *testing.T) {
 	t.Parallel()
 	first := Warnings(director())
 	if len(first) != 1 || !strings.Contains(first[0], "web/192.0.2.21:80") {
@@ -63,7 +63,7 @@ func TestWarningsOfTheAgentAreMatchedByCodeAndObject(t *testing.T) {
 	}
 }
 
-func TestWhatDirectorsMayHaveOfTheirOwnIsNoDifference(t *testing.T) {
+func TestPerDirectorSettingsAreNotDifferences(t *testing.T) {
 	t.Parallel()
 	of := func(iface string, priority, vrid int, forward bool) spec.Desired {
 		instance := spec.DefaultVRRPInstance()
@@ -76,15 +76,15 @@ func TestWhatDirectorsMayHaveOfTheirOwnIsNoDifference(t *testing.T) {
 		}
 	}
 	here := of("eth0", 150, 51, true)
-	if odd := differences(here, of("ens3", 100, 51, true)); odd != nil {
-		t.Errorf("another interface and priority are %q", odd)
+	if diffs := differences(here, of("ens3", 100, 51, true)); diffs != nil {
+		t.Errorf("another interface and priority are %q", diffs)
 	}
 	if diff := cmp.Diff([]string{"VRRP instance web", "IPVS settings"}, differences(here, of("eth0", 150, 52, false))); diff != "" {
 		t.Errorf("differences (-want +got):\n%s", diff)
 	}
 }
 
-func TestAddressesAreTakenByWhoManagesTheInterface(t *testing.T) {
+func TestNetworkManagersThatRemoveAddressesAreDetected(t *testing.T) {
 	t.Parallel()
 	const link, network = "run/systemd/netif/links/2", "etc/systemd/network/10-eth0.network"
 	const managed = "ADMIN_STATE=configured\nNETWORK_FILE=/" + network + "\n"
@@ -131,23 +131,23 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// Whatever arrives on the network is read without a fault.
+// No packet may crash the parsers.
 func FuzzAnyPacketIsRead(f *testing.F) {
 	advert := append([]byte{0x60, 0, 0, 0, 0, 24, 58, 255, 39: 0, 136, 47: 0}, netip.MustParseAddr("2001:db8::21").AsSlice()...)
-	if _, ok := (neighbourDiscovery{}).answer(advert); !ok {
+	if _, ok := (neighborDiscovery{}).parseReply(advert); !ok {
 		f.Fatal("the seed is not a neighbor advertisement")
 	}
 	f.Add(advert)
 	f.Fuzz(func(t *testing.T, packet []byte) {
-		for _, by := range []resolution{arpProbe{}, neighbourDiscovery{}} {
-			if address, ok := by.answer(packet); ok && !address.IsValid() {
+		for _, by := range []resolution{arpProbe{}, neighborDiscovery{}} {
+			if address, ok := by.parseReply(packet); ok && !address.IsValid() {
 				t.Errorf("%T accepts a reply without an address", by)
 			}
 		}
 	})
 }
 
-func TestAdviceOfTheAgentIsNoFinding(t *testing.T) {
+func TestAgentAdviceIsNotAFinding(t *testing.T) {
 	t.Parallel()
 	d := director()
 	d.Serving = &spec.Serving{Advice: spec.Warnings{{Code: spec.WarningNotRedundant, Object: spec.KindVRRPInstance.Named("web")}}}

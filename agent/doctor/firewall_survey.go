@@ -66,7 +66,7 @@ func (s *survey) blocks(f flows.Flow, p firewall.Packet) []firewall.Block {
 	return s.Blocks(p)
 }
 
-// blockage collects what the firewall drops of one object.
+// blockage collects the traffic of one object that the firewall drops.
 type blockage struct {
 	object   spec.Subject
 	problems []string
@@ -93,7 +93,7 @@ func (all blockages) warnings() (found spec.Warnings) {
 	return found
 }
 
-// inFirewall returns the search for a cause that depends only on the firewall.
+// inFirewall returns the find function of a cause that depends only on the firewall.
 func inFirewall(find func(*survey) spec.Warnings) func(context.Context, *Director) (spec.Warnings, error) {
 	return func(_ context.Context, d *Director) (spec.Warnings, error) {
 		s, err := d.firewall()

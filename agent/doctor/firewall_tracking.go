@@ -17,7 +17,7 @@ func firewallTracking() Cause {
 	}
 }
 
-// misjudged returns the later packets of connections that opening the service's port does not let pass.
+// misjudged returns the packets after a connection's first that would be dropped even with the service's port open.
 func (s *survey) misjudged() (all blockages) {
 	for _, f := range s.flows {
 		closed := s.blocks(f, f.Packet)

@@ -24,7 +24,7 @@ func keepalivedRuns() Cause {
 			file := keepalivedFile(running[0].arguments)
 			text, err := os.ReadFile(file)
 			if errors.Is(err, fs.ErrNotExist) {
-				return nil, nil // it cannot have been asked for much
+				return nil, nil // no configuration, so no conflict
 			}
 			address := d.virtualAddressIn(string(text))
 			if err != nil || address == "" {
@@ -41,7 +41,7 @@ func keepalivedRuns() Cause {
 	}
 }
 
-// keepalivedFile returns the configuration that a keepalived reads.
+// keepalivedFile returns the configuration file of a keepalived process.
 func keepalivedFile(arguments []string) string {
 	for i, a := range arguments {
 		switch {
@@ -54,7 +54,7 @@ func keepalivedFile(arguments []string) string {
 	return "/etc/keepalived/keepalived.conf"
 }
 
-// virtualAddressIn returns a virtual address of the director that stands in a keepalived.conf, comments aside, or "".
+// virtualAddressIn returns a virtual address of the director that appears in a keepalived.conf outside of comments, or "".
 func (d *Director) virtualAddressIn(text string) string {
 	virtual := map[string]bool{}
 	for vip := range d.Desired.InstanceVIPs() {

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-func TestLocalClientsAreAdviceAndNoFinding(t *testing.T) {
+func TestLocalClientsAreOnlyAdvice(t *testing.T) {
 	t.Parallel()
 	vip := netip.MustParsePrefix("192.0.2.100/24")
 	for _, c := range []struct {

@@ -34,7 +34,7 @@ func otherWarning() Cause {
 	}
 }
 
-// outOfService finds objects that do not do what they are there for.
+// outOfService returns a warning for each object that is not operational.
 func (d *Director) outOfService() (all spec.Warnings) {
 	for kind, code := range map[*spec.KindInfo]spec.WarningCode{
 		&spec.BGPPeerKind.KindInfo: spec.WarningBGPSession, &spec.AnycastAddressKind.KindInfo: spec.WarningAnycastNotAdvertised,

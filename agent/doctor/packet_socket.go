@@ -14,18 +14,17 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/internal/sockfilter"
 )
 
-// packetSocket sends packets to a machine of the same network by its MAC, and hears those that arrive on any interface.
-// It hears them before the firewall and the routes of this machine decide about them: the kernel drops an answer that
-// comes from a virtual address which is on this machine, too.
+// packetSocket sends packets to an on-link host by MAC, and receives on all interfaces. It sees packets before filtering
+// and routing, where the kernel would drop a reply from a virtual address that this host also has.
 type packetSocket struct {
 	fd       int
 	protocol uint16 // in network byte order
 }
 
-// listenForPackets opens a socket for an EtherType. The filter sees packets from their network header on.
+// listenForPackets opens a socket for an EtherType. The filter sees packets starting at the network header.
 func listenForPackets(etherType uint16, filter ...bpf.Instruction) (_ *packetSocket, err error) {
 	s := &packetSocket{protocol: binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, etherType))}
-	// Protocol 0 hears nothing, so that nothing comes past the filter before it is there.
+	// Protocol 0 receives nothing, so no packet is queued before the filter is attached.
 	if s.fd, err = unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0); err != nil {
 		return nil, fmt.Errorf("open a packet socket, which requires CAP_NET_RAW: %w", err)
 	}
@@ -54,25 +53,25 @@ func (s *packetSocket) send(index int, to net.HardwareAddr, packet []byte) error
 	return unix.Sendto(s.fd, packet, 0, address)
 }
 
-// heard is a packet from its network header on, with the interface that it came by and the MAC that it came from.
-type heard struct {
+// receivedPacket is a packet, starting at the network header, with its ingress interface and source MAC.
+type receivedPacket struct {
 	packet []byte
 	index  int
 	from   string
 }
 
-// pollSlice bounds how long a wait for packets goes on after its context has ended.
+// pollSlice bounds how long receive takes to notice a canceled context.
 const pollSlice = 50 * time.Millisecond
 
-// receive passes each packet for this machine to take, for some time or until take returns true.
-func (s *packetSocket) receive(ctx context.Context, atMost time.Duration, take func(heard) (enough bool)) error {
+// receive passes each packet for this host to take, until atMost has elapsed or take returns true.
+func (s *packetSocket) receive(ctx context.Context, atMost time.Duration, take func(receivedPacket) (enough bool)) error {
 	buf := make([]byte, 2048)
 	for deadline := time.Now().Add(atMost); ctx.Err() == nil; {
 		n, from, err := unix.Recvfrom(s.fd, buf, 0)
 		switch {
 		case err == nil:
 			link, ok := from.(*unix.SockaddrLinklayer)
-			if ok && link.Pkttype <= unix.PACKET_MULTICAST && take(heard{buf[:n], link.Ifindex, mac(link)}) {
+			if ok && link.Pkttype <= unix.PACKET_MULTICAST && take(receivedPacket{buf[:n], link.Ifindex, mac(link)}) {
 				return nil
 			}
 		case errors.Is(err, unix.EAGAIN):
@@ -104,7 +103,7 @@ const (
 	ipv6Header = 40
 )
 
-// ipPayload returns what follows the IP header; nil if the packet ends before.
+// ipPayload returns the bytes after the IP header. The result is empty if the packet is too short.
 func ipPayload(packet []byte) []byte {
 	if len(packet) < ipv4Header {
 		return nil

@@ -16,7 +16,7 @@ func partnerDiffers() Cause {
 		Remedy:  "Upgrade the older director. Run `terraform apply` with both in the provider's `directors`",
 		find: func(ctx context.Context, d *Director) (all spec.Warnings, _ error) {
 			if len(d.Desired.VRRPInstances) == 0 && len(d.Status.AnycastAddresses) == 0 {
-				return nil, nil // it is alone
+				return nil, nil // there are no partners
 			}
 			partners, err := d.Partners(ctx)
 			for _, p := range partners {
@@ -28,10 +28,10 @@ func partnerDiffers() Cause {
 						Fix:     "upgrade the older director; this causes no downtime",
 					})
 				}
-				if odd := differences(shared(d.Desired, d.Own, p), shared(DesiredOf(p), p, d.Own)); len(odd) > 0 {
+				if diffs := differences(shared(d.Desired, d.Own, p), shared(DesiredOf(p), p, d.Own)); len(diffs) > 0 {
 					all = append(all, spec.Warning{
 						Object:  spec.Subject{Name: where},
-						Message: "its desired state differs from this director's: " + spec.FirstN(odd, mostListed),
+						Message: "its desired state differs from this director's: " + spec.FirstN(diffs, maxListed),
 						Fix:     spec.FixByRunning("with both in the provider's directors, review and fix the differences with", "terraform apply"),
 					})
 				}
@@ -59,7 +59,7 @@ func shared(d spec.Desired, own, other *spec.Snapshot) spec.Desired {
 	return d
 }
 
-// differences names the objects that two directors of a cluster do not have alike.
+// differences lists the objects that differ between two directors of a cluster.
 func differences(here, there spec.Desired) (all []string) {
 	all = append(all, unlike("VRRP instance", common(here.VRRPInstances), common(there.VRRPInstances))...)
 	all = append(all, unlike("virtual server", here.VirtualServers, there.VirtualServers)...)
@@ -79,7 +79,7 @@ func differences(here, there spec.Desired) (all []string) {
 	return all
 }
 
-// commonSettings returns settings without the network interface, which each director may have its own of.
+// commonSettings returns settings without the network interface, which may differ between directors.
 func commonSettings(of *spec.IPVSSettings) (common spec.IPVSSettings) {
 	if of == nil {
 		return common
@@ -98,15 +98,15 @@ func unlike[V any](kind string, here, there map[string]V) (all []string) {
 	maps.Copy(names, there)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		a, isHere := here[name]
-		b, isThere := there[name]
-		if isHere != isThere || spec.ETag(a) != spec.ETag(b) {
+		b, inRemote := there[name]
+		if isHere != inRemote || spec.ETag(a) != spec.ETag(b) {
 			all = append(all, kind+" "+name)
 		}
 	}
 	return all
 }
 
-// common returns instances with what all routers of a virtual router have alike.
+// common reduces instances to the fields that must match on all routers of a virtual router.
 func common(instances map[string]spec.VRRPInstance) map[string]spec.VRRPInstance {
 	all := map[string]spec.VRRPInstance{}
 	for name, v := range instances {
@@ -118,5 +118,5 @@ func common(instances map[string]spec.VRRPInstance) map[string]spec.VRRPInstance
 	return all
 }
 
-// mostListed is how many objects a finding names.
-const mostListed = 5
+// maxListed is the maximum number of objects that a finding lists.
+const maxListed = 5

@@ -22,15 +22,15 @@ const (
 	probeAttempts = 3
 	probeTimeout  = 500 * time.Millisecond
 	// dialTimeout survives a lost packet: the kernel repeats a SYN or an address resolution after 1 s.
-	dialTimeout  = 2500 * time.Millisecond
-	dialsAtOnce  = 64
-	probesAtOnce = 512
-	// anyPort is asked where a service has every port: a refusal is an answer.
+	dialTimeout = 2500 * time.Millisecond
+	maxDials    = 64
+	maxProbes   = 512
+	// anyPort is the port to probe for an all-ports service. A reset counts as a response.
 	anyPort = 80
 )
 
-// answer is a real server's response to a SYN that reaches it as a client's does, by the forwarding method of IPVS.
-type answer struct {
+// serverProbe is a real server's response to a SYN that reaches it as a client's does, by the forwarding method of IPVS.
+type serverProbe struct {
 	vipprobe.Request
 	vipprobe.Result
 	key    spec.ServerKey
@@ -39,15 +39,15 @@ type answer struct {
 	translated bool
 	// clients are the sources of the SYNs with NAT, where the route back depends on the client.
 	clients []netip.Addr
-	// alive and listens are about the server's own address: it answers there, and takes connections.
+	// alive means that the server responds on its own address, and listens that it accepts connections there.
 	alive, listens bool
-	// asked means that the SYN was sent.
-	asked bool
+	// sent means that the SYN was sent.
+	sent bool
 }
 
 // probeServers sends a SYN to the real servers that pass their checks, or may fail them for lack of the VIP. It skips NAT
 // services without clients, and firewall marks, whose addresses are not known.
-func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
+func (d *Director) probeServers(ctx context.Context) (all []serverProbe, err error) {
 	own, virtual := d.ownAddresses(), d.Desired.InstanceVIPs()
 	clients := sync.OnceValue(func() map[netip.AddrPort][]netip.Addr { return natClients(own, d.ownsConntrack) })
 	for key, v := range d.Desired.RealServers.All() {
@@ -59,7 +59,7 @@ func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 			continue
 		}
 		port := cmp.Or(uint16(service.Port), key.Address.Port(), anyPort)
-		a := answer{key: key, method: method, Request: vipprobe.Request{
+		a := serverProbe{key: key, method: method, Request: vipprobe.Request{
 			Server: key.Address.Addr(), To: netip.AddrPortFrom(service.Address, port), Virtual: virtual,
 		}}
 		if method == spec.Tunnel {
@@ -78,14 +78,14 @@ func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 		}
 		all = append(all, a)
 	}
-	slices.SortFunc(all, func(a, b answer) int { return a.key.Compare(b.key) })
-	// Services over TCP and UDP may share an address and a port. Their server would refuse a second SYN of one connection.
+	slices.SortFunc(all, func(a, b serverProbe) int { return a.key.Compare(b.key) })
+	// Services over TCP and UDP may share an address and a port. Their server would reject a second SYN for one connection.
 	type question struct {
 		server netip.Addr
 		at     netip.AddrPort
 	}
 	seen := map[question]bool{}
-	all = slices.DeleteFunc(all, func(a answer) bool {
+	all = slices.DeleteFunc(all, func(a serverProbe) bool {
 		q := question{a.key.Address.Addr(), a.To}
 		was := seen[q]
 		seen[q] = true
@@ -94,8 +94,8 @@ func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 	var prober vipprobe.Prober
 	defer prober.Close()
 	var dials, probes errgroup.Group
-	dials.SetLimit(dialsAtOnce)
-	probes.SetLimit(probesAtOnce)
+	dials.SetLimit(maxDials)
+	probes.SetLimit(maxProbes)
 	for i := range all {
 		dials.Go(func() error {
 			if all[i].dial(ctx); all[i].alive {
@@ -108,8 +108,8 @@ func (d *Director) probeServers(ctx context.Context) (all []answer, err error) {
 	return all, cmp.Or(ctx.Err(), err)
 }
 
-// dial finds out whether the server answers on its own address.
-func (a *answer) dial(ctx context.Context) {
+// dial checks whether the server responds on its own address.
+func (a *serverProbe) dial(ctx context.Context) {
 	dialer := net.Dialer{Timeout: dialTimeout}
 	conn, err := dialer.DialContext(ctx, "tcp", netip.AddrPortFrom(a.Server, a.To.Port()).String())
 	if err == nil {
@@ -119,7 +119,7 @@ func (a *answer) dial(ctx context.Context) {
 }
 
 // probe sends the SYN, with NAT from one client after another, until the server responds.
-func (a *answer) probe(ctx context.Context, prober *vipprobe.Prober) (err error) {
+func (a *serverProbe) probe(ctx context.Context, prober *vipprobe.Prober) (err error) {
 	for attempt := 0; attempt < probeAttempts && err == nil && !a.Answered; attempt++ {
 		if a.clients != nil {
 			a.Client = a.clients[attempt%len(a.clients)]
@@ -128,8 +128,8 @@ func (a *answer) probe(ctx context.Context, prober *vipprobe.Prober) (err error)
 		a.Result, err = prober.Send(waiting, a.Request)
 		cancel()
 	}
-	a.asked = err == nil
-	if a.asked || errors.Is(err, vipprobe.ErrNoSource) || errors.Is(err, syscall.EHOSTUNREACH) {
+	a.sent = err == nil
+	if a.sent || errors.Is(err, vipprobe.ErrNoSource) || errors.Is(err, syscall.EHOSTUNREACH) {
 		return nil
 	}
 	if errors.Is(err, syscall.EPERM) {

@@ -7,10 +7,10 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// process is one that runs.
+// process is a running process.
 type process struct {
 	id        string
-	arguments []string // the program's name is the first one
+	arguments []string // starts with the program's name
 }
 
 // Runs reports whether a program runs in this network namespace.
@@ -19,7 +19,7 @@ func Runs(program string) bool {
 	return err == nil && len(running) > 0
 }
 
-// processesHere returns the processes of a program in this network namespace. Only root sees those of others.
+// processesHere returns the processes of a program in this network namespace. Only root sees other users' processes.
 func processesHere(program string) (running []process, err error) {
 	self, err := procfs.Self()
 	if err != nil {

@@ -81,7 +81,7 @@ func defaultRouteElsewhere(iface string) (other string, err error) {
 	for _, r := range routes {
 		link, err := netlink.LinkByIndex(r.LinkIndex)
 		if err != nil {
-			continue // a route of several paths, or an interface that has just gone
+			continue // a multipath route, or an interface that was just removed
 		}
 		if link.Attrs().Name == iface {
 			return "", nil

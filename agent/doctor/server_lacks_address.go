@@ -22,7 +22,7 @@ func serverLacksAddress() Cause {
 		Remedy: "On the real server, set `arp_ignore = 1` and `arp_announce = 2`, then run `ip address add 192.0.2.100/32 dev " +
 			"lo`. For a tunnel, bring its interface up and set `rp_filter = 0`",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			answers, err := d.answers()
+			serverProbes, err := d.serverProbes()
 			if err != nil {
 				return nil, err
 			}
@@ -32,7 +32,7 @@ func serverLacksAddress() Cause {
 			}
 			named := map[missing]bool{}
 			var silent []string
-			for _, a := range answers {
+			for _, a := range serverProbes {
 				at := a.To.Addr()
 				f := spec.Warning{Object: spec.KindRealServer.Named(a.key.String())}
 				switch {
@@ -47,7 +47,7 @@ func serverLacksAddress() Cause {
 				case a.Refused && a.listens:
 					f.Message = fmt.Sprintf("the server has %s, but nothing listens there on port %d: connections are refused", at, a.To.Port())
 					f.Fix = "make the application listen on all addresses, or also on the VIP"
-				case a.Answered || !a.asked:
+				case a.Answered || !a.sent:
 					continue
 				case d.isServer(at):
 					f.Message = fmt.Sprintf("the server does not respond on the VIP %s, which is another real server's own address", at)
@@ -63,10 +63,10 @@ func serverLacksAddress() Cause {
 				default:
 					f.Message = fmt.Sprintf("the server responds on its own address, but not on the VIP %s: it lacks the address, or its "+
 						"firewall drops the packets", at)
-					// In this order, or it answers ARP for the address meanwhile.
+					// The sysctls come first, or the server would briefly reply to ARP for the VIP.
 					f.Fix = spec.FixByRunning(onServer, hideVIPFromARP, fmt.Sprintf("ip address add %s/32 dev lo", at))
 				}
-				// The address is missing for all services on it, and is named once.
+				// Report a missing address once, even if several services use it.
 				if problem := (missing{a.key.Address.Addr(), f.Message}); !named[problem] {
 					named[problem] = true
 					all = append(all, f)

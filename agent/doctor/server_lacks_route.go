@@ -13,10 +13,10 @@ func serverLacksRoute() Cause {
 		Symptom: "With `nat`, all checks pass but connections hang: a real server's responses do not return through the active director",
 		Remedy:  "On the real server, route client traffic through a VIP of the directors: `ip route replace default via 10.0.0.1`",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			answers, err := d.answers()
-			for _, a := range answers {
+			serverProbes, err := d.serverProbes()
+			for _, a := range serverProbes {
 				switch {
-				case a.method != spec.NAT || !a.asked || a.Answered:
+				case a.method != spec.NAT || !a.sent || a.Answered:
 				case a.translated:
 					all = append(all, spec.Warning{
 						Object:  spec.KindRealServer.Named(a.key.String()),

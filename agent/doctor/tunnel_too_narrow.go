@@ -14,7 +14,7 @@ func tunnelTooNarrow() Cause {
 		Symptom: "With `tunnel`, short requests work but uploads hang: full-size packets exceed the MTU once encapsulated",
 		Remedy:  "On the real servers, run `iptables -t mangle -A OUTPUT -p tcp --tcp-flags SYN SYN -j TCPMSS --set-mss 1440`",
 		find: func(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-			answers, err := d.answers()
+			serverProbes, err := d.serverProbes()
 			if err != nil {
 				return nil, err
 			}
@@ -24,7 +24,7 @@ func tunnelTooNarrow() Cause {
 				family spec.Family
 			}
 			smallest, at := map[sizeOf]int{}, map[sizeOf]int{}
-			for _, a := range answers {
+			for _, a := range serverProbes {
 				if a.method != spec.Tunnel || a.SegmentSize == 0 {
 					continue
 				}

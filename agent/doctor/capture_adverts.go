@@ -15,24 +15,24 @@ import (
 
 const (
 	vrrpProtocol = 112
-	// listenIntervals is for how many intervals adverts are listened for, within the limits that follow.
+	// listenIntervals is the capture time in advert intervals, clamped to the limits below.
 	listenIntervals          = 4
 	minListening, maxListens = time.Second, 5 * time.Second
-	// manyAdverts is how many make it certain that adverts arrive: one may be on its way to the agent.
+	// manyAdverts is the minimum count that is conclusive. A single advert may still be on its way to the agent.
 	manyAdverts = 2
 )
 
-// adverts are those within some seconds, by instance.
+// adverts holds the advert counts of one capture, by instance.
 type adverts struct {
-	// arrived are adverts of other routers that came by the instance's interface, and seen are those that the agent has
-	// read, whatever it did with them.
+	// arrived counts other routers' adverts on the instance's interface. seen counts those that the agent read, whether it
+	// accepted or dropped them.
 	arrived, seen map[string]int
-	// unsent are our own that the kernel refused.
+	// unsent counts this director's adverts that the kernel failed to send.
 	unsent map[string]int
 }
 
-// hearAdverts listens for adverts, and compares what arrives with what the agent has read since its status was read.
-func (d *Director) hearAdverts(ctx context.Context) (adverts, error) {
+// captureAdverts captures adverts, and compares what arrives with what the agent has read since its status was read.
+func (d *Director) captureAdverts(ctx context.Context) (adverts, error) {
 	all := adverts{arrived: map[string]int{}, seen: map[string]int{}, unsent: map[string]int{}}
 	if len(d.Desired.VRRPInstances) == 0 {
 		return all, nil
@@ -56,8 +56,8 @@ func (d *Director) hearAdverts(ctx context.Context) (adverts, error) {
 	for name, v := range d.Desired.VRRPInstances {
 		then, now := d.Status.VRRPInstances[name], after.VRRPInstances[name]
 		i, err := net.InterfaceByName(v.Interface)
-		if err != nil || !takesPart(then) || !takesPart(now) {
-			continue // its status says why it hears nothing
+		if err != nil || !participates(then) || !participates(now) {
+			continue // its status reports why it receives nothing
 		}
 		all.arrived[name] = counts[v.Family()][advertKey{i.Index, v.VirtualRouterID}]
 		all.seen[name] = int(seenBy(now) - seenBy(then))
@@ -66,7 +66,7 @@ func (d *Director) hearAdverts(ctx context.Context) (adverts, error) {
 	return all, nil
 }
 
-func takesPart(v spec.VRRPInstanceStatus) bool {
+func participates(v spec.VRRPInstanceStatus) bool {
 	return v.State == spec.InstanceActive || v.State == spec.InstanceBackup
 }
 
@@ -79,7 +79,7 @@ func seenBy(v spec.VRRPInstanceStatus) uint64 {
 	return n
 }
 
-// advertKey is the interface and id of adverts.
+// advertKey identifies adverts by interface and virtual router ID.
 type advertKey struct{ index, virtualRouterID int }
 
 // countAdverts counts adverts of a family as they arrive, before the firewall.
@@ -97,7 +97,7 @@ func countAdverts(ctx context.Context, family spec.Family, atMost time.Duration,
 		return fmt.Errorf("listen for adverts: %w", err)
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	return s.receive(ctx, atMost, func(h heard) bool {
+	return s.receive(ctx, atMost, func(h receivedPacket) bool {
 		if advert := ipPayload(h.packet); len(advert) > 1 {
 			count[advertKey{h.index, int(advert[1])}]++
 		}
