@@ -36,15 +36,15 @@ func (a *Announcer) TryScripts(ctx context.Context, name string, scripts []strin
 	return err
 }
 
-// regression returns why a candidate is worse than the address in force, or "". pending means that a first result may
-// still change that.
+// regression returns why a candidate is worse than the current address, or "". pending means that a first result may still
+// change that.
 func (a *Announcer) regression(name string, candidate spec.AnycastAddress) (reason string, pending bool) {
 	a.passing.Lock()
 	defer a.passing.Unlock()
 	current, state := a.inForce.AnycastAddresses[name], a.verdicts[name].state
 	peers, _ := a.Status()
 	reachable := slices.DeleteFunc(slices.Clone(current.Addresses), func(vip netip.Addr) bool {
-		reason, _ := unheardOf(a.inForce, vip, current.Peers, peers)
+		reason, _ := unadvertisedReasonOf(a.inForce, vip, current.Peers, peers)
 		return current.AdvertiseBy == spec.AdvertiseByBGP && reason != ""
 	})
 	if !state.Serves() || len(reachable) == 0 {
@@ -71,7 +71,7 @@ func (a *Announcer) lostRoute(current, candidate spec.AnycastAddress, reachable 
 	renumbers := len(current.Renumbered(candidate)) > 0
 	for _, vip := range candidate.Addresses {
 		if slices.Contains(reachable, vip) || renumbers && !slices.Contains(current.Addresses, vip) {
-			if reason, pending := unheardOf(a.inForce, vip, candidate.Peers, peers); reason != "" {
+			if reason, pending := unadvertisedReasonOf(a.inForce, vip, candidate.Peers, peers); reason != "" {
 				return reason, pending
 			}
 		}

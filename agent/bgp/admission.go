@@ -25,7 +25,7 @@ func (a *Announcer) Joining() map[string]time.Duration {
 	return all
 }
 
-// SetReadiness says why a joining address has to wait. An empty reason lets it be announced.
+// SetReadiness records why a joining address has to wait. An empty reason lets it be announced.
 func (a *Announcer) SetReadiness(name, reason string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -14,26 +14,26 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Routes are those of the machine.
+// Routes manages the host's anycast routes.
 type Routes interface {
-	// SetLocal has the machine take packets to these anycast addresses, and to no others.
+	// SetLocal replaces the set of anycast addresses for which the host accepts packets.
 	SetLocal([]netip.Addr) error
-	// SetAnnounced has a routing daemon of the machine find routes to these anycast addresses, and to no others.
+	// SetAnnounced replaces the anycast routes that a routing daemon on the host can export.
 	SetAnnounced([]netip.Addr) error
 }
 
-// Services are the virtual servers.
+// Services provides the health of virtual servers.
 type Services interface {
-	// Service reports whether one is up. known is false while that depends on first checks.
+	// Service reports whether a virtual server is up. known is false while that depends on first checks.
 	Service(name string) (up, known bool)
 }
 
-// Scripts are the check scripts.
+// Scripts provides the results of check scripts.
 type Scripts interface {
 	Scripts() map[string]spec.CheckScriptStatus
 }
 
-// Config is what an Announcer needs.
+// Config configures an Announcer.
 type Config struct {
 	Speaker  Speaker
 	Routes   Routes
@@ -43,22 +43,21 @@ type Config struct {
 	LastResort func(virtualServer string) bool
 	// Recovered reports whether all servers of a virtual server are healthy and in the kernel's table. It may be nil.
 	Recovered func(virtualServer string) bool
-	// Prepared says why connections that come from other directors would not go on here yet, or "", and when to ask
+	// Prepared returns why connections that move here from other directors would not survive yet, or "", and when to check
 	// again.
 	Prepared func() (reason string, again time.Duration)
 	// OnJoining is called when an address is fit for its first announcement. If it returns true, the address waits for
 	// SetReadiness. It may be nil, and must not call the Announcer.
 	OnJoining func() (waits bool)
-	// StartupHold is how long first checks are waited for.
+	// StartupHold is the maximum wait for the first check results.
 	StartupHold time.Duration
 	Publish     func(...spec.Event)
 	Log         *slog.Logger
-	// Unheard: no router hears of a withdrawal, so none is waited for.
+	// Unheard means that no router receives withdrawals, so the withdraw delay is skipped.
 	Unheard bool
 }
 
-// Announcer announces anycast addresses while this director can serve them. Its methods may be called by several
-// goroutines.
+// Announcer announces anycast addresses while this director can serve them. It is safe for concurrent use.
 type Announcer struct {
 	Config
 	wake  chan struct{}
@@ -68,21 +67,21 @@ type Announcer struct {
 	// deciding is held while a failover checks its condition.
 	deciding longlock.Mutex
 
-	// passing is held for a pass. It guards what follows it.
+	// passing is held during a pass. It guards the fields below.
 	passing longlock.Mutex
-	// begun: Begin was called, and Suspend was not.
+	// begun is set between Begin and Suspend.
 	begun bool
-	// leaving: all is withdrawn.
+	// leaving withdraws all addresses.
 	leaving bool
-	// away has the addresses that are left to other directors on request.
+	// away has the addresses that Failover has withdrawn.
 	away map[string]bool
-	// standsIn has those of them that no other director announces.
+	// standsIn is the subset of away that no other director announces.
 	standsIn map[string]bool
-	// deadline ends the wait for first checks. settled: nothing waits any more, so that sessions may begin: a router
-	// drops what this process does not announce at once.
+	// deadline limits the wait for the first check results. settled is set once no address is waiting. Sessions start only
+	// then, because a router drops the routes that this process does not announce immediately.
 	deadline time.Time
 	settled  bool
-	// returning has the addresses whose services were all down, and until when those that still are hold them back.
+	// returning has the addresses whose services were all down, with the deadline for the remaining services to recover.
 	returning map[string]time.Time
 	// reconnected has the addresses that lost all sessions, and when the first came back. That is zero until then.
 	reconnected map[string]time.Time
@@ -114,7 +113,7 @@ func NewAnnouncer(c Config) *Announcer {
 		trialSlot: make(chan struct{}, 1), retained: newRetention(), candidates: map[string]candidate{}}
 }
 
-// Set says what is desired, and leaves the work to Run.
+// Set stores the desired state, which Run applies asynchronously.
 func (a *Announcer) Set(d spec.Desired) {
 	a.mu.Lock()
 	idle := a.isIdle()
@@ -132,8 +131,7 @@ func (a *Announcer) isIdle() bool {
 	return len(a.desired.AnycastAddresses)+len(a.desired.BGPPeers) == 0
 }
 
-// Trigger says that something may have changed. It does not wait, and does nothing while there is nothing to announce:
-// most directors never have that.
+// Trigger requests a pass without blocking. It does nothing while there is nothing to announce, as on most directors.
 func (a *Announcer) Trigger() {
 	a.mu.Lock()
 	idle := a.isIdle()
@@ -147,10 +145,10 @@ func (a *Announcer) wakeRun() {
 	goroutine.Wake(a.wake)
 }
 
-// Run keeps announcements as they should be until the context ends.
+// Run reconciles the announcements until ctx is done.
 func (a *Announcer) Run(ctx context.Context) error {
-	const lookAgain = 30 * time.Second
-	next := time.NewTimer(lookAgain)
+	const resyncInterval = 30 * time.Second
+	next := time.NewTimer(resyncInterval)
 	defer next.Stop()
 	for {
 		select {
@@ -161,13 +159,13 @@ func (a *Announcer) Run(ctx context.Context) error {
 		}
 		again := a.pass()
 		if again <= 0 {
-			again = lookAgain
+			again = resyncInterval
 		}
 		next.Reset(again)
 	}
 }
 
-// Begin lets the announcer do its work: the kernel's table is as it should be.
+// Begin enables the announcer. Call it once the IPVS table is programmed.
 func (a *Announcer) Begin() {
 	a.passing.Lock()
 	a.begun, a.settled, a.deadline = true, false, time.Now().Add(a.StartupHold)
@@ -175,13 +173,13 @@ func (a *Announcer) Begin() {
 	a.Sync()
 }
 
-// Sync brings announcements up to date, and returns after that.
+// Sync updates the announcements synchronously.
 func (a *Announcer) Sync() {
 	a.pass()
-	a.wakeRun() // for a later look
+	a.wakeRun() // to schedule the next pass
 }
 
-// Leave withdraws all addresses, waits until routers have heard of it, and ends the sessions. The machine goes on serving.
+// Leave withdraws all addresses, waits for the withdrawals to propagate, and closes the sessions. The host keeps serving.
 func (a *Announcer) Leave(ctx context.Context) {
 	a.withdrawAll(ctx)
 	a.passing.Lock()
@@ -190,8 +188,8 @@ func (a *Announcer) Leave(ctx context.Context) {
 	a.Speaker.Stop(false)
 }
 
-// Suspend hands the work over to another process: it ends the sessions, and routers keep the routes. Those that have not
-// agreed to that lose them first.
+// Suspend closes the sessions for a handover to another process, and routers keep the routes. If any peer has no graceful
+// restart, it withdraws all routes first.
 func (a *Announcer) Suspend(ctx context.Context) {
 	a.mu.Lock()
 	keeps := true
@@ -208,7 +206,7 @@ func (a *Announcer) Suspend(ctx context.Context) {
 	a.Speaker.Stop(keeps)
 }
 
-// Continue ends a Suspend.
+// Continue undoes Suspend.
 func (a *Announcer) Continue() {
 	a.passing.Lock()
 	a.leaving = false
@@ -250,7 +248,7 @@ func (a *Announcer) withdrawAll(ctx context.Context) {
 	}
 }
 
-// withdrawDelay returns how long it takes until all routers have heard that these addresses are withdrawn.
+// withdrawDelay returns how long a withdrawal of the addresses takes to reach all routers.
 func (a *Announcer) withdrawDelay(names ...string) (delay time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -270,7 +268,7 @@ func wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// pass does all there is to do once, and says when to look again; 0 is when something changes.
+// pass reconciles once. It returns the delay until the next pass, or 0 if only a change requires one.
 func (a *Announcer) pass() (again time.Duration) {
 	a.passing.Lock()
 	defer a.passing.Unlock()
@@ -285,7 +283,7 @@ func (a *Announcer) pass() (again time.Duration) {
 	// The host accepts packets before any router learns the route.
 	failure := a.Routes.SetLocal(a.retained.localVIPs(desired, a.inForce, a.verdicts))
 
-	a.followNames(desired)
+	a.applyRenames(desired)
 	verdicts, again := a.judge(desired, failure)
 	a.inForce, a.verdicts = desired, verdicts
 	wanted, routes := plan(desired, verdicts)
@@ -293,7 +291,7 @@ func (a *Announcer) pass() (again time.Duration) {
 		failure = errors.Join(failure, a.Speaker.Set(a.trial.applyTo(wanted)))
 	}
 	failure = errors.Join(failure, a.Routes.SetAnnounced(routes))
-	a.note(failure)
+	a.logFailure(failure)
 	a.observe(desired, verdicts, a.retained.warnings())
 	if failure != nil {
 		again = time.Second
@@ -301,8 +299,8 @@ func (a *Announcer) pass() (again time.Duration) {
 	return again
 }
 
-// note logs the beginning and the end of a failure.
-func (a *Announcer) note(failure error) {
+// logFailure logs when a failure starts and when it clears.
+func (a *Announcer) logFailure(failure error) {
 	text := ""
 	if failure != nil {
 		text = failure.Error()
@@ -317,7 +315,7 @@ func (a *Announcer) note(failure error) {
 	a.failure = text
 }
 
-// plan returns what a speaker and the kernel are to announce.
+// plan returns the routes to announce through the speaker and through the kernel.
 func plan(desired spec.Desired, verdicts map[string]verdict) (wanted Wanted, routes []netip.Addr) {
 	wanted = Wanted{Peers: desired.BGPPeers, Routes: map[netip.Addr]Route{}}
 	for name, v := range desired.AnycastAddresses {

@@ -22,24 +22,24 @@ var (
 	router = netip.MustParseAddr("192.0.2.1")
 )
 
-// bench is an announcer on a machine in memory, with one address, one service there and one router.
+// bench is an announcer on a simulated host, with one address, one service there and one router.
 type bench struct {
 	*Announcer
-	t        *testing.T
-	routers  routers
-	begins   bool // nothing is known of the session yet
-	deaf     bool // the router does not answer
-	mu       sync.Mutex
-	stops    []bool
-	local    []netip.Addr
-	routes   []netip.Addr
-	up       bool
-	down     string // a service that is down all the same
-	known    bool
-	lacks    string // what the machine is not prepared in
-	scripts  map[string]spec.CheckScriptStatus
-	desired  spec.Desired
-	happened []string
+	t            *testing.T
+	routers      routers
+	begins       bool // nothing is known of the session yet
+	unresponsive bool // the router does not respond
+	mu           sync.Mutex
+	stops        []bool
+	local        []netip.Addr
+	routes       []netip.Addr
+	up           bool
+	down         string // a service that is down regardless
+	known        bool
+	lacks        string // why the host is not prepared
+	scripts      map[string]spec.CheckScriptStatus
+	desired      spec.Desired
+	happened     []string
 
 	lastResort string // a service that fails open
 	recovering string // a service that is up without some of its servers
@@ -94,14 +94,14 @@ func (b *bench) Scripts() map[string]spec.CheckScriptStatus {
 	return b.scripts
 }
 
-// routers are the speaker's, which answer as the test says.
+// routers simulates the speaker's peers under the test's control.
 type routers struct {
 	*Memory
 	b *bench
 }
 
-// ends returns how the speaker was stopped so far: gracefully or not.
-func (b *bench) ends() []bool {
+// recordedStops returns whether each stop of the speaker was graceful.
+func (b *bench) recordedStops() []bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.stops)
@@ -125,19 +125,19 @@ func (r routers) Peers() map[string]Session {
 			all[name] = Session{Begins: true, confirming: true}
 			continue
 		}
-		all[name] = Session{Established: !r.b.deaf && !r.b.begins, Begins: r.b.begins, Reason: map[bool]string{true: "it does not answer"}[r.b.deaf]}
+		all[name] = Session{Established: !r.b.unresponsive && !r.b.begins, Begins: r.b.begins, Reason: map[bool]string{true: "it does not answer"}[r.b.unresponsive]}
 	}
 	return all
 }
 
-// begin has the announcer do its work.
+// begin starts the announcer.
 func (b *bench) begin() {
 	b.Set(b.desired)
 	b.Begin()
 	synctest.Wait()
 }
 
-// again is what happens after a change of health.
+// again simulates a health change.
 func (b *bench) again() {
 	b.Trigger()
 	synctest.Wait()
@@ -208,7 +208,7 @@ func TestAnnouncer_ComesBackWithAllServices(t *testing.T) {
 	})
 }
 
-// A router that has the routes of the process before drops them once there is a session that does not announce them.
+// A router that has the routes of the previous process drops them once there is a session that does not announce them.
 func TestAnnouncer_HasNoSessionBeforeItCanServe(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.known, b.up = false, false
@@ -244,21 +244,21 @@ func TestAnnouncer_WaitsForFirstChecksNoLongerThanStartupHold(t *testing.T) {
 	})
 }
 
-func TestAnnouncer_SaysThatNoRouterHearsIt(t *testing.T) {
+func TestAnnouncer_ReportsAnUnadvertisedAddress(t *testing.T) {
 	onBench(t, func(b *bench) {
-		b.deaf = true
+		b.unresponsive = true
 		b.begin()
 		b.wants("with a router that does not answer", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(true))
 	})
 }
 
-// It is no news that a session takes a moment to begin.
-func TestAnnouncer_WaitsForTheSessionBeforeItSaysThatThereIsNone(t *testing.T) {
+// A session that is still starting causes no event.
+func TestAnnouncer_WaitsForTheSessionBeforeReportingItDown(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.begins = true
 		b.begin()
 		b.wants("while the session begins", spec.AnycastWithdrawn, "BGP peer router: the session is starting", announced(false))
-		b.begins, b.deaf = false, true
+		b.begins, b.unresponsive = false, true
 		b.again()
 		b.wants("when the router has not answered", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(true))
 		if diff := cmp.Diff([]string{"anycast_address  -> withdrawn", "bgp_peer  -> down", "anycast_address withdrawn -> no_peer"}, b.happened); diff != "" {
@@ -268,7 +268,7 @@ func TestAnnouncer_WaitsForTheSessionBeforeItSaysThatThereIsNone(t *testing.T) {
 }
 
 // A router of the other family does not count.
-func TestAnnouncer_NamesTheAddressThatNoRouterHears(t *testing.T) {
+func TestAnnouncer_NamesTheAddressThatNoRouterLearns(t *testing.T) {
 	onBench(t, func(b *bench) {
 		v := b.desired.AnycastAddresses["web"]
 		v.Addresses = append(v.Addresses, netip.MustParseAddr("2001:db8::100"))
@@ -288,7 +288,7 @@ func TestAnnouncer_AnnouncesNothingWithoutAService(t *testing.T) {
 	})
 }
 
-func TestLeave_WithdrawsFirstAndGoesOnForAWhile(t *testing.T) {
+func TestLeave_WithdrawsFirstAndKeepsServingForAWhile(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.begin()
 		began := time.Now()
@@ -296,14 +296,14 @@ func TestLeave_WithdrawsFirstAndGoesOnForAWhile(t *testing.T) {
 		go func() { b.Leave(context.Background()); close(left) }()
 		synctest.Wait()
 		b.wants("while it leaves", spec.AnycastWithdrawn, "the agent is stopping", nil)
-		if len(b.ends()) > 0 || len(b.routers.Peers()) != 1 {
+		if len(b.recordedStops()) > 0 || len(b.routers.Peers()) != 1 {
 			t.Error("the session ended before routers had time to hear of it")
 		}
 		<-left
 		if took := time.Since(began); took != 5*time.Second {
 			t.Errorf("it took %s, want withdraw_delay", took)
 		}
-		if diff := cmp.Diff([]bool{false}, b.ends()); diff != "" {
+		if diff := cmp.Diff([]bool{false}, b.recordedStops()); diff != "" {
 			t.Errorf("ends of sessions, whether gracefully (-want +got):\n%s", diff)
 		}
 		if len(b.local) != 1 {
@@ -312,14 +312,14 @@ func TestLeave_WithdrawsFirstAndGoesOnForAWhile(t *testing.T) {
 	})
 }
 
-func TestSuspend_KeepsTheRoutesWhereRoutersDo(t *testing.T) {
+func TestSuspend_KeepsTheRoutesWithGracefulRestart(t *testing.T) {
 	onBench(t, func(b *bench) {
 		v := b.desired.BGPPeers["router"]
 		v.GracefulRestart = spec.Duration(30 * time.Second)
 		b.desired.BGPPeers["router"] = v
 		b.begin()
 		b.Suspend(context.Background())
-		if diff := cmp.Diff([]bool{true}, b.ends()); diff != "" {
+		if diff := cmp.Diff([]bool{true}, b.recordedStops()); diff != "" {
 			t.Errorf("ends of sessions, whether gracefully (-want +got):\n%s", diff)
 		}
 		_, addresses := b.Status()
@@ -387,7 +387,7 @@ func TestFailover_LeavesTheAddressToOthers(t *testing.T) {
 	})
 }
 
-// The next process goes on with a failover.
+// The next process continues a failover.
 func TestFailoverIf_ShowsItsIntentAndKeepsTheRouteWhenRejected(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.begin()
@@ -412,8 +412,8 @@ func TestTakeOver_KeepsAFailover(t *testing.T) {
 	})
 }
 
-// Another name is no event, and since when it is so stays known.
-func TestAnnouncer_FollowsNames(t *testing.T) {
+// A rename causes no event, and preserves the time of the last state change.
+func TestAnnouncer_FollowsRenames(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.begin()
 		peers, addresses := b.Status()
@@ -438,7 +438,7 @@ func (b *bench) name() string {
 	return ""
 }
 
-// rename gives the address another name, and the peer one that goes with it.
+// rename renames the address and its peer.
 func (b *bench) rename(to string) {
 	b.t.Helper()
 	var err error
@@ -452,7 +452,7 @@ func (b *bench) rename(to string) {
 	synctest.Wait()
 }
 
-func TestAnnouncer_WaitsForNobodyWhereNobodyHears(t *testing.T) {
+func TestAnnouncer_SkipsTheWithdrawDelayWithoutRouters(t *testing.T) {
 	onBench(t, func(b *bench) {
 		b.Unheard = true
 		b.begin()

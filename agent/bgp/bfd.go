@@ -35,7 +35,7 @@ func (n *neighbor) startBFD() {
 	}
 }
 
-// watchBFD reports whether an established session lacks its BFD, until ctx ends.
+// watchBFD reports whether an established session lacks its BFD, until ctx is done.
 func (n *neighbor) watchBFD(ctx context.Context) {
 	v := n.config.Peer
 	if v.BFD == nil {

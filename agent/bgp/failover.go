@@ -8,8 +8,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Failover withdraws an address and leaves it to other directors, until EndFailover. It returns when all routers have heard
-// of that. The machine goes on serving meanwhile, and after it.
+// Failover withdraws an address and leaves it to other directors, until EndFailover. It returns once the withdrawal has
+// propagated. The host keeps serving the address throughout.
 func (a *Announcer) Failover(ctx context.Context, name string) {
 	_ = a.FailoverIf(ctx, name, func(spec.AnycastState) error { return nil })
 }
@@ -46,7 +46,7 @@ func (a *Announcer) leaveIf(name string, mayLeave func(spec.AnycastState) error)
 // EndFailover announces an address again.
 func (a *Announcer) EndFailover(name string) { a.setAway(name, false) }
 
-// StandIn says whether an address that is left to other directors has to be announced as a last resort.
+// StandIn sets whether an address that is left to other directors has to be announced as a last resort.
 func (a *Announcer) StandIn(name string, needed bool) {
 	a.passing.Lock()
 	defer a.passing.Unlock()
@@ -63,7 +63,7 @@ func (a *Announcer) Away() []string {
 	return slices.Sorted(maps.Keys(a.away))
 }
 
-// TakeOver continues the announcements of the process before, which left these addresses to other directors. Call it
+// TakeOver continues the announcements of the previous process, which left these addresses to other directors. Call it
 // before Begin.
 func (a *Announcer) TakeOver(away []string) {
 	a.inheritsRoutes = true
@@ -72,7 +72,7 @@ func (a *Announcer) TakeOver(away []string) {
 	}
 }
 
-// setAway reports whether that is a change, which it has made.
+// setAway sets whether an address is failed over, and reports whether that changed.
 func (a *Announcer) setAway(name string, away bool) bool {
 	a.passing.Lock()
 	changes := a.away[name] != away
@@ -94,8 +94,8 @@ func (a *Announcer) setAway(name string, away bool) bool {
 	return changes
 }
 
-// followNames forgets addresses that are gone, and follows those that have got another name. The caller holds passing.
-func (a *Announcer) followNames(desired spec.Desired) {
+// applyRenames drops deleted addresses and tracks renamed ones. The caller holds passing.
+func (a *Announcer) applyRenames(desired spec.Desired) {
 	for former := range a.away {
 		if _, stays := desired.AnycastAddresses[former]; stays {
 			continue

@@ -10,8 +10,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// identifier returns the BGP identifier: the one that is asked for, the address that sessions come from, or any number
-// that no other director has.
+// identifier returns the BGP identifier: the configured one, else the source address of a session, else a hash that is
+// specific to this director.
 func (s *Server) identifier(peers map[string]spec.BGPPeer) netip.Addr {
 	if id := spec.RouterID(peers); id.IsValid() {
 		return id
@@ -27,7 +27,7 @@ func (s *Server) identifier(peers map[string]spec.BGPPeer) netip.Addr {
 			}
 		}
 	}
-	host, _ := os.Hostname() // an empty name is one, too
+	host, _ := os.Hostname() // an empty name also works
 	var source netip.Addr
 	for _, name := range slices.Sorted(maps.Keys(peers)) {
 		if source = s.network.SourceFor(peers[name].Router()); source.IsValid() {

@@ -31,7 +31,7 @@ type neighbor struct {
 	started time.Time
 	cancel  context.CancelCauseFunc
 	running sync.WaitGroup
-	// newRoutes has room for one signal.
+	// newRoutes has a capacity of one.
 	newRoutes chan struct{}
 
 	// explained means that the current reason came from a BGP exchange. It outlasts attempts in which the router only
@@ -79,12 +79,12 @@ func (n *neighbor) run(ctx context.Context) {
 			return
 		default:
 			n.explained = false
-			n.attemptFailed(whyUnreached(err, n.config.Peer), false)
+			n.attemptFailed(whyDialFailed(err, n.config.Peer), false)
 		}
 	}
 }
 
-// serve runs a session until it fails or ctx ends, and closes the connection.
+// serve runs a session until it fails or ctx is done, and closes the connection.
 func (n *neighbor) serve(ctx context.Context, conn Conn) {
 	n.config.NextHop = localAddress(conn)
 	s, v := session.New(conn, n.config), n.config.Peer
@@ -125,7 +125,7 @@ func (n *neighbor) serve(ctx context.Context, conn Conn) {
 func (n *neighbor) establish(ctx context.Context, s *session.Session, conn Conn) (session.Terms, error) {
 	v := n.config.Peer
 	stopWatching := inBackground(ctx, func(ctx context.Context) {
-		if wait(ctx, callTimeout); ctx.Err() == nil {
+		if wait(ctx, dialTimeout); ctx.Err() == nil {
 			n.attemptFailed(whyStalled(conn.Acknowledged(), v), false)
 		}
 	})
@@ -138,7 +138,7 @@ func (n *neighbor) establish(ctx context.Context, s *session.Session, conn Conn)
 	case notified:
 		n.explained = n.attemptFailed(whyEnded(err, v), rejectsOpen(err))
 	case !n.explained:
-		n.attemptFailed(whyHungUp(localAddress(conn), v), false)
+		n.attemptFailed(whyClosedEarly(localAddress(conn), v), false)
 	}
 	return terms, err
 }

@@ -19,7 +19,7 @@ type Network interface {
 	StartBFD(v spec.BGPPeer, resume bool, lost func()) error
 	// BFDUp reports whether the BFD session with a router is up.
 	BFDUp(router netip.Addr) bool
-	// StopBFD ends the BFD session, if there is one. With a silence above 0, the router keeps it up for that long.
+	// StopBFD stops the BFD session, if there is one. With a silence above 0, the router keeps it up for that long.
 	StopBFD(router netip.Addr, silence time.Duration)
 }
 
@@ -31,7 +31,7 @@ type Conn interface {
 }
 
 func dial(ctx context.Context, network Network, v spec.BGPPeer) (Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	return network.Dial(ctx, v)
 }

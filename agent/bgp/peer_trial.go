@@ -22,10 +22,10 @@ const (
 )
 
 // TryPeer verifies a new or changed peer before it is stored. If the change restarts established sessions that carry
-// addresses, TryPeer probes the router, then applies the change in memory and waits for the new sessions. If that
-// fails, it restores the previous sessions and returns a *spec.Regression, or the error of ctx.
+// addresses, TryPeer probes the router, then applies the change in memory and waits for the new sessions. If that fails, it
+// restores the previous sessions and returns a *spec.Regression, or the error of ctx.
 //
-// After a success the change stays in force until done is called, which the caller does after Set.
+// After a success the change stays in effect until done is called, which the caller does after Set.
 func (a *Announcer) TryPeer(ctx context.Context, name string, candidate spec.BGPPeer) (done func(), err error) {
 	a.awaitConfirmation(ctx)
 	if _, atRisk := a.sessionsAtRisk(name, candidate); len(atRisk) == 0 {
@@ -50,7 +50,7 @@ func (a *Announcer) TryPeer(ctx context.Context, name string, candidate spec.BGP
 	return end, nil
 }
 
-// sessionsAtRisk returns the peers in force, and the names of the working ones that the change would restart.
+// sessionsAtRisk returns the current peers, and the names of the working ones that the change would restart.
 func (a *Announcer) sessionsAtRisk(name string, candidate spec.BGPPeer) (peers map[string]spec.BGPPeer, atRisk []string) {
 	a.passing.Lock()
 	defer a.passing.Unlock()
@@ -122,7 +122,7 @@ func await(ctx context.Context, check func() (problem string, pending bool)) err
 	return ctx.Err()
 }
 
-// peerTrial is a change of a peer that is in force but not stored.
+// peerTrial is a change of a peer that is applied but not stored.
 type peerTrial struct {
 	name      string
 	candidate spec.BGPPeer

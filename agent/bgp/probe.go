@@ -42,11 +42,11 @@ func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer)
 	case candidate.LocalAS == established.LocalAS && candidate.Password == established.Password && candidate.RouterID == established.RouterID:
 		return probeResult{collides: true} // only timers change
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	connection, err := dial(ctx, s.network, candidate)
 	if err != nil {
-		return probeResult{rejection: whyUnreached(err, candidate)}
+		return probeResult{rejection: whyDialFailed(err, candidate)}
 	}
 	defer func() { _ = connection.Close() }()
 
@@ -60,14 +60,15 @@ func (s *Server) probe(ctx context.Context, established, candidate spec.BGPPeer)
 	case candidate.TTLSecurity && hasExpired(ctx):
 		return probeResult{rejection: whySilent(candidate)}
 	case !sameEndpoints:
-		return probeResult{rejection: whyHungUp(s.sourceOf(candidate), candidate)}
+		return probeResult{rejection: whyClosedEarly(s.sourceOf(candidate), candidate)}
 	case candidate.LocalAS != established.LocalAS:
 		return unconfirmedAS(established, candidate) // some routers close a second connection unread
 	}
 	return probeResult{collides: true}
 }
 
-// hasExpired reports whether a context's deadline has passed. A read with that deadline can fail before the context ends.
+// hasExpired reports whether a context's deadline has passed. A read with that deadline can fail before the context is
+// done.
 func hasExpired(ctx context.Context) bool {
 	deadline, _ := ctx.Deadline()
 	return !time.Now().Before(deadline)
@@ -112,7 +113,7 @@ func exchangeOpen(ctx context.Context, connection net.Conn, v spec.BGPPeer, id n
 			}
 			return probeResult{collides: true}, opened
 		default:
-			// A Cease keeps the router from counting the close as an error. The result stands without it.
+			// A Cease keeps the router from counting the close as an error. The result is valid without it.
 			_ = session.Write(connection, bgp.NewBGPNotificationMessage(bgp.BGP_ERROR_CEASE, bgp.BGP_ERROR_SUB_CONNECTION_COLLISION_RESOLUTION, nil))
 			return probeResult{}, true
 		}

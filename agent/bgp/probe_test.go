@@ -13,14 +13,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Each router has a session with the director, so it ends the probe's connection with a Cease.
-func TestExchangeOpen_TellsWhetherTheRouterHasReadOurOpen(t *testing.T) {
+// Each router has a session with the director, so it closes the probe's connection with a Cease.
+func TestExchangeOpen_ReportsWhetherTheRouterHasReadOurOpen(t *testing.T) {
 	routersOpen, err := session.Config{Peer: spec.BGPPeer{Address: otherRouter.Address, LocalAS: otherRouter.RemoteAS}, ID: otherRouter.Address}.Open()
 	if err != nil {
 		t.Fatal(err)
 	}
 	cease := bgp.NewBGPNotificationMessage(bgp.BGP_ERROR_CEASE, bgp.BGP_ERROR_SUB_CONNECTION_COLLISION_RESOLUTION, nil)
-	hears := func(c net.Conn, within time.Duration) bool {
+	receives := func(c net.Conn, within time.Duration) bool {
 		ctx, cancel := context.WithTimeout(context.Background(), within)
 		defer cancel()
 		_, err := readMessage(ctx, c)
@@ -31,11 +31,11 @@ func TestExchangeOpen_TellsWhetherTheRouterHasReadOurOpen(t *testing.T) {
 		begin     func(net.Conn) bool
 		responded bool
 	}{
-		"speaks first": {func(c net.Conn) bool { return session.Write(c, routersOpen) == nil && hears(c, time.Millisecond) }, true},
+		"speaks first": {func(c net.Conn) bool { return session.Write(c, routersOpen) == nil && receives(c, time.Millisecond) }, true},
 		"is busy, and discards its OPEN if ours overtakes it": {func(c net.Conn) bool {
-			return hears(c, 200*time.Millisecond) || session.Write(c, routersOpen) == nil && hears(c, callTimeout)
+			return receives(c, 200*time.Millisecond) || session.Write(c, routersOpen) == nil && receives(c, dialTimeout)
 		}, true},
-		"waits for our OPEN":            {func(c net.Conn) bool { return hears(c, callTimeout) && session.Write(c, routersOpen) == nil }, true},
+		"waits for our OPEN":            {func(c net.Conn) bool { return receives(c, dialTimeout) && session.Write(c, routersOpen) == nil }, true},
 		"rejects the connection unread": {func(net.Conn) bool { return true }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestExchangeOpen_TellsWhetherTheRouterHasReadOurOpen(t *testing.T) {
 					}
 					_ = theirs.Close()
 				}()
-				ctx, cancel := context.WithTimeout(t.Context(), callTimeout)
+				ctx, cancel := context.WithTimeout(t.Context(), dialTimeout)
 				defer cancel()
 				got, responded := exchangeOpen(ctx, ours, otherRouter, otherRouter.Address.Next())
 				if got != (probeResult{collides: true}) || responded != router.responded {

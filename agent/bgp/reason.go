@@ -66,8 +66,8 @@ func whyNotified(n *session.Notification, v spec.BGPPeer) string {
 	return fmt.Sprintf("%s closed the session: %s", v.Router(), n)
 }
 
-// whyUnreached says why a router could not be called, and what to do.
-func whyUnreached(err error, v spec.BGPPeer) string {
+// whyDialFailed explains a failed connection attempt, and how to fix it.
+func whyDialFailed(err error, v spec.BGPPeer) string {
 	if errs := v.LacksInterface(); errs != nil {
 		return errs[0].Detail
 	}
@@ -114,8 +114,8 @@ func whyNoBFD(v spec.BGPPeer) string {
 		"neither use multihop, and that no firewall drops UDP port %d", v.Router(), bfd.Port(v.Multihop))
 }
 
-// whyHungUp says what a router lacks that ends the connection without a word.
-func whyHungUp(from netip.Addr, v spec.BGPPeer) string {
+// whyClosedEarly explains a router that closes the connection without sending a message.
+func whyClosedEarly(from netip.Addr, v spec.BGPPeer) string {
 	return fmt.Sprintf("%s closes the connection immediately: it needs %s as a neighbor in AS %d, activated for %s and not shut down", v.Router(), from, v.LocalAS, spec.FamilyOf(v.Address))
 }
 

@@ -7,12 +7,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// holdReconnecting makes an address a last resort from the loss of its last session until its health checks have caught
-// up. They may have lost the same link, and they fail and recover later than BGP does. The route must be prepended before
-// a session is back, because the speaker sends it right away. It is never withdrawn: when a router restarts, all
-// directors reconnect together.
+// holdReconnecting makes an address a last resort from the loss of its last session until its health checks have caught up.
+// They may have lost the same link, and they fail and recover later than BGP does. The route must be prepended before a
+// session is back, because the speaker sends it right away. It is never withdrawn: when a router restarts, all directors
+// reconnect together.
 //
-// It returns when a hold has to be judged again, or 0. The caller holds passing.
+// It returns when a hold has to be reevaluated, or 0. The caller holds passing.
 func (a *Announcer) holdReconnecting(desired spec.Desired, verdicts map[string]verdict) (again time.Duration) {
 	sessions, before := a.Speaker.Peers(), a.reconnected
 	a.reconnected = map[string]time.Time{}
@@ -46,7 +46,7 @@ func (a *Announcer) holdReconnecting(desired spec.Desired, verdicts map[string]v
 	return again
 }
 
-// holdPhase tells why holdReconnecting has demoted an address that is otherwise fit.
+// holdPhase is why holdReconnecting has demoted an address that is otherwise fit.
 type holdPhase int
 
 const (

@@ -34,7 +34,7 @@ func (b *bench) beginChecked() {
 // reconnect loses the session, and gets it back after a while.
 func (b *bench) reconnect() {
 	b.t.Helper()
-	b.deaf = true
+	b.unresponsive = true
 	b.again()
 	b.wants("without a session", spec.AnycastNoPeer, "BGP peer router: it does not answer", announced(true))
 	if _, addresses := b.Status(); !addresses[b.name()].IsTrouble() {
@@ -42,7 +42,7 @@ func (b *bench) reconnect() {
 	}
 	elapse(time.Hour)
 	b.again()
-	b.deaf = false
+	b.unresponsive = false
 	b.again()
 }
 

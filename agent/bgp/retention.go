@@ -13,7 +13,7 @@ import (
 // retentionLimit bounds how long a deleted peer stays in use.
 const retentionLimit = time.Hour
 
-// retention keeps things in force that the desired state has dropped but traffic still needs. Its maps hold deadlines.
+// retention keeps the peers and VIPs that the desired state has dropped but traffic still needs. Its maps hold deadlines.
 type retention struct {
 	// peers were deleted. They stay connected while an address names them and has no other session, because Terraform
 	// destroys a replaced peer before it updates the address.

@@ -37,7 +37,7 @@ func NewServer(log *slog.Logger, changed func()) *Server {
 	return NewServerOn(&hostNetwork{}, log, changed)
 }
 
-// NewServerOn is NewServer for another network than this host's.
+// NewServerOn is NewServer for a network other than this host's.
 func NewServerOn(network Network, log *slog.Logger, changed func()) *Server {
 	return &Server{network: network, log: log, changed: changed, succeeds: true, neighbors: map[netip.Addr]*neighbor{}}
 }

@@ -19,8 +19,8 @@ const (
 	portBGP = 179
 	// sentTTL suits every router: one with TTL security (RFC 5082) requires it, and the others accept any.
 	sentTTL = 255
-	// callTimeout is longer than the kernel takes to give up on resolving a neighbor.
-	callTimeout = 5 * time.Second
+	// dialTimeout is longer than the kernel takes to give up on resolving a neighbor.
+	dialTimeout = 5 * time.Second
 )
 
 // hostNetwork is the Network of this host's sockets.

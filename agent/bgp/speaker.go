@@ -10,15 +10,15 @@ import (
 
 // Speaker announces routes to routers: see Server and Memory.
 type Speaker interface {
-	// Set makes peers and routes what is wanted. Sessions with peers that stay as they are go on.
+	// Set applies the desired peers and routes. It does not interrupt the sessions of unchanged peers.
 	Set(Wanted) error
 	// Peers returns the state of each session, by the peer's name.
 	Peers() map[string]Session
-	// Stop ends all sessions. Routers that have agreed to a graceful restart keep the routes if graceful is true.
+	// Stop closes all sessions. Routers that have negotiated graceful restart keep the routes if graceful is true.
 	Stop(graceful bool)
 }
 
-// Wanted is what a Speaker is to announce, and to whom.
+// Wanted is the desired state of a Speaker: its peers and routes.
 type Wanted struct {
 	Peers  map[string]spec.BGPPeer
 	Routes map[netip.Addr]Route
@@ -26,19 +26,19 @@ type Wanted struct {
 
 // Route is the announcement of one address.
 type Route struct {
-	// Peers are the names of the peers that hear of it.
+	// Peers are the names of the peers that receive the route.
 	Peers       []string
 	Communities []uint32
-	// LastResort has routers prefer every other director.
+	// LastResort makes routers prefer every other director.
 	LastResort bool
 }
 
 // Session is the state of a session with a peer.
 type Session struct {
 	Established bool
-	// Begins: it is too early to say why there is none.
+	// Begins means that the session is still starting, so there is no Reason yet.
 	Begins bool
-	// Reason says why there is none, or what is wrong with it.
+	// Reason explains why the session is down or degraded.
 	Reason string
 	// rejected means that the router objects to the settings, so a retry will not help.
 	rejected bool
@@ -46,7 +46,7 @@ type Session struct {
 	confirming bool
 }
 
-// byAddress calls peers by their addresses: another name changes nothing for a router.
+// byAddress keys peers by address, so that a rename does not affect a session.
 func (w Wanted) byAddress() Wanted {
 	is := Wanted{Peers: map[string]spec.BGPPeer{}, Routes: map[netip.Addr]Route{}}
 	for _, v := range w.Peers {
@@ -77,7 +77,7 @@ func (w Wanted) routesFor(v spec.BGPPeer) session.Routes {
 	return routes
 }
 
-// Memory is a speaker whose peers are always there, for the memory data plane.
+// Memory is a speaker whose sessions are always established, for the memory data plane.
 type Memory struct{ wanted chan Wanted }
 
 // NewMemory returns a speaker without peers.
@@ -87,7 +87,7 @@ func NewMemory() *Memory {
 	return m
 }
 
-// Set remembers what is wanted.
+// Set stores the desired state.
 func (m *Memory) Set(w Wanted) error {
 	<-m.wanted
 	m.wanted <- w
@@ -105,5 +105,5 @@ func (m *Memory) Peers() map[string]Session {
 	return all
 }
 
-// Stop forgets the peers.
+// Stop removes the peers.
 func (m *Memory) Stop(bool) { _ = m.Set(Wanted{}) }

@@ -112,7 +112,7 @@ func TestTryPeer_KeepsTheOldRouterDuringTheTrialOfANewOne(t *testing.T) {
 
 func TestTrials_NeverDelayAChangeDuringAnOutage(t *testing.T) {
 	onBench(t, func(b *bench) {
-		b.deaf = true
+		b.unresponsive = true
 		b.begin()
 		began := time.Now()
 		_, err := b.TryPeer(b.t.Context(), "router", otherRouter)

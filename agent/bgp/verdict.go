@@ -15,11 +15,11 @@ import (
 type verdict struct {
 	state  spec.AnycastState
 	reason string
-	waits  bool // for something that is sure to come
+	waits  bool // for a temporary condition to clear
 	hold   holdPhase
 }
 
-// judge decides about all addresses, and says when to do so again.
+// judge returns a verdict for each address, and the delay until the next evaluation.
 func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[string]verdict, again time.Duration) {
 	unprepared, again := "", time.Duration(0)
 	if len(desired.AnycastAddresses) > 0 {
@@ -61,9 +61,9 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 	if left := a.holdReconnecting(desired, verdicts); left > 0 && (again == 0 || left < again) {
 		again = left
 	}
-	left, unnoticed := time.Until(a.deadline), a.unnoticed(desired.BGPPeers)
+	left, bfdDetectionDelay := time.Until(a.deadline), a.bfdDetectionDelay(desired.BGPPeers)
 	if !waits || left <= 0 {
-		left = unnoticed
+		left = bfdDetectionDelay
 	}
 	a.settled = a.settled || left <= 0
 	if !a.settled && (again == 0 || left < again) {
@@ -77,9 +77,9 @@ func (a *Announcer) judge(desired spec.Desired, failure error) (verdicts map[str
 	return verdicts, again
 }
 
-// unnoticed says for how long routers may not have noticed yet, by BFD, that the process before this one was killed. When
-// they do, they end a session that has begun since, with the routes that they were to keep.
-func (a *Announcer) unnoticed(peers map[string]spec.BGPPeer) (longest time.Duration) {
+// bfdDetectionDelay returns how long routers may take to detect through BFD that the previous process was killed. At that point
+// they close any newer session, and drop the routes that graceful restart would have kept.
+func (a *Announcer) bfdDetectionDelay(peers map[string]spec.BGPPeer) (longest time.Duration) {
 	const margin = time.Second
 	for _, v := range peers {
 		if b := v.BFD; b != nil && v.GracefulRestart > 0 {
@@ -90,10 +90,10 @@ func (a *Announcer) unnoticed(peers map[string]spec.BGPPeer) (longest time.Durat
 	return longest - time.Since(a.began)
 }
 
-// longestWait is after what time an address that still waits is in trouble.
+// longestWait is how long an address may wait before that counts as a problem.
 const longestWait = time.Minute
 
-// unfit says why an address cannot be served here, or "". waiting: first checks will tell.
+// unfit returns why an address cannot be served here, or "". waiting means that first check results are pending.
 func (a *Announcer) unfit(desired spec.Desired, name string, scripts map[string]spec.CheckScriptStatus) (reason string, waiting bool) {
 	v := desired.AnycastAddresses[name]
 	if reason, waiting = failingScript(v.TrackScripts, scripts); reason != "" && !waiting {
@@ -116,7 +116,7 @@ func (a *Announcer) unfit(desired spec.Desired, name string, scripts map[string]
 		}
 	}
 	switch {
-	case a.returns(name, up, len(down)):
+	case a.isRecovering(name, up, len(down)):
 		return fmt.Sprintf("virtual server %s has not recovered yet, although others have", strings.Join(down, ", ")), false
 	case up >= enough:
 		return reason, waiting
@@ -140,13 +140,13 @@ func failingScript(names []string, scripts map[string]spec.CheckScriptStatus) (r
 	return reason, waiting
 }
 
-// returns reports whether an address is about to come back: all of its services were down, as on a director that was cut
-// off, and the next checks bring one after another back. Those that stay down are waited for no longer than first checks.
-func (a *Announcer) returns(name string, up, down int) bool {
+// isRecovering reports whether an address is recovering: all of its services were down, as on an isolated director, and are
+// coming up one by one. It waits for the remaining ones no longer than for first check results.
+func (a *Announcer) isRecovering(name string, up, down int) bool {
 	until, was := a.returning[name]
 	switch {
 	case up == 0 && down > 0:
-		a.returning[name] = time.Time{} // it does not come back yet
+		a.returning[name] = time.Time{} // recovery has not started
 	case was && down > 0 && until.IsZero():
 		a.returning[name] = time.Now().Add(a.StartupHold)
 		return a.StartupHold > 0
@@ -180,7 +180,7 @@ func servicesAt(desired spec.Desired, v spec.AnycastAddress) (names []string) {
 	return names
 }
 
-// observe notes the states of peers and addresses, and tells of those that have changed.
+// observe records the states of peers and addresses, and publishes the changes.
 func (a *Announcer) observe(desired spec.Desired, verdicts map[string]verdict, warnings spec.Warnings) {
 	sessions := a.Speaker.Peers()
 	now := time.Now().Round(0)
@@ -222,7 +222,7 @@ func (a *Announcer) observe(desired spec.Desired, verdicts map[string]verdict, w
 	for name, v := range verdicts {
 		is := spec.AnycastAddressState{State: v.state, Reason: v.reason, Since: now, Failover: a.away[name],
 			Addresses: desired.AnycastAddresses[name].Addresses}
-		reason, begins := unheard(desired, name, peers)
+		reason, begins := unadvertisedReason(desired, name, peers)
 		if reason == "" && v.hold == disconnected { // a session came up during this pass
 			reason = v.reason
 			a.wakeRun()
@@ -244,7 +244,7 @@ func (a *Announcer) observe(desired spec.Desired, verdicts map[string]verdict, w
 	a.peers, a.addresses, a.warnings = peers, addresses, warnings
 }
 
-// knownAs returns the name under which the last pass knew an object, which may have got another one since.
+// knownAs returns the name under which the last pass knew an object, which may have been renamed since.
 func knownAs[V any](states map[string]V, desired spec.Desired, kind spec.Kind, name string) string {
 	if _, known := states[name]; known {
 		return name
@@ -252,22 +252,23 @@ func knownAs[V any](states map[string]V, desired spec.Desired, kind spec.Kind, n
 	return desired.RenamedFrom(kind, name)
 }
 
-// unheard says why no router hears of one of the addresses, or "". begins: one may be about to.
-func unheard(desired spec.Desired, name string, peers map[string]spec.BGPPeerState) (reason string, begins bool) {
+// unadvertisedReason returns why one of the addresses is advertised to no router, or "". begins means that a session is
+// still starting.
+func unadvertisedReason(desired spec.Desired, name string, peers map[string]spec.BGPPeerState) (reason string, begins bool) {
 	v := desired.AnycastAddresses[name]
 	if v.AdvertiseBy != spec.AdvertiseByBGP {
 		return "", false
 	}
 	for _, a := range v.Addresses {
-		if reason, begins := unheardOf(desired, a, v.Peers, peers); reason != "" {
+		if reason, begins := unadvertisedReasonOf(desired, a, v.Peers, peers); reason != "" {
 			return reason, begins
 		}
 	}
 	return "", false
 }
 
-// unheardOf says why none of the peers of an address's family hears of it, or "".
-func unheardOf(desired spec.Desired, a netip.Addr, of []string, peers map[string]spec.BGPPeerState) (reason string, begins bool) {
+// unadvertisedReasonOf returns why an address is advertised to no peer of its family, or "".
+func unadvertisedReasonOf(desired spec.Desired, a netip.Addr, of []string, peers map[string]spec.BGPPeerState) (reason string, begins bool) {
 	var reasons []string
 	for _, peer := range of {
 		v, known := desired.BGPPeers[peer]
@@ -282,7 +283,7 @@ func unheardOf(desired spec.Desired, a netip.Addr, of []string, peers map[string
 			reasons = append(reasons, fmt.Sprintf("BGP peer %s: %s", peer, is.Reason))
 		}
 	}
-	if reasons == nil { // refused when the object is written, unless the peer is changed later
+	if reasons == nil { // validation rejects this, but the peer may change later
 		return fmt.Sprintf("no BGP peer has an %s address, which %s needs", spec.FamilyOf(a), a), false
 	}
 	return strings.Join(reasons, "; "), begins

@@ -50,7 +50,7 @@ func (d *director) awaitReportedBFD() {
 	d.awaitState("web", spec.AnycastAdvertised, "")
 	time.Sleep(5 * time.Second)
 	eventually(d.t, "the status reports BGP and BFD as up", func() (bool, string) {
-		is := d.ask("{}").Peers["router"]
+		is := d.call("{}").Peers["router"]
 		return is.State == spec.PeerEstablished && !is.BFDDown, fmt.Sprint(is)
 	})
 }

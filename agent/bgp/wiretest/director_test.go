@@ -26,7 +26,7 @@ type director struct {
 	out *bufio.Reader
 }
 
-// startDirector starts a director, which is asked for what the lines say.
+// startDirector starts a director and sends it the given requests.
 func startDirector(t *testing.T, host *lab.Host, wanted ...string) *director {
 	t.Helper()
 	d := &director{t: t, host: host}
@@ -61,20 +61,20 @@ func (d *director) start(wanted ...string) {
 	}
 	d.in, d.out = in, bufio.NewReader(out)
 	for _, line := range wanted {
-		d.ask(line)
+		d.call(line)
 	}
 }
 
-// ask sends a request.
-func (d *director) ask(line string) (a response) {
+// call sends a request.
+func (d *director) call(line string) (a response) {
 	d.t.Helper()
 	_, err := io.WriteString(d.in, strings.ReplaceAll(line, "\n", " ")+"\n")
 	if err != nil {
 		d.t.Fatalf("%s: %v", d.host.Name(), err)
 	}
-	answer, err := d.out.ReadString('\n')
+	reply, err := d.out.ReadString('\n')
 	if err == nil {
-		err = spec.DecodeAnswer(strings.NewReader(answer), &a)
+		err = spec.DecodeAnswer(strings.NewReader(reply), &a)
 	}
 	if err != nil {
 		d.t.Fatalf("%s: %v", d.host.Name(), err)
@@ -82,7 +82,7 @@ func (d *director) ask(line string) (a response) {
 	return a
 }
 
-// end sends a signal, and waits until the process has ended.
+// end sends a signal, and waits until the process has exited.
 func (d *director) end(by syscall.Signal) {
 	d.t.Helper()
 	if err := d.cmd.Process.Signal(by); err != nil {
@@ -91,7 +91,7 @@ func (d *director) end(by syscall.Signal) {
 	_ = d.cmd.Wait() // reports that it was killed
 }
 
-// eventually waits until it is so. Otherwise the test ends with what there is instead.
+// eventually waits for a condition, or fails the test with the last observed state.
 func eventually(t *testing.T, what string, is func() (bool, string)) {
 	t.Helper()
 	for deadline := time.Now().Add(lab.Patience); ; time.Sleep(50 * time.Millisecond) {

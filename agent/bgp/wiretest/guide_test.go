@@ -11,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// guide returns the text that the guide has readers write into a routing daemon, under a heading.
+// guide returns the routing daemon configuration under a heading of the guide.
 func guide(t *testing.T, heading, daemon string) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../templates/guides/anycast.md.tmpl")
@@ -48,7 +48,7 @@ func startDaemon(t *testing.T, h *lab.Host, heading, name string) {
 // bfdStart is enough for BFD to come up, which sends a packet per second until then.
 const bfdStart = 4 * time.Second
 
-// A router that has what the guide says sends to all directors, and leaves out one that stops or is cut off. Both keep the
+// A router with the guide's configuration sends to all directors, and excludes one that stops or is cut off. Both keep the
 // route during an upgrade, and FRR during a crash too.
 func TestRouterOfTheGuide(t *testing.T) {
 	t.Parallel()
@@ -67,7 +67,7 @@ func TestRouterOfTheGuide(t *testing.T) {
 			for _, upgrade := range []bool{true, false} {
 				changes := monitorRoutes(t, r)
 				if upgrade {
-					d1.ask(`{"suspend":true}`)
+					d1.call(`{"suspend":true}`)
 				}
 				d1.end(syscall.SIGKILL)
 				d1.start(wanted...)
@@ -80,7 +80,7 @@ func TestRouterOfTheGuide(t *testing.T) {
 			}
 			d2.end(syscall.SIGTERM)
 			awaitHops(t, r, "192.0.2.11")
-			d1.ask(`{"suspend":true}`)
+			d1.call(`{"suspend":true}`)
 			d1.end(syscall.SIGKILL)
 			d1.start(wanted...)
 			d1.awaitState("web", spec.AnycastAdvertised, "")
@@ -93,7 +93,7 @@ func TestRouterOfTheGuide(t *testing.T) {
 	}
 }
 
-// FRR and BIRD on directors announce what the agent has the kernel's routes say.
+// FRR and BIRD on directors announce the agent's kernel routes.
 func TestRoutingDaemonsOfTheGuideAnnounceKernelRoutes(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
@@ -111,16 +111,16 @@ func TestRoutingDaemonsOfTheGuideAnnounceKernelRoutes(t *testing.T) {
 		if routes, err := d.host.Output(t.Context(), "ip", "-6", "route"); err != nil || !strings.Contains(routes, "blackhole 2001:db8:1::100 ") {
 			t.Errorf("%s has no route for IPv6: %v\n%s", d.host.Name(), err, routes)
 		}
-		d.ask(`{"up":false}`)
+		d.call(`{"up":false}`)
 	}
 	awaitHops(t, r)
 	for _, d := range directors {
-		d.ask(`{"up":true}`)
+		d.call(`{"up":true}`)
 	}
 	awaitHops(t, r, "192.0.2.11", "192.0.2.12")
 }
 
-// The spine of the guide sends to both racks, and leaves out one whose director is a last resort.
+// The spine of the guide sends to both racks, and excludes one whose director is a last resort.
 func TestRacksOfTheGuide(t *testing.T) {
 	t.Parallel()
 	core := lab.Start(t)
@@ -139,6 +139,6 @@ func TestRacksOfTheGuide(t *testing.T) {
 			`{"addresses":{"web":{"addresses":["203.0.113.100"],"peers":["rack101","rack102"]}}}`))
 	}
 	awaitHops(t, spine, "192.0.2.101", "192.0.2.102")
-	directors[0].ask(`{"up":false}`)
+	directors[0].call(`{"up":false}`)
 	awaitHops(t, spine, "192.0.2.102")
 }

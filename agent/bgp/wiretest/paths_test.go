@@ -68,7 +68,7 @@ protocol bgp { local fe80::1 as 65000; neighbor fe80::11 as 65001; interface "et
 
 	must(t, bird.Isolate())
 	eventually(t, "only the session on eth1 is down", func() (bool, string) {
-		peers := d.ask("{}").Peers
+		peers := d.call("{}").Peers
 		return peers["right"].State == spec.PeerDown && peers["left"].State == spec.PeerEstablished && !peers["left"].BFDDown, fmt.Sprint(peers)
 	})
 }
@@ -135,13 +135,13 @@ router bgp 65000
 }
 
 // The router accepts the connection and sends its KEEPALIVE, but never gets the director's.
-func TestSessionThatTheRouterDoesNotHearIsNotAdvertised(t *testing.T) {
+func TestOneWaySessionIsNotAdvertised(t *testing.T) {
 	t.Parallel()
 	r, h := startDistantRouter(t, " neighbor 198.51.100.11 ttl-security hops 1\n neighbor 198.51.100.11 disable-connected-check\n")
 	d := startDirector(t, h, `{"peers":{"router":{`+workingPeer+`,"multihop":2,"hold_time":"3s"}}}`, webAddress)
 	var explained time.Time
 	eventually(t, "the status explains it, also after the hold time", func() (bool, string) {
-		is := d.ask("{}").Addresses["web"]
+		is := d.call("{}").Addresses["web"]
 		if is.State == spec.AnycastAdvertised {
 			t.Fatalf("the address is advertised, and the router has the paths %q", r.paths(address))
 		}

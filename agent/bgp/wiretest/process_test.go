@@ -24,20 +24,20 @@ const directorVariable = "LVS_WIRETEST_DIRECTOR"
 
 // request is sent by a test to a director, as one line on its standard input.
 type request struct {
-	// Peers and Addresses replace those that there are, unless nil.
+	// Peers and Addresses replace the current ones, unless nil.
 	Peers     map[string]spec.BGPPeer        `json:"peers,omitzero"`
 	Addresses map[string]spec.AnycastAddress `json:"addresses,omitzero"`
 	// Try verifies these peers, and stores those that pass.
 	Try map[string]spec.BGPPeer `json:"try,omitzero"`
-	// Up says whether the service at the addresses is up. Left out, it stays as it is.
+	// Up sets whether the service at the addresses is up. If omitted, it is unchanged.
 	Up *bool `json:"up,omitzero"`
-	// Suspend ends the sessions as an upgrade does.
+	// Suspend closes the sessions as an upgrade does.
 	Suspend bool `json:"suspend,omitzero"`
 	// Heap requests the size of the live heap.
 	Heap bool `json:"heap,omitzero"`
 }
 
-// response is the answer to a request.
+// response is a director's reply to a request.
 type response struct {
 	Peers     map[string]spec.BGPPeerState        `json:"peers"`
 	Addresses map[string]spec.AnycastAddressState `json:"addresses"`
@@ -86,14 +86,14 @@ func direct(ctx context.Context, in io.Reader, out io.Writer) error {
 		},
 	})
 	go func() { _ = announcer.Run(ctx) }() // it never fails
-	go obey(announcer, web, in, out)
+	go serveRequests(announcer, web, in, out)
 	<-ctx.Done()
 	announcer.Leave(context.WithoutCancel(ctx))
 	return nil
 }
 
-// obey handles requests.
-func obey(announcer *bgp.Announcer, web *service, in io.Reader, out io.Writer) {
+// serveRequests handles requests.
+func serveRequests(announcer *bgp.Announcer, web *service, in io.Reader, out io.Writer) {
 	var desired spec.Desired
 	begun := false
 	lines := bufio.NewScanner(in)

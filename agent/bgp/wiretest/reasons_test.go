@@ -11,8 +11,8 @@ import (
 
 func hasPrefix(text, prefix string) bool { return strings.HasPrefix(text, prefix) }
 
-// What is wrong between a director and a router is told in words that say where to fix it.
-func TestWhatIsWrongWithASessionIsNamed(t *testing.T) {
+// The reason for a failed session explains where to fix it.
+func TestSessionFailuresAreExplained(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	startRouter(t, n, `
@@ -64,7 +64,7 @@ router bgp 65000
 			t.Parallel()
 			d := startDirector(t, h, fmt.Sprintf(`{"peers":{"router":{%s,"local_as":65001}}}`, tt.peer), tt.addresses)
 			eventually(t, fmt.Sprintf("the peer is %s: %s…", tt.state, tt.reason), func() (bool, string) {
-				is := d.ask("{}").Peers["router"]
+				is := d.call("{}").Peers["router"]
 				return is.State == tt.state && hasPrefix(is.Reason, tt.reason), fmt.Sprintf("%+v", is)
 			})
 			if tt.state == spec.PeerDown {

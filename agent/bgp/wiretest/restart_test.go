@@ -10,7 +10,7 @@ import (
 )
 
 // With a graceful restart the router keeps the route while an agent is upgraded, and while one that was killed comes back.
-// BFD tells a director that is cut off from those: nothing else would before minutes are over.
+// BFD detects an isolated director, which would otherwise take minutes.
 func TestRouterKeepsTheRouteUnlessTheDirectorIsCutOff(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
@@ -32,7 +32,7 @@ router bgp 65000
 	serves()
 	awaitHops(t, r.host, "192.0.2.11")
 	changes := monitorRoutes(t, r.host)
-	d.ask(`{"suspend":true}`)
+	d.call(`{"suspend":true}`)
 	d.end(syscall.SIGKILL)
 	d.start(wanted...)
 	serves()

@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/lab"
 )
 
-// address is what directors announce, unless a test says more.
+// address is the VIP that directors announce by default.
 const address = "203.0.113.100"
 
 // router is a host with FRR.
@@ -31,7 +31,7 @@ func startRouter(t *testing.T, n *lab.Network, config string) *router {
 	return r
 }
 
-// path is a way to an address that the router has heard of.
+// path is a BGP path that the router has learned.
 type path struct {
 	ASPath    struct{ String string } `json:"aspath"`
 	Community struct{ String string } `json:"community"`
@@ -44,21 +44,21 @@ type path struct {
 	Bestpath struct{ Overall bool } `json:"bestpath"`
 }
 
-// paths returns those to an address: next hop, AS path and communities, and a star before the best one. In the router's own
-// autonomous system the preference stands there, too.
+// paths returns the paths to an address: next hop, AS path and communities, and a star before the best one. For iBGP it
+// includes the local preference.
 func (r *router) paths(to string) (all []string) {
 	r.t.Helper()
 	family := "ipv4"
 	if strings.Contains(to, ":") {
 		family = "ipv6"
 	}
-	says, err := r.frr.Run(r.t.Context(), "bgpd", fmt.Sprintf("show bgp %s unicast %s json", family, to))
+	output, err := r.frr.Run(r.t.Context(), "bgpd", fmt.Sprintf("show bgp %s unicast %s json", family, to))
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	var found struct{ Paths []path }
-	if err := json.Unmarshal([]byte(says), &found); err != nil {
-		r.t.Fatalf("%v: %s", err, says)
+	if err := json.Unmarshal([]byte(output), &found); err != nil {
+		r.t.Fatalf("%v: %s", err, output)
 	}
 	for _, p := range found.Paths {
 		text := map[bool]string{true: "*"}[p.Bestpath.Overall]
@@ -91,23 +91,23 @@ func (r *router) awaitPaths(to string, want ...string) {
 	})
 }
 
-// awaitBFD waits until the router hears a director by BFD.
+// awaitBFD waits until the router has a BFD session with a director.
 func (r *router) awaitBFD(director string) {
 	r.t.Helper()
 	eventually(r.t, "BFD is up with "+director, func() (bool, string) {
-		says, err := r.frr.Run(r.t.Context(), "bfdd", "show bfd peers json")
+		output, err := r.frr.Run(r.t.Context(), "bfdd", "show bfd peers json")
 		if err != nil {
 			r.t.Fatal(err)
 		}
 		var peers []struct{ Peer, Status string }
-		if err := json.Unmarshal([]byte(says), &peers); err != nil {
-			r.t.Fatalf("%v: %s", err, says)
+		if err := json.Unmarshal([]byte(output), &peers); err != nil {
+			r.t.Fatalf("%v: %s", err, output)
 		}
-		return slices.Contains(peers, struct{ Peer, Status string }{director, "up"}), says
+		return slices.Contains(peers, struct{ Peer, Status string }{director, "up"}), output
 	})
 }
 
-// awaitHops waits until the router's kernel sends what is for the address to these machines, and to no others.
+// awaitHops waits until the router's kernel has exactly these next hops for the address.
 func awaitHops(t *testing.T, on *lab.Host, want ...string) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("packets go to %q", want), func() (bool, string) {

@@ -9,9 +9,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// The router hears of each address from those who are to tell it, with all that goes with it: over IPv4 with a password, over
-// IPv6, and inside its own autonomous system. A peer that is not there keeps the others from nothing.
-func TestRouterHearsOfAddresses(t *testing.T) {
+// The router learns each address and its attributes from the configured peers: over IPv4 with a password, over IPv6, and
+// with iBGP. An unreachable peer does not affect the others.
+func TestRouterLearnsAddresses(t *testing.T) {
 	t.Parallel()
 	n := lab.Start(t)
 	r := startRouter(t, n, `
@@ -42,19 +42,19 @@ router bgp 65000
 	outside.awaitState("web", spec.AnycastAdvertised, "")
 	outside.awaitState("deaf", spec.AnycastNoPeer, "BGP peer absent: no host responds at 192.0.2.2")
 
-	inside.ask(`{"up":false}`)
+	inside.call(`{"up":false}`)
 	r.awaitPaths("203.0.113.25", "*192.0.2.12 Local preference 0")
-	inside.ask(`{"addresses":{"mail":{"addresses":["203.0.113.25"],"peers":["router"],"on_failure":"withdraw"}}}`)
+	inside.call(`{"addresses":{"mail":{"addresses":["203.0.113.25"],"peers":["router"],"on_failure":"withdraw"}}}`)
 	r.awaitPaths("203.0.113.25")
-	inside.ask(`{"up":true}`)
+	inside.call(`{"up":true}`)
 	r.awaitPaths("203.0.113.25", "*192.0.2.12 Local preference 100")
 }
 
-// awaitState waits until an address is in a state, for a reason that begins so.
+// awaitState waits until an address is in a state, with a reason that has the given prefix.
 func (d *director) awaitState(name string, state spec.AnycastState, reason string) {
 	d.t.Helper()
 	eventually(d.t, fmt.Sprintf("%s is %s on %s", name, state, d.host.Name()), func() (bool, string) {
-		is := d.ask("{}").Addresses[name]
+		is := d.call("{}").Addresses[name]
 		return is.State == state && hasPrefix(is.Reason, reason), fmt.Sprintf("%+v", is)
 	})
 }
@@ -76,11 +76,11 @@ router bgp 65000
 	ill := startDirector(t, n.Host(t, "d1", "192.0.2.11/24"), wanted...)
 	well := startDirector(t, n.Host(t, "d2", "192.0.2.12/24"), wanted...)
 	awaitHops(t, r.host, "192.0.2.11", "192.0.2.12")
-	ill.ask(`{"up":false}`)
+	ill.call(`{"up":false}`)
 	awaitHops(t, r.host, "192.0.2.12")
 	well.end(syscall.SIGTERM)
 	awaitHops(t, r.host, "192.0.2.11")
 	r.awaitPaths(address, "*192.0.2.11 65001 65001 65001 65001")
-	ill.ask(`{"up":true}`)
+	ill.call(`{"up":true}`)
 	r.awaitPaths(address, "*192.0.2.11 65001")
 }

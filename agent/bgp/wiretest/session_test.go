@@ -44,7 +44,7 @@ func TestReceivedRoutesAreNotKept(t *testing.T) {
 protocol bgp d1 { local 192.0.2.1 as 65000; neighbor 192.0.2.11 as 65001; ipv4 { import all; export all; }; }`)
 	d := startDirector(t, n.Host(t, "d1", "192.0.2.11/24"), `{"peers":{"router":{`+workingPeer+`}}}`, webAddress)
 	d.awaitState("web", spec.AnycastAdvertised, "")
-	before := d.ask(`{"heap":true}`)
+	before := d.call(`{"heap":true}`)
 
 	r.await("enable full", "enabled")
 	eventually(t, "the director has read the routes", func() (bool, string) {
@@ -55,7 +55,7 @@ protocol bgp d1 { local 192.0.2.1 as 65000; neighbor 192.0.2.11 as 65001; ipv4 {
 		_, err = fmt.Sscan(counter, &received)
 		return err == nil && received > 4*count && strings.HasPrefix(socket, "0 "), socket // a /24 takes four bytes
 	})
-	after := d.ask(`{"heap":true}`)
+	after := d.call(`{"heap":true}`)
 	t.Logf("live heap: %d bytes before, %d after", before.Heap, after.Heap)
 	if after.Heap > before.Heap+4*count {
 		t.Error("the heap grew by more than the size of the routes")
@@ -102,10 +102,10 @@ router bgp 65000
 		"outside":{"address":"2001:db8::1","remote_as":65000,"local_as":4200000000}}}`,
 		`{"addresses":{"web":{"addresses":["203.0.113.100","`+vip6+`"],"peers":["inside","outside"]}}}`)
 	r.awaitPaths(vip6, "*2001:db8::11 4200000000")
-	d.ask(`{"up":false}`)
+	d.call(`{"up":false}`)
 	r.awaitPaths(address, "*192.0.2.11 Local preference 0")
 	r.awaitPaths(vip6, "*2001:db8::11"+strings.Repeat(" 4200000000", 4))
-	d.ask(`{"addresses":{}}`)
+	d.call(`{"addresses":{}}`)
 	r.awaitPaths(vip6)
 }
 

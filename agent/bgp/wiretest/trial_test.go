@@ -18,7 +18,7 @@ const (
 // try verifies new settings of the peer. want is a part of the rejection, or "" if they must pass.
 func (d *director) try(settings, want string) {
 	d.t.Helper()
-	got := d.ask(fmt.Sprintf(`{"try":{"router":{%s}}}`, settings))
+	got := d.call(fmt.Sprintf(`{"try":{"router":{%s}}}`, settings))
 	if (got.Rejection == "") != (want == "") || !strings.Contains(got.Rejection, want) {
 		d.t.Errorf("%s: rejection = %q, want %q", settings, got.Rejection, want)
 	}
@@ -76,13 +76,13 @@ router bgp 65000
 	d.awaitState("web", spec.AnycastAdvertised, "")
 	d.try(peer+`,"hold_time":"3s"`, "raise hold_time")
 
-	d.ask(`{"up":false}`)
+	d.call(`{"up":false}`)
 	peer = strings.Replace(peer, "65001", "65002", 1)
-	if got := d.ask(`{"try":{"router":{` + peer + `}}}`); got.Rejection != "" {
+	if got := d.call(`{"try":{"router":{` + peer + `}}}`); got.Rejection != "" {
 		t.Fatalf("the new local AS was rejected: %s", got.Rejection)
 	}
 	r.awaitPaths(address, "*192.0.2.11 65002 65002 65002 65002")
-	d.ask(`{"up":true}`)
+	d.call(`{"up":true}`)
 
 	d.try(peer+`,"router_id":"192.0.2.91"`, "")
 	neighbor, err := r.frr.Run(t.Context(), "bgpd", "show bgp neighbors 192.0.2.11")

@@ -12,13 +12,13 @@ import (
 // updatesFrom returns the number of UPDATE messages that the router has received from a neighbor.
 func (r *router) updatesFrom(neighbor string) int {
 	r.t.Helper()
-	says, err := r.frr.Run(r.t.Context(), "bgpd", "show bgp neighbors "+neighbor+" json")
+	output, err := r.frr.Run(r.t.Context(), "bgpd", "show bgp neighbors "+neighbor+" json")
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	var neighbors map[string]struct{ MessageStats struct{ UpdatesRecv int } }
-	if err := json.Unmarshal([]byte(says), &neighbors); err != nil {
-		r.t.Fatalf("%v: %s", err, says)
+	if err := json.Unmarshal([]byte(output), &neighbors); err != nil {
+		r.t.Fatalf("%v: %s", err, output)
 	}
 	return neighbors[neighbor].MessageStats.UpdatesRecv
 }
@@ -42,7 +42,7 @@ router bgp 65000
 		vip := fmt.Sprintf("203.0.113.%d", i+1)
 		addresses = addresses[:max(len(addresses), i+1)]
 		addresses[i] = fmt.Sprintf(`"a%d":{"addresses":[%q],"peers":[%q],"communities":["65000:%[1]d"]}`, i, vip, peer)
-		d.ask(`{"addresses":{` + strings.Join(addresses, ",") + `}}`)
+		d.call(`{"addresses":{` + strings.Join(addresses, ",") + `}}`)
 		if peer == "router" {
 			r.awaitPaths(vip, fmt.Sprintf("*%s 65001 65000:%d", director, i))
 		} else {

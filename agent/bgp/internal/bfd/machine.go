@@ -14,7 +14,7 @@ import (
 // slowInterval is the minimum transmit interval of a session that is not up (RFC 5880 §6.8.3).
 const slowInterval = time.Second
 
-// machine is the state of one session. It does no I/O and keeps no time.
+// machine is the state machine of one session. It does no I/O and keeps no time.
 type machine struct {
 	interval   time.Duration
 	multiplier uint8

@@ -22,7 +22,8 @@ type Config struct {
 	Multiplier uint8
 	// Resume continues a session that the router still has with the previous process, if there is one.
 	Resume bool
-	// Lost is called in its own goroutine when the session fails. An administrative shutdown by the router is no failure.
+	// Lost is called in its own goroutine when the session fails. An administrative shutdown by the router is not a
+	// failure.
 	Lost func()
 }
 
@@ -153,7 +154,7 @@ func (s *session) end(silence time.Duration) {
 		return
 	}
 	if silence > 0 && m.resumable {
-		return // the router still waits, as the previous process has asked
+		return // the router still waits, as the previous process requested
 	}
 	if silence == 0 || m.state != wire.StateUp {
 		m.enter(wire.StateAdminDown, wire.DiagnosticAdministrativelyDown)
@@ -163,7 +164,7 @@ func (s *session) end(silence time.Duration) {
 	m.stretch(silence)
 	for i := 0; i < suspendPolls && m.polling; i++ {
 		p := m.packet(false)
-		p.RequiredMinRxInterval = uint32(s.config.Interval.Microseconds()) // the next process must hear from the router soon
+		p.RequiredMinRxInterval = uint32(s.config.Interval.Microseconds()) // the next process must receive a packet from the router soon
 		s.send(p)
 		select {
 		case p := <-s.packets:

@@ -46,8 +46,8 @@ func (s *Sessions) Up(router netip.Addr) bool {
 	return one != nil && one.up.Load()
 }
 
-// Stop ends the session with a router, if there is one. With a silence above 0 the router stays up for that long, so that a
-// session with Config.Resume can continue.
+// Stop stops the session with a router, if there is one. With a silence above 0 the router stays up for that long, so that
+// a session with Config.Resume can continue.
 func (s *Sessions) Stop(router netip.Addr, silence time.Duration) {
 	if one := s.find(router); one != nil {
 		one.stop <- silence

@@ -93,7 +93,7 @@ func (r *router) send(message string) {
 	}
 }
 
-// closed stands for the end of the connection.
+// closed represents the end of the connection.
 const closed = "EOF"
 
 func (r *router) next() string {

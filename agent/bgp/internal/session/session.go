@@ -57,7 +57,7 @@ func (s *Session) read() {
 	}
 }
 
-// Establish exchanges OPEN and KEEPALIVE messages. If ctx ends, it returns the cause.
+// Establish exchanges OPEN and KEEPALIVE messages. If ctx is done, it returns the cause.
 func (s *Session) Establish(ctx context.Context) (Terms, error) {
 	response, err := s.exchangeOpen(ctx)
 	if err != nil {
@@ -125,8 +125,8 @@ func unexpected(message *bgp.BGPMessage, subcode uint8) error {
 	return &Notification{Code: bgp.BGP_ERROR_FSM_ERROR, Subcode: subcode, Data: []byte{message.Header.Type}}
 }
 
-// Run announces the routes, and their differences after each signal on changed. It returns why the session is over,
-// which is the cause of ctx if that ends first.
+// Run announces the routes, and their differences after each signal on changed. It returns why the session is over, which
+// is the cause of ctx if that is canceled first.
 func (s *Session) Run(ctx context.Context, routes func() Routes, changed <-chan struct{}) error {
 	err := s.announce(ctx, routes(), false)
 	if err == nil && s.AcceptsFamily {
@@ -191,7 +191,7 @@ func (s *Session) send(ctx context.Context, message *bgp.BGPMessage) error {
 	return s.write(ctx, data)
 }
 
-// write fails if the router does not take the data within the hold time, or soon after ctx ends. Its error is never a
+// write fails if the router does not take the data within the hold time, or soon after ctx is done. Its error is never a
 // notification to send, because half a message may be on the wire.
 func (s *Session) write(ctx context.Context, data []byte) error {
 	s.limitWrites(cmp.Or(s.holdTime, responseTimeout))
